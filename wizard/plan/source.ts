@@ -2,7 +2,7 @@ import { type Document, isAlias, isMap, isNode, isScalar, isSeq, type Node } fro
 import type { z } from 'zod';
 import { WizardError } from '../errors.js';
 import { counted } from '../shown.js';
-import { type PlanFinding, type PlanPath, refused } from './finding.js';
+import type { PlanFinding, PlanPath } from './finding.js';
 import { planShape } from './shape.js';
 import { shapeFindings } from './shape-findings.js';
 import { readYaml, readYamlHead, type YamlText } from './yaml-text.js';
@@ -100,15 +100,6 @@ export function checked<T>(source: PlanSource, shape: z.ZodType<T>, more: readon
 /** Parsing takes a second per half megabyte. The beginning tells most files that are no plan, within a tenth of one. */
 const headLength = 16 * 1024;
 
-/** Enough for 20,000 users. Beyond, parsing takes several seconds and hundreds of MB, even if a mistake is found at the end. */
-const lengthMax = 1024 * 1024;
-
-const tooLarge = refused(
-  [],
-  'is larger than 1 MB, which is enough for 20,000 users',
-  'put more users into other files of at most 1 MB: quorate access apply --file FILE adds them to the cluster',
-);
-
 /** More mistakes than a list that is cut off causes. */
 const manyMistakes = 50;
 
@@ -125,7 +116,7 @@ const unknownFields = ({ code }: { readonly code: string }): boolean => code ===
 
 /**
  * Reads the text of a plan, or of a file with users and roles.
- * @throws WizardError `plan-refused` for syntax errors, a text that is too large, and a large one whose beginning has unknown fields
+ * @throws WizardError `plan-refused` for syntax errors, and for a large text whose beginning has unknown fields
  */
 export function readSource(text: string, file: string): PlanSource {
   if (text.length > 16 * headLength) {
@@ -133,7 +124,6 @@ export function readSource(text: string, file: string): PlanSource {
     const mistakes = [...head.broken, ...earlyMistakes(head)];
     if (mistakes.length > 0) throw planRefused(file, mistakes);
     if (typeof head.value !== 'object') return head;
-    if (text.length > lengthMax) throw planRefused(file, [head.located(tooLarge)]);
   }
   const source = sourceOf(readYaml(text), file);
   if (source.broken.length > 0) throw planRefused(file, source.broken);

@@ -12,7 +12,7 @@ const repeated = (count: number, entry: (at: number) => string): string =>
 
 const head = 'version: 1\ncluster:\n  name: demo\nmembers:\n  - name: m1\n    host: localhost\naccess:\n  users:\n';
 
-/** 3 to 5 MB that are no valid plan. Parsed whole, each takes seconds and over 500 MB. */
+/** 3 to 5 MB that are no plan. Parsed whole, each takes seconds and over 500 MB. */
 const mistaken: readonly (readonly [title: string, text: string, RegExp])[] = [
   [
     'misspelt fields',
@@ -27,22 +27,12 @@ const mistaken: readonly (readonly [title: string, text: string, RegExp])[] = [
   ],
   ['JSON of another program', JSON.stringify({ version: 1, lines: Array(500_000).fill({}) }), /lines: unknown field/],
   ['prose', 'version: and so on '.repeat(200_000), /quorate\.yaml/],
-  [
-    'users with an unknown role from the 3,000th on',
-    head + repeated(88_000, (at) => `    - { name: u${at}, roles: [${at > 3_000 ? 'nope' : 'root'}] }\n`),
-    /is larger than 1 MB.*\n.*access apply --file/,
-  ],
-  [
-    'syntax that is broken in the last line',
-    `${head + repeated(88_000, (at) => `    - { name: u${at}, roles: [root] }\n`)}  x: [\n`,
-    /is larger than 1 MB/,
-  ],
 ];
 
 const bundle = fileURLToPath(new URL('../../../bundle/main.js', import.meta.url));
 
 for (const [title, text, expected] of mistaken) {
-  test(`a large file is refused before it is parsed: ${title}`, (t) => {
+  test(`${title} in a large file are told by its beginning`, (t) => {
     const dir = temporaryFolder(t);
     writeFileSync(join(dir, 'quorate.yaml'), text);
     // Node ends if more memory is needed.
@@ -71,7 +61,10 @@ test('a large file with users only may name users as no certificate can', (t) =>
   t.is(parseDeclared(text, 'access.yaml').declared.users.length, 10_000);
 });
 
-test('20,000 users are read', (t) => {
-  const text = head + repeated(20_000, (at) => `    - { name: user${at}, roles: [root] }\n`);
-  t.is(parsePlanText(text, 'quorate.yaml').plan.access.users.length, 20_000);
+test('a plan of several MB is read, as by every released version', (t) => {
+  const user = (at: number): string =>
+    `    # ${'who this is, and why. '.repeat(9)}\n    - { name: u${at}, roles: [root] }\n`;
+  const text = head + repeated(10_000, user);
+  t.true(text.length > 2 * 2 ** 20);
+  t.is(parsePlanText(text, 'quorate.yaml').plan.access.users.length, 10_000);
 });
