@@ -1,5 +1,5 @@
 import type { ErrorDetails } from '#pki';
-import type { PlanFinding } from './plan/finding.js';
+import type { PlanFinding } from './finding.js';
 
 /** Every error code of the wizard. */
 type WizardErrorCode =

@@ -1,6 +1,6 @@
 import { WizardError } from './errors.js';
-import type { Finding } from './plan/finding.js';
-import { nearest } from './plan/nearest.js';
+import type { Finding } from './finding.js';
+import { nearest } from './nearest.js';
 
 // Mistakes in what a person typed.
 

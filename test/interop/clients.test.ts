@@ -1,6 +1,6 @@
 import test from 'ava';
 import type { Etcd3, IOptions } from 'etcd3';
-import { kitFiles } from '../../wizard/layout.js';
+import { kitFiles } from '../../wizard/dir/layout.js';
 import { readPassword } from '../../wizard/passwords.js';
 import { testAuthority } from '../certificates.js';
 import { judge } from '../judges.js';

@@ -7,14 +7,14 @@ import { text } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
 import { type ClientTls, connect, type EtcdClient } from '#cluster';
 import { clientUrl } from '../../wizard/artifacts/member-settings.js';
-import { kitFiles } from '../../wizard/layout.js';
+import { kitFiles } from '../../wizard/dir/layout.js';
+import { logPath } from '../../wizard/dir/member-log.js';
+import { pidOf } from '../../wizard/dir/member-records.js';
 import { parsePlan } from '../../wizard/plan/parse.js';
 import type { Engine, Plan } from '../../wizard/plan/plan.js';
 import { printPlan } from '../../wizard/plan/print.js';
 import { commandOf } from '../../wizard/run/engine.js';
-import { logPath } from '../../wizard/run/member-log.js';
 import { startMember } from '../../wizard/run/member-process.js';
-import { pidOf } from '../../wizard/run/member-records.js';
 import { freePorts } from '../ports.js';
 import { type Ended, main, quorate } from '../wizard/cli/commands/quorate.js';
 

@@ -1,8 +1,8 @@
 import { isUtf8 } from 'node:buffer';
 import { Document, isMap, type YAMLMap, type YAMLSeq } from 'yaml';
 import { keyBytes, keyText } from '#cluster';
+import type { PlanFinding } from '../finding.js';
 import { accessChecks } from '../plan/access-checks.js';
-import type { PlanFinding } from '../plan/finding.js';
 import { duplicateNames } from '../plan/member-checks.js';
 import { parseSource } from '../plan/parse.js';
 import { partsOf, readable } from '../plan/parts.js';

@@ -1,6 +1,6 @@
 import type { EtcdClient } from '#cluster';
 import { mapAtOnce } from '../at-once.js';
-import { peopleNames } from '../portal/sign-in-people.js';
+import { peopleNames } from '../portal-records/people.js';
 import type { Access } from './access.js';
 import { fromStore, type Permission } from './rights.js';
 

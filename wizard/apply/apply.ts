@@ -7,12 +7,12 @@ import { readReference } from '../artifacts/reference.js';
 import { RunContext, type RunOptions } from '../artifacts/run-context.js';
 import { surplusOf } from '../artifacts/surplus.js';
 import { mapAtOnce } from '../at-once.js';
+import { kitsFolder } from '../dir/layout.js';
+import { takeLock } from '../dir/lock.js';
+import { settleExchange } from '../dir/rotation-stage.js';
 import { goesOn, WizardError } from '../errors.js';
-import { kitsFolder } from '../layout.js';
 import { type Plan, usersOf } from '../plan/plan.js';
-import { settleExchange } from '../rotation/stage.js';
 import { counted } from '../shown.js';
-import { takeLock } from './lock.js';
 
 /** One change that apply makes. */
 export interface Step extends Change {

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { parseSubtree, type Subtree } from '#pki';
 import { type Kit, kitEnvironment, kitReadme, markdownCode } from '#templates';
-import { dataFolder, kitFiles, kitFolder, kitsFolder, membersFolder, pkiFolder, runFolder } from '../layout.js';
+import { dataFolder, kitFiles, kitFolder, kitsFolder, membersFolder, pkiFolder, runFolder } from '../dir/layout.js';
 import type { PlanPermission } from '../plan/permissions.js';
 import { defaultIntermediateDays, kitUsersOf, type Plan, root, type User } from '../plan/plan.js';
 import { privateFile, privateFolder, publicFolder } from './artifact.js';

@@ -9,7 +9,7 @@ import {
   memberFolder,
   revocationFile,
   revocationFolder,
-} from '../layout.js';
+} from '../dir/layout.js';
 import { httpsUrl, isAddress, isLoopback } from '../plan/address.js';
 import { type Engine, type Member, metricsPort, type Plan } from '../plan/plan.js';
 

@@ -1,7 +1,6 @@
 import { dirname, join } from 'node:path';
 import { peerName } from '#pki';
 import { certificateUnits, environmentFile, memberUnit, staticPod } from '#templates';
-import { exitCodes } from '../errors.js';
 import {
   hostCertificateFolder,
   kitFiles,
@@ -11,7 +10,8 @@ import {
   memberFolder,
   memberRevocations,
   memberTree,
-} from '../layout.js';
+} from '../dir/layout.js';
+import { exitCodes } from '../errors.js';
 import { type Member, metricsPort, type Plan, usersOf } from '../plan/plan.js';
 import { imageName, version } from '../version.js';
 import { privateFile, privateFolder, publicFile, publicFolder } from './artifact.js';

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { portalUnit } from '#templates';
-import { hostCertificateFolder, portalFiles, portalFolder, portalUnitFile } from '../layout.js';
+import { hostCertificateFolder, portalFiles, portalFolder, portalUnitFile } from '../dir/layout.js';
 import type { Plan, PortalSettings } from '../plan/plan.js';
 import { privateFile, privateFolder, publicFile } from './artifact.js';
 import type { Artifact } from './kinds.js';

@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { type AuthorityState, authorityState, modeOf, readBytes, readRevocationList } from '#pki';
-import { pkiFolder, revocationListSizeMax } from '../layout.js';
-import { revocationsOf, trustOf } from '../rotation/stage.js';
+import { pkiFolder, revocationListSizeMax } from '../dir/layout.js';
+import { revocationsOf, trustOf } from '../dir/rotation-stage.js';
 
 /** What artifacts are compared with, beside the plan. */
 export interface Reference {

@@ -1,6 +1,6 @@
 import type { Authority } from '#pki';
-import { noPassphrases, openAuthorityOf, type PassphraseSource } from '../authority.js';
-import { trustOf } from '../rotation/stage.js';
+import { noPassphrases, openAuthorityOf, type PassphraseSource } from '../dir/authority.js';
+import { trustOf } from '../dir/rotation-stage.js';
 
 export interface RunOptions {
   /** Absolute. */

@@ -11,10 +11,10 @@ import {
   memberTree,
   portalFolder,
   portalUnitFile,
-} from '../layout.js';
+} from '../dir/layout.js';
+import { pidOf } from '../dir/member-records.js';
 import { type Member, type Plan, usersOf } from '../plan/plan.js';
 import { engines, runModes } from '../plan/values.js';
-import { pidOf } from '../run/member-records.js';
 import { printable } from '../shown.js';
 import type { SurplusArtifact } from './kinds/surplus.js';
 import type { Artifact } from './kinds.js';

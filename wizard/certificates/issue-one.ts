@@ -12,7 +12,7 @@ import {
   requestSizeMax,
   writeNewCertificate,
 } from '#pki';
-import type { Finding } from '../plan/finding.js';
+import type { Finding } from '../finding.js';
 import { skeleton } from '../plan/look-alikes.js';
 import { type Plan, usersOf } from '../plan/plan.js';
 import { memberNameRule, userNameRule } from '../plan/rules.js';

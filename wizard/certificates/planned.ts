@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import type { BundlePaths } from '#pki';
-import { kitFiles, memberFiles, memberFolder } from '../layout.js';
+import { kitFiles, memberFiles, memberFolder } from '../dir/layout.js';
 import { kitUsersOf, type Plan } from '../plan/plan.js';
 
 /** A certificate that the plan asks for, with its files in DIR. */

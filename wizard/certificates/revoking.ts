@@ -1,15 +1,15 @@
 import { X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
 import { type Authority, type Ledger, type LedgerEntry, renewRevocationList } from '#pki';
-import { aloneIn } from '../apply/lock.js';
 import { copyCrl, readCrl } from '../artifacts/kinds/files.js';
 import { digestIfPresent, digestOf } from '../artifacts/reference.js';
-import { type Opener, withAuthorityOf } from '../authority.js';
+import { type Opener, withAuthorityOf } from '../dir/authority.js';
+import { memberRevocations, oldPkiFolder, pkiFolder } from '../dir/layout.js';
+import { aloneIn } from '../dir/lock.js';
+import { stageOf } from '../dir/rotation-stage.js';
 import { WizardError } from '../errors.js';
-import { memberRevocations, oldPkiFolder, pkiFolder } from '../layout.js';
-import type { Finding } from '../plan/finding.js';
+import type { Finding } from '../finding.js';
 import type { Plan } from '../plan/plan.js';
-import { stageOf } from '../rotation/stage.js';
 import { findEntries } from './find.js';
 
 /** A member's copy of the revocation list. */

@@ -9,7 +9,7 @@ import {
   profileOf,
 } from '#pki';
 import { memberNames } from '../artifacts/members.js';
-import type { Finding } from '../plan/finding.js';
+import type { Finding } from '../finding.js';
 import { type Plan, usersOf } from '../plan/plan.js';
 import { findProfile, profileNames } from '../plan/profiles.js';
 import { noSuch, numberObjection, usageOf } from '../usage.js';

@@ -1,9 +1,9 @@
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { CommanderError, type Help, type HelpConfiguration, Option, Command as Parser } from 'commander';
+import { planFile } from '../dir/layout.js';
 import { type ExitCode, exitCodes, WizardError } from '../errors.js';
-import { planFile } from '../layout.js';
-import { nearest } from '../plan/nearest.js';
+import { nearest } from '../nearest.js';
 import { version } from '../version.js';
 import { commands, groups, otherNames, otherSecondNames } from './commands/catalogue.js';
 import {
@@ -103,7 +103,7 @@ async function runAlone(command: ParsedCommand, context: Context, given: Given, 
   if (command.copiesNode) warnOfNode(terminal, now());
   const changesDir = typeof command.changesDir === 'function' ? command.changesDir(given) : command.changesDir;
   if (changesDir !== true || !existsSync(join(dir, planFile))) return run();
-  const { aloneIn } = await import('../apply/lock.js');
+  const { aloneIn } = await import('../dir/lock.js');
   return aloneIn(dir, { command: command.name, signal }, async () => {
     const code = await run();
     if (code === exitCodes.done) {

@@ -1,5 +1,5 @@
 import type { PkiError } from '#pki';
-import type { PassphraseSource } from '../authority.js';
+import type { PassphraseSource } from '../dir/authority.js';
 import { usage } from '../usage.js';
 import { givenSecret, newPassphraseVariable, passphraseVariable } from './given-secrets.js';
 import { askKnownSecret, askSecret } from './questions/ask.js';

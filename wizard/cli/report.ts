@@ -1,5 +1,5 @@
 import { type ExitCode, exitCodes } from '../errors.js';
-import { type PlanFinding, planFindingText } from '../plan/finding.js';
+import { type PlanFinding, planFindingText } from '../finding.js';
 import { hintOf } from '../store-hints.js';
 import type { Terminal } from './terminal.js';
 

@@ -1,6 +1,6 @@
 import { WizardError } from '../errors.js';
+import type { Finding } from '../finding.js';
 import { generatePassword } from '../passwords.js';
-import type { Finding } from '../plan/finding.js';
 import { usage } from '../usage.js';
 import { readDescriptor, secretOf } from './given-secrets.js';
 import { askKnownSecret, askSecret } from './questions/ask.js';

@@ -5,10 +5,10 @@ import { join } from 'node:path';
 import type { EtcdClient, MemberInfo } from '#cluster';
 import { hostDataFolder } from '../artifacts/member-settings.js';
 import { mapAtOnce } from '../at-once.js';
+import { replacingMark, restoredFolder, runFolder } from '../dir/layout.js';
 import { WizardError } from '../errors.js';
-import { replacingMark, restoredFolder, runFolder } from '../layout.js';
-import { liveMember, type Patience, patiently } from '../members/live.js';
 import type { Member, Plan } from '../plan/plan.js';
+import { liveMember, type Patience, patiently } from '../run/live-members.js';
 import { majorityOf } from '../run/member-faults.js';
 import type { Target } from './survey.js';
 

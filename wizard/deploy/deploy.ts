@@ -1,4 +1,4 @@
-import { adoptedMembers, recordAdopted } from '../adopt/record.js';
+import { adoptedMembers, recordAdopted } from '../dir/adopted-record.js';
 import { WizardError } from '../errors.js';
 import type { Member, Plan } from '../plan/plan.js';
 import { asRoot } from '../run/cluster-client.js';

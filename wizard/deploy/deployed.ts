@@ -8,7 +8,7 @@ import { promisify } from 'node:util';
 import * as z from 'zod';
 import { readTextIfPresent, replaceFile } from '#pki';
 import { publicFile } from '../artifacts/artifact.js';
-import { memberFiles, memberTree, runFolder } from '../layout.js';
+import { memberFiles, memberTree, runFolder } from '../dir/layout.js';
 import type { Member, Plan } from '../plan/plan.js';
 import type { HostRunner } from './host-runner.js';
 import { type Archive, archiveOf } from './program.js';

@@ -1,5 +1,5 @@
 import { unitName } from '../artifacts/member-settings.js';
-import type { Finding } from '../plan/finding.js';
+import type { Finding } from '../finding.js';
 import type { Member, Plan } from '../plan/plan.js';
 import type { Facts } from './facts.js';
 import type { Program } from './program.js';

@@ -1,6 +1,6 @@
 import { rm } from 'node:fs/promises';
-import { adoptedRecord } from '../adopt/record.js';
 import { mapAtOnce } from '../at-once.js';
+import { adoptedRecord } from '../dir/adopted-record.js';
 import type { Member, Plan } from '../plan/plan.js';
 import { deployedRecord } from './deployed.js';
 import { HostRunner } from './host-runner.js';

@@ -10,7 +10,7 @@ import { pipeline } from 'node:stream/promises';
 import { setTimeout as delay } from 'node:timers/promises';
 import { shellArgument, shellWord } from '#templates';
 import { WizardError } from '../errors.js';
-import type { Finding } from '../plan/finding.js';
+import type { Finding } from '../finding.js';
 import type { Member, Plan } from '../plan/plan.js';
 import { visible } from '../shown.js';
 

@@ -1,9 +1,9 @@
 import { randomUUID } from 'node:crypto';
 import type { EtcdClient } from '#cluster';
 import { WizardError } from '../errors.js';
-import { patiently } from '../members/live.js';
 import type { Plan } from '../plan/plan.js';
 import { connectAsRoot } from '../run/cluster-client.js';
+import { patiently } from '../run/live-members.js';
 
 export interface VerifyOptions {
   /** Absolute. */

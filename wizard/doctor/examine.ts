@@ -11,13 +11,13 @@ import {
   readTextIfPresent,
 } from '#pki';
 import { readAccess } from '../access/live.js';
-import { adoptedMembers } from '../adopt/record.js';
 import { mapAtOnce } from '../at-once.js';
-import { withLedgerOf } from '../authority.js';
 import type { Verified } from '../certificates/verify/verify.js';
 import { parseEndpoints, planEndpoints, verifyDir, verifyServed, withRegister } from '../certificates/verify/whole.js';
+import { adoptedMembers } from '../dir/adopted-record.js';
+import { withLedgerOf } from '../dir/authority.js';
+import { kitFiles, pkiFolder } from '../dir/layout.js';
 import { WizardError } from '../errors.js';
-import { kitFiles, pkiFolder } from '../layout.js';
 import { type Plan, root, usersOf } from '../plan/plan.js';
 import { isDown } from '../rotation/members.js';
 import { asRoot, servesKubernetes } from '../run/cluster-client.js';

@@ -5,17 +5,17 @@ import { join } from 'node:path';
 import { authorityFiles, readCertificate } from '#pki';
 import { shellArgument } from '#templates';
 import { outstanding, type Step } from '../apply/apply.js';
-import { startTimeOf } from '../apply/process-identity.js';
 import { memberSettings, unitName } from '../artifacts/member-settings.js';
 import { memberArtifacts } from '../artifacts/members.js';
-import { pkiFolder, planFile } from '../layout.js';
+import { pkiFolder, planFile } from '../dir/layout.js';
+import { pidOf } from '../dir/member-records.js';
+import { startTimeOf } from '../dir/process-identity.js';
+import { lateTasks, readResults } from '../dir/upkeep-record.js';
 import type { Plan } from '../plan/plan.js';
 import { endpointOf } from '../run/cluster-client.js';
 import { faultsOfSilent } from '../run/member-faults.js';
-import { pidOf } from '../run/member-records.js';
 import { filesOfBefore } from '../run/own-paths.js';
 import { portFinding, probePort } from '../run/ports.js';
-import { lateTasks, readResults } from '../upkeep/record.js';
 import { type DoctorFinding, error, note, warning } from './finding.js';
 
 /** Certificates and keys are checked by `cert verify`, in more detail. */

@@ -1,6 +1,6 @@
 import { findingReasons } from '#pki';
 import type { Verified } from '../certificates/verify/verify.js';
-import type { Finding } from '../plan/finding.js';
+import type { Finding } from '../finding.js';
 
 /** A problem or a note. */
 export interface DoctorFinding extends Finding {

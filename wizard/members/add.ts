@@ -1,16 +1,16 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { ClusterError, type EtcdClient, type MemberInfo } from '#cluster';
-import { editPlan, type PlanEdit, tryEdit } from '../apply/plan-store.js';
 import { peerUrl } from '../artifacts/member-settings.js';
+import { pidToActOn, remember } from '../dir/member-records.js';
+import { editPlan, type PlanEdit, tryEdit } from '../dir/plan-store.js';
 import { WizardError } from '../errors.js';
 import { withMember } from '../plan/edit-text.js';
 import type { Member, NewMember, Plan } from '../plan/plan.js';
 import { checkPorts } from '../run/checks.js';
 import { asRoot } from '../run/cluster-client.js';
 import { commandOf } from '../run/engine.js';
+import { leaderOf, liveMember, patiently } from '../run/live-members.js';
 import { startMember } from '../run/member-process.js';
-import { pidToActOn, remember } from '../run/member-records.js';
-import { leaderOf, liveMember, patiently } from './live.js';
 
 interface AddMemberOptions {
   /** Absolute. */

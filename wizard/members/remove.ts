@@ -1,17 +1,17 @@
 import type { MemberInfo } from '#cluster';
 import { type Ledger, type LedgerEntry, stateOf } from '#pki';
-import { forgetAdopted } from '../adopt/record.js';
-import { editPlan, type PlanEdit, tryEdit } from '../apply/plan-store.js';
 import { setAside } from '../artifacts/kinds/surplus.js';
-import type { PassphraseSource } from '../authority.js';
 import { revokeEverywhere } from '../certificates/revoking.js';
-import { memberData } from '../layout.js';
+import { forgetAdopted } from '../dir/adopted-record.js';
+import type { PassphraseSource } from '../dir/authority.js';
+import { memberData } from '../dir/layout.js';
+import { forget } from '../dir/member-records.js';
+import { editPlan, type PlanEdit, tryEdit } from '../dir/plan-store.js';
 import { withoutMember } from '../plan/edit-text.js';
 import type { Plan } from '../plan/plan.js';
 import { asRoot } from '../run/cluster-client.js';
+import { checkQuorumWithout, liveMember, patiently } from '../run/live-members.js';
 import { stopMember } from '../run/member-process.js';
-import { forget } from '../run/member-records.js';
-import { checkQuorumWithout, liveMember, patiently } from './live.js';
 
 interface RemoveMemberOptions {
   /** Absolute. */

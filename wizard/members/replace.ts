@@ -1,6 +1,6 @@
-import { aloneIn } from '../apply/lock.js';
-import { tryEdit } from '../apply/plan-store.js';
-import type { PassphraseSource } from '../authority.js';
+import type { PassphraseSource } from '../dir/authority.js';
+import { aloneIn } from '../dir/lock.js';
+import { tryEdit } from '../dir/plan-store.js';
 import { withoutMember } from '../plan/edit-text.js';
 import type { NewMember, Plan } from '../plan/plan.js';
 import { type Added, addition, addMember } from './add.js';

@@ -1,5 +1,6 @@
 // If a majority has lost its data, the others can't elect a leader. A new cluster is then created from the data of one member.
 
+import { pidOf } from '../dir/member-records.js';
 import { WizardError } from '../errors.js';
 import type { Member, Plan } from '../plan/plan.js';
 import { nothingLeft } from '../run/checks.js';
@@ -9,7 +10,6 @@ import { untilHealthy } from '../run/health.js';
 import { type LastEntry, lastEntryOf } from '../run/member-data.js';
 import { faultsOf, type MemberFault, majorityOf, replaceLine } from '../run/member-faults.js';
 import { startMember, stopMember, stopMembers } from '../run/member-process.js';
-import { pidOf } from '../run/member-records.js';
 import { up } from '../run/up.js';
 
 /** The member with the most recent data. */

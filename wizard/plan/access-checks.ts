@@ -1,9 +1,9 @@
 import { looksLikeHost } from '#pki';
+import { doubtful, type PlanFinding, type PlanPath, pathText, refused } from '../finding.js';
+import { nearest } from '../nearest.js';
 import { quoted } from '../shown.js';
-import { doubtful, type PlanFinding, type PlanPath, pathText, refused } from './finding.js';
 import { skeleton } from './look-alikes.js';
 import { duplicateNames } from './member-checks.js';
-import { nearest } from './nearest.js';
 import type { Check, PlanParts } from './parts.js';
 import { root } from './plan.js';
 

@@ -1,4 +1,4 @@
-import { type Finding, type PlanFinding, refused } from './finding.js';
+import { type Finding, type PlanFinding, refused } from '../finding.js';
 import type { PlanParts } from './parts.js';
 import type { CipherSuite, KeyType } from './plan.js';
 

@@ -1,5 +1,5 @@
+import type { Finding } from '../finding.js';
 import { quoted } from '../shown.js';
-import type { Finding } from './finding.js';
 
 // Detects user names that look alike but differ. People could confuse them and give permissions to the wrong user.
 

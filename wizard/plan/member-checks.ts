@@ -1,6 +1,6 @@
+import { doubtful, type PlanFinding, type PlanPath, pathText, refused } from '../finding.js';
 import { counted, quoted } from '../shown.js';
 import { canonicalHost, isAddress, isLoopback } from './address.js';
-import { doubtful, type PlanFinding, type PlanPath, pathText, refused } from './finding.js';
 import type { Check, PlanParts } from './parts.js';
 import { metricsPort } from './plan.js';
 

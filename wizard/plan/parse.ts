@@ -1,6 +1,6 @@
+import { type PlanFinding, refused } from '../finding.js';
 import { accessChecks, authorityChecks, userChecks } from './access-checks.js';
 import { cipherPairs } from './cipher-suites.js';
-import { type PlanFinding, refused } from './finding.js';
 import { duplicateNames, memberChecks } from './member-checks.js';
 import { type Check, partsOf } from './parts.js';
 import type { Plan } from './plan.js';

@@ -1,7 +1,7 @@
 // The valid parts of a plan that may have mistakes.
 
 import type * as z from 'zod';
-import type { PlanFinding, PlanPath } from './finding.js';
+import type { PlanFinding, PlanPath } from '../finding.js';
 import { groupRolesShape } from './operation-shape.js';
 import type { CipherSuite, Engine, Member, Plan, Role, RunMode, User } from './plan.js';
 import { clusterShape, memberShape, type PlanProfile, pkiShape, profileShape, roleShape, userShape } from './shape.js';

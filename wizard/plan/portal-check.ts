@@ -1,4 +1,4 @@
-import { type PlanFinding, refused } from './finding.js';
+import { type PlanFinding, refused } from '../finding.js';
 import type { Check, PlanParts } from './parts.js';
 import type { Plan } from './plan.js';
 

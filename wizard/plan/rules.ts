@@ -1,8 +1,8 @@
 import { isIP } from 'node:net';
 import { parseSubtree, tokenUriReasons, unseen } from '#pki';
+import type { Finding } from '../finding.js';
 import { quoted } from '../shown.js';
 import { isUnspecified, isUnusable } from './address.js';
-import type { Finding } from './finding.js';
 import { lookFinding } from './look-alikes.js';
 
 // Rules for single values. The plan file and the wizard's questions use the same ones.

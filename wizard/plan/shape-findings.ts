@@ -1,7 +1,7 @@
 import * as z from 'zod';
+import { type PlanFinding, type PlanPath, refused } from '../finding.js';
+import { nearest } from '../nearest.js';
 import { quoted } from '../shown.js';
-import { type PlanFinding, type PlanPath, refused } from './finding.js';
-import { nearest } from './nearest.js';
 import { planShape } from './shape.js';
 
 // Converts zod's issues to messages about the plan.

@@ -1,8 +1,8 @@
 import { type Document, isAlias, isMap, isNode, isScalar, isSeq, type Node } from 'yaml';
 import type { z } from 'zod';
 import { WizardError } from '../errors.js';
+import type { PlanFinding, PlanPath } from '../finding.js';
 import { counted } from '../shown.js';
-import type { PlanFinding, PlanPath } from './finding.js';
 import { planShape } from './shape.js';
 import { shapeFindings } from './shape-findings.js';
 import { readYaml, readYamlHead, type YamlText } from './yaml-text.js';

@@ -1,7 +1,7 @@
 import { createHash, X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
 import { readText } from '#pki';
-import { portalFiles } from '../layout.js';
+import { portalFiles } from '../dir/layout.js';
 import type { PortalSettings } from '../plan/plan.js';
 
 /** How a caller recognizes the portal. */

@@ -1,17 +1,17 @@
-import { aloneIn } from '../apply/lock.js';
-import { editPlan, type PlanEdit, tryEdit } from '../apply/plan-store.js';
+import { aloneIn } from '../dir/lock.js';
+import { editPlan, type PlanEdit, tryEdit } from '../dir/plan-store.js';
 import { WizardError } from '../errors.js';
 import { withPortal } from '../plan/edit-text.js';
 import { type Plan, type PortalSettings, root, type User } from '../plan/plan.js';
 import { runsPortal } from '../plan/portal-check.js';
 import { userNameRule } from '../plan/rules.js';
 import { defaultPortal } from '../plan/values.js';
+import { recordInvitation } from '../portal-records/administration.js';
 import { quoted } from '../shown.js';
 import { usage } from '../usage.js';
 import type { AddOptions } from '../users/add.js';
 import { planWith, refusedAnswer, refusedUser, storeUser } from '../users/add.js';
 import { hashCode, newCode, newId } from './codes.js';
-import { recordInvitation } from './people.js';
 
 /** The portal of a plan without one: beside the first member. */
 const portalFor = ({ members: [first], cluster }: Plan, host?: string): PortalSettings => ({

@@ -5,17 +5,17 @@ import { ClusterError, EtcdClient } from '#cluster';
 import { type Certified, ClientAuthority, generateKey, keyToPem, PkiError, readText, spokenFingerprint } from '#pki';
 import { rightsOfRoles } from '../access/rights.js';
 import type { PortalFile } from '../artifacts/portal.js';
+import { portalFiles } from '../dir/layout.js';
 import { WizardError } from '../errors.js';
-import { portalFiles } from '../layout.js';
 import { root } from '../plan/plan.js';
+import { type Invitation, type IssuedCertificate, PortalRecords } from '../portal-records/invitations.js';
+import { findPerson } from '../portal-records/people.js';
+import { SealedClient, sealOf } from '../portal-records/sealed.js';
 import { hashTicket, isCode, isTicket, newTicket, noCode } from './codes.js';
 import { type Contact, contactOf } from './contact.js';
 import { accessWords, kitTexts } from './kit.js';
-import { type Invitation, type IssuedCertificate, PortalRecords } from './records.js';
-import { SealedClient, sealOf } from './sealed.js';
-import type { SignIn } from './sign-in.js';
-import { signedOut } from './sign-in-account.js';
-import { findPerson } from './sign-in-people.js';
+import { signedOut } from './sign-in/account.js';
+import type { SignIn } from './sign-in/sign-in.js';
 
 /** Certificates for one key within a day. */
 const renewalsMax = 10;
@@ -118,7 +118,7 @@ export class Portal {
     const contact = await contactOf(options.folder, settings);
     const portal = new Portal({ ...options, contact }, settings, await authoritiesIn(options.folder));
     if (settings.signIn === undefined) return portal;
-    const { SignIn } = await import('./sign-in.js');
+    const { SignIn } = await import('./sign-in/sign-in.js');
     const store = async (): Promise<SealedClient> => (await portal.#connection()).store;
     portal.signIn = await SignIn.open(settings, { ...options, store, url: contact.url });
     return portal;

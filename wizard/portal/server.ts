@@ -10,14 +10,14 @@ import * as z from 'zod';
 import { ClusterError } from '#cluster';
 import { PkiError, readText } from '#pki';
 import { publicFile } from '../artifacts/artifact.js';
+import { portalFiles } from '../dir/layout.js';
 import { WizardError } from '../errors.js';
-import { portalFiles } from '../layout.js';
 import { type Entry, tar } from '../program/tar.js';
 import { joinPage, pagePolicy, peoplePage, problemPage, startPage } from './pages.js';
 import type { Joined, Portal } from './portal.js';
 import { type Answer, json, type Log, page, type Request, type Routes, redirect, text } from './route.js';
 import { joinScript } from './script.js';
-import { signInRoutes } from './sign-in-routes.js';
+import { signInRoutes } from './sign-in/routes.js';
 
 // The portal's HTTPS server.
 

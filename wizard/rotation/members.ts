@@ -1,11 +1,11 @@
 import { setTimeout as delay } from 'node:timers/promises';
+import { pidOf } from '../dir/member-records.js';
 import { WizardError } from '../errors.js';
 import type { Member, Plan } from '../plan/plan.js';
 import { asRoot } from '../run/cluster-client.js';
 import { commandOf } from '../run/engine.js';
 import { untilHealthy } from '../run/health.js';
 import { startMember, stopMember } from '../run/member-process.js';
-import { pidOf } from '../run/member-records.js';
 
 /** Members reload changed files within a second, or later if the machine is busy. */
 const reloadWithinMs = 20_000;

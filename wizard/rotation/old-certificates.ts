@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { type Ledger, type LedgerEntry, type RevocationReason, renewRevocationList } from '#pki';
-import type { PassphraseSource } from '../authority.js';
-import { withAuthorityOf, withLedgerOf } from '../authority.js';
-import { nextPkiFolder, oldPkiFolder } from '../layout.js';
+import type { PassphraseSource } from '../dir/authority.js';
+import { withAuthorityOf, withLedgerOf } from '../dir/authority.js';
+import { nextPkiFolder, oldPkiFolder } from '../dir/layout.js';
 import { type Plan, usersOf } from '../plan/plan.js';
 
 /**

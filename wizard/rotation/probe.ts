@@ -1,6 +1,6 @@
 import { X509Certificate } from 'node:crypto';
-import { type Opener, withAuthorityOf } from '../authority.js';
 import { ask, type Credentials, shake } from '../certificates/verify/handshake.js';
+import { type Opener, withAuthorityOf } from '../dir/authority.js';
 import type { Member } from '../plan/plan.js';
 
 // Checks with temporary certificates whether a running member has loaded new CA certificates.

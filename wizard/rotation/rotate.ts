@@ -1,15 +1,15 @@
 import { join } from 'node:path';
 import { authorityState, createAuthority, openAuthority } from '#pki';
 import { apply } from '../apply/apply.js';
-import { aloneIn } from '../apply/lock.js';
 import { desiredArtifacts } from '../artifacts/desired.js';
-import type { PassphraseSource } from '../authority.js';
+import type { PassphraseSource } from '../dir/authority.js';
+import { droppedPkiFolder, nextPkiFolder, oldPkiFolder, pkiFolder, retiredFolder } from '../dir/layout.js';
+import { aloneIn } from '../dir/lock.js';
+import { exchange, move, settleExchange, stageOf } from '../dir/rotation-stage.js';
 import { WizardError } from '../errors.js';
-import { droppedPkiFolder, nextPkiFolder, oldPkiFolder, pkiFolder, retiredFolder } from '../layout.js';
 import { type Following, isDown, untilFollowed } from './members.js';
 import { carryRevocations } from './old-certificates.js';
 import { admits, presents, probeOf } from './probe.js';
-import { exchange, move, settleExchange, stageOf } from './stage.js';
 
 interface RotateOptions extends Following {
   readonly now: () => Date;

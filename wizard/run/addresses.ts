@@ -1,15 +1,15 @@
 import type { EtcdClient } from '#cluster';
 import { peerUrl } from '../artifacts/member-settings.js';
+import { isLeftBehind, knownAddress, pidOf, remember } from '../dir/member-records.js';
 import { WizardError } from '../errors.js';
-import { patiently } from '../members/live.js';
 import type { Member, Plan } from '../plan/plan.js';
 import type { UpOptions } from './checks.js';
 import { asRoot } from './cluster-client.js';
 import { commandOf } from './engine.js';
 import { untilHealthy } from './health.js';
+import { patiently } from './live-members.js';
 import { majorityOf } from './member-faults.js';
 import { type StartedMember, startMember, stopMember } from './member-process.js';
-import { isLeftBehind, knownAddress, pidOf, remember } from './member-records.js';
 import { probePort } from './ports.js';
 
 // Moves members whose address or ports were changed in the plan. A majority that can still be reached has to accept the change.

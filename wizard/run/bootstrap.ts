@@ -4,11 +4,11 @@ import { shellArgument } from '#templates';
 import { bringPasswords, differingPasswords } from '../access/passwords.js';
 import { fromStore, permissionOf, toStore } from '../access/rights.js';
 import { roleChange } from '../access/steps.js';
+import { kitFiles } from '../dir/layout.js';
 import { goesOn, WizardError } from '../errors.js';
-import { kitFiles } from '../layout.js';
 import { readPassword } from '../passwords.js';
 import { type Plan, type Role, root, type User, usersOf } from '../plan/plan.js';
-import { leaveToPlan } from '../portal/sign-in-people.js';
+import { leaveToPlan } from '../portal-records/people.js';
 
 /** First of all: auth can't be enabled without it, and every later step is taken as root. */
 const rootRole: Role = { name: root, permissions: [] };

@@ -3,9 +3,9 @@ import { EtcdClient } from '#cluster';
 import { readClientFiles } from '#pki';
 import { shellArgument } from '#templates';
 import { clientUrl } from '../artifacts/member-settings.js';
+import { kitFiles } from '../dir/layout.js';
+import { ownerHint } from '../dir/ownership.js';
 import { WizardError } from '../errors.js';
-import { kitFiles } from '../layout.js';
-import { ownerHint } from '../ownership.js';
 import { type Member, type Plan, root } from '../plan/plan.js';
 
 export const endpointOf = (member: Member): string => clientUrl(member);

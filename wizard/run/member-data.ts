@@ -3,7 +3,7 @@
 import { open, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isFolder, isTaken, listFolder } from '#pki';
-import { memberData } from '../layout.js';
+import { memberData } from '../dir/layout.js';
 import type { Engine, Member, Plan } from '../plan/plan.js';
 
 /** Of the member's log and store. */

@@ -1,10 +1,10 @@
 import { shellArgument } from '#templates';
-import { startTimeOf } from '../apply/process-identity.js';
+import { complaintOf, type LastWords, lastError, logPath } from '../dir/member-log.js';
+import { endOf, logStartOf, pidOf, wasMember } from '../dir/member-records.js';
+import { startTimeOf } from '../dir/process-identity.js';
 import { WizardError } from '../errors.js';
 import type { Member, Plan } from '../plan/plan.js';
 import { clusterOf, dataState } from './member-data.js';
-import { complaintOf, type LastWords, lastError, logPath } from './member-log.js';
-import { endOf, logStartOf, pidOf, wasMember } from './member-records.js';
 
 /** Why a member is unavailable. */
 export interface MemberFault {

@@ -3,12 +3,12 @@ import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { makeFolder } from '#pki';
+import { runFolder } from '../dir/layout.js';
+import { lastWords, logPath } from '../dir/member-log.js';
+import { forgetPid, pidsToActOn, pidToActOn, recordedNames, recordPid } from '../dir/member-records.js';
+import { foreignOwner, giveTo, type Owner } from '../dir/ownership.js';
 import { WizardError } from '../errors.js';
-import { runFolder } from '../layout.js';
-import { foreignOwner, giveTo, type Owner } from '../ownership.js';
 import type { Command } from './engine.js';
-import { lastWords, logPath } from './member-log.js';
-import { forgetPid, pidsToActOn, pidToActOn, recordedNames, recordPid } from './member-records.js';
 
 /** A member's process that this one started, and which outlives it unless it is stopped. */
 export interface StartedMember {

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { readTextIfPresent, replaceFile } from '#pki';
 import { desiredArtifacts } from '../artifacts/desired.js';
 import { mapAtOnce } from '../at-once.js';
-import { kitFiles } from '../layout.js';
+import { kitFiles } from '../dir/layout.js';
 import { type Plan, root } from '../plan/plan.js';
 
 /** Files that differ from the plan only because DIR was moved: they name the folder that it was before. */

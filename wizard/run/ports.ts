@@ -2,10 +2,10 @@ import { existsSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { dirname, join } from 'node:path';
 import { shellArgument } from '#templates';
-import { variableOf } from '../apply/process-identity.js';
-import { planFile } from '../layout.js';
+import { planFile } from '../dir/layout.js';
+import { variableOf } from '../dir/process-identity.js';
+import type { Finding } from '../finding.js';
 import { isAddress } from '../plan/address.js';
-import type { Finding } from '../plan/finding.js';
 import { localPorts, type Member, type Plan } from '../plan/plan.js';
 
 // Whether ports of this machine are free for its members. Checked before anything is written.

@@ -2,8 +2,9 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { ClusterError, type EtcdClient } from '#cluster';
 import { bringPasswords, differingPasswords } from '../access/passwords.js';
+import { runFolder } from '../dir/layout.js';
+import { pidOf } from '../dir/member-records.js';
 import { WizardError } from '../errors.js';
-import { runFolder } from '../layout.js';
 import type { Member } from '../plan/plan.js';
 import { updatePeerUrls } from './addresses.js';
 import { bootstrap } from './bootstrap.js';
@@ -12,7 +13,6 @@ import { asRoot } from './cluster-client.js';
 import { attemptMs, obstacleOf } from './health.js';
 import { faultOfError, faultsOf, type MemberFault, majorityOf, tooFew } from './member-faults.js';
 import type { StartedMember } from './member-process.js';
-import { pidOf } from './member-records.js';
 
 /**
  * Waits until started members respond, and applies users and roles where that is still to be done.

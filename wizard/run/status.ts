@@ -4,11 +4,11 @@ import { authorityFiles, daysLeft, inspectKeyPair, PkiError, readCertificate, re
 import { serialsOn } from '../artifacts/reference.js';
 import { mapAtOnce } from '../at-once.js';
 import { plannedCertificates } from '../certificates/planned.js';
-import { pkiFolder } from '../layout.js';
+import { pkiFolder } from '../dir/layout.js';
+import { pidOf } from '../dir/member-records.js';
 import type { Member, Plan } from '../plan/plan.js';
 import { asRoot, endpointOf } from './cluster-client.js';
 import { type Ending, endingOf, endingTexts, faultsOfSilent, upLine } from './member-faults.js';
-import { pidOf } from './member-records.js';
 
 export interface MemberReport {
   readonly name: string;

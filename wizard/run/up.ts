@@ -1,5 +1,6 @@
 import { shellArgument } from '#templates';
-import { aloneIn } from '../apply/lock.js';
+import { aloneIn } from '../dir/lock.js';
+import { pidOf, pidsToActOn, rememberAll, wasMember } from '../dir/member-records.js';
 import { WizardError } from '../errors.js';
 import type { Member, Plan } from '../plan/plan.js';
 import { moveMembers, presentPlan } from './addresses.js';
@@ -7,7 +8,6 @@ import { checkFiles, checkLocal, startFaults, type UpOptions } from './checks.js
 import { commandOf } from './engine.js';
 import type { MemberFault } from './member-faults.js';
 import { type StartedMember, startMember, stopMembers } from './member-process.js';
-import { pidOf, pidsToActOn, rememberAll, wasMember } from './member-records.js';
 import { updateOwnPaths } from './own-paths.js';
 
 export interface Up {

@@ -5,11 +5,11 @@ import { accessOf, withPeople } from '../access/access.js';
 import { readAccess } from '../access/live.js';
 import { planAccess } from '../access/plan-access.js';
 import { rightsOfRoles } from '../access/rights.js';
+import { tryRefused } from '../access/try-kit.js';
+import { kitFiles } from '../dir/layout.js';
 import { WizardError } from '../errors.js';
-import { kitFiles } from '../layout.js';
 import { type Plan, root } from '../plan/plan.js';
 import { printable } from '../shown.js';
-import { tryRefused } from '../users/try-kit.js';
 import { endpointOf } from './cluster-client.js';
 
 const patienceMs = 5_000;

@@ -1,13 +1,13 @@
 import { X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
 import { authorityState, type Certificate, keyFingerprint, type Ledger, type LedgerEntry, renewalTime } from '#pki';
-import { aloneIn } from '../apply/lock.js';
-import { withLedgerOf } from '../authority.js';
 import { nameOf } from '../certificates/find.js';
 import { dueOf, type Held, heldCertificates } from '../certificates/renew/held.js';
 import { renew } from '../certificates/renew/renew.js';
+import { withLedgerOf } from '../dir/authority.js';
+import { pkiFolder } from '../dir/layout.js';
+import { aloneIn } from '../dir/lock.js';
 import { WizardError } from '../errors.js';
-import { pkiFolder } from '../layout.js';
 import type { Plan } from '../plan/plan.js';
 import { keepPortal } from './portal.js';
 import type { Job, Task } from './task.js';

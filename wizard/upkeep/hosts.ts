@@ -4,8 +4,8 @@ import { shellArgument } from '#templates';
 import { outstandingSteps } from '../apply/apply.js';
 import { shake } from '../certificates/verify/handshake.js';
 import { awaitingDeploy } from '../deploy/deployed.js';
+import { memberFiles, memberFolder, memberTree } from '../dir/layout.js';
 import { exitCodes, WizardError } from '../errors.js';
-import { memberFiles, memberFolder, memberTree } from '../layout.js';
 import type { Member } from '../plan/plan.js';
 import type { Job, Task } from './task.js';
 

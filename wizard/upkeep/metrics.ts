@@ -1,9 +1,9 @@
 import { Gauge, Registry } from 'prom-client';
 import { renewalTime } from '#pki';
 import type { Held } from '../certificates/renew/held.js';
+import { lateTasks } from '../dir/upkeep-record.js';
 import type { Plan } from '../plan/plan.js';
 import { savedBackups } from './backups.js';
-import { lateTasks } from './record.js';
 
 /** Metrics for the textfile collector of Prometheus' node exporter, beside those of certificates. */
 export async function upkeepMetrics(plan: Plan, dir: string, now: Date): Promise<string> {

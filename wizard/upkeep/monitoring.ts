@@ -11,16 +11,16 @@ import {
   shellArgument,
 } from '#templates';
 import { clientUrl, unitName } from '../artifacts/member-settings.js';
-import { openAuthorityOf } from '../authority.js';
 import type { ExportedFile } from '../certificates/export/formats.js';
 import { writeExport } from '../certificates/export/formats.js';
 import { issueOne } from '../certificates/issue-one.js';
 import { type Held, heldCertificates } from '../certificates/renew/held.js';
 import { renew } from '../certificates/renew/renew.js';
 import { parseSingleRequest } from '../certificates/single-request.js';
+import { openAuthorityOf } from '../dir/authority.js';
+import { issuedFolder, kitFiles } from '../dir/layout.js';
+import { forOwner } from '../dir/ownership.js';
 import { WizardError } from '../errors.js';
-import { issuedFolder, kitFiles } from '../layout.js';
-import { forOwner } from '../ownership.js';
 import { urlHost } from '../plan/address.js';
 import { backupsOf, type Plan, root } from '../plan/plan.js';
 import { upLine } from '../run/member-faults.js';

@@ -2,7 +2,7 @@ import { handlerOf } from '../artifacts/kinds.js';
 import { portalArtifacts } from '../artifacts/portal.js';
 import { readReference } from '../artifacts/reference.js';
 import { RunContext } from '../artifacts/run-context.js';
-import { matchPortal } from '../portal/people.js';
+import { matchPortal } from '../portal-records/administration.js';
 import type { Job } from './task.js';
 
 /** Renews the CA of the portal, which reads it again by itself, and enters what it has issued into the ledger. */

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { authorityFiles, isTaken, type ListState, readCertificate, renewalTime } from '#pki';
-import { withLedgerOf } from '../authority.js';
 import { inspectCopies, withList } from '../certificates/revoking.js';
-import { pkiFolder } from '../layout.js';
+import { withLedgerOf } from '../dir/authority.js';
+import { pkiFolder } from '../dir/layout.js';
 import type { Task } from './task.js';
 
 /** Signs a new revocation list before the present one expires, and updates the members' copies. */

@@ -1,8 +1,8 @@
+import { type Result, type Results, readResults, writeResults } from '../dir/upkeep-record.js';
 import type { Plan } from '../plan/plan.js';
 import { saveBackup } from './backups.js';
 import { renewCertificates } from './certificates.js';
 import { bringToHosts } from './hosts.js';
-import { type Result, type Results, readResults, writeResults } from './record.js';
 import { renewRevocations } from './revocations.js';
 import { compact, defragment } from './store.js';
 import { type Job, type Task, type TaskContext, type TaskName, taskNames } from './task.js';

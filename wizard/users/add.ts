@@ -1,7 +1,7 @@
 import { ClusterError, within } from '#cluster';
 import type { LedgerEntry } from '#pki';
-import { aloneIn } from '../apply/lock.js';
-import { editPlan, type PlanEdit } from '../apply/plan-store.js';
+import { aloneIn } from '../dir/lock.js';
+import { editPlan, type PlanEdit } from '../dir/plan-store.js';
 import { WizardError } from '../errors.js';
 import { withUser } from '../plan/edit-text.js';
 import { type Plan, root, type User, usersOf } from '../plan/plan.js';

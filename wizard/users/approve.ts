@@ -18,10 +18,10 @@ import {
   subjectValues,
   writeNew,
 } from '#pki';
-import { aloneIn } from '../apply/lock.js';
-import { editPlan, type PlanEdit, tryEdit } from '../apply/plan-store.js';
 import { publicFile } from '../artifacts/artifact.js';
-import { kitFiles, kitFolder, pkiFolder } from '../layout.js';
+import { kitFiles, kitFolder, pkiFolder } from '../dir/layout.js';
+import { aloneIn } from '../dir/lock.js';
+import { editPlan, type PlanEdit, tryEdit } from '../dir/plan-store.js';
 import { type Plan, type User, usersOf } from '../plan/plan.js';
 import { userNameRule } from '../plan/rules.js';
 import { printable, quoted } from '../shown.js';

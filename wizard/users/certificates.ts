@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { type Ledger, type LedgerEntry, profileOf, readCertificates, stateOf } from '#pki';
-import { withLedgerOf } from '../authority.js';
-import { kitFiles } from '../layout.js';
+import { withLedgerOf } from '../dir/authority.js';
+import { kitFiles } from '../dir/layout.js';
 import type { Plan } from '../plan/plan.js';
 import { findProfile } from '../plan/profiles.js';
 

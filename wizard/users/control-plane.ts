@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { placeFiles, readText } from '#pki';
 import { type KubeadmVersion, kubeadmConfiguration } from '#templates';
 import { clientUrl } from '../artifacts/member-settings.js';
-import { kitFiles } from '../layout.js';
+import { kitFiles } from '../dir/layout.js';
 import { root } from '../plan/plan.js';
 import { apiServer } from '../run/cluster-client.js';
 import { type AddedUser, type AddOptions, addUsers } from './add.js';

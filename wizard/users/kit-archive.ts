@@ -4,8 +4,8 @@ import { Decrypter, Encrypter } from 'age-encryption';
 import * as z from 'zod';
 import { readTextIfPresent, writeNew } from '#pki';
 import { privateFile } from '../artifacts/artifact.js';
+import { kitFiles } from '../dir/layout.js';
 import { WizardError } from '../errors.js';
-import { kitFiles } from '../layout.js';
 import { generatePassword } from '../passwords.js';
 import { userNameRule } from '../plan/rules.js';
 

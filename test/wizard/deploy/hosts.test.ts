@@ -5,7 +5,7 @@ import { type Facts, hostTasks, isNothing, parseFacts, type Wanted } from '../..
 import { hostFindings } from '../../../wizard/deploy/fitness.js';
 import { Connections } from '../../../wizard/deploy/ssh.js';
 import { survey } from '../../../wizard/deploy/survey.js';
-import { memberTree } from '../../../wizard/layout.js';
+import { memberTree } from '../../../wizard/dir/layout.js';
 import { defaultPlan, type Member, type Plan } from '../../../wizard/plan/plan.js';
 import { temporaryFolder } from '../../certificates.js';
 

@@ -1,7 +1,7 @@
 import test from 'ava';
 import { WizardError } from '../../../wizard/errors.js';
+import { planFindingText } from '../../../wizard/finding.js';
 import { withUser } from '../../../wizard/plan/edit-text.js';
-import { planFindingText } from '../../../wizard/plan/finding.js';
 import { parsePlan, parsePlanText } from '../../../wizard/plan/parse.js';
 import { defaultPlan, usersOf } from '../../../wizard/plan/plan.js';
 import { printPlan } from '../../../wizard/plan/print.js';

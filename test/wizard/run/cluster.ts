@@ -5,7 +5,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { ExecutionContext } from 'ava';
 import { EtcdClient } from '#cluster';
 import { apply } from '../../../wizard/apply/apply.js';
-import { mayBeAlive } from '../../../wizard/apply/process-identity.js';
+import { mayBeAlive } from '../../../wizard/dir/process-identity.js';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
 import { down } from '../../../wizard/run/member-process.js';
 import { freePort } from '../../ports.js';

@@ -1,6 +1,6 @@
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import test from 'ava';
-import { variableOf } from '../../../wizard/apply/process-identity.js';
+import { variableOf } from '../../../wizard/dir/process-identity.js';
 import { down } from '../../../wizard/run/member-process.js';
 import { quorate } from '../cli/commands/quorate.js';
 import { appliedCluster, eventually, isAlive, type TestCluster } from './cluster.js';

@@ -5,7 +5,7 @@ import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import test from 'ava';
-import { identityOf, mayBeAlive } from '../../../wizard/apply/process-identity.js';
+import { identityOf, mayBeAlive } from '../../../wizard/dir/process-identity.js';
 import { down } from '../../../wizard/run/member-process.js';
 import { main, quorate } from '../cli/commands/quorate.js';
 import { appliedCluster, eventually, isAlive, plannedCluster, type TestCluster } from './cluster.js';

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { planFindingText } from '../../../wizard/plan/finding.js';
+import { planFindingText } from '../../../wizard/finding.js';
 import { parsePlan, parsePlanText } from '../../../wizard/plan/parse.js';
 import { backupsOf, defaultPlan } from '../../../wizard/plan/plan.js';
 import { printPlan } from '../../../wizard/plan/print.js';

@@ -1,10 +1,10 @@
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import test from 'ava';
-import { noPassphrases, withLedgerOf } from '../../../wizard/authority.js';
 import { heldCertificates } from '../../../wizard/certificates/renew/held.js';
 import { withList } from '../../../wizard/certificates/revoking.js';
 import type { Context } from '../../../wizard/cli/commands/command.js';
+import { noPassphrases, withLedgerOf } from '../../../wizard/dir/authority.js';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
 import { renewCertificates } from '../../../wizard/upkeep/certificates.js';
 import { renewRevocations } from '../../../wizard/upkeep/revocations.js';

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { makeFolder, modeOf, PkiError, readBytes, readTextIfPresent, replaceFile, setMode, writeNew } from '#pki';
-import { revocationListSizeMax } from '../../layout.js';
+import { revocationListSizeMax } from '../../dir/layout.js';
+import { revocationsOf } from '../../dir/rotation-stage.js';
 import { generatePassword } from '../../passwords.js';
-import { revocationsOf } from '../../rotation/stage.js';
 import { type Kind, phases, privateFile, publicFile } from '../artifact.js';
 import { digestIfPresent } from '../reference.js';
 import { textDiff } from '../text-diff.js';

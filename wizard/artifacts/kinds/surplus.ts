@@ -1,7 +1,7 @@
 import { rename } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { isTaken, makeFolder } from '#pki';
-import { retired } from '../../layout.js';
+import { retired } from '../../dir/layout.js';
 import { type Kind, phases } from '../artifact.js';
 
 /** A file or folder that only an earlier plan needed. */

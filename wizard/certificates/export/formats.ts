@@ -4,8 +4,8 @@ import { realpath } from 'node:fs/promises';
 import { basename, dirname, join, resolve, sep } from 'node:path';
 import { anchorsOf, type Bundle, makePkcs12, makeTruststore, placeFiles } from '#pki';
 import { tlsSecret } from '#templates';
+import { pkiFolder } from '../../dir/layout.js';
 import { WizardError } from '../../errors.js';
-import { pkiFolder } from '../../layout.js';
 
 export const exportFormats = ['pem', 'fullchain', 'combined', 'pkcs12', 'truststore', 'k8s-secret', 'kubeadm'] as const;
 export type ExportFormat = (typeof exportFormats)[number];

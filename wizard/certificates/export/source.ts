@@ -2,9 +2,9 @@
 
 import { basename, dirname, extname, join, resolve } from 'node:path';
 import { authorityFiles, type Bundle, type BundlePaths, isTaken, profiles, readBundle } from '#pki';
+import { issuedFolder, pkiFolder } from '../../dir/layout.js';
 import { WizardError } from '../../errors.js';
-import { issuedFolder, pkiFolder } from '../../layout.js';
-import { nearest } from '../../plan/nearest.js';
+import { nearest } from '../../nearest.js';
 import { type Plan, usersOf } from '../../plan/plan.js';
 import { plannedCertificates } from '../planned.js';
 import { type ExportedFile, type KubeadmUse, kubeadmFiles } from './formats.js';

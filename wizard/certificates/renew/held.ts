@@ -16,10 +16,10 @@ import {
 import { desiredArtifacts } from '../../artifacts/desired.js';
 import type { CertificateArtifact, KeyPairArtifact } from '../../artifacts/kinds/certificate.js';
 import { mapAtOnce } from '../../at-once.js';
-import { withLedgerOf } from '../../authority.js';
+import { withLedgerOf } from '../../dir/authority.js';
+import { issuedFolder, pkiFolder } from '../../dir/layout.js';
 import { WizardError } from '../../errors.js';
-import { issuedFolder, pkiFolder } from '../../layout.js';
-import { nearest } from '../../plan/nearest.js';
+import { nearest } from '../../nearest.js';
 import type { Plan } from '../../plan/plan.js';
 import { findProfile } from '../../plan/profiles.js';
 import { plannedCertificates } from '../planned.js';

@@ -1,9 +1,9 @@
 import { join } from 'node:path';
 import { replaceKeyPair } from '#pki';
-import { takeLock } from '../../apply/lock.js';
 import type { KeyPairArtifact } from '../../artifacts/kinds/certificate.js';
 import { handlerOf } from '../../artifacts/kinds.js';
 import { RunContext } from '../../artifacts/run-context.js';
+import { takeLock } from '../../dir/lock.js';
 import { WizardError } from '../../errors.js';
 import type { Session } from '../../session.js';
 import type { Held } from './held.js';

@@ -13,7 +13,7 @@ import {
 } from '#pki';
 import { memberNames } from '../../artifacts/members.js';
 import { mapAtOnce } from '../../at-once.js';
-import { pkiFolder } from '../../layout.js';
+import { pkiFolder } from '../../dir/layout.js';
 import type { Plan } from '../../plan/plan.js';
 import { type OtherFiles, sourceAt } from '../export/source.js';
 import { plannedCertificates } from '../planned.js';

@@ -14,7 +14,7 @@ import {
 } from '#pki';
 import { shellArgument } from '#templates';
 import { mapAtOnce } from '../../at-once.js';
-import { pkiFolder } from '../../layout.js';
+import { pkiFolder } from '../../dir/layout.js';
 import type { Plan } from '../../plan/plan.js';
 import { inspectCopies } from '../revoking.js';
 import { authorityPaths, type Subject, trustPaths } from './subject.js';

@@ -3,8 +3,8 @@
 import { join } from 'node:path';
 import { type Ledger, openLedger, PkiError, type Register, readCertificates, readTextIfPresent } from '#pki';
 import { mapAtOnce } from '../../at-once.js';
+import { pkiFolder } from '../../dir/layout.js';
 import { WizardError } from '../../errors.js';
-import { pkiFolder } from '../../layout.js';
 import { isLoopback } from '../../plan/address.js';
 import type { Member, Plan } from '../../plan/plan.js';
 import type { Session } from '../../session.js';

@@ -1,12 +1,12 @@
 import { join } from 'node:path';
-import { accessDrift, driftOf, isDrifted, type Live, liveAccess } from '../../access/drift.js';
 import { bringPasswords } from '../../access/passwords.js';
 import { type ApplyOptions, apply as applyPlan, outstanding, type Step } from '../../apply/apply.js';
 import { handlerOf, titleOf } from '../../artifacts/kinds.js';
 import { isDeployed } from '../../deploy/deployed.js';
+import { pkiFolder } from '../../dir/layout.js';
 import { type ExitCode, exitCodes } from '../../errors.js';
-import { pkiFolder } from '../../layout.js';
 import type { Plan } from '../../plan/plan.js';
+import { accessDrift, driftOf, isDrifted, type Live, liveAccess } from '../../run/access-drift.js';
 import { asRoot } from '../../run/cluster-client.js';
 import { counted } from '../../shown.js';
 import type { Style, Terminal } from '../terminal.js';

@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import type { PassphraseSource } from '../../authority.js';
+import type { PassphraseSource } from '../../dir/authority.js';
 import type { ExitCode } from '../../errors.js';
 import { passphraseVariable, passwordVariable } from '../given-secrets.js';
 import { plainVariable, type Terminal } from '../terminal.js';

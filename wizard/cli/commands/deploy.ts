@@ -1,6 +1,5 @@
 import { resolve } from 'node:path';
 import { makeFolder } from '#pki';
-import { adoptedMembers } from '../../adopt/record.js';
 import { outstandingSteps } from '../../apply/apply.js';
 import { hostDataFolder } from '../../artifacts/member-settings.js';
 import { deploy as bring, chosenMembers, programFor } from '../../deploy/deploy.js';
@@ -9,6 +8,7 @@ import { writeInstaller } from '../../deploy/installer.js';
 import { removeFromHosts } from '../../deploy/remove.js';
 import type { Target } from '../../deploy/survey.js';
 import { verifyWrites } from '../../deploy/verify-writes.js';
+import { adoptedMembers } from '../../dir/adopted-record.js';
 import { WizardError } from '../../errors.js';
 import type { Member, Plan } from '../../plan/plan.js';
 import { asRoot } from '../../run/cluster-client.js';

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { shellArgument } from '#templates';
 import { unitName } from '../../artifacts/member-settings.js';
-import { kitFiles, memberTree } from '../../layout.js';
+import { kitFiles, memberTree } from '../../dir/layout.js';
 import { urlHost } from '../../plan/address.js';
 import { type Member, type Plan, root, usersOf } from '../../plan/plan.js';
 import { findInPath } from '../../run/engine.js';
@@ -44,7 +44,7 @@ export async function sayUpkeep(
 ): Promise<void> {
   if (started.length < plan.members.length) return;
   const [{ readResults }, { hasTimer }] = await Promise.all([
-    import('../../upkeep/record.js'),
+    import('../../dir/upkeep-record.js'),
     import('../../upkeep/timer.js'),
   ]);
   if (Object.keys(await readResults(dir)).length > 0 || (await hasTimer(plan, dir))) return;

@@ -1,8 +1,8 @@
 import { dirname, join } from 'node:path';
 import { isTaken, modeOf, readTextIfPresent } from '#pki';
 import { shellArgument } from '#templates';
+import { planFile } from '../../dir/layout.js';
 import { WizardError } from '../../errors.js';
-import { planFile } from '../../layout.js';
 import { parsePlanText } from '../../plan/parse.js';
 import type { Plan } from '../../plan/plan.js';
 import { sayFinding } from '../report.js';

@@ -3,14 +3,14 @@ import { shellArgument } from '#templates';
 import { accessOf } from '../../access/access.js';
 import { accessMatrix } from '../../access/matrix.js';
 import { privateFile } from '../../artifacts/artifact.js';
+import { isLeftBehind } from '../../dir/member-records.js';
+import { lateTasks } from '../../dir/upkeep-record.js';
 import { type ExitCode, exitCodes } from '../../errors.js';
 import type { Plan } from '../../plan/plan.js';
 import { findInPath } from '../../run/engine.js';
 import { upLine } from '../../run/member-faults.js';
-import { isLeftBehind } from '../../run/member-records.js';
 import { type CertificateReport, isDue, type MemberReport, type StatusReport, statusOf } from '../../run/status.js';
 import { inMegabytes } from '../../shown.js';
-import { lateTasks } from '../../upkeep/record.js';
 import { program } from '../../version.js';
 import { writeOutput } from '../output.js';
 import type { Terminal } from '../terminal.js';
@@ -99,7 +99,7 @@ async function writePage(
   file: string,
 ): Promise<void> {
   const [{ liveAccess }, { statusPage }] = await Promise.all([
-    import('../../access/drift.js'),
+    import('../../run/access-drift.js'),
     import('../../pages/status-page.js'),
   ]);
   const live = await liveAccess(plan, dir, signal);

@@ -1,8 +1,8 @@
+import { recordedNames } from '../../dir/member-records.js';
 import { type ExitCode, exitCodes } from '../../errors.js';
 import type { Plan } from '../../plan/plan.js';
 import type { MemberFault } from '../../run/member-faults.js';
 import { type StartedMember, stopMembers, down as takeDown } from '../../run/member-process.js';
-import { recordedNames } from '../../run/member-records.js';
 import { up as startMembers } from '../../run/up.js';
 import { report } from '../report.js';
 import type { Context, Given } from './command.js';

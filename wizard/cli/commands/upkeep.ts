@@ -4,11 +4,11 @@ import { join } from 'node:path';
 import { ClusterError } from '#cluster';
 import { authorityState, openAuthority, PkiError } from '#pki';
 import { shellArgument } from '#templates';
+import { pkiFolder } from '../../dir/layout.js';
+import { forgetResults, lateTasks, type Result, type Results, readResults } from '../../dir/upkeep-record.js';
 import { type ExitCode, exitCodes, WizardError } from '../../errors.js';
-import { pkiFolder } from '../../layout.js';
 import type { Plan } from '../../plan/plan.js';
 import { hintOf } from '../../store-hints.js';
-import { forgetResults, lateTasks, type Result, type Results, readResults } from '../../upkeep/record.js';
 import {
   cronLine,
   hasSystemd,

@@ -1,6 +1,6 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { kitsFolder, membersFolder } from '../../layout.js';
+import { kitsFolder, membersFolder } from '../../dir/layout.js';
 import { keyTypes } from '../../plan/values.js';
 import { shells } from '../../shell-completion.js';
 import { commands, groups } from '../commands/catalogue.js';

@@ -1,5 +1,5 @@
 import { WizardError } from '../../errors.js';
-import type { Finding } from '../../plan/finding.js';
+import type { Finding } from '../../finding.js';
 import { parsePlan, type ReadPlan } from '../../plan/parse.js';
 import { defaultPki, planVersion } from '../../plan/values.js';
 import { parseMemberLine } from './member-line.js';

@@ -1,6 +1,6 @@
 import type { select } from '@inquirer/prompts';
 import { WizardError } from '../../errors.js';
-import type { Finding } from '../../plan/finding.js';
+import type { Finding } from '../../finding.js';
 import { questionColumns, wrapQuestion } from '../wrap.js';
 import { askPlainly, InputEnded, isPlain, objectionText } from './plain.js';
 import { type Answer, back, type ChoiceQuestion, hasNumericLabels, type Prompter, type Question } from './question.js';

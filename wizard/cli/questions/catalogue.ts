@@ -1,5 +1,5 @@
+import type { Finding } from '../../finding.js';
 import { passwordFinding } from '../../passwords.js';
-import type { Finding } from '../../plan/finding.js';
 import { defaultPlan, root } from '../../plan/plan.js';
 import { freePorts, portFinding } from '../../run/ports.js';
 import { quoted } from '../../shown.js';

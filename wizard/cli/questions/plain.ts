@@ -1,5 +1,5 @@
 import { createInterface } from 'node:readline';
-import type { Finding } from '../../plan/finding.js';
+import type { Finding } from '../../finding.js';
 import { quoted } from '../../shown.js';
 import { plainVariable } from '../terminal.js';
 import { wrapQuestion } from '../wrap.js';

@@ -1,4 +1,4 @@
-import type { Finding } from '../../plan/finding.js';
+import type { Finding } from '../../finding.js';
 
 // A question as data: ask.ts puts it to a person, tests and answers files need no terminal.
 

@@ -5,8 +5,8 @@ import { accessMatrix, explain as explainAccess } from '../../../access/matrix.j
 import { rightsLines } from '../../../access/words.js';
 import { publicFile } from '../../../artifacts/artifact.js';
 import { type ExitCode, exitCodes, WizardError } from '../../../errors.js';
+import { nearest } from '../../../nearest.js';
 import { matrixPage } from '../../../pages/status-page.js';
-import { nearest } from '../../../plan/nearest.js';
 import { prefixEnd } from '../../../plan/permissions.js';
 import { counted, printable, quoted } from '../../../shown.js';
 import { usage } from '../../../usage.js';

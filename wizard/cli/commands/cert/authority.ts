@@ -14,16 +14,16 @@ import {
   readCertificates,
   requestAuthority,
 } from '#pki';
-import { aloneIn } from '../../../apply/lock.js';
 import { authorityOf } from '../../../artifacts/desired.js';
-import { openAuthorityOf } from '../../../authority.js';
 import { isDeployed } from '../../../deploy/deployed.js';
+import { openAuthorityOf } from '../../../dir/authority.js';
+import { pkiFolder } from '../../../dir/layout.js';
+import { aloneIn } from '../../../dir/lock.js';
+import { type Stage, stageOf } from '../../../dir/rotation-stage.js';
 import { type ExitCode, exitCodes, WizardError } from '../../../errors.js';
-import { pkiFolder } from '../../../layout.js';
 import { type Plan, usersOf } from '../../../plan/plan.js';
 import { outsidePlan } from '../../../rotation/old-certificates.js';
 import { rotate } from '../../../rotation/rotate.js';
-import { type Stage, stageOf } from '../../../rotation/stage.js';
 import { printable } from '../../../shown.js';
 import { usage } from '../../../usage.js';
 import { newPassphraseVariable } from '../../given-secrets.js';

@@ -1,13 +1,13 @@
 import { join } from 'node:path';
 import { daysLeft, profileName, renewalTime, replaceFile } from '#pki';
-import { openAuthorityOf } from '../../../authority.js';
 import { issueOne } from '../../../certificates/issue-one.js';
 import { choose, dueOf, type Held, listCertificates, readCertificates } from '../../../certificates/renew/held.js';
 import { renew as renewAll } from '../../../certificates/renew/renew.js';
 import { parseSingleRequest } from '../../../certificates/single-request.js';
+import { openAuthorityOf } from '../../../dir/authority.js';
+import { issuedFolder, membersFolder } from '../../../dir/layout.js';
+import { forOwner } from '../../../dir/ownership.js';
 import { type ExitCode, exitCodes } from '../../../errors.js';
-import { issuedFolder, membersFolder } from '../../../layout.js';
-import { forOwner } from '../../../ownership.js';
 import type { Plan } from '../../../plan/plan.js';
 import { certificateDaysRule } from '../../../plan/rules.js';
 import { counted } from '../../../shown.js';

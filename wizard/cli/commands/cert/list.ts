@@ -8,10 +8,10 @@ import {
   type Reservation,
   stateOf,
 } from '#pki';
-import { withLedgerOf } from '../../../authority.js';
 import { findEntries, nameOf } from '../../../certificates/find.js';
-import type { Finding } from '../../../plan/finding.js';
-import { matchPortalOf } from '../../../portal/people.js';
+import { withLedgerOf } from '../../../dir/authority.js';
+import type { Finding } from '../../../finding.js';
+import { matchPortalOf } from '../../../portal-records/administration.js';
 import { counted } from '../../../shown.js';
 import { noSuch, usageOf } from '../../../usage.js';
 import type { Cell, Terminal } from '../../terminal.js';

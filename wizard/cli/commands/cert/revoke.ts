@@ -8,12 +8,12 @@ import {
   revocationReasons,
   stateOf,
 } from '#pki';
-import { withLedgerOf } from '../../../authority.js';
 import { nameOf } from '../../../certificates/find.js';
 import { chooseEntries, inspectCopies, type RevocationCopy, withList } from '../../../certificates/revoking.js';
-import { hostRevocations, kitFiles, memberFiles, memberFolder } from '../../../layout.js';
+import { withLedgerOf } from '../../../dir/authority.js';
+import { hostRevocations, kitFiles, memberFiles, memberFolder } from '../../../dir/layout.js';
 import { type Plan, usersOf } from '../../../plan/plan.js';
-import { matchPortal } from '../../../portal/people.js';
+import { matchPortal } from '../../../portal-records/administration.js';
 import { counted } from '../../../shown.js';
 import { noSuch, numberObjection, usage, usageOf } from '../../../usage.js';
 import { type Context, type Given, listOf } from '../command.js';

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { operator } from '#pki';
-import { portalFolder } from '../../../layout.js';
+import { portalFolder } from '../../../dir/layout.js';
 import { contactOf, linkTo } from '../../../portal/contact.js';
 import { addPortal, checkInvited, invite as inviteUser, linkLife } from '../../../portal/invite.js';
 import { curlOptions } from '../../../portal/script.js';

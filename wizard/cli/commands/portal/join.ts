@@ -1,7 +1,7 @@
 import { join as joinPath, resolve } from 'node:path';
 import { partsOfLink, type Target, targetOf } from '../../../portal/contact.js';
 import { enter, joinCluster } from '../../../portal/join.js';
-import { signIn } from '../../../portal/sign-in-terminal.js';
+import { signIn } from '../../../portal/sign-in/terminal.js';
 import { printable, quoted } from '../../../shown.js';
 import { usage } from '../../../usage.js';
 import { findKit, settleKit } from '../../../users/kit-folder.js';

@@ -3,8 +3,8 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { setFlagsFromString } from 'node:v8';
+import { portalFolder } from '../../../dir/layout.js';
 import { exitCodes } from '../../../errors.js';
-import { portalFolder } from '../../../layout.js';
 import { type Context, type Given, pathOf, textOf } from '../command.js';
 import { endSignal, untilAborted } from '../end-signal.js';
 

@@ -1,14 +1,14 @@
 import { basename, join, resolve } from 'node:path';
 import { isFolder, isTaken, keyTypes, makeFolder, readBytes, writeNew } from '#pki';
 import { shellArgument } from '#templates';
+import { tryKit } from '../../../access/try-kit.js';
 import { privateFile, publicFile } from '../../../artifacts/artifact.js';
+import { kitFolder } from '../../../dir/layout.js';
 import { type ExitCode, exitCodes } from '../../../errors.js';
-import { kitFolder } from '../../../layout.js';
 import { quoted } from '../../../shown.js';
 import { usage } from '../../../usage.js';
 import { findKit, settleKit } from '../../../users/kit-folder.js';
 import { requestAccess } from '../../../users/request.js';
-import { tryKit } from '../../../users/try-kit.js';
 import { readSecret } from '../../secret-input.js';
 import { type Context, type Given, pathOf, textOf } from '../command.js';
 import { openStore } from '../store-connection.js';

@@ -1,11 +1,11 @@
 import { daysLeft, stateOf } from '#pki';
 import { accessOf, userRights } from '../../../access/access.js';
-import { liveAccess } from '../../../access/drift.js';
 import { rightsLines } from '../../../access/words.js';
-import { withLedgerOf } from '../../../authority.js';
+import { withLedgerOf } from '../../../dir/authority.js';
 import { type Plan, usersOf } from '../../../plan/plan.js';
-import { matchPortal, signedInPeople } from '../../../portal/people.js';
-import type { KnownInvitation } from '../../../portal/records.js';
+import { matchPortal, signedInPeople } from '../../../portal-records/administration.js';
+import type { KnownInvitation } from '../../../portal-records/invitations.js';
+import { liveAccess } from '../../../run/access-drift.js';
 import { counted, printable } from '../../../shown.js';
 import { usage } from '../../../usage.js';
 import { userOf } from '../../../users/add.js';

@@ -1,6 +1,6 @@
 import { keyText, type LeaseInfo } from '#cluster';
 import { keyWords } from '../../../access/words.js';
-import { withLedgerOf } from '../../../authority.js';
+import { withLedgerOf } from '../../../dir/authority.js';
 import { WizardError } from '../../../errors.js';
 import { root, usersOf } from '../../../plan/plan.js';
 import { userNameRule } from '../../../plan/rules.js';

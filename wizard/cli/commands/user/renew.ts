@@ -1,7 +1,7 @@
 import { join, resolve } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import { kitFiles } from '../../../dir/layout.js';
 import { type ExitCode, exitCodes, WizardError } from '../../../errors.js';
-import { kitFiles } from '../../../layout.js';
 import type { Target } from '../../../portal/contact.js';
 import { datesOf, portalOf, renewKit } from '../../../portal/renew.js';
 import { usage } from '../../../usage.js';

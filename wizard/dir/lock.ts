@@ -6,8 +6,8 @@ import * as z from 'zod';
 import { makeFolder, PkiError, readTextIfPresent, writeNew } from '#pki';
 import { shellArgument } from '#templates';
 import { WizardError } from '../errors.js';
-import { runFolder } from '../layout.js';
-import { explained, foreignOwner, giveTo } from '../ownership.js';
+import { runFolder } from './layout.js';
+import { explained, foreignOwner, giveTo } from './ownership.js';
 import { identityOf, mayBeAlive, type ProcessIdentity } from './process-identity.js';
 
 const lockMode = 0o600;

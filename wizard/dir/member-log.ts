@@ -1,6 +1,6 @@
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
-import { runFolder } from '../layout.js';
+import { runFolder } from './layout.js';
 
 // Reads from a member's log why it ended. The log has JSON lines, and at its end the error in plain text.
 

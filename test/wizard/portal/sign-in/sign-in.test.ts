@@ -6,12 +6,12 @@ import { createInterface } from 'node:readline';
 import test, { type ExecutionContext } from 'ava';
 import { unzipSync } from 'fflate';
 import type { Page } from 'playwright-core';
-import { Sessions } from '../../../wizard/portal/sign-in-sessions.js';
-import { judge } from '../../judges.js';
-import { main, quorate } from '../cli/commands/quorate.js';
-import { browserPage } from './browser.js';
-import { runningPortal, type TestPortal } from './portal.js';
-import { runningProvider } from './provider.js';
+import { Sessions } from '../../../../wizard/portal/sign-in/sessions.js';
+import { judge } from '../../../judges.js';
+import { main, quorate } from '../../cli/commands/quorate.js';
+import { browserPage } from '../browser.js';
+import { runningPortal, type TestPortal } from '../portal.js';
+import { runningProvider } from '../provider.js';
 
 /** Runs a line in a shell with the settings of a kit. */
 const inKit = (folder: string, name: string, line: string) =>

@@ -2,9 +2,9 @@ import { realpath } from 'node:fs/promises';
 import { join } from 'node:path';
 import { modeOf, readTextIfPresent, replaceFile } from '#pki';
 import { publicFile } from '../artifacts/artifact.js';
-import { planFile } from '../layout.js';
 import { parsePlanText } from '../plan/parse.js';
 import type { Plan } from '../plan/plan.js';
+import { planFile } from './layout.js';
 import { aloneIn } from './lock.js';
 
 /** Returns the changed text of a plan, which is then checked. @throws WizardError `answer-refused` */

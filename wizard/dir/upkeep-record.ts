@@ -3,10 +3,10 @@ import { join } from 'node:path';
 import * as z from 'zod';
 import { makeFolder, readTextIfPresent, replaceFile } from '#pki';
 import { privateFile } from '../artifacts/artifact.js';
-import { runFolder } from '../layout.js';
-import { forOwner } from '../ownership.js';
 import { backupsOf, type Plan } from '../plan/plan.js';
-import { type TaskName, taskNames } from './task.js';
+import { type TaskName, taskNames } from '../upkeep/task.js';
+import { runFolder } from './layout.js';
+import { forOwner } from './ownership.js';
 
 // What became of each task the last time, in DIR/run/upkeep.json.
 

@@ -1,10 +1,10 @@
 import { ClusterError } from '#cluster';
-import { skeleton } from '../plan/look-alikes.js';
-import { root } from '../plan/plan.js';
-import { quoted } from '../shown.js';
-import { type SealedClient, timeout } from './sealed.js';
-import { noAccess } from './sign-in-account.js';
-import { findPerson, type Person, recordPerson } from './sign-in-people.js';
+import { skeleton } from '../../plan/look-alikes.js';
+import { root } from '../../plan/plan.js';
+import { findPerson, type Person, recordPerson } from '../../portal-records/people.js';
+import { type SealedClient, timeout } from '../../portal-records/sealed.js';
+import { quoted } from '../../shown.js';
+import { noAccess } from './account.js';
 
 /**
  * Refuses a name that belongs to somebody else: to a user of the plan, who is invited, to a member, whose certificate would sign in as

@@ -1,12 +1,12 @@
 import { join } from 'node:path';
-import type { RunMode } from './plan/plan.js';
+import type { RunMode } from '../plan/plan.js';
 
 // Paths in DIR, relative to it. Users' scripts rely on them.
 
 export const planFile = 'quorate.yaml';
 export const pkiFolder = 'pki';
 
-/** Exist only while the CA is replaced. Which of them exists tells the stage: wizard/rotation/stage.ts. */
+/** Exist only while the CA is replaced. Which of them exists tells the stage: wizard/dir/rotation-stage.ts. */
 export const nextPkiFolder = 'pki-next';
 export const oldPkiFolder = 'pki-old';
 export const droppedPkiFolder = 'pki-dropped';

@@ -1,11 +1,11 @@
 import type { IncomingMessage } from 'node:http';
 import * as z from 'zod';
-import { WizardError } from '../errors.js';
-import { joinPage } from './pages.js';
-import type { Portal } from './portal.js';
-import { type Answer, json, page, type Routes, redirect } from './route.js';
+import { WizardError } from '../../errors.js';
+import { joinPage } from '../pages.js';
+import type { Portal } from '../portal.js';
+import { type Answer, json, page, type Routes, redirect } from '../route.js';
+import { callbackPath } from './account.js';
 import type { SignIn } from './sign-in.js';
-import { callbackPath } from './sign-in-account.js';
 
 // What the portal answers to people who sign in with the company's account.
 

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import * as z from 'zod';
 import { readTextIfPresent, replaceFile } from '#pki';
 import { publicFile } from '../artifacts/artifact.js';
-import { runFolder } from '../layout.js';
+import { runFolder } from './layout.js';
 
 // What `quorate deploy` has to know of a cluster that was set up by other means.
 

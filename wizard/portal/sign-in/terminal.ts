@@ -1,5 +1,5 @@
-import type { Target } from './contact.js';
-import { ask } from './join.js';
+import type { Target } from '../contact.js';
+import { ask } from '../join.js';
 import type { Entry } from './sign-in.js';
 
 interface Shown {

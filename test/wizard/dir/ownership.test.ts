@@ -1,9 +1,9 @@
 import { spawnSync } from 'node:child_process';
 import { chmodSync, chownSync, lstatSync, mkdirSync, readdirSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { judge } from '../judges.js';
-import { temporaryFolder } from './apply/folder.js';
-import { main, quorate } from './cli/commands/quorate.js';
+import { judge } from '../../judges.js';
+import { temporaryFolder } from '../apply/folder.js';
+import { main, quorate } from '../cli/commands/quorate.js';
 
 const nobody = 65_534;
 const answers = 'version: 1\ncluster: { name: demo, run: systemd }\nmembers: [{ name: m1, host: 10.0.0.1 }]\n';

@@ -1,7 +1,7 @@
 import { ClusterError, type EtcdClient, type Interval, keyBytes, minus } from '#cluster';
-import { everyKey, type Rights, rightsOfRoles } from '../access/rights.js';
-import { intervalWords, rightsLines } from '../access/words.js';
 import { printable } from '../shown.js';
+import { everyKey, type Rights, rightsOfRoles } from './rights.js';
+import { intervalWords, rightsLines } from './words.js';
 
 /** The result of one test of a client kit. */
 export interface Trial {

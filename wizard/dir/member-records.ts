@@ -6,6 +6,11 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { isTaken, listFolder, readTextIfPresent, replaceFile } from '#pki';
 import { shellArgument } from '#templates';
+import { WizardError } from '../errors.js';
+import type { Member } from '../plan/plan.js';
+import { memberData, runFolder } from './layout.js';
+import { logPath } from './member-log.js';
+import { explained } from './ownership.js';
 import {
   identityOf,
   isHere,
@@ -13,12 +18,7 @@ import {
   mayBeAlive,
   type ProcessIdentity,
   variableOf,
-} from '../apply/process-identity.js';
-import { WizardError } from '../errors.js';
-import { memberData, runFolder } from '../layout.js';
-import { explained } from '../ownership.js';
-import type { Member } from '../plan/plan.js';
-import { logPath } from './member-log.js';
+} from './process-identity.js';
 
 const suffix = '.pid';
 const privateFile = 0o600;

@@ -2,14 +2,14 @@ import { X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
 import { ClusterError } from '#cluster';
 import { isTaken, keyFingerprint, type Ledger, readTextIfPresent, recordIssued } from '#pki';
-import { withLedgerOf } from '../authority.js';
-import { planFile, portalFiles, portalFolder } from '../layout.js';
+import { withLedgerOf } from '../dir/authority.js';
+import { planFile, portalFiles, portalFolder } from '../dir/layout.js';
 import { parsePlanText } from '../plan/parse.js';
 import { type Plan, root, usersOf } from '../plan/plan.js';
 import { asRoot } from '../run/cluster-client.js';
-import { type Invitation, type IssuedCertificate, type KnownInvitation, PortalRecords } from './records.js';
+import { type Invitation, type IssuedCertificate, type KnownInvitation, PortalRecords } from './invitations.js';
+import { allPeople, type Person } from './people.js';
 import { SealedClient, sealOf } from './sealed.js';
-import { allPeople, type Person } from './sign-in-people.js';
 
 // What an administrator sees and decides of the portal, from DIR.
 

@@ -1,17 +1,17 @@
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { readText } from '#pki';
-import type { PortalFile } from '../artifacts/portal.js';
-import { portalFiles } from '../layout.js';
-import type { SignInSettings } from '../plan/plan.js';
-import { hashCode, newCode, newId } from './codes.js';
-import { PortalRecords } from './records.js';
-import type { SealedClient } from './sealed.js';
-import { type Account, callbackPath, nameOf, noAccess, rolesOf, signedOut, withoutRoles } from './sign-in-account.js';
-import { findPerson, type Person, recordPerson } from './sign-in-people.js';
-import { type Checks, Provider } from './sign-in-provider.js';
-import { bringPerson, checkName } from './sign-in-roles.js';
-import { Sessions } from './sign-in-sessions.js';
+import type { PortalFile } from '../../artifacts/portal.js';
+import { portalFiles } from '../../dir/layout.js';
+import type { SignInSettings } from '../../plan/plan.js';
+import { PortalRecords } from '../../portal-records/invitations.js';
+import { findPerson, type Person, recordPerson } from '../../portal-records/people.js';
+import type { SealedClient } from '../../portal-records/sealed.js';
+import { hashCode, newCode, newId } from '../codes.js';
+import { type Account, callbackPath, nameOf, noAccess, rolesOf, signedOut, withoutRoles } from './account.js';
+import { type Checks, Provider } from './provider.js';
+import { bringPerson, checkName } from './roles.js';
+import { Sessions } from './sessions.js';
 
 /** How long somebody may take to sign in, and then to make the key. */
 const lifeMs = 10 * 60_000;

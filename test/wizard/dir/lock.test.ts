@@ -3,10 +3,10 @@ import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import test from 'ava';
-import { aloneIn, takeLock } from '../../../wizard/apply/lock.js';
-import { identityOf } from '../../../wizard/apply/process-identity.js';
+import { aloneIn, takeLock } from '../../../wizard/dir/lock.js';
+import { identityOf } from '../../../wizard/dir/process-identity.js';
+import { temporaryFolder } from '../apply/folder.js';
 import { appliedCluster } from '../run/cluster.js';
-import { temporaryFolder } from './folder.js';
 
 test('users that are added at the same time are all there, and none of their kits is set aside', async (t) => {
   t.timeout(90_000);

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type * as z from 'zod';
 import { type EtcdClient, type KeyValue, keysWithPrefix, type Operation, putOperation } from '#cluster';
 import { readText } from '#pki';
-import { portalFiles } from '../layout.js';
+import { portalFiles } from '../dir/layout.js';
 
 // What the portal records in the store is encrypted, and bound to its key. Otherwise users who may write every key could invite
 // themselves as root, and those who may read every key could take the tokens of others.

@@ -1,7 +1,7 @@
 import { rename } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { isTaken, makeFolder, readTrust } from '#pki';
-import { droppedPkiFolder, nextPkiFolder, oldPkiFolder, pkiFolder, revocationFile } from '../layout.js';
+import { droppedPkiFolder, nextPkiFolder, oldPkiFolder, pkiFolder, revocationFile } from './layout.js';
 
 /**
  * The stages of replacing the CA. Only the existing folders tell the stage, so that one rename changes it. An ordinary apply then
