@@ -56,6 +56,32 @@ const houses = {
     ['files'],
     ['errors'],
   ],
+  wizard: [
+    ['cli', 'index'],
+    ['adopt', 'upkeep', 'portal'],
+    ['doctor', 'deploy', 'pages'],
+    ['users', 'members'],
+    ['portal-records', 'rotation'],
+    ['run'],
+    ['certificates'],
+    ['apply'],
+    ['artifacts'],
+    ['access', 'session'],
+    ['dir'],
+    ['plan', 'program'],
+    [
+      'at-once',
+      'errors',
+      'finding',
+      'nearest',
+      'passwords',
+      'shell-completion',
+      'shown',
+      'store-hints',
+      'usage',
+      'version',
+    ],
+  ],
 };
 
 const floorRules = Object.entries(houses).flatMap(([folder, floors]) =>
@@ -67,10 +93,10 @@ const floorRules = Object.entries(houses).flatMap(([folder, floors]) =>
         name: `${folder}-${name}-imports-downwards`,
         comment: 'imports go down one or more floors only',
         severity: 'error',
-        from: room(`^${folder}/${name}(/|\\.ts$|-)`),
+        from: room(`^${folder}/${name}(/|\\.ts$)`),
         to: {
           path: `^${folder}/`,
-          pathNot: `^${folder}/(${[...new Set([name, ...below, ...siblings])].join('|')})(/|\\.ts$|-)`,
+          pathNot: `^${folder}/(${[...new Set([name, ...below, ...siblings])].join('|')})(/|\\.ts$)`,
         },
       };
     }),

@@ -70,7 +70,7 @@ export {
 } from './files/read-files.js';
 export { sweepFolder } from './files/temporary-files.js';
 export { decodeText, isMarkedUtf16, unseen } from './files/text.js';
-export { makeFolder, replaceFile, setMode, writeNew } from './files/write-files.js';
+export { makeFolder, privateMode, publicMode, replaceFile, setMode, writeNew } from './files/write-files.js';
 export {
   type CertificateState,
   certificateStates,

@@ -51,11 +51,10 @@ export class WizardError extends Error {
   readonly hint: string | undefined;
   readonly findings: readonly PlanFinding[];
 
-  constructor(code: WizardErrorCode, message: string, details: Details = {}, more: Details = {}) {
-    const { hint, cause, findings = [], ...rest } = { ...details, ...more };
+  constructor(code: WizardErrorCode, message: string, { hint, cause, findings = [], ...details }: Details = {}) {
     super(message, cause === undefined ? undefined : { cause });
     this.code = code;
-    this.details = rest;
+    this.details = details;
     this.hint = hint;
     this.findings = findings;
   }

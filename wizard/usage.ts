@@ -5,7 +5,7 @@ import { nearest } from './nearest.js';
 // Mistakes in what a person typed.
 
 /** What is wrong, and what to type instead. */
-export const usage = (message: string, hint?: string): WizardError => new WizardError('usage', message, {}, { hint });
+export const usage = (message: string, hint?: string): WizardError => new WizardError('usage', message, { hint });
 
 /** All mistakes at once. @param help the hint if they have none */
 export function usageOf(objections: readonly (Finding | undefined)[], help?: string): WizardError {

@@ -1,11 +1,9 @@
 import { join } from 'node:path';
 import type { EtcdClient } from '#cluster';
-import { PkiError, readTextIfPresent, replaceFile, writeNew } from '#pki';
-import { privateFile } from '../artifacts/artifact.js';
+import { PkiError, privateMode, readTextIfPresent, replaceFile, writeNew } from '#pki';
 import { kitFiles } from '../dir/layout.js';
 import { WizardError } from '../errors.js';
 import { generatePassword, readPassword } from '../passwords.js';
-import { leaveToPlan } from '../portal-records/people.js';
 import { counted } from '../shown.js';
 import type { Declared } from './access.js';
 import { applyAccess, endedEarly } from './apply-access.js';
@@ -13,6 +11,7 @@ import { readAccess } from './live.js';
 import { bringPasswords, differingPasswords, type PasswordDifference, withPasswords } from './passwords.js';
 import type { AccessChange } from './plan-access.js';
 import { planAccess } from './plan-access.js';
+import { leaveToPlan } from './signed-in.js';
 import { type AccessStep, type Phase, stepsOf } from './steps.js';
 
 interface CompareOptions {
@@ -109,7 +108,7 @@ async function makePasswords(
     return made;
   }
   const all = [...new Map([...(before ?? []), ...made])].map(([name, password]) => `${name}\t${password}\n`).join('');
-  await (before === undefined ? writeNew(file, all, privateFile) : replaceFile(file, all, privateFile));
+  await (before === undefined ? writeNew(file, all, privateMode) : replaceFile(file, all, privateMode));
   say(`wrote ${counted(made.size, 'new password')} to ${file}`);
   return made;
 }

@@ -1,8 +1,8 @@
 import type { EtcdClient } from '#cluster';
 import { mapAtOnce } from '../at-once.js';
-import { peopleNames } from '../portal-records/people.js';
 import type { Access } from './access.js';
 import { fromStore, type Permission } from './rights.js';
+import { peopleNames } from './signed-in.js';
 
 /** Looks up each name, several at a time, and returns the results in the order of the names. */
 async function forEach<T>(names: readonly string[], find: (name: string) => Promise<T>): Promise<Map<string, T>> {

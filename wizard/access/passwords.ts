@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { ClusterError, type EtcdClient, within } from '#cluster';
-import { setAside } from '../artifacts/kinds/surplus.js';
 import { mapAtOnce } from '../at-once.js';
 import { kitFiles } from '../dir/layout.js';
+import { setAside } from '../dir/set-aside.js';
 import { WizardError } from '../errors.js';
 import { generatePassword, readPassword } from '../passwords.js';
 import { root } from '../plan/plan.js';

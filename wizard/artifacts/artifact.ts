@@ -8,8 +8,6 @@ import type { RunContext } from './run-context.js';
 
 export const privateFolder = 0o700;
 export const publicFolder = 0o755;
-export const privateFile = 0o600;
-export const publicFile = 0o644;
 
 /** The order in which artifacts are created. None depends on another one of its phase or a later one. */
 export const phases = {

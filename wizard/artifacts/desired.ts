@@ -1,10 +1,10 @@
 import { join } from 'node:path';
-import { parseSubtree, type Subtree } from '#pki';
+import { parseSubtree, privateMode, type Subtree } from '#pki';
 import { type Kit, kitEnvironment, kitReadme, markdownCode } from '#templates';
 import { dataFolder, kitFiles, kitFolder, kitsFolder, membersFolder, pkiFolder, runFolder } from '../dir/layout.js';
 import type { PlanPermission } from '../plan/permissions.js';
 import { defaultIntermediateDays, kitUsersOf, type Plan, root, type User } from '../plan/plan.js';
-import { privateFile, privateFolder, publicFolder } from './artifact.js';
+import { privateFolder, publicFolder } from './artifact.js';
 import type { AuthorityArtifact } from './kinds/authority.js';
 import { type Artifact, handlerOf } from './kinds.js';
 import { clientUrl } from './member-settings.js';
@@ -148,14 +148,14 @@ export function kitArtifacts(plan: Plan, user: User, dir: string): Artifact[] {
     {
       kind: 'file',
       path: files.environment,
-      mode: privateFile,
+      mode: privateMode,
       title: `etcdctl settings of ${user.name}`,
       content: kitEnvironment(kit),
     },
     {
       kind: 'file',
       path: files.readme,
-      mode: privateFile,
+      mode: privateMode,
       title: `README for ${user.name}`,
       content: kitReadme(kit),
     },

@@ -1,5 +1,5 @@
 import { dirname, join } from 'node:path';
-import { peerName } from '#pki';
+import { peerName, privateMode, publicMode } from '#pki';
 import { certificateUnits, environmentFile, memberUnit, staticPod } from '#templates';
 import {
   hostCertificateFolder,
@@ -14,7 +14,7 @@ import {
 import { exitCodes } from '../errors.js';
 import { type Member, metricsPort, type Plan, usersOf } from '../plan/plan.js';
 import { imageName, version } from '../version.js';
-import { privateFile, privateFolder, publicFile, publicFolder } from './artifact.js';
+import { privateFolder, publicFolder } from './artifact.js';
 import { initialAccess } from './kinds/access.js';
 import type { KeyPairArtifact } from './kinds/certificate.js';
 import type { FileArtifact } from './kinds/files.js';
@@ -80,7 +80,7 @@ function unitFiles(plan: Plan, member: Member): FileArtifact[] {
   return Object.entries(units).map(([file, content]) => ({
     kind: 'file',
     path: join(memberTree(member.name), 'etc/systemd/system', file),
-    mode: publicFile,
+    mode: publicMode,
     title: `systemd unit of ${member.name}`,
     content,
   }));
@@ -94,7 +94,7 @@ function podFile(plan: Plan, member: Member, dir: string): FileArtifact {
   return {
     kind: 'file',
     path: join(memberTree(member.name), 'etc/kubernetes/manifests', `${member.name}.yaml`),
-    mode: privateFile,
+    mode: privateMode,
     title: `static pod manifest of ${member.name}`,
     content: staticPod({
       name: `${component}-${member.name.toLowerCase()}`,
@@ -113,7 +113,7 @@ function settingsFile(plan: Plan, member: Member, dir: string): FileArtifact {
   return {
     kind: 'file',
     path: join(memberFolder(member.name), memberFiles.environment),
-    mode: publicFile,
+    mode: publicMode,
     title: `settings of ${member.name}`,
     content: environmentFile(
       [`member ${member.name} of the cluster ${plan.cluster.name}`],

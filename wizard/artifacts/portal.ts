@@ -1,8 +1,9 @@
 import { join } from 'node:path';
+import { privateMode, publicMode } from '#pki';
 import { portalUnit } from '#templates';
 import { hostCertificateFolder, portalFiles, portalFolder, portalUnitFile } from '../dir/layout.js';
 import type { Plan, PortalSettings } from '../plan/plan.js';
-import { privateFile, privateFolder, publicFile } from './artifact.js';
+import { privateFolder } from './artifact.js';
 import type { Artifact } from './kinds.js';
 import { clientUrl } from './member-settings.js';
 import { unprivilegedPortMin } from './members.js';
@@ -59,7 +60,7 @@ export function portalArtifacts(plan: Plan): Artifact[] {
       : [{ kind: 'copy', path: at('signInSecret'), from: portal.signIn.secretFile, title: 'client secret' } as const]),
     {
       kind: 'file',
-      ...{ path: at('settings'), mode: privateFile, title: 'settings of the portal' },
+      ...{ path: at('settings'), mode: privateMode, title: 'settings of the portal' },
       content: `${JSON.stringify(settings, null, 2)}\n`,
     },
     ...unitOf(plan, portal),
@@ -76,6 +77,6 @@ function unitOf({ cluster }: Plan, { member, port, signIn }: PortalSettings): Ar
     lowPort: port < unprivilegedPortMin,
   });
   return [
-    { kind: 'file', path: portalUnitFile(member), mode: publicFile, title: 'systemd unit of the portal', content },
+    { kind: 'file', path: portalUnitFile(member), mode: publicMode, title: 'systemd unit of the portal', content },
   ];
 }

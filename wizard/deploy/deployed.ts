@@ -6,8 +6,7 @@ import { readdir, readFile } from 'node:fs/promises';
 import { basename, join, relative } from 'node:path';
 import { promisify } from 'node:util';
 import * as z from 'zod';
-import { readTextIfPresent, replaceFile } from '#pki';
-import { publicFile } from '../artifacts/artifact.js';
+import { publicMode, readTextIfPresent, replaceFile } from '#pki';
 import { memberFiles, memberTree, runFolder } from '../dir/layout.js';
 import type { Member, Plan } from '../plan/plan.js';
 import type { HostRunner } from './host-runner.js';
@@ -43,7 +42,7 @@ async function stateOf(dir: string, { name }: Member): Promise<string> {
 export async function recordDeployed(dir: string, members: readonly Member[]): Promise<void> {
   const states = await Promise.all(members.map(async (member) => [member.name, await stateOf(dir, member)] as const));
   const record = { ...(await read(dir)), ...Object.fromEntries(states) };
-  await replaceFile(deployedRecord(dir), `${JSON.stringify(record, undefined, 2)}\n`, publicFile);
+  await replaceFile(deployedRecord(dir), `${JSON.stringify(record, undefined, 2)}\n`, publicMode);
 }
 
 /** The names of members that `quorate deploy` has started on their hosts. */

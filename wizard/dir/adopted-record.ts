@@ -1,7 +1,6 @@
 import { join } from 'node:path';
 import * as z from 'zod';
-import { readTextIfPresent, replaceFile } from '#pki';
-import { publicFile } from '../artifacts/artifact.js';
+import { publicMode, readTextIfPresent, replaceFile } from '#pki';
 import { runFolder } from './layout.js';
 
 // What `quorate deploy` has to know of a cluster that was set up by other means.
@@ -12,7 +11,7 @@ const shape = z.array(z.string());
 export const adoptedRecord = (dir: string): string => join(dir, runFolder, 'adopted.json');
 
 export async function recordAdopted(dir: string, members: Iterable<string>): Promise<void> {
-  await replaceFile(adoptedRecord(dir), `${JSON.stringify([...members])}\n`, publicFile);
+  await replaceFile(adoptedRecord(dir), `${JSON.stringify([...members])}\n`, publicMode);
 }
 
 /** Call when a member was removed from the plan. */

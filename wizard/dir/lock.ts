@@ -3,14 +3,13 @@ import { rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import * as z from 'zod';
-import { makeFolder, PkiError, readTextIfPresent, writeNew } from '#pki';
+import { makeFolder, PkiError, privateMode, readTextIfPresent, writeNew } from '#pki';
 import { shellArgument } from '#templates';
 import { WizardError } from '../errors.js';
 import { runFolder } from './layout.js';
 import { explained, foreignOwner, giveTo } from './ownership.js';
 import { identityOf, mayBeAlive, type ProcessIdentity } from './process-identity.js';
 
-const lockMode = 0o600;
 const [waitMs, pollMs] = [10_000, 100];
 const shape = z.object({
   ...{ pid: z.int(), host: z.string(), started: z.string() },
@@ -47,7 +46,7 @@ function parse(text: string): Holder | undefined {
 
 async function taken(path: string, content: string): Promise<boolean> {
   try {
-    await writeNew(path, content, lockMode);
+    await writeNew(path, content, privateMode);
     return true;
   } catch (error) {
     if (error instanceof PkiError && error.code === 'file-exists') return false;

@@ -4,7 +4,7 @@ import { createReadStream } from 'node:fs';
 import { realpath, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { isTaken, listFolder, readTextIfPresent, replaceFile } from '#pki';
+import { isTaken, listFolder, privateMode, readTextIfPresent, replaceFile } from '#pki';
 import { shellArgument } from '#templates';
 import { WizardError } from '../errors.js';
 import type { Member } from '../plan/plan.js';
@@ -21,7 +21,6 @@ import {
 } from './process-identity.js';
 
 const suffix = '.pid';
-const privateFile = 0o600;
 
 const pidPath = (dir: string, name: string): string => join(dir, runFolder, `${name}${suffix}`);
 
@@ -97,7 +96,7 @@ export const pidToActOn = async (dir: string, name: string): Promise<number | un
 
 /** @param logFrom how long its log was before, in bytes */
 export const recordPid = (dir: string, name: string, pid: number, logFrom: number): Promise<void> =>
-  replaceFile(pidPath(dir, name), pidText(identityOf(pid), logFrom), privateFile);
+  replaceFile(pidPath(dir, name), pidText(identityOf(pid), logFrom), privateMode);
 
 /** Undefined for a member that an earlier version started. */
 export async function logStartOf(dir: string, name: string): Promise<number | undefined> {
@@ -125,7 +124,7 @@ const path = (dir: string, name: string): string => join(dir, runFolder, `${name
 type KnownAddress = Pick<Member, 'host' | 'clientPort' | 'peerPort'>;
 
 export const remember = (dir: string, { name, host, clientPort, peerPort }: Member): Promise<void> =>
-  replaceFile(path(dir, name), `${JSON.stringify({ host, clientPort, peerPort })}\n`, privateFile);
+  replaceFile(path(dir, name), `${JSON.stringify({ host, clientPort, peerPort })}\n`, privateMode);
 
 /** Records all members except unavailable ones, whose new address the cluster has not accepted. */
 export async function rememberAll(

@@ -1,7 +1,6 @@
 import { realpath } from 'node:fs/promises';
 import { join } from 'node:path';
-import { modeOf, readTextIfPresent, replaceFile } from '#pki';
-import { publicFile } from '../artifacts/artifact.js';
+import { modeOf, publicMode, readTextIfPresent, replaceFile } from '#pki';
 import { parsePlanText } from '../plan/parse.js';
 import type { Plan } from '../plan/plan.js';
 import { planFile } from './layout.js';
@@ -47,7 +46,7 @@ export async function editPlan(dir: string, edit: PlanEdit, explain?: Explain): 
   return aloneIn(dir, {}, async () => {
     const { before, text, plan } = await edited(dir, edit, explain);
     const path = join(dir, planFile);
-    if (text !== before) await replaceFile(await realpath(path), text, (await modeOf(path)) ?? publicFile);
+    if (text !== before) await replaceFile(await realpath(path), text, (await modeOf(path)) ?? publicMode);
     return plan;
   });
 }

@@ -1,14 +1,16 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
-import { makeFolder, readTextIfPresent, replaceFile } from '#pki';
-import { privateFile } from '../artifacts/artifact.js';
+import { makeFolder, privateMode, readTextIfPresent, replaceFile } from '#pki';
 import { backupsOf, type Plan } from '../plan/plan.js';
-import { type TaskName, taskNames } from '../upkeep/task.js';
 import { runFolder } from './layout.js';
 import { forOwner } from './ownership.js';
 
 // What became of each task the last time, in DIR/run/upkeep.json.
+
+/** In the order in which they run: a backup is saved before anything changes. */
+export const taskNames = ['backups', 'certificates', 'revocations', 'hosts', 'compaction', 'defragmentation'] as const;
+export type TaskName = (typeof taskNames)[number];
 
 const time = z.iso.datetime();
 
@@ -42,7 +44,7 @@ export async function readResults(dir: string): Promise<Results> {
 export const writeResults = (dir: string, results: Results): Promise<void> =>
   forOwner(dir, async () => {
     await makeFolder(join(dir, runFolder));
-    await replaceFile(recordPath(dir), `${JSON.stringify(results, undefined, 2)}\n`, privateFile);
+    await replaceFile(recordPath(dir), `${JSON.stringify(results, undefined, 2)}\n`, privateMode);
   });
 
 /** For a cluster without a timer, whose tasks would otherwise be reported as late. */

@@ -1,12 +1,12 @@
 import type { MemberInfo } from '#cluster';
 import { type Ledger, type LedgerEntry, stateOf } from '#pki';
-import { setAside } from '../artifacts/kinds/surplus.js';
 import { revokeEverywhere } from '../certificates/revoking.js';
 import { forgetAdopted } from '../dir/adopted-record.js';
 import type { PassphraseSource } from '../dir/authority.js';
 import { memberData } from '../dir/layout.js';
 import { forget } from '../dir/member-records.js';
 import { editPlan, type PlanEdit, tryEdit } from '../dir/plan-store.js';
+import { setAside } from '../dir/set-aside.js';
 import { withoutMember } from '../plan/edit-text.js';
 import type { Plan } from '../plan/plan.js';
 import { asRoot } from '../run/cluster-client.js';

@@ -87,7 +87,7 @@ export class PortalRecords {
       );
       if (succeeded) return next;
     }
-    throw new WizardError('busy', 'the invitation is being used by others at the same time', {}, { hint: 'try again' });
+    throw new WizardError('busy', 'the invitation is being used by others at the same time', { hint: 'try again' });
   }
 
   /** Approves exactly this key. @throws WizardError `answer-refused` if another one waits now, or none */
@@ -95,7 +95,7 @@ export class PortalRecords {
     await this.change(id, async (known) => {
       if (known?.state === 'waiting' && known.key === key) return { next: { ...known, state: 'approved' } };
       const hint = 'look again at who waits for approval';
-      throw new WizardError('answer-refused', 'the invitation was changed meanwhile', {}, { hint });
+      throw new WizardError('answer-refused', 'the invitation was changed meanwhile', { hint });
     });
   }
 

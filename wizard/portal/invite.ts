@@ -76,7 +76,7 @@ export async function invite(options: InviteOptions): Promise<Invited> {
   const store = await storeUser(plan, user, dir, signal);
   if (!store.reached) {
     const hint = 'start the cluster, then invite again';
-    throw new WizardError('not-running', `the cluster does not answer: ${store.reason}`, {}, { hint });
+    throw new WizardError('not-running', `the cluster does not answer: ${store.reason}`, { hint });
   }
   const [id, code, ends] = [newId(), newCode(), new Date(now.getTime() + lifeMs)];
   await recordInvitation(plan, dir, id, {

@@ -5,8 +5,17 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { TLSSocket } from 'node:tls';
-import { generateKey, isTaken, keyToPem, makeFolder, readPrivateKey, spokenFingerprint, writeNew } from '#pki';
-import { privateFile, publicFile } from '../artifacts/artifact.js';
+import {
+  generateKey,
+  isTaken,
+  keyToPem,
+  makeFolder,
+  privateMode,
+  publicMode,
+  readPrivateKey,
+  spokenFingerprint,
+  writeNew,
+} from '#pki';
 import { WizardError } from '../errors.js';
 import { userNameRule } from '../plan/rules.js';
 import { pinOf, type Target } from './contact.js';
@@ -39,7 +48,7 @@ export function call({ url, pin }: Target, { path, body = {}, ...tls }: Call): P
       text(response).then((answer) => resolve({ status: response.statusCode ?? 0, body: answer }), reject);
     });
     const failed = (what: string, hint: string, cause?: unknown): WizardError =>
-      new WizardError('not-running', what, { url }, { hint, cause });
+      new WizardError('not-running', what, { url, hint, cause });
     sent.on('error', (cause) => {
       const hint = 'ask the administrator whether quorate portal is running';
       reject(
@@ -103,7 +112,7 @@ export async function joinCluster(options: JoinOptions): Promise<{ readonly exam
   if (userNameRule(name) !== undefined) throw new WizardError('usage', `the portal sent an invalid name: ${name}`);
   if (await isTaken(join(folder, `${name}.crt`))) {
     const hint = 'use it, or choose another folder with --out';
-    throw new WizardError('files-refused', `${folder} already has a client kit`, { folder }, { hint });
+    throw new WizardError('files-refused', `${folder} already has a client kit`, { folder, hint });
   }
   const key = await keyIn(folder, name);
   const publicKey = createPublicKey(key).export({ type: 'spki', format: 'pem' }).toString();
@@ -123,7 +132,7 @@ async function keyIn(folder: string, name: string): Promise<KeyObject> {
   if (await isTaken(path)) return readPrivateKey(path);
   const key = await generateKey('ecdsa-p256');
   await makeFolder(folder);
-  await writeNew(path, keyToPem(key), privateFile);
+  await writeNew(path, keyToPem(key), privateMode);
   return key;
 }
 
@@ -135,6 +144,6 @@ async function writeKit(folder: string, name: string, files: Readonly<Record<str
     const content = files[file];
     if (content === undefined) throw new WizardError('files-refused', `the portal did not send ${file}`);
     if (await isTaken(join(folder, file))) continue;
-    await writeNew(join(folder, file), content, file.endsWith('.crt') ? publicFile : privateFile);
+    await writeNew(join(folder, file), content, file.endsWith('.crt') ? publicMode : privateMode);
   }
 }

@@ -305,7 +305,7 @@ export class Portal {
   /** Takes its turn. @throws WizardError `busy` */
   async #alone<Result>(work: () => Promise<Result>): Promise<Result> {
     if (this.#waiting >= waitingMax)
-      throw new WizardError('busy', 'the portal is busy', {}, { hint: 'try again in a minute' });
+      throw new WizardError('busy', 'the portal is busy', { hint: 'try again in a minute' });
     this.#waiting += 1;
     const turn = this.#last.then(work, work);
     this.#last = turn.catch(() => {});

@@ -1,7 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
-import { readText, readTextIfPresent, renewalTime, replaceFile } from '#pki';
-import { publicFile } from '../artifacts/artifact.js';
+import { publicMode, readText, readTextIfPresent, renewalTime, replaceFile } from '#pki';
 import { WizardError } from '../errors.js';
 import { findKit } from '../users/kit-folder.js';
 import { linkTo, type Target, targetOf } from './contact.js';
@@ -30,7 +29,7 @@ export async function renewKit(folder: string, target: Target): Promise<Date> {
   const { status, body } = await call(target, { path: '/renew', cert, key });
   if (status !== 200) throw notRenewed(target, status, answerOf(target, { status, body }).error ?? '');
   const renewed = new X509Certificate(body);
-  await replaceFile(kit.certificate, body, publicFile);
+  await replaceFile(kit.certificate, body, publicMode);
   return new Date(renewed.validTo);
 }
 
@@ -38,10 +37,10 @@ export async function renewKit(folder: string, target: Target): Promise<Date> {
 function notRenewed(target: Target, status: number, said: string): WizardError {
   if (status === 401) {
     const hint = `quorate join '${linkTo(target, '/')}' --out NEW-FOLDER, or sign in at ${target.url}`;
-    return new WizardError('signed-out', said, {}, { hint });
+    return new WizardError('signed-out', said, { hint });
   }
   if (status !== 403) return new WizardError('not-running', `the portal did not renew it: ${said}`, {});
   const what = 'the portal does not renew this certificate: it has ended, or its user was removed';
   const hint = 'ask the administrator for a new invitation: quorate invite NAME';
-  return new WizardError('not-invited', what, {}, { hint });
+  return new WizardError('not-invited', what, { hint });
 }

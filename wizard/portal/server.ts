@@ -8,8 +8,7 @@ import { buffer } from 'node:stream/consumers';
 import type { TLSSocket } from 'node:tls';
 import * as z from 'zod';
 import { ClusterError } from '#cluster';
-import { PkiError, readText } from '#pki';
-import { publicFile } from '../artifacts/artifact.js';
+import { PkiError, publicMode, readText } from '#pki';
 import { portalFiles } from '../dir/layout.js';
 import { WizardError } from '../errors.js';
 import { type Entry, tar } from '../program/tar.js';
@@ -43,7 +42,7 @@ async function archive(joined: Joined): Promise<Answer> {
   }
   const { name, files } = joined;
   const entries = Object.entries(files).map(
-    ([file, content]): Entry => ({ path: `${name}/${file}`, mode: publicFile, content }),
+    ([file, content]): Entry => ({ path: `${name}/${file}`, mode: publicMode, content }),
   );
   return { type: 'application/x-tar', body: await buffer(tar(entries)) };
 }
@@ -58,7 +57,7 @@ function callerOf({ socket }: Pick<Request, 'socket'>) {
   const name = /^CN=(.*)$/m.exec(certificate?.subject ?? '')?.[1];
   if (socket.authorized && certificate !== undefined && name !== undefined) return { certificate, name };
   const hint = 'quorate cert export root --format pkcs12 writes one for browsers';
-  throw new WizardError('not-invited', 'this needs a valid client certificate', {}, { hint });
+  throw new WizardError('not-invited', 'this needs a valid client certificate', { hint });
 }
 
 const serialOf = ({ serialNumber }: X509Certificate): string => serialNumber.toLowerCase();

@@ -1,8 +1,7 @@
 import { createHash } from 'node:crypto';
 import { arch, machine } from 'node:os';
 import { buffer } from 'node:stream/consumers';
-import { replaceFile } from '#pki';
-import { publicFile } from '../artifacts/artifact.js';
+import { publicMode, replaceFile } from '#pki';
 import { imageName, version } from '../version.js';
 import { foldersOf, libraries, programFiles } from './contents.js';
 import { compressed, compressedTar, type Entry, tar } from './tar.js';
@@ -38,7 +37,7 @@ interface WrittenProgram {
  */
 export async function writeProgram(path: string, make = programArchive): Promise<WrittenProgram> {
   const content = await make();
-  await replaceFile(path, content, publicFile);
+  await replaceFile(path, content, publicMode);
   const sha256 = createHash('sha256').update(content).digest('hex');
   return { version: version(), architecture: machine(), sha256, size: content.length };
 }

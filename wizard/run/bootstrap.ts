@@ -3,12 +3,12 @@ import { ClusterError, type EtcdClient } from '#cluster';
 import { shellArgument } from '#templates';
 import { bringPasswords, differingPasswords } from '../access/passwords.js';
 import { fromStore, permissionOf, toStore } from '../access/rights.js';
+import { leaveToPlan } from '../access/signed-in.js';
 import { roleChange } from '../access/steps.js';
 import { kitFiles } from '../dir/layout.js';
 import { goesOn, WizardError } from '../errors.js';
 import { readPassword } from '../passwords.js';
 import { type Plan, type Role, root, type User, usersOf } from '../plan/plan.js';
-import { leaveToPlan } from '../portal-records/people.js';
 
 /** First of all: auth can't be enabled without it, and every later step is taken as root. */
 const rootRole: Role = { name: root, permissions: [] };

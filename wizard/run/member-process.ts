@@ -2,7 +2,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { makeFolder } from '#pki';
+import { makeFolder, privateMode } from '#pki';
 import { runFolder } from '../dir/layout.js';
 import { lastWords, logPath } from '../dir/member-log.js';
 import { forgetPid, pidsToActOn, pidToActOn, recordedNames, recordPid } from '../dir/member-records.js';
@@ -17,14 +17,12 @@ export interface StartedMember {
   readonly ended: Promise<WizardError>;
 }
 
-const privateFile = 0o600;
-
 /** @throws WizardError `files-refused` when its log can't be written, `member-failed` when its program can't be run */
 export async function startMember(dir: string, name: string, command: Command): Promise<StartedMember> {
   await makeFolder(join(dir, runFolder));
   const owner = await foreignOwner(dir);
   const path = logPath(dir, name);
-  const log = await open(path, 'a', privateFile).catch((cause: Error) => {
+  const log = await open(path, 'a', privateMode).catch((cause: Error) => {
     throw new WizardError('files-refused', `the log of ${name} can't be written: ${cause.message}`, { path, cause });
   });
   try {

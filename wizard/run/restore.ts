@@ -64,7 +64,7 @@ async function checkNoData({ cluster, members }: Plan, { dir, flag }: RestoreOpt
     if ((await stat(folder)).dev !== (await stat(data)).dev) continue;
     const [from, to] = [data, `${data}.before`].map(shellArgument);
     const hint = `stop the members and move their data away: quorate down${flag}; mv ${from} ${to}`;
-    throw new WizardError('files-refused', `cannot restore into ${folder}: it is not empty`, { folder }, { hint });
+    throw new WizardError('files-refused', `cannot restore into ${folder}: it is not empty`, { folder, hint });
   }
 }
 

@@ -2,7 +2,7 @@ import { type FileHandle, link, open, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { ClusterError, type EtcdClient } from '#cluster';
 import { type SnapshotStatus, snapshotStatus } from '#cluster/snapshots';
-import { isSpecial, isTaken } from '#pki';
+import { isSpecial, isTaken, privateMode } from '#pki';
 import { WizardError } from '../errors.js';
 
 interface SaveOptions {
@@ -29,7 +29,6 @@ export function snapshotTime(cluster: string, name: string): number | undefined 
   return Date.parse(`${date.replace(/(....)(..)(..)/, '$1-$2-$3')}T${hours}:${minutes}:${seconds}Z`);
 }
 
-const privateFile = 0o600;
 /** The member writes the whole snapshot to its disk before it sends the first piece. */
 const pieceWithinMs = 300_000;
 
@@ -44,7 +43,7 @@ export async function saveSnapshot(options: SaveOptions): Promise<SnapshotStatus
   if (await isSpecial(path)) throw notAFile(path);
   const part = `${path}.part-${process.pid}`;
   try {
-    const file = await open(part, 'wx', privateFile);
+    const file = await open(part, 'wx', privateMode);
     try {
       await download(file, options);
       await file.sync();

@@ -69,7 +69,7 @@ async function refuseOthers(folder: string, { cluster }: Plan): Promise<void> {
   if (others.length === 0) return;
   const hint = `choose a folder of its own: quorate monitoring ${shellArgument(join(folder, cluster.name))}`;
   const what = `${folder} has other files with the names ${others.join(', ')}`;
-  throw new WizardError('files-refused', what, { folder, others }, { hint });
+  throw new WizardError('files-refused', what, { folder, others, hint });
 }
 
 /**

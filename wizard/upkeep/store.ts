@@ -3,8 +3,7 @@
 import { join } from 'node:path';
 import * as z from 'zod';
 import { ClusterError, type EtcdClient, revision } from '#cluster';
-import { readTextIfPresent, replaceFile } from '#pki';
-import { privateFile } from '../artifacts/artifact.js';
+import { privateMode, readTextIfPresent, replaceFile } from '#pki';
 import { runFolder } from '../dir/layout.js';
 import { aloneIn } from '../dir/lock.js';
 import { type Seen, seeMembers } from '../doctor/members.js';
@@ -34,7 +33,7 @@ export const compact: Task = async ({ context, plan, did }) => {
     if (mark !== undefined && (await compactTo(client, mark, signal)))
       did(`deleted the history of keys before ${mark.at}`);
     const next: Mark = { at: now().toISOString(), revision: header.revision };
-    await replaceFile(markPath(dir), `${JSON.stringify(next)}\n`, privateFile);
+    await replaceFile(markPath(dir), `${JSON.stringify(next)}\n`, privateMode);
   });
 };
 

@@ -2,10 +2,6 @@ import type { ExitCode } from '../errors.js';
 import type { Plan } from '../plan/plan.js';
 import type { Session } from '../session.js';
 
-/** In the order in which they run: a backup is saved before anything changes. */
-export const taskNames = ['backups', 'certificates', 'revocations', 'hosts', 'compaction', 'defragmentation'] as const;
-export type TaskName = (typeof taskNames)[number];
-
 export interface TaskContext extends Pick<Session, 'dir' | 'signal' | 'now' | 'passphrases'> {
   /** Runs a command on the same DIR. */
   readonly run: (words: readonly string[]) => Promise<ExitCode>;

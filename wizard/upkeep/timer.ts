@@ -4,9 +4,8 @@ import { rm } from 'node:fs/promises';
 import { homedir, userInfo } from 'node:os';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import { makeFolder, readTextIfPresent, replaceFile } from '#pki';
+import { makeFolder, publicMode, readTextIfPresent, replaceFile } from '#pki';
 import { shellArgument, upkeepUnits } from '#templates';
-import { publicFile } from '../artifacts/artifact.js';
 import { planFile } from '../dir/layout.js';
 import { foreignOwner } from '../dir/ownership.js';
 import { WizardError } from '../errors.js';
@@ -96,8 +95,8 @@ export async function installTimer(options: TimerOptions): Promise<void> {
   }
   const units = await unitsOf(options);
   await makeFolder(paths.folder);
-  await replaceFile(paths.service, units.service, publicFile);
-  await replaceFile(paths.timer, units.timer, publicFile);
+  await replaceFile(paths.service, units.service, publicMode);
+  await replaceFile(paths.timer, units.timer, publicMode);
   await systemctl('daemon-reload');
   await systemctl('enable', timerOf(options.plan));
   // Also starts it. One that runs already would go by its old times.

@@ -1,11 +1,18 @@
-import { type Result, type Results, readResults, writeResults } from '../dir/upkeep-record.js';
+import {
+  type Result,
+  type Results,
+  readResults,
+  type TaskName,
+  taskNames,
+  writeResults,
+} from '../dir/upkeep-record.js';
 import type { Plan } from '../plan/plan.js';
 import { saveBackup } from './backups.js';
 import { renewCertificates } from './certificates.js';
 import { bringToHosts } from './hosts.js';
 import { renewRevocations } from './revocations.js';
 import { compact, defragment } from './store.js';
-import { type Job, type Task, type TaskContext, type TaskName, taskNames } from './task.js';
+import type { Job, Task, TaskContext } from './task.js';
 
 const tasks: Readonly<Record<TaskName, Task>> = {
   backups: saveBackup,

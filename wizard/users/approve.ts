@@ -10,6 +10,7 @@ import {
   PkiError,
   parseCertificateRequest,
   profiles,
+  publicMode,
   readBytes,
   readText,
   readTextIfPresent,
@@ -18,7 +19,6 @@ import {
   subjectValues,
   writeNew,
 } from '#pki';
-import { publicFile } from '../artifacts/artifact.js';
 import { kitFiles, kitFolder, pkiFolder } from '../dir/layout.js';
 import { aloneIn } from '../dir/lock.js';
 import { editPlan, type PlanEdit, tryEdit } from '../dir/plan-store.js';
@@ -126,7 +126,7 @@ async function placeRequest(dir: string, name: string, csr: CertificateRequest):
   if (existing === csr.pem) return;
   if (existing === undefined) {
     await makeFolder(join(dir, kitFolder(name)));
-    await writeNew(path, csr.pem, publicFile);
+    await writeNew(path, csr.pem, publicMode);
     return;
   }
   const hint = `if ${name} has a new key, move ${path} away and approve again; revoke the old certificate`;

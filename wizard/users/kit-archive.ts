@@ -2,8 +2,7 @@ import { mkdir, rm } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { Decrypter, Encrypter } from 'age-encryption';
 import * as z from 'zod';
-import { readTextIfPresent, writeNew } from '#pki';
-import { privateFile } from '../artifacts/artifact.js';
+import { privateMode, readTextIfPresent, writeNew } from '#pki';
 import { kitFiles } from '../dir/layout.js';
 import { WizardError } from '../errors.js';
 import { generatePassword } from '../passwords.js';
@@ -43,7 +42,7 @@ export async function writePackedKit(dir: string, name: string, file: string): P
     }),
   );
   const passphrase = generatePassword();
-  await writeNew(file, await packKit({ kit: 1, name, files }, passphrase), privateFile);
+  await writeNew(file, await packKit({ kit: 1, name, files }, passphrase), privateMode);
   return passphrase;
 }
 

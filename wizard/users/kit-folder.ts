@@ -1,8 +1,7 @@
 import { readdir } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { observeKeyPair, readText, readTextIfPresent, replaceFile, writeNew } from '#pki';
+import { observeKeyPair, privateMode, readText, readTextIfPresent, replaceFile, writeNew } from '#pki';
 import { shellArgument, shellWord } from '#templates';
-import { privateFile } from '../artifacts/artifact.js';
 import { WizardError } from '../errors.js';
 import { userNameRule } from '../plan/rules.js';
 import { quoted } from '../shown.js';
@@ -69,7 +68,7 @@ export async function settleKit(
   keyFile: string | undefined,
 ): Promise<void> {
   if (keyFile !== undefined && keyFile !== key && (await readTextIfPresent(key)) !== (await readText(keyFile)))
-    await writeNew(key, await readText(keyFile), privateFile);
+    await writeNew(key, await readText(keyFile), privateMode);
   const { key: state, certificate: found } = await observeKeyPair({ certificate, key });
   if (state === 'absent') {
     const hint = `quorate user kit ${folder} --key ${name}.key, the file created by quorate user request`;
@@ -95,7 +94,7 @@ export async function settleKit(
   if (own === settings) return;
   // The README first, because the settings still contain the old path.
   await updateReadme(folder, settings);
-  await replaceFile(environment, own, privateFile);
+  await replaceFile(environment, own, privateMode);
 }
 
 /** Changes the paths in the README's commands. */
@@ -107,6 +106,6 @@ async function updateReadme(folder: string, settings: string): Promise<void> {
   await replaceFile(
     path,
     readme.replaceAll(`${before}/`, () => `${folder}/`),
-    privateFile,
+    privateMode,
   );
 }

@@ -7,12 +7,12 @@ import {
   keyToPem,
   makeCertificateRequest,
   PkiError,
+  publicMode,
   readPrivateKey,
   spokenFingerprint,
   writeNew,
   writeRequest,
 } from '#pki';
-import { publicFile } from '../artifacts/artifact.js';
 import { WizardError } from '../errors.js';
 import { userNameRule } from '../plan/rules.js';
 
@@ -52,6 +52,6 @@ export async function requestAccess({ name, folder, keyType, keyFile }: RequestO
   const key = keyFile === undefined ? await generateKey(keyType) : await readPrivateKey(keyFile);
   const csr = await makeCertificateRequest({ key, commonName: name });
   if (keyFile === undefined) await writeRequest({ key: keyPath, csr: csrPath }, keyToPem(key), csr);
-  else await writeNew(csrPath, csr, publicFile);
+  else await writeNew(csrPath, csr, publicMode);
   return { keyPath, csrPath, fingerprint: keyFingerprint(key), spoken: spokenFingerprint(key) };
 }

@@ -3,7 +3,7 @@ import { isUtf8 } from 'node:buffer';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
-import { changeTimeOf, readTextIfPresent, replaceFile } from '#pki';
+import { changeTimeOf, privateMode, readTextIfPresent, replaceFile } from '#pki';
 import { type Permission, permissionOf, toStore } from '../../access/rights.js';
 import { onePerRange } from '../../access/steps.js';
 import { mapAtOnce } from '../../at-once.js';
@@ -11,7 +11,7 @@ import { hashPassword, passwordMatches, readPassword } from '../../passwords.js'
 import { type Plan, usersOf } from '../../plan/plan.js';
 import type { Read } from '../../plan/shape.js';
 import { accesses } from '../../plan/values.js';
-import { type Kind, phases, privateFile } from '../artifact.js';
+import { type Kind, phases } from '../artifact.js';
 import type { RunContext } from '../run-context.js';
 import { textDiff } from '../text-diff.js';
 
@@ -41,7 +41,7 @@ export const access: Kind<AccessArtifact, Seen> = {
   phase: phases.files,
   called: 'file',
   title: () => 'initial users and roles',
-  modes: ({ path }) => [{ path, mode: privateFile }],
+  modes: ({ path }) => [{ path, mode: privateMode }],
   observe: async (dir, { path, passwords }) => {
     const text = await readTextIfPresent(join(dir, path));
     if (text === undefined) return undefined;
@@ -67,7 +67,7 @@ export const access: Kind<AccessArtifact, Seen> = {
       const kept = (await isOlder(join(run.dir, file.path), writtenMs)) ? known.get(file.user) : undefined;
       hashes.set(file.user, kept || (await hashOf(run, file)));
     }
-    await replaceFile(join(run.dir, artifact.path), print(withHashes(artifact.access, hashes)), privateFile);
+    await replaceFile(join(run.dir, artifact.path), print(withHashes(artifact.access, hashes)), privateMode);
   },
 };
 

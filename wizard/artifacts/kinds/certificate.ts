@@ -7,6 +7,8 @@ import {
   observeCertified,
   observeKeyPair,
   parseCertificateRequest,
+  privateMode,
+  publicMode,
   type Request,
   readBytes,
   readKeyIfPresent,
@@ -17,7 +19,7 @@ import {
   writeKeyPair,
 } from '#pki';
 import { WizardError } from '../../errors.js';
-import { type Change, created, type Kind, phases, privateFile, publicFile } from '../artifact.js';
+import { type Change, created, type Kind, phases } from '../artifact.js';
 import type { Reference } from '../reference.js';
 
 /** The certificate of a user who keeps the key and sent a certificate signing request. */
@@ -33,7 +35,7 @@ export const certificate: Kind<CertificateArtifact, ExistingKeyPair> = {
   phase: phases.certificates,
   called: 'certificate',
   title: ({ title }) => title,
-  modes: ({ path }) => [{ path, mode: publicFile }],
+  modes: ({ path }) => [{ path, mode: publicMode }],
   observe: (dir, { path, csrPath }) => observeCertified({ certificate: join(dir, path), csr: join(dir, csrPath) }),
   compare: certificateChange,
   prepare: (run) => run.authority(),
@@ -43,7 +45,7 @@ export const certificate: Kind<CertificateArtifact, ExistingKeyPair> = {
     const csr = parseCertificateRequest(await readBytes(csrFile, requestSizeMax), csrFile);
     const authority = await run.authority();
     const { chainPem, notes } = await authority.certify({ ...request, csr, now: run.now() });
-    await replaceFile(join(run.dir, path), chainPem, publicFile);
+    await replaceFile(join(run.dir, path), chainPem, publicMode);
     return notes.map((note) => `${title}: ${note}`);
   },
 };
@@ -91,8 +93,8 @@ export interface KeyPairArtifact {
 export const withKey = {
   phase: phases.certificates,
   modes: ({ path, keyPath }) => [
-    { path: keyPath, mode: privateFile, what: 'mode of its key' },
-    { path, mode: publicFile },
+    { path: keyPath, mode: privateMode, what: 'mode of its key' },
+    { path, mode: publicMode },
   ],
   observe: (dir, { path, keyPath }) => observeKeyPair({ certificate: join(dir, path), key: join(dir, keyPath) }),
   prepare: (run) => run.authority(),
@@ -110,7 +112,7 @@ export const keyPair: Kind<KeyPairArtifact, ExistingKeyPair> = {
     const keyPem = await readKeyIfPresent(key);
     const issued = await authority.issue({ ...request, keyType, keyPem, now: run.now() });
     await writeKeyPair({ certificate: join(run.dir, path), key }, issued);
-    await setMode(key, privateFile);
+    await setMode(key, privateMode);
     return issued.notes.map((note) => `${title}: ${note}`);
   },
 };

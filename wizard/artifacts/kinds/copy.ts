@@ -1,7 +1,7 @@
 import { join, resolve } from 'node:path';
-import { readTextIfPresent, replaceFile } from '#pki';
+import { privateMode, readTextIfPresent, replaceFile } from '#pki';
 import { WizardError } from '../../errors.js';
-import { type Kind, phases, privateFile } from '../artifact.js';
+import { type Kind, phases } from '../artifact.js';
 
 /** A copy of a file with a secret, which is never shown. */
 export interface CopyArtifact {
@@ -21,7 +21,7 @@ export const copy: Kind<CopyArtifact, Seen> = {
   phase: phases.files,
   called: 'file',
   title: ({ title }) => title,
-  modes: ({ path }) => [{ path, mode: privateFile }],
+  modes: ({ path }) => [{ path, mode: privateMode }],
   observe: async (dir, { path, from }) => {
     const found = await readTextIfPresent(join(dir, path));
     return found === undefined ? undefined : { copy: found, original: await readTextIfPresent(resolve(dir, from)) };
@@ -37,7 +37,7 @@ export const copy: Kind<CopyArtifact, Seen> = {
       const hint = 'write it there, with mode 0600, or correct the path in the plan';
       throw new WizardError('files-refused', `there is no ${title}: ${original}`, { hint });
     }
-    await replaceFile(join(dir, path), text, privateFile);
+    await replaceFile(join(dir, path), text, privateMode);
     return [];
   },
 };

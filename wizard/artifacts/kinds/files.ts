@@ -1,9 +1,20 @@
 import { join } from 'node:path';
-import { makeFolder, modeOf, PkiError, readBytes, readTextIfPresent, replaceFile, setMode, writeNew } from '#pki';
+import {
+  makeFolder,
+  modeOf,
+  PkiError,
+  privateMode,
+  publicMode,
+  readBytes,
+  readTextIfPresent,
+  replaceFile,
+  setMode,
+  writeNew,
+} from '#pki';
 import { revocationListSizeMax } from '../../dir/layout.js';
 import { revocationsOf } from '../../dir/rotation-stage.js';
 import { generatePassword } from '../../passwords.js';
-import { type Kind, phases, privateFile, publicFile } from '../artifact.js';
+import { type Kind, phases } from '../artifact.js';
 import { digestIfPresent } from '../reference.js';
 import { textDiff } from '../text-diff.js';
 
@@ -53,11 +64,11 @@ export const password: Kind<At & { readonly kind: 'password'; readonly user: str
   phase: phases.passwords,
   called: 'password',
   title: ({ user }) => `password of ${user}`,
-  modes: ({ path }) => [{ path, mode: privateFile }],
+  modes: ({ path }) => [{ path, mode: privateMode }],
   observe: (dir, { path }) => modeOf(join(dir, path)),
   compare: () => undefined,
   make: async ({ dir, passwords }, { path, user }) => {
-    await writeNew(join(dir, path), `${passwords.get(user) ?? generatePassword()}\n`, privateFile);
+    await writeNew(join(dir, path), `${passwords.get(user) ?? generatePassword()}\n`, privateMode);
   },
 };
 
@@ -66,14 +77,14 @@ export const trust: Kind<At & { readonly kind: 'trust' }, string> = {
   phase: phases.files,
   called: 'file',
   title: () => 'CA certificate',
-  modes: ({ path }) => [{ path, mode: publicFile }],
+  modes: ({ path }) => [{ path, mode: publicMode }],
   observe: (dir, { path }) => readTextIfPresent(join(dir, path)),
   compare: (_artifact, existing, reference) =>
     existing === reference.trust
       ? undefined
       : { action: 'replace', because: 'content differs from the plan', diff: diffOf(existing, reference.trust) },
   make: async (run, { path }) => {
-    await replaceFile(join(run.dir, path), await run.trust(), publicFile);
+    await replaceFile(join(run.dir, path), await run.trust(), publicMode);
   },
 };
 
@@ -86,7 +97,7 @@ export const crl: Kind<At & { readonly kind: 'crl' }, string> = {
   phase: phases.files,
   called: 'file',
   title: () => 'revocation list',
-  modes: ({ path }) => [{ path, mode: publicFile }],
+  modes: ({ path }) => [{ path, mode: publicMode }],
   observe: (dir, { path }) => digestIfPresent(join(dir, path)),
   compare: (_artifact, digest, reference) =>
     digest === reference.crl ? undefined : { action: 'replace', because: 'outdated' },
@@ -97,7 +108,7 @@ export const crl: Kind<At & { readonly kind: 'crl' }, string> = {
 
 /** Copies the revocation list to a member's tree, atomically. @param path relative to DIR */
 export async function copyCrl(dir: string, path: string): Promise<void> {
-  await replaceFile(join(dir, path), await readCrl(dir), publicFile);
+  await replaceFile(join(dir, path), await readCrl(dir), publicMode);
 }
 
 /** Reads the revocation list that members use. @throws PkiError `file-missing`, or another file system error */

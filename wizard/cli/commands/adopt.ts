@@ -1,9 +1,8 @@
 import { X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
-import { makeFolder, writeNew } from '#pki';
+import { makeFolder, privateMode, publicMode, writeNew } from '#pki';
 import { shellArgument } from '#templates';
 import { adoptedPlan, lookAt, openPeerPorts } from '../../adopt/adopted-plan.js';
-import { privateFile, publicFile } from '../../artifacts/artifact.js';
 import { recordAdopted } from '../../dir/adopted-record.js';
 import { dataFolder, kitFiles, planFile, runFolder } from '../../dir/layout.js';
 import { examineForeign } from '../../doctor/examine.js';
@@ -65,7 +64,7 @@ async function writePlan({ dir, terminal }: Context, plan: Plan, { client }: Ope
   const text = origin + printPlan(plan);
   for (const warning of parsePlanText(text, path).warnings) sayFinding(terminal, warning);
   await makeFolder(dir);
-  await writeNew(path, text, publicFile);
+  await writeNew(path, text, publicMode);
   return path;
 }
 
@@ -75,9 +74,9 @@ async function keepRootsKit(dir: string, { tls: { ca, cert, key } }: OpenStore):
   if (!/^CN=root$/m.test(new X509Certificate(cert).subject)) return false;
   const files = kitFiles(root);
   await makeFolder(join(dir, files.ca, '..'));
-  await writeNew(join(dir, files.ca), ca, publicFile);
-  await writeNew(join(dir, files.key), key, privateFile);
-  await writeNew(join(dir, files.certificate), cert, publicFile);
+  await writeNew(join(dir, files.ca), ca, publicMode);
+  await writeNew(join(dir, files.key), key, privateMode);
+  await writeNew(join(dir, files.certificate), cert, publicMode);
   return true;
 }
 

@@ -1,8 +1,7 @@
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { writeNew } from '#pki';
+import { publicMode, writeNew } from '#pki';
 import { outstandingSteps } from '../../apply/apply.js';
-import { publicFile } from '../../artifacts/artifact.js';
 import type { PassphraseSource } from '../../dir/authority.js';
 import { planFile } from '../../dir/layout.js';
 import { aloneIn } from '../../dir/lock.js';
@@ -71,7 +70,7 @@ async function currentPlan({ context, existing }: Session, chosen: Plan): Promis
   const path = join(context.dir, planFile);
   const found = await findPlan(context);
   if (found === undefined) {
-    await writeNew(path, printPlan(chosen), publicFile);
+    await writeNew(path, printPlan(chosen), publicMode);
     return chosen;
   }
   if (existing === undefined && !isDeepStrictEqual(found, chosen)) throw planDiffers(path, 'your answers');

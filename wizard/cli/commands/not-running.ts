@@ -11,5 +11,5 @@ export async function explainedByMembers(error: unknown, context: Context, given
   const plan = await findPlan(context);
   if (plan?.cluster.run !== 'local' || !(await isDown(plan, context.dir))) return error;
   const options = { cause: error, hint: upLine(context.dir) };
-  return new WizardError('not-running', `${plan.cluster.name} is not running on this machine`, {}, options);
+  return new WizardError('not-running', `${plan.cluster.name} is not running on this machine`, { ...options });
 }

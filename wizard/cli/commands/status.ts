@@ -1,8 +1,8 @@
 import { dirname } from 'node:path';
+import { privateMode } from '#pki';
 import { shellArgument } from '#templates';
 import { accessOf } from '../../access/access.js';
 import { accessMatrix } from '../../access/matrix.js';
-import { privateFile } from '../../artifacts/artifact.js';
 import { isLeftBehind } from '../../dir/member-records.js';
 import { lateTasks } from '../../dir/upkeep-record.js';
 import { type ExitCode, exitCodes } from '../../errors.js';
@@ -112,7 +112,7 @@ async function writePage(
             ? 'as in the cluster'
             : 'as in the cluster, but auth is disabled: every client may do everything',
         ];
-  await writeOutput(terminal, file, statusPage(report, { matrix: accessMatrix(access), source }, now()), privateFile);
+  await writeOutput(terminal, file, statusPage(report, { matrix: accessMatrix(access), source }, now()), privateMode);
 }
 
 /** `quorate status`: exit code 1 when a member is not reachable or there is no leader. */

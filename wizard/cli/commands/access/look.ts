@@ -1,9 +1,9 @@
 import { type Interval, keyText } from '#cluster';
+import { publicMode } from '#pki';
 import { declarationOf, parseDeclared, printDeclaration } from '../../../access/export.js';
 import { readAccess } from '../../../access/live.js';
 import { accessMatrix, explain as explainAccess } from '../../../access/matrix.js';
 import { rightsLines } from '../../../access/words.js';
-import { publicFile } from '../../../artifacts/artifact.js';
 import { type ExitCode, exitCodes, WizardError } from '../../../errors.js';
 import { nearest } from '../../../nearest.js';
 import { matrixPage } from '../../../pages/status-page.js';
@@ -93,7 +93,7 @@ export async function matrix(context: Context, given: Given): Promise<void> {
     const users = found.rows.map(({ user, roles, rights }) => ({ user, roles, may: rightsLines(rights) }));
     if (typeof given.html === 'string') {
       const page = matrixPage(found, `Permissions on ${client.endpoints.join(', ')}`, now());
-      await writeOutput(terminal, given.html, page, publicFile);
+      await writeOutput(terminal, given.html, page, publicMode);
     } else if (given.json === true) terminal.json({ authIsOn, users });
     else
       for (const { user, roles, may } of users) {

@@ -1,8 +1,7 @@
 import { basename, join, resolve } from 'node:path';
-import { isFolder, isTaken, keyTypes, makeFolder, readBytes, writeNew } from '#pki';
+import { isFolder, isTaken, keyTypes, makeFolder, privateMode, publicMode, readBytes, writeNew } from '#pki';
 import { shellArgument } from '#templates';
 import { tryKit } from '../../../access/try-kit.js';
-import { privateFile, publicFile } from '../../../artifacts/artifact.js';
 import { kitFolder } from '../../../dir/layout.js';
 import { type ExitCode, exitCodes } from '../../../errors.js';
 import { quoted } from '../../../shown.js';
@@ -58,7 +57,7 @@ async function unpacked({ terminal }: Context, file: string, given: Given): Prom
   const folder = pathOf(given.out) ?? resolve(name);
   await makeFolder(folder);
   for (const [file, text] of Object.entries(files))
-    await writeNew(join(folder, file), text, file.endsWith('.crt') ? publicFile : privateFile);
+    await writeNew(join(folder, file), text, file.endsWith('.crt') ? publicMode : privateMode);
   terminal.result(folder);
   return folder;
 }
