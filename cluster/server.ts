@@ -2,7 +2,7 @@
 // the server.
 export { etcdVersion } from './api/version.js';
 export {
-  type Complaint,
+  type FlagFinding,
   type FlagGroup,
   type FlagHelp,
   flagHelp,

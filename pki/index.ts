@@ -36,8 +36,7 @@ export {
   type ExistingKeyPair,
   type KeyPair,
   type KeyPairPaths,
-  type Mismatch,
-  mismatches,
+  keyPairFindings,
   observeCertified,
   observeKeyPair,
   readKeyIfPresent,
@@ -92,7 +91,7 @@ export {
 } from './lint/lint.js';
 export { listRules as listLintRules } from './lint/list-rules.js';
 export { assertCertifiable, type CertifyRequest, csrNotes } from './policy/csr-policy.js';
-export type { Refusal, Request } from './policy/policy.js';
+export type { FieldFinding, Request } from './policy/policy.js';
 export { isTokenUri, tokenUriReasons } from './token/uri.js';
 export type { CertificateUse, Expected } from './verify/content.js';
 export { daysLeft, renewalTime } from './verify/dates.js';

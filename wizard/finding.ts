@@ -35,6 +35,6 @@ export function pathText(path: PlanPath): string {
 
 /** `quorate.yaml:7:5: members[1].host: what is wrong` */
 export function planFindingText(finding: PlanFinding): string {
-  const place = [finding.file, finding.line, finding.column].filter((part) => part !== undefined).join(':');
-  return [place, pathText(finding.path), finding.what].filter((part) => part !== '').join(': ');
+  const location = [finding.file, finding.line, finding.column].filter((part) => part !== undefined).join(':');
+  return [location, pathText(finding.path), finding.what].filter((part) => part !== '').join(': ');
 }

@@ -8,8 +8,8 @@ import { nearest } from './nearest.js';
 export const usage = (message: string, hint?: string): WizardError => new WizardError('usage', message, { hint });
 
 /** All mistakes at once. @param help the hint if they have none */
-export function usageOf(objections: readonly (Finding | undefined)[], help?: string): WizardError {
-  const all = objections.filter((each) => each !== undefined);
+export function usageOf(findings: readonly (Finding | undefined)[], help?: string): WizardError {
+  const all = findings.filter((each) => each !== undefined);
   const hints = new Set(all.flatMap(({ hint }) => (hint === undefined ? [] : [hint])));
   return usage(all.map(({ what }) => what).join('; '), hints.size > 0 ? [...hints].join('; ') : help);
 }
@@ -22,7 +22,7 @@ export function noSuch(what: string, value: unknown, choices: readonly string[])
 }
 
 /** Why the value of an option is no whole number in a range; undefined if it is one, or is not given. */
-export function numberObjection(flag: string, value: unknown, min: number, max: number): Finding | undefined {
+export function numberFinding(flag: string, value: unknown, min: number, max: number): Finding | undefined {
   const allowed = value === undefined || (/^\d+$/.test(String(value)) && Number(value) >= min && Number(value) <= max);
   return allowed ? undefined : { what: `${flag} ${value}: must be a whole number from ${min} to ${max}` };
 }

@@ -4,7 +4,7 @@ import { Expiry } from '../deadline.js';
 import { grpc } from '../errors.js';
 import { lastCommonName } from '../tls/certificate-rules.js';
 import type { Pieces, RequestOf, ResponseOf } from '../wire/method.js';
-import { countedBytesMin, type UnreadAnswers } from './flow/unread-answers.js';
+import { countedBytesMin, type UnreadResponses } from './flow/unread-responses.js';
 import { type Status, timeoutMsOf } from './grpc-headers.js';
 
 /** Number of requests and answers per call: one and one, one and several, several and several. */
@@ -25,7 +25,7 @@ export interface CallContext {
   /** Address and port, for logs. */
   readonly remote: string;
   /** The connection's unread answers and waiting reads. */
-  readonly unread: UnreadAnswers;
+  readonly unread: UnreadResponses;
   /** Whether the call has ended: the status was sent, or the client has disconnected. */
   readonly over: boolean;
   /** The identified user, for the audit log. */
@@ -40,7 +40,7 @@ export abstract class Exchange implements CallContext {
   /** The method's gRPC path. */
   abstract readonly path: string;
   abstract readonly remote: string;
-  abstract readonly unread: UnreadAnswers;
+  abstract readonly unread: UnreadResponses;
   abstract readonly commonName: string | undefined;
   /** The connection's certificate. Does not identify the caller on calls through the gateway. */
   abstract readonly certificate: ClientCertificate | undefined;

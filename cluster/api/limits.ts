@@ -1,5 +1,5 @@
 import type { ServerOptions, Settings } from 'node:http2';
-import type { UnreadLimits } from './flow/unread-answers.js';
+import type { UnreadLimits } from './flow/unread-responses.js';
 
 const kibibyte = 1024;
 const mebibyte = 1024 ** 2;

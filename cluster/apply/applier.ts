@@ -41,7 +41,7 @@ export interface Applied {
   readonly outcome: Outcome | ClusterError;
 }
 
-interface Place {
+interface EntryHead {
   readonly kind: EntryKind;
   readonly index: Index;
   readonly term: Term;
@@ -89,11 +89,11 @@ export class Applier {
     return this.#options.backend.transact(index, () => command && this.#applied(command, entry));
   }
 
-  #applied({ proposal, caller, action }: Command, entry: Place): Applied {
+  #applied({ proposal, caller, action }: Command, entry: EntryHead): Applied {
     return { proposal, action: action.kind, outcome: this.#outcome(caller, action, entry) };
   }
 
-  #outcome(caller: Caller | undefined, action: Action, entry: Place): Outcome | ClusterError {
+  #outcome(caller: Caller | undefined, action: Action, entry: EntryHead): Outcome | ClusterError {
     try {
       this.#options.alarms.checkAction(action);
       this.#permissions.checkAction(caller, action);
@@ -104,7 +104,7 @@ export class Applier {
     }
   }
 
-  #carryOut(action: Action, { kind, index, term }: Place): ActionResult {
+  #carryOut(action: Action, { kind, index, term }: EntryHead): ActionResult {
     const { auth, kv, members, alarms, downgrade } = this.#options;
     if (isMemberChange(action) !== (kind === 'membership')) throw misplaced(action, kind);
     switch (action.kind) {

@@ -54,32 +54,32 @@ const rsaBitsMin = 2048;
 
 /** Reads and checks the keys. @throws ClusterError flag-refused that lists all problems */
 export async function readJwtKeys({ method, publicKeyFile, privateKeyFile }: JwtOptions): Promise<JwtKeys> {
-  const complaints: string[] = [];
+  const findings: string[] = [];
   // Read one after another, so that the problems are reported in order.
-  const publicKey = await read('pub-key', publicKeyFile, complaints);
-  const privateKey = await read('priv-key', privateKeyFile, complaints);
+  const publicKey = await read('pub-key', publicKeyFile, findings);
+  const privateKey = await read('priv-key', privateKeyFile, findings);
   const rule: KeyRule | number = signMethods[method];
   const keys =
     typeof rule === 'number'
-      ? secretKeys(privateKey, rule, method, complaints)
-      : keyPair(publicKey, privateKey, rule, method, complaints);
-  if (keys !== undefined && complaints.length === 0) return keys;
-  throw new ClusterError('flag-refused', `--auth-token jwt: ${complaints.join('; ')}`, { complaints });
+      ? secretKeys(privateKey, rule, method, findings)
+      : keyPair(publicKey, privateKey, rule, method, findings);
+  if (keys !== undefined && findings.length === 0) return keys;
+  throw new ClusterError('flag-refused', `--auth-token jwt: ${findings.join('; ')}`, { findings });
 }
 
 const keyBytesMax = 1024 ** 2;
 
-async function read(option: string, path: string | undefined, complaints: string[]): Promise<Buffer | undefined> {
+async function read(option: string, path: string | undefined, findings: string[]): Promise<Buffer | undefined> {
   if (path === undefined) return undefined;
-  const objection = fileProblem(path, keyBytesMax);
-  if (objection !== undefined) {
-    complaints.push(`${option} ${path} cannot be read: ${objection}`);
+  const problem = fileProblem(path, keyBytesMax);
+  if (problem !== undefined) {
+    findings.push(`${option} ${path} cannot be read: ${problem}`);
     return undefined;
   }
   try {
     return await readFile(path);
   } catch (error) {
-    complaints.push(`${option} ${path} cannot be read (${(error as NodeJS.ErrnoException).code})`);
+    findings.push(`${option} ${path} cannot be read (${(error as NodeJS.ErrnoException).code})`);
     return undefined;
   }
 }
@@ -89,11 +89,11 @@ function secretKeys(
   secret: Buffer | undefined,
   bytesMin: number,
   method: SignMethod,
-  complaints: string[],
+  findings: string[],
 ): JwtKeys | undefined {
   if (secret === undefined) return undefined;
   if (secret.length < bytesMin) {
-    complaints.push(`priv-key has ${secret.length} bytes; ${method} needs at least ${bytesMin}`);
+    findings.push(`priv-key has ${secret.length} bytes; ${method} needs at least ${bytesMin}`);
   }
   return { signing: secret, verifying: secret };
 }
@@ -103,15 +103,15 @@ function keyPair(
   privatePem: Buffer | undefined,
   rule: KeyRule,
   method: SignMethod,
-  complaints: string[],
+  findings: string[],
 ): JwtKeys | undefined {
   const parse = (option: string, pem: Buffer | undefined, toKey: (pem: Buffer) => KeyObject) =>
-    pem && parsed(option, () => toKey(pem), rule, method, complaints);
+    pem && parsed(option, () => toKey(pem), rule, method, findings);
   const signing = parse('priv-key', privatePem, createPrivateKey);
   const given = parse('pub-key', publicPem, createPublicKey);
   const derived = signing && createPublicKey(signing);
   if (given !== undefined && derived !== undefined && !given.equals(derived)) {
-    complaints.push('pub-key and priv-key do not belong together');
+    findings.push('pub-key and priv-key do not belong together');
   }
   const verifying = derived ?? given;
   return verifying && { signing, verifying };
@@ -122,21 +122,21 @@ function parsed(
   toKey: () => KeyObject,
   rule: KeyRule,
   method: SignMethod,
-  complaints: string[],
+  findings: string[],
 ): KeyObject | undefined {
   let key: KeyObject;
   try {
     key = toKey();
   } catch {
-    complaints.push(`${option} contains no PEM key`);
+    findings.push(`${option} contains no PEM key`);
     return undefined;
   }
   const { namedCurve, modulusLength } = key.asymmetricKeyDetails ?? {};
   if (key.asymmetricKeyType !== rule.type || namedCurve !== rule.curve) {
     const kind = [key.asymmetricKeyType, namedCurve].filter(Boolean).join(' ');
-    complaints.push(`${option} is a key of type ${kind}; ${method} needs ${rule.curve ?? rule.type}`);
+    findings.push(`${option} is a key of type ${kind}; ${method} needs ${rule.curve ?? rule.type}`);
   } else if (modulusLength !== undefined && modulusLength < rsaBitsMin) {
-    complaints.push(`${option} has ${modulusLength} bits; ${method} needs at least ${rsaBitsMin}`);
+    findings.push(`${option} has ${modulusLength} bits; ${method} needs at least ${rsaBitsMin}`);
   }
   return key;
 }

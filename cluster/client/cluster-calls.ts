@@ -83,13 +83,13 @@ export class ClusterCalls {
     options: CallOptions = {},
   ): Promise<Response> {
     const errors: ClusterError[] = [];
-    for (const [place, channel] of this.#inOrder()) {
+    for (const [position, channel] of this.#inOrder()) {
       try {
         const response = await channel.call(method, request, this.#attempt(options));
-        this.#preferred = place;
+        this.#preferred = position;
         return response;
       } catch (error) {
-        if (error instanceof ClusterError && retryableCodes.has(error.code)) this.#leave(place);
+        if (error instanceof ClusterError && retryableCodes.has(error.code)) this.#leave(position);
         if (!(error instanceof ClusterError) || !mayTryNext(error, repeatable)) throw error;
         errors.push(error);
       }
@@ -98,8 +98,8 @@ export class ClusterCalls {
   }
 
   /** Starts the next call with another endpoint, so that one that hangs is not tried first every time. */
-  #leave(place: number): void {
-    if (this.#preferred === place) this.#preferred = (place + 1) % this.#channels.length;
+  #leave(position: number): void {
+    if (this.#preferred === position) this.#preferred = (position + 1) % this.#channels.length;
   }
 
   close(): void {
@@ -112,7 +112,7 @@ export class ClusterCalls {
     throw new ClusterError('invalid-argument', `${endpoint} is not one of this client's endpoints`, { endpoint });
   }
 
-  #inOrder(): [place: number, channel: Channel][] {
+  #inOrder(): [position: number, channel: Channel][] {
     const all = [...this.#channels.entries()];
     return [...all.slice(this.#preferred), ...all.slice(0, this.#preferred)];
   }

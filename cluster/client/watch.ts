@@ -26,8 +26,8 @@ export async function* watch(
   const { endpoints } = calls;
   let next = from;
   let triesLeft = endpoints.length;
-  for (let place = 0; ; place = (place + 1) % endpoints.length) {
-    const endpoint = endpoints[place] ?? '';
+  for (let position = 0; ; position = (position + 1) % endpoints.length) {
+    const endpoint = endpoints[position] ?? '';
     const request = { createRequest: { ...keyRangeFields(range), startRevision: next ?? 0 } };
     let lost = new ClusterError('connection-failed', `${endpoint}: the watch was closed`, { endpoint });
     try {

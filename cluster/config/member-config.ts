@@ -2,7 +2,7 @@ import type { LogLevel } from '../logger.js';
 import type { AllowedNames, CertificateRules } from '../tls/certificate-rules.js';
 import type { TlsFiles } from '../tls/pair.js';
 import type { TlsProtocol } from '../tls/protocol.js';
-import { checkFlags, checkPlace } from './checks/checks.js';
+import { checkDataFlags, checkFlags } from './checks/checks.js';
 import { idleGates } from './flags/feature-gates.js';
 import { type FlagValues, initialCluster } from './flags/flags.js';
 import { parseAutoCompaction, parseLogRotation, refuseFlags } from './flags/texts.js';
@@ -16,7 +16,7 @@ export type MemberConfig = Readonly<ReturnType<typeof memberConfig>>;
 /**
  * Reads the configuration of `quorate serve`: etcd's flags in Go's syntax and ETCD_* variables, or a config file instead.
  * The warnings should be logged, one per line.
- * @throws ClusterError flag-refused that lists all problems, also in `details.complaints`
+ * @throws ClusterError flag-refused that lists all problems, also in `details.findings`
  */
 export function readMemberConfig(
   args: readonly string[],
@@ -25,18 +25,21 @@ export function readMemberConfig(
 ): { readonly config: MemberConfig; readonly warnings: readonly string[] } {
   const read = file === undefined ? readFlags(args, environment) : readFileFlags(file, args, environment);
   checkFlags(read);
-  if (read.complaints.length > 0) refuseFlags(read.complaints);
+  if (read.findings.length > 0) refuseFlags(read.findings);
   return { config: memberConfig(read), warnings: [...read.warnings, ...idleGates(read.values['feature-gates'])] };
 }
 
 /** The settings that identify a member and its folders, needed to create its data before it starts. */
-export type MemberPlace = Pick<MemberConfig, 'name' | 'dataDir' | 'walDir' | 'initialCluster' | 'initialClusterToken'>;
+export type MemberDataConfig = Pick<
+  MemberConfig,
+  'name' | 'dataDir' | 'walDir' | 'initialCluster' | 'initialClusterToken'
+>;
 
 /** Reads only these flags. @throws ClusterError flag-refused */
-export function readMemberPlace(args: readonly string[]): MemberPlace {
+export function readMemberDataConfig(args: readonly string[]): MemberDataConfig {
   const read = readFlags(args, {});
-  checkPlace(read);
-  if (read.complaints.length > 0) refuseFlags(read.complaints);
+  checkDataFlags(read);
+  if (read.findings.length > 0) refuseFlags(read.findings);
   return memberConfig(read);
 }
 

@@ -17,7 +17,7 @@ export interface LeaseQuestion {
   readonly caller: Caller | undefined;
 }
 
-type LeaseAnswer =
+type LeaseResponse =
   /** The time to live from now on; undefined when the lease does not exist. */
   | { readonly kind: 'seconds'; readonly seconds: number | undefined }
   /** The lease has expired and is being revoked. It only counts as gone once that is applied. */
@@ -43,14 +43,14 @@ export const decodeQuestions = (bytes: Uint8Array): readonly LeaseQuestion[] =>
     caller: toCount(at) === 0 ? undefined : { user: user ?? '', authRevision: authRevision(toCount(at)) },
   }));
 
-export const encodeAnswers = (answers: readonly LeaseAnswer[]): Uint8Array =>
+export const encodeAnswers = (answers: readonly LeaseResponse[]): Uint8Array =>
   quorate.LeaseAnswers.encode({ answers: answers.map(answerMessage) }).finish();
 
 /** @throws ClusterError invalid-argument */
-export const decodeAnswers = (bytes: Uint8Array): readonly LeaseAnswer[] =>
+export const decodeAnswers = (bytes: Uint8Array): readonly LeaseResponse[] =>
   readable(() => quorate.LeaseAnswers.decode(bytes)).answers.map(answerOf);
 
-function answerMessage(answer: LeaseAnswer): quorate.LeaseAnswers.Answer.$Properties {
+function answerMessage(answer: LeaseResponse): quorate.LeaseAnswers.Answer.$Properties {
   switch (answer.kind) {
     case 'seconds':
       return { seconds: answer.seconds ?? none };
@@ -61,7 +61,7 @@ function answerMessage(answer: LeaseAnswer): quorate.LeaseAnswers.Answer.$Proper
   }
 }
 
-function answerOf({ seconds, ending, code, text }: quorate.LeaseAnswers.Answer.$Properties): LeaseAnswer {
+function answerOf({ seconds, ending, code, text }: quorate.LeaseAnswers.Answer.$Properties): LeaseResponse {
   if (code) return { kind: 'refused', error: new ClusterError(codeNamed(code) ?? 'remote', text ?? '') };
   if (ending) return { kind: 'ending' };
   const left = toCount(seconds);
@@ -93,7 +93,7 @@ export interface AnsweringParts {
 export async function answerAsLeader(
   { lessor, deadlines, leadership, check, measures }: AnsweringParts,
   questions: readonly LeaseQuestion[],
-): Promise<readonly LeaseAnswer[]> {
+): Promise<readonly LeaseResponse[]> {
   const term = lessor.leading();
   const onlyRenewals = questions.every(({ kind }) => kind === 'renew');
   if (!onlyRenewals || !leadership.isValid(term)) await leadership.renew(term);
@@ -104,7 +104,7 @@ export async function answerAsLeader(
     term,
   );
   lessor.assertLeads(term);
-  return questions.map(({ kind, id }, at): LeaseAnswer => {
+  return questions.map(({ kind, id }, at): LeaseResponse => {
     const error = refusals[at];
     if (error !== undefined) return { kind: 'refused', error };
     const leftMs = deadlines.remainingMs(id);

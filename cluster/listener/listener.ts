@@ -179,23 +179,23 @@ export class Listener {
 
   // Runs before the handshake, so that it uses the current TLS files.
   #admit(socket: Socket): void {
-    const place = placeOf(socket);
+    const hostPort = hostPortOf(socket);
     if (this.#pending.size >= this.#limits.pendingMax) this.#endOldest();
-    this.#pending.set(place, socket);
+    this.#pending.set(hostPort, socket);
     this.#open.add(socket);
     socket.on('error', () => {});
     socket.once('close', () => {
-      this.#pending.delete(place);
+      this.#pending.delete(hostPort);
       this.#open.delete(socket);
     });
     this.#options.tls?.material.refresh();
   }
 
   #endOldest(): void {
-    for (const [place, socket] of this.#pending) {
+    for (const [hostPort, socket] of this.#pending) {
       const pending = this.#pending.size;
       this.#log.warn('too many connections in their handshake, closing the oldest', { pending }, 'pending');
-      this.#pending.delete(place);
+      this.#pending.delete(hostPort);
       socket.destroy();
       return;
     }
@@ -239,7 +239,7 @@ export class Listener {
       socket.destroy();
       return;
     }
-    this.#pending.delete(placeOf(socket));
+    this.#pending.delete(hostPortOf(socket));
     const { settings } = this.#options;
     const patience = { requestMs: firstRequestMs, answerMs: this.#limits.handshakeMs };
     if (version === 'h2' && settings !== undefined) await fixAuthority(socket, settings, patience);
@@ -248,7 +248,7 @@ export class Listener {
   }
 
   #serve(socket: Socket, version: HttpVersion): void {
-    this.#pending.delete(placeOf(socket));
+    this.#pending.delete(hostPortOf(socket));
     const { serveHttp2 } = this.#options;
     if (version === 'h2') {
       if (serveHttp2 === undefined) socket.destroy();
@@ -283,7 +283,7 @@ const admissionOf = ({ tls, endpoint, logger }: ListenerOptions, onLostChain: ()
       })
     : undefined;
 
-const placeOf = (socket: Socket): string => `${socket.remoteAddress} ${socket.remotePort}`;
+const hostPortOf = (socket: Socket): string => `${socket.remoteAddress} ${socket.remotePort}`;
 
 // A closed TLS socket has no remote address any more; the TCP socket below it does. Node offers no other access to it.
 function remoteOfClosed(socket: TLSSocket & { readonly _parent?: Socket }): string {

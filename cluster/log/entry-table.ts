@@ -37,8 +37,8 @@ export class EntryTable {
     this.#count = index - this.#first;
     this.#terms.set(index, term);
     this.#segments.set(index, segment);
-    const place = this.#skipped + this.#count;
-    if (place === this.#offsets.length) this.#makeRoom();
+    const slot = this.#skipped + this.#count;
+    if (slot === this.#offsets.length) this.#makeRoom();
     this.#offsets[this.#skipped + this.#count] = offset;
     this.#lengths[this.#skipped + this.#count] = length;
     this.#count += 1;
@@ -114,8 +114,8 @@ export class Runs<Value> {
   }
 
   at(index: number): Value | undefined {
-    const place = this.#place(index);
-    return place < 0 ? undefined : this.#runs[place]?.value;
+    const slot = this.#slotOf(index);
+    return slot < 0 ? undefined : this.#runs[slot]?.value;
   }
 
   /** Removes the values for `from` and above. */
@@ -125,12 +125,12 @@ export class Runs<Value> {
 
   /** Removes runs that end before `index`. */
   dropBefore(index: number): void {
-    const place = this.#place(index);
-    if (place > 0) this.#runs.splice(0, place);
+    const slot = this.#slotOf(index);
+    if (slot > 0) this.#runs.splice(0, slot);
   }
 
   /** The run that contains `index`: usually the last one, otherwise found by binary search. */
-  #place(index: number): number {
+  #slotOf(index: number): number {
     let low = 0;
     let high = this.#runs.length - 1;
     if ((this.#runs[high]?.from ?? 0) <= index) return high;

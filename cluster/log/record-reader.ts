@@ -33,10 +33,10 @@ export class RecordReader {
 
   /** Returns undefined when there is no complete record with a valid checksum at `offset`. */
   at(offset: number): FoundRecord | undefined {
-    const header = this.#place(offset, recordHeaderBytes);
+    const header = this.#buffered(offset, recordHeaderBytes);
     if (header < 0 || this.#window.readUInt16LE(header + 14) !== recordSignature) return undefined;
     const total = recordHeaderBytes + this.#window.readUInt32LE(header + 4);
-    const start = this.#place(offset, total);
+    const start = this.#buffered(offset, total);
     if (start < 0) return undefined;
     const window = this.#window;
     const checksum = window.readUInt32LE(start);
@@ -54,7 +54,7 @@ export class RecordReader {
   /** Searches `from` … `to` for a complete record whose batch starts after `from`, and returns its offset. */
   witness(from: number, to: number): number | undefined {
     for (let offset = from + 8; offset + recordHeaderBytes <= to; offset += 8) {
-      const header = this.#place(offset, recordHeaderBytes);
+      const header = this.#buffered(offset, recordHeaderBytes);
       if (header < 0) return undefined;
       if (this.#window.readUInt16LE(header + 14) !== recordSignature) continue;
       if (this.#window.readUInt32LE(header + 8) > from && this.at(offset) !== undefined) return offset;
@@ -63,7 +63,7 @@ export class RecordReader {
   }
 
   /** Position of the given file range in the window, read if necessary; -1 when the file ends before. */
-  #place(offset: number, length: number): number {
+  #buffered(offset: number, length: number): number {
     if (offset + length > this.size) return -1;
     const place = offset - this.#windowStart;
     if (place >= 0 && place + length <= this.#window.length) return place;

@@ -63,9 +63,9 @@ async function recoverContent(folder: string, pieces: readonly Piece[], ahead: P
     throw new ClusterError('data-dir-refused', `${folder} contains no log`, { folder });
   const replay = new Replay(first.head);
   let noted = true;
-  for (const [place, { segment, head }] of pieces.entries()) {
+  for (const [position, { segment, head }] of pieces.entries()) {
     noted = replay.continued;
-    replay.run(segment, head, pieces[place + 1]?.head.previousEnd);
+    replay.run(segment, head, pieces[position + 1]?.head.previousEnd);
   }
   if (replay.continued) throw segmentMissing(folder, last.segment.sequence + 1);
   if (replay.mark.index < replay.table.first - 1) throw segmentMissing(folder, first.segment.sequence - 1);
@@ -221,8 +221,8 @@ export async function createContent(
   if ((await disk.list(folder)).includes(preparingName)) await disk.remove(join(folder, preparingName));
   const hardState: HardState = { term: mark.term, vote: noMember, commit: mark.index };
   const known = { identity: Uint8Array.from(identity), hardState, mark };
-  const place = { sequence: 1, previousEnd: 0, startsLog: true, last: mark.index };
-  const { segment, beginning } = Segment.plan(folder, { ...known, ...place });
+  const position = { sequence: 1, previousEnd: 0, startsLog: true, last: mark.index };
+  const { segment, beginning } = Segment.plan(folder, { ...known, ...position });
   await segment.make(disk, folder, beginning, ahead);
   const table = new EntryTable(toIndex(mark.index + 1));
   return { ...known, table, segments: [segment], current: segment };

@@ -77,8 +77,8 @@ export class Writer {
   beginSegment(content: HeadContent, startsLog: boolean): Segment {
     const { disk, folder, ahead } = this.#options;
     const previous = this.#current;
-    const place = { sequence: previous.sequence + 1, previousEnd: previous.end, startsLog };
-    const { segment, beginning } = Segment.plan(folder, { ...content, ...place });
+    const position = { sequence: previous.sequence + 1, previousEnd: previous.end, startsLog };
+    const { segment, beginning } = Segment.plan(folder, { ...content, ...position });
     this.#open = undefined;
     this.#current = segment;
     this.#pipeline.add(async () => {

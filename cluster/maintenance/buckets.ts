@@ -67,7 +67,7 @@ async function* keyLots(view: View, signal: AbortSignal | undefined): AsyncGener
   const revisions = new Revisions(view.table);
   const { compacted = revision(0), latest } = revisions;
   const counts = (change: Change): boolean =>
-    change.place.main >= compacted || !revisions.pending || revisions.isCurrentAt(change, compacted);
+    change.changeId.main >= compacted || !revisions.pending || revisions.isCurrentAt(change, compacted);
   for (const rows of historyRows(revisions, latest, counts)) {
     yield rows;
     await pause(signal);

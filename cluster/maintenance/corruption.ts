@@ -122,7 +122,7 @@ type AskPeer = (to: MemberId, question: Uint8Array) => Promise<Uint8Array>;
  * Answers peers. Computes one hash at a time; a peer that repeats its request after a timeout gets the hash that is
  * being computed.
  */
-export class HashAnswers {
+export class HashResponses {
   readonly #hashKeys: (at: Revision) => Promise<KeyHash>;
   #latest: { readonly at: Revision; readonly hash: Promise<KeyHash> } | undefined;
 

@@ -39,9 +39,9 @@ export async function hashKeys(view: View, at: Revision, signal?: AbortSignal): 
   // etcd hashes an empty history for negative revisions.
   if (at < 0) return { hash: crc32c('key'), revision: at, compacted, latest };
   const upTo = at === 0 ? latest : at;
-  const standing = (await holdsKeys(revisions, upTo, signal)) ? upTo : (compacted ?? upTo);
+  const keptAt = (await holdsKeys(revisions, upTo, signal)) ? upTo : (compacted ?? upTo);
   const counts = (change: Change): boolean =>
-    compacted === undefined || change.place.main > compacted || revisions.isCurrentAt(change, standing);
+    compacted === undefined || change.changeId.main > compacted || revisions.isCurrentAt(change, keptAt);
   let hash = crc32c('key');
   for (const rows of historyRows(revisions, upTo, counts)) {
     hash = crc32c(Buffer.concat(rows.flat()), hash);

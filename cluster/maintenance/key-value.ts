@@ -12,14 +12,14 @@ import { toCount, toId } from '../wire/fields.js';
 import { mvccpb } from '../wire/generated/messages.js';
 
 type Record = Change['record'];
-type Place = Change['place'];
+type ChangeId = Change['changeId'];
 
 const separator = 0x5f;
 const tombstoneMark = 0x74;
 const revisionBytes = 17;
 const two32 = 2 ** 32;
 
-export function encodeRevision({ main, sub }: Place, tombstone: boolean): Buffer {
+export function encodeRevision({ main, sub }: ChangeId, tombstone: boolean): Buffer {
   const key = Buffer.allocUnsafe(tombstone ? revisionBytes + 1 : revisionBytes);
   writeNumber(key, main, 0);
   key[8] = separator;
@@ -29,19 +29,21 @@ export function encodeRevision({ main, sub }: Place, tombstone: boolean): Buffer
 }
 
 /** Undefined when the bytes are not such a key. */
-export function decodeRevision(key: Uint8Array): { readonly place: Place; readonly tombstone: boolean } | undefined {
+export function decodeRevision(
+  key: Uint8Array,
+): { readonly changeId: ChangeId; readonly tombstone: boolean } | undefined {
   const bytes = Buffer.from(key.buffer, key.byteOffset, key.byteLength);
   const tombstone = bytes.length === revisionBytes + 1 && bytes[revisionBytes] === tombstoneMark;
   if ((bytes.length !== revisionBytes && !tombstone) || bytes[8] !== separator) return undefined;
   const [main, sub] = [Number(bytes.readBigUInt64BE(0)), Number(bytes.readBigUInt64BE(9))];
   // Our change numbers have 32 bits, which exceeds any transaction.
   if (!Number.isSafeInteger(main) || sub >= two32 - 1) return undefined;
-  return { place: { main: revision(main), sub }, tombstone };
+  return { changeId: { main: revision(main), sub }, tombstone };
 }
 
 const tags = { key: 0x0a, create: 0x10, mod: 0x18, version: 0x20, value: 0x2a, lease: 0x30 };
 
-function encodeKeyValue({ key, value, create, version, lease, tombstone }: Record, { main }: Place): Buffer {
+function encodeKeyValue({ key, value, create, version, lease, tombstone }: Record, { main }: ChangeId): Buffer {
   if (tombstone) return encodeFields(key, [], noBytes, 0n);
   const numbers = [
     [tags.create, create],
@@ -103,11 +105,11 @@ function varintBytes(value: number): number {
 }
 
 function writeVarint(bytes: Buffer, value: number, at: number): number {
-  let place = at;
+  let changeId = at;
   let rest = value;
-  for (; rest >= 128; rest = Math.floor(rest / 128)) bytes[place++] = (rest % 128) | 128;
-  bytes[place++] = rest;
-  return place;
+  for (; rest >= 128; rest = Math.floor(rest / 128)) bytes[changeId++] = (rest % 128) | 128;
+  bytes[changeId++] = rest;
+  return changeId;
 }
 
 function wideVarintBytes(value: bigint): number {
@@ -117,10 +119,10 @@ function wideVarintBytes(value: bigint): number {
 }
 
 function writeWideVarint(bytes: Buffer, value: bigint, at: number): void {
-  let place = at;
+  let changeId = at;
   let rest = value;
-  for (; rest >= 128n; rest >>= 7n) bytes[place++] = Number(rest & 127n) | 128;
-  bytes[place] = Number(rest);
+  for (; rest >= 128n; rest >>= 7n) bytes[changeId++] = Number(rest & 127n) | 128;
+  bytes[changeId] = Number(rest);
 }
 
 function writeNumber(bytes: Buffer, value: number, at: number): void {
@@ -141,7 +143,7 @@ export function* historyRows(
   for (const portion of revisions.portions(to)) {
     const rows: Row[] = [];
     for (const change of portion) {
-      if (raised !== undefined && change.place.main > raised) {
+      if (raised !== undefined && change.changeId.main > raised) {
         rows.push(rowOfRaised(raised));
         raised = undefined;
       }
@@ -152,9 +154,9 @@ export function* historyRows(
   if (raised !== undefined && raised <= to) yield [rowOfRaised(raised)];
 }
 
-const rowOf = ({ place, record }: Change): Row => [
-  encodeRevision(place, record.tombstone),
-  encodeKeyValue(record, place),
+const rowOf = ({ changeId, record }: Change): Row => [
+  encodeRevision(changeId, record.tombstone),
+  encodeKeyValue(record, changeId),
 ];
 
 const rowOfRaised = (to: Revision): Row => [encodeRevision({ main: to, sub: 0 }, false), Buffer.alloc(0)];

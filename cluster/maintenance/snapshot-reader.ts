@@ -16,7 +16,7 @@ const portionBytesMax = 1 << 20;
 
 /** A change in the snapshot's history. A raised revision is marked by a change without a key. */
 interface SnapshotChange extends ForeignChange {
-  readonly place: Change['place'];
+  readonly changeId: Change['changeId'];
 }
 
 interface SnapshotLease {
@@ -107,9 +107,9 @@ export class SnapshotReader {
   #change([key, value]: Row): SnapshotChange {
     const at = decodeRevision(key);
     if (at === undefined) throw this.damaged(`its bucket "key" has a row without a valid revision: ${hex(key)}`);
-    const { place, tombstone } = at;
-    const where = `the change at revision ${place.main}`;
-    return { place, tombstone, ...this.#decoded(where, () => decodeKeyValue(value)) };
+    const { changeId, tombstone } = at;
+    const where = `the change at revision ${changeId.main}`;
+    return { changeId, tombstone, ...this.#decoded(where, () => decodeKeyValue(value)) };
   }
 
   #meta(name: string): Uint8Array | undefined {
@@ -122,7 +122,7 @@ export class SnapshotReader {
     if (value === undefined) return undefined;
     const at = decodeRevision(value);
     if (at === undefined) throw this.damaged(`${name} is not a revision: ${hex(value)}`);
-    return at.place.main;
+    return at.changeId.main;
   }
 
   #decoded<Result>(what: string, decode: () => Result): Result {
@@ -194,8 +194,8 @@ async function countKeys(snapshot: SnapshotReader, { signal }: Reading) {
   const there = new Set<string>();
   let revision = 0;
   for (const portion of snapshot.changes()) {
-    for (const { place, key, tombstone } of portion) {
-      revision = place.main;
+    for (const { changeId, key, tombstone } of portion) {
+      revision = changeId.main;
       if (key.length === 0) continue;
       const name = Buffer.from(key).toString('latin1');
       if (tombstone) there.delete(name);

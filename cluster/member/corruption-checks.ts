@@ -1,7 +1,7 @@
 import type { Cancel, Clock } from '../clock.js';
 import type { MemberConfig } from '../config/index.js';
 import type { Logger } from '../logger.js';
-import { CorruptionCheck, HashAnswers } from '../maintenance/index.js';
+import { CorruptionCheck, HashResponses } from '../maintenance/index.js';
 import type { MemberId } from '../numbers.js';
 import type { PeerNetwork } from '../peers/network.js';
 import { proposeUntilApplied } from './own-proposals.js';
@@ -43,7 +43,7 @@ export class CorruptionChecks {
       },
       logger,
     });
-    const answers = new HashAnswers((at) => maintenance.hashKeys(at));
+    const answers = new HashResponses((at) => maintenance.hashKeys(at));
     network.onQuestion(topic, (_, question) => answers.answer(question));
     // Unlike etcd's, our hash does not depend on how far a compaction has progressed, so both flags use the same
     // comparison.

@@ -93,7 +93,7 @@ async function findMembers(config: MemberConfig, urls: readonly string[], materi
   let failure = noAnswer(urls, undefined);
   for (const url of urls) {
     try {
-      return { found: placeIn(config, await askForMembers(url, material)), failure };
+      return { found: identityIn(config, await askForMembers(url, material)), failure };
     } catch (error) {
       if (!(error instanceof ClusterError)) throw error;
       // Wrong flags are a better explanation than unreachable members.
@@ -119,7 +119,7 @@ const urlsOf = (urls: readonly string[]): string => [...urls].sort().join();
 /**
  * As in etcd, the flags must list all members, including this one, with their peer URLs. The cluster provides the ids.
  */
-function placeIn(config: MemberConfig, { clusterId, members }: KnownCluster) {
+function identityIn(config: MemberConfig, { clusterId, members }: KnownCluster) {
   const named = config.initialCluster.map(({ name, urls }) => ({ name, urls: urlsOf(urls.map(({ text }) => text)) }));
   if (named.length !== members.length) throw mismatch(members, 'member count is unequal');
   for (const { id, peerUrls } of members) {

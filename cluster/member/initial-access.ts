@@ -44,8 +44,8 @@ export async function readInitialAccess(path: string): Promise<AccessDeclaration
       cause,
       hint: '`quorate apply` writes this file; it contains password hashes, never passwords',
     });
-  const objection = fileProblem(path, bytesMax);
-  if (objection !== undefined) throw refuse(objection, undefined);
+  const problem = fileProblem(path, bytesMax);
+  if (problem !== undefined) throw refuse(problem, undefined);
   const text = await readFile(path, 'utf8').catch((cause: Error) => {
     throw refuse(reasons[(cause as NodeJS.ErrnoException).code ?? ''] ?? cause.message, cause);
   });

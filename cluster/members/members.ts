@@ -162,6 +162,6 @@ export function addedMemberId(peerUrls: readonly string[], seconds: number): Mem
 
 export function initialClusterId(members: readonly MemberId[]): ClusterId {
   const ids = Buffer.alloc(8 * members.length);
-  for (const [place, id] of BigUint64Array.from(members).sort().entries()) ids.writeBigUInt64BE(id, 8 * place);
+  for (const [position, id] of BigUint64Array.from(members).sort().entries()) ids.writeBigUInt64BE(id, 8 * position);
   return clusterId(firstEightBytes(ids));
 }

@@ -27,8 +27,8 @@ export function union(intervals: Iterable<Interval>): Intervals {
 
 export function add(set: Interval[], { from, to }: Interval): void {
   if (to !== undefined && from >= to) return;
-  const place = firstEndingAfter(set, from);
-  const first = set[place - 1]?.to === from ? place - 1 : place;
+  const position = firstEndingAfter(set, from);
+  const first = set[position - 1]?.to === from ? position - 1 : position;
   let [low, high, after] = [from, to, first];
   for (let next = set[after]; next !== undefined && !before(high, next.from); next = set[++after]) {
     if (next.from < low) low = next.from;

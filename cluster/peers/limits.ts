@@ -16,7 +16,7 @@ export interface PeerLimits {
    * sending later.
    */
   readonly queue: SendQueueLimits;
-  readonly outboxDisconnected: SendQueueLimits;
+  readonly queueDisconnected: SendQueueLimits;
   /** How many bytes a stream may buffer before messages wait in the queue. */
   readonly streamBytesMax: number;
   /** Approximate size of a batch. It never exceeds `frameBytesMax`, which the receiver enforces. */
@@ -35,7 +35,7 @@ export const defaultLimits: PeerLimits = {
   retryMinMs: 20,
   retryMaxMs: 1000,
   queue: { messagesMax: 4096, bytesMax: 16 * mebibyte },
-  outboxDisconnected: { messagesMax: 64, bytesMax: mebibyte },
+  queueDisconnected: { messagesMax: 64, bytesMax: mebibyte },
   streamBytesMax: mebibyte,
   batchBytes: mebibyte,
   frameBytesMax: 64 * mebibyte,

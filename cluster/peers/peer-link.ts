@@ -63,8 +63,8 @@ export class PeerLink {
   }
 
   send(messages: readonly Message[]): void {
-    const { queue, outboxDisconnected } = this.#dialing.limits;
-    const dropped = this.#queue.push(messages, this.#stream === undefined ? outboxDisconnected : queue);
+    const { queue, queueDisconnected } = this.#dialing.limits;
+    const dropped = this.#queue.push(messages, this.#stream === undefined ? queueDisconnected : queue);
     if (dropped > 0) {
       this.#measures.sendFailures += dropped;
       this.#unreachable();

@@ -1,12 +1,12 @@
 import { strict as assert } from 'node:assert';
 import { type Index, type MemberId, noMember, type Term, term as termOf } from '../numbers.js';
-import { answerOldTerm, answerVote } from './answers.js';
 import { Applying } from './applying.js';
 import { Candidate } from './candidate.js';
 import { type Behaviour, Core, type ProposeResult, type RaftOptions, type Transitions } from './core.js';
 import { Follower } from './follower.js';
 import { Leader } from './leader.js';
 import { ForwardedReads } from './reads.js';
+import { answerOldTerm, answerVote } from './replies.js';
 import type { FollowerProgress, Membership, Message, RaftStatus, Ready, Role, SnapshotMark } from './types.js';
 
 export type { ProposeResult, RaftOptions } from './core.js';

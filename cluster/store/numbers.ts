@@ -7,10 +7,10 @@ export const numberBytesMax = 8;
 /** Returns the offset after the number. */
 export function putNumber(bytes: Uint8Array, value: number, at: number): number {
   let rest = value;
-  let place = at;
-  for (; rest > 0x7f; rest = Math.floor(rest / 128)) bytes[place++] = (rest % 128) | 0x80;
-  bytes[place++] = rest;
-  return place;
+  let offset = at;
+  for (; rest > 0x7f; rest = Math.floor(rest / 128)) bytes[offset++] = (rest % 128) | 0x80;
+  bytes[offset++] = rest;
+  return offset;
 }
 
 /** Reads the numbers of a row one after another. */

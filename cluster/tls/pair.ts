@@ -74,8 +74,8 @@ const bytesMax = 64 * 1024 ** 2;
 
 function read(files: TlsFiles, part: Part): string {
   const file = files[part] ?? '';
-  const objection = fileProblem(file, bytesMax);
-  if (objection !== undefined) throw refuse(file, `cannot be read: ${objection}`, 'specify a PEM file');
+  const problem = fileProblem(file, bytesMax);
+  if (problem !== undefined) throw refuse(file, `cannot be read: ${problem}`, 'specify a PEM file');
   try {
     return readFileSync(file, 'latin1');
   } catch (error) {

@@ -2,7 +2,7 @@ import { keyText } from '../bytes.js';
 import { type Revision, revision } from '../numbers.js';
 import type { Change, KeyRange } from '../operations/kv.js';
 import { CatchUp, type History, type SliceLimits } from './catch-up.js';
-import { type Feed, type OutboxLimits, WatchStream } from './watch-stream.js';
+import { type Feed, type UnsentLimits, WatchStream } from './watch-stream.js';
 import type { Event, Watcher } from './watcher.js';
 import { WatcherIndex } from './watcher-index.js';
 
@@ -24,13 +24,13 @@ export interface WatchHubOptions {
 
 interface WatchLimits {
   /** Limit for answers waiting for a slow client. Further events are read from the history later. */
-  readonly outbox: OutboxLimits;
+  readonly unsent: UnsentLimits;
   /** How much history is read before other work runs. A revision is never split. */
   readonly slice: SliceLimits;
 }
 
 const defaultLimits: WatchLimits = {
-  outbox: { bytesMax: 1 << 20, itemsMax: 16_384 },
+  unsent: { bytesMax: 1 << 20, itemsMax: 16_384 },
   slice: { changesMax: 1000, bytesMax: 1 << 20 },
 };
 
@@ -48,7 +48,7 @@ export class WatchHub implements Feed {
   readonly #synced = new WatcherIndex();
   readonly #unsynced: CatchUp;
   readonly #streams = new Set<WatchStream>();
-  readonly #outboxLimits: OutboxLimits;
+  readonly #unsentLimits: UnsentLimits;
   #revision: Revision;
   #grantsVersion: number;
   /** Watchers that have collected events in this turn. */
@@ -57,7 +57,7 @@ export class WatchHub implements Feed {
   constructor(options: WatchHubOptions) {
     this.#options = options;
     const { history, grants, immediate, limits = defaultLimits } = options;
-    this.#outboxLimits = limits.outbox;
+    this.#unsentLimits = limits.unsent;
     this.#grantsVersion = grants.version;
     this.#revision = history.revision;
     this.#unsynced = new CatchUp({
@@ -88,7 +88,7 @@ export class WatchHub implements Feed {
   }
 
   open(): WatchStream {
-    const stream = new WatchStream(this, this.#outboxLimits);
+    const stream = new WatchStream(this, this.#unsentLimits);
     this.#streams.add(stream);
     return stream;
   }

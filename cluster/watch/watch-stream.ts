@@ -7,7 +7,7 @@ export type WatchRefusal = 'duplicate-id' | 'empty-range';
 /**
  * Messages for the client, in order. `revision`: the store's revision up to which the watcher has received all changes.
  */
-export type Answer =
+export type WatchMessage =
   | { readonly kind: 'created'; readonly id: bigint; readonly revision: Revision }
   | { readonly kind: 'refused'; readonly reason: string; readonly revision: Revision }
   | { readonly kind: 'cancelled'; readonly id: bigint; readonly revision: Revision }
@@ -34,7 +34,7 @@ export interface Feed {
 }
 
 /** Limits for waiting answers. Both are soft: a queue with room accepts an answer of any size. */
-export interface OutboxLimits {
+export interface UnsentLimits {
   readonly bytesMax: number;
   readonly itemsMax: number;
 }
@@ -47,17 +47,17 @@ const anyId = 0n;
 
 interface Taker {
   /** Returns undefined when it can take the next answer at once, otherwise a promise that resolves when it can. */
-  take(answer: Answer): Promise<unknown> | undefined;
+  take(answer: WatchMessage): Promise<unknown> | undefined;
   /** Called at the end of the stream, with `failure` if it failed. */
   end(failure: { readonly error: unknown } | undefined): void;
 }
 
 /** The watchers of one client stream, and the bounded queue of answers for the client. */
-export class WatchStream implements Recipient, AsyncIterableIterator<Answer> {
+export class WatchStream implements Recipient, AsyncIterableIterator<WatchMessage> {
   readonly #feed: Feed;
   readonly #watchers = new Map<bigint, Watcher>();
-  readonly #limits: OutboxLimits;
-  readonly #waiting: { readonly answer: Answer; readonly bytes: number }[] = [];
+  readonly #limits: UnsentLimits;
+  readonly #waiting: { readonly answer: WatchMessage; readonly bytes: number }[] = [];
   #waitingBytes = 0;
   #nextId = 0n;
   #taker: Taker | undefined;
@@ -65,7 +65,7 @@ export class WatchStream implements Recipient, AsyncIterableIterator<Answer> {
   #closed = false;
   #onRoom: (() => void)[] = [];
 
-  constructor(feed: Feed, limits: OutboxLimits) {
+  constructor(feed: Feed, limits: UnsentLimits) {
     this.#feed = feed;
     this.#limits = limits;
   }
@@ -158,7 +158,7 @@ export class WatchStream implements Recipient, AsyncIterableIterator<Answer> {
    * @param take returns undefined when it is ready for the next answer, otherwise a promise that resolves when it is
    * @throws the error passed to `fail`, and what `take` rejects with
    */
-  async deliver(take: (answer: Answer) => Promise<unknown> | undefined): Promise<void> {
+  async deliver(take: (answer: WatchMessage) => Promise<unknown> | undefined): Promise<void> {
     await new Promise<void>((resolve, reject) => {
       this.#read({ take, end: (failure) => (failure === undefined ? resolve() : reject(failure.error)) });
     });
@@ -169,7 +169,7 @@ export class WatchStream implements Recipient, AsyncIterableIterator<Answer> {
   }
 
   /** The next answer; only one call at a time. Rejects with the error passed to `fail`. */
-  next(): Promise<IteratorResult<Answer, undefined>> {
+  next(): Promise<IteratorResult<WatchMessage, undefined>> {
     return new Promise((resolve, reject) => {
       this.#read({
         take: (value) => {
@@ -198,13 +198,13 @@ export class WatchStream implements Recipient, AsyncIterableIterator<Answer> {
     this.#endReading();
   }
 
-  #end(watcher: Watcher, last: Answer): void {
+  #end(watcher: Watcher, last: WatchMessage): void {
     this.#watchers.delete(watcher.id);
     this.#feed.remove(watcher);
     this.#push(last);
   }
 
-  #push(answer: Answer): void {
+  #push(answer: WatchMessage): void {
     if (this.#closed) return;
     if (this.#taker !== undefined) {
       this.#give(this.#taker, answer);
@@ -229,7 +229,7 @@ export class WatchStream implements Recipient, AsyncIterableIterator<Answer> {
   }
 
   /** The queue is empty when a consumer is waiting, so the order is kept. */
-  #give(taker: Taker, answer: Answer): void {
+  #give(taker: Taker, answer: WatchMessage): void {
     const fail = (error: unknown): void => {
       this.#taker = undefined;
       taker.end({ error });
@@ -266,7 +266,7 @@ export class WatchStream implements Recipient, AsyncIterableIterator<Answer> {
 }
 
 /** Events shared with the previous answer take no additional memory. */
-function bytesOf(answer: Answer, before: Answer | undefined): number {
+function bytesOf(answer: WatchMessage, before: WatchMessage | undefined): number {
   if (answer.kind !== 'events') return answerBytes;
   if (before?.kind === 'events' && before.events[0] === answer.events[0]) return answerBytes;
   return answer.events.reduce((sum, { change }) => sum + change.key.length + change.value.length, answerBytes);

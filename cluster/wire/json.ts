@@ -26,47 +26,47 @@ export interface WideNumber {
 const depthMax = 100;
 
 /** Notes what is wrong with the value at `path`. */
-type Complain = (path: readonly string[], what: string) => void;
+type Report = (path: readonly string[], what: string) => void;
 
 /** Returns the encoded message, or all problems with the JSON. Like etcd, ignores unknown fields. */
-export function messageOfJson(type: protobuf.Type, json: unknown): Buffer | { readonly complaints: readonly string[] } {
-  const complaints: string[] = [];
-  const complaintsMax = 20;
+export function messageOfJson(type: protobuf.Type, json: unknown): Buffer | { readonly findings: readonly string[] } {
+  const findings: string[] = [];
+  const findingsMax = 20;
   const message = messageFrom(type, json, [], (path, what) => {
-    if (complaints.length < complaintsMax) complaints.push(path.length === 0 ? what : `${path.join('.')}: ${what}`);
+    if (findings.length < findingsMax) findings.push(path.length === 0 ? what : `${path.join('.')}: ${what}`);
   });
-  return complaints.length === 0 ? (type.encode(message).finish() as Buffer) : { complaints };
+  return findings.length === 0 ? (type.encode(message).finish() as Buffer) : { findings };
 }
 
 type JsonObject = Readonly<Record<string, unknown>>;
 
-function messageFrom(type: protobuf.Type, json: unknown, path: readonly string[], complain: Complain): JsonObject {
+function messageFrom(type: protobuf.Type, json: unknown, path: readonly string[], report: Report): JsonObject {
   const message: Record<string, unknown> = {};
-  if (!isObject(json)) complain(path, `expected an object, got ${kindOf(json)}`);
-  else if (path.length > depthMax) complain([], `nested more than ${depthMax} levels deep`);
+  if (!isObject(json)) report(path, `expected an object, got ${kindOf(json)}`);
+  else if (path.length > depthMax) report([], `nested more than ${depthMax} levels deep`);
   else {
     /** The names that were already used, by field or oneof. */
     const taken = new Map<string, string>();
     for (const [name, value] of Object.entries(json)) {
       const field = type.fieldsArray.find((each) => each.name === name || each.jsonName === name);
       if (field === undefined || value === null) continue;
-      const place = [...path, name];
+      const fieldPath = [...path, name];
       const slot = field.partOf?.name ?? field.name;
       const other = taken.get(slot);
       taken.set(slot, name);
-      if (other !== undefined) complain(place, `only one of ${other} and ${name} may be set`);
-      else if (!field.repeated) message[field.name] = valueFrom(field, value, place, complain);
-      else if (!Array.isArray(value)) complain(place, `expected a list, got ${kindOf(value)}`);
-      else message[field.name] = value.map((each, at) => valueFrom(field, each, [...place, String(at)], complain));
+      if (other !== undefined) report(fieldPath, `only one of ${other} and ${name} may be set`);
+      else if (!field.repeated) message[field.name] = valueFrom(field, value, fieldPath, report);
+      else if (!Array.isArray(value)) report(fieldPath, `expected a list, got ${kindOf(value)}`);
+      else message[field.name] = value.map((each, at) => valueFrom(field, each, [...fieldPath, String(at)], report));
     }
   }
   return message;
 }
 
-function valueFrom(field: protobuf.Field, json: unknown, path: readonly string[], complain: Complain): unknown {
+function valueFrom(field: protobuf.Field, json: unknown, path: readonly string[], report: Report): unknown {
   const { resolvedType, type } = field;
-  if (resolvedType instanceof Type) return messageFrom(resolvedType, json, path, complain);
-  const wrong = (what: string): void => complain(path, what);
+  if (resolvedType instanceof Type) return messageFrom(resolvedType, json, path, report);
+  const wrong = (what: string): void => report(path, what);
   return resolvedType instanceof Enum ? enumFrom(resolvedType, json, wrong) : scalarFrom(type, json, wrong);
 }
 

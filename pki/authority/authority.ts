@@ -9,7 +9,14 @@ import type { LedgerEntry } from '../ledger/entry.js';
 import { Ledger, type LedgerContents, operator } from '../ledger/ledger.js';
 import type { NextList } from '../ledger/revocations.js';
 import { assertCertifiable, type CertifyRequest, csrNotes } from '../policy/csr-policy.js';
-import { delegationRefusals, organizationOf, type Request, refusals, refuse, validity } from '../policy/policy.js';
+import {
+  delegationFindings,
+  organizationOf,
+  type Request,
+  refuse,
+  requestFindings,
+  validity,
+} from '../policy/policy.js';
 import type { RevocationList } from '../signing/revocation-list.js';
 import type { Issuer } from '../signing/signer.js';
 import { signing } from '../signing.js';
@@ -84,7 +91,7 @@ export class Authority implements AuthorityChain {
   async issue(request: IssueRequest): Promise<Issued> {
     const { keyPem, keyType, now } = request;
     const given = keyPem === undefined ? undefined : keyFromPem(keyPem, 'the key to be certified');
-    const reasons = refusals(request, this.certificate, now, given);
+    const reasons = requestFindings(request, this.certificate, now, given);
     if (reasons.length > 0) refuse(`${profileName(request.profile)} ${quote(request.commonName)}`, reasons);
     const key = given ?? (await generateKey(keyType));
     return { ...(await this.#certify(request, now, key)), keyPem: keyToPem(key) };
@@ -116,7 +123,7 @@ export class Authority implements AuthorityChain {
    * @throws PkiError `request-refused` with every reason, such as that this CA may not sign other CAs
    */
   async delegate({ commonName, days, keyType, keyPem, now }: Delegation): Promise<Issued> {
-    const reasons = delegationRefusals(
+    const reasons = delegationFindings(
       { commonName, days },
       { ...this.certificate, signsAuthorities: this.#signsAuthorities },
       now,

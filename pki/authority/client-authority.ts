@@ -2,7 +2,7 @@
 import type { KeyObject } from 'node:crypto';
 import type { Ledger } from '../ledger/ledger.js';
 import { newSerial } from '../ledger/serials.js';
-import { about, refusals, refuse } from '../policy/policy.js';
+import { about, refuse, requestFindings } from '../policy/policy.js';
 import { type Certificate, parseCertificate } from '../x509/certificate.js';
 import { type KeyType, keyFromPem, keyReasons, keyTypeOf } from '../x509/keys.js';
 import { derOfPem, ledgerEntry } from './authority.js';
@@ -37,7 +37,7 @@ export class ClientAuthority {
   /** @throws PkiError `request-refused` with every reason */
   async issue({ key, now, ...subject }: ClientRequest): Promise<Certified> {
     const request = { ...subject, profile: 'client', names: [] } as const;
-    const reasons = refusals(request, this.certificate, now, key);
+    const reasons = requestFindings(request, this.certificate, now, key);
     if (reasons.length > 0) refuse(`the client ${JSON.stringify(subject.commonName)}`, reasons);
     const { certificate } = this;
     // The root is not needed: it is never presented.

@@ -2,9 +2,9 @@
 
 import type { KeyObject } from 'node:crypto';
 import { newSerial } from '../ledger/serials.js';
-import { authoritySubjectRefusals, refuse, validity } from '../policy/policy.js';
+import { authoritySubjectFindings, refuse, validity } from '../policy/policy.js';
 import { signing } from '../signing.js';
-import { type AuthorityKey, openTokenKey, publicHalf, type TokenAccess } from '../token/key.js';
+import { type AuthorityKey, openTokenKey, publicHalf, type TokenLogin } from '../token/key.js';
 import type { AuthorityChain } from '../x509/certificate.js';
 import { type Certificate, parseCertificate } from '../x509/certificate.js';
 import { generateKey, type KeyType, publicKeyDer } from '../x509/keys.js';
@@ -23,7 +23,7 @@ export interface NewAuthorityOptions extends AuthoritySubject {
   /** A separate root that signs the CA. Without one, the CA is a root itself. */
   readonly root?: AuthoritySubject | undefined;
   /** The token on which the signing key is, or will be created. */
-  readonly token?: TokenAccess | undefined;
+  readonly token?: TokenLogin | undefined;
   /** Name constraints; none when absent. */
   readonly permitted?: readonly Subtree[] | undefined;
 }
@@ -37,8 +37,8 @@ export interface NewAuthority extends AuthorityChain {
 /** @throws PkiError `request-refused` with every reason */
 export async function newAuthority(options: NewAuthorityOptions): Promise<NewAuthority> {
   const { root, now } = options;
-  const refusals = [options, ...(root === undefined ? [] : [root])].flatMap((each) => authoritySubjectRefusals(each));
-  if (refusals.length > 0) refuse(`the CA ${JSON.stringify(options.commonName)}`, refusals);
+  const findings = [options, ...(root === undefined ? [] : [root])].flatMap((each) => authoritySubjectFindings(each));
+  if (findings.length > 0) refuse(`the CA ${JSON.stringify(options.commonName)}`, findings);
   const key = await newKey(options);
   if (root === undefined) return { key, certificate: await newCertificate('root', options, key, now), issuers: [] };
   const rootKey = await generateKey(options.keyType);

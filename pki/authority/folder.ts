@@ -54,8 +54,8 @@ export async function authorityState(folder: string): Promise<AuthorityState> {
     const files = await readFiles(folder);
     if (files === undefined) return { state: 'absent' };
     const keyIsEncrypted = isEncrypted(files.keyPem) || isTokenUri(files.keyPem);
-    const place = isTokenUri(files.keyPem) ? { keyUri: files.keyPem.trim() } : {};
-    if (keyIsEncrypted) return { state: 'whole', ...checkWithoutKey(folder, files), keyIsEncrypted, ...place };
+    const keyStorage = isTokenUri(files.keyPem) ? { keyUri: files.keyPem.trim() } : {};
+    if (keyIsEncrypted) return { state: 'whole', ...checkWithoutKey(folder, files), keyIsEncrypted, ...keyStorage };
     const { certificate, issuers } = await joinParts(folder, files);
     return { state: 'whole', certificate, issuers, keyIsEncrypted };
   } catch (error) {

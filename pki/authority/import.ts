@@ -8,7 +8,7 @@ import { createFolder, privateMode, publicMode, removeIfPresent, replaceFile, wr
 import { Ledger } from '../ledger/ledger.js';
 import { about, attributeReasons, refuse } from '../policy/policy.js';
 import { signing } from '../signing.js';
-import { type AuthorityKey, authorityKeyType, isOnToken, publicHalf, type TokenAccess } from '../token/key.js';
+import { type AuthorityKey, authorityKeyType, isOnToken, publicHalf, type TokenLogin } from '../token/key.js';
 import { type AuthorityChain, type Certificate, isKeyOf, openCertificate, pemOf, rootOf } from '../x509/certificate.js';
 import { parseCertificateRequest } from '../x509/csr.js';
 import { fieldsOf } from '../x509/fields.js';
@@ -57,7 +57,7 @@ export interface AuthorityRequest {
   readonly keyType: KeyType;
   readonly passphrase?: string | undefined;
   /** The token on which the key is, or will be created. */
-  readonly token?: TokenAccess | undefined;
+  readonly token?: TokenLogin | undefined;
   /** Name constraints to ask for; none when absent. */
   readonly permitted?: readonly Subtree[] | undefined;
 }

@@ -3,7 +3,7 @@ import type { KeyObject } from 'node:crypto';
 import { PkiError } from '../errors.js';
 import { readText, readTextIfPresent } from '../files/read-files.js';
 import { privateMode, publicMode, replaceFile, replaceTogether, writeAllNew, writeNew } from '../files/write-files.js';
-import { grantedNames, organizationOf, type Request } from '../policy/policy.js';
+import { type FieldFinding, grantedNames, organizationOf, type Request } from '../policy/policy.js';
 import { parseCertificates } from '../x509/bundle.js';
 import {
   type AuthorityChain,
@@ -20,21 +20,6 @@ import { profileName, profileOf } from '../x509/profiles.js';
 export interface KeyPairPaths {
   readonly certificate: string;
   readonly key: string;
-}
-
-/** A difference between an existing certificate and the wanted one. */
-export interface Mismatch {
-  readonly about:
-    | 'certificate'
-    | 'key'
-    | 'authority'
-    | 'chain'
-    | 'validity'
-    | 'commonName'
-    | 'organization'
-    | 'names'
-    | 'usages';
-  readonly reason: string;
 }
 
 /** The state of the two files of a key pair. Contains no secret. */
@@ -88,57 +73,57 @@ async function observe(path: string, keyPath: string, keyIn: (text: string) => K
  * Returns all differences between the existing and the wanted certificate at `now`. Without any, nothing has to be
  * issued. Ignores the lifetime and the key type, which only apply to new certificates.
  */
-export function mismatches(
+export function keyPairFindings(
   existing: ExistingKeyPair,
   wanted: Omit<Request, 'days'>,
   authority: AuthorityChain,
   now: Date,
-): Mismatch[] {
+): FieldFinding[] {
   const { certificate, key, between } = existing;
-  const missing: Mismatch[] = [];
-  if (key === 'absent') missing.push({ about: 'key', reason: 'there is no key' });
-  if (key === 'differs') missing.push({ about: 'key', reason: 'the key is not the one of the certificate' });
-  if (certificate === undefined) return [...missing, { about: 'certificate', reason: 'there is no certificate' }];
-  const trust = trustMismatches(certificate, authority.certificate, now);
+  const missing: FieldFinding[] = [];
+  if (key === 'absent') missing.push({ field: 'key', reason: 'there is no key' });
+  if (key === 'differs') missing.push({ field: 'key', reason: 'the key is not the one of the certificate' });
+  if (certificate === undefined) return [...missing, { field: 'certificate', reason: 'there is no certificate' }];
+  const trust = trustFindings(certificate, authority.certificate, now);
   if (trust.length === 0 && between !== undefined && between !== pemOf(intermediatesOf(authority))) {
-    trust.push({ about: 'chain', reason: 'its file does not contain the intermediate certificates up to the root' });
+    trust.push({ field: 'chain', reason: 'its file does not contain the intermediate certificates up to the root' });
   }
-  return [...missing, ...trust, ...contentMismatches(certificate, wanted)];
+  return [...missing, ...trust, ...contentFindings(certificate, wanted)];
 }
 
-function trustMismatches(certificate: Certificate, ca: Certificate, now: Date): Mismatch[] {
-  const found: Mismatch[] = [];
-  if (!signedBy(certificate, ca)) found.push({ about: 'authority', reason: `not signed by ${ca.commonName}` });
+function trustFindings(certificate: Certificate, ca: Certificate, now: Date): FieldFinding[] {
+  const found: FieldFinding[] = [];
+  if (!signedBy(certificate, ca)) found.push({ field: 'authority', reason: `not signed by ${ca.commonName}` });
   if (now >= certificate.notAfter) {
-    found.push({ about: 'validity', reason: `it expired at ${certificate.notAfter.toISOString()}` });
+    found.push({ field: 'validity', reason: `it expired at ${certificate.notAfter.toISOString()}` });
   }
   if (now < certificate.notBefore) {
-    found.push({ about: 'validity', reason: `it is not valid before ${certificate.notBefore.toISOString()}` });
+    found.push({ field: 'validity', reason: `it is not valid before ${certificate.notBefore.toISOString()}` });
   }
   return found;
 }
 
-function contentMismatches(certificate: Certificate, wanted: Omit<Request, 'days'>): Mismatch[] {
-  const found: Mismatch[] = [];
+function contentFindings(certificate: Certificate, wanted: Omit<Request, 'days'>): FieldFinding[] {
+  const found: FieldFinding[] = [];
   if (certificate.commonName !== wanted.commonName) {
-    found.push({ about: 'commonName', reason: `it is ${certificate.commonName}, not ${wanted.commonName}` });
+    found.push({ field: 'commonName', reason: `it is ${certificate.commonName}, not ${wanted.commonName}` });
   }
   const organization = organizationOf(wanted);
   if (certificate.organization !== organization) {
     found.push({
-      about: 'organization',
+      field: 'organization',
       reason: `it ${presence(certificate.organization)}, not ${organization ?? 'none'}`,
     });
   }
   const has = new Set(certificate.names.map(({ value }) => value));
   const wants = new Set(grantedNames(wanted.names).map(({ value }) => value));
-  for (const name of wants) if (!has.has(name)) found.push({ about: 'names', reason: `${name} is missing` });
+  for (const name of wants) if (!has.has(name)) found.push({ field: 'names', reason: `${name} is missing` });
   const surplus = [...[...has].filter((name) => !wants.has(name)), ...certificate.otherNames];
-  for (const name of surplus) found.push({ about: 'names', reason: `${name} is not wanted` });
+  for (const name of surplus) found.push({ field: 'names', reason: `${name} is not wanted` });
   const usages = profileOf(wanted.profile).extendedUsages;
   if (usages.toSorted().join() !== certificate.extendedUsages.toSorted().join()) {
     found.push({
-      about: 'usages',
+      field: 'usages',
       reason: `a ${profileName(wanted.profile)} certificate is for ${usages.join(' and ')}`,
     });
   }

@@ -147,13 +147,13 @@ export async function createFolder(
       await syncFolder(dirname(path));
     } catch (error) {
       await rm(staging, { recursive: true, force: true }).catch(() => {});
-      throw atFinalPlace(error, staging, path);
+      throw atFinalPath(error, staging, path);
     }
   });
 }
 
 /** Replaces the temporary path in an error by the final one. */
-function atFinalPlace(error: unknown, staging: string, path: string): unknown {
+function atFinalPath(error: unknown, staging: string, path: string): unknown {
   if (!(error instanceof PkiError)) return error;
   const { code, message, details, hint, cause } = error;
   return new PkiError(code, message.replaceAll(staging, path), {

@@ -50,8 +50,8 @@ let opening: Promise<unknown> = Promise.resolve();
  * Opens an existing ledger. With `create`, creates one if there is none.
  * @throws PkiError `ledger-damaged`, `file-missing`, or a file error
  */
-export function openTables(place: string, create: boolean): Promise<LedgerTables> {
-  const opened = opening.then(() => openShared(place, create));
+export function openTables(givenPath: string, create: boolean): Promise<LedgerTables> {
+  const opened = opening.then(() => openShared(givenPath, create));
   opening = opened.catch(() => {});
   return opened;
 }
@@ -66,14 +66,14 @@ export async function closeTables(tables: LedgerTables): Promise<void> {
   await tables.root.close();
 }
 
-async function openShared(place: string, create: boolean): Promise<LedgerTables> {
-  const known = shared.get((await identityOf(place)) ?? '');
+async function openShared(givenPath: string, create: boolean): Promise<LedgerTables> {
+  const known = shared.get((await identityOf(givenPath)) ?? '');
   if (known !== undefined) {
     known.users += 1;
     return known.tables;
   }
   // Resolve links: LMDB's lock beside a symbolic link would not lock out processes that use the real path.
-  const path = create ? place : await realPath(place);
+  const path = create ? givenPath : await realPath(givenPath);
   const tables = await openFile(path, create);
   shared.set((await identityOf(path)) ?? path, { tables, users: 1 });
   return tables;

@@ -9,18 +9,18 @@ import { type CertificateRequest, subjectValues } from '../x509/csr.js';
 import type { AskedName } from '../x509/csr-extensions.js';
 import { checkName } from '../x509/names.js';
 import { type Profile, profileName } from '../x509/profiles.js';
-import { about, grantedNames, namesMax, type Refusal, type Request, refusals, refuse } from './policy.js';
+import { about, type FieldFinding, grantedNames, namesMax, type Request, refuse, requestFindings } from './policy.js';
 
 const authorityUsages = ['keyCertSign', 'cRLSign'];
 
 const again = 'ask for a new request: quorate user request NAME';
 
 /** Returns every reason why `csr` cannot be certified as `request` says. */
-function csrRefusals(csr: CertificateRequest, request: Pick<Request, 'commonName' | 'names'>): Refusal[] {
+function csrFindings(csr: CertificateRequest, request: Pick<Request, 'commonName' | 'names'>): FieldFinding[] {
   return [
     ...about('csr', csr.unproven === undefined ? [] : [csr.unproven], again),
     ...about('commonName', commonNameReasons(csr, request.commonName)),
-    ...askedNameRefusals(request.names.length === 0 ? otherNames(csr, request.commonName) : csr.names, request.names),
+    ...askedNameFindings(request.names.length === 0 ? otherNames(csr, request.commonName) : csr.names, request.names),
     ...about('csr', authorityReasons(csr), again),
   ];
 }
@@ -37,8 +37,8 @@ function commonNameReasons(csr: CertificateRequest, granted: string): string[] {
 const otherNames = ({ names }: CertificateRequest, commonName: string): AskedName[] =>
   names.filter(({ kind, value }) => kind === 'other' || value.toLowerCase() !== commonName.toLowerCase());
 
-function askedNameRefusals(asked: readonly AskedName[], granted: readonly string[]): Refusal[] {
-  const refusal = (reason: string, hint = again): Refusal => ({ field: 'names', reason, hint });
+function askedNameFindings(asked: readonly AskedName[], granted: readonly string[]): FieldFinding[] {
+  const refusal = (reason: string, hint = again): FieldFinding => ({ field: 'names', reason, hint });
   if (asked.length > namesMax) return [refusal(`the request has ${asked.length}, at most ${namesMax} are allowed`)];
   const allowed = new Set(grantedNames(granted).map(({ kind, value }) => `${kind}:${value}`));
   return asked.flatMap(({ kind, value }) => {
@@ -82,7 +82,7 @@ export interface CertifyRequest extends Request {
  */
 export function assertCertifiable(request: CertifyRequest, authority: Certificate): void {
   const { csr, now, commonName } = request;
-  const reasons = [...refusals(request, authority, now, csr.publicKey), ...csrRefusals(csr, request)];
+  const reasons = [...requestFindings(request, authority, now, csr.publicKey), ...csrFindings(csr, request)];
   if (isKeyOf(csr.publicKey, authority)) reasons.push({ field: 'key', reason: "it is the CA's own key" });
   if (reasons.length > 0) refuse(`${profileName(request.profile)} ${quote(commonName)} from ${csr.where}`, reasons);
 }

@@ -28,9 +28,9 @@ export interface Request {
   readonly days: number;
 }
 
-/** A reason against a request, and the field that it is about. */
-export interface Refusal {
-  readonly field: 'profile' | 'commonName' | 'organization' | 'names' | 'days' | 'key' | 'csr' | 'authority';
+/** What is wrong with a field of a request, or of a certificate that should match one. */
+export interface FieldFinding {
+  readonly field: keyof Request | 'key' | 'csr' | 'authority' | 'certificate' | 'chain' | 'validity' | 'usages';
   readonly reason: string;
   /** What to do, if the reason does not make it obvious. */
   readonly hint?: string;
@@ -48,28 +48,28 @@ const dayMs = 86_400_000;
 /** Clocks differ, so certificates are valid from a little before their creation, but not before their CA is. */
 const backdatedMs = 5 * 60_000;
 
-export function refusals(
+export function requestFindings(
   request: Request,
   authority: Validity & { readonly pem?: string },
   now: Date,
   key?: KeyObject,
-): Refusal[] {
+): FieldFinding[] {
   const profile = profileOf(request.profile);
   return [
     ...about('profile', typeof request.profile === 'string' ? [] : profileReasons(request.profile)),
     ...about('commonName', commonNameReasons(request, profile)),
-    ...peerNameRefusals(request),
+    ...peerNameFindings(request),
     ...about('organization', organizationReasons(organizationOf(request))),
     ...about('names', nameReasons(request, profile)),
-    ...constraintRefusals(request, authority),
+    ...constraintFindings(request, authority),
     ...about('days', daysReasons(request.days, profile)),
-    ...authorityRefusals(authority, now),
+    ...authorityFindings(authority, now),
     ...about('key', key === undefined ? [] : keyReasons(key)),
   ];
 }
 
 /** These reasons, which are all about one field. */
-export const about = (field: Refusal['field'], reasons: readonly string[], hint?: string): Refusal[] =>
+export const about = (field: FieldFinding['field'], reasons: readonly string[], hint?: string): FieldFinding[] =>
   reasons.map((reason) => (hint === undefined ? { field, reason } : { field, reason, hint }));
 
 /**
@@ -83,13 +83,13 @@ function withHost(name: SubjectName): SubjectName {
   return verdict.accepted ? verdict.name : name;
 }
 
-function constraintRefusals({ names, commonName }: Request, { pem }: { readonly pem?: string }): Refusal[] {
+function constraintFindings({ names, commonName }: Request, { pem }: { readonly pem?: string }): FieldFinding[] {
   if (pem === undefined) return [];
   const hint = 'add the names to pki.nameConstraints and replace the CA first (quorate cert rotate-ca)';
   return about('names', constraintReasons({ pem }, grantedNames(names).map(withHost), commonName), hint);
 }
 
-function peerNameRefusals({ profile, commonName, names }: Request): Refusal[] {
+function peerNameFindings({ profile, commonName, names }: Request): FieldFinding[] {
   if (profile === 'peer') return [];
   const reason = (name: string): string =>
     `${quote(name)} identifies members, so only certificates of the profile peer may have it`;
@@ -117,7 +117,7 @@ function commonNameReasons({ commonName, profile: choice }: Request, profile: Pr
 }
 
 /** @throws PkiError `request-refused` with every reason in `details.refusals`. */
-export function refuse(what: string, reasons: readonly Refusal[]): never {
+export function refuse(what: string, reasons: readonly FieldFinding[]): never {
   const list = reasons.map(({ field, reason }) => `${field === 'authority' ? 'CA' : field}: ${reason}`).join('; ');
   const hints = new Set(reasons.flatMap(({ hint }) => (hint === undefined ? [] : [hint])));
   const options = hints.size === 0 ? {} : { hint: [...hints].join('; ') };
@@ -125,19 +125,22 @@ export function refuse(what: string, reasons: readonly Refusal[]): never {
 }
 
 /** Checks the subject and the lifetime of a CA. */
-export const authoritySubjectRefusals = (
+export const authoritySubjectFindings = (
   { commonName, days }: Pick<Request, 'commonName' | 'days'>,
   profile: Profile = profiles.root,
-): Refusal[] => [...about('commonName', attributeReasons(commonName)), ...about('days', daysReasons(days, profile))];
+): FieldFinding[] => [
+  ...about('commonName', attributeReasons(commonName)),
+  ...about('days', daysReasons(days, profile)),
+];
 
 /** Checks a CA that is to be signed by `authority`. */
-export const delegationRefusals = (
+export const delegationFindings = (
   subject: Pick<Request, 'commonName' | 'days'>,
   authority: Validity & { readonly signsAuthorities: boolean },
   now: Date,
-): Refusal[] => [
-  ...authoritySubjectRefusals(subject, clientsOnly),
-  ...authorityRefusals(authority, now),
+): FieldFinding[] => [
+  ...authoritySubjectFindings(subject, clientsOnly),
+  ...authorityFindings(authority, now),
   ...about(
     'authority',
     authority.signsAuthorities ? [] : ['its path length does not allow another CA below it'],
@@ -203,7 +206,7 @@ function daysReasons(days: number, { daysMax }: Profile): string[] {
   return allowed ? [] : [`${days} is not a whole number from 1 to ${daysMax}`];
 }
 
-function authorityRefusals({ notBefore, notAfter }: Validity, now: Date): Refusal[] {
+function authorityFindings({ notBefore, notAfter }: Validity, now: Date): FieldFinding[] {
   const at = `the clock says ${now.toISOString()}`;
   if (now >= notAfter) {
     const hint = 'quorate cert rotate-ca replaces it and issues all certificates again';

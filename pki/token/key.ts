@@ -9,7 +9,7 @@ import { parseTokenUri, type TokenUri } from './uri.js';
 const { attribute, object, keyType: keyTypes, mechanism, session: sessionFlags, result } = constants;
 
 /** What is needed to open a key on a token. */
-export interface TokenAccess {
+export interface TokenLogin {
   readonly uri: string;
   readonly pin?: string | undefined;
   /** If there is no key, create one of this type. */
@@ -84,7 +84,7 @@ interface OpenSession {
  * Logs in to the token and finds the key.
  * @throws PkiError `passphrase-needed` and `passphrase-wrong` for the PIN, `token-refused`, `token-failed`
  */
-export async function openTokenKey({ uri: text, pin, create }: TokenAccess): Promise<TokenKey> {
+export async function openTokenKey({ uri: text, pin, create }: TokenLogin): Promise<TokenKey> {
   const uri = parseTokenUri(text);
   const where = `the token ${uri.token.label ?? uri.token.serialNumber ?? uri.text}`;
   if (pin === undefined) {

@@ -82,8 +82,8 @@ function orderFindings({ served, path }: ChainOptions, leaf: Certificate, way: r
     const message = `the first certificate is that of the CA ${served[0].commonName}, not that of ${leaf.commonName}`;
     return [errorFinding(path, 'chain-order', message, hint)];
   }
-  const places = way.map((each) => served.indexOf(each)).filter((place) => place >= 0);
-  if (places.every((place, index) => index === 0 || place > (places[index - 1] ?? 0))) return [];
+  const positions = way.map((each) => served.indexOf(each)).filter((position) => position >= 0);
+  if (positions.every((position, index) => index === 0 || position > (positions[index - 1] ?? 0))) return [];
   return [warningFinding(path, 'chain-order', 'the intermediate certificates are not in signing order', hint)];
 }
 

@@ -13,7 +13,7 @@ import { pidOf } from '../../wizard/dir/member-records.js';
 import { parsePlan } from '../../wizard/plan/parse.js';
 import type { Engine, Plan } from '../../wizard/plan/plan.js';
 import { printPlan } from '../../wizard/plan/print.js';
-import { commandOf } from '../../wizard/run/engine.js';
+import { launchOf } from '../../wizard/run/engine.js';
 import { startMember } from '../../wizard/run/member-process.js';
 import { freePorts } from '../ports.js';
 import { type Ended, main, quorate } from '../wizard/cli/commands/quorate.js';
@@ -133,7 +133,7 @@ export class LocalCluster {
   async startMember(name: string, settings: Readonly<Record<string, string>>): Promise<void> {
     const member = this.plan.members.find((each) => each.name === name);
     if (member === undefined) throw new Error(`there is no member ${name}`);
-    const command = await commandOf(this.plan, member, this.dir);
+    const command = await launchOf(this.plan, member, this.dir);
     await startMember(this.dir, name, { ...command, environment: { ...command.environment, ...settings } });
   }
 

@@ -2,7 +2,7 @@
 import { generateKeyPairSync, sign } from 'node:crypto';
 import test from 'ava';
 import fc from 'fast-check';
-import { PkiError, parseCertificateRequest, type Refusal } from '#pki';
+import { type FieldFinding, PkiError, parseCertificateRequest } from '#pki';
 import { contextTag, derTags } from '../../pki/x509/der.js';
 import { der, derBits, derOid, derSequence } from '../../pki/x509/der-write.js';
 import { publicKeyDer } from '../../pki/x509/keys.js';
@@ -151,7 +151,7 @@ test('whatever a CSR asks for, only its key is used, and the common name is the 
       };
       const outcome = await certify().catch((error: Error) => error);
       if (outcome instanceof PkiError) {
-        const reasons = (outcome.details.refusals as Refusal[] | undefined) ?? [];
+        const reasons = (outcome.details.refusals as FieldFinding[] | undefined) ?? [];
         t.true(outcome.code === 'request-unreadable' || reasons.length > 0);
         return;
       }

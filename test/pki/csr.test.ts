@@ -5,12 +5,12 @@ import test, { type ExecutionContext } from 'ava';
 import fc from 'fast-check';
 import {
   type Certified,
+  type FieldFinding,
   type KeyType,
   keyTypes,
   makeCertificateRequest,
   PkiError,
   parseCertificateRequest,
-  type Refusal,
 } from '#pki';
 import { parseCertificates } from '../../pki/x509/bundle.js';
 import { generateKey, keyFromPem, keyToPem } from '../../pki/x509/keys.js';
@@ -219,7 +219,7 @@ openssl.test('requests beyond the profile are ignored, with a note', async (t) =
 });
 
 /** What a request asks for, and the refusal. */
-const refused = test.macro<[string, readonly string[], Refusal['field'], RegExp]>({
+const refused = test.macro<[string, readonly string[], FieldFinding['field'], RegExp]>({
   title: (_, what) => `a request ${what} is refused, and nothing is signed`,
   async exec(t, _, options, field, reason) {
     const setting = await bench(t);
@@ -229,9 +229,15 @@ const refused = test.macro<[string, readonly string[], Refusal['field'], RegExp]
   },
 });
 
-async function refusesWith(t: ExecutionContext, setting: Bench, csr: Buffer, field: Refusal['field'], reason: RegExp) {
+async function refusesWith(
+  t: ExecutionContext,
+  setting: Bench,
+  csr: Buffer,
+  field: FieldFinding['field'],
+  reason: RegExp,
+) {
   const error = await t.throwsAsync<PkiError>(certify(setting, csr), { code: 'request-refused' });
-  const refusals = error?.details.refusals as Refusal[];
+  const refusals = error?.details.refusals as FieldFinding[];
   t.true(
     refusals.some((refusal) => refusal.field === field && reason.test(refusal.reason)),
     error?.message,
@@ -321,7 +327,7 @@ test('all reasons against a request are reported at once', async (t) => {
   const csr = { ...parseCertificateRequest(Buffer.from(pem), 'app.csr'), unproven: 'its signature is invalid' };
   const request = { profile: 'client', commonName: 'app', names: ['a b'], days: 0, csr, now } as const;
   const error = await t.throwsAsync<PkiError>(setting.authority.certify(request), { code: 'request-refused' });
-  const refusals = error?.details.refusals as Refusal[];
+  const refusals = error?.details.refusals as FieldFinding[];
   const fields = refusals.map(({ field }) => field);
   t.deepEqual(fields, ['names', 'days', 'csr', 'commonName', 'names']);
 });

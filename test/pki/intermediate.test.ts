@@ -7,7 +7,7 @@ import {
   changePassphrase,
   createAuthority,
   inspectKeyPair,
-  mismatches,
+  keyPairFindings,
   observeKeyPair,
   openAuthority,
   type PkiError,
@@ -95,12 +95,12 @@ test("the root's key is not needed to issue certificates, and has the same passp
 
 test('a certificate file without the right intermediate is issued again', async (t) => {
   const { authority, paths, ca } = await placed(t);
-  t.deepEqual(mismatches(await observeKeyPair(paths), request, authority, now), []);
+  t.deepEqual(keyPairFindings(await observeKeyPair(paths), request, authority, now), []);
   const [leaf = ''] = (await readFile(paths.certificate, 'utf8')).split(/(?<=END CERTIFICATE-----\n)/);
   for (const behind of ['', await readFile(ca, 'utf8')]) {
     await writeFile(paths.certificate, leaf + behind);
-    t.deepEqual(mismatches(await observeKeyPair(paths), request, authority, now), [
-      { about: 'chain', reason: 'its file does not contain the intermediate certificates up to the root' },
+    t.deepEqual(keyPairFindings(await observeKeyPair(paths), request, authority, now), [
+      { field: 'chain', reason: 'its file does not contain the intermediate certificates up to the root' },
     ]);
     const codes = (await inspectKeyPair({ ...paths, ca, now })).map(({ code }) => code);
     t.true(codes.includes('chain-incomplete') || codes.includes('wrong-authority'), codes.join());

@@ -5,7 +5,7 @@ import {
   authorityState,
   createAuthority,
   type Issued,
-  mismatches,
+  keyPairFindings,
   observeKeyPair,
   openAuthority,
   PkiError,
@@ -72,7 +72,7 @@ test.serial('if the creation of a CA fails at any step, no files are left and th
 async function provision({ authority, folder }: Bench, issue: Bench['issue']): Promise<Issued | undefined> {
   const paths = pathsIn(folder);
   const wanted = { profile: 'server', commonName: 'm1', names: ['m1.example'] } as const;
-  if (mismatches(await observeKeyPair(paths), wanted, authority, now).length === 0) return undefined;
+  if (keyPairFindings(await observeKeyPair(paths), wanted, authority, now).length === 0) return undefined;
   const issued = await issue({ ...wanted, keyPem: await readKeyIfPresent(paths.key) });
   await writeKeyPair(paths, issued);
   return issued;

@@ -1,7 +1,7 @@
 import { generateKeyPairSync, X509Certificate } from 'node:crypto';
 import test from 'ava';
 import fc from 'fast-check';
-import { type KeyType, keyTypes, type PkiError, type Refusal, type Request } from '#pki';
+import { type FieldFinding, type KeyType, keyTypes, type PkiError, type Request } from '#pki';
 import { newSerial } from '../../pki/ledger/serials.js';
 import { judge } from '../judges.js';
 import { ask, bench, later, memberNames, now } from './setting.js';
@@ -193,12 +193,12 @@ for (const commonName of hostileCommonNames) {
   );
 }
 
-const refusedRequest = test.macro<[string, Partial<Request>, Refusal['field'], RegExp]>({
+const refusedRequest = test.macro<[string, Partial<Request>, FieldFinding['field'], RegExp]>({
   title: (_, what) => `a request with ${what} is refused`,
   async exec(t, _, request, field, reason) {
     const { issue, authority } = await bench(t);
     const error = await t.throwsAsync<PkiError>(issue(request), { code: 'request-refused' });
-    const refusals = error?.details.refusals as Refusal[];
+    const refusals = error?.details.refusals as FieldFinding[];
     t.true(
       refusals.some((refusal) => refusal.field === field && reason.test(refusal.reason)),
       error?.message,
@@ -240,7 +240,7 @@ test('a refusal has all reasons at once', async (t) => {
   const { issue } = await bench(t);
   const request = { commonName: '', names: ['10.0.0.300', 'a..b'], days: -1, now: later(4000) };
   const error = await t.throwsAsync<PkiError>(issue(request), { code: 'request-refused' });
-  const refusals = error?.details.refusals as Refusal[];
+  const refusals = error?.details.refusals as FieldFinding[];
   t.deepEqual(
     refusals.map(({ field }) => field),
     ['commonName', 'names', 'names', 'days', 'authority'],

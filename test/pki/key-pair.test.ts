@@ -2,8 +2,8 @@ import { lstat, mkdir, readdir, readFile, rm, stat, symlink, writeFile } from 'n
 import { dirname, join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import {
-  type Mismatch,
-  mismatches,
+  type FieldFinding,
+  keyPairFindings,
   observeKeyPair,
   type PkiError,
   type Request,
@@ -137,40 +137,40 @@ test('an invalid certificate or key causes an error with its path', async (t) =>
 test('an issued key pair matches its request, whatever the order and spelling of the names', async (t) => {
   const { paths, authority } = await placed(t);
   const names = ['M1.example.', '0:0::1', ...memberNames.toReversed()];
-  t.deepEqual(mismatches(await observeKeyPair(paths), { ...wanted, names }, authority, now), []);
+  t.deepEqual(keyPairFindings(await observeKeyPair(paths), { ...wanted, names }, authority, now), []);
 });
 
-const mismatch = test.macro<[string, Partial<Request>, readonly Mismatch[], Date?]>({
+const mismatch = test.macro<[string, Partial<Request>, readonly FieldFinding[], Date?]>({
   title: (_, what) => `a pair is issued again for ${what}`,
   async exec(t, _, change, expected, at = now) {
     const { paths, authority } = await placed(t);
-    t.deepEqual(mismatches(await observeKeyPair(paths), { ...wanted, ...change }, authority, at), expected);
+    t.deepEqual(keyPairFindings(await observeKeyPair(paths), { ...wanted, ...change }, authority, at), expected);
   },
 });
 
-test(mismatch, 'another common name', { commonName: 'm2' }, [{ about: 'commonName', reason: 'it is m1, not m2' }]);
+test(mismatch, 'another common name', { commonName: 'm2' }, [{ field: 'commonName', reason: 'it is m1, not m2' }]);
 test(mismatch, 'an organization', { organization: 'Demo' }, [
-  { about: 'organization', reason: 'it has none, not Demo' },
+  { field: 'organization', reason: 'it has none, not Demo' },
 ]);
 test(mismatch, 'a new name', { names: [...memberNames, '10.0.0.2'] }, [
-  { about: 'names', reason: '10.0.0.2 is missing' },
+  { field: 'names', reason: '10.0.0.2 is missing' },
 ]);
-test(mismatch, 'a name less', { names: memberNames.slice(1) }, [{ about: 'names', reason: 'localhost is not wanted' }]);
+test(mismatch, 'a name less', { names: memberNames.slice(1) }, [{ field: 'names', reason: 'localhost is not wanted' }]);
 test(mismatch, 'another use', { profile: 'client' }, [
-  { about: 'usages', reason: 'a client certificate is for clientAuth' },
+  { field: 'usages', reason: 'a client certificate is for clientAuth' },
 ]);
 test(
   mismatch,
   'its end',
   {},
-  [{ about: 'validity', reason: 'it expired at 2031-06-15T12:00:00.000Z' }],
+  [{ field: 'validity', reason: 'it expired at 2031-06-15T12:00:00.000Z' }],
   new Date('2031-06-15T12:00:00Z'),
 );
 test(
   mismatch,
   'a beginning that has not come',
   {},
-  [{ about: 'validity', reason: 'it is not valid before 2030-06-15T11:55:00.000Z' }],
+  [{ field: 'validity', reason: 'it is not valid before 2030-06-15T11:55:00.000Z' }],
   new Date('2030-06-15T11:54:59Z'),
 );
 
@@ -178,11 +178,11 @@ test('a key pair is issued again if another CA of the same name signed it, or if
   const { paths } = await placed(t);
   const { authority } = await bench(t);
   const pair = await observeKeyPair(paths);
-  t.deepEqual(mismatches(pair, wanted, authority, now), [{ about: 'authority', reason: 'not signed by Test CA' }]);
+  t.deepEqual(keyPairFindings(pair, wanted, authority, now), [{ field: 'authority', reason: 'not signed by Test CA' }]);
   const nothing = await observeKeyPair(pathsIn(await freshFolder(t)));
-  t.deepEqual(mismatches(nothing, wanted, authority, now), [
-    { about: 'key', reason: 'there is no key' },
-    { about: 'certificate', reason: 'there is no certificate' },
+  t.deepEqual(keyPairFindings(nothing, wanted, authority, now), [
+    { field: 'key', reason: 'there is no key' },
+    { field: 'certificate', reason: 'there is no certificate' },
   ]);
 });
 
@@ -193,6 +193,6 @@ test('unusual common names and names of all kinds match again', async (t) => {
     const paths = pathsIn(join(folder, Buffer.from(commonName).toString('hex')));
     const request = { profile: 'client', commonName, organization: commonName, names } as const;
     await writeKeyPair(paths, await issue(request));
-    t.deepEqual(mismatches(await observeKeyPair(paths), request, authority, now), [], commonName);
+    t.deepEqual(keyPairFindings(await observeKeyPair(paths), request, authority, now), [], commonName);
   }
 });

@@ -2,7 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import test from 'ava';
 import fc from 'fast-check';
 import { leafProfiles, PkiError, profileOf, profiles } from '#pki';
-import { grantedNames, refusals, validity } from '../../pki/policy/policy.js';
+import { grantedNames, requestFindings, validity } from '../../pki/policy/policy.js';
 import { declared } from './every-profile.js';
 import { bench, later, now } from './setting.js';
 
@@ -93,8 +93,8 @@ test('every request is granted as it was made, within its profile, or refused', 
 test('a request with one reason against it is refused, whatever else it contains', (t) => {
   fc.assert(
     fc.property(requests, words, (request, extra) => {
-      const reasons = refusals(request, profilesAuthority, now);
-      const more = refusals({ ...request, names: [...request.names, extra] }, profilesAuthority, now);
+      const reasons = requestFindings(request, profilesAuthority, now);
+      const more = requestFindings({ ...request, names: [...request.names, extra] }, profilesAuthority, now);
       const needed = reasons.filter(({ reason }) => !/needs the names/.test(reason));
       return needed.every(({ reason }) => more.some((other) => other.reason === reason));
     }),

@@ -5,7 +5,6 @@ import { kitFiles } from '../dir/layout.js';
 import { WizardError } from '../errors.js';
 import { generatePassword, readPassword } from '../passwords.js';
 import { counted } from '../shown.js';
-import type { Declared } from './access.js';
 import { applyAccess, endedEarly } from './apply-access.js';
 import { readAccess } from './live.js';
 import { bringPasswords, differingPasswords, type PasswordDifference, withPasswords } from './passwords.js';
@@ -13,6 +12,7 @@ import type { AccessChange } from './plan-access.js';
 import { planAccess } from './plan-access.js';
 import { leaveToPlan } from './signed-in.js';
 import { type AccessStep, type Phase, stepsOf } from './steps.js';
+import type { Declared } from './users-and-roles.js';
 
 interface CompareOptions {
   readonly client: EtcdClient;

@@ -11,8 +11,8 @@ import { root } from '../plan/plan.js';
 import { yamlText } from '../plan/print.js';
 import { accessFileShape, storeUserShape } from '../plan/shape.js';
 import { checked, readSource } from '../plan/source.js';
-import type { Access, Declared } from './access.js';
 import type { Permission } from './rights.js';
+import type { Declared, UsersAndRoles } from './users-and-roles.js';
 import { keyWords } from './words.js';
 
 interface Exported {
@@ -25,7 +25,7 @@ interface Exported {
  * The access of a running cluster as a declaration, without the role root, which is built in, and users who signed in with the company's
  * account, whose roles their groups give.
  */
-export function declarationOf({ roles, users, people }: Access): Exported {
+export function declarationOf({ roles, users, people }: UsersAndRoles): Exported {
   const others = [...roles].filter(([name]) => name !== root);
   const leftOut = others.flatMap(([role, permissions]) =>
     permissions

@@ -1,8 +1,8 @@
 import type { EtcdClient } from '#cluster';
 import { mapAtOnce } from '../at-once.js';
-import type { Access } from './access.js';
 import { fromStore, type Permission } from './rights.js';
 import { peopleNames } from './signed-in.js';
+import type { UsersAndRoles } from './users-and-roles.js';
 
 /** Looks up each name, several at a time, and returns the results in the order of the names. */
 async function forEach<T>(names: readonly string[], find: (name: string) => Promise<T>): Promise<Map<string, T>> {
@@ -10,7 +10,7 @@ async function forEach<T>(names: readonly string[], find: (name: string) => Prom
 }
 
 /** Reads all users and roles of a cluster. @throws ClusterError: `permission-denied` unless the client is root or auth is disabled */
-export async function readAccess(client: EtcdClient, signal: AbortSignal): Promise<Access> {
+export async function readAccess(client: EtcdClient, signal: AbortSignal): Promise<UsersAndRoles> {
   const { auth } = client;
   const options = { signal };
   const [roles, users, people] = await Promise.all([

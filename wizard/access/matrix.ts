@@ -1,7 +1,7 @@
 import { covers, type Interval, type Intervals, minus } from '#cluster';
 import { root } from '../plan/plan.js';
-import { type Access, roleRights, userRights } from './access.js';
 import { type Rights, rightsOf } from './rights.js';
+import { roleRights, type UsersAndRoles, userRights } from './users-and-roles.js';
 import { intervalWords } from './words.js';
 
 /** How much of a range a user can access; `part` means some of its keys. */
@@ -21,7 +21,7 @@ export interface Matrix {
   readonly rows: readonly MatrixRow[];
 }
 
-export function accessMatrix(access: Access): Matrix {
+export function accessMatrix(access: UsersAndRoles): Matrix {
   const granted = [...access.roles.values()].flatMap((permissions) =>
     permissions.flatMap((permission) => rightsOf([{ ...permission, access: 'readwrite' }]).read),
   );
@@ -55,7 +55,7 @@ interface Explanation {
 }
 
 /** Checks all roles of the user together: they may grant what none of them grants alone. */
-export function explain(access: Access, user: string, asked: Asked, keys: Interval): Explanation {
+export function explain(access: UsersAndRoles, user: string, asked: Asked, keys: Interval): Explanation {
   const wanted = [keys];
   const held = access.users.get(user) ?? [];
   const by = held.flatMap((role) => partsOf(access, role, asked, wanted));
@@ -66,7 +66,7 @@ export function explain(access: Access, user: string, asked: Asked, keys: Interv
   return { allowed: missing.length === 0, by, missing: missing.map(intervalWords), others };
 }
 
-function partsOf(access: Access, role: string, asked: Asked, wanted: Intervals): Explanation['by'] {
+function partsOf(access: UsersAndRoles, role: string, asked: Asked, wanted: Intervals): Explanation['by'] {
   if (role === root) return [{ role, permission: 'readwrite every key' }];
   return (access.roles.get(role) ?? []).flatMap((permission) => {
     const rights = rightsOf([permission])[asked];

@@ -6,8 +6,8 @@ import { setAside } from '../dir/set-aside.js';
 import { WizardError } from '../errors.js';
 import { generatePassword, readPassword } from '../passwords.js';
 import { root } from '../plan/plan.js';
-import type { Declared } from './access.js';
 import type { AccessChange } from './plan-access.js';
+import type { Declared } from './users-and-roles.js';
 
 // Compares the passwords in the store with those in the client kits. The store reveals neither passwords nor hashes, so this tries
 // to sign in.

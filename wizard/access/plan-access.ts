@@ -1,10 +1,10 @@
 import { WizardError } from '../errors.js';
 import { root } from '../plan/plan.js';
 import { printable } from '../shown.js';
-import { type Access, accessOf, type Declared, roleRights, withPeople } from './access.js';
 import { rightsWithout, sameRights } from './rights.js';
 import type { Phase } from './steps.js';
 import { accessPhases, wantedAccess } from './steps.js';
+import { accessOf, type Declared, roleRights, type UsersAndRoles, withPeople } from './users-and-roles.js';
 import { rightsLines } from './words.js';
 
 interface AccessPlan {
@@ -18,7 +18,7 @@ interface AccessPlan {
  * @throws WizardError `locked-out` if that user would lose the role root
  */
 export function planAccess(
-  live: Access,
+  live: UsersAndRoles,
   declaration: Declared,
   prune: boolean,
   operator: string | undefined,
@@ -47,7 +47,7 @@ const added = (lines: readonly string[]): string[] => lines.map((line) => `+ ${l
 const removed = (lines: readonly string[]): string[] => lines.map((line) => `- ${line}`);
 
 /** Compares all roles and users of the cluster and of the plan. */
-export function accessChanges(live: Access, declared: Access, wanted: Access): AccessChange[] {
+export function accessChanges(live: UsersAndRoles, declared: UsersAndRoles, wanted: UsersAndRoles): AccessChange[] {
   const roles = [...new Set([...live.roles.keys(), ...wanted.roles.keys()])].filter((role) => role !== root);
   const users = [...new Set([...live.users.keys(), ...wanted.users.keys()])];
   return [
@@ -56,7 +56,7 @@ export function accessChanges(live: Access, declared: Access, wanted: Access): A
   ];
 }
 
-function roleChangeOf(name: string, live: Access, declared: Access, wanted: Access): AccessChange {
+function roleChangeOf(name: string, live: UsersAndRoles, declared: UsersAndRoles, wanted: UsersAndRoles): AccessChange {
   const [has, goal] = [roleRights(live, name), roleRights(wanted, name)];
   const base = { kind: 'role', name } as const;
   const isLive = live.roles.has(name);
@@ -67,7 +67,7 @@ function roleChangeOf(name: string, live: Access, declared: Access, wanted: Acce
   return { ...base, action: 'change', because: 'permissions differ from the plan', diff };
 }
 
-function userChangeOf(name: string, live: Access, declared: Access, wanted: Access): AccessChange {
+function userChangeOf(name: string, live: UsersAndRoles, declared: UsersAndRoles, wanted: UsersAndRoles): AccessChange {
   const [has, goal] = [live.users.get(name) ?? [], wanted.users.get(name) ?? []];
   const base = { kind: 'user', name } as const;
   const roles = (list: readonly string[], others: readonly string[]): string[] =>

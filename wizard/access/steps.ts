@@ -1,9 +1,9 @@
 import { type Access as Kind, root } from '../plan/plan.js';
-import { type Access, roleRights, userRights } from './access.js';
 import { allows, bothOf, type Permission, type Rights, rightsOf, sameRights } from './rights.js';
+import { roleRights, type UsersAndRoles, userRights } from './users-and-roles.js';
 
 /** The access after applying `declared` to `live`. Undeclared users and roles are kept unless `prune` is set; root always is. */
-export function wantedAccess(live: Access, declared: Access, prune: boolean): Access {
+export function wantedAccess(live: UsersAndRoles, declared: UsersAndRoles, prune: boolean): UsersAndRoles {
   const roles = new Map(prune ? [] : live.roles);
   for (const [name, permissions] of declared.roles) roles.set(name, permissions);
   roles.set(root, live.roles.get(root) ?? []);
@@ -19,7 +19,7 @@ interface Membership {
 }
 
 /** The roles that users have in `a` but not in `b`. */
-const membershipsOnlyIn = (a: Access, b: Access): Membership[] =>
+const membershipsOnlyIn = (a: UsersAndRoles, b: UsersAndRoles): Membership[] =>
   [...a.users].flatMap(([user, roles]) => {
     const others = new Set(b.users.get(user));
     return roles.filter((role) => !others.has(role)).map((role) => ({ user, role }));
@@ -32,7 +32,7 @@ const membershipsOnlyIn = (a: Access, b: Access): Membership[] =>
  * - it is taken away after they change only from users who may have its new ones,
  * - users are deleted before any role gets more permissions, and roles are deleted last.
  */
-export function accessPhases(live: Access, wanted: Access): Phase[] {
+export function accessPhases(live: UsersAndRoles, wanted: UsersAndRoles): Phase[] {
   const allowed = rightsBeforeOrAfter(live, wanted);
   const may =
     (rights: (role: string) => Rights) =>
@@ -70,7 +70,7 @@ export function accessPhases(live: Access, wanted: Access): Phase[] {
     .filter((phase) => phase.length > 0);
 }
 
-function rightsBeforeOrAfter(live: Access, wanted: Access): (user: string) => Rights {
+function rightsBeforeOrAfter(live: UsersAndRoles, wanted: UsersAndRoles): (user: string) => Rights {
   const known = new Map<string, Rights>();
   return (user) => {
     const rights = known.get(user) ?? bothOf(userRights(live, user), userRights(wanted, user));

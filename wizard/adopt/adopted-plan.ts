@@ -3,11 +3,11 @@
 import { X509Certificate } from 'node:crypto';
 import type { EtcdClient, MemberInfo } from '#cluster';
 import { type Certificate, keyTypeOf, parseServed } from '#pki';
-import type { Access } from '../access/access.js';
 import { declarationOf } from '../access/export.js';
 import { readAccess } from '../access/live.js';
+import type { UsersAndRoles } from '../access/users-and-roles.js';
 import { mapAtOnce } from '../at-once.js';
-import { type Answer, ask, type Endpoint, shake } from '../certificates/verify/handshake.js';
+import { ask, type Endpoint, type HealthResponse, shake } from '../certificates/verify/handshake.js';
 import { endpointText } from '../certificates/verify/live.js';
 import { parseEndpoints } from '../certificates/verify/whole.js';
 import { type DoctorFinding, error } from '../doctor/finding.js';
@@ -30,7 +30,7 @@ export interface Running {
   readonly name: string;
   readonly engine: Engine;
   readonly members: readonly RunningMember[];
-  readonly access: Access;
+  readonly access: UsersAndRoles;
 }
 
 interface AdoptedPlan {
@@ -74,7 +74,7 @@ export function adoptedPlan({ name, engine, members, access }: Running): Adopted
 }
 
 /** Whether the plan can say all that the role grants. */
-const isWhole = ({ name, permissions }: Role, { roles }: Access): boolean =>
+const isWhole = ({ name, permissions }: Role, { roles }: UsersAndRoles): boolean =>
   roleNameRule(name) === undefined &&
   permissions.length === roles.get(name)?.length &&
   permissions.every((permission) => rangeFinding(permission) === undefined);
@@ -149,7 +149,7 @@ async function engineOf({ endpoints }: EtcdClient, tls: Tls, signal: AbortSignal
 export async function openPeerPorts(members: readonly RunningMember[], signal: AbortSignal): Promise<DoctorFinding[]> {
   const found = await mapAtOnce(members, async ({ peerUrls }) => {
     const [endpoint] = secured(peerUrls);
-    const answer: Answer | undefined = endpoint === undefined ? undefined : await ask({ endpoint, signal });
+    const answer: HealthResponse | undefined = endpoint === undefined ? undefined : await ask({ endpoint, signal });
     if (endpoint === undefined || answer?.error !== undefined) return [];
     const hint = 'start it with --peer-client-cert-auth and --peer-trusted-ca-file';
     return [error('peers-bare', endpointText(endpoint), 'accepts members without a certificate', hint)];

@@ -21,13 +21,13 @@ export const unitName = (engine: Engine): string => (engine === 'etcd' ? 'etcd' 
 /** The data folder on a member's host. */
 export const hostDataFolder = (engine: Engine): string => `/var/lib/${unitName(engine)}`;
 
-interface Places {
+interface Folders {
   readonly certificates: string;
   readonly revocations: string;
   readonly data: string;
 }
 
-function placesOf({ cluster }: Plan, member: Member, dir: string): Places {
+function foldersOf({ cluster }: Plan, member: Member, dir: string): Folders {
   const onHost = { data: hostDataFolder(cluster.engine), revocations: `/${revocationFolder(cluster.run)}` };
   switch (cluster.run) {
     case 'local':
@@ -59,7 +59,7 @@ export const peerUrl = ({ host, peerPort }: Member): string => httpsUrl(host, pe
 
 /** @param dir absolute */
 export function memberSettings(plan: Plan, member: Member, dir: string): Variables {
-  const { certificates, revocations, data } = placesOf(plan, member, dir);
+  const { certificates, revocations, data } = foldersOf(plan, member, dir);
   const file = (name: keyof typeof memberFiles): string => join(certificates, memberFiles[name]);
   return {
     ETCD_NAME: member.name,

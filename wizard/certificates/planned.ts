@@ -20,9 +20,13 @@ export function plannedCertificates(plan: Plan, dir: string, users = kitUsersOf(
       return { ...files, name: `${name}/${use}`, use, commonName: name };
     }),
   );
-  const ofUsers = users.map(({ name, key: place }) => {
+  const ofUsers = users.map(({ name, key: keyStorage }) => {
     const at = (file: 'certificate' | 'key' | 'ca'): string => join(dir, kitFiles(name)[file]);
-    const files = { certificate: at('certificate'), key: place === 'elsewhere' ? undefined : at('key'), ca: at('ca') };
+    const files = {
+      certificate: at('certificate'),
+      key: keyStorage === 'elsewhere' ? undefined : at('key'),
+      ca: at('ca'),
+    };
     return { ...files, name, use: 'client', commonName: name } as const;
   });
   return [...ofMembers, ...ofUsers];

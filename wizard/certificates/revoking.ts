@@ -109,18 +109,18 @@ export async function revokeEverywhere(
   });
 }
 
-/** Changes the ledger of the CA in the folder `place`, and signs a new revocation list if needed. */
+/** Changes the ledger of the CA in the folder `caFolder`, and signs a new revocation list if needed. */
 async function changeLedger<Result>(
   job: ListJob,
-  place: string,
+  caFolder: string,
   change: (authority: Authority) => Promise<Result>,
   always: boolean,
 ): Promise<Omit<ListOutcome<Result>, 'delivered'>> {
   const { dir, now, days } = job;
-  return withAuthorityOf(job, place, async (authority) => {
+  return withAuthorityOf(job, caFolder, async (authority) => {
     const result = await change(authority);
     const due = always || authority.ledger.listState().pending;
-    const listed = due ? await renewRevocationList({ authority, folder: join(dir, place), now, days }) : undefined;
+    const listed = due ? await renewRevocationList({ authority, folder: join(dir, caFolder), now, days }) : undefined;
     return { result, listed };
   });
 }

@@ -12,7 +12,7 @@ import { memberNames } from '../artifacts/members.js';
 import type { Finding } from '../finding.js';
 import { type Plan, usersOf } from '../plan/plan.js';
 import { findProfile, profileNames } from '../plan/profiles.js';
-import { noSuch, numberObjection, usageOf } from '../usage.js';
+import { noSuch, numberFinding, usageOf } from '../usage.js';
 import type { SingleRequest } from './issue-one.js';
 import { type Holder, nameFinding } from './issue-one.js';
 
@@ -39,15 +39,15 @@ export function parseSingleRequest(asked: Asked, plan: Plan): SingleRequest {
   const name = asked.name ?? profile?.commonNameDefault ?? '';
   const mistakes = [
     found === undefined ? noSuch('profile', asked.profile, profileNames(plan)) : nameFinding(holder, name, plan),
-    ...keyObjections(asked),
-    numberObjection('--days', asked.days, 1, profile?.daysMax ?? leafDaysMax),
-    ...(found === undefined || found.choice === 'peer' ? [] : markObjections([name, ...(asked.names ?? [])])),
+    ...keyFindings(asked),
+    numberFinding('--days', asked.days, 1, profile?.daysMax ?? leafDaysMax),
+    ...(found === undefined || found.choice === 'peer' ? [] : markFindings([name, ...(asked.names ?? [])])),
   ];
   if (found === undefined || mistakes.some((mistake) => mistake !== undefined)) throw usageOf(mistakes, help);
   return complete({ asked, plan, found, name, holder });
 }
 
-const keyObjections = ({ keyType, hasKey }: Asked): readonly (Finding | undefined)[] =>
+const keyFindings = ({ keyType, hasKey }: Asked): readonly (Finding | undefined)[] =>
   keyType === undefined
     ? []
     : [
@@ -58,7 +58,7 @@ const keyObjections = ({ keyType, hasKey }: Asked): readonly (Finding | undefine
 /** etcd members accept any certificate with a name in this domain as a peer. */
 const markDomain = peerName.slice(peerName.indexOf('.'));
 
-const markObjections = (names: readonly string[]): Finding[] =>
+const markFindings = (names: readonly string[]): Finding[] =>
   names
     .filter((name) => {
       const verdict = checkName(name);

@@ -7,7 +7,7 @@ import { nearest } from '../nearest.js';
 import { version } from '../version.js';
 import { commands, groups, otherNames, otherSecondNames } from './commands/catalogue.js';
 import {
-  type Command,
+  type CliCommand,
   type Context,
   defaultDir,
   type Given,
@@ -55,7 +55,7 @@ function parent(program: Parser, words: readonly string[]): Parser {
   );
 }
 
-const addExamples = (parser: Parser, command: Command, { terminal }: Invocation): Parser =>
+const addExamples = (parser: Parser, command: CliCommand, { terminal }: Invocation): Parser =>
   parser.addHelpText('after', () => examplesText(command, terminal.columns));
 
 function addCommand(
@@ -201,7 +201,7 @@ function formatItem(term: string, termWidth: number, description: string, { help
 
 const helpFormat: HelpConfiguration = { showGlobalOptions: true, formatItem };
 
-function examplesText({ examples }: Command, columns: number): string {
+function examplesText({ examples }: CliCommand, columns: number): string {
   const lines = Object.entries(examples).map(
     ([line, does]) => `  ${wrapCommand(line, columns - 2, '    ')}\n${wrap(`      ${does}`, columns)}`,
   );

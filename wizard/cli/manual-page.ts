@@ -1,5 +1,5 @@
 import { commands } from './commands/catalogue.js';
-import { type Command, globalOptions, type ParsedCommand, type Texts } from './commands/command.js';
+import { type CliCommand, globalOptions, type ParsedCommand, type Texts } from './commands/command.js';
 
 // quorate(1), from the catalogue of commands; esbuild.config.mjs writes it.
 
@@ -20,7 +20,7 @@ const items = (texts: Texts = {}): string[] =>
 
 const example = ([line, does]: readonly [string, string]): string => `${text(does)}:\n.PP\n.EX\n    ${text(line)}\n.EE`;
 
-function section(command: Command): string {
+function section(command: CliCommand): string {
   const { name, summary, examples } = command;
   const { arguments: operands = {}, options }: Partial<ParsedCommand> = command.kind === 'passed' ? {} : command;
   const usage = [`quorate ${name}`, ...Object.keys(operands)].join(' ');

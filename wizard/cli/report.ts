@@ -18,13 +18,13 @@ interface Explained extends Error {
 const isExplained = (error: unknown): error is Explained =>
   error instanceof Error && 'code' in error && typeof error.code === 'string' && 'details' in error;
 
-export function sayFinding(terminal: Terminal, complaint: PlanFinding): void {
-  const label = complaint.severity === 'error' ? terminal.paint('red', 'error:') : terminal.paint('yellow', 'warning:');
-  const lines = [`${label} ${planFindingText(complaint)}`];
-  if (complaint.hint !== undefined) lines.push(hintLine(terminal, complaint.hint));
+export function sayFinding(terminal: Terminal, finding: PlanFinding): void {
+  const label = finding.severity === 'error' ? terminal.paint('red', 'error:') : terminal.paint('yellow', 'warning:');
+  const lines = [`${label} ${planFindingText(finding)}`];
+  if (finding.hint !== undefined) lines.push(hintLine(terminal, finding.hint));
   const text = lines.join('\n');
   // A plan is read more than once in some ways of the wizard.
-  if (complaint.severity === 'error') terminal.say(text);
+  if (finding.severity === 'error') terminal.say(text);
   else terminal.sayOnce(text);
 }
 
@@ -41,9 +41,9 @@ export function report(terminal: Terminal, error: unknown): ExitCode {
     terminal.say(hintLine(terminal, 'this is a mistake in quorate itself: please report it with the lines above'));
     return exitCodes.failed;
   }
-  const complaints = error.findings ?? [];
-  for (const complaint of complaints.slice(0, findingsMax)) sayFinding(terminal, complaint);
-  if (complaints.length > findingsMax) terminal.say(`and ${complaints.length - findingsMax} more`);
+  const findings = error.findings ?? [];
+  for (const finding of findings.slice(0, findingsMax)) sayFinding(terminal, finding);
+  if (findings.length > findingsMax) terminal.say(`and ${findings.length - findingsMax} more`);
   terminal.say(`${error.code === 'cancelled' ? '' : `${label} `}${error.message}`);
   const hint = hintOf(error);
   if (hint !== undefined) terminal.say(hintLine(terminal, hint));

@@ -23,7 +23,7 @@ export interface SecretInput {
   readonly known?: boolean;
   /** `--password` stands for `--password-fd`, `--password-env` and `--generate-password`. */
   readonly flag: string;
-  objection(secret: string): Finding | undefined;
+  check(secret: string): Finding | undefined;
 }
 
 /**
@@ -40,7 +40,7 @@ export async function readSecret(input: SecretInput, terminal: Terminal): Promis
 
 /** Returns '' if one has to be generated. */
 async function givenSecret(input: SecretInput, terminal: Terminal): Promise<string> {
-  const { what, descriptor, variable, generate, flag, objection } = input;
+  const { what, descriptor, variable, generate, flag, check } = input;
   const ways = [descriptor !== undefined, variable !== undefined, generate].filter(Boolean).length;
   if (ways > 1) throw usage(`the ${what} is given by ${ways} options`, 'use only one of them');
   if (generate) return '';
@@ -48,7 +48,7 @@ async function givenSecret(input: SecretInput, terminal: Terminal): Promise<stri
   if (read !== undefined) return read;
   if (variable !== undefined) return present(secretOf(process.env, variable) ?? '', variable, what);
   if (terminal.interactive && input.known === true) return askKnownSecret(`Enter the ${what}`);
-  if (terminal.interactive) return askSecret(`Enter the ${what} (leave empty to generate one)`, objection);
+  if (terminal.interactive) return askSecret(`Enter the ${what} (leave empty to generate one)`, check);
   const generated = input.known === true ? '' : `, or --generate${flag.slice(1)}`;
   throw usage(`no ${what} given, and no terminal to ask on`, `use ${flag}-env NAME or ${flag}-fd N${generated}`);
 }
@@ -60,8 +60,8 @@ function present(secret: string, variable: string, what: string): string {
   throw new WizardError('answer-refused', `${variable} is empty`, { hint });
 }
 
-function checked(secret: string, { objection }: SecretInput): string {
-  const found = objection(secret);
+function checked(secret: string, { check }: SecretInput): string {
+  const found = check(secret);
   if (found === undefined) return secret;
   throw new WizardError('answer-refused', found.what, { hint: found.hint });
 }

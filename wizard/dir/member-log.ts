@@ -62,7 +62,7 @@ function finalError(lines: readonly string[]): LastWords | undefined {
     const last = said.find((line) => fatal.test(line));
     return last === undefined ? undefined : { text: fatalText(last) };
   }
-  const at = said.findIndex((line, place) => place > from && line.startsWith(hintStart));
+  const at = said.findIndex((line, position) => position > from && line.startsWith(hintStart));
   const text = said.slice(from, at === -1 ? undefined : at).join('\n');
   const hint = at === -1 ? undefined : said[at]?.slice(hintStart.length);
   return { text: text.slice(errorStart.length), ...(hint === undefined ? {} : { hint }) };
@@ -110,7 +110,7 @@ const cutOff =
   /cluster ID mismatch|belongs to another cluster|already been (started|bootstrapped)|quorate member replace/i;
 
 /** Why a running member is cut off from the cluster, by its log. @param from where its run begins in the log */
-export async function complaintOf(dir: string, name: string, from: number): Promise<string | undefined> {
+export async function loggedFaultOf(dir: string, name: string, from: number): Promise<string | undefined> {
   const line = (await linesSince(dir, name, from)).findLast((each) => cutOff.test(each));
   return line === undefined ? undefined : plainLine(line);
 }

@@ -1,7 +1,7 @@
 import type { Ledger } from '#pki';
 import { shellArgument, typedArgument } from '#templates';
-import type { Access } from '../access/access.js';
 import { planAccess } from '../access/plan-access.js';
+import type { UsersAndRoles } from '../access/users-and-roles.js';
 import { type Plan, root } from '../plan/plan.js';
 import { userNameRule } from '../plan/rules.js';
 import { knownApiServer } from '../run/cluster-client.js';
@@ -22,7 +22,7 @@ export const authFindings = (authIsOn: boolean, plan: Plan | undefined, isKubern
   return [error('auth-off', 'the cluster', 'auth is disabled', `${first}${hint}`)];
 };
 
-export function planFindings(live: Access, plan: Plan): DoctorFinding[] {
+export function planFindings(live: UsersAndRoles, plan: Plan): DoctorFinding[] {
   const { changes } = planAccess(live, plan.access, false, undefined);
   return changes
     .filter(({ action }) => action !== 'keep')
@@ -37,7 +37,7 @@ const isUncertifiable = (name: string): boolean => userNameRule(name) !== undefi
  * @param planned names of the users in the plan
  */
 export function certificateFindings(
-  live: Access,
+  live: UsersAndRoles,
   ledger: Pick<Ledger, 'select'>,
   planned: readonly string[],
   now: Date,

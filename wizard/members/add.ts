@@ -8,7 +8,7 @@ import { withMember } from '../plan/edit-text.js';
 import type { Member, NewMember, Plan } from '../plan/plan.js';
 import { checkPorts } from '../run/checks.js';
 import { asRoot } from '../run/cluster-client.js';
-import { commandOf } from '../run/engine.js';
+import { launchOf } from '../run/engine.js';
 import { leaderOf, liveMember, patiently } from '../run/live-members.js';
 import { startMember } from '../run/member-process.js';
 
@@ -55,7 +55,7 @@ export async function addMember(options: AddMemberOptions, plan: Plan): Promise<
     await match(next);
     if (runs || !isHere) return await promoted(client, member, isHere, options);
     progress(`starting ${member.name}`);
-    const { ended } = await startMember(dir, member.name, await commandOf(next, member, dir));
+    const { ended } = await startMember(dir, member.name, await launchOf(next, member, dir));
     const added = await Promise.race([
       promoted(client, member, isHere, options),
       ended.then((error) => Promise.reject(error)),

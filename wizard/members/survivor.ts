@@ -5,7 +5,7 @@ import { WizardError } from '../errors.js';
 import type { Member, Plan } from '../plan/plan.js';
 import { nothingLeft } from '../run/checks.js';
 import { asRoot } from '../run/cluster-client.js';
-import { commandOf } from '../run/engine.js';
+import { launchOf } from '../run/engine.js';
 import { untilHealthy } from '../run/health.js';
 import { type LastEntry, lastEntryOf } from '../run/member-data.js';
 import { faultsOf, type MemberFault, majorityOf, replaceLine } from '../run/member-faults.js';
@@ -54,7 +54,7 @@ const healthyWithinMs = 60_000;
  */
 export async function startNewCluster(plan: Plan, { member }: Survivor, options: QuorumOptions): Promise<void> {
   const { dir, signal, progress } = options;
-  const command = await commandOf(plan, member, dir);
+  const command = await launchOf(plan, member, dir);
   progress(`creating a new cluster from the data of ${member.name}`);
   const environment = { ...command.environment, ETCD_FORCE_NEW_CLUSTER: 'true' };
   const { ended } = await startMember(dir, member.name, { ...command, environment });

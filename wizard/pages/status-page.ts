@@ -73,14 +73,14 @@ function spanOf(certificates: readonly CertificateReport[], now: Date): Span {
   return { from: now.getTime() - pastDays * dayMs, to: Math.max(last, least) + 10 * dayMs };
 }
 
-const placeOf = (at: number, { from, to }: Span): number =>
+const fractionOf = (at: number, { from, to }: Span): number =>
   Math.min(100, Math.max(0, (100 * (at - from)) / (to - from)));
 const percent = (part: number): string => `${part.toFixed(2)}%`;
 const dayOf = (at: number): string => new Date(at).toISOString().slice(0, 10);
 
 function scale(span: Span): Markup {
   const marks = Array.from({ length: ticks }, (_, n) => span.from + (n * (span.to - span.from)) / ticks);
-  const words = marks.map((at) => html`<span style="left: ${percent(placeOf(at, span))}">${dayOf(at)}</span>`);
+  const words = marks.map((at) => html`<span style="left: ${percent(fractionOf(at, span))}">${dayOf(at)}</span>`);
   return html`<div class="life"><div class="track scale">${words}</div></div>`;
 }
 
@@ -93,14 +93,14 @@ function leftWords({ daysLeft }: CertificateReport): string {
 function bar(certificate: CertificateReport, span: Span, now: Date): Markup {
   const { notBefore, notAfter, daysLeft = -1, reason } = certificate;
   if (notBefore === undefined || notAfter === undefined) return html``;
-  const [from, to] = [placeOf(Date.parse(notBefore), span), placeOf(Date.parse(notAfter), span)];
+  const [from, to] = [fractionOf(Date.parse(notBefore), span), fractionOf(Date.parse(notAfter), span)];
   const kind = daysLeft < 0 || reason !== undefined ? 'bad' : isDue(certificate, now) ? 'soon' : '';
   return html`<div class="bar ${kind}" style="left: ${percent(from)}; width: ${percent(Math.max(0.5, to - from))}" title="${notBefore} to ${notAfter}"></div>`;
 }
 
 const row = (certificate: CertificateReport, span: Span, now: Date): Markup => {
   const { name, path, reason } = certificate;
-  const today = percent(placeOf(now.getTime(), span));
+  const today = percent(fractionOf(now.getTime(), span));
   return html`
 <div class="life"><span class="name" title="${path}">${name}</span>
 <div class="track">${bar(certificate, span, now)}<div class="now" style="left: ${today}"></div></div>

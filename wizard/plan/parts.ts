@@ -7,7 +7,7 @@ import type { CipherSuite, Engine, Member, Plan, Role, RunMode, User } from './p
 import { clusterShape, memberShape, type PlanProfile, pkiShape, profileShape, roleShape, userShape } from './shape.js';
 
 /** A value with its position in the plan. */
-interface Placed<T> {
+interface AtPath<T> {
   readonly path: PlanPath;
   readonly value: T;
 }
@@ -19,17 +19,17 @@ export interface PlanParts {
   readonly run: RunMode | undefined;
   readonly image: string | undefined;
   readonly suites: readonly CipherSuite[] | undefined;
-  readonly members: readonly Placed<Member>[];
+  readonly members: readonly AtPath<Member>[];
   /** The number of members, including invalid ones. */
   readonly memberCount: number;
   readonly pki: Plan['pki'] | undefined;
-  readonly profiles: readonly Placed<PlanProfile>[];
-  readonly roles: readonly Placed<Role>[];
+  readonly profiles: readonly AtPath<PlanProfile>[];
+  readonly roles: readonly AtPath<Role>[];
   /** Names of all roles, including invalid ones. */
   readonly roleNames: readonly string[];
-  readonly users: readonly Placed<User>[];
+  readonly users: readonly AtPath<User>[];
   /** The roles that each group of the company's directory gives. */
-  readonly groups: readonly Placed<readonly string[]>[];
+  readonly groups: readonly AtPath<readonly string[]>[];
   /** Fields of the portal that depend on others. */
   readonly portal: { readonly member?: unknown; readonly certificate?: unknown; readonly key?: unknown };
 }
@@ -43,7 +43,7 @@ const field = (value: unknown, name: string): unknown =>
 const list = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : []);
 
 /** The valid items of a list, each with its position. */
-export function readable<T>(shape: z.ZodType<T>, items: unknown, path: PlanPath): Placed<T>[] {
+export function readable<T>(shape: z.ZodType<T>, items: unknown, path: PlanPath): AtPath<T>[] {
   return list(items).flatMap((item, index) => {
     const result = shape.safeParse(item);
     return result.success ? [{ path: [...path, index], value: result.data }] : [];
@@ -74,7 +74,7 @@ export function partsOf(plan: unknown): PlanParts {
   };
 }
 
-function groupsOf(signIn: unknown): Placed<readonly string[]>[] {
+function groupsOf(signIn: unknown): AtPath<readonly string[]>[] {
   return Object.entries(field(signIn, 'roles') ?? {}).flatMap(([group, roles]) => {
     const { data } = groupRolesShape.safeParse(roles);
     return data === undefined ? [] : [{ path: ['portal', 'signIn', 'roles', group], value: data }];

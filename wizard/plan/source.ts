@@ -67,7 +67,7 @@ export const valueSource = (value: unknown, name: string): PlanSource => ({
   located: (finding) => ({ ...finding, file: name }),
 });
 
-const byPlace = (a: PlanFinding, b: PlanFinding): number =>
+const byLine = (a: PlanFinding, b: PlanFinding): number =>
   (a.line ?? 0) - (b.line ?? 0) || (a.column ?? 0) - (b.column ?? 0);
 
 export function planRefused(file: string, findings: readonly PlanFinding[]): WizardError {
@@ -92,7 +92,7 @@ export function checked<T>(source: PlanSource, shape: z.ZodType<T>, more: readon
   const value = withoutEmptyFields(source.value);
   const read = shape.safeParse(value);
   const all = [...(read.success ? [] : shapeFindings(read.error.issues, value)), ...more];
-  const findings = all.map((finding) => source.located(finding)).sort(byPlace);
+  const findings = all.map((finding) => source.located(finding)).sort(byLine);
   if (!read.success || findings.some(({ severity }) => severity === 'error')) throw planRefused(source.file, findings);
   return { value: read.data, warnings: findings };
 }

@@ -97,8 +97,8 @@ const withInvited =
 
 /** Refuses what can't be invited, before anything is changed. @throws WizardError `answer-refused` */
 export async function checkInvited(options: Pick<InviteOptions, 'name' | 'roles' | 'dir'>): Promise<void> {
-  const objection = userNameRule(options.name);
-  if (objection !== undefined) throw refusedAnswer(objection.what, objection.hint ?? 'choose another name');
+  const finding = userNameRule(options.name);
+  if (finding !== undefined) throw refusedAnswer(finding.what, finding.hint ?? 'choose another name');
   if (options.name === root)
     throw refusedAnswer("root can't be invited", 'quorate signs in as root with the kit in DIR');
   await tryEdit(options.dir, withInvited(options), refusedUser);

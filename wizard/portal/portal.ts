@@ -62,7 +62,7 @@ export type Joined =
 class Refused extends WizardError {
   constructor(reason: string, what = 'this link or code is not valid, or was used') {
     const hint = 'check the code for typing mistakes, or ask the administrator for a new invitation';
-    super('not-invited', what, { reason }, { hint });
+    super('not-invited', what, { reason, hint });
   }
 }
 

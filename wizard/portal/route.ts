@@ -17,7 +17,7 @@ export interface Request {
   readonly message: IncomingMessage;
 }
 
-export interface Answer {
+export interface PortalResponse {
   readonly status?: number;
   readonly type: string;
   readonly body: string | Uint8Array;
@@ -25,14 +25,18 @@ export interface Answer {
 }
 
 /** By method and path; `*` is the id of an invitation. */
-export type Routes = Readonly<Record<string, (request: Request) => Answer | Promise<Answer>>>;
+export type Routes = Readonly<Record<string, (request: Request) => PortalResponse | Promise<PortalResponse>>>;
 
-export const json = (value: unknown, status = 200): Answer => ({
+export const json = (value: unknown, status = 200): PortalResponse => ({
   ...{ status, type: 'application/json', body: JSON.stringify(value) },
 });
-export const page = (body: string): Answer => ({ type: 'text/html; charset=utf-8', body });
-export const text = (body: string, status = 200): Answer => ({ status, type: 'text/plain; charset=utf-8', body });
+export const page = (body: string): PortalResponse => ({ type: 'text/html; charset=utf-8', body });
+export const text = (body: string, status = 200): PortalResponse => ({
+  status,
+  type: 'text/plain; charset=utf-8',
+  body,
+});
 /** Where a browser goes next. */
-export const redirect = (location: string, headers = {}): Answer => ({
+export const redirect = (location: string, headers = {}): PortalResponse => ({
   ...{ status: 303, type: 'text/plain', body: '', headers: { location, ...headers } },
 });

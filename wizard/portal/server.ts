@@ -14,7 +14,7 @@ import { WizardError } from '../errors.js';
 import { type Entry, tar } from '../program/tar.js';
 import { joinPage, pagePolicy, peoplePage, problemPage, startPage } from './pages.js';
 import type { Joined, Portal } from './portal.js';
-import { type Answer, json, type Log, page, type Request, type Routes, redirect, text } from './route.js';
+import { json, type Log, type PortalResponse, page, type Request, type Routes, redirect, text } from './route.js';
 import { joinScript } from './script.js';
 import { signInRoutes } from './sign-in/routes.js';
 
@@ -35,7 +35,7 @@ const proofShape = z.object({ code: z.string().optional(), ticket: z.string().op
 const codeShape = z.object({ code: z.string() });
 
 /** The kit without its key as a tar archive, for machines without a program that makes one of JSON. */
-async function archive(joined: Joined): Promise<Answer> {
+async function archive(joined: Joined): Promise<PortalResponse> {
   if ('waiting' in joined) {
     const what = `An administrator has to approve your key. Tell them its fingerprint: ${joined.waiting}\n`;
     return text(what, 202);
@@ -62,7 +62,7 @@ function callerOf({ socket }: Pick<Request, 'socket'>) {
 
 const serialOf = ({ serialNumber }: X509Certificate): string => serialNumber.toLowerCase();
 
-async function people(request: Request): Promise<Answer> {
+async function people(request: Request): Promise<PortalResponse> {
   const { portal, now } = request;
   const { name, certificate } = callerOf(request);
   const records = await portal.administration(name, serialOf(certificate));
@@ -175,7 +175,7 @@ export async function servePortal({ portal, folder, now, log }: ServerOptions): 
     const path = new URL(request.url ?? '/', portal.contact.url).pathname;
     const id = /^\/join\/([^/]+)/.exec(path)?.[1] ?? '';
     const route = routes[`${request.method} ${id === '' ? path : path.replace(id, '*')}`];
-    let answer: Answer;
+    let answer: PortalResponse;
     try {
       if (route === undefined) answer = text('there is nothing here\n', 404);
       else answer = await route({ portal, id, socket, message: request, now: now(), log, body: await bodyOf(request) });

@@ -75,16 +75,16 @@ export function libraries(): Entry[] {
 const isForDevelopers = (path: string): boolean =>
   /(?:^|\/)\.|\.(?:map|[cm]?ts|c|cc|cpp|h|o|gypi?|md|node)$|^node_modules\//.test(path);
 
-function filesIn(folder: string, place: string): Entry[] {
+function filesIn(folder: string, destination: string): Entry[] {
   const found = readdirSync(folder, { recursive: true, withFileTypes: true });
   const paths = found.filter((file) => file.isFile()).map((file) => join(file.parentPath, file.name));
-  return paths.map((source) => ({ path: join(place, relative(folder, source)), mode: 0o644, source }));
+  return paths.map((source) => ({ path: join(destination, relative(folder, source)), mode: 0o644, source }));
 }
 
-function packageFiles({ folder, place }: Package, natives: readonly string[]): Entry[] {
-  const files = filesIn(folder, place);
+function packageFiles({ folder, destination }: Package, natives: readonly string[]): Entry[] {
+  const files = filesIn(folder, destination);
   return [
-    ...files.filter(({ path }) => !isForDevelopers(relative(place, path))),
+    ...files.filter(({ path }) => !isForDevelopers(relative(destination, path))),
     ...files
       .filter(({ source = '' }) => natives.includes(source))
       .map(({ path, mode, source = '' }) => ({ path, mode, content: stripped(source) })),
@@ -128,7 +128,7 @@ export interface Package {
   /** Where it is on this machine. */
   readonly folder: string;
   /** Where it belongs, relative to the program's folder: node_modules/… */
-  readonly place: string;
+  readonly destination: string;
 }
 
 interface Manifest {
@@ -173,10 +173,10 @@ function findPackage(name: string, folder: string): string | undefined {
   return dirname(folder) === folder ? undefined : findPackage(name, dirname(folder));
 }
 
-/** Where code in `place` finds a package among those that have their place already. */
-function placedFor(name: string, place: string, placed: ReadonlyMap<string, string>): string | undefined {
-  const found = placed.get(join(place, 'node_modules', name));
-  return found !== undefined || place === '.' ? found : placedFor(name, dirname(place), placed);
+/** Where code in `destination` finds a package among those that have their place already. */
+function placedFor(name: string, destination: string, placed: ReadonlyMap<string, string>): string | undefined {
+  const found = placed.get(join(destination, 'node_modules', name));
+  return found !== undefined || destination === '.' ? found : placedFor(name, dirname(destination), placed);
 }
 
 /**
@@ -185,17 +185,21 @@ function placedFor(name: string, place: string, placed: ReadonlyMap<string, stri
  */
 export function packagesOf(root: string): readonly Package[] {
   const placed = new Map<string, string>();
-  const waiting = [{ folder: root, place: '.', names: loadedPackages(root) }];
-  for (const { folder, place, names } of waiting) {
+  const waiting = [{ folder: root, destination: '.', names: loadedPackages(root) }];
+  for (const { folder, destination, names } of waiting) {
     for (const name of names) {
       const found = findPackage(name, folder);
-      const present = placedFor(name, place, placed);
+      const present = placedFor(name, destination, placed);
       if (found === undefined || found === present) continue;
-      const goesTo = join(present === undefined ? '.' : place, 'node_modules', name);
+      const goesTo = join(present === undefined ? '.' : destination, 'node_modules', name);
       placed.set(goesTo, found);
       const { dependencies, optionalDependencies } = readManifest(found);
-      waiting.push({ folder: found, place: goesTo, names: Object.keys({ ...dependencies, ...optionalDependencies }) });
+      waiting.push({
+        folder: found,
+        destination: goesTo,
+        names: Object.keys({ ...dependencies, ...optionalDependencies }),
+      });
     }
   }
-  return [...placed].map(([place, folder]) => ({ place, folder }));
+  return [...placed].map(([destination, folder]) => ({ destination, folder }));
 }

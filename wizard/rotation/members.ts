@@ -3,7 +3,7 @@ import { pidOf } from '../dir/member-records.js';
 import { WizardError } from '../errors.js';
 import type { Member, Plan } from '../plan/plan.js';
 import { asRoot } from '../run/cluster-client.js';
-import { commandOf } from '../run/engine.js';
+import { launchOf } from '../run/engine.js';
 import { untilHealthy } from '../run/health.js';
 import { startMember, stopMember } from '../run/member-process.js';
 
@@ -47,7 +47,7 @@ export async function untilFollowed(
   let waiting = plan.members;
   for (;;) {
     const followed = await Promise.all(waiting.map(hasFollowed));
-    waiting = waiting.filter((_, place) => followed[place] !== true);
+    waiting = waiting.filter((_, position) => followed[position] !== true);
     if (waiting.length === 0) return;
     if (Date.now() > deadline) throw lagging(plan, waiting);
     progress(`waiting for ${waiting.map(({ name }) => name).join(', ')}`);
@@ -63,7 +63,7 @@ export async function isDown(plan: Plan, dir: string): Promise<boolean> {
 /** The members without a process on this machine. */
 async function stoppedOf({ members }: Plan, dir: string): Promise<readonly string[]> {
   const pids = await Promise.all(members.map(({ name }) => pidOf(dir, name)));
-  return members.filter((_, place) => pids[place] === undefined).map(({ name }) => name);
+  return members.filter((_, position) => pids[position] === undefined).map(({ name }) => name);
 }
 
 /** Whether members have to be restarted here: those of the included store reload files by themselves. */
@@ -97,7 +97,7 @@ const restart = ({ plan, dir, signal }: Following, member: Member): Promise<void
     const healthy = () => untilHealthy(client, plan.members, { dir, timeoutMs: healthyWithinMs, signal });
     await healthy();
     await stopMember(dir, member.name);
-    await startMember(dir, member.name, await commandOf(plan, member, dir));
+    await startMember(dir, member.name, await launchOf(plan, member, dir));
     await healthy();
   });
 

@@ -2,11 +2,11 @@ import { connect } from 'node:net';
 import { join } from 'node:path';
 import { ClusterError, within } from '#cluster';
 import { isTaken } from '#pki';
-import type { Access } from '../access/access.js';
 import { readAccess } from '../access/live.js';
 import { differingPasswords, type PasswordDifference, withPasswords } from '../access/passwords.js';
 import type { AccessChange } from '../access/plan-access.js';
 import { planAccess } from '../access/plan-access.js';
+import type { UsersAndRoles } from '../access/users-and-roles.js';
 import { kitFiles } from '../dir/layout.js';
 import { type Plan, root } from '../plan/plan.js';
 import { asRoot } from './cluster-client.js';
@@ -16,7 +16,7 @@ const readTimeoutMs = 5_000;
 
 /** Users and roles of a running cluster, or why they are unknown. */
 export type Live =
-  | { readonly access: Access; readonly authIsOn: boolean; readonly passwords: readonly PasswordDifference[] }
+  | { readonly access: UsersAndRoles; readonly authIsOn: boolean; readonly passwords: readonly PasswordDifference[] }
   | { readonly unknown: string };
 
 /** How users and roles of the running cluster differ from the plan, or why that is unknown. */

@@ -5,7 +5,7 @@ import { WizardError } from '../errors.js';
 import type { Member, Plan } from '../plan/plan.js';
 import type { UpOptions } from './checks.js';
 import { asRoot } from './cluster-client.js';
-import { commandOf } from './engine.js';
+import { launchOf } from './engine.js';
 import { untilHealthy } from './health.js';
 import { patiently } from './live-members.js';
 import { majorityOf } from './member-faults.js';
@@ -81,7 +81,7 @@ export async function moveMembers(options: UpOptions, present: Plan): Promise<re
     await checkNewPorts(member, before);
     await asRoot(now, dir, (client) => updatePeerUrls(client, [member], options));
     await stopMember(dir, member.name);
-    moved.push(await startMember(dir, member.name, await commandOf(plan, member, dir)));
+    moved.push(await startMember(dir, member.name, await launchOf(plan, member, dir)));
     await remember(dir, member);
     now = { ...now, members: now.members.map((each) => (each.name === member.name ? member : each)) };
     const limits = { dir, timeoutMs: healthyWithinMs, signal };

@@ -8,7 +8,7 @@ import type { Engine, Member, Plan } from '../plan/plan.js';
 import { program } from '../version.js';
 
 /** The program of a member. Its settings are in the environment, which holds no secrets. */
-export interface Command {
+export interface Launch {
   readonly file: string;
   readonly args: readonly string[];
   readonly environment: Readonly<Record<string, string>>;
@@ -47,7 +47,7 @@ export async function installedEtcd(): Promise<Release | undefined> {
   return major === undefined ? undefined : [Number(major), Number(minor)];
 }
 
-async function programOf(engine: Engine): Promise<Pick<Command, 'file' | 'args'>> {
+async function programOf(engine: Engine): Promise<Pick<Launch, 'file' | 'args'>> {
   if (engine === 'included') return { file: process.execPath, args: [...nodeFlags, program, 'serve'] };
   const file = await findInPath('etcd');
   if (file !== undefined) return { file, args: [] };
@@ -68,7 +68,7 @@ const inherited = (): Record<string, string> =>
  * @param dir absolute
  * @throws WizardError engine-missing
  */
-export async function commandOf(plan: Plan, member: Member, dir: string): Promise<Command> {
+export async function launchOf(plan: Plan, member: Member, dir: string): Promise<Launch> {
   return {
     ...(await programOf(plan.cluster.engine)),
     environment: { ...inherited(), ...memberSettings(plan, member, dir) },

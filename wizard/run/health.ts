@@ -65,7 +65,7 @@ export async function untilHealthy(
   for (;;) {
     signal.throwIfAborted();
     const obstacles = await Promise.all(waiting.map((member) => obstacleOf(client, member, signal)));
-    const reasons = new Map(waiting.map(({ name }, place) => [name, obstacles[place]]));
+    const reasons = new Map(waiting.map(({ name }, position) => [name, obstacles[position]]));
     waiting = waiting.filter(({ name }) => reasons.get(name) !== undefined);
     if (waiting.length === 0) return;
     if (performance.now() > deadline) {

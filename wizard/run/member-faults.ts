@@ -1,5 +1,5 @@
 import { shellArgument } from '#templates';
-import { complaintOf, type LastWords, lastError, logPath } from '../dir/member-log.js';
+import { type LastWords, lastError, loggedFaultOf, logPath } from '../dir/member-log.js';
 import { endOf, logStartOf, pidOf, wasMember } from '../dir/member-records.js';
 import { startTimeOf } from '../dir/process-identity.js';
 import { WizardError } from '../errors.js';
@@ -47,7 +47,7 @@ export async function faultsOf(plan: Plan, dir: string, members: readonly Member
     const cluster = clusters.get(name);
     if (usual !== undefined && cluster !== undefined && cluster !== usual) return foreign(name, cluster, usual, dir);
     const pid = await pidOf(dir, name);
-    if (pid !== undefined) return complaintFault(dir, name);
+    if (pid !== undefined) return loggedFault(dir, name);
     return (await dataFault(plan, dir, member)) ?? (await errorFault(dir, name));
   });
   return (await Promise.all(found)).filter((fault) => fault !== undefined);
@@ -65,8 +65,8 @@ function mostFrequent(ids: readonly (string | undefined)[]): string | undefined 
 }
 
 /** For a member that runs, whose data may not be there yet. */
-async function complaintFault(dir: string, name: string): Promise<MemberFault | undefined> {
-  const why = await complaintOf(dir, name, (await logStartOf(dir, name)) ?? 0);
+async function loggedFault(dir: string, name: string): Promise<MemberFault | undefined> {
+  const why = await loggedFaultOf(dir, name, (await logStartOf(dir, name)) ?? 0);
   return why === undefined ? undefined : { name, why, next: replaceLine(name, dir) };
 }
 

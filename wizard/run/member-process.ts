@@ -8,7 +8,7 @@ import { lastWords, logPath } from '../dir/member-log.js';
 import { forgetPid, pidsToActOn, pidToActOn, recordedNames, recordPid } from '../dir/member-records.js';
 import { foreignOwner, giveTo, type Owner } from '../dir/ownership.js';
 import { WizardError } from '../errors.js';
-import type { Command } from './engine.js';
+import type { Launch } from './engine.js';
 
 /** A member's process that this one started, and which outlives it unless it is stopped. */
 export interface StartedMember {
@@ -18,7 +18,7 @@ export interface StartedMember {
 }
 
 /** @throws WizardError `files-refused` when its log can't be written, `member-failed` when its program can't be run */
-export async function startMember(dir: string, name: string, command: Command): Promise<StartedMember> {
+export async function startMember(dir: string, name: string, command: Launch): Promise<StartedMember> {
   await makeFolder(join(dir, runFolder));
   const owner = await foreignOwner(dir);
   const path = logPath(dir, name);
@@ -45,7 +45,7 @@ export async function startMember(dir: string, name: string, command: Command): 
 
 /** Detached: in a session of its own, which neither Ctrl-C nor the end of the terminal reaches. */
 async function spawned(
-  { file, args, environment }: Command,
+  { file, args, environment }: Launch,
   dir: string,
   log: number,
   owner: Owner | undefined,
@@ -142,7 +142,7 @@ export async function stopMembers(dir: string, names: readonly string[]): Promis
   // Names all that run on another machine, not only the first.
   await pidsToActOn(dir, names);
   for (const outcome of outcomes) if (outcome.status === 'rejected') throw outcome.reason;
-  return names.filter((_, place) => (outcomes[place] as PromiseFulfilledResult<boolean>).value);
+  return names.filter((_, position) => (outcomes[position] as PromiseFulfilledResult<boolean>).value);
 }
 
 /**

@@ -82,7 +82,7 @@ async function reportMember(client: EtcdClient, member: Member, dir: string): Pr
 }
 
 /** Where a certificate is, and its key; that of the CA is not looked at. */
-interface Place {
+interface CertificateFiles {
   readonly name: string;
   /** In DIR. */
   readonly path: string;
@@ -91,7 +91,7 @@ interface Place {
 
 const authorityPath = join(pkiFolder, authorityFiles.certificate);
 
-const placesOf = (plan: Plan): readonly Place[] => [
+const certificateFilesOf = (plan: Plan): readonly CertificateFiles[] => [
   { name: 'authority', path: authorityPath },
   ...plannedCertificates(plan, '').map(({ use, commonName, certificate: path, key }) => ({
     ...{ name: use === 'client' ? `user ${commonName}` : `${commonName} ${use}`, path, key },
@@ -99,7 +99,7 @@ const placesOf = (plan: Plan): readonly Place[] => [
 ];
 
 /** Finds faults besides expiry. The CA may be kept elsewhere: its absence is no fault of the certificate. */
-async function faultOf({ path, key }: Place, dir: string, now: Date): Promise<string | undefined> {
+async function faultOf({ path, key }: CertificateFiles, dir: string, now: Date): Promise<string | undefined> {
   if (key === undefined) return undefined;
   const at = (file: string): string => join(dir, file);
   const findings = await inspectKeyPair({ certificate: at(path), key: at(key), ca: at(authorityPath), now });
@@ -109,15 +109,15 @@ async function faultOf({ path, key }: Place, dir: string, now: Date): Promise<st
 }
 
 async function reportCertificate(
-  place: Place,
+  files: CertificateFiles,
   dir: string,
   now: Date,
   revoked: ReadonlySet<string>,
 ): Promise<CertificateReport> {
-  const { name, path } = place;
+  const { name, path } = files;
   try {
     const certificate = await readCertificate(join(dir, path));
-    const reason = revoked.has(certificate.serial) ? 'revoked' : await faultOf(place, dir, now);
+    const reason = revoked.has(certificate.serial) ? 'revoked' : await faultOf(files, dir, now);
     return {
       ...{ name, path, daysLeft: daysLeft(certificate, now) },
       ...{ notBefore: certificate.notBefore.toISOString(), notAfter: certificate.notAfter.toISOString() },
@@ -151,7 +151,7 @@ export async function statusOf(plan: Plan, dir: string, now: Date): Promise<Stat
   return asRoot(plan, dir, async (client) => {
     const [answered, reported] = await Promise.all([
       Promise.all(plan.members.map((member) => reportMember(client, member, dir))),
-      mapAtOnce(placesOf(plan), (place) => reportCertificate(place, dir, now, revoked)),
+      mapAtOnce(certificateFilesOf(plan), (files) => reportCertificate(files, dir, now, revoked)),
     ]);
     const members = await withFaults(plan, dir, answered);
     const healthy = members.every(isWell);

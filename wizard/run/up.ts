@@ -5,7 +5,7 @@ import { WizardError } from '../errors.js';
 import type { Member, Plan } from '../plan/plan.js';
 import { moveMembers, presentPlan } from './addresses.js';
 import { checkFiles, checkLocal, startFaults, type UpOptions } from './checks.js';
-import { commandOf } from './engine.js';
+import { launchOf } from './engine.js';
 import type { MemberFault } from './member-faults.js';
 import { type StartedMember, startMember, stopMembers } from './member-process.js';
 import { updateOwnPaths } from './own-paths.js';
@@ -49,7 +49,7 @@ async function startIdle(target: UpOptions, plan: Plan): Promise<Up> {
   const faults = await startFaults(options, idle);
   const sound = idle.filter(({ name }) => !faults.some((fault) => fault.name === name));
   const commands = await Promise.all(
-    sound.map(async (member) => [member.name, await commandOf(plan, member, dir)] as const),
+    sound.map(async (member) => [member.name, await launchOf(plan, member, dir)] as const),
   );
   if (signal.aborted) throw cancelled(dir);
   progress(sound.length === 0 ? 'all members run' : `starting ${sound.map(({ name }) => name).join(', ')}`);
@@ -83,7 +83,7 @@ async function hasBegun({ plan, dir }: UpOptions): Promise<boolean> {
 
 async function thoseThatRun(dir: string, started: readonly StartedMember[]): Promise<readonly StartedMember[]> {
   const pids = await Promise.all(started.map(({ name }) => pidOf(dir, name)));
-  return started.filter((_, place) => pids[place] !== undefined);
+  return started.filter((_, position) => pids[position] !== undefined);
 }
 
 async function idleMembers({ members }: Plan, dir: string): Promise<readonly Member[]> {

@@ -1,11 +1,11 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ClusterError, EtcdClient } from '#cluster';
-import { accessOf, withPeople } from '../access/access.js';
 import { readAccess } from '../access/live.js';
 import { planAccess } from '../access/plan-access.js';
 import { rightsOfRoles } from '../access/rights.js';
 import { tryRefused } from '../access/try-kit.js';
+import { accessOf, withPeople } from '../access/users-and-roles.js';
 import { kitFiles } from '../dir/layout.js';
 import { WizardError } from '../errors.js';
 import { type Plan, root } from '../plan/plan.js';

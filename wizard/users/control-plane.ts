@@ -28,12 +28,12 @@ export async function addControlPlane(options: AddOptions, apiVersion: KubeadmVe
   const [{ plan, store }] = await addUsers(options, [{ name: apiServer, roles: [root], password: false }]);
   const folder = join(dir, 'kubeadm');
   const kit = kitFiles(apiServer);
-  const places = [
+  const copies = [
     { from: kit.ca, name: 'ca.crt', secret: false },
     { from: kit.certificate, name: `${pairName}.crt`, secret: false },
     { from: kit.key, name: `${pairName}.key`, secret: true },
   ];
-  const files = places.map(async ({ from, name, secret }) => {
+  const files = copies.map(async ({ from, name, secret }) => {
     return { path: join(folder, name), content: await readText(join(dir, from)), secret };
   });
   await placeFiles(await Promise.all(files), { replace: true });
@@ -44,5 +44,5 @@ export async function addControlPlane(options: AddOptions, apiVersion: KubeadmVe
     certFile: join(hostFolder, `${pairName}.crt`),
     keyFile: join(hostFolder, `${pairName}.key`),
   });
-  return { plan, store, folder, files: places.map(({ name }) => join(folder, name)), configuration };
+  return { plan, store, folder, files: copies.map(({ name }) => join(folder, name)), configuration };
 }

@@ -36,8 +36,8 @@ export async function writePackedKit(dir: string, name: string, file: string): P
   const paths = [ca, certificate, key, environment, readme, password];
   const texts = await Promise.all(paths.map((path) => readTextIfPresent(join(dir, path))));
   const files = Object.fromEntries(
-    paths.flatMap((path, place) => {
-      const text = texts[place];
+    paths.flatMap((path, position) => {
+      const text = texts[position];
       return text === undefined ? [] : [[basename(path), text] as const];
     }),
   );

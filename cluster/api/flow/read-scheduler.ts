@@ -1,6 +1,6 @@
 import { ClusterError } from '../../errors.js';
 import type { CallContext } from '../context.js';
-import type { UnreadAnswers } from './unread-answers.js';
+import type { UnreadResponses } from './unread-responses.js';
 
 /** How long small reads run before other work gets its turn. */
 const turnMs = 10;
@@ -19,8 +19,8 @@ const restMs = 1;
 export class ReadScheduler {
   readonly #now: () => number;
   /** Connections with waiting calls, by the size of their last read. Connections that are full are in neither set. */
-  readonly #light = new Set<UnreadAnswers>();
-  readonly #heavy = new Set<UnreadAnswers>();
+  readonly #light = new Set<UnreadResponses>();
+  readonly #heavy = new Set<UnreadResponses>();
   #spentMs = 0;
   #isScheduled = false;
   /** Whether the pause after a large read is still on. */
@@ -73,12 +73,12 @@ export class ReadScheduler {
     }
   }
 
-  #isFree(unread: UnreadAnswers): boolean {
+  #isFree(unread: UnreadResponses): boolean {
     return this.#spentMs < turnMs && !(unread.readsLarge && this.#isResting);
   }
 
   /** Adds a connection with waiting calls to its set, or waits until it has read its answers. */
-  #enqueue(unread: UnreadAnswers): void {
+  #enqueue(unread: UnreadResponses): void {
     const [first] = unread.waiting;
     if (first === undefined) return;
     if (unread.isFull && !first.hasBegun) {
@@ -125,7 +125,7 @@ export class ReadScheduler {
     }
   }
 
-  #resume(unread: UnreadAnswers): boolean {
+  #resume(unread: UnreadResponses): boolean {
     // The connection's state may have changed while it was waiting.
     const mayGoOn = this.#isFree(unread) && (!unread.isFull || unread.waiting[0]?.hasBegun === true);
     const call = mayGoOn ? unread.waiting.shift() : undefined;
@@ -136,4 +136,4 @@ export class ReadScheduler {
   }
 }
 
-const mayBegin = (unread: UnreadAnswers): boolean => unread.waiting.length === 0 && !unread.isFull;
+const mayBegin = (unread: UnreadResponses): boolean => unread.waiting.length === 0 && !unread.isFull;

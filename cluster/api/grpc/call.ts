@@ -3,7 +3,7 @@ import type { Writable } from 'node:stream';
 import { grpc } from '../../errors.js';
 import { Pieces } from '../../wire/method.js';
 import { type ClientCertificate, Exchange } from '../context.js';
-import { countedBytesMin, type UnreadAnswers } from '../flow/unread-answers.js';
+import { countedBytesMin, type UnreadResponses } from '../flow/unread-responses.js';
 import { okTrailers, responseHeaders, type Status, trailersOf } from '../grpc-headers.js';
 import { sliceBytes } from '../limits.js';
 import type { Connection } from './connection.js';
@@ -70,7 +70,7 @@ export class Call extends Exchange {
     return this.#connection.remote;
   }
 
-  get unread(): UnreadAnswers {
+  get unread(): UnreadResponses {
     return this.#connection.unread;
   }
 

@@ -3,7 +3,7 @@ import type { Socket } from 'node:net';
 import { remoteOf } from '../../address.js';
 import { type ClientCertificate, certificateOf, type MethodKind } from '../context.js';
 import type { CountUnfinished, UnfinishedRequests } from '../flow/unfinished-requests.js';
-import type { AllUnreadAnswers, UnreadAnswers } from '../flow/unread-answers.js';
+import type { AllUnreadResponses, UnreadResponses } from '../flow/unread-responses.js';
 import type { Status } from '../grpc-headers.js';
 import { connectionWindowBytes } from '../limits.js';
 
@@ -15,7 +15,7 @@ interface LastingCall {
 
 export class Connection {
   readonly remote: string;
-  readonly unread: UnreadAnswers;
+  readonly unread: UnreadResponses;
   readonly received: CountUnfinished;
   readonly #session: ServerHttp2Session;
   readonly #socket: Socket;
@@ -25,7 +25,7 @@ export class Connection {
   #certificateKnown = false;
 
   /** @param socket the session's socket. `session.socket` cannot be closed while data is waiting to be written. */
-  constructor(session: ServerHttp2Session, socket: Socket, held: AllUnreadAnswers, received: UnfinishedRequests) {
+  constructor(session: ServerHttp2Session, socket: Socket, held: AllUnreadResponses, received: UnfinishedRequests) {
     this.#session = session;
     this.#socket = socket;
     this.received = received.share();

@@ -13,10 +13,10 @@ import { noMember } from '../../numbers.js';
 import { FrameReader } from '../../wire/grpc-frames.js';
 import type { Served } from '../context.js';
 import { joinPieces, PartOfRequest, receivedTooMuch, UnfinishedRequests } from '../flow/unfinished-requests.js';
-import { AllUnreadAnswers, type UnreadLimits } from '../flow/unread-answers.js';
+import { AllUnreadResponses, type UnreadLimits } from '../flow/unread-responses.js';
 import { cutOff, framingStatus, isCompressed, isGrpc } from '../grpc-headers.js';
-import { type AccessOptions, openAccess } from '../http/access.js';
 import type { Gateway } from '../http/gateway.js';
+import { type OriginOptions, openAccess } from '../http/origins.js';
 import { type PageHandler, usualBodyMs } from '../http/page.js';
 import { clientPageHandler } from '../http/pages.js';
 import { callsMax, heldLimits, keepAliveMs, overheadBytes, receivedBytesMax, sessionOptions } from '../limits.js';
@@ -34,7 +34,7 @@ export interface GrpcServerOptions {
   /** --election-timeout. Default: 1000. */
   readonly electionMs?: number;
   readonly logger: Logger;
-  readonly access?: AccessOptions;
+  readonly access?: OriginOptions;
   /** --max-concurrent-streams, at most `callsMax`. */
   readonly streamsMax?: number;
   /** --enable-grpc-gateway. Default: true. */
@@ -78,7 +78,7 @@ export class GrpcServer {
   readonly #messageBytesMax: number;
   readonly #connections = new Set<Connection>();
   readonly #bodyMs: number;
-  readonly #held: AllUnreadAnswers;
+  readonly #held: AllUnreadResponses;
   readonly #received: UnfinishedRequests;
   readonly #stopping = new AbortController();
   readonly #leaderLoss: NodeJS.Timeout;
@@ -100,7 +100,7 @@ export class GrpcServer {
     const sessions = sessionOptions(streamsMax);
     this.settings = sessions.settings;
     this.#server = createServer(sessions);
-    this.#held = new AllUnreadAnswers({ ...heldLimits, ...options.heldLimits }, logger);
+    this.#held = new AllUnreadResponses({ ...heldLimits, ...options.heldLimits }, logger);
     this.#bodyMs = options.bodyMs ?? usualBodyMs;
     this.#received = new UnfinishedRequests(options.receivedBytesMax ?? receivedBytesMax);
     const { slowLimits = etcdSlowLimits } = options;

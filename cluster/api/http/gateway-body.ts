@@ -79,7 +79,7 @@ function decoded(json: Buffer): string {
 
 function messageOf(json: Buffer, type: Type, bytesMax: number): Buffer {
   const message = messageOfJson(type, parsed(decoded(json)));
-  if (!Buffer.isBuffer(message)) throw invalid(message.complaints.join('; '));
+  if (!Buffer.isBuffer(message)) throw invalid(message.findings.join('; '));
   if (message.length > bytesMax) throw tooLarge(message.length, bytesMax);
   return message;
 }

@@ -5,7 +5,7 @@ import { frameHeaderBytes } from '../../wire/grpc-frames.js';
 import { jsonOfMessage } from '../../wire/json.js';
 import { Pieces } from '../../wire/method.js';
 import { type ClientCertificate, certificateOf, Exchange } from '../context.js';
-import { countedBytesMin, type UnreadAnswers } from '../flow/unread-answers.js';
+import { countedBytesMin, type UnreadResponses } from '../flow/unread-responses.js';
 import type { Status } from '../grpc-headers.js';
 import { type PageRequest, type PageResponse, send } from './page.js';
 
@@ -19,7 +19,7 @@ interface GatewayCallOptions {
   readonly type: Type;
   /** Whether the method returns a stream of answers. */
   readonly lasting: boolean;
-  readonly unread: UnreadAnswers;
+  readonly unread: UnreadResponses;
 }
 
 const expired: Status = { code: grpc.DEADLINE_EXCEEDED, text: 'context deadline exceeded' };
@@ -34,7 +34,7 @@ export class GatewayCall extends Exchange {
   /** The certificate of a gateway does not identify its clients (CVE-2018-16886). */
   readonly commonName = undefined;
   readonly path: string;
-  readonly unread: UnreadAnswers;
+  readonly unread: UnreadResponses;
   readonly #options: GatewayCallOptions;
   protected isClosed = false;
 

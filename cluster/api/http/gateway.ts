@@ -5,18 +5,18 @@ import { ClusterError, grpc } from '../../errors.js';
 import { messagesOfMethod } from '../../wire/json.js';
 import type { Served } from '../context.js';
 import { type CountUnfinished, joinPieces, type UnfinishedRequests } from '../flow/unfinished-requests.js';
-import type { AllUnreadAnswers, UnreadAnswers } from '../flow/unread-answers.js';
+import type { AllUnreadResponses, UnreadResponses } from '../flow/unread-responses.js';
 import type { Status } from '../grpc-headers.js';
 import { callsMax } from '../limits.js';
 import { type BodyLimits, BodyRefused, firstMessageOf, messagesOf } from './gateway-body.js';
 import { errorBody, GatewayCall } from './gateway-call.js';
 import { gatewayPaths } from './gateway-paths.js';
-import { type Answer, answerAtOnce, BodyTimer, limitBody, type PageRequest, type PageResponse } from './page.js';
+import { answerAtOnce, BodyTimer, type HttpResponse, limitBody, type PageRequest, type PageResponse } from './page.js';
 
 interface GatewayOptions {
   readonly methods: ReadonlyMap<string, Served>;
   readonly messageBytesMax: number;
-  readonly held: AllUnreadAnswers;
+  readonly held: AllUnreadResponses;
   readonly received: UnfinishedRequests;
   /** How long a client may take to send a body, or to complete a message of a stream. */
   readonly bodyMs: number;
@@ -26,7 +26,7 @@ interface GatewayOptions {
 export class Gateway {
   readonly #options: GatewayOptions;
   readonly #calls = new Set<GatewayCall>();
-  readonly #unread = new WeakMap<Socket, UnreadAnswers>();
+  readonly #unread = new WeakMap<Socket, UnreadResponses>();
   readonly #received = new WeakMap<Socket, CountUnfinished>();
 
   constructor(options: GatewayOptions) {
@@ -54,7 +54,7 @@ export class Gateway {
     for (const call of this.#calls) call.abandon(status);
   }
 
-  #unreadOf(socket: Socket): UnreadAnswers {
+  #unreadOf(socket: Socket): UnreadResponses {
     const known = this.#unread.get(socket);
     if (known !== undefined) return known;
     const unread = this.#options.held.forConnection(remoteOf(socket), () => socket.destroy());
@@ -104,7 +104,7 @@ async function* guarded(messages: AsyncIterable<Buffer>, call: GatewayCall): Asy
   }
 }
 
-const answer = (status: number, code: number, text: string): Answer => ({
+const answer = (status: number, code: number, text: string): HttpResponse => ({
   ...{ status, type: 'application/json' },
   body: errorBody({ code, text }),
 });

@@ -22,14 +22,14 @@ export interface PageResponse extends NodeJS.EventEmitter {
 
 export type PageHandler = (request: PageRequest, response: PageResponse) => void;
 
-export interface Answer {
+export interface HttpResponse {
   readonly status: number;
   readonly type: 'application/json' | 'text/plain; charset=utf-8' | (string & {});
   readonly body: string | Buffer;
   readonly headers?: Readonly<Record<string, string>>;
 }
 
-export interface TextAnswer extends Answer {
+export interface TextResponse extends HttpResponse {
   readonly body: string;
 }
 
@@ -64,7 +64,7 @@ export class BodyTimer {
 export const limitBody = (request: PageRequest, ms = usualBodyMs): void => new BodyTimer(request, ms).start();
 
 /** Answers without reading the body. */
-export function answerAtOnce(request: PageRequest, response: PageResponse, answer: Answer): void {
+export function answerAtOnce(request: PageRequest, response: PageResponse, answer: HttpResponse): void {
   limitBody(request);
   request.resume();
   send(response, answer);
@@ -75,17 +75,18 @@ export const plainError = (
   status: number,
   text: string,
   headers: Readonly<Record<string, string>> = {},
-): TextAnswer => ({
+): TextResponse => ({
   status,
   type: 'text/plain; charset=utf-8',
   body: `${text}\n`,
   headers: { 'x-content-type-options': 'nosniff', ...headers },
 });
 
-export const methodNotAllowed = (allowed: string): Answer => plainError(405, 'Method Not Allowed', { allow: allowed });
-export const notFound: Answer = plainError(404, '404 page not found');
+export const methodNotAllowed = (allowed: string): HttpResponse =>
+  plainError(405, 'Method Not Allowed', { allow: allowed });
+export const notFound: HttpResponse = plainError(404, '404 page not found');
 
-export function send(response: PageResponse, { status, type, body, headers = {} }: Answer): void {
+export function send(response: PageResponse, { status, type, body, headers = {} }: HttpResponse): void {
   if (response.headersSent) return;
   const bytes = typeof body === 'string' ? Buffer.from(body) : body;
   response.writeHead(status, { 'content-type': type, 'content-length': bytes.length, ...headers });

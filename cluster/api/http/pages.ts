@@ -8,11 +8,11 @@ import { Audit } from '../audit.js';
 import { certificateOf } from '../context.js';
 import type { ApiState } from '../state.js';
 import { etcdVersions } from '../version.js';
-import { type AccessOptions, corsHeaders, refusal } from './access.js';
 import type { Gateway } from './gateway.js';
+import { corsHeaders, type OriginOptions, refusal } from './origins.js';
 import {
-  type Answer,
   answerAtOnce,
+  type HttpResponse,
   limitBody,
   notFound,
   type PageHandler,
@@ -25,7 +25,7 @@ import { getOnly, type Page, probePages } from './probes.js';
 interface PagesOptions {
   readonly state: ApiState;
   readonly logger: Logger;
-  readonly access: AccessOptions;
+  readonly access: OriginOptions;
   /**
    * Imported on the first request, because it is most of this folder's code. Undefined with
    * --enable-grpc-gateway=false.
@@ -103,12 +103,12 @@ function fail(logger: Logger, path: string, request: PageRequest, response: Page
   answerAtOnce(request, response, failed);
 }
 
-const badRequest: Answer = {
+const badRequest: HttpResponse = {
   status: 400,
   type: 'text/plain; charset=utf-8',
   body: 'invalid request URL\n',
 };
-const failed: Answer = { status: 500, type: 'text/plain; charset=utf-8', body: 'internal error\n' };
+const failed: HttpResponse = { status: 500, type: 'text/plain; charset=utf-8', body: 'internal error\n' };
 
 function urlOf({ url = '/' }: PageRequest): URL | undefined {
   try {

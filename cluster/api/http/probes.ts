@@ -3,7 +3,7 @@ import { statusOf } from '../../errors.js';
 import { noMember } from '../../numbers.js';
 import { anyRead } from '../../operations/kv.js';
 import type { ApiState } from '../state.js';
-import { type Answer, methodNotAllowed, type PageRequest, plainError } from './page.js';
+import { type HttpResponse, methodNotAllowed, type PageRequest, plainError } from './page.js';
 
 // Health checks: whether this member is up, and whether it can serve clients. /health as in all etcd versions, /livez
 // and /readyz as since 3.5.11, with etcd's texts.
@@ -42,7 +42,7 @@ const checks: Readonly<Record<string, Readonly<Record<string, Check>>>> = {
   },
 };
 
-export type Page = (state: ApiState, url: URL, request: PageRequest) => Answer | Promise<Answer>;
+export type Page = (state: ApiState, url: URL, request: PageRequest) => HttpResponse | Promise<HttpResponse>;
 
 /** As in etcd, HEAD is refused as well. */
 export const getOnly =
@@ -88,8 +88,8 @@ const checkPage =
     return { status: 200, type: text, body: `${searchParams.has('verbose') ? report : ''}ok\n`, headers };
   };
 
-const healthy: Answer = { status: 200, type: text, body: JSON.stringify({ health: 'true', reason: '' }) };
-const unhealthy = (reason: string): Answer => plainError(503, JSON.stringify({ health: 'false', reason }));
+const healthy: HttpResponse = { status: 200, type: text, body: JSON.stringify({ health: 'true', reason: '' }) };
+const unhealthy = (reason: string): HttpResponse => plainError(503, JSON.stringify({ health: 'false', reason }));
 
 /**
  * Succeeds when no alarm is active, except those in `?exclude=NAME`, and a linearizable read works. With
@@ -102,7 +102,7 @@ const health: Page = async (state, url) => {
   return answer;
 };
 
-async function healthOf(state: ApiState, { searchParams }: URL): Promise<Answer> {
+async function healthOf(state: ApiState, { searchParams }: URL): Promise<HttpResponse> {
   const serializable = searchParams.get('serializable') === 'true';
   const excluded = searchParams.getAll('exclude');
   const alarm = state.alarms.list().find((each) => !excluded.includes(alarmText(each.alarm)));

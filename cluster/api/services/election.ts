@@ -7,14 +7,14 @@ import type { RequestOf, ResponseOf } from '../../wire/method.js';
 import { keyValueMessage } from '../../wire/responses.js';
 import type { electionMethods, lockMethods } from '../../wire/services.js';
 import type { CallContext, Handler, Handlers, StreamHandler } from '../context.js';
-import { type Entry, leaseFor, type Place, Queue, watchKeys } from './key-queue.js';
+import { type Entry, leaseFor, Queue, type QueuedKey, watchKeys } from './key-queue.js';
 import type { RequestRunner } from './request-runner.js';
 import { checkKey } from './validation.js';
 
 const notLeader = () => unknown('election: not leader');
 const noLeader = () => unknown('election: no leader');
 
-interface Candidate extends Place {
+interface Candidate extends QueuedKey {
   readonly name: Uint8Array;
   readonly lease: LeaseId;
 }
@@ -36,15 +36,15 @@ export function electionHandlers(
 ): Handlers<typeof electionMethods, 'campaign' | 'proclaim' | 'leader' | 'resign'> {
   const queueOf = (name: Uint8Array, context: CallContext): Queue => new Queue(runner, name, context);
 
-  const win = async (queue: Queue, place: Entry, lease: LeaseId, value: Uint8Array): Promise<void> => {
+  const win = async (queue: Queue, queued: Entry, lease: LeaseId, value: Uint8Array): Promise<void> => {
     try {
-      if (place.value !== undefined && Buffer.compare(place.value, value) !== 0) {
-        const header = await queue.change(place, { ...put(place.key, value), lease });
+      if (queued.value !== undefined && Buffer.compare(queued.value, value) !== 0) {
+        const header = await queue.change(queued, { ...put(queued.key, value), lease });
         if (header === undefined) throw notLeader();
       }
-      if (!place.isFirst) await queue.untilFirst(place, notLeader);
+      if (!queued.isFirst) await queue.untilFirst(queued, notLeader);
     } catch (error) {
-      await queue.giveUp(place);
+      await queue.giveUp(queued);
       throw error;
     }
   };
@@ -53,16 +53,16 @@ export function electionHandlers(
     campaign: throughClient(async ({ name, lease, value }, context) => {
       const session = await leaseFor(runner, leaseId(toId(lease)), context);
       const queue = queueOf(name, context);
-      const place = await queue.enter(session, value);
-      await win(queue, place, session, value);
+      const queued = await queue.enter(session, value);
+      await win(queue, queued, session, value);
       // As in etcd, the header is from the start of the candidacy, not from the victory.
-      return { header: place.header, leader: { name, key: place.key, rev: place.revision, lease: fromId(session) } };
+      return { header: queued.header, leader: { name, key: queued.key, rev: queued.revision, lease: fromId(session) } };
     }),
 
     proclaim: throughClient(async ({ leader, value }, context) => {
-      const place = candidateOf(leader);
-      const lease = await leaseFor(runner, place.lease, context);
-      const header = await queueOf(place.name, context).change(place, { ...put(place.key, value), lease });
+      const queued = candidateOf(leader);
+      const lease = await leaseFor(runner, queued.lease, context);
+      const header = await queueOf(queued.name, context).change(queued, { ...put(queued.key, value), lease });
       if (header === undefined) throw notLeader();
       return { header };
     }),
@@ -75,8 +75,8 @@ export function electionHandlers(
 
     /** Succeeds when the caller does not lead. */
     resign: throughClient(async ({ leader }, context) => {
-      const place = candidateOf(leader);
-      const header = await queueOf(place.name, context).change(place, deletion(place.key));
+      const queued = candidateOf(leader);
+      const header = await queueOf(queued.name, context).change(queued, deletion(queued.key));
       return { header: header ?? runner.header() };
     }),
   };
@@ -141,13 +141,13 @@ export function lockHandlers(runner: RequestRunner): Handlers<typeof lockMethods
     lock: throughClient(async ({ name, lease }, context) => {
       const session = await leaseFor(runner, leaseId(toId(lease)), context);
       const queue = new Queue(runner, name, context);
-      const place = await queue.enter(session, noValue);
-      const { key } = place;
-      if (place.isFirst) return { header: place.header, key };
+      const queued = await queue.enter(session, noValue);
+      const { key } = queued;
+      if (queued.isFirst) return { header: queued.header, key };
       try {
-        return { header: await queue.untilFirst(place, lost), key };
+        return { header: await queue.untilFirst(queued, lost), key };
       } catch (error) {
-        await queue.giveUp(place);
+        await queue.giveUp(queued);
         throw error;
       }
     }),

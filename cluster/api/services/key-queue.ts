@@ -23,12 +23,12 @@ import type { RequestRunner } from './request-runner.js';
 import { checkTxn } from './validation.js';
 
 /** A key in a queue. The order is given by `revision`, at which the key was created. */
-export interface Place {
+export interface QueuedKey {
   readonly key: Uint8Array;
   readonly revision: Revision;
 }
 
-export interface Entry extends Place {
+export interface Entry extends QueuedKey {
   readonly header: Header;
   readonly isFirst: boolean;
   /** The current value, if the lease already had a key in the queue. */
@@ -82,16 +82,16 @@ export class Queue {
    * @param lost creates the error for the case that the key itself was deleted, for example with its lease
    * @throws ClusterError cancelled, when the client disconnects
    */
-  async untilFirst(place: Place, lost: () => ClusterError): Promise<Header> {
+  async untilFirst(queued: QueuedKey, lost: () => ClusterError): Promise<Header> {
     for (;;) {
       const { own, before, header } = await this.#runner.readLinearized(this.#context, (caller) => ({
-        own: this.#find(caller, range({ key: place.key })),
-        before: this.#find(caller, this.#lastBefore(place)),
+        own: this.#find(caller, range({ key: queued.key })),
+        before: this.#find(caller, this.#lastBefore(queued)),
         header: this.#runner.header(),
       }));
-      if (own?.createRevision !== place.revision) throw lost();
+      if (own?.createRevision !== queued.revision) throw lost();
       if (before === undefined) return header;
-      await this.#deletion([before.key, place.key], revision(toCount(header.revision) + 1));
+      await this.#deletion([before.key, queued.key], revision(toCount(header.revision) + 1));
     }
   }
 
@@ -104,8 +104,8 @@ export class Queue {
   }
 
   /** Changes or deletes a key in the queue. Returns undefined when it no longer exists. */
-  async change(place: Place, operation: Operation): Promise<Header | undefined> {
-    const compare = [created(place.key, place.revision)];
+  async change(queued: QueuedKey, operation: Operation): Promise<Header | undefined> {
+    const compare = [created(queued.key, queued.revision)];
     const { result, header } = await this.#propose({ compare, success: [operation], failure: [] });
     return result.succeeded ? header : undefined;
   }
@@ -114,8 +114,8 @@ export class Queue {
    * Removes the key of a client that stopped waiting, so that others do not wait for it. If this fails, the key is
    * deleted when its lease expires.
    */
-  async giveUp(place: Place): Promise<void> {
-    await this.change(place, deletion(place.key)).catch(() => undefined);
+  async giveUp(queued: QueuedKey): Promise<void> {
+    await this.change(queued, deletion(queued.key)).catch(() => undefined);
   }
 
   async #propose(parts: Omit<Txn, 'kind'>) {
@@ -134,8 +134,8 @@ export class Queue {
     return range({ ...this.#keys, limit: 1, order: 'ascend', target: 'create' });
   }
 
-  #lastBefore(place: Place): Range {
-    const maxCreateRevision = revision(place.revision - 1);
+  #lastBefore(queued: QueuedKey): Range {
+    const maxCreateRevision = revision(queued.revision - 1);
     return range({ ...this.#keys, limit: 1, order: 'descend', target: 'create', maxCreateRevision, keysOnly: true });
   }
 

@@ -9,7 +9,7 @@ import { rangeOf } from '../../wire/requests.js';
 import { type Header, keyValueMessage, rangeResponse } from '../../wire/responses.js';
 import type { kvMethods } from '../../wire/services.js';
 import type { CallContext, Handler } from '../context.js';
-import { countedBytesMin } from '../flow/unread-answers.js';
+import { countedBytesMin } from '../flow/unread-responses.js';
 import type { RequestRunner } from './request-runner.js';
 import { checkKey } from './validation.js';
 

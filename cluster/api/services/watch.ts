@@ -7,7 +7,7 @@ import type { RequestOf, ResponseOf } from '../../wire/method.js';
 import type { watchMethods } from '../../wire/services.js';
 import type { BidirectionalHandler, CallContext } from '../context.js';
 import type { RequestRunner } from './request-runner.js';
-import { compactedText, denialOf, WatchAnswers } from './watch-answers.js';
+import { compactedText, denialOf, WatchResponses } from './watch-responses.js';
 
 type Request = RequestOf<typeof watchMethods.watch>;
 type Response = ResponseOf<typeof watchMethods.watch>;
@@ -24,7 +24,7 @@ const refusals: Readonly<Record<WatchRefusal, string>> = {
 
 /** Implements etcdserverpb.Watch. @param messageBytesMax maximum size of an answer to watchers that accept fragments */
 export function watchHandler(runner: RequestRunner, messageBytesMax: number): BidirectionalHandler<Request, Response> {
-  const answers = new WatchAnswers(runner, messageBytesMax);
+  const answers = new WatchResponses(runner, messageBytesMax);
 
   return async (requests, context, replies) => {
     const { watches, watchProgressMs } = runner.state;

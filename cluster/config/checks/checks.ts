@@ -1,11 +1,11 @@
 import { isIP } from 'node:net';
 import { type Address, isUnspecified } from '../../address.js';
 import { initialCluster } from '../flags/flags.js';
-import { complain, orComplain, parseAutoCompaction, parseLogRotation } from '../flags/texts.js';
+import { addFinding, orFinding, parseAutoCompaction, parseLogRotation } from '../flags/texts.js';
 import type { ReadFlags } from '../sources/values.js';
 import { checkTls } from './tls.js';
 
-/** Checks how the flags fit together, which their own parsers cannot see. Adds complaints and warnings. */
+/** Checks how the flags fit together, which their own parsers cannot see. Adds findings and warnings. */
 export function checkFlags(read: ReadFlags): void {
   checkName(read);
   checkTimes(read);
@@ -18,32 +18,32 @@ export function checkFlags(read: ReadFlags): void {
 }
 
 /** Only checks the flags that identify the member in its cluster. */
-export function checkPlace(read: ReadFlags): void {
+export function checkDataFlags(read: ReadFlags): void {
   checkName(read);
   checkInitialCluster(read);
 }
 
-function checkName({ values, complaints }: ReadFlags): void {
+function checkName({ values, findings }: ReadFlags): void {
   if (/^[^\s,=/]+$/.test(values.name)) return;
-  complain(complaints, '--name', `--name "${values.name}" must be one word without "," "=" and "/"`);
+  addFinding(findings, '--name', `--name "${values.name}" must be one word without "," "=" and "/"`);
 }
 
 const electionMsMax = 50_000;
 
-function checkTimes({ values, complaints }: ReadFlags): void {
+function checkTimes({ values, findings }: ReadFlags): void {
   const heartbeat = values['heartbeat-interval'];
   const election = values['election-timeout'];
   const flag = '--election-timeout';
   if (heartbeat === 0) {
-    complain(complaints, '--heartbeat-interval', '--heartbeat-interval must be >0 (set to 0ms)');
+    addFinding(findings, '--heartbeat-interval', '--heartbeat-interval must be >0 (set to 0ms)');
   }
   if (election > electionMsMax) {
-    complain(complaints, flag, `${flag}[${election}ms] is too long, and should be set less than ${electionMsMax}ms`);
+    addFinding(findings, flag, `${flag}[${election}ms] is too long, and should be set less than ${electionMsMax}ms`);
   }
-  if (election === 0) complain(complaints, flag, `${flag} must be >0 (set to 0ms)`);
+  if (election === 0) addFinding(findings, flag, `${flag} must be >0 (set to 0ms)`);
   else if (election < 5 * heartbeat) {
     const message = `${flag}[${election}ms] should be at least as 5 times as --heartbeat-interval[${heartbeat}ms]`;
-    complain(complaints, flag, message, `set ${flag}=${10 * heartbeat}`);
+    addFinding(findings, flag, message, `set ${flag}=${10 * heartbeat}`);
   }
 }
 
@@ -54,24 +54,24 @@ const listenFlags = [
   'listen-metrics-urls',
 ] as const;
 
-function checkListening({ values, given, fromFile, complaints }: ReadFlags): void {
+function checkListening({ values, given, fromFile, findings }: ReadFlags): void {
   for (const flag of listenFlags) {
     for (const { host, text } of values[flag]) {
       if (isIP(host) !== 0 || host === 'localhost') continue;
       const hint = 'use an address of this machine, or 0.0.0.0 for all';
-      complain(complaints, `--${flag}`, `--${flag}: expected IP in URL for binding (${text})`, hint);
+      addFinding(findings, `--${flag}`, `--${flag}: expected IP in URL for binding (${text})`, hint);
     }
   }
   const listened = listenFlags.flatMap((flag) => values[flag]).filter(({ port }) => port !== 0);
-  for (const place of repeated(listened.map(({ host, port }) => `${host}:${port}`))) {
+  for (const hostPort of repeated(listened.map(({ host, port }) => `${host}:${port}`))) {
     const hint = 'every listen URL needs its own port, including those for peers';
-    complain(complaints, '--listen-client-urls', `${place} is used by two listen URLs`, hint);
+    addFinding(findings, '--listen-client-urls', `${hostPort} is used by two listen URLs`, hint);
   }
   // As in etcd, only required on the command line; with a config file the default is used.
   if (fromFile || !given.has('listen-client-urls') || given.has('advertise-client-urls')) return;
   const flag = '--advertise-client-urls';
   const message = `${flag} is required when --listen-client-urls is set explicitly`;
-  complain(complaints, flag, message, 'specify the URL at which clients reach this member');
+  addFinding(findings, flag, message, 'specify the URL at which clients reach this member');
 }
 
 const recommendedBytes = 10 * 1024 ** 2;
@@ -88,38 +88,38 @@ function checkUnwise({ values, warnings }: ReadFlags): void {
   }
 }
 
-function checkUpkeep({ values, complaints }: ReadFlags): void {
+function checkUpkeep({ values, findings }: ReadFlags): void {
   const { 'auto-compaction-mode': mode, 'auto-compaction-retention': retention, 'feature-gates': gates } = values;
-  orComplain(complaints, '--auto-compaction-retention', () => parseAutoCompaction(mode, retention), undefined);
+  orFinding(findings, '--auto-compaction-retention', () => parseAutoCompaction(mode, retention), undefined);
   if (gates.LeaseCheckpointPersist && !gates.LeaseCheckpoint) {
     const message = 'enabling feature gate LeaseCheckpointPersist requires enabling feature gate LeaseCheckpoint';
-    complain(complaints, '--feature-gates', message);
+    addFinding(findings, '--feature-gates', message);
   }
 }
 
 const standardOutputs: readonly string[] = ['default', 'stderr', 'stdout', 'systemd/journal'];
 
-function checkLog({ values, complaints }: ReadFlags): void {
+function checkLog({ values, findings }: ReadFlags): void {
   if (!values['enable-log-rotation']) return;
   const rotation = values['log-rotation-config-json'];
-  orComplain(complaints, '--log-rotation-config-json', () => parseLogRotation(rotation), undefined);
+  orFinding(findings, '--log-rotation-config-json', () => parseLogRotation(rotation), undefined);
   const [output = '', ...more] = values['log-outputs'];
   if (more.length === 0 && output !== '' && !standardOutputs.includes(output)) return;
   const message = '--log-outputs requires a single file path when --log-rotate-config-json is defined';
-  complain(complaints, '--log-outputs', message);
+  addFinding(findings, '--log-outputs', message);
 }
 
 /** Checks that `--initial-cluster` contains this member with its advertised URLs, and no URL twice. */
-function checkInitialCluster({ values, complaints }: ReadFlags): void {
+function checkInitialCluster({ values, findings }: ReadFlags): void {
   const flag = '--initial-cluster';
   const all = initialCluster(values);
   const own = all.find(({ name }) => name === values.name);
   for (const url of repeated(all.flatMap(({ urls }) => texts(urls)))) {
-    complain(complaints, flag, `${flag}: ${url} is listed twice`);
+    addFinding(findings, flag, `${flag}: ${url} is listed twice`);
   }
   if (own === undefined) {
     const message = `couldn't find local name "${values.name}" in the initial cluster configuration`;
-    complain(complaints, flag, message, `--name must be one of ${all.map(({ name }) => name).join(', ')}`);
+    addFinding(findings, flag, message, `--name must be one of ${all.map(({ name }) => name).join(', ')}`);
     return;
   }
   // A joining member's peer URLs are compared with those in the cluster instead.
@@ -132,10 +132,10 @@ function checkInitialCluster({ values, complaints }: ReadFlags): void {
   const unlisted = named(advertised.filter((url) => !listed.includes(url)));
   const hint = 'both must list the same URLs for this member';
   if (unadvertised.length > 0) {
-    complain(complaints, flag, `${flag} has ${unadvertised} but missing from ${advertising}=${advertised}`, hint);
+    addFinding(findings, flag, `${flag} has ${unadvertised} but missing from ${advertising}=${advertised}`, hint);
   }
   if (unlisted.length > 0) {
-    complain(complaints, advertising, `${advertising} has ${unlisted} but missing from ${flag}=${named(listed)}`, hint);
+    addFinding(findings, advertising, `${advertising} has ${unlisted} but missing from ${flag}=${named(listed)}`, hint);
   }
 }
 

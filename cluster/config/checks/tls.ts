@@ -1,6 +1,6 @@
 import type { Address } from '../../address.js';
 import { type FlagName, initialCluster } from '../flags/flags.js';
-import { complain } from '../flags/texts.js';
+import { addFinding } from '../flags/texts.js';
 import type { ReadFlags } from '../sources/values.js';
 
 /** Begins the names of the certificate flags: those for clients have no prefix. */
@@ -28,21 +28,21 @@ export function checkTls(read: ReadFlags): void {
   checkProtocol(read);
 }
 
-function checkPair({ values, complaints }: ReadFlags, side: Side | 'peer-client-'): void {
+function checkPair({ values, findings }: ReadFlags, side: Side | 'peer-client-'): void {
   const [cert, key] = [`${side}cert-file`, `${side}key-file`] as const;
   if ((values[cert] === '') === (values[key] === '')) return;
   const missing = `--${values[cert] === '' ? cert : key}`;
-  complain(complaints, missing, `--${cert} and --${key} must both be present, ${missing} is missing`);
+  addFinding(findings, missing, `--${cert} and --${key} must both be present, ${missing} is missing`);
 }
 
 function checkSchemes(read: ReadFlags, side: Side, kind: string, listened: readonly Address[]): void {
-  const { values, complaints, warnings } = read;
+  const { values, findings, warnings } = read;
   const [cert, key, auth] = [`${side}cert-file`, `${side}key-file`, `${side}client-cert-auth`] as const;
   const hasFiles = values[cert] !== '' || values[key] !== '';
   for (const { secure, text } of listened) {
     if (secure && !hasFiles) {
       const message = `TLS key/cert (--${cert}, --${key}) must be provided for ${kind} url ${text} with HTTPS scheme`;
-      complain(complaints, `--${cert}`, message);
+      addFinding(findings, `--${cert}`, message);
     }
     if (!secure && hasFiles) {
       warnings.push(`${text}: scheme is HTTP while key and cert files are present; ignoring key and cert files`);
@@ -53,50 +53,50 @@ function checkSchemes(read: ReadFlags, side: Side, kind: string, listened: reado
   }
 }
 
-function checkMetrics({ values, complaints }: ReadFlags): void {
+function checkMetrics({ values, findings }: ReadFlags): void {
   const secure = values['listen-metrics-urls'].some((url) => url.secure);
   if (!secure || values['cert-file'] !== '' || values['key-file'] !== '') return;
   const message = 'client TLS key/cert (--cert-file, --key-file) must be provided for metrics secure url';
-  complain(complaints, '--listen-metrics-urls', message);
+  addFinding(findings, '--listen-metrics-urls', message);
 }
 
 // etcd would trust the system's CAs here, so anyone with a public certificate could claim any user name.
-function checkClientAuthority({ values, complaints }: ReadFlags): void {
+function checkClientAuthority({ values, findings }: ReadFlags): void {
   if (!values['client-cert-auth'] || values['trusted-ca-file'] !== '') return;
   const flag = '--trusted-ca-file';
-  complain(complaints, flag, `--client-cert-auth needs ${flag}`, 'specify the CA of your client certificates');
+  addFinding(findings, flag, `--client-cert-auth needs ${flag}`, 'specify the CA of your client certificates');
 }
 
 // The sender of a message is identified by its certificate, so members with TLS need their own CA.
-function checkPeerAuthority({ values, complaints }: ReadFlags): void {
+function checkPeerAuthority({ values, findings }: ReadFlags): void {
   const all = [...values['listen-peer-urls'], ...initialCluster(values).flatMap(({ urls }) => urls)];
   const secure = all.find((url) => url.secure);
   if (secure === undefined) return;
   const flag = '--peer-trusted-ca-file';
   if (values['peer-trusted-ca-file'] === '') {
     const hint = "specify the CA of the members' certificates";
-    complain(complaints, flag, `${flag} must be provided for peer url ${secure.text}`, hint);
+    addFinding(findings, flag, `${flag} must be provided for peer url ${secure.text}`, hint);
   }
   const plain = all.find((url) => !url.secure);
   if (plain !== undefined) {
     const hint = 'either all members use TLS between each other, or none';
-    complain(complaints, '--initial-cluster', `peer urls mix http and https: ${plain.text}, ${secure.text}`, hint);
+    addFinding(findings, '--initial-cluster', `peer urls mix http and https: ${plain.text}, ${secure.text}`, hint);
   }
 }
 
-function checkNames({ values, complaints }: ReadFlags, flag: 'client-cert-allowed' | 'peer-cert-allowed'): void {
+function checkNames({ values, findings }: ReadFlags, flag: 'client-cert-allowed' | 'peer-cert-allowed'): void {
   const [cns, hostnames] = [values[`${flag}-cn`], values[`${flag}-hostname`]];
   if (cns.length === 0 || hostnames.length === 0) return;
   const given = `cns=${JSON.stringify(cns)}, hostnames=${JSON.stringify(hostnames)}`;
   const message = `AllowedCNs and AllowedHostnames are mutually exclusive (${given})`;
-  complain(complaints, `--${flag}-cn`, message, `keep --${flag}-cn or --${flag}-hostname`);
+  addFinding(findings, `--${flag}-cn`, message, `keep --${flag}-cn or --${flag}-hostname`);
 }
 
 type Listening = 'listen-client-urls' | 'listen-client-http-urls' | 'listen-metrics-urls' | 'listen-peer-urls';
 
 // etcd ignores these flags when no client certificates are required.
 function checkAsked(
-  { values, given, complaints, warnings }: ReadFlags,
+  { values, given, findings, warnings }: ReadFlags,
   flag: FlagName,
   ca: `${Side}trusted-ca-file`,
   listening: readonly Listening[],
@@ -105,19 +105,19 @@ function checkAsked(
   if (!listening.some((name) => values[name].some(({ secure }) => secure))) {
     warnings.push(`--${flag}: scheme is HTTP, so there are no client certificates; ignoring it`);
   } else if (values[ca] === '') {
-    complain(complaints, `--${ca}`, `--${flag} needs --${ca}`, 'specify the CA of these certificates');
+    addFinding(findings, `--${ca}`, `--${flag} needs --${ca}`, 'specify the CA of these certificates');
   }
 }
 
-function checkProtocol({ values, complaints }: ReadFlags): void {
+function checkProtocol({ values, findings }: ReadFlags): void {
   const { 'tls-min-version': min = 'TLSv1.2', 'tls-max-version': max, 'cipher-suites': suites } = values;
   if (min !== 'TLSv1.3') return;
   if (max === 'TLSv1.2') {
-    complain(complaints, '--tls-min-version', 'min version (TLS1.3) is greater than max version (TLS1.2)');
+    addFinding(findings, '--tls-min-version', 'min version (TLS1.3) is greater than max version (TLS1.2)');
   }
   if (suites.length > 0) {
     const message = 'cipher suites cannot be configured when only TLS1.3 is enabled';
     const hint = 'remove --cipher-suites; all three suites of TLS 1.3 are secure';
-    complain(complaints, '--cipher-suites', message, hint);
+    addFinding(findings, '--cipher-suites', message, hint);
   }
 }

@@ -18,49 +18,49 @@ export function parseAuthToken(text: string): AuthToken {
   const [kind, ...written] = text.split(',');
   if (text === 'simple') return { kind: 'simple' };
   if (kind !== 'jwt') return refuse(`"${text}" is neither simple nor jwt,…`);
-  const complaints: string[] = [];
-  const options = jwtOptions(readOptions(written, complaints), complaints);
-  if (complaints.length > 0) return refuse(complaints.join('; '), `jwt,${optionNames.join('=…,')}=…`);
+  const findings: string[] = [];
+  const options = jwtOptions(readOptions(written, findings), findings);
+  if (findings.length > 0) return refuse(findings.join('; '), `jwt,${optionNames.join('=…,')}=…`);
   return { kind, ...options };
 }
 
-function readOptions(written: readonly string[], complaints: string[]): Options {
+function readOptions(written: readonly string[], findings: string[]): Options {
   const options: Options = {};
   for (const part of written) {
     const [name = '', value, more] = part.split('=');
     const known = optionNames.find((each) => each === name);
-    if (value === undefined || value === '' || more !== undefined) complaints.push(`"${part}" is not NAME=VALUE`);
-    else if (known === undefined) complaints.push(`unknown option ${name}`);
-    else if (options[known] !== undefined) complaints.push(`${name} is specified twice`);
+    if (value === undefined || value === '' || more !== undefined) findings.push(`"${part}" is not NAME=VALUE`);
+    else if (known === undefined) findings.push(`unknown option ${name}`);
+    else if (options[known] !== undefined) findings.push(`${name} is specified twice`);
     else options[known] = value;
   }
   return options;
 }
 
-function jwtOptions(options: Options, complaints: string[]): JwtOptions {
+function jwtOptions(options: Options, findings: string[]): JwtOptions {
   const { 'sign-method': method, 'pub-key': publicKeyFile, 'priv-key': privateKeyFile, ttl } = options;
-  if (method === undefined) complaints.push('sign-method is missing');
+  if (method === undefined) findings.push('sign-method is missing');
   else if (!isSignMethod(method)) {
-    complaints.push(`sign-method ${method} is not one of ${Object.keys(signMethods).join(', ')}`);
+    findings.push(`sign-method ${method} is not one of ${Object.keys(signMethods).join(', ')}`);
   } else if (privateKeyFile === undefined && method.startsWith('HS')) {
-    complaints.push(`${method} needs priv-key with the shared secret`);
-  } else if (privateKeyFile === undefined && publicKeyFile === undefined) complaints.push('priv-key is missing');
+    findings.push(`${method} needs priv-key with the shared secret`);
+  } else if (privateKeyFile === undefined && publicKeyFile === undefined) findings.push('priv-key is missing');
   return {
     method: method !== undefined && isSignMethod(method) ? method : 'RS256',
     publicKeyFile,
     privateKeyFile,
-    ttlMs: ttl === undefined ? 5 * minutesMs : ttlMs(ttl, complaints),
+    ttlMs: ttl === undefined ? 5 * minutesMs : ttlMs(ttl, findings),
   };
 }
 
-function ttlMs(text: string, complaints: string[]): number {
+function ttlMs(text: string, findings: string[]): number {
   try {
     const ms = parseDuration(text);
-    if (ms < 1000) complaints.push(`ttl ${text} is less than a second`);
+    if (ms < 1000) findings.push(`ttl ${text} is less than a second`);
     return ms;
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;
-    complaints.push(`ttl: ${error.message}`);
+    findings.push(`ttl: ${error.message}`);
     return 0;
   }
 }

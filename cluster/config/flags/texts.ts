@@ -87,7 +87,7 @@ function refuseDuration(text: string): never {
   return refuse(`time: ${what} "${text}"`, 'durations need a unit: 500ms, 10s, 5m, 1h30m');
 }
 
-export interface Complaint {
+export interface FlagFinding {
   /** The flag or variable as it was written. */
   readonly flag: string;
   readonly message: string;
@@ -95,27 +95,27 @@ export interface Complaint {
 }
 
 /** Reports all problems in a single error, so that they can be fixed at once. */
-export function refuseFlags(complaints: readonly Complaint[]): never {
-  const [first] = complaints;
-  const lines = complaints.map(({ message, hint }) => (hint === undefined ? message : `${message} (${hint})`));
-  if (first === undefined || complaints.length > 1) {
+export function refuseFlags(findings: readonly FlagFinding[]): never {
+  const [first] = findings;
+  const lines = findings.map(({ message, hint }) => (hint === undefined ? message : `${message} (${hint})`));
+  if (first === undefined || findings.length > 1) {
     const list = lines.map((line) => `\n  ${line}`).join('');
-    throw new ClusterError('flag-refused', `${complaints.length} problems with the flags:${list}`, { complaints });
+    throw new ClusterError('flag-refused', `${findings.length} problems with the flags:${list}`, { findings });
   }
-  throw new ClusterError('flag-refused', first.message, { complaints, hint: first.hint });
+  throw new ClusterError('flag-refused', first.message, { findings, hint: first.hint });
 }
 
-export const complain = (complaints: Complaint[], flag: string, message: string, hint?: string): void => {
-  complaints.push(hint === undefined ? { flag, message } : { flag, message, hint });
+export const addFinding = (findings: FlagFinding[], flag: string, message: string, hint?: string): void => {
+  findings.push(hint === undefined ? { flag, message } : { flag, message, hint });
 };
 
-/** Returns the result of `read`. If it throws, adds a complaint about the flag and returns `fallback`. */
-export function orComplain<Value>(complaints: Complaint[], flag: string, read: () => Value, fallback: Value): Value {
+/** Returns the result of `read`. If it throws, adds a finding about the flag and returns `fallback`. */
+export function orFinding<Value>(findings: FlagFinding[], flag: string, read: () => Value, fallback: Value): Value {
   try {
     return read();
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;
-    complain(complaints, flag, `${flag}: ${error.message}`, error.hint);
+    addFinding(findings, flag, `${flag}: ${error.message}`, error.hint);
     return fallback;
   }
 }

@@ -4,7 +4,7 @@ import { ClusterError } from '../../errors.js';
 import { fileProblem } from '../../given-files.js';
 import { type FlagName, type FlagValues, flagNames, flags } from '../flags/flags.js';
 import { type Flag, isSame } from '../flags/kinds.js';
-import { orComplain } from '../flags/texts.js';
+import { orFinding } from '../flags/texts.js';
 import {
   type Environment,
   type Notes,
@@ -24,7 +24,7 @@ export interface ReadFlags extends Notes {
 
 /** Reads the command line and the ETCD_* variables. Invalid flags keep their defaults. */
 export function readFlags(args: readonly string[], environment: Environment): ReadFlags {
-  const notes: Notes = { complaints: [], warnings: [] };
+  const notes: Notes = { findings: [], warnings: [] };
   const written = readArguments(args, notes);
   readEnvironment(environment, written, notes);
   return { ...readWritten(written, notes), fromFile: false };
@@ -35,9 +35,9 @@ export function readFlags(args: readonly string[], environment: Environment): Re
  * refused.
  */
 export function readFileFlags(file: ConfigFile, args: readonly string[], environment: Environment): ReadFlags {
-  const notes: Notes = { complaints: [...file.complaints], warnings: [...file.warnings] };
+  const notes: Notes = { findings: [...file.findings], warnings: [...file.warnings] };
   const ignored = [
-    ...[...readArguments(args, { complaints: notes.complaints, warnings: [] }).names].map((name) => `--${name}`),
+    ...[...readArguments(args, { findings: notes.findings, warnings: [] }).names].map((name) => `--${name}`),
     ...Object.keys(environment).filter((name) => name.startsWith('ETCD_')),
   ].filter((name) => name !== '--config-file' && name !== 'ETCD_CONFIG_FILE');
   if (ignored.length > 0) notes.warnings.push(`--config-file ${file.path} is used, ignored: ${ignored.join(', ')}`);
@@ -53,10 +53,10 @@ function readWritten(written: WrittenFlags, notes: Notes): Omit<ReadFlags, 'from
   return { ...notes, values: Object.fromEntries(entries) as FlagValues, given: written.names };
 }
 
-function readOne(flag: Flag<unknown>, written: Written | undefined, { complaints, warnings }: Notes): unknown {
+function readOne(flag: Flag<unknown>, written: Written | undefined, { findings, warnings }: Notes): unknown {
   if (written === undefined) return flag.fallback;
   const { text, source } = written;
-  const value = orComplain(complaints, source, () => flag.parse(text), flag.fallback);
+  const value = orFinding(findings, source, () => flag.parse(text), flag.fallback);
   if (flag.withoutEffect && value !== flag.fallback && !isSame(text, flag.standard)) {
     warnings.push(`${source} has no effect here: ${flag.description}`);
   }
@@ -67,13 +67,13 @@ const bytesMax = 1024 ** 2;
 
 /**
  * Reads the file named by `--config-file` or ETCD_CONFIG_FILE, for `readMemberConfig`; undefined when there is none.
- * @throws ClusterError flag-refused when it cannot be read; problems with its content are in `complaints`
+ * @throws ClusterError flag-refused when it cannot be read; problems with its content are in `findings`
  */
 export async function loadConfigFile(
   args: readonly string[],
   environment: Environment,
 ): Promise<ConfigFile | undefined> {
-  const written = readArguments(args, { complaints: [], warnings: [] });
+  const written = readArguments(args, { findings: [], warnings: [] });
   const path = written.get('config-file')?.text || environment.ETCD_CONFIG_FILE;
   if (path === undefined || path === '') return undefined;
   const text = await contentOf(path);
@@ -91,8 +91,8 @@ function textOf(content: Buffer): string {
 
 async function contentOf(path: string): Promise<string> {
   try {
-    const objection = fileProblem(path, bytesMax);
-    if (objection !== undefined) throw new Error(objection);
+    const problem = fileProblem(path, bytesMax);
+    if (problem !== undefined) throw new Error(problem);
     return textOf(await readFile(path));
   } catch (cause) {
     const reason =

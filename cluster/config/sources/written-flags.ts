@@ -1,10 +1,10 @@
 import { type FlagName, flagNames, isFlagName, variableOf } from '../flags/flags.js';
 import { isExperimental, isSwitch, olderNames, successorOf } from '../flags/renamed.js';
-import { type Complaint, nearest, orComplain } from '../flags/texts.js';
+import { type FlagFinding, nearest, orFinding } from '../flags/texts.js';
 
-/** Findings about the flags: complaints prevent the start, warnings do not. */
+/** Findings about the flags: findings prevent the start, warnings do not. */
 export interface Notes {
-  readonly complaints: Complaint[];
+  readonly findings: FlagFinding[];
   readonly warnings: string[];
 }
 
@@ -61,7 +61,7 @@ export class WrittenFlags {
     }
     const successor = successorOf(name);
     if (successor === undefined) return false;
-    const today = orComplain(this.#notes.complaints, source, () => successor.textFor(text), undefined);
+    const today = orFinding(this.#notes.findings, source, () => successor.textFor(text), undefined);
     const instead = today === undefined ? `--${successor.name}` : `--${successor.name}=${today}`;
     this.#notes.warnings.push(`${source} is deprecated, use ${instead}`);
     if (today === undefined) this.#older.delete(name);
@@ -72,9 +72,9 @@ export class WrittenFlags {
   /** Call after all flags are set: reports flags that were set under two names, and drops the older one. */
   checkTwins(): void {
     for (const [name, older] of this.#older) {
-      const complaint = complaintOfTwins(name, older, this.#twinOf(name, older));
-      if (complaint === undefined) continue;
-      this.#notes.complaints.push(complaint);
+      const finding = twinFinding(name, older, this.#twinOf(name, older));
+      if (finding === undefined) continue;
+      this.#notes.findings.push(finding);
       this.#older.delete(name);
     }
   }
@@ -91,10 +91,10 @@ export class WrittenFlags {
 }
 
 /** Like etcd, refuses an `experimental-` flag together with its current name, even when the values are equal. */
-function complaintOfTwins(name: string, older: WrittenOlder, twin: Written | undefined): Complaint | undefined {
+function twinFinding(name: string, older: WrittenOlder, twin: Written | undefined): FlagFinding | undefined {
   const { today, text, source } = older;
   if (twin === undefined) return undefined;
-  if (today === 'feature-gates') return complaintOfGates(name, older, twin);
+  if (today === 'feature-gates') return gateFinding(name, older, twin);
   if (isExperimental(name)) {
     const message = `cannot set --${name} and --${today} at the same time, please use --${today} only`;
     return { flag: source, message };
@@ -104,7 +104,7 @@ function complaintOfTwins(name: string, older: WrittenOlder, twin: Written | und
   return { flag: source, message, hint: `only use --${today}` };
 }
 
-function complaintOfGates(name: string, { text, given, source }: WrittenOlder, twin: Written): Complaint | undefined {
+function gateFinding(name: string, { text, given, source }: WrittenOlder, twin: Written): FlagFinding | undefined {
   const gateOf = (setting: string): string | undefined => setting.split('=')[0]?.trim();
   const setting = twin.text.split(',').find((one) => gateOf(one) === gateOf(text));
   if (setting === undefined) return undefined;
@@ -113,7 +113,7 @@ function complaintOfGates(name: string, { text, given, source }: WrittenOlder, t
   return { flag: source, message };
 }
 
-function unknownFlag(name: string): Complaint {
+function unknownFlag(name: string): FlagFinding {
   const meant = nearest(name, flagNames);
   const hint = meant === undefined ? 'see quorate serve --help' : `did you mean --${meant}?`;
   return { flag: name, message: `flag provided but not defined: --${name}`, hint };
@@ -130,16 +130,16 @@ export function readArguments(args: readonly string[], notes: Notes): WrittenFla
     const match = /^--?([^-=][^=]*)(?:=(.*))?$/s.exec(argument);
     const name = match?.[1];
     if (name === undefined) {
-      notes.complaints.push({ flag: argument, message: `'${argument}' is not a valid flag` });
+      notes.findings.push({ flag: argument, message: `'${argument}' is not a valid flag` });
       continue;
     }
     if (!isFlagName(name) && successorOf(name) === undefined) {
-      notes.complaints.push(unknownFlag(name));
+      notes.findings.push(unknownFlag(name));
       if (match?.[2] === undefined && isValue(args[at + 1])) at++;
       continue;
     }
     const text = match?.[2] ?? (isSwitch(name) ? 'true' : args[++at]);
-    if (text === undefined) notes.complaints.push({ flag: name, message: `flag needs an argument: --${name}` });
+    if (text === undefined) notes.findings.push({ flag: name, message: `flag needs an argument: --${name}` });
     else written.take(name, { text, source: `--${name}` });
   }
   return written;
@@ -170,7 +170,7 @@ export function readEnvironment(environment: Environment, written: WrittenFlags,
       written.take(name, { text, source: variable });
     } else if (given !== text) {
       const message = `conflicting environment variable ${variable} is shadowed by corresponding command-line flag`;
-      notes.complaints.push({ flag: variable, message, hint: `unset ${variable} or remove --${name}` });
+      notes.findings.push({ flag: variable, message, hint: `unset ${variable} or remove --${name}` });
     }
   }
 }

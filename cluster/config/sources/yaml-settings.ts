@@ -12,7 +12,7 @@ import {
 } from 'yaml';
 import { flagNames, flags, isFlagName } from '../flags/flags.js';
 import { isSwitch, successorOf } from '../flags/renamed.js';
-import { type Complaint, complain, nearest } from '../flags/texts.js';
+import { addFinding, type FlagFinding, nearest } from '../flags/texts.js';
 
 /** A setting in a config file. `flag` is a flag of any etcd version. */
 interface FileSetting {
@@ -26,7 +26,7 @@ interface FileSetting {
 export interface ConfigFile {
   readonly path: string;
   readonly settings: readonly FileSetting[];
-  readonly complaints: readonly Complaint[];
+  readonly findings: readonly FlagFinding[];
   readonly warnings: readonly string[];
 }
 
@@ -45,7 +45,7 @@ export function readYamlSettings(path: string, text: string): ConfigFile {
 class Reading implements ConfigFile {
   readonly path: string;
   readonly settings: FileSetting[] = [];
-  readonly complaints: Complaint[] = [];
+  readonly findings: FlagFinding[] = [];
   readonly warnings: string[] = [];
   readonly #lines = new LineCounter();
   readonly #document: Document;
@@ -56,12 +56,12 @@ class Reading implements ConfigFile {
   }
 
   read(): void {
-    for (const { message, pos } of this.#document.errors) this.#complain(pos[0], '', `is not YAML: ${message}`);
-    if (this.complaints.length > 0) return;
+    for (const { message, pos } of this.#document.errors) this.#addFinding(pos[0], '', `is not YAML: ${message}`);
+    if (this.findings.length > 0) return;
     const root = this.#resolved(this.#document.contents);
     if (root === null || (isScalar(root) && root.value === null)) return;
     if (isMap(root)) for (const pair of root.items) this.#readTop(pair);
-    else this.#complain(0, '', 'is not a map of settings');
+    else this.#addFinding(0, '', 'is not a map of settings');
   }
 
   #readTop({ key, value }: Pair): void {
@@ -70,17 +70,17 @@ class Reading implements ConfigFile {
     const section = Object.hasOwn(sections, name) ? sections[name] : undefined;
     if (section !== undefined) this.#readSection(name, section, node, at);
     else if (isFlagName(name) || successorOf(name) !== undefined) this.#set(name, name, node, at);
-    else if (isMap(node)) this.#complain(at, name, 'is not a known section', meant(name, Object.keys(sections)));
+    else if (isMap(node)) this.#addFinding(at, name, 'is not a known section', meant(name, Object.keys(sections)));
     else
       this.warnings.push(
-        `${this.#place(at)}: ${name} is not a known setting and is ignored, as by etcd${guess(name, flagNames)}`,
+        `${this.#lineOf(at)}: ${name} is not a known setting and is ignored, as by etcd${guess(name, flagNames)}`,
       );
   }
 
   #readSection(name: string, section: Section, node: unknown, at: number): void {
     if (isScalar(node) && node.value === null) return;
     if (!isMap(node)) {
-      this.#complain(at, name, 'is not a map of settings');
+      this.#addFinding(at, name, 'is not a map of settings');
       return;
     }
     for (const { key, value } of node.items) {
@@ -88,15 +88,15 @@ class Reading implements ConfigFile {
       const flag = Object.hasOwn(section, inner.name) ? section[inner.name] : undefined;
       const path = `${name}.${inner.name}`;
       if (flag === undefined)
-        this.#complain(inner.at, path, 'is not a known setting', meant(inner.name, Object.keys(section)));
+        this.#addFinding(inner.at, path, 'is not a known setting', meant(inner.name, Object.keys(section)));
       else if (flag !== withoutMeaning) this.#set(flag, path, this.#resolved(value), inner.at);
     }
   }
 
   #set(flag: string, name: string, node: unknown, at: number): void {
     const text = this.#textOf(flag, node);
-    if (text === undefined) this.#complain(at, name, 'is neither a value nor a list of values');
-    else if (text !== '') this.settings.push({ flag, text, source: `${this.#place(at)}: ${name}` });
+    if (text === undefined) this.#addFinding(at, name, 'is neither a value nor a list of values');
+    else if (text !== '') this.settings.push({ flag, text, source: `${this.#lineOf(at)}: ${name}` });
   }
 
   #textOf(flag: string, node: unknown): string | undefined {
@@ -113,13 +113,13 @@ class Reading implements ConfigFile {
     return isAlias(node) ? node.resolve(this.#document) : node;
   }
 
-  #place(at: number): string {
+  #lineOf(at: number): string {
     return `${basename(this.path)}:${Math.max(this.#lines.linePos(at).line, 1)}`;
   }
 
-  #complain(at: number, name: string, what: string, hint?: string): void {
-    const flag = name === '' ? this.#place(at) : `${this.#place(at)}: ${name}`;
-    complain(this.complaints, flag, `${flag} ${what}`, hint);
+  #addFinding(at: number, name: string, what: string, hint?: string): void {
+    const flag = name === '' ? this.#lineOf(at) : `${this.#lineOf(at)}: ${name}`;
+    addFinding(this.findings, flag, `${flag} ${what}`, hint);
   }
 }
 

@@ -26,7 +26,7 @@ export function openLogger({ logLevel, logFormat, logOutputs, logRotation }: Log
   close(): Promise<void>;
 } {
   const rotation = logRotation && rotationOf(logRotation);
-  const outputs = logOutputs.map((place) => openOutput(place, rotation));
+  const outputs = logOutputs.map((destination) => openOutput(destination, rotation));
   const write = (line: string) => {
     const bytes = Buffer.from(line);
     for (const output of outputs) append(output, bytes);
@@ -52,15 +52,15 @@ function append(output: Output, line: Buffer): void {
   }
 }
 
-function openOutput(place: string, rotation: Rotation | undefined): Output {
-  const file = standard[place];
+function openOutput(destination: string, rotation: Rotation | undefined): Output {
+  const file = standard[destination];
   if (file !== undefined) return { append: (line) => void writeSync(file, line) };
   try {
-    return new RotatingFile(place, rotation);
+    return new RotatingFile(destination, rotation);
   } catch (cause) {
     const reason = (cause as Error).message;
     throw new ClusterError('flag-refused', `--log-outputs: ${reason}`, {
-      path: place,
+      path: destination,
       cause,
       hint: 'specify a writable file, or stderr',
     });

@@ -71,7 +71,7 @@ async function importHistory(snapshot: SnapshotReader, backend: Backend, bump: n
   for (const portion of snapshot.changes()) {
     const own = portion.filter(({ key }) => key.length > 0);
     backend.transact(restoredIndex, () => {
-      for (const change of own) intake.add(change.place, change);
+      for (const change of own) intake.add(change.changeId, change);
     });
     changes += own.length;
     reading.progress?.(changes, latest.changes);
@@ -88,9 +88,9 @@ async function importHistory(snapshot: SnapshotReader, backend: Backend, bump: n
 async function latestOf(snapshot: SnapshotReader, { signal }: Reading) {
   let [latest, marked, changes] = [1, 0, 0];
   for (const portion of snapshot.changes()) {
-    for (const { place, key } of portion) {
-      latest = place.main;
-      if (key.length === 0) marked = place.main;
+    for (const { changeId, key } of portion) {
+      latest = changeId.main;
+      if (key.length === 0) marked = changeId.main;
     }
     changes += portion.length;
     await pause(signal);

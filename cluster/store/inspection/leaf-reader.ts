@@ -64,21 +64,21 @@ export class LeafReader {
     const { pageSize } = this.#file.meta;
     const inOrder = leaves.toSorted((a, b) => a.page - b.page);
     let [start, end] = [0, 0];
-    for (const [place, leaf] of inOrder.entries()) {
+    for (const [position, leaf] of inOrder.entries()) {
       if (leaf.page >= end) {
         start = leaf.page;
-        end = this.#load(inOrder, place);
+        end = this.#load(inOrder, position);
       }
       this.#readLeaf(leaf, tally, (leaf.page - start) * pageSize);
     }
   }
 
   /** Reads a leaf and the neighbouring ones into the window. Returns the page after them. */
-  #load(leaves: readonly Leaf[], place: number): number {
+  #load(leaves: readonly Leaf[], position: number): number {
     const { pageSize } = this.#file.meta;
-    const start = leaves[place]?.page ?? 0;
+    const start = leaves[position]?.page ?? 0;
     let end = start + 1;
-    for (const { page } of leaves.slice(place + 1)) {
+    for (const { page } of leaves.slice(position + 1)) {
       if (page >= end + gapMax || (page + 1 - start) * pageSize > windowBytes) break;
       end = page + 1;
     }
@@ -92,8 +92,8 @@ export class LeafReader {
     const end = at + this.#file.meta.pageSize;
     const nodesEnd = nodes + this.#view.getUint16(at + pageAt.nodesEnd, true);
     if (nodesEnd > end || nodesEnd === nodes) throw this.#file.damaged(page, 'a page has no rows or too many');
-    for (let place = nodes; place < nodesEnd; place += 2)
-      this.#readRow(tally, page, nodes + this.#view.getUint16(place, true), end);
+    for (let position = nodes; position < nodesEnd; position += 2)
+      this.#readRow(tally, page, nodes + this.#view.getUint16(position, true), end);
     if ((from && this.#compare(from, nodes, nodes) > 0) || (to && this.#compare(to, nodes, nodesEnd - 2) <= 0))
       throw this.#file.damaged(page, "a row's key is outside of its page's range");
     tally.rows += (nodesEnd - nodes) / 2;
@@ -117,9 +117,9 @@ export class LeafReader {
     tally.onRow?.(this.#window.subarray(keyAt, valueAt), value ?? this.#window.subarray(valueAt, valueEnd));
   }
 
-  /** Compares a key with that of the node whose offset is stored at `place`. */
-  #compare(key: Buffer, nodes: number, place: number): number {
-    const node = nodes + this.#view.getUint16(place, true);
+  /** Compares a key with that of the node whose offset is stored at `position`. */
+  #compare(key: Buffer, nodes: number, position: number): number {
+    const node = nodes + this.#view.getUint16(position, true);
     const keyAt = node + nodeAt.key;
     return key.compare(this.#window, keyAt, keyAt + this.#view.getUint16(node + nodeAt.keyBytes, true));
   }

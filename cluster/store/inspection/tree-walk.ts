@@ -58,15 +58,15 @@ export class TreeWalk {
       throw this.#file.damaged(root, 'pages of a tree are missing');
   }
 
-  *#below(place: Leaf, height: number, found: { branches: number; leaves: number }): Generator<readonly Leaf[]> {
-    this.take(place.page, 1);
+  *#below(reference: Leaf, height: number, found: { branches: number; leaves: number }): Generator<readonly Leaf[]> {
+    this.take(reference.page, 1);
     if (height === 1) {
       found.leaves += 1;
-      yield [place];
+      yield [reference];
       return;
     }
     found.branches += 1;
-    const children = this.#childrenOf(place);
+    const children = this.#childrenOf(reference);
     if (height > 2) {
       for (const child of children) yield* this.#below(child, height - 1, found);
       return;
@@ -82,15 +82,15 @@ export class TreeWalk {
     checkHeader(this.#file, page, 0, number, pageFlags.branch);
     const nodes = Array.from(
       { length: page.readUInt16LE(pageAt.nodesEnd) / 2 },
-      (_, place) => headerBytes + page.readUInt16LE(headerBytes + 2 * place),
+      (_, position) => headerBytes + page.readUInt16LE(headerBytes + 2 * position),
     );
     const keyOf = (node: number): Buffer =>
       page.subarray(node + nodeAt.key, node + nodeAt.key + page.readUInt16LE(node + nodeAt.keyBytes));
-    return nodes.map((node, place) => {
-      const next = nodes[place + 1];
+    return nodes.map((node, position) => {
+      const next = nodes[position + 1];
       return {
         page: page.readUIntLE(node + nodeAt.number, 6),
-        from: place === 0 ? from : keyOf(node),
+        from: position === 0 ? from : keyOf(node),
         to: next === undefined ? to : keyOf(next),
       };
     });

@@ -4,7 +4,15 @@ import { type Revision, revision } from '../../numbers.js';
 import type { Table } from '../../tables.js';
 import type { History } from './history.js';
 import type { KeyTree } from './key-tree.js';
-import { decodeHead, type Place, placeKey, type Record, readNumber, readPlace, writeNumber } from './records.js';
+import {
+  type ChangeId,
+  changeIdKey,
+  decodeHead,
+  type Record,
+  readChangeId,
+  readNumber,
+  writeNumber,
+} from './records.js';
 
 const compactedKey = Buffer.from('compacted');
 const sweptKey = Buffer.from('swept');
@@ -33,7 +41,7 @@ export class Compaction {
   /** When the first slice of the current walk started. */
   #began: number | undefined;
   #compacted: Revision;
-  #swept: Place;
+  #swept: ChangeId;
   /** The revision whose changes are visited a second time, because its tombstones had to be kept. */
   #again = revision(0);
 
@@ -45,7 +53,7 @@ export class Compaction {
     const compacted = meta.get(compactedKey);
     const swept = meta.get(sweptKey);
     this.#compacted = revision(compacted === undefined ? never : readNumber(Buffer.from(compacted), 0));
-    this.#swept = swept === undefined ? { main: revision(0), sub: lastSub } : readPlace(swept);
+    this.#swept = swept === undefined ? { main: revision(0), sub: lastSub } : readChangeId(swept);
   }
 
   /** 0 when nothing was compacted. */
@@ -93,12 +101,12 @@ export class Compaction {
   step(budget: number): boolean {
     if (!this.pending) return false;
     const began = performance.now();
-    const slice: (readonly [Place, Record])[] = [];
+    const slice: (readonly [ChangeId, Record])[] = [];
     for (const change of this.#history.between(this.#swept, this.#compacted)) {
       slice.push(change);
       if (slice.length >= budget) break;
     }
-    for (const [place, record] of slice) this.#sweep(place, record);
+    for (const [changeId, record] of slice) this.#sweep(changeId, record);
     const last = slice.at(-1);
     const finished = slice.length < budget || last === undefined;
     this.#sweepFrom(finished ? { main: this.#compacted, sub: lastSub } : last[0]);
@@ -116,22 +124,22 @@ export class Compaction {
     this.#began = undefined;
   }
 
-  #sweepFrom(place: Place): void {
-    this.#swept = place;
-    this.#meta.put(sweptKey, placeKey(place));
+  #sweepFrom(changeId: ChangeId): void {
+    this.#swept = changeId;
+    this.#meta.put(sweptKey, changeIdKey(changeId));
   }
 
-  #sweep(place: Place, record: Record): void {
+  #sweep(changeId: ChangeId, record: Record): void {
     // A key that was created again follows a tombstone, which is removed when the walk reaches it.
-    const isMadeAnew = !record.tombstone && record.create === place.main;
+    const isMadeAnew = !record.tombstone && record.create === changeId.main;
     const hadOneBefore = this.#history.removeBefore(record);
-    if (hadOneBefore && !isMadeAnew && place.main !== this.#again) this.#measures.removed += 1;
-    if (!record.tombstone || place.main === this.#compacted) return;
-    this.#history.remove(place, { depth: record.depth, root: record.root ?? place });
+    if (hadOneBefore && !isMadeAnew && changeId.main !== this.#again) this.#measures.removed += 1;
+    if (!record.tombstone || changeId.main === this.#compacted) return;
+    this.#history.remove(changeId, { depth: record.depth, root: record.root ?? changeId });
     this.#measures.removed += 1;
     const row = this.#keys.get(record.key);
     const head = row && decodeHead(row);
-    if (head !== undefined && head.mod.main === place.main && head.mod.sub === place.sub)
+    if (head !== undefined && head.mod.main === changeId.main && head.mod.sub === changeId.sub)
       this.#keys.removeDead(record.key);
   }
 }
@@ -139,11 +147,11 @@ export class Compaction {
 /** For a store filled with another store's history: the walk starts with the changes of revision `swept`. */
 export function markCompacted(meta: Table, compacted: Revision, swept: Revision): void {
   putCompacted(meta, compacted);
-  meta.put(sweptKey, placeKey(beforeAll(swept)));
+  meta.put(sweptKey, changeIdKey(beforeAll(swept)));
 }
 
-/** The place just before the first change of a revision. */
-const beforeAll = (of: Revision): Place => ({ main: revision(Math.max(0, of - 1)), sub: lastSub });
+/** The id just before the first change of a revision. */
+const beforeAll = (of: Revision): ChangeId => ({ main: revision(Math.max(0, of - 1)), sub: lastSub });
 
 function putCompacted(meta: Table, to: Revision): void {
   const value = Buffer.alloc(8);

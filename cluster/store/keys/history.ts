@@ -2,15 +2,15 @@ import assert from 'node:assert/strict';
 import { type LeaseId, noLease, type Revision, revision } from '../../numbers.js';
 import type { Table, TableSource } from '../../tables.js';
 import {
+  type ChangeId,
+  changeIdBytes,
+  changeIdKey,
   decodeRecord,
   encodeRecord,
   type Head,
   type Link,
-  type Place,
-  placeBytes,
-  placeKey,
   type Record,
-  readPlace,
+  readChangeId,
   type Version,
   valueOfRecord,
 } from './records.js';
@@ -29,7 +29,7 @@ const mark = new Uint8Array([1]);
 const lastSub = 0xffffffff;
 
 /**
- * The records of all changes by place, oldest first, with links back along each key's chain. Example: a read at revision 41
+ * The records of all changes by their id, oldest first, with links back along each key's chain. Example: a read at revision 41
  * of a key with 60 changes, the last one at revision 90:
  *
  *     milestones of the chain   … 30   45   62   78        first one after 41: 45
@@ -44,55 +44,55 @@ export class History {
     this.#milestones = tables('milestones');
   }
 
-  append(place: Place, record: Record): void {
-    this.#records.put(placeKey(place), encodeRecord(record));
+  append(changeId: ChangeId, record: Record): void {
+    this.#records.put(changeIdKey(changeId), encodeRecord(record));
     if (isMilestone(record.depth) && record.root !== undefined) {
-      this.#milestones.put(milestoneKey(record.root, place), mark);
+      this.#milestones.put(milestoneKey(record.root, changeId), mark);
     }
   }
 
   /** Undefined when it was compacted or never existed. */
-  record(place: Place): Record | undefined {
-    const row = this.#records.get(placeKey(place));
+  record(changeId: ChangeId): Record | undefined {
+    const row = this.#records.get(changeIdKey(changeId));
     return row && decodeRecord(row);
   }
 
-  valueAt(place: Place): Uint8Array {
-    const row = this.#records.get(placeKey(place));
-    assert(row !== undefined, `no record of revision ${place.main}`);
+  valueAt(changeId: ChangeId): Uint8Array {
+    const row = this.#records.get(changeIdKey(changeId));
+    assert(row !== undefined, `no record of revision ${changeId.main}`);
     return valueOfRecord(row);
   }
 
   /** All records from a revision on, in order. */
-  *since(from: Revision): Generator<readonly [Place, Record]> {
-    for (const [key, row] of this.#records.range({ from: placeKey({ main: from, sub: 0 }) })) {
-      yield [readPlace(key), decodeRecord(row)];
+  *since(from: Revision): Generator<readonly [ChangeId, Record]> {
+    for (const [key, row] of this.#records.range({ from: changeIdKey({ main: from, sub: 0 }) })) {
+      yield [readChangeId(key), decodeRecord(row)];
     }
   }
 
   /** The records after `after`, up to and including revision `to`. */
-  *between(after: Place, to: Revision): Generator<readonly [Place, Record]> {
-    const from = placeKey({ main: after.main, sub: after.sub + 1 });
-    for (const [key, row] of this.#records.range({ from, to: placeKey({ main: revision(to + 1), sub: 0 }) })) {
-      yield [readPlace(key), decodeRecord(row)];
+  *between(after: ChangeId, to: Revision): Generator<readonly [ChangeId, Record]> {
+    const from = changeIdKey({ main: after.main, sub: after.sub + 1 });
+    for (const [key, row] of this.#records.range({ from, to: changeIdKey({ main: revision(to + 1), sub: 0 }) })) {
+      yield [readChangeId(key), decodeRecord(row)];
     }
   }
 
   latest(): Revision {
-    for (const [key] of this.#records.range({ reverse: true })) return readPlace(key).main;
+    for (const [key] of this.#records.range({ reverse: true })) return readChangeId(key).main;
     return revision(0);
   }
 
   /** The key at a revision; undefined when it did not exist then. */
   versionAt(head: Head, at: Revision): (Version & { readonly value?: Uint8Array }) | undefined {
     if (head.mod.main <= at) return head.live ? head : undefined;
-    let place: Place | undefined = this.#startOf(head, at);
-    while (place !== undefined) {
-      const record = this.record(place);
+    let changeId: ChangeId | undefined = this.#startOf(head, at);
+    while (changeId !== undefined) {
+      const record = this.record(changeId);
       // A missing record was a compacted tombstone; of other records the compaction keeps the newest.
       if (record === undefined) return undefined;
-      if (place.main <= at) return record.tombstone ? undefined : { mod: place, ...record };
-      place = record.before;
+      if (changeId.main <= at) return record.tombstone ? undefined : { mod: changeId, ...record };
+      changeId = record.before;
     }
     return undefined;
   }
@@ -104,28 +104,29 @@ export class History {
     return true;
   }
 
-  remove(place: Place, { depth, root }: Link): void {
-    this.#records.delete(placeKey(place));
-    if (isMilestone(depth)) this.#milestones.delete(milestoneKey(root, place));
+  remove(changeId: ChangeId, { depth, root }: Link): void {
+    this.#records.delete(changeIdKey(changeId));
+    if (isMilestone(depth)) this.#milestones.delete(milestoneKey(root, changeId));
   }
 
-  #startOf({ root, depth, mod }: Head, at: Revision): Place {
+  #startOf({ root, depth, mod }: Head, at: Revision): ChangeId {
     if (depth < milestoneEvery) return mod;
     const from = milestoneKey(root, { main: revision(at + 1), sub: 0 });
     const to = milestoneKey(root, { main: mod.main, sub: lastSub });
-    for (const [key] of this.#milestones.range({ from, to })) return readPlace(key, key.length / 2);
+    for (const [key] of this.#milestones.range({ from, to })) return readChangeId(key, key.length / 2);
     return mod;
   }
 }
 
 const isMilestone = (depth: number): boolean => depth > 0 && depth % milestoneEvery === 0;
 
-const milestoneKey = (root: Place, place: Place): Buffer => Buffer.concat([placeKey(root), placeKey(place)]);
+const milestoneKey = (root: ChangeId, changeId: ChangeId): Buffer =>
+  Buffer.concat([changeIdKey(root), changeIdKey(changeId)]);
 
 type Attached = Pick<Version, 'lease' | 'mod'>;
 
 /**
- * The keys attached to each lease. A row is named by the lease and the place of the key's latest record, and contains the key:
+ * The keys attached to each lease. A row is named by the lease and the id of the key's latest record, and contains the key:
  * so the length of the key does not matter, and the key's head determines its row.
  *
  *     put a (lease 5) at 9,0   put b (lease 5) at 10,0   put a (lease 5) at 11,0
@@ -162,17 +163,17 @@ export class LeasedKeys {
 
 const leaseBytes = 8;
 
-function rowKey(lease: LeaseId, place: Place): Buffer {
-  const row = Buffer.allocUnsafe(leaseBytes + placeBytes);
+function rowKey(lease: LeaseId, changeId: ChangeId): Buffer {
+  const row = Buffer.allocUnsafe(leaseBytes + changeIdBytes);
   row.writeBigInt64BE(lease);
-  row.set(placeKey(place), leaseBytes);
+  row.set(changeIdKey(changeId), leaseBytes);
   return row;
 }
 
 function rowsOf(lease: LeaseId): { readonly from: Buffer; readonly to: Buffer } {
   const from = Buffer.alloc(leaseBytes);
   from.writeBigInt64BE(lease);
-  const to = Buffer.alloc(leaseBytes + placeBytes, 0xff);
+  const to = Buffer.alloc(leaseBytes + changeIdBytes, 0xff);
   to.writeBigInt64BE(lease);
   return { from, to };
 }

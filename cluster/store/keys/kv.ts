@@ -20,7 +20,7 @@ import type { TableSource } from '../../tables.js';
 import { Compaction, latestOf } from './compaction.js';
 import { History, LeasedKeys } from './history.js';
 import { KeyTree } from './key-tree.js';
-import { decodeHead, encodeHead, type Head, type Place, type Record, tombstone } from './records.js';
+import { type ChangeId, decodeHead, encodeHead, type Head, type Record, tombstone } from './records.js';
 import { checkRevision, View } from './view.js';
 
 export interface KvOptions {
@@ -196,7 +196,7 @@ export class Kv {
     return revision(this.#changes > 0 ? this.#revision + 1 : this.#revision);
   }
 
-  #nextPlace(): Place {
+  #nextChangeId(): ChangeId {
     return { main: revision(this.#revision + 1), sub: this.#changes++ };
   }
 
@@ -222,20 +222,20 @@ export class Kv {
     this.#measures.putBytes += op.key.length + op.value.length;
     const old = this.#head(op.key);
     const live = old?.live === true;
-    const place = this.#nextPlace();
+    const changeId = this.#nextChangeId();
     const head: Head = {
       live: true,
-      mod: place,
-      create: live ? old.create : place.main,
+      mod: changeId,
+      create: live ? old.create : changeId.main,
       version: live ? old.version + 1 : 1,
       lease: op.ignoreLease && live ? old.lease : op.lease,
-      ...this.#link(old, place),
+      ...this.#link(old, changeId),
     };
     const prevKv = op.prevKv && live ? this.#view.keyValue({ key: op.key, value: undefined, ...old }) : undefined;
     // ignore_value keeps the old value, unless the same txn has deleted the key before (etcd panics in that case).
     const value = op.ignoreValue && live ? this.#history.valueAt(old.mod) : op.value;
     const before = this.#chained(old)?.mod;
-    this.#append(place, { tombstone: false, key: op.key, value, before, ...head });
+    this.#append(changeId, { tombstone: false, key: op.key, value, before, ...head });
     this.#keys.put(op.key, encodeHead(head), true, old?.live);
     if (live) this.#leased.detach(old);
     this.#leased.attach(head, op.key);
@@ -254,16 +254,16 @@ export class Kv {
     assert(old !== undefined);
     this.#leased.detach(old);
     this.#measures.deletes += 1;
-    const place = this.#nextPlace();
-    const link = this.#link(old, place);
-    const dead: Head = { live: false, mod: place, create: revision(0), version: 0, lease: noLease, ...link };
-    this.#append(place, tombstone(key, old.mod, link));
+    const changeId = this.#nextChangeId();
+    const link = this.#link(old, changeId);
+    const dead: Head = { live: false, mod: changeId, create: revision(0), version: 0, lease: noLease, ...link };
+    this.#append(changeId, tombstone(key, old.mod, link));
     this.#keys.put(key, encodeHead(dead), false, true);
   }
 
-  #append(place: Place, record: Record): void {
-    this.#history.append(place, record);
-    this.#onChange?.(place.main, record);
+  #append(changeId: ChangeId, record: Record): void {
+    this.#history.append(changeId, record);
+    this.#onChange?.(changeId.main, record);
   }
 
   #head(key: Uint8Array): Head | undefined {
@@ -276,8 +276,8 @@ export class Kv {
     return old !== undefined && (old.live || old.mod.main > this.compactedRevision) ? old : undefined;
   }
 
-  #link(old: Head | undefined, place: Place): Pick<Head, 'depth' | 'root'> {
+  #link(old: Head | undefined, changeId: ChangeId): Pick<Head, 'depth' | 'root'> {
     const chained = this.#chained(old);
-    return chained === undefined ? { depth: 0, root: place } : { depth: chained.depth + 1, root: chained.root };
+    return chained === undefined ? { depth: 0, root: changeId } : { depth: chained.depth + 1, root: chained.root };
   }
 }

@@ -13,7 +13,7 @@ import { NumberReader, numberBytesMax, putNumber } from '../numbers.js';
 // first record, identifies the chain.
 
 /** A change's position: the store's revision, and the number of the change within it (a txn may make several). */
-export interface Place {
+export interface ChangeId {
   readonly main: Revision;
   readonly sub: number;
 }
@@ -21,12 +21,12 @@ export interface Place {
 export interface Link {
   /** Number of earlier records in the chain. */
   readonly depth: number;
-  readonly root: Place;
+  readonly root: ChangeId;
 }
 
 /** A key's metadata at some revision, without the value. */
 export interface Version {
-  readonly mod: Place;
+  readonly mod: ChangeId;
   readonly create: Revision;
   readonly version: number;
   readonly lease: LeaseId;
@@ -45,25 +45,25 @@ export interface Record {
   readonly version: number;
   readonly lease: LeaseId;
   /** The key's previous record. */
-  readonly before: Place | undefined;
+  readonly before: ChangeId | undefined;
   /** `root` is undefined in the first record of a chain, which is the root itself. */
   readonly depth: number;
-  readonly root: Place | undefined;
+  readonly root: ChangeId | undefined;
 }
 
 /** `first`: this change created the key and started a new chain. */
 const flag = { dead: 1, lease: 2, before: 4, first: 8, always: 128 };
 const empty = new Uint8Array(0);
 const leaseBytes = 8;
-export const placeBytes = 12;
+export const changeIdBytes = 12;
 
-export function placeKey({ main, sub }: Place): Buffer {
-  const key = Buffer.allocUnsafe(placeBytes);
-  writePlace(key, { main, sub }, 0);
+export function changeIdKey({ main, sub }: ChangeId): Buffer {
+  const key = Buffer.allocUnsafe(changeIdBytes);
+  writeChangeId(key, { main, sub }, 0);
   return key;
 }
 
-export function readPlace(bytes: Uint8Array, at = 0): Place {
+export function readChangeId(bytes: Uint8Array, at = 0): ChangeId {
   const view = asBuffer(bytes);
   return { main: revision(readNumber(view, at)), sub: view.readUInt32BE(at + 8) };
 }
@@ -75,10 +75,10 @@ const headBytesMax = 1 + 7 * numberBytesMax + leaseBytes;
 export function encodeHead(head: Head): Buffer {
   const { mod, create, version, depth, root, lease } = head;
   const leased = lease !== noLease;
-  const first = head.live && version === 1 && depth === 0 && create === mod.main && samePlace(root, mod);
+  const first = head.live && version === 1 && depth === 0 && create === mod.main && sameChangeId(root, mod);
   const bytes = Buffer.allocUnsafe(headBytesMax);
   bytes[0] = flag.always | (head.live ? 0 : flag.dead) | (leased ? flag.lease : 0) | (first ? flag.first : 0);
-  let at = putPlace(bytes, mod, 1);
+  let at = putChangeId(bytes, mod, 1);
   if (!first) {
     at = putNumber(bytes, mod.main - create, at);
     at = putNumber(bytes, version, at);
@@ -94,7 +94,7 @@ export const isLive = (head: Uint8Array): boolean => ((head[0] ?? 0) & flag.dead
 
 export function decodeHead(row: Uint8Array): Head {
   const fields = new NumberReader(row, 1);
-  const mod = takePlace(fields);
+  const mod = takeChangeId(fields);
   const live = isLive(row);
   if (isFirst(row))
     return { live, mod, create: mod.main, version: 1, depth: 0, root: mod, lease: leaseOf(row, fields.at) };
@@ -108,7 +108,7 @@ export function decodeHead(row: Uint8Array): Head {
 /** The fields of a head that most reads need. */
 export function decodeVersion(row: Uint8Array): Version {
   const fields = new NumberReader(row, 1);
-  const mod = takePlace(fields);
+  const mod = takeChangeId(fields);
   if (isFirst(row)) return { mod, create: mod.main, version: 1, lease: leaseOf(row, fields.at) };
   const create = revision(mod.main - fields.next());
   const version = fields.next();
@@ -135,9 +135,9 @@ export function encodeRecord(record: Record): Buffer {
   at = putNumber(bytes, record.version, at);
   at = putNumber(bytes, key.length, at);
   if (linked) {
-    at = putPlace(bytes, before, at);
+    at = putChangeId(bytes, before, at);
     at = putNumber(bytes, record.depth, at);
-    at = putPlace(bytes, root, at);
+    at = putChangeId(bytes, root, at);
   }
   if (leased) at = bytes.writeBigUInt64BE(BigInt.asUintN(64, lease), at);
   bytes.set(key, at);
@@ -153,9 +153,9 @@ export function decodeRecord(row: Uint8Array): Record {
   const version = fields.next();
   const keyLength = fields.next();
   const linked = isLinked(row);
-  const before = linked ? takePlace(fields) : undefined;
+  const before = linked ? takeChangeId(fields) : undefined;
   const depth = linked ? fields.next() : 0;
-  const root = linked ? takePlace(fields) : undefined;
+  const root = linked ? takeChangeId(fields) : undefined;
   const lease = leaseOf(row, fields.at);
   const keyAt = fields.at + (lease === noLease ? 0 : leaseBytes);
   return {
@@ -182,14 +182,14 @@ export function valueOfRecord(row: Uint8Array): Uint8Array {
 
 const isLinked = (row: Uint8Array): boolean => ((row[0] ?? 0) & flag.before) !== 0;
 
-const putPlace = (bytes: Uint8Array, { main, sub }: Place, at: number): number =>
+const putChangeId = (bytes: Uint8Array, { main, sub }: ChangeId, at: number): number =>
   putNumber(bytes, sub, putNumber(bytes, main, at));
 
-const takePlace = (fields: NumberReader): Place => ({ main: revision(fields.next()), sub: fields.next() });
+const takeChangeId = (fields: NumberReader): ChangeId => ({ main: revision(fields.next()), sub: fields.next() });
 
-const samePlace = (a: Place, b: Place): boolean => a.main === b.main && a.sub === b.sub;
+const sameChangeId = (a: ChangeId, b: ChangeId): boolean => a.main === b.main && a.sub === b.sub;
 
-export const tombstone = (key: Uint8Array, before: Place, link: Link): Record => ({
+export const tombstone = (key: Uint8Array, before: ChangeId, link: Link): Record => ({
   tombstone: true,
   key,
   value: empty,
@@ -210,7 +210,7 @@ export function writeNumber(bytes: Buffer, value: number, at: number): void {
 export const readNumber = (bytes: Buffer, at: number): number =>
   bytes.readUInt32BE(at) * two32 + bytes.readUInt32BE(at + 4);
 
-function writePlace(bytes: Buffer, { main, sub }: Place, at: number): void {
+function writeChangeId(bytes: Buffer, { main, sub }: ChangeId, at: number): void {
   writeNumber(bytes, main, at);
   bytes.writeUInt32BE(sub, at + 8);
 }

@@ -3,11 +3,11 @@ import type { Table, TableSource } from '../../tables.js';
 import { Compaction, latestOf, markCompacted } from './compaction.js';
 import { History, LeasedKeys } from './history.js';
 import { KeyTree } from './key-tree.js';
-import { decodeHead, encodeHead, type Head, type Place, type Record, readNumber, writeNumber } from './records.js';
+import { type ChangeId, decodeHead, encodeHead, type Head, type Record, readNumber, writeNumber } from './records.js';
 
 /** One change of one key, with its position. */
 export interface Change {
-  readonly place: Place;
+  readonly changeId: ChangeId;
   readonly record: Record;
 }
 
@@ -44,20 +44,20 @@ export class Revisions {
    * other work run in between.
    */
   *portions(to: Revision): Generator<readonly Change[]> {
-    let after: Place | undefined = beforeAll;
+    let after: ChangeId | undefined = beforeAll;
     while (after !== undefined) {
       const portion = this.#portion(after, to);
       if (portion.length > 0) yield portion;
-      after = portion.at(-1)?.place;
+      after = portion.at(-1)?.changeId;
     }
   }
 
   /** Whether the change was its key's current value at a revision. */
-  isCurrentAt({ place, record }: Change, at: Revision): boolean {
+  isCurrentAt({ changeId, record }: Change, at: Revision): boolean {
     if (record.tombstone) return false;
     const row = this.#keys.get(record.key);
     const mod = row && this.#history.versionAt(decodeHead(row), at)?.mod;
-    return mod !== undefined && mod.main === place.main && mod.sub === place.sub;
+    return mod !== undefined && mod.main === changeId.main && mod.sub === changeId.sub;
   }
 
   /** For each key in the store, whether it existed at a revision. */
@@ -65,11 +65,11 @@ export class Revisions {
     for (const [, row] of this.#keys.range({})) yield this.#history.versionAt(decodeHead(row), at) !== undefined;
   }
 
-  #portion(after: Place, to: Revision): readonly Change[] {
+  #portion(after: ChangeId, to: Revision): readonly Change[] {
     const changes: Change[] = [];
     let bytes = 0;
-    for (const [place, record] of this.#history.between(after, to)) {
-      changes.push({ place, record });
+    for (const [changeId, record] of this.#history.between(after, to)) {
+      changes.push({ changeId, record });
       bytes += record.key.length + record.value.length;
       if (changes.length >= portionMax || bytes >= portionBytesMax) break;
     }
@@ -80,7 +80,7 @@ export class Revisions {
 const portionMax = 250;
 const portionBytesMax = 256 * 1024;
 
-const beforeAll: Place = { main: 0 as Revision, sub: 0xfffffffe };
+const beforeAll: ChangeId = { main: 0 as Revision, sub: 0xfffffffe };
 
 // The revision to which a restore raised the store. etcdutl writes a row without a key at that revision, which stays in
 // its store and its hashes for ever; here the revision is stored separately.
@@ -135,17 +135,17 @@ export class HistoryImport {
     writeRaised(this.#meta, to);
   }
 
-  add(place: Place, change: ForeignChange): void {
+  add(changeId: ChangeId, change: ForeignChange): void {
     const { tombstone, key, create, version, lease } = change;
     const row = this.#keys.get(key);
     const old = row && decodeHead(row);
     // As in Kv: a compacted deletion ends the chain.
     const before = old !== undefined && (old.live || old.mod.main > this.#compacted) ? old : undefined;
-    const link = before === undefined ? { depth: 0, root: place } : { depth: before.depth + 1, root: before.root };
+    const link = before === undefined ? { depth: 0, root: changeId } : { depth: before.depth + 1, root: before.root };
     const head: Head = tombstone
-      ? { live: false, mod: place, create: revision(0), version: 0, lease: noLease, ...link }
-      : { live: true, mod: place, create, version, lease, ...link };
-    this.#history.append(place, { before: before?.mod, ...change, ...link });
+      ? { live: false, mod: changeId, create: revision(0), version: 0, lease: noLease, ...link }
+      : { live: true, mod: changeId, create, version, lease, ...link };
+    this.#history.append(changeId, { before: before?.mod, ...change, ...link });
     this.#keys.put(key, encodeHead(head), head.live, old?.live);
     if (old?.live) this.#leased.detach(old);
     this.#leased.attach(head, key);

@@ -114,10 +114,10 @@ export class View {
 
   #countPage(op: Range, kvs: readonly KeyValue[], at: Revision, latest: Revision): number {
     const end = op.end === undefined ? '' : keyText(op.end);
-    const place = (start: string): string => `${at}/${start.length}/${start}${end}`;
-    const count = this.#left.get(place(keyText(op.key))) ?? this.count(op, at, latest);
+    const countKey = (start: string): string => `${at}/${start.length}/${start}${end}`;
+    const count = this.#left.get(countKey(keyText(op.key))) ?? this.count(op, at, latest);
     const last = kvs.at(-1);
-    if (last !== undefined) this.#left.set(place(`${keyText(last.key)}\0`), count - kvs.length);
+    if (last !== undefined) this.#left.set(countKey(`${keyText(last.key)}\0`), count - kvs.length);
     for (const oldest of this.#left.keys()) {
       if (this.#left.size <= pagesMax) break;
       this.#left.delete(oldest);

@@ -251,7 +251,7 @@ export class Backend {
       assert.equal(copy.index, applied, 'nothing is committed while the file is copied');
       // Views and copies read the old file. No new ones can start here, because they wait for the commit in progress.
       await Promise.allSettled([...this.#copies, ...[...this.#views].map(({ closed }) => closed)]);
-      copy.takePlace();
+      copy.replaceOriginal();
     } catch (error) {
       await copy.discard();
       throw await failureOf(error, this.path);

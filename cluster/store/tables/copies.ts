@@ -52,7 +52,7 @@ export class CompactCopy {
   }
 
   /** Replaces the data file atomically. Synchronous, so that no other code runs in between. */
-  takePlace(): void {
+  replaceOriginal(): void {
     renameSync(compactFile(this.#path), this.#path);
   }
 

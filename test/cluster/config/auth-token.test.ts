@@ -19,7 +19,7 @@ test('all values of --auth-token in etcd are accepted', (t) => {
   });
 });
 
-const refusals: readonly (readonly [text: string, ...complaints: RegExp[]])[] = [
+const refusals: readonly (readonly [text: string, ...findings: RegExp[]])[] = [
   ['', /neither simple nor jwt/],
   ['paseto', /neither/],
   ['simple,ttl=1m', /neither/],
@@ -36,9 +36,9 @@ const refusals: readonly (readonly [text: string, ...complaints: RegExp[]])[] = 
   ],
 ];
 
-for (const [text, ...complaints] of refusals) {
+for (const [text, ...findings] of refusals) {
   test(`--auth-token ${JSON.stringify(text)} is refused with all problems`, (t) => {
     const error = t.throws(() => parseAuthToken(text), { code: 'flag-refused' });
-    for (const complaint of complaints) t.regex(error?.message ?? '', complaint);
+    for (const finding of findings) t.regex(error?.message ?? '', finding);
   });
 }

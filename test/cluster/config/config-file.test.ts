@@ -1,7 +1,12 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
-import { type Complaint, loadConfigFile, type MemberConfig, readMemberConfig } from '../../../cluster/config/index.js';
+import {
+  type FlagFinding,
+  loadConfigFile,
+  type MemberConfig,
+  readMemberConfig,
+} from '../../../cluster/config/index.js';
 import { ClusterError } from '../../../cluster/errors.js';
 import { temporaryFolder } from '../../certificates.js';
 
@@ -12,10 +17,10 @@ async function read(t: ExecutionContext, yaml: string | Buffer, args: readonly s
   return readMemberConfig(all, environment, await loadConfigFile(all, environment));
 }
 
-async function complaintsOf(t: ExecutionContext, yaml: string): Promise<readonly string[]> {
+async function findingsOf(t: ExecutionContext, yaml: string): Promise<readonly string[]> {
   const error = await t.throwsAsync(read(t, yaml), { instanceOf: ClusterError, code: 'flag-refused' });
-  const complaints = (error?.details.complaints ?? []) as readonly Complaint[];
-  return complaints.map(({ message, hint }) => (hint === undefined ? message : `${message} (${hint})`));
+  const findings = (error?.details.findings ?? []) as readonly FlagFinding[];
+  return findings.map(({ message, hint }) => (hint === undefined ? message : `${message} (${hint})`));
 }
 
 // Every key of etcd's sample file, with values as people fill it in.
@@ -171,7 +176,7 @@ test('an unknown key causes a warning with its line and a suggestion', async (t)
 
 test('a misspelt TLS setting or section is refused, since the member would run without it', async (t) => {
   const yaml = 'client-transport-security:\n  cleint-cert-auth: true\npeer-transport-securty:\n  cert-file: x\n';
-  t.deepEqual(await complaintsOf(t, yaml), [
+  t.deepEqual(await findingsOf(t, yaml), [
     'etcd.conf.yml:2: client-transport-security.cleint-cert-auth is not a known setting (did you mean client-cert-auth?)',
     'etcd.conf.yml:3: peer-transport-securty is not a known section (did you mean peer-transport-security?)',
   ]);
@@ -180,7 +185,7 @@ test('a misspelt TLS setting or section is refused, since the member would run w
 test('all errors are reported at once, with their lines', async (t) => {
   const yaml =
     'heartbeat-interval: soon\npre-vote: 7\nsnapshot-count: {a: 1}\npeer-transport-security:\n  auto-tls: on\n';
-  t.deepEqual(await complaintsOf(t, yaml), [
+  t.deepEqual(await findingsOf(t, yaml), [
     'etcd.conf.yml:3: snapshot-count is neither a value nor a list of values',
     'etcd.conf.yml:1: heartbeat-interval: invalid value "soon": not a whole number',
     'etcd.conf.yml:2: pre-vote: invalid boolean value "7"',
@@ -189,12 +194,12 @@ test('all errors are reported at once, with their lines', async (t) => {
 });
 
 test('invalid YAML, a file that is not a map, and duplicate keys are refused with the line', async (t) => {
-  t.regex((await complaintsOf(t, 'name: m1\n  data-dir: x\n'))[0] ?? '', /^etcd.conf.yml:\d is not YAML: /);
+  t.regex((await findingsOf(t, 'name: m1\n  data-dir: x\n'))[0] ?? '', /^etcd.conf.yml:\d is not YAML: /);
   t.regex(
-    (await complaintsOf(t, 'name: m1\nname: m2\n'))[0] ?? '',
+    (await findingsOf(t, 'name: m1\nname: m2\n'))[0] ?? '',
     /^etcd.conf.yml:2 is not YAML: Map keys must be unique/,
   );
-  t.deepEqual(await complaintsOf(t, '- name\n'), ['etcd.conf.yml:1 is not a map of settings']);
+  t.deepEqual(await findingsOf(t, '- name\n'), ['etcd.conf.yml:1 is not a map of settings']);
 });
 
 test('a missing file and an unsuitable file are refused', async (t) => {

@@ -3,7 +3,7 @@ import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
 import { isFlagName } from '../../../cluster/config/flags/flags.js';
 import { successorOf } from '../../../cluster/config/flags/renamed.js';
-import { type Complaint, readMemberConfig } from '../../../cluster/config/index.js';
+import { type FlagFinding, readMemberConfig } from '../../../cluster/config/index.js';
 import { ClusterError } from '../../../cluster/errors.js';
 import { temporaryFolder } from '../../certificates.js';
 import { judge } from '../../judges.js';
@@ -25,7 +25,7 @@ const firstComplaint = (args: readonly string[]): string => {
     return 'none';
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;
-    return (error.details.complaints as readonly Complaint[])[0]?.message ?? 'none';
+    return (error.details.findings as readonly FlagFinding[])[0]?.message ?? 'none';
   }
 };
 

@@ -1,15 +1,15 @@
 import test from 'ava';
 import { parseAutoCompaction, parseDuration } from '../../../cluster/config/flags/texts.js';
-import { type Complaint, flagHelp, type MemberConfig, readMemberConfig } from '../../../cluster/config/index.js';
+import { type FlagFinding, flagHelp, type MemberConfig, readMemberConfig } from '../../../cluster/config/index.js';
 import { ClusterError } from '../../../cluster/errors.js';
 
-const complaintsOf = (args: readonly string[], environment: Record<string, string> = {}): readonly Complaint[] => {
+const findingsOf = (args: readonly string[], environment: Record<string, string> = {}): readonly FlagFinding[] => {
   try {
     readMemberConfig(args, environment);
     return [];
   } catch (error) {
     if (!(error instanceof ClusterError) || error.code !== 'flag-refused') throw error;
-    return error.details.complaints as readonly Complaint[];
+    return error.details.findings as readonly FlagFinding[];
   }
 };
 
@@ -173,7 +173,7 @@ const refused = test.macro({
   title: (_, args: readonly string[], message: string) => `refused: ${args.join(' ')}: ${message}`,
   exec: (t, args: readonly string[], message: string) => {
     t.deepEqual(
-      complaintsOf(args).map((complaint) => complaint.message),
+      findingsOf(args).map((finding) => finding.message),
       [message],
     );
   },
@@ -232,15 +232,15 @@ test(
 );
 test('a variable that contradicts a flag is refused, one with the same value is accepted', (t) => {
   t.deepEqual(
-    complaintsOf(['--name=m1'], { ETCD_NAME: 'm2' }).map(({ message }) => message),
+    findingsOf(['--name=m1'], { ETCD_NAME: 'm2' }).map(({ message }) => message),
     ['conflicting environment variable ETCD_NAME is shadowed by corresponding command-line flag'],
   );
-  t.deepEqual(complaintsOf(['--name=m1'], { ETCD_NAME: 'm1' }), []);
+  t.deepEqual(findingsOf(['--name=m1'], { ETCD_NAME: 'm1' }), []);
 });
 
 test('an old flag name in a variable together with its new name on the command line is refused', (t) => {
   t.deepEqual(
-    complaintsOf(['--corrupt-check-time=1h'], { ETCD_EXPERIMENTAL_CORRUPT_CHECK_TIME: '1h' }).map(({ flag }) => flag),
+    findingsOf(['--corrupt-check-time=1h'], { ETCD_EXPERIMENTAL_CORRUPT_CHECK_TIME: '1h' }).map(({ flag }) => flag),
     ['ETCD_EXPERIMENTAL_CORRUPT_CHECK_TIME'],
   );
 });
@@ -354,7 +354,7 @@ test(
 
 test('checks of client certificates are refused if none are required', (t) => {
   for (const flag of ['--client-crl-file', '--client-cert-allowed-hostname', '--client-cert-allowed-cn']) {
-    const messages = complaintsOf([...https, ...clientFiles, `${flag}=x`]).map(({ message }) => message);
+    const messages = findingsOf([...https, ...clientFiles, `${flag}=x`]).map(({ message }) => message);
     t.deepEqual(messages, [`${flag} needs --trusted-ca-file`]);
   }
   t.deepEqual(readMemberConfig(['--client-crl-file=x'], {}).warnings, [
@@ -363,6 +363,6 @@ test('checks of client certificates are refused if none are required', (t) => {
 });
 
 test('health checks over https need the certificate of the client URLs', (t) => {
-  const messages = complaintsOf(['--listen-metrics-urls=https://127.0.0.1:1']).map(({ message }) => message);
+  const messages = findingsOf(['--listen-metrics-urls=https://127.0.0.1:1']).map(({ message }) => message);
   t.deepEqual(messages, ['client TLS key/cert (--cert-file, --key-file) must be provided for metrics secure url']);
 });

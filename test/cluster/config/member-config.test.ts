@@ -1,14 +1,14 @@
 import test from 'ava';
-import { type Complaint, flagHelp, readMemberConfig } from '../../../cluster/config/index.js';
+import { type FlagFinding, flagHelp, readMemberConfig } from '../../../cluster/config/index.js';
 import { ClusterError } from '../../../cluster/errors.js';
 
-const complaintsOf = (args: readonly string[], environment: Record<string, string> = {}): readonly Complaint[] => {
+const findingsOf = (args: readonly string[], environment: Record<string, string> = {}): readonly FlagFinding[] => {
   try {
     readMemberConfig(args, environment);
     return [];
   } catch (error) {
     if (!(error instanceof ClusterError) || error.code !== 'flag-refused') throw error;
-    return error.details.complaints as readonly Complaint[];
+    return error.details.findings as readonly FlagFinding[];
   }
 };
 
@@ -144,7 +144,7 @@ const refused = test.macro({
   title: (_, args: readonly string[], message: string) => `refused: ${args.join(' ')}: ${message}`,
   exec: (t, args: readonly string[], message: string) => {
     t.deepEqual(
-      complaintsOf(args).map((complaint) => complaint.message),
+      findingsOf(args).map((finding) => finding.message),
       [message],
     );
   },
@@ -231,12 +231,12 @@ test(refused, ['--auth-token=jwt,x=y'], '--auth-token: unknown option x; sign-me
 test('either all members use TLS, with a CA, or none does', (t) => {
   const https = ['--listen-peer-urls=https://127.0.0.1:2380', '--initial-advertise-peer-urls=https://127.0.0.1:2380'];
   t.deepEqual(
-    complaintsOf([...https, '--peer-cert-file=c', '--peer-key-file=k']).map(({ flag }) => flag),
+    findingsOf([...https, '--peer-cert-file=c', '--peer-key-file=k']).map(({ flag }) => flag),
     ['--peer-trusted-ca-file'],
   );
   const mixed = [...https, ...tls.slice(3), '--initial-cluster=default=https://127.0.0.1:2380,b=http://127.0.0.1:1'];
   t.deepEqual(
-    complaintsOf(mixed).map(({ message }) => message),
+    findingsOf(mixed).map(({ message }) => message),
     ['peer urls mix http and https: http://127.0.0.1:1, https://127.0.0.1:2380'],
   );
 });

@@ -31,7 +31,7 @@ function clientOf(t: ExecutionContext, endpoint: string): EtcdClient {
   return client;
 }
 
-interface Place {
+interface ChangeId {
   readonly order: RestoreOrder;
   readonly dataDir: string;
   readonly flags: readonly string[];
@@ -39,7 +39,7 @@ interface Place {
 }
 
 /** Where one member is to be restored to, and the flags that it is started with then. */
-async function placeFor(t: ExecutionContext, file: string, rest: Partial<RestoreOrder> = {}): Promise<Place> {
+async function placeFor(t: ExecutionContext, file: string, rest: Partial<RestoreOrder> = {}): Promise<ChangeId> {
   const dataDir = join(await temporaryFolder(t), 'data');
   const [peerPort, port] = [await freePort(), await freePort()];
   const [peer, endpoint] = [`http://127.0.0.1:${peerPort}`, `http://127.0.0.1:${port}`];
@@ -58,7 +58,7 @@ async function placeFor(t: ExecutionContext, file: string, rest: Partial<Restore
   };
 }
 
-async function started(t: ExecutionContext, { flags, endpoint }: Place): Promise<EtcdClient> {
+async function started(t: ExecutionContext, { flags, endpoint }: ChangeId): Promise<EtcdClient> {
   const { config } = readMemberConfig(flags, {});
   const options = { config, logger: silentLogger, version: '0.0.0-test' };
   const member = await Member.start(options, new AbortController().signal);
@@ -87,10 +87,10 @@ etcd.test(
       [file, false],
       [onDisk, true],
     ] as const) {
-      const place = await placeFor(t, path, { skipHashCheck });
-      const restored = await restoreSnapshot(place.order);
+      const changeId = await placeFor(t, path, { skipHashCheck });
+      const restored = await restoreSnapshot(changeId.order);
       t.like(restored, { revision: expected.latest, leases: 1, users: 3, roles: 2, authEnabled: false });
-      const ours = await started(t, place);
+      const ours = await started(t, changeId);
       t.deepEqual(await answersOf(ours), expected);
       await ours.auth.enable();
       await t.throwsAsync(signedIn(ours, 'ann', 'wrong'), { message: /authentication failed/ });
@@ -116,9 +116,9 @@ etcd.test('nothing is lost from our store to etcd and back, including enabled au
   const theirRoot = await signedIn(theirs, 'root', 'rootpw');
   t.deepEqual(await answersOf(theirs, theirRoot), before);
   const back = await saved(t, theirs, real.endpoint, theirRoot.token);
-  const place = await placeFor(t, back);
-  t.like(await restoreSnapshot(place.order), { authEnabled: true, users: 3 });
-  const again = await started(t, place);
+  const changeId = await placeFor(t, back);
+  t.like(await restoreSnapshot(changeId.order), { authEnabled: true, users: 3 });
+  const again = await started(t, changeId);
   await t.throwsAsync(again.get('k0'), { message: /user name is empty/ });
   t.deepEqual(await answersOf(again, await signedIn(again, 'root', 'rootpw')), before);
 });
@@ -153,9 +153,9 @@ async function snapshotOf(t: ExecutionContext): Promise<string> {
 test('a bumped revision is one that no client has seen, and everything before it is compacted', async (t) => {
   const file = await snapshotOf(t);
   const { revision: latest } = await snapshotStatus(file);
-  const place = await placeFor(t, file, { bump: 1_000_000 });
-  t.like(await restoreSnapshot(place.order), { revision: latest + 1_000_000 });
-  const client = await started(t, place);
+  const changeId = await placeFor(t, file, { bump: 1_000_000 });
+  t.like(await restoreSnapshot(changeId.order), { revision: latest + 1_000_000 });
+  const client = await started(t, changeId);
   const { kvs, header } = await client.range(everything);
   t.is(Number(header.revision), latest + 1_000_000);
   t.true(kvs.length > 0 && kvs.every(({ modRevision }) => modRevision <= latest));
@@ -164,16 +164,16 @@ test('a bumped revision is one that no client has seen, and everything before it
 });
 
 etcd.test('a store with a bumped revision has the same hash as with etcdutl', async (t) => {
-  const place = await placeFor(t, await snapshotOf(t), { bump: 1000 });
-  const { revision: raised } = await restoreSnapshot(place.order);
-  const ours = await started(t, place);
+  const changeId = await placeFor(t, await snapshotOf(t), { bump: 1000 });
+  const { revision: raised } = await restoreSnapshot(changeId.order);
+  const ours = await started(t, changeId);
   await ours.put('next', '1');
-  const file = await saved(t, ours, place.endpoint);
+  const file = await saved(t, ours, changeId.endpoint);
   const snapshot = SnapshotReader.open(file);
   t.teardown(() => snapshot.close());
   const nameless = [...snapshot.changes()].flat().filter(({ key }) => key.length === 0);
   t.deepEqual(
-    nameless.map(({ place: { main, sub }, tombstone }) => [main, sub, tombstone]),
+    nameless.map(({ changeId: { main, sub }, tombstone }) => [main, sub, tombstone]),
     [[raised, 0, false]],
   );
   const hashOf = async (client: EtcdClient, endpoint: string) => {
@@ -183,7 +183,7 @@ etcd.test('a store with a bumped revision has the same hash as with etcdutl', as
   const real = await startEtcd(t, undefined, file);
   const theirs = clientOf(t, real.endpoint);
   const expected = await hashOf(theirs, real.endpoint);
-  t.deepEqual(await hashOf(ours, place.endpoint), expected);
+  t.deepEqual(await hashOf(ours, changeId.endpoint), expected);
   const again = await placeFor(t, await saved(t, theirs, real.endpoint));
   await restoreSnapshot(again.order);
   t.deepEqual(await hashOf(await started(t, again), again.endpoint), expected);
@@ -192,11 +192,11 @@ etcd.test('a store with a bumped revision has the same hash as with etcdutl', as
 
 test('members that are restored separately from one snapshot form one cluster, different from the original', async (t) => {
   const file = await snapshotOf(t);
-  const place = await placeFor(t, file);
+  const changeId = await placeFor(t, file);
   const peers = ['m1', 'm2', 'm3'].map((name, n) => ({ name, peerUrls: [`http://127.0.0.1:${2380 + n}`] }));
   const restoreAs = async (name: string, bump = 0) => {
     const targets = [{ name, dataDir: join(await temporaryFolder(t), 'data') }];
-    return restoreSnapshot({ ...place.order, members: peers, targets, bump });
+    return restoreSnapshot({ ...changeId.order, members: peers, targets, bump });
   };
   const [one, two, raised] = [await restoreAs('m1'), await restoreAs('m2'), await restoreAs('m2', 5)];
   t.is(one.clusterId, two.clusterId);
@@ -205,35 +205,35 @@ test('members that are restored separately from one snapshot form one cluster, d
   t.is(new Set(one.members.map(({ id }) => id)).size, 3);
 });
 
-const refuses = async (t: ExecutionContext, place: Place, code: string, says: RegExp): Promise<void> => {
-  const before = await readdir(join(place.dataDir, '..'));
-  const error = await t.throwsAsync<ClusterError>(restoreSnapshot(place.order));
+const refuses = async (t: ExecutionContext, changeId: ChangeId, code: string, says: RegExp): Promise<void> => {
+  const before = await readdir(join(changeId.dataDir, '..'));
+  const error = await t.throwsAsync<ClusterError>(restoreSnapshot(changeId.order));
   t.like(error, { code });
   t.regex(error.message, says);
   t.truthy(error.hint);
-  t.deepEqual(await readdir(join(place.dataDir, '..')), before, 'nothing is left');
+  t.deepEqual(await readdir(join(changeId.dataDir, '..')), before, 'nothing is left');
 };
 
 test('existing data is not changed', async (t) => {
-  const place = await placeFor(t, await snapshotOf(t));
-  await mkdir(place.dataDir);
-  await writeFile(join(place.dataDir, 'precious'), 'x');
-  await refuses(t, place, 'data-dir-refused', /it is not empty/);
-  t.is(await readFile(join(place.dataDir, 'precious'), 'utf8'), 'x');
+  const changeId = await placeFor(t, await snapshotOf(t));
+  await mkdir(changeId.dataDir);
+  await writeFile(join(changeId.dataDir, 'precious'), 'x');
+  await refuses(t, changeId, 'data-dir-refused', /it is not empty/);
+  t.is(await readFile(join(changeId.dataDir, 'precious'), 'utf8'), 'x');
 });
 
 test('an empty folder is accepted, as created by systemd, and keeps its owner', async (t) => {
-  const place = await placeFor(t, await snapshotOf(t));
-  await mkdir(place.dataDir, { mode: 0o700 });
+  const changeId = await placeFor(t, await snapshotOf(t));
+  await mkdir(changeId.dataDir, { mode: 0o700 });
   // Only root can give files away.
   const user = process.getuid?.() ?? 0;
   const owner = user === 0 ? 65534 : user;
-  if (owner === 65534) await chown(place.dataDir, owner, owner);
-  await restoreSnapshot(place.order);
-  t.is((await stat(place.dataDir)).mode & 0o777, 0o700);
-  for (const name of ['', ...(await readdir(place.dataDir, { recursive: true }))])
-    t.is((await stat(join(place.dataDir, name))).uid, owner, name);
-  t.true((await (await started(t, place)).range(everything)).count > 0);
+  if (owner === 65534) await chown(changeId.dataDir, owner, owner);
+  await restoreSnapshot(changeId.order);
+  t.is((await stat(changeId.dataDir)).mode & 0o777, 0o700);
+  for (const name of ['', ...(await readdir(changeId.dataDir, { recursive: true }))])
+    t.is((await stat(join(changeId.dataDir, name))).uid, owner, name);
+  t.true((await (await started(t, changeId)).range(everything)).count > 0);
 });
 
 const damages: Readonly<Record<string, readonly [(path: string) => Promise<unknown>, string, RegExp]>> = {
@@ -267,12 +267,12 @@ for (const [what, [damage, code, says]] of Object.entries(damages)) {
 }
 
 test('a cancelled restore leaves no files', async (t) => {
-  const place = await placeFor(t, await snapshotOf(t));
+  const changeId = await placeFor(t, await snapshotOf(t));
   const controller = new AbortController();
   const progress = (): void => controller.abort();
   const error = await t.throwsAsync<ClusterError>(
-    restoreSnapshot(place.order, { signal: controller.signal, progress }),
+    restoreSnapshot(changeId.order, { signal: controller.signal, progress }),
   );
   t.is(error.code, 'cancelled');
-  t.deepEqual(await readdir(join(place.dataDir, '..')), []);
+  t.deepEqual(await readdir(join(changeId.dataDir, '..')), []);
 });

@@ -2,24 +2,26 @@ import test from 'ava';
 import fc from 'fast-check';
 import { leaseId, noLease, revision } from '../../../cluster/numbers.js';
 import {
+  type ChangeId,
   decodeHead,
   decodeRecord,
   decodeVersion,
   encodeHead,
   encodeRecord,
   type Head,
-  type Place,
   type Record,
   valueOfRecord,
 } from '../../../cluster/store/keys/records.js';
 
 const number = fc.oneof(fc.nat({ max: 300 }), fc.nat(), fc.maxSafeNat());
-const place: fc.Arbitrary<Place> = fc.record({ main: number.map(revision), sub: fc.nat() });
+const changeId: fc.Arbitrary<ChangeId> = fc.record({ main: number.map(revision), sub: fc.nat() });
 const lease = fc.oneof(fc.constant(noLease), fc.bigInt({ min: 1n, max: 2n ** 63n - 1n }).map(leaseId));
 const bytes = fc.oneof(fc.uint8Array({ maxLength: 300 }), fc.constant(new Uint8Array(20_000))).map(Buffer.from);
 
 /** A place, and one that is not after it. */
-const inOrder = fc.tuple(place, place).map(([a, b]): readonly [Place, Place] => (a.main <= b.main ? [a, b] : [b, a]));
+const inOrder = fc
+  .tuple(changeId, changeId)
+  .map(([a, b]): readonly [ChangeId, ChangeId] => (a.main <= b.main ? [a, b] : [b, a]));
 
 const later: fc.Arbitrary<Head> = fc
   .record({
@@ -37,7 +39,7 @@ const later: fc.Arbitrary<Head> = fc
     create: revision(Math.floor(mod.main * age)),
   }));
 const first: fc.Arbitrary<Head> = fc
-  .record({ mod: place, lease })
+  .record({ mod: changeId, lease })
   .map(({ mod, lease }) => ({ live: true, mod, create: mod.main, version: 1, depth: 0, root: mod, lease }));
 
 const record: fc.Arbitrary<Record> = fc
@@ -45,7 +47,7 @@ const record: fc.Arbitrary<Record> = fc
   .chain((fields) =>
     fc.oneof(
       fc.constant({ ...fields, before: undefined, depth: 0, root: undefined }),
-      fc.record({ before: place, depth: fc.nat(), root: place }).map((link) => ({ ...fields, ...link })),
+      fc.record({ before: changeId, depth: fc.nat(), root: changeId }).map((link) => ({ ...fields, ...link })),
     ),
   );
 

@@ -1,7 +1,7 @@
 import { type Revision, revision } from '../../../cluster/numbers.js';
 import { type Change, deletion, put } from '../../../cluster/operations/kv.js';
 import { Kv } from '../../../cluster/store/index.js';
-import { type Answer, type Watch, WatchHub, type WatchStream } from '../../../cluster/watch/index.js';
+import { type Watch, WatchHub, type WatchMessage, type WatchStream } from '../../../cluster/watch/index.js';
 import { memoryTables } from '../auth/memory-tables.js';
 
 // A store with watchers whose clients read when they like, and what they are owed, worked out from a list of all changes.
@@ -32,7 +32,7 @@ interface Client {
   /** Asked for and not answered yet, in order. */
   readonly asked: Watch[];
   /** What it waits for. */
-  next: Promise<IteratorResult<Answer, undefined>> | undefined;
+  next: Promise<IteratorResult<WatchMessage, undefined>> | undefined;
 }
 
 const keys = ['a', 'b', 'b\0', 'ba', 'c', 'd\xff', 'e'];
@@ -65,7 +65,7 @@ export class WatchModel {
       history: this.#kv,
       grants: { version: 0, mayRead: () => true },
       immediate: (callback) => this.#later.push(callback),
-      limits: { outbox: { bytesMax: 800, itemsMax: 6 }, slice: { changesMax: 5, bytesMax: 400 } },
+      limits: { unsent: { bytesMax: 800, itemsMax: 6 }, slice: { changesMax: 5, bytesMax: 400 } },
     });
   }
 
@@ -194,7 +194,7 @@ export class WatchModel {
     return count;
   }
 
-  #hear(client: Client, answer: Answer): void {
+  #hear(client: Client, answer: WatchMessage): void {
     switch (answer.kind) {
       case 'created': {
         const watch = client.asked.shift();
@@ -226,7 +226,7 @@ export class WatchModel {
     }
   }
 
-  #hearEvents(watched: Watched, { events, revision: at }: Extract<Answer, { kind: 'events' }>): void {
+  #hearEvents(watched: Watched, { events, revision: at }: Extract<WatchMessage, { kind: 'events' }>): void {
     if (events.length === 0) throw new Error('told of nothing');
     this.seen.events += events.length;
     watched.heard.push(...events.map(({ revision: main, change }) => textOf(main, change)));

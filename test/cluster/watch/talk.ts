@@ -6,7 +6,7 @@ import { watchMethods } from '../../../cluster/wire/services.js';
 import { eventually } from '../../eventually.js';
 
 type Request = etcdserverpb.WatchRequest.$Properties;
-type Answer = etcdserverpb.WatchResponse;
+type WatchMessage = etcdserverpb.WatchResponse;
 type Creation = etcdserverpb.WatchCreateRequest.$Properties;
 
 const { path, requestSerialize, responseDeserialize } = watchMethods.watch;
@@ -34,7 +34,7 @@ export const eventText = ({ type, kv, prevKv }: mvccpb.Event.$Properties): strin
   `${type === 1 ? 'DELETE' : 'PUT'} ${kvText(kv ?? {})}${prevKv ? ` before ${kvText(prevKv)}` : ''}`;
 
 /** All that an answer says, to be read and compared. */
-export function answerText(answer: Answer): string {
+export function answerText(answer: WatchMessage): string {
   const { watchId, created, canceled, compactRevision, cancelReason, fragment, events, header } = answer;
   const flags = { created, canceled, fragment };
   return [
@@ -48,14 +48,14 @@ export function answerText(answer: Answer): string {
 
 /** One Watch stream over grpc-js, and what it brought. */
 export class WatchTalk {
-  readonly answers: Answer[] = [];
+  readonly answers: WatchMessage[] = [];
   /** "CODE text" once it is over. */
   end: string | undefined;
-  readonly #stream: ClientDuplexStream<Request, Answer>;
+  readonly #stream: ClientDuplexStream<Request, WatchMessage>;
 
-  constructor(stream: ClientDuplexStream<Request, Answer>) {
+  constructor(stream: ClientDuplexStream<Request, WatchMessage>) {
     this.#stream = stream;
-    stream.on('data', (answer: Answer) => this.answers.push(answer));
+    stream.on('data', (answer: WatchMessage) => this.answers.push(answer));
     stream.on('error', () => undefined);
     stream.on('status', ({ code, details }) => {
       this.end = `${status[code]} ${details}`.trim();

@@ -2,7 +2,7 @@ import test from 'ava';
 import { revision } from '../../../cluster/numbers.js';
 import { put } from '../../../cluster/operations/kv.js';
 import { Kv } from '../../../cluster/store/index.js';
-import { type Answer, type Watch, WatchHub, type WatchStream } from '../../../cluster/watch/index.js';
+import { type Watch, WatchHub, type WatchMessage, type WatchStream } from '../../../cluster/watch/index.js';
 import { memoryTables } from '../auth/memory-tables.js';
 
 const all: Watch = {
@@ -24,8 +24,8 @@ function setting() {
   return { kv, hub };
 }
 
-async function take(stream: WatchStream, count: number): Promise<Answer[]> {
-  const answers: Answer[] = [];
+async function take(stream: WatchStream, count: number): Promise<WatchMessage[]> {
+  const answers: WatchMessage[] = [];
   while (answers.length < count) {
     const { value } = await stream.next();
     if (value !== undefined) answers.push(value);

@@ -1,8 +1,8 @@
 import test from 'ava';
 import fc from 'fast-check';
-import { type Access, userRights } from '../../../wizard/access/access.js';
 import { allows, bothOf, type Permission, sameRights } from '../../../wizard/access/rights.js';
 import { type AccessStep, accessPhases, type Phase, stepsOf, wantedAccess } from '../../../wizard/access/steps.js';
+import { type UsersAndRoles, userRights } from '../../../wizard/access/users-and-roles.js';
 
 const keys = ['a', 'b', 'c', 'd'];
 const kind = fc.constantFrom('read', 'write', 'readwrite' as const);
@@ -15,7 +15,7 @@ const permission: fc.Arbitrary<Permission> = fc
 const range = ({ key, end }: Permission): string => `${key} ${end}`;
 const permissions = fc.uniqueArray(permission, { maxLength: 4, selector: range });
 const roles = ['r1', 'r2', 'r3'];
-const access: fc.Arbitrary<Access> = fc
+const access: fc.Arbitrary<UsersAndRoles> = fc
   .record({
     roles: fc.dictionary(fc.constantFrom(...roles), permissions, { noNullPrototype: true }),
     users: fc.dictionary(fc.constantFrom('ann', 'bob', 'cy'), fc.uniqueArray(fc.constantFrom(...roles, 'root')), {
@@ -34,7 +34,7 @@ const access: fc.Arbitrary<Access> = fc
   });
 
 /** As etcd does it. */
-function take(state: Access, step: AccessStep): Access {
+function take(state: UsersAndRoles, step: AccessStep): UsersAndRoles {
   const [nextRoles, nextUsers] = [new Map(state.roles), new Map(state.users)];
   const held = 'user' in step ? (state.users.get(step.user) ?? []) : [];
   const granted = 'role' in step ? (state.roles.get(step.role) ?? []) : [];
@@ -102,8 +102,8 @@ test('a role that keeps its members never loses what it is to keep', (t) => {
   fc.assert(
     fc.property(permissions, permissions, (has, wanted) => {
       const users = new Map([['ann', ['r1']]]);
-      const live: Access = { roles: new Map([['r1', has]]), users };
-      const goal: Access = { roles: new Map([['r1', wanted]]), users };
+      const live: UsersAndRoles = { roles: new Map([['r1', has]]), users };
+      const goal: UsersAndRoles = { roles: new Map([['r1', wanted]]), users };
       let state = live;
       for (const step of stepsOf(accessPhases(live, goal))) {
         state = take(state, step);

@@ -216,7 +216,7 @@ test('a descriptor is read to its end; empty, short and doubled secrets are refu
   const asked = { what: 'password', flag: '--password', generate: false, descriptor: undefined, variable: undefined };
   const ask = (more: Partial<SecretInput>): Promise<string> =>
     readSecret(
-      { ...asked, objection: (secret) => (secret.length < 8 ? { what: 'too short' } : undefined), ...more },
+      { ...asked, check: (secret) => (secret.length < 8 ? { what: 'too short' } : undefined), ...more },
       terminal,
     );
   const holding = (content: string): string => {
@@ -225,7 +225,7 @@ test('a descriptor is read to its end; empty, short and doubled secrets are refu
     return String(openSync(file, 'r'));
   };
   t.is(await ask({ descriptor: holding(' correct horse \n') }), ' correct horse ');
-  const complaints: readonly (readonly [Partial<SecretInput>, RegExp])[] = [
+  const findings: readonly (readonly [Partial<SecretInput>, RegExp])[] = [
     [{ descriptor: holding('\n') }, /--password-fd \d+: the first line is empty/],
     [{ descriptor: holding('short') }, /too short/],
     [{ descriptor: '7777' }, /--password-fd 7777: EBADF/],
@@ -233,7 +233,7 @@ test('a descriptor is read to its end; empty, short and doubled secrets are refu
     [{ variable: 'QUORATE_NOWHERE' }, /QUORATE_NOWHERE is empty/],
     [{ descriptor: '0', generate: true }, /is given by 2 options/],
   ];
-  for (const [given, message] of complaints) await t.throwsAsync(ask(given), { message });
+  for (const [given, message] of findings) await t.throwsAsync(ask(given), { message });
 });
 
 /** The private keys in a file of any format, as the DER of PKCS#8; a Secret's are in base64 once more. */
@@ -314,7 +314,7 @@ tmux.test('a person types the password twice, and sees none of it', async (t) =>
 test('what can not be exported is refused, by its name and with the way out', async (t) => {
   const { dir, out, run } = setting(t);
   const crt = join(dir, 'users/ops/ops.crt');
-  const complaints: readonly (readonly [code: number, args: readonly string[], said: RegExp])[] = [
+  const findings: readonly (readonly [code: number, args: readonly string[], said: RegExp])[] = [
     [2, ['ops'], /--format is missing\nhint: one of pem,/],
     [2, ['ops', '--format', 'pkcs21'], /unknown --format "pkcs21"\nhint: did you mean pkcs12\?/],
     [2, ['m1', '--format', 'pem'], /the member m1 has two certificates\nhint: use m1\/server or m1\/peer/],
@@ -335,7 +335,7 @@ test('what can not be exported is refused, by its name and with the way out', as
     [1, [crt, '--ca', crt, '--format', 'pem'], /was not issued by a CA of/],
   ];
   await Promise.all(
-    complaints.map(async ([expected, args, said]) => {
+    findings.map(async ([expected, args, said]) => {
       const { code, stdout, stderr } = await run('export', ...args, ...(args.includes('--out') ? [] : ['--out', out]));
       t.deepEqual([code, stdout], [expected, ''], stderr);
       t.regex(stderr, said);

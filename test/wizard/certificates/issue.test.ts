@@ -133,7 +133,7 @@ test('a profile of the plan gives what it says, and one without a common name ha
 });
 
 /** Command lines behind `cert issue`, and all that is said about them. */
-const complaints: readonly (readonly [args: readonly string[], said: RegExp])[] = [
+const findings: readonly (readonly [args: readonly string[], said: RegExp])[] = [
   [
     ['clint', 'Root', '--key-type', 'rsa', '--days', 'x'],
     /^error: unknown profile "clint"; unknown --key-type "rsa"; --days x: .* from 1 to 3650\nhint: did you mean client\?; one of ecdsa-p256/,
@@ -159,7 +159,7 @@ test('a command line with mistakes is wrong usage, with all of them, and nothing
   const { dir, issue } = await setting(t);
   const files = filesBelow(dir);
   await Promise.all(
-    complaints.map(async ([args, said]) => {
+    findings.map(async ([args, said]) => {
       const { code, stdout, stderr } = await issue(...args);
       t.deepEqual([code, stdout], [2, ''], stderr);
       t.regex(stderr, said);

@@ -38,8 +38,8 @@ test('a host says what it is like, and the difference of clocks is only what the
 
 const unfit = test.macro<[string, Facts, RegExp, Partial<Plan['cluster']>?]>({
   exec(t, _title, found, said, cluster = {}) {
-    const objections = hostFindings({ ...plan, cluster: { ...plan.cluster, ...cluster } }, member, found, program);
-    t.regex(objections.map(({ what }) => what).join('\n'), said);
+    const findings = hostFindings({ ...plan, cluster: { ...plan.cluster, ...cluster } }, member, found, program);
+    t.regex(findings.map(({ what }) => what).join('\n'), said);
   },
   title: (_, title) => `a member is not brought to a host ${title}`,
 });
@@ -66,8 +66,8 @@ const upgrade = test.macro<[string, string, RegExp]>({
       `data member\nsetting ETCD_NAME=m1\nsetting ETCD_INITIAL_CLUSTER_TOKEN=demo\netcd ${present}\n`,
     );
     const withEtcd: Plan = { ...plan, cluster: { ...plan.cluster, engine: 'etcd' } };
-    const objections = hostFindings(withEtcd, member, found, { ...program, version: next });
-    t.regex(objections.map(({ what, hint }) => `${what}; ${hint}`).join('\n'), said);
+    const findings = hostFindings(withEtcd, member, found, { ...program, version: next });
+    t.regex(findings.map(({ what, hint }) => `${what}; ${hint}`).join('\n'), said);
   },
   title: (_, present, next) => `etcd ${present} on a host and ${next} to bring`,
 });
@@ -85,8 +85,8 @@ for (const [title, lines, said] of [
   test(`an etcd with ${title} is not taken over`, (t) => {
     const found = facts(`foreign /srv/etcd\netcd 3.6.0\n${lines}`);
     const withEtcd: Plan = { ...plan, cluster: { ...plan.cluster, engine: 'etcd' } };
-    const objections = hostFindings(withEtcd, member, found, { ...program, version: '3.6.0' }, true);
-    t.regex(objections.map(({ what }) => what).join('\n'), said);
+    const findings = hostFindings(withEtcd, member, found, { ...program, version: '3.6.0' }, true);
+    t.regex(findings.map(({ what }) => what).join('\n'), said);
   });
 }
 test(upgrade, '3.5.32', '3.6.0', /^$/);

@@ -10,7 +10,7 @@ import { plannedCluster } from '../run/cluster.js';
 const ecdsa = 'TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256';
 const rsa = 'TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256';
 
-const complaintsOf = (suites: readonly string[], keyType: string, ofMember?: string): readonly string[] => {
+const findingsOf = (suites: readonly string[], keyType: string, ofMember?: string): readonly string[] => {
   const members = [{ name: 'm1', host: '127.0.0.1', ...(ofMember === undefined ? {} : { keyType: ofMember }) }];
   const plan = { version: 1, cluster: { name: 'demo', cipherSuites: suites }, members, pki: { keyType } };
   try {
@@ -25,21 +25,18 @@ for (const keyType of keyTypes) {
   test(`a key of type ${keyType} goes with suites of its kind, and with no others`, (t) => {
     const [own, other] = keyType.startsWith('rsa') ? [rsa, ecdsa] : [ecdsa, rsa];
     const what = `none of the cipher suites works with a key of type ${keyType}`;
-    t.deepEqual(complaintsOf([own], keyType), []);
-    t.deepEqual(complaintsOf([rsa, ecdsa], keyType), []);
-    t.deepEqual(complaintsOf([other], keyType), [`pki.keyType: ${what}`]);
-    t.deepEqual(complaintsOf([other], 'rsa-2048', keyType), [`members.0.keyType: ${what}`]);
+    t.deepEqual(findingsOf([own], keyType), []);
+    t.deepEqual(findingsOf([rsa, ecdsa], keyType), []);
+    t.deepEqual(findingsOf([other], keyType), [`pki.keyType: ${what}`]);
+    t.deepEqual(findingsOf([other], 'rsa-2048', keyType), [`members.0.keyType: ${what}`]);
   });
 }
 
 test('suites without the one that HTTP/2 asks for, unknown ones and none are refused', (t) => {
   const [, larger = ''] = cipherSuites;
-  t.regex(
-    complaintsOf([larger], 'ed25519').join(),
-    /^cluster\.cipherSuites: none of the suites uses AES_128_GCM_SHA256/,
-  );
-  t.regex(complaintsOf(['TLS_RSA_WITH_RC4_128_SHA'], 'rsa-2048').join(), /^cluster\.cipherSuites\.0: can't be/);
-  t.regex(complaintsOf([], 'rsa-2048').join(), /^cluster\.cipherSuites: must have at least one/);
+  t.regex(findingsOf([larger], 'ed25519').join(), /^cluster\.cipherSuites: none of the suites uses AES_128_GCM_SHA256/);
+  t.regex(findingsOf(['TLS_RSA_WITH_RC4_128_SHA'], 'rsa-2048').join(), /^cluster\.cipherSuites\.0: can't be/);
+  t.regex(findingsOf([], 'rsa-2048').join(), /^cluster\.cipherSuites: must have at least one/);
 });
 
 for (const engine of ['included', 'etcd'] as const) {

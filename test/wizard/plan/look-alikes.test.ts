@@ -32,9 +32,9 @@ for (const [name, what] of [
   ['ᎠᏢᏢ', /letters of a rare one/],
 ] as const) {
   test(`${name} is refused as a user name, and the message tells the letters apart`, (t) => {
-    const objection = lookFinding(name);
-    t.regex(objection?.what ?? '', what);
-    t.regex(objection?.what ?? '', /U\+/);
+    const finding = lookFinding(name);
+    t.regex(finding?.what ?? '', what);
+    t.regex(finding?.what ?? '', /U\+/);
   });
 }
 

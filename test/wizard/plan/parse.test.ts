@@ -114,7 +114,7 @@ test('a printed plan has the style of the contract', (t) => {
 });
 
 /** A plan, and the complaints about it as `line:column: path: what`. */
-const refusals: readonly (readonly [title: string, text: string, complaints: readonly string[]])[] = [
+const refusals: readonly (readonly [title: string, text: string, findings: readonly string[]])[] = [
   ['an empty file', '', ['1:1: is empty']],
   ['a list', '- 1\n', ['1:1: is not a plan']],
   [
@@ -285,13 +285,13 @@ const refusals: readonly (readonly [title: string, text: string, complaints: rea
   ],
 ];
 
-for (const [title, text, complaints] of refusals) {
+for (const [title, text, findings] of refusals) {
   test(`a plan is refused with the line: ${title}`, (t) => {
     const error = refusal(text);
     t.is(error.code, 'plan-refused');
     t.deepEqual(
       error.findings.map(planFindingText),
-      complaints.map((line) => `quorate.yaml:${line}`),
+      findings.map((line) => `quorate.yaml:${line}`),
     );
   });
 }

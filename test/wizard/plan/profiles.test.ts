@@ -12,7 +12,7 @@ const planWith = (profile: object) => ({
   pki: { profiles: [{ name: 'batch', usages: ['clientAuth'], ...profile }] },
 });
 
-const complaintsOf = (plan: unknown): string[] => {
+const findingsOf = (plan: unknown): string[] => {
   try {
     parsePlan(plan, 'plan');
     return [];
@@ -36,7 +36,7 @@ test('a profile of a plan is what it says, completed by what is usual', (t) => {
 const refused = test.macro<[string, object, RegExp]>({
   title: (_, what) => `a profile ${what} is refused where it stands`,
   exec(t, _, profile, said) {
-    t.regex(complaintsOf(planWith(profile)).join('\n'), said);
+    t.regex(findingsOf(planWith(profile)).join('\n'), said);
   },
 });
 
@@ -66,8 +66,8 @@ test(
 test('a profile twice is refused at the second', (t) => {
   const plan = planWith({});
   const [batch] = plan.pki.profiles;
-  const complaints = complaintsOf({ ...plan, pki: { profiles: [batch, batch] } });
-  t.deepEqual(complaints, ['pki.profiles.1.name: "batch" is already the name of pki.profiles[0]']);
+  const findings = findingsOf({ ...plan, pki: { profiles: [batch, batch] } });
+  t.deepEqual(findings, ['pki.profiles.1.name: "batch" is already the name of pki.profiles[0]']);
 });
 
 test('whatever a plan declares, a profile that is taken signs nothing and lasts no longer than a leaf', (t) => {
@@ -99,7 +99,7 @@ test('whatever a plan declares, a profile that is taken signs nothing and lasts 
   fc.assert(
     fc.property(profile, (declared) => {
       const plan = planWith(declared);
-      if (complaintsOf(plan).length > 0) return true;
+      if (findingsOf(plan).length > 0) return true;
       taken += 1;
       const [own] = parsePlan(plan, 'plan').plan.pki.profiles;
       const choice = findProfile(parsePlan(plan, 'plan').plan, own?.name ?? '')?.choice ?? 'client';

@@ -75,16 +75,16 @@ async function create(run: RunContext, artifact: AuthorityArtifact): Promise<Aut
   const { path, commonName, keyType, days, root, permitted, key } = artifact;
   const folder = join(run.dir, path);
   const common = { folder, commonName, keyType, permitted };
-  const createWith = async (place: KeyPlace): Promise<Authority> => {
-    if (root !== 'elsewhere') return createAuthority({ ...common, ...place, days, root, now: run.now() });
-    await requestAuthority({ ...common, ...place });
+  const createWith = async (keyStorage: KeyStorage): Promise<Authority> => {
+    if (root !== 'elsewhere') return createAuthority({ ...common, ...keyStorage, days, root, now: run.now() });
+    await requestAuthority({ ...common, ...keyStorage });
     throw authorityWaiting(folder);
   };
   if (key === undefined) return createWith({ passphrase: await run.passphrases.forNew() });
   return run.passphrases.open((pin) => createWith({ token: { uri: key, pin } }));
 }
 
-type KeyPlace =
+type KeyStorage =
   | { readonly passphrase: string | undefined }
   | { readonly token: { readonly uri: string; readonly pin: string | undefined } };
 

@@ -3,7 +3,7 @@ import {
   type ExistingKeyPair,
   isTaken,
   type KeyType,
-  mismatches,
+  keyPairFindings,
   observeCertified,
   observeKeyPair,
   parseCertificateRequest,
@@ -62,10 +62,10 @@ export function certificateChange(
   if (authority.state !== 'whole') return { action: 'replace', because: 'the CA is new' };
   // A revoked certificate is not replaced automatically, only by cert renew with its name.
   if (revokedSerials.has(found.serial)) return undefined;
-  const [wrong, ...more] = mismatches(existing, request, authority, now);
+  const [wrong, ...more] = keyPairFindings(existing, request, authority, now);
   if (wrong !== undefined) {
     const because = [wrong, ...more].map(({ reason }) => reason).join(', ');
-    return { action: wrong.about === 'validity' ? 'renew' : 'replace', because };
+    return { action: wrong.field === 'validity' ? 'renew' : 'replace', because };
   }
   if (now < renewalTime(found)) return undefined;
   return { action: 'renew', because: `expires ${found.notAfter.toISOString()}` };

@@ -90,22 +90,22 @@ export function secretFile(
 }
 
 /** Where kubeadm expects the certificates, relative to /etc/kubernetes/pki. */
-const kubeadmPlaces = {
+const kubeadmPaths = {
   server: 'etcd/server',
   peer: 'etcd/peer',
   'healthcheck-client': 'etcd/healthcheck-client',
   'apiserver-etcd-client': 'apiserver-etcd-client',
 } as const;
-export type KubeadmUse = keyof typeof kubeadmPlaces;
+export type KubeadmUse = keyof typeof kubeadmPaths;
 
 /** @throws WizardError `key-elsewhere` */
 export function kubeadmFiles(bundles: Readonly<Record<KubeadmUse, Bundle>>): ExportedFile[] {
-  const uses = Object.keys(kubeadmPlaces) as KubeadmUse[];
+  const uses = Object.keys(kubeadmPaths) as KubeadmUse[];
   return [
     { name: 'etcd/ca.crt', content: pemOf(bundles.server.trusted), secret: false },
     ...uses.flatMap((use) => [
-      { name: `${kubeadmPlaces[use]}.key`, content: withKey(bundles[use], 'kubeadm').keyPem, secret: true },
-      { name: `${kubeadmPlaces[use]}.crt`, content: fullchain(bundles[use]), secret: false },
+      { name: `${kubeadmPaths[use]}.key`, content: withKey(bundles[use], 'kubeadm').keyPem, secret: true },
+      { name: `${kubeadmPaths[use]}.crt`, content: fullchain(bundles[use]), secret: false },
     ]),
   ];
 }

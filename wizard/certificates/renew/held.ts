@@ -35,7 +35,7 @@ export interface Listed {
 export interface Held extends Listed {
   readonly certificate: Certificate | undefined;
   readonly key: ExistingKeyPair['key'];
-  readonly standing: Standing;
+  readonly standing: RenewalState;
   readonly revocation: RevocationEntry | undefined;
 }
 
@@ -63,22 +63,22 @@ export async function readCertificates(listed: readonly Listed[], dir: string, n
     dir,
   );
   const authority = await authorityState(join(dir, pkiFolder));
-  return found.map(({ name, artifact, certificate, key }, place) => {
-    const revocation = revocations[place];
+  return found.map(({ name, artifact, certificate, key }, position) => {
+    const revocation = revocations[position];
     const standing =
-      revocation === undefined ? standingWith({ artifact, certificate, key }, authority, now) : 'revoked';
+      revocation === undefined ? renewalStateWith({ artifact, certificate, key }, authority, now) : 'revoked';
     return { name, artifact, certificate, key, standing, revocation };
   });
 }
 
-function standingWith(
+function renewalStateWith(
   { artifact, certificate, key }: Pick<Held, 'artifact' | 'certificate' | 'key'>,
   authority: AuthorityState,
   now: Date,
-): Standing {
+): RenewalState {
   if (key === 'differs') return 'key-differs';
   if (key === 'absent' && artifact.kind === 'key-pair') return 'missing';
-  const standing = standingOf(certificate, now);
+  const standing = renewalStateOf(certificate, now);
   // When the CA is replaced, only certificates of the plan are replaced with it.
   const isLeftBehind =
     artifact.path.startsWith(issuedFolder('')) &&
@@ -110,9 +110,9 @@ function observed(artifact: KeyPairArtifact | CertificateArtifact, dir: string):
 }
 
 /** Whether a certificate has to be renewed, and why. */
-export type Standing = 'current' | 'due' | 'expired' | 'not-yet-valid' | 'missing' | 'revoked' | 'key-differs';
+export type RenewalState = 'current' | 'due' | 'expired' | 'not-yet-valid' | 'missing' | 'revoked' | 'key-differs';
 
-function standingOf(certificate: Certificate | undefined, now: Date): Standing {
+function renewalStateOf(certificate: Certificate | undefined, now: Date): RenewalState {
   if (certificate === undefined) return 'missing';
   if (now >= certificate.notAfter) return 'expired';
   if (now < certificate.notBefore) return 'not-yet-valid';

@@ -80,17 +80,17 @@ function chainOf(socket: TLSSocket): X509Certificate[] {
 }
 
 /** The result of a request to /health. With TLS 1.3 a server rejects client certificates only after the handshake. */
-export interface Answer {
+export interface HealthResponse {
   /** The server's clock, if it sends a date, and ours at that time, in milliseconds since 1970. */
   readonly clock?: { readonly theirs: number; readonly ours: number };
   readonly error: NodeJS.ErrnoException | undefined;
 }
 
 /** Requests /health. */
-export const ask = (attempt: Attempt): Promise<Answer> =>
+export const ask = (attempt: Attempt): Promise<HealthResponse> =>
   within(timeoutMs, attempt.signal, (late) => askUntil(attempt, late));
 
-function askUntil(attempt: Attempt, signal: AbortSignal): Promise<Answer> {
+function askUntil(attempt: Attempt, signal: AbortSignal): Promise<HealthResponse> {
   return new Promise((resolve) => {
     const asked = request({ ...optionsOf(attempt), path: '/health', agent: false, signal }, ({ headers }) => {
       const theirs = Date.parse(headers.date ?? '');

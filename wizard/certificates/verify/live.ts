@@ -10,7 +10,7 @@ import {
   type Register,
   servedFindings,
 } from '#pki';
-import { type Answer, ask, type Credentials, type Endpoint, type Handshake, shake } from './handshake.js';
+import { ask, type Credentials, type Endpoint, type Handshake, type HealthResponse, shake } from './handshake.js';
 
 // Checks the TLS server at an endpoint: its certificates, TLS versions and client authentication.
 
@@ -141,7 +141,11 @@ function versionFindings(path: string, spoken: readonly string[]): Finding[] {
   return findings;
 }
 
-function authenticationFindings(path: string, anonymous: Answer, signedIn: Answer | undefined): Finding[] {
+function authenticationFindings(
+  path: string,
+  anonymous: HealthResponse,
+  signedIn: HealthResponse | undefined,
+): Finding[] {
   const findings: Finding[] = [];
   if (anonymous.error === undefined) {
     const hint = 'start it with --client-cert-auth and --trusted-ca-file (peers: --peer-client-cert-auth)';
@@ -166,7 +170,7 @@ const clockWarnMs = 60_000;
 /** New certificates are valid from five minutes before the time of issue. */
 const clockErrorMs = 300_000;
 
-function clockFindings(path: string, { clock }: Answer): Finding[] {
+function clockFindings(path: string, { clock }: HealthResponse): Finding[] {
   if (clock === undefined) return [];
   const difference = clock.theirs - clock.ours;
   if (Math.abs(difference) < clockWarnMs) return [];

@@ -5,7 +5,7 @@ import { defaultPlan, type Plan } from '../../plan/plan.js';
 import { probePort } from '../../run/ports.js';
 import { chosenPasswords, planFromAnswers } from '../questions/answers.js';
 import { chooseOne, prompter } from '../questions/ask.js';
-import { Interview, type Place } from '../questions/interview.js';
+import { Interview, type InterviewState } from '../questions/interview.js';
 import { observeMachine } from '../questions/observation.js';
 import type { Answer, Question } from '../questions/question.js';
 import { sayFinding } from '../report.js';
@@ -15,7 +15,7 @@ import type { Context } from './command.js';
 
 // Where the wizard's answers come from: a file, a person, or the defaults.
 
-export interface Answered {
+export interface AnsweredPlan {
   readonly plan: Plan;
   /** Typed passwords, by user. */
   readonly passwords: ReadonlyMap<string, string>;
@@ -23,7 +23,7 @@ export interface Answered {
 
 export interface AnswerSource {
   /** All answers; asks for those that are missing. @throws WizardError `cancelled` */
-  answer(): Promise<Answered>;
+  answer(): Promise<AnsweredPlan>;
   /** Asks which answer to change; false when none is, or can be. @throws WizardError `cancelled` */
   reconsider(): Promise<boolean>;
 }
@@ -51,16 +51,16 @@ async function readAnswers(file: string): Promise<ReadPlan> {
 
 /** Asks a person, who may change any answer later. */
 function asked(interview: Interview): AnswerSource {
-  let place: Pick<Place, 'answered' | 'answers'> = { answered: [], answers: {} };
+  let state: Pick<InterviewState, 'answered' | 'answers'> = { answered: [], answers: {} };
   return {
     async answer() {
-      place = await interview.finish();
-      return { plan: planFromAnswers(place.answers).plan, passwords: chosenPasswords(place.answers) };
+      state = await interview.finish();
+      return { plan: planFromAnswers(state.answers).plan, passwords: chosenPasswords(state.answers) };
     },
     async reconsider() {
-      const choices = place.answered.map((question) => ({
+      const choices = state.answered.map((question) => ({
         value: question.id,
-        label: `${question.message}${question.message.endsWith('?') ? '' : ':'} ${shown(question, place.answers[question.id])}`,
+        label: `${question.message}${question.message.endsWith('?') ? '' : ':'} ${shown(question, state.answers[question.id])}`,
         description: 'questions that depend on it may be asked again',
       }));
       const quit = { value: '', label: 'none, quit', description: 'nothing is written' };
@@ -88,7 +88,7 @@ const howToAnswer = ({ plain }: Terminal): string =>
   `Enter accepts the default, ${plain ? '<' : 'Esc'} goes back, Ctrl-C quits. Nothing is written before you confirm.`;
 
 /** Answers that nobody can change any more. */
-export const settled = (answered: Answered): AnswerSource => ({
+export const settled = (answered: AnsweredPlan): AnswerSource => ({
   answer: async () => answered,
   reconsider: async () => false,
 });

@@ -119,8 +119,8 @@ const diffLinesMax = 40;
 
 function showSteps(terminal: Terminal, steps: readonly Step[]): void {
   const lines = stepLines(steps);
-  for (const [place, { diff = [] }] of steps.entries()) {
-    terminal.result(lines[place] ?? '');
+  for (const [position, { diff = [] }] of steps.entries()) {
+    terminal.result(lines[position] ?? '');
     for (const line of diff.slice(0, diffLinesMax))
       terminal.result(`         ${terminal.paint(diffColors[line[0] ?? ''] ?? 'reset', line)}`);
     if (diff.length > diffLinesMax) terminal.result(`         … ${diff.length - diffLinesMax} more lines`);

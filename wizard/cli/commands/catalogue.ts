@@ -1,7 +1,7 @@
 import { version } from '../../version.js';
 import { accessCommands } from './access/catalogue.js';
 import { certCommands } from './cert/catalogue.js';
-import { type Catalogue, type Command, connectionOptions, jsonOption, yesOption } from './command.js';
+import { type Catalogue, type CliCommand, connectionOptions, jsonOption, yesOption } from './command.js';
 import { kvCommands } from './kv/catalogue.js';
 import { memberCommands } from './member/catalogue.js';
 import { portalCommands } from './portal/catalogue.js';
@@ -210,7 +210,10 @@ const catalogue: Catalogue = {
   },
 };
 
-export const commands: readonly Command[] = Object.entries(catalogue).map(([name, command]) => ({ name, ...command }));
+export const commands: readonly CliCommand[] = Object.entries(catalogue).map(([name, command]) => ({
+  name,
+  ...command,
+}));
 
 /** What commands of two words have in common, by the first. */
 export const groups: Readonly<Record<string, string>> = {

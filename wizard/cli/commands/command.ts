@@ -74,7 +74,7 @@ interface PassedCommand extends Described {
   load(): Promise<(args: readonly string[]) => Promise<ExitCode>>;
 }
 
-export type Command = ParsedCommand | PassedCommand;
+export type CliCommand = ParsedCommand | PassedCommand;
 
 /** Commands by their names. */
 export type Catalogue = Readonly<Record<string, Omit<ParsedCommand, 'name'> | Omit<PassedCommand, 'name'>>>;

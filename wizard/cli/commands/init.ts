@@ -15,7 +15,7 @@ import { Passphrases } from '../passphrases.js';
 import { confirm } from '../questions/ask.js';
 import { summaryOf } from '../questions/summary.js';
 import { wrapQuestion } from '../wrap.js';
-import { type Answered, type AnswerSource, answersFrom, settled } from './answers-source.js';
+import { type AnsweredPlan, type AnswerSource, answersFrom, settled } from './answers-source.js';
 import { makeMatch, makesAuthority, stepLines, stepSummary } from './apply.js';
 import { type Context, type Given, textOf } from './command.js';
 import { linesToTry, sayUpkeep } from './next-lines.js';
@@ -53,7 +53,7 @@ async function sourceOf({ context, ask, answersFile, existing }: Session): Promi
  * use by its own members.
  * @throws WizardError `port-in-use`
  */
-async function onFreePorts({ context, answersFile, existing }: Session, chosen: Answered): Promise<Answered> {
+async function onFreePorts({ context, answersFile, existing }: Session, chosen: AnsweredPlan): Promise<AnsweredPlan> {
   const { plan } = chosen;
   if (plan.cluster.run !== 'local' || existing !== undefined) return chosen;
   const { probePort, withFreePorts } = await import('../../run/ports.js');
@@ -78,7 +78,7 @@ async function currentPlan({ context, existing }: Session, chosen: Plan): Promis
 }
 
 /** Writes quorate.yaml and everything that follows from it. @returns the plan */
-async function make(session: Session, { plan, passwords }: Answered): Promise<Plan> {
+async function make(session: Session, { plan, passwords }: AnsweredPlan): Promise<Plan> {
   const { terminal, dir, signal, now } = session.context;
   if (session.existing === undefined) warnOfNode(terminal, now());
   const made = await aloneIn(dir, { command: 'init', signal }, async () => {
@@ -117,7 +117,7 @@ function confirmed({ context, existing }: Session, { cluster }: Plan): Promise<b
  * Shows what will be made and asks for confirmation; after a no, any answer can be changed.
  * @throws WizardError `cancelled` · `port-in-use`
  */
-async function agreed(session: Session, source: AnswerSource): Promise<Answered> {
+async function agreed(session: Session, source: AnswerSource): Promise<AnsweredPlan> {
   const { context, ask, existing } = session;
   const { terminal, dir, now } = context;
   for (;;) {

@@ -1,8 +1,8 @@
 import { dirname } from 'node:path';
 import { privateMode } from '#pki';
 import { shellArgument } from '#templates';
-import { accessOf } from '../../access/access.js';
 import { accessMatrix } from '../../access/matrix.js';
+import { accessOf } from '../../access/users-and-roles.js';
 import { isLeftBehind } from '../../dir/member-records.js';
 import { lateTasks } from '../../dir/upkeep-record.js';
 import { type ExitCode, exitCodes } from '../../errors.js';

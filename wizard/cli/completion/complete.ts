@@ -15,7 +15,7 @@ export interface Candidate {
 export type Completion = readonly Candidate[] | 'files' | 'folders';
 
 /** Where in a command line the next word stands. */
-interface Place {
+interface Cursor {
   /** `cert`, `cert list`; empty before the first word. */
   readonly path: string;
   readonly command: ParsedCommand | undefined;
@@ -25,21 +25,21 @@ interface Place {
   readonly option: string | undefined;
 }
 
-const start: Place = { path: '', command: undefined, operands: 0, option: undefined };
+const start: Cursor = { path: '', command: undefined, operands: 0, option: undefined };
 
-const optionsAt = ({ command }: Place): Texts => ({ ...command?.options, ...globalOptions });
+const optionsAt = ({ command }: Cursor): Texts => ({ ...command?.options, ...globalOptions });
 
-function after(place: Place, word: string): Place {
-  const { path, option, operands } = place;
+function after(cursor: Cursor, word: string): Cursor {
+  const { path, option, operands } = cursor;
   if (word.startsWith('-')) {
-    const named = Object.keys(optionsAt(place)).find((flags) => flags.split(/[ ,]+/).includes(word));
-    return { ...place, option: named?.includes('<') ? named : undefined };
+    const named = Object.keys(optionsAt(cursor)).find((flags) => flags.split(/[ ,]+/).includes(word));
+    return { ...cursor, option: named?.includes('<') ? named : undefined };
   }
-  if (option !== undefined) return { ...place, option: option.includes('...') ? option : undefined };
+  if (option !== undefined) return { ...cursor, option: option.includes('...') ? option : undefined };
   const longer = path === '' ? word : `${path} ${word}`;
   const command = commands.find(({ name }) => name === longer);
   if (command !== undefined && command.kind !== 'passed') return { ...start, path: longer, command };
-  return longer in groups ? { ...start, path: longer } : { ...place, operands: operands + 1 };
+  return longer in groups ? { ...start, path: longer } : { ...cursor, operands: operands + 1 };
 }
 
 /**
@@ -53,15 +53,15 @@ export function complete(
 ): Completion {
   const typed = words.at(-1) ?? '';
   // bash gives `--dir=x` in three words.
-  const place = words
+  const cursor = words
     .slice(0, -1)
     .filter((word) => word !== '=')
     .reduce(after, start);
-  const { command, option, operands } = place;
+  const { command, option, operands } = cursor;
   const matching = (candidates: readonly Candidate[]) => candidates.filter(({ value }) => value.startsWith(typed));
-  if (typed.startsWith('-')) return matching(Object.entries(optionsAt(place)).map(candidateOf));
+  if (typed.startsWith('-')) return matching(Object.entries(optionsAt(cursor)).map(candidateOf));
   const source = option === undefined ? sourceOfArgument(command, operands) : sourceOfOption(option);
-  if (option === undefined && command === undefined) return matching(nextWords(place));
+  if (option === undefined && command === undefined) return matching(nextWords(cursor));
   if (source === 'files' || source === 'folders') return source;
   return matching(valuesOf(source, namesOf).map((value) => ({ value, description: '' })));
 }
@@ -78,7 +78,7 @@ function valuesOf(source: Source, namesOf: (source: 'users' | 'members') => read
 }
 
 /** Commands and groups, or the commands of a group. */
-function nextWords({ path }: Place): readonly Candidate[] {
+function nextWords({ path }: Cursor): readonly Candidate[] {
   const begin = path === '' ? '' : `${path} `;
   const below = commands.filter(({ name }) => name.startsWith(begin));
   const words = new Map(

@@ -83,7 +83,7 @@ export function chosenPasswords(answers: Answers): ReadonlyMap<string, string> {
 }
 
 /** Why the plan's rules refuse the answers, if they do. */
-export const answerObjection = (answers: Answers): Finding | undefined =>
+export const answerFinding = (answers: Answers): Finding | undefined =>
   refusalOf(() => {
     planFromAnswers(answers);
   });
@@ -95,8 +95,8 @@ export function refusalOf(parse: () => void): Finding | undefined {
     return undefined;
   } catch (error) {
     if (!(error instanceof WizardError)) throw error;
-    const complaint = error.findings.find(({ severity }) => severity === 'error');
-    const hint = complaint === undefined ? error.hint : complaint.hint;
-    return { what: complaint?.what ?? error.message, ...(hint === undefined ? {} : { hint }) };
+    const finding = error.findings.find(({ severity }) => severity === 'error');
+    const hint = finding === undefined ? error.hint : finding.hint;
+    return { what: finding?.what ?? error.message, ...(hint === undefined ? {} : { hint }) };
   }
 }

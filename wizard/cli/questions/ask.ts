@@ -2,20 +2,20 @@ import type { select } from '@inquirer/prompts';
 import { WizardError } from '../../errors.js';
 import type { Finding } from '../../finding.js';
 import { questionColumns, wrapQuestion } from '../wrap.js';
-import { askPlainly, InputEnded, isPlain, objectionText } from './plain.js';
+import { askPlainly, findingText, InputEnded, isPlain } from './plain.js';
 import { type Answer, back, type ChoiceQuestion, hasNumericLabels, type Prompter, type Question } from './question.js';
 
 // The only file that knows inquirer, which is loaded once a person is asked. Prompts go to stderr: stdout is for results.
 
 type Context = NonNullable<Parameters<typeof select>[1]>;
-type Judged = Question & { objection(value: string): Promise<Finding | undefined> };
+type Judged = Question & { check(value: string): Promise<Finding | undefined> };
 
 /** `> `, before what is said to a wrong answer. */
 const margin = 2;
 
 const validator = (question: Judged) => async (value: string) => {
-  const objection = await question.objection(question.kind === 'secret' ? value : value.trim());
-  return objection === undefined ? true : wrapQuestion(objectionText(objection), margin);
+  const finding = await question.check(question.kind === 'secret' ? value : value.trim());
+  return finding === undefined ? true : wrapQuestion(findingText(finding), margin);
 };
 
 /** Whether a text fits behind the last line of a message. */
@@ -130,8 +130,8 @@ export async function confirmChange(message: string): Promise<boolean> {
 
 /** Asks twice for what is not shown; empty when Enter is all that is typed. @throws WizardError `cancelled` */
 export async function askSecret(message: string, object: (value: string) => Finding | undefined): Promise<string> {
-  const ask = (text: string, objection: (value: string) => Finding | undefined): Promise<Answer | typeof back> =>
-    askOne({ kind: 'secret', id: 'secret', message: text, default: '', objection: async (value) => objection(value) });
+  const ask = (text: string, check: (value: string) => Finding | undefined): Promise<Answer | typeof back> =>
+    askOne({ kind: 'secret', id: 'secret', message: text, default: '', check: async (value) => check(value) });
   const first = String(await ask(message, (value) => (value === '' ? undefined : object(value))));
   if (first === '') return first;
   await ask('The same again', (value) => (value === first ? undefined : { what: 'that is not the same' }));
@@ -140,4 +140,4 @@ export async function askSecret(message: string, object: (value: string) => Find
 
 /** Asks once for what is not shown. @throws WizardError `cancelled` */
 export const askKnownSecret = async (message: string): Promise<string> =>
-  String(await askOne({ kind: 'secret', id: 'secret', message, default: '', objection: async () => undefined }));
+  String(await askOne({ kind: 'secret', id: 'secret', message, default: '', check: async () => undefined }));

@@ -3,7 +3,7 @@ import { passwordFinding } from '../../passwords.js';
 import { defaultPlan, root } from '../../plan/plan.js';
 import { freePorts, portFinding } from '../../run/ports.js';
 import { quoted } from '../../shown.js';
-import { answeredUsers, answerObjection, memberCount, noUser, rootExists } from './answers.js';
+import { answeredUsers, answerFinding, memberCount, noUser, rootExists } from './answers.js';
 import { parseMemberLine, printMemberLine } from './member-line.js';
 import type { Observation, Surroundings } from './observation.js';
 import { type Answers, type ChoiceQuestion, type Question, type TextQuestion, textAnswer } from './question.js';
@@ -58,7 +58,7 @@ const count: TextQuestion = {
   id: 'count',
   message: 'How many members (1, 3, 5 or 7)?',
   default: '3',
-  objection: async (value) => {
+  check: async (value) => {
     if (memberCounts.includes(value)) return undefined;
     const hint = '3 members tolerate one failure, 5 two, 7 three';
     return { what: `${quoted(value)} is not 1, 3, 5 or 7`, hint };
@@ -71,7 +71,7 @@ function textQuestion(answers: Answers, id: string, message: string, proposal: s
     id,
     message,
     default: proposal,
-    objection: async (value) => answerObjection({ ...answers, [id]: value }),
+    check: async (value) => answerFinding({ ...answers, [id]: value }),
   };
 }
 
@@ -94,9 +94,9 @@ async function memberQuestion(
   const ports = local ? await freePorts(index, host, taken, probe) : { clientPort: 2379, peerPort: 2380 };
   const message = `Member ${index + 1} of ${memberCount(answers)}: name and address`;
   const question = textQuestion(answers, id, message, printMemberLine({ name, host, ...ports }));
-  const objection = async (value: string): Promise<Finding | undefined> =>
-    (await question.objection(value)) ?? (local ? portFinding(parseMemberLine(value), probe) : undefined);
-  return { ...question, objection };
+  const check = async (value: string): Promise<Finding | undefined> =>
+    (await question.check(value)) ?? (local ? portFinding(parseMemberLine(value), probe) : undefined);
+  return { ...question, check };
 }
 
 function userName(answers: Answers, index: number): Question {
@@ -106,9 +106,9 @@ function userName(answers: Answers, index: number): Question {
   const question = textQuestion(answers, id, message, first ? 'app' : noUser);
   return {
     ...question,
-    objection: async (value) => {
+    check: async (value) => {
       if (value === root) return rootExists;
-      return value === noUser ? undefined : question.objection(value);
+      return value === noUser ? undefined : question.check(value);
     },
   };
 }
@@ -138,7 +138,7 @@ function userQuestions(answers: Answers, name: string, index: number): Question[
     id: `user${index}Secret`,
     message: `Password of ${name} (Enter generates one)`,
     default: '',
-    objection: async (value) => (value === '' ? undefined : passwordFinding(value)),
+    check: async (value) => (value === '' ? undefined : passwordFinding(value)),
   };
   return [
     userAccess(name, index),

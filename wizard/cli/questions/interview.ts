@@ -3,7 +3,7 @@ import type { Surroundings } from './observation.js';
 import { type Answer, type Answers, back, type Prompter, proposing, type Question } from './question.js';
 
 /** How far the questions have come. */
-export interface Place {
+export interface InterviewState {
   /** Those that are answered, assumed answers included, in the order of the questions. */
   readonly answered: readonly Question[];
   /** Theirs, and no others. */
@@ -27,13 +27,13 @@ export class Interview {
   }
 
   /** Asks until all is answered. @throws WizardError `cancelled` */
-  async finish(): Promise<Place> {
+  async finish(): Promise<InterviewState> {
     for (;;) {
-      const place = await walk(this.#known, this.#surroundings, this.#reopened);
-      if (place.open === undefined) return place;
-      const last = place.answered.findLast(({ id }) => this.#known[id] !== undefined);
-      const answer = await this.#prompter.ask(proposing(place.open, this.#said[place.open.id]), last !== undefined);
-      if (answer !== back) this.#learn(place.open.id, answer);
+      const state = await walk(this.#known, this.#surroundings, this.#reopened);
+      if (state.open === undefined) return state;
+      const last = state.answered.findLast(({ id }) => this.#known[id] !== undefined);
+      const answer = await this.#prompter.ask(proposing(state.open, this.#said[state.open.id]), last !== undefined);
+      if (answer !== back) this.#learn(state.open.id, answer);
       else if (last !== undefined) this.reopen(last.id);
     }
   }
@@ -55,7 +55,7 @@ async function fits(question: Question, answer: Answer): Promise<boolean> {
   if (question.kind === 'yes-no') return typeof answer === 'boolean';
   if (typeof answer !== 'string') return false;
   if (question.kind === 'choice') return question.choices.some(({ value }) => value === answer);
-  return (await question.objection(answer)) === undefined;
+  return (await question.check(answer)) === undefined;
 }
 
 /**
@@ -64,7 +64,11 @@ async function fits(question: Question, answer: Answer): Promise<boolean> {
  *
  * @param reopened ids of questions to ask although their answer could be assumed
  */
-async function walk(known: Answers, surroundings: Surroundings, reopened: ReadonlySet<string>): Promise<Place> {
+async function walk(
+  known: Answers,
+  surroundings: Surroundings,
+  reopened: ReadonlySet<string>,
+): Promise<InterviewState> {
   const answered: Question[] = [];
   let answers: Answers = {};
   for (;;) {

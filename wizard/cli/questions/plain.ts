@@ -12,7 +12,7 @@ export class InputEnded extends Error {}
 
 export const isPlain = (): boolean => (process.env[plainVariable] ?? '') !== '';
 
-export const objectionText = ({ what, hint }: Finding): string => (hint === undefined ? what : `${what}; ${hint}`);
+export const findingText = ({ what, hint }: Finding): string => (hint === undefined ? what : `${what}; ${hint}`);
 
 /** What is typed to go back. */
 const backWord = '<';
@@ -25,7 +25,7 @@ export async function askPlainly(question: Question, mayGoBack: boolean): Promis
     if (mayGoBack && typed === backWord) return back;
     const read = await understand(question, typed);
     if ('answer' in read) return read.answer;
-    say(objectionText(read.objection));
+    say(findingText(read.finding));
   }
 }
 
@@ -48,7 +48,7 @@ function proposal(question: Question): string {
     : `a number, Enter: ${preset + 1}`;
 }
 
-type Read = { readonly answer: Answer } | { readonly objection: Finding };
+type Read = { readonly answer: Answer } | { readonly finding: Finding };
 
 async function understand(question: Question, typed: string): Promise<Read> {
   switch (question.kind) {
@@ -57,13 +57,13 @@ async function understand(question: Question, typed: string): Promise<Read> {
     case 'yes-no': {
       if (typed === '') return { answer: question.default };
       if (/^(y|yes|n|no)$/i.test(typed)) return { answer: /^y/i.test(typed) };
-      return { objection: { what: `${quoted(typed)} is neither yes nor no` } };
+      return { finding: { what: `${quoted(typed)} is neither yes nor no` } };
     }
     case 'text':
     case 'secret': {
       const answer = typed === '' ? question.default : typed;
-      const objection = await question.objection(answer);
-      return objection === undefined ? { answer } : { objection };
+      const finding = await question.check(answer);
+      return finding === undefined ? { answer } : { finding };
     }
   }
 }
@@ -78,7 +78,7 @@ function chosen(question: ChoiceQuestion, typed: string): Read {
   const wanted = numbered
     ? `a number from 1 to ${choices.length}`
     : `one of ${choices.map(({ label }) => label).join(', ')}`;
-  return { objection: { what: `${quoted(typed)} is not ${wanted}` } };
+  return { finding: { what: `${quoted(typed)} is not ${wanted}` } };
 }
 
 /** @throws InputEnded */

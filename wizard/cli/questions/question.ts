@@ -16,7 +16,7 @@ interface Asked {
 export interface TextQuestion extends Asked {
   readonly kind: 'text';
   readonly default: string;
-  objection(value: string): Promise<Finding | undefined>;
+  check(value: string): Promise<Finding | undefined>;
 }
 
 export interface ChoiceQuestion extends Asked {
@@ -34,7 +34,7 @@ interface YesNoQuestion extends Asked {
 interface SecretQuestion extends Asked {
   readonly kind: 'secret';
   readonly default: '';
-  objection(value: string): Promise<Finding | undefined>;
+  check(value: string): Promise<Finding | undefined>;
 }
 
 export type Question = TextQuestion | ChoiceQuestion | YesNoQuestion | SecretQuestion;

@@ -6,7 +6,7 @@ import { printMemberLine } from './member-line.js';
 
 export const engineNames: Readonly<Record<Engine, string>> = { included: 'included store', etcd: 'etcd' };
 
-const places: Readonly<Record<RunMode, string>> = {
+const runModeNames: Readonly<Record<RunMode, string>> = {
   local: 'on this machine',
   systemd: 'with systemd',
   'static-pod': 'as static pods',
@@ -27,7 +27,7 @@ export function summaryOf(plan: Plan): readonly string[] {
   const { users } = access;
   const more = users.length - usersShownMax;
   return [
-    `cluster ${cluster.name}: ${engineNames[cluster.engine]}, ${counted(members.length, 'member')} ${places[cluster.run]}`,
+    `cluster ${cluster.name}: ${engineNames[cluster.engine]}, ${counted(members.length, 'member')} ${runModeNames[cluster.run]}`,
     ...members.map((member) => `  ${printMemberLine(member)}`),
     ...users.slice(0, usersShownMax).map((user) => `  user ${user.name}: ${permissionsOf(plan, user)}`),
     ...(more > 0 ? [`  and ${counted(more, 'more user')}`] : []),

@@ -39,7 +39,7 @@ const text = (
   message: string,
   proposal: string,
   object: (value: string) => Finding | undefined,
-): TextQuestion => ({ kind: 'text', id, message, default: proposal, objection: async (value) => object(value) });
+): TextQuestion => ({ kind: 'text', id, message, default: proposal, check: async (value) => object(value) });
 
 const choice = (
   id: string,
@@ -51,7 +51,7 @@ const choice = (
 });
 
 /** For paths that no file can have. */
-function pathObjection(path: string): Finding | undefined {
+function pathFinding(path: string): Finding | undefined {
   if (path === '') return { what: 'type the path of a file' };
   // Linux's PATH_MAX.
   if (path.length >= 4096) return { what: `a path has fewer than 4096 characters, this one has ${path.length}` };
@@ -59,14 +59,14 @@ function pathObjection(path: string): Finding | undefined {
 }
 
 const present = (path: string): Finding | undefined =>
-  pathObjection(path) ?? (existsSync(path) ? undefined : { what: `${quoted(path)} does not exist` });
+  pathFinding(path) ?? (existsSync(path) ? undefined : { what: `${quoted(path)} does not exist` });
 
 const absent = (path: string): Finding | undefined =>
-  pathObjection(path) ??
+  pathFinding(path) ??
   (existsSync(path) ? { what: `${quoted(path)} already exists`, hint: 'name a new file' } : undefined);
 
 /** Why the plan would be refused with an addition to its text. */
-const objectionTo = (plan: Plan, added: (text: string) => string): Finding | undefined =>
+const findingAfter = (plan: Plan, added: (text: string) => string): Finding | undefined =>
   refusalOf(() => {
     parsePlanText(added(printPlan(plan)), 'the plan');
   });
@@ -83,7 +83,7 @@ const roleQuestion = ({ access }: Plan): Question =>
 function userTasks(plan: Plan): readonly Task[] {
   const users = plan.access.users.filter(({ name }) => name !== root);
   const nameFinding = (name: string): Finding | undefined =>
-    name === root ? rootExists : objectionTo(plan, (text) => withUser(text, { name, roles: [root] }));
+    name === root ? rootExists : findingAfter(plan, (text) => withUser(text, { name, roles: [root] }));
   const adding: Task = {
     id: 'new-user',
     label: 'add a user',
@@ -131,13 +131,13 @@ function memberTasks(plan: Plan): readonly Task[] {
   // etcd's own ports on other hosts.
   const proposal =
     cluster.run === 'local' ? `${name} 127.0.0.1:${localPorts(members.length).clientPort}` : `${name} ${name}`;
-  const lineObjection = (line: string): Finding | undefined =>
-    objectionTo(plan, (text) => withMember(text, { ...parseMemberLine(line), joins: true }));
+  const lineFinding = (line: string): Finding | undefined =>
+    findingAfter(plan, (text) => withMember(text, { ...parseMemberLine(line), joins: true }));
   const adding: Task = {
     id: 'add-member',
     label: 'add a member',
     description: 'joins as a learner, and becomes a voter once it has caught up',
-    questions: [text('member', 'Name and address', proposal, lineObjection)],
+    questions: [text('member', 'Name and address', proposal, lineFinding)],
     confirmation: 'here',
     command: (answers) => ['member', 'add', ...textAnswer(answers, 'member').trim().split(/\s+/)],
   };

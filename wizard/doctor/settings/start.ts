@@ -1,4 +1,4 @@
-import type { Complaint } from '#cluster/server';
+import type { FlagFinding } from '#cluster/server';
 import { type DoctorFinding, error, warning } from '../finding.js';
 import type { Settings, Written } from './read.js';
 
@@ -36,9 +36,9 @@ export async function startFindings({ settings, text, where }: Written): Promise
   const own = environmentIn(text);
   const environment = own ?? environmentOf(settings, text);
   if (environment === undefined) return [];
-  const { complaints, warnings } = await judged(environment);
+  const { findings, warnings } = await judged(environment);
   return [
-    ...complaints.map(({ message, hint = 'correct it' }) => error('settings-refused', where, message, hint)),
+    ...findings.map(({ message, hint = 'correct it' }) => error('settings-refused', where, message, hint)),
     ...warnings
       .filter((line) => own !== undefined && line.startsWith('unrecognized'))
       .map((line) => warning('settings-ignored', where, line, 'correct its name: quorate serve --help has all')),
@@ -50,12 +50,12 @@ export async function startFindings({ settings, text, where }: Written): Promise
 
 async function judged(
   environment: Environment,
-): Promise<{ readonly complaints: readonly Complaint[]; readonly warnings: readonly string[] }> {
+): Promise<{ readonly findings: readonly FlagFinding[]; readonly warnings: readonly string[] }> {
   const { ClusterError, readMemberConfig } = await import('#cluster/server');
   try {
-    return { complaints: [], warnings: readMemberConfig([], environment).warnings };
+    return { findings: [], warnings: readMemberConfig([], environment).warnings };
   } catch (cause) {
-    if (!(cause instanceof ClusterError && Array.isArray(cause.details.complaints))) throw cause;
-    return { complaints: cause.details.complaints, warnings: [] };
+    if (!(cause instanceof ClusterError && Array.isArray(cause.details.findings))) throw cause;
+    return { findings: cause.details.findings, warnings: [] };
   }
 }

@@ -37,8 +37,8 @@ export function nameOf({ claims }: Account, { signIn, nameConstraints }: PortalF
   if (typeof name !== 'string') throw noAccess(`the account has no claim ${user}`);
   // Somebody could enter the address of a colleague, where the provider does not check it.
   if (user === 'email' && claims.email_verified === false) throw noAccess(`${quoted(name)} is not verified`);
-  const objection = userNameRule(name);
-  if (objection !== undefined) throw noAccess(`claim ${user}: ${objection.what}`);
+  const finding = userNameRule(name);
+  if (finding !== undefined) throw noAccess(`claim ${user}: ${finding.what}`);
   if (nameConstraints === true && looksLikeHost(name))
     throw noAccess(`${quoted(name)} looks like a host name, which pki.nameConstraints does not allow`);
   return name;

@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { WizardError } from '../../errors.js';
 import { joinPage } from '../pages.js';
 import type { Portal } from '../portal.js';
-import { type Answer, json, page, type Routes, redirect } from '../route.js';
+import { json, type PortalResponse, page, type Routes, redirect } from '../route.js';
 import { callbackPath } from './account.js';
 import type { SignIn } from './sign-in.js';
 
@@ -27,7 +27,7 @@ function signInOf({ signIn }: Portal): SignIn {
   throw new WizardError('not-invited', "this portal has no sign-in with the company's account", { hint });
 }
 
-const leadTo = ({ address, ticket }: { readonly address: string; readonly ticket: string }): Answer =>
+const leadTo = ({ address, ticket }: { readonly address: string; readonly ticket: string }): PortalResponse =>
   redirect(address, cookieWith(ticket, cookieSeconds));
 
 export const signInRoutes: Routes = {

@@ -1,7 +1,7 @@
 import test, { type ExecutionContext } from 'ava';
 import type { CallContext } from '../../../../cluster/api/context.js';
 import { ReadScheduler } from '../../../../cluster/api/flow/read-scheduler.js';
-import type { UnreadAnswers } from '../../../../cluster/api/flow/unread-answers.js';
+import type { UnreadResponses } from '../../../../cluster/api/flow/unread-responses.js';
 import { heldAnswers, readerOf } from './readers.js';
 
 /** A turn of the loop takes so long: others are at work in it. */
@@ -30,7 +30,7 @@ function takingTurns(t: ExecutionContext) {
   return { clock, turns, busy, read };
 }
 
-const callOf = (reader: UnreadAnswers, over = false): CallContext => ({ unread: reader, over }) as CallContext;
+const callOf = (reader: UnreadResponses, over = false): CallContext => ({ unread: reader, over }) as CallContext;
 
 test('large reads take turns in the event loop, connection by connection, and do not delay small reads', async (t) => {
   const { clock, turns, read } = takingTurns(t);

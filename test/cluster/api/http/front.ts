@@ -3,9 +3,9 @@ import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { parseAddress } from '../../../../cluster/address.js';
 import type { AuditSink } from '../../../../cluster/api/audit.js';
-import type { UnreadLimits } from '../../../../cluster/api/flow/unread-answers.js';
+import type { UnreadLimits } from '../../../../cluster/api/flow/unread-responses.js';
 import { GrpcServer, type GrpcServerOptions } from '../../../../cluster/api/grpc/server.js';
-import { type AccessOptions, openAccess } from '../../../../cluster/api/http/access.js';
+import { type OriginOptions, openAccess } from '../../../../cluster/api/http/origins.js';
 import { Listener } from '../../../../cluster/listener/listener.js';
 import { silentLogger } from '../../../../cluster/logger.js';
 import { TlsMaterial } from '../../../../cluster/tls/material.js';
@@ -17,7 +17,7 @@ export interface TestFront extends TestMember {
 }
 
 export interface FrontOptions {
-  readonly access?: Partial<AccessOptions>;
+  readonly access?: Partial<OriginOptions>;
   readonly gatewayEnabled?: boolean;
   readonly requestBytesMax?: number;
   readonly streamsMax?: number;

@@ -117,7 +117,7 @@ test('a port that is in use stops init before anything is written', async (t) =>
 });
 
 /** Command lines, their exit code, and what is said. */
-const complaints: readonly (readonly [args: readonly string[], code: number, said: RegExp])[] = [
+const findings: readonly (readonly [args: readonly string[], code: number, said: RegExp])[] = [
   [
     ['plan', '--dir', '/nonexistent'],
     1,
@@ -138,7 +138,7 @@ const complaints: readonly (readonly [args: readonly string[], code: number, sai
   [['--dir'], 2, /^error: option '--dir <dir>' argument missing\nhint: /],
 ];
 
-for (const [args, code, said] of complaints) {
+for (const [args, code, said] of findings) {
   test(`quorate ${args.join(' ')} ends with ${code} and says what and what next`, async (t) => {
     const ended = await quorate(args);
     t.is(ended.code, code);

@@ -1,10 +1,10 @@
-import type { Command, ParsedCommand } from '../../../../wizard/cli/commands/command.js';
+import type { CliCommand, ParsedCommand } from '../../../../wizard/cli/commands/command.js';
 import { introduction, noteOn, sections } from './reference-notes.js';
 
 // docs/commands.md from the catalogue: what --help says, and what is worth a note.
 
 /** The page, with a section for each group of commands. */
-export function commandReference(commands: readonly Command[]): string {
+export function commandReference(commands: readonly CliCommand[]): string {
   const parts = sections.map(({ title, has }) => {
     const members = commands.filter(({ name }) => has(name));
     return [`## ${title}`, ...members.map(entry)].join('\n\n');
@@ -13,7 +13,7 @@ export function commandReference(commands: readonly Command[]): string {
 }
 
 /** A line for each section, with links to its commands. */
-function contents(commands: readonly Command[]): string {
+function contents(commands: readonly CliCommand[]): string {
   const lines = sections.map(({ title, has }) => {
     const names = commands.map(({ name }) => name).filter(has);
     return `| ${title} | ${names.map((name) => `[${name}](#quorate-${name.replaceAll(' ', '-')})`).join(', ')} |`;
@@ -21,7 +21,7 @@ function contents(commands: readonly Command[]): string {
   return ['## All commands', '', '| for | commands |', '| --- | --- |', ...lines].join('\n');
 }
 
-function entry(command: Command): string {
+function entry(command: CliCommand): string {
   const note = noteOn(command.name);
   const parts = [`### quorate ${command.name}`, `${capitalised(command.summary)}.`];
   if (command.kind !== 'passed') parts.push(...tables(command));
@@ -37,7 +37,7 @@ function tables({ arguments: operands, options }: ParsedCommand): readonly strin
   return [['| argument, option | meaning |', '| --- | --- |', ...lines].join('\n')];
 }
 
-function examples({ examples }: Command): string {
+function examples({ examples }: CliCommand): string {
   const lines = Object.entries(examples).map(([line, does]) => `# ${does}\n${line}`);
   return ['```sh', lines.join('\n\n'), '```'].join('\n');
 }

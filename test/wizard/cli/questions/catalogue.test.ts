@@ -31,9 +31,9 @@ async function answerAll(
     if (question === undefined) return { answers, asked };
     asked.push(question);
     const answer = given[question.id] ?? question.default;
-    if ('objection' in question && typeof answer === 'string') {
-      const objection = await question.objection(answer);
-      if (objection !== undefined) throw new Error(`${question.id}: ${objection.what}`);
+    if ('check' in question && typeof answer === 'string') {
+      const finding = await question.check(answer);
+      if (finding !== undefined) throw new Error(`${question.id}: ${finding.what}`);
     }
     answers[question.id] = answer;
   }
@@ -177,8 +177,8 @@ for (const [id, wrong, said, before = {}] of wrongAnswers) {
   test(`${JSON.stringify(wrong).slice(0, 40)} is refused as ${id} with the reason, at once`, async (t) => {
     const { asked } = await answerAll(before);
     const question = asked.find((one) => one.id === id);
-    const objection = question !== undefined && 'objection' in question ? await question.objection(wrong) : undefined;
-    t.regex(objection?.what ?? '', said);
+    const finding = question !== undefined && 'check' in question ? await question.check(wrong) : undefined;
+    t.regex(finding?.what ?? '', said);
   });
 }
 
@@ -187,8 +187,8 @@ test('a port that is in use is refused for a member on this machine', async (t) 
     port === 7777 ? { what: `${host} port 7777 is in use` } : undefined,
   );
   const question = asked.find(({ id }) => id === 'member1');
-  const objection = question?.kind === 'text' ? await question.objection('m1 127.0.0.1:7777') : undefined;
-  t.is(objection?.what, '127.0.0.1 port 7777 is in use');
+  const finding = question?.kind === 'text' ? await question.check('m1 127.0.0.1:7777') : undefined;
+  t.is(finding?.what, '127.0.0.1 port 7777 is in use');
 });
 
 for (const [text, member] of [

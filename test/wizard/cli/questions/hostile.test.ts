@@ -48,12 +48,12 @@ for (const run of runModes)
       if (question === undefined) break;
       if (question.kind === 'text')
         for (const answer of hostile) {
-          const objection = await question.objection(answer.trim());
-          if (objection === undefined) await ask({ ...answers, [question.id]: answer.trim() });
+          const finding = await question.check(answer.trim());
+          if (finding === undefined) await ask({ ...answers, [question.id]: answer.trim() });
           else {
             refused += 1;
-            t.true(objection.what.length > 0 && objection.what.length < 1_000, whole(question, answer));
-            t.false(obeyed.test(objection.what + (objection.hint ?? '')), whole(question, answer));
+            t.true(finding.what.length > 0 && finding.what.length < 1_000, whole(question, answer));
+            t.false(obeyed.test(finding.what + (finding.hint ?? '')), whole(question, answer));
           }
         }
       answers[question.id] ??= question.default;
@@ -68,15 +68,15 @@ test('a cluster that is there: every question of every task', async (t) => {
     for (const question of task.questions) {
       if (question.kind !== 'text') continue;
       for (const answer of hostile) {
-        const objection = await question.objection(answer.trim());
-        if (objection === undefined) {
+        const finding = await question.check(answer.trim());
+        if (finding === undefined) {
           const words = task.command({ [question.id]: answer.trim(), role: 'root' });
           t.false(obeyed.test(words.join(' ')), whole(question, answer));
           continue;
         }
         refused += 1;
-        t.true(objection.what.length > 0 && objection.what.length < 1_000, whole(question, answer));
-        t.false(obeyed.test(objection.what + (objection.hint ?? '')), whole(question, answer));
+        t.true(finding.what.length > 0 && finding.what.length < 1_000, whole(question, answer));
+        t.false(obeyed.test(finding.what + (finding.hint ?? '')), whole(question, answer));
       }
     }
   t.true(refused > 100);

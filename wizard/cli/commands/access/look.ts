@@ -38,7 +38,7 @@ function isReadAgain(terminal: Terminal, text: string): boolean {
     return true;
   } catch (error) {
     if (!(error instanceof WizardError)) throw error;
-    for (const complaint of error.findings) sayFinding(terminal, complaint);
+    for (const finding of error.findings) sayFinding(terminal, finding);
     terminal.say('access plan will refuse this file: rename these in the store, or remove them from the file');
     return false;
   }

@@ -1,10 +1,10 @@
 import type { EtcdClient } from '#cluster';
 import { type PkiError, readText } from '#pki';
 import { shellArgument } from '#templates';
-import type { Declared } from '../../../access/access.js';
 import { bringAccess, compareAccess } from '../../../access/bring.js';
 import { parseDeclared } from '../../../access/export.js';
 import { stepsOf } from '../../../access/steps.js';
+import type { Declared } from '../../../access/users-and-roles.js';
 import { type ExitCode, exitCodes, WizardError } from '../../../errors.js';
 import { knownApiServer, servesKubernetes } from '../../../run/cluster-client.js';
 import { usage } from '../../../usage.js';

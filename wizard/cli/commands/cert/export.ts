@@ -35,8 +35,8 @@ export async function exportCertificate(context: Context, given: Given): Promise
     return;
   }
   const single = !isFolderFormat(format);
-  const place = single ? await fileFor(out, files[0]?.name ?? what) : resolve(out ?? folderFor(what, format));
-  const paths = await writeExport(files, { out: place, single, force: given.force === true, dir });
+  const destination = single ? await fileFor(out, files[0]?.name ?? what) : resolve(out ?? folderFor(what, format));
+  const paths = await writeExport(files, { out: destination, single, force: given.force === true, dir });
   if (given.json === true)
     return terminal.json({
       ...{ what, format },
@@ -89,7 +89,7 @@ const passwordInput = (name: string, given: Given) => ({
   variable: textOf(given.passwordEnv),
   generate: given.generatePassword === true,
   flag: '--password',
-  objection(password: string) {
+  check(password: string) {
     const what = pkcs12PasswordProblem(password);
     return what === undefined ? undefined : { what, hint: '--generate-password generates one' };
   },

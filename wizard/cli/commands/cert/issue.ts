@@ -84,9 +84,9 @@ function summary(chosen: readonly Held[], { cluster }: Plan, dryRun: boolean, on
 /** @throws WizardError `usage` */
 function daysOf({ days }: Given): number | undefined {
   if (days === undefined) return undefined;
-  const objection = certificateDaysRule(Number(days));
-  if (objection === undefined) return Number(days);
-  throw usage(`--days: ${objection.what}`, objection.hint);
+  const finding = certificateDaysRule(Number(days));
+  if (finding === undefined) return Number(days);
+  throw usage(`--days: ${finding.what}`, finding.hint);
 }
 
 /** For monitoring: prints the state of each certificate, and writes metrics for Prometheus. */

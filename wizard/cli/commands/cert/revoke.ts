@@ -15,7 +15,7 @@ import { hostRevocations, kitFiles, memberFiles, memberFolder } from '../../../d
 import { type Plan, usersOf } from '../../../plan/plan.js';
 import { matchPortal } from '../../../portal-records/administration.js';
 import { counted } from '../../../shown.js';
-import { noSuch, numberObjection, usage, usageOf } from '../../../usage.js';
+import { noSuch, numberFinding, usage, usageOf } from '../../../usage.js';
 import { type Context, type Given, listOf } from '../command.js';
 import { confirmed } from '../confirm.js';
 import { readPlan } from '../plan-file.js';
@@ -100,8 +100,8 @@ export async function revoke(context: Context, given: Given): Promise<void> {
 function parseDays({ days, renew }: Given): number | undefined {
   const hint = 'quorate cert crl --renew --days 30';
   if (days !== undefined && renew !== true) throw usage('--days needs --renew', hint);
-  const objection = numberObjection('--days', days, 1, leafDaysMax);
-  if (objection !== undefined) throw usage(objection.what, hint);
+  const finding = numberFinding('--days', days, 1, leafDaysMax);
+  if (finding !== undefined) throw usage(finding.what, hint);
   return days === undefined ? undefined : Number(days);
 }
 

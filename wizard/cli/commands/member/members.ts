@@ -67,8 +67,8 @@ export async function remove(context: Context, given: Given): Promise<void> {
 
 /** Refuses invalid names, because the name is part of the paths that are moved. @throws WizardError `usage` */
 function checkName(name: string): void {
-  const objection = memberNameRule(name);
-  if (objection !== undefined) throw usage(objection.what);
+  const finding = memberNameRule(name);
+  if (finding !== undefined) throw usage(finding.what);
 }
 
 /** `quorate member replace` */

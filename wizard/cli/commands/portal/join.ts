@@ -58,7 +58,7 @@ async function invitationOf({ terminal, signal }: Context, given: Given): Promis
     {
       ...{ what: 'code of the invitation', flag: '--code', generate: false, known: true },
       ...{ descriptor: textOf(given.codeFd), variable: textOf(given.codeEnv) },
-      objection: (text) => (text.trim() === '' ? { what: 'the code is empty' } : undefined),
+      check: (text) => (text.trim() === '' ? { what: 'the code is empty' } : undefined),
     },
     terminal,
   );

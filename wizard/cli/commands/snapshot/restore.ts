@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 import { idText } from '#cluster';
-import { type Restored, type RestoreOrder, readMemberPlace, restoreSnapshot } from '#cluster/snapshots';
+import { type Restored, type RestoreOrder, readMemberDataConfig, restoreSnapshot } from '#cluster/snapshots';
 import { isDeployed } from '../../../deploy/deployed.js';
 import { type ExitCode, exitCodes } from '../../../errors.js';
 import { restorePlan } from '../../../run/restore.js';
@@ -79,13 +79,13 @@ function memberOrder(given: Given, wanted: Wanted): RestoreOrder {
     const value = given[option];
     return typeof value === 'string' ? [`--${flag}=${value}`] : [];
   });
-  const { name: own, walDir, ...place } = readMemberPlace(flags);
+  const { name: own, walDir, ...config } = readMemberDataConfig(flags);
   return {
     ...wanted,
-    token: place.initialClusterToken,
-    members: place.initialCluster.map(({ name, urls }) => ({ name, peerUrls: urls.map(({ text }) => text) })),
+    token: config.initialClusterToken,
+    members: config.initialCluster.map(({ name, urls }) => ({ name, peerUrls: urls.map(({ text }) => text) })),
     targets: [
-      { name: own, dataDir: resolve(place.dataDir), ...(walDir === undefined ? {} : { walDir: resolve(walDir) }) },
+      { name: own, dataDir: resolve(config.dataDir), ...(walDir === undefined ? {} : { walDir: resolve(walDir) }) },
     ],
   };
 }

@@ -20,8 +20,8 @@ const labels = { ok: 'ok', failed: 'failed', 'left-out': 'not tested' } as const
 /** `quorate user kit`: exit code 1 if a test fails. */
 export async function kit(context: Context, given: Given): Promise<ExitCode> {
   const { terminal, signal } = context;
-  const place = await placeOf(context, textOf(given.kit) ?? '.');
-  const found = await findKit((await isFolder(place)) ? place : await unpacked(context, place, given));
+  const givenPath = await kitPathOf(context, textOf(given.kit) ?? '.');
+  const found = await findKit((await isFolder(givenPath)) ? givenPath : await unpacked(context, givenPath, given));
   await settleKit(found, pathOf(given.key));
   const { name, folder, endpoints, ca, certificate, key } = found;
   const { client } = await openStore(context, { endpoints, cacert: ca, cert: certificate, key });
@@ -36,7 +36,7 @@ export async function kit(context: Context, given: Given): Promise<ExitCode> {
 }
 
 /** A name that is no file or folder here can be that of a user in DIR. */
-async function placeOf({ dir }: Context, named: string): Promise<string> {
+async function kitPathOf({ dir }: Context, named: string): Promise<string> {
   const own = join(dir, kitFolder(basename(named)));
   return !(await isTaken(resolve(named))) && basename(named) === named && (await isFolder(own)) ? own : resolve(named);
 }
@@ -48,7 +48,7 @@ async function unpacked({ terminal }: Context, file: string, given: Given): Prom
       ...{ what: 'passphrase of the kit', flag: '--passphrase', generate: false, known: true },
       descriptor: textOf(given.passphraseFd),
       variable: textOf(given.passphraseEnv),
-      objection: (secret) => (secret === '' ? { what: 'the passphrase is empty' } : undefined),
+      check: (secret) => (secret === '' ? { what: 'the passphrase is empty' } : undefined),
     },
     terminal,
   );

@@ -1,5 +1,5 @@
 import { daysLeft, stateOf } from '#pki';
-import { accessOf, userRights } from '../../../access/access.js';
+import { accessOf, userRights } from '../../../access/users-and-roles.js';
 import { rightsLines } from '../../../access/words.js';
 import { withLedgerOf } from '../../../dir/authority.js';
 import { type Plan, usersOf } from '../../../plan/plan.js';

@@ -26,8 +26,8 @@ export async function remove(context: Context, given: Given): Promise<void> {
       'to revoke a certificate of root, use quorate cert revoke',
     );
   // The name is part of a path that is moved.
-  const objection = userNameRule(name);
-  if (objection !== undefined) throw usage(objection.what);
+  const finding = userNameRule(name);
+  if (finding !== undefined) throw usage(finding.what);
   const user = { name, plan };
   const { length: certificates } = await withLedgerOf({ dir }, (ledger) => validOf(ledger, user, now));
   const isDeclared = usersOf(plan).some((user) => user.name === name);

@@ -2,7 +2,7 @@ import { type Plan, root } from '../plan/plan.js';
 import { allRights, bothOf, noRights, type Permission, permissionOf, type Rights, rightsOf } from './rights.js';
 
 /** Users, roles and permissions, of a running cluster or as declared in a plan. */
-export interface Access {
+export interface UsersAndRoles {
   readonly roles: ReadonlyMap<string, readonly Permission[]>;
   /** Each user's roles. */
   readonly users: ReadonlyMap<string, readonly string[]>;
@@ -13,21 +13,21 @@ export interface Access {
 export type Declared = Plan['access'];
 
 /** The declared access, with the user and the role root, which always exist. */
-export const accessOf = ({ roles, users }: Declared): Access => ({
+export const accessOf = ({ roles, users }: Declared): UsersAndRoles => ({
   roles: new Map([[root, []], ...roles.map(({ name, permissions }) => [name, permissions.map(permissionOf)] as const)]),
   users: new Map([[root, [root]], ...users.map((user) => [user.name, user.roles] as const)]),
 });
 
 /** The declared access, and that of people who signed in with the company's account, unless they are declared. */
-export function withPeople(declared: Access, { people = new Map(), users }: Access): Access {
+export function withPeople(declared: UsersAndRoles, { people = new Map(), users }: UsersAndRoles): UsersAndRoles {
   const known = [...people].filter(([name]) => users.has(name) && !declared.users.has(name));
   const given = known.map(([name, roles]) => [name, roles.filter((role) => declared.roles.has(role))] as const);
   return { ...declared, users: new Map([...declared.users, ...given]) };
 }
 
 /** The permissions of a role. The role root has all of them, whatever it was granted. */
-export const roleRights = ({ roles }: Access, role: string): Rights =>
+export const roleRights = ({ roles }: UsersAndRoles, role: string): Rights =>
   role === root ? allRights : rightsOf(roles.get(role) ?? []);
 
-export const userRights = (access: Access, user: string): Rights =>
+export const userRights = (access: UsersAndRoles, user: string): Rights =>
   (access.users.get(user) ?? []).map((role) => roleRights(access, role)).reduce(bothOf, noRights);

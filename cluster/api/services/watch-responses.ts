@@ -2,14 +2,14 @@ import Long from 'long';
 import { ClusterError, grpc, hasCode, statusOf } from '../../errors.js';
 import { type Revision, revision } from '../../numbers.js';
 import { type KeyValue, range } from '../../operations/kv.js';
-import type { Answer, Event } from '../../watch/index.js';
+import type { Event, WatchMessage } from '../../watch/index.js';
 import type { etcdserverpb } from '../../wire/generated/messages.js';
 import { encodeEvent, eventMessage, watchFrame } from '../../wire/responses.js';
 import type { Replies } from '../context.js';
 import type { RequestRunner } from './request-runner.js';
 
 type Message = etcdserverpb.WatchResponse.$Properties;
-type Events = Extract<Answer, { kind: 'events' }>;
+type Events = Extract<WatchMessage, { kind: 'events' }>;
 
 interface Told extends Events {
   readonly frame: Buffer;
@@ -27,7 +27,7 @@ const idOf = (id: bigint): number | Long => {
 };
 
 /** Converts answers of watchers to etcd's messages. */
-export class WatchAnswers {
+export class WatchResponses {
   readonly #runner: RequestRunner;
   readonly #bytesMax: number;
   /** Encoded events without previous values, which are the same for all watchers. */
@@ -45,11 +45,11 @@ export class WatchAnswers {
   }
 
   /** Returns undefined when the next answer can follow at once, otherwise a promise that resolves when it can. */
-  tell(answer: Answer, replies: Replies<Message>): Promise<unknown> | undefined {
+  tell(answer: WatchMessage, replies: Replies<Message>): Promise<unknown> | undefined {
     return answer.kind === 'events' ? this.#tellEvents(answer, replies) : replies.send(this.#message(answer));
   }
 
-  #message(answer: Exclude<Answer, Events>): Message {
+  #message(answer: Exclude<WatchMessage, Events>): Message {
     const header = this.#runner.header(answer.kind === 'compacted' ? revision(0) : answer.revision);
     const watchId = answer.kind === 'refused' || answer.id === undefined ? noId : idOf(answer.id);
     switch (answer.kind) {

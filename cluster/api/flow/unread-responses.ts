@@ -11,13 +11,13 @@ interface WaitingCall {
   readonly hasBegun: boolean;
 }
 
-export class UnreadAnswers {
+export class UnreadResponses {
   readonly remote: string;
   readonly waiting: WaitingCall[] = [];
   readsLarge = false;
   /** How many consecutive checks found that it had read nothing. */
   stalledRounds = 0;
-  readonly #all: AllUnreadAnswers;
+  readonly #all: AllUnreadResponses;
   readonly #end: () => void;
   #bytes = 0;
   /** Bytes of single answers, without streams: a client that leaves some streams unread can still make other calls. */
@@ -25,7 +25,7 @@ export class UnreadAnswers {
   #isClosed = false;
   #onRoom: (() => void) | undefined;
 
-  constructor(all: AllUnreadAnswers, remote: string, end: () => void) {
+  constructor(all: AllUnreadResponses, remote: string, end: () => void) {
     this.#all = all;
     this.remote = remote;
     this.#end = end;
@@ -119,11 +119,11 @@ const rounds = 4;
 const firstAnswerBytes = 1024 ** 2;
 
 /** Large answers that clients have not read yet, on all connections together. */
-export class AllUnreadAnswers {
+export class AllUnreadResponses {
   readonly limits: UnreadLimits;
   readonly #logger: Logger;
-  readonly #holders = new Set<UnreadAnswers>();
-  readonly #waiting = new Set<UnreadAnswers>();
+  readonly #holders = new Set<UnreadResponses>();
+  readonly #waiting = new Set<UnreadResponses>();
   #bytes = 0;
   #timer: NodeJS.Timeout | undefined;
 
@@ -136,8 +136,8 @@ export class AllUnreadAnswers {
    * Creates the entry of one connection.
    * @param end closes the connection
    */
-  forConnection(remote: string, end: () => void): UnreadAnswers {
-    return new UnreadAnswers(this, remote, end);
+  forConnection(remote: string, end: () => void): UnreadResponses {
+    return new UnreadResponses(this, remote, end);
   }
 
   /**
@@ -148,7 +148,7 @@ export class AllUnreadAnswers {
     return this.#isExceeded && (bytes + firstAnswerBytes) * this.#holders.size >= this.limits.allBytes;
   }
 
-  change(client: UnreadAnswers, bytes: number): void {
+  change(client: UnreadResponses, bytes: number): void {
     const wasExceeded = this.#isExceeded;
     this.#bytes += bytes;
     if (client.bytes > 0) this.#holders.add(client);
@@ -157,11 +157,11 @@ export class AllUnreadAnswers {
     else if (wasExceeded) this.#notifyWaiting();
   }
 
-  await(client: UnreadAnswers): void {
+  await(client: UnreadResponses): void {
     this.#waiting.add(client);
   }
 
-  forget(client: UnreadAnswers): void {
+  forget(client: UnreadResponses): void {
     this.#waiting.delete(client);
   }
 

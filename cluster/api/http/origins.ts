@@ -2,9 +2,9 @@ import { TLSSocket } from 'node:tls';
 import { certificateOf } from '../context.js';
 import type { ApiState } from '../state.js';
 import { authenticatePath } from './gateway-paths.js';
-import { type PageRequest, plainError, type TextAnswer } from './page.js';
+import { type PageRequest, plainError, type TextResponse } from './page.js';
 
-export interface AccessOptions {
+export interface OriginOptions {
   /** --cors: allowed origins; `*` for all. */
   readonly cors: readonly string[];
   /** --host-whitelist: host names accepted without TLS; `*` for all. */
@@ -13,13 +13,13 @@ export interface AccessOptions {
   readonly clientCertAuth: boolean;
 }
 
-export const openAccess: AccessOptions = { cors: ['*'], hostWhitelist: ['*'], clientCertAuth: false };
+export const openAccess: OriginOptions = { cors: ['*'], hostWhitelist: ['*'], clientCertAuth: false };
 
 const allows = (list: readonly string[], one: string): boolean =>
   list.length === 0 || list.includes('*') || list.includes(one);
 
 /** The headers that allow a web page to read the answer, if its origin is allowed. */
-export function corsHeaders({ cors }: AccessOptions, { headers }: PageRequest): Readonly<Record<string, string>> {
+export function corsHeaders({ cors }: OriginOptions, { headers }: PageRequest): Readonly<Record<string, string>> {
   const origin = allows(cors, '*') ? '*' : headers.origin;
   if (origin === undefined || !allows(cors, origin)) return {};
   return {
@@ -31,11 +31,11 @@ export function corsHeaders({ cors }: AccessOptions, { headers }: PageRequest): 
 
 /** The reason for refusing a request before it is processed; undefined when there is none. */
 export function refusal(
-  options: AccessOptions,
+  options: OriginOptions,
   state: Pick<ApiState, 'auth'>,
   request: PageRequest,
   path: string,
-): TextAnswer | undefined {
+): TextResponse | undefined {
   if (!(request.socket instanceof TLSSocket)) {
     const host = hostOf(request);
     return allows(options.hostWhitelist, host) ? undefined : plainError(421, unknownHost(host));
