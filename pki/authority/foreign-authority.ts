@@ -5,7 +5,7 @@ import type { KeyObject } from 'node:crypto';
 import { PkiError } from '../errors.js';
 import { pathLengthOf } from '../verify/chain.js';
 import { strengthFindings } from '../verify/content.js';
-import { type AuthorityChain, type Certificate, isKeyOf, issuersOf, openCertificate } from '../x509/certificate.js';
+import { type AuthorityChain, type Certificate, isKeyOf, issuersOf, publicKeyOf } from '../x509/certificate.js';
 import { DerError } from '../x509/der.js';
 import {
   anyExtendedKeyUsage,
@@ -37,7 +37,8 @@ const known: readonly string[] = ['2.5.29.15', '2.5.29.17', '2.5.29.19', '2.5.29
 export function acceptedChain({ certificates, key, now }: ForeignAuthority): AuthorityChain {
   const [certificate, ...others] = certificates;
   const issuers = issuersOf(certificate, others);
-  const reasons = keyReasons(openCertificate(certificate.pem, certificate.commonName).publicKey);
+  const publicKey = publicKeyOf(certificate);
+  const reasons = publicKey === undefined ? [`${nameOf(certificate)} has an unreadable key`] : keyReasons(publicKey);
   if (!isKeyOf(key, certificate)) reasons.push(`the key is not that of ${nameOf(certificate)}`);
   for (const [below, each] of [certificate, ...(issuers ?? [])].entries()) {
     reasons.push(...reasonsAgainst(each, below, now).map((reason) => `${nameOf(each)}: ${reason}`));

@@ -1,6 +1,6 @@
 // Checks the key, usages and names of a certificate.
 
-import { type Certificate, openCertificate, signedBy } from '../x509/certificate.js';
+import { type Certificate, publicKeyOf, signedBy } from '../x509/certificate.js';
 import { readable } from '../x509/der.js';
 import { extension, keyUsages } from '../x509/extensions.js';
 import { type CertificateFields, fieldsOf } from '../x509/fields.js';
@@ -36,20 +36,18 @@ export function strengthFindings(certificate: Certificate, path: string): Findin
 
 function keyStrength(certificate: Certificate, path: string): Finding[] {
   const hint = `${again} with a new key`;
-  try {
-    const key = openCertificate(certificate.pem, path).publicKey;
-    const { modulusLength, namedCurve } = key.asymmetricKeyDetails ?? {};
-    const type = key.asymmetricKeyType;
-    const fine =
-      type === 'ed25519' ||
-      (type === 'rsa' && (modulusLength ?? 0) >= rsaBitsMin) ||
-      (type === 'ec' && curves.includes(namedCurve ?? ''));
-    if (fine) return [];
-    const message = `${certificate.commonName} has a weak or unsupported key: ${describeKey(key)}`;
-    return [errorFinding(path, 'weak-key', message, hint)];
-  } catch {
+  const key = publicKeyOf(certificate);
+  if (key === undefined)
     return [errorFinding(path, 'weak-key', `${certificate.commonName} has an unreadable key`, hint)];
-  }
+  const { modulusLength, namedCurve } = key.asymmetricKeyDetails ?? {};
+  const type = key.asymmetricKeyType;
+  const fine =
+    type === 'ed25519' ||
+    (type === 'rsa' && (modulusLength ?? 0) >= rsaBitsMin) ||
+    (type === 'ec' && curves.includes(namedCurve ?? ''));
+  if (fine) return [];
+  const message = `${certificate.commonName} has a weak or unsupported key: ${describeKey(key)}`;
+  return [errorFinding(path, 'weak-key', message, hint)];
 }
 
 function signatureStrength(certificate: Certificate, path: string): Finding[] {

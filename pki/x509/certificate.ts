@@ -127,12 +127,24 @@ export function signedBy(leaf: Pick<Certificate, 'pem'>, ca: Pick<Certificate, '
   }
 }
 
+/** Undefined if the key is damaged or of an unknown type, which does not keep the certificate from being parsed. */
+export function publicKeyOf({ pem }: Pick<Certificate, 'pem'>): KeyObject | undefined {
+  const certificate = openCertificate(pem, 'the certificate');
+  try {
+    return certificate.publicKey;
+  } catch {
+    return undefined;
+  }
+}
+
 /**
  * Whether a certificate is for this public key. Does not use `KeyObject.equals`: for keys of different types it leaves
  * an error in OpenSSL's queue, with which the next unrelated read of a key then fails.
  */
-export const isKeyOf = (publicKey: KeyObject, { pem }: Pick<Certificate, 'pem'>): boolean =>
-  publicKeyDer(openCertificate(pem, 'the certificate').publicKey).equals(publicKeyDer(publicKey));
+export function isKeyOf(key: KeyObject, certificate: Pick<Certificate, 'pem'>): boolean {
+  const own = publicKeyOf(certificate);
+  return own !== undefined && publicKeyDer(own).equals(publicKeyDer(key));
+}
 
 // Finds the issuers of a certificate, up to the root.
 

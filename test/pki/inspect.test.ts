@@ -1,4 +1,5 @@
 import { execFileSync, spawnSync } from 'node:child_process';
+import { X509Certificate } from 'node:crypto';
 import { chmodSync, copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import test from 'ava';
 import fc from 'fast-check';
@@ -255,6 +256,21 @@ test('a file with any octets gives findings, as a certificate and as a revocatio
     { numRuns: 500 },
   );
   t.pass();
+});
+
+test('a certificate with one damaged byte gives an error, also if it is in its public key', async (t) => {
+  const setting = await bench(t);
+  const { certificate, key } = await setting.write('m1');
+  const { raw } = new X509Certificate(readFileSync(certificate));
+  for (const [at, byte] of raw.entries()) {
+    const damaged = Buffer.from(raw.with(at, byte ^ 0x10)).toString('base64');
+    writeFileSync(certificate, `-----BEGIN CERTIFICATE-----\n${damaged}\n-----END CERTIFICATE-----\n`);
+    const findings = await inspectCertificate({ ...expected, certificate, key, ca: setting.ca, now: then });
+    t.true(
+      findings.some(({ severity }) => severity === 'error'),
+      `byte ${at}`,
+    );
+  }
 });
 
 judge('openssl', 'etcd').test(

@@ -1,4 +1,3 @@
-import { X509Certificate } from 'node:crypto';
 import { stat } from 'node:fs/promises';
 import { isAbsolute } from 'node:path';
 import {
@@ -7,6 +6,7 @@ import {
   inspectCertificate,
   isTaken,
   PkiError,
+  publicKeyOf,
   readBytes,
   readCertificates,
 } from '#pki';
@@ -128,8 +128,9 @@ async function proxyFindings({ settings, text, where }: Written): Promise<Doctor
 /** The key type as in the names of cipher suites; undefined if the file can't be read, which another check reports. */
 async function keyKindOf(path: string): Promise<'RSA' | 'ECDSA' | undefined> {
   const certificate = await readIfThere(path);
-  if (certificate === undefined) return undefined;
-  return new X509Certificate(certificate.pem).publicKey.asymmetricKeyType === 'rsa' ? 'RSA' : 'ECDSA';
+  const key = certificate && publicKeyOf(certificate);
+  if (key === undefined) return undefined;
+  return key.asymmetricKeyType === 'rsa' ? 'RSA' : 'ECDSA';
 }
 
 /** The first certificate of a file; undefined if it can't be read, which another check reports. */
