@@ -1,4 +1,5 @@
 import { adoptedMembers, recordAdopted } from '../dir/adopted-record.js';
+import { aloneIn } from '../dir/lock.js';
 import { WizardError } from '../errors.js';
 import type { Member, Plan } from '../plan/plan.js';
 import { asRoot } from '../run/cluster-client.js';
@@ -21,6 +22,8 @@ interface DeployOptions {
   readonly restore: boolean;
   /** Whether members are restarted that have no other reason. */
   readonly restart: boolean;
+  /** Stops after `agree`. */
+  readonly dryRun: boolean;
   readonly signal: AbortSignal;
   /** Whether ssh may ask at the terminal. */
   readonly mayAsk: boolean;
@@ -35,7 +38,10 @@ interface DeployOptions {
  * what differs.
  * @throws WizardError `host-failed`, `host-unfit`, `unhealthy`, and what `agree` throws
  */
-export async function deploy(options: DeployOptions): Promise<readonly Target[]> {
+export const deploy = (options: DeployOptions): Promise<readonly Target[]> =>
+  options.dryRun ? deployAll(options) : aloneIn(options.dir, options, () => deployAll(options));
+
+async function deployAll(options: DeployOptions): Promise<readonly Target[]> {
   const { plan, dir, progress } = options;
   const connections = await Connections.open();
   try {
@@ -50,6 +56,7 @@ export async function deploy(options: DeployOptions): Promise<readonly Target[]>
       await refuseLost(plan, targets, before, client, options);
       await checkTakeOver(targets, { ...options, client });
       await options.agree(targets);
+      if (options.dryRun) return;
       await bringFiles(targets, { ...options, client, program });
       await bringRestoredData(targets, options);
       await bringMembers(targets, { ...options, client, program, isFirst: before.size === 0 });

@@ -1,6 +1,7 @@
 import { rm } from 'node:fs/promises';
 import { mapAtOnce } from '../at-once.js';
 import { adoptedRecord } from '../dir/adopted-record.js';
+import { aloneIn } from '../dir/lock.js';
 import type { Member, Plan } from '../plan/plan.js';
 import { deployedRecord } from './deployed.js';
 import { HostRunner } from './host-runner.js';
@@ -21,7 +22,10 @@ export interface RemoveOptions {
 }
 
 /** Takes away from hosts what `deploy` brought there, the data last. @returns whether the data is gone as well */
-export async function removeFromHosts(options: RemoveOptions): Promise<boolean> {
+export const removeFromHosts = (options: RemoveOptions): Promise<boolean> =>
+  aloneIn(options.dir, options, () => removeAll(options));
+
+async function removeAll(options: RemoveOptions): Promise<boolean> {
   const { plan, dir, members, signal } = options;
   const connections = await Connections.open();
   try {

@@ -180,9 +180,9 @@ async function settledServing(
   const running = plan.members.filter((member) => !stopped.some((target) => target.member === member));
   const deadline = performance.now() + settledWithinMs;
   for (;;) {
-    const places = plan.members.map((member) => targets.find((target) => target.member === member)?.present ?? member);
-    const answering = await servingOf(client, places, signal);
-    const serving = plan.members.filter((_, at) => answering.some((place) => place === places[at]));
+    const present = plan.members.map((member) => targets.find((target) => target.member === member)?.present ?? member);
+    const answering = await servingOf(client, present, signal);
+    const serving = plan.members.filter((_, at) => answering.some((each) => each === present[at]));
     if (isMajority(serving, plan) || !isMajority(running, plan) || performance.now() > deadline) return serving;
     progress('waiting for a majority of the members');
     await delay(lookMs, undefined, { signal });

@@ -1,6 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { ClusterError, type EtcdClient, type MemberInfo } from '#cluster';
 import { peerUrl } from '../artifacts/member-settings.js';
+import { aloneIn } from '../dir/lock.js';
 import { pidToActOn, remember } from '../dir/member-records.js';
 import { editPlan, type PlanEdit, tryEdit } from '../dir/plan-store.js';
 import { WizardError } from '../errors.js';
@@ -15,10 +16,10 @@ import { startMember } from '../run/member-process.js';
 interface AddMemberOptions {
   /** Absolute. */
   readonly dir: string;
-  readonly member: NewMember;
   readonly signal: AbortSignal;
   /** Makes DIR match the plan. */
   readonly match: (plan: Plan) => Promise<unknown>;
+  readonly say: (text: string) => void;
   readonly progress: (text: string) => void;
 }
 
@@ -33,9 +34,17 @@ const lookMs = 200;
  * Each step checks what is left to do, so a repeated call continues.
  * @throws WizardError `plan-refused`, `busy`, `unhealthy` · ClusterError if the cluster rejects it
  */
-export async function addMember(options: AddMemberOptions, plan: Plan): Promise<Added> {
+export const addMember = (options: AddMemberOptions, member: NewMember, plan: Plan): Promise<Added> =>
+  aloneIn(options.dir, options, async () => {
+    const added = await join(options, { addresses: [], ...member, joins: true }, plan);
+    if (added === 'voter') options.say(joined(member.name));
+    return added;
+  });
+
+export const joined = (name: string): string => `${name} has joined the cluster as a voter`;
+
+async function join(options: AddMemberOptions, member: Member, plan: Plan): Promise<Added> {
   const { dir, signal, match, progress } = options;
-  const member: Member = { addresses: [], ...options.member, joins: true };
   const known = plan.members.find(({ name }) => name === member.name);
   if (known !== undefined && peerUrl(known) !== peerUrl(member)) throw otherAddress(known);
   // Refuses an invalid plan before changing the cluster.

@@ -4,6 +4,7 @@ import { revokeEverywhere } from '../certificates/revoking.js';
 import { forgetAdopted } from '../dir/adopted-record.js';
 import type { PassphraseSource } from '../dir/authority.js';
 import { memberData } from '../dir/layout.js';
+import { aloneIn } from '../dir/lock.js';
 import { forget } from '../dir/member-records.js';
 import { editPlan, type PlanEdit, tryEdit } from '../dir/plan-store.js';
 import { setAside } from '../dir/set-aside.js';
@@ -12,15 +13,13 @@ import type { Plan } from '../plan/plan.js';
 import { asRoot } from '../run/cluster-client.js';
 import { checkQuorumWithout, liveMember, patiently } from '../run/live-members.js';
 import { stopMember } from '../run/member-process.js';
+import { ensureQuorum, type QuorumOptions } from './survivor.js';
 
-interface RemoveMemberOptions {
-  /** Absolute. */
-  readonly dir: string;
-  readonly name: string;
-  readonly now: Date;
+export interface ChangeOptions extends QuorumOptions {
   readonly passphrases: PassphraseSource;
-  readonly signal: AbortSignal;
-  readonly progress: (text: string) => void;
+  /** Makes DIR match the plan. */
+  readonly match: (plan: Plan) => Promise<unknown>;
+  readonly say: (text: string) => void;
 }
 
 /** The result of removing a member. */
@@ -35,7 +34,7 @@ export interface MemberRemoval {
 const profiles: readonly string[] = ['server', 'peer'];
 
 /** The valid certificates of the member. */
-const certificatesOf = (ledger: Ledger, { name, now }: RemoveMemberOptions): readonly LedgerEntry[] =>
+const certificatesOf = (ledger: Ledger, name: string, now: Date): readonly LedgerEntry[] =>
   [...ledger.select({ now, subject: name })].filter(
     (entry) => profiles.includes(entry.profile) && stateOf(entry, now) === 'issued',
   );
@@ -47,13 +46,35 @@ function unstarted(members: readonly MemberInfo[], { members: planned }: Plan, n
   return live?.name === '' ? live : undefined;
 }
 
+/** Removes a member from cluster, plan and DIR. @throws like `ensureQuorum`, `retire` */
+export const removeMember = (options: ChangeOptions, name: string, plan: Plan): Promise<MemberRemoval> =>
+  aloneIn(options.dir, options, async () => {
+    await startNeeded(options, name, plan);
+    const removal = await retire(options, name, plan);
+    await options.match(removal.plan);
+    return removal;
+  });
+
+export const removalLines = (name: string, { wasLive, revoked, data }: MemberRemoval): readonly string[] => [
+  wasLive ? `removed ${name} from the cluster` : `${name} was not in the cluster`,
+  ...(revoked.length === 0 ? [] : [`revoked ${revoked.join(', ')}`]),
+  ...(data === undefined ? [] : [`moved its data to ${data}; you can delete it`]),
+];
+
+/** Starts stopped members if the change needs them for a quorum. */
+export async function startNeeded(options: ChangeOptions, leaving: string, plan: Plan): Promise<void> {
+  const started = await ensureQuorum(plan, leaving, options);
+  if (started.length > 0)
+    options.say(`started ${started.join(', ')}, because the cluster needs a quorum for this change`);
+}
+
 /**
  * Removes a member from the cluster, then revokes its certificates, moves its data away and removes it from the plan. A repeated call
  * completes an interrupted one.
  * @throws WizardError `unhealthy` if the cluster would lose quorum, `busy` · ClusterError · PkiError
  */
-export async function removeMember(options: RemoveMemberOptions, plan: Plan): Promise<MemberRemoval> {
-  const { dir, name, now, passphrases, signal, progress } = options;
+export async function retire(options: ChangeOptions, name: string, plan: Plan): Promise<MemberRemoval> {
+  const { dir, now, passphrases, signal, progress } = options;
   const edit: PlanEdit = (text) => withoutMember(text, name);
   // A plan without members is invalid, but checkQuorumWithout has the better message for the last one.
   if (plan.members.length > 1) await tryEdit(dir, edit);
@@ -79,7 +100,7 @@ export async function removeMember(options: RemoveMemberOptions, plan: Plan): Pr
   });
   if (plan.cluster.run === 'local') await stopMember(dir, name);
   const job = { dir, passphrases, plan, now };
-  const { result: revoked } = await revokeEverywhere(job, (ledger) => certificatesOf(ledger, options));
+  const { result: revoked } = await revokeEverywhere(job, (ledger) => certificatesOf(ledger, name, now));
   const data = await setAside(dir, memberData(name), now);
   await forget(dir, name);
   await forgetAdopted(dir, name);

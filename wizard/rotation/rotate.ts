@@ -27,9 +27,12 @@ interface RotateOptions extends Following {
  * @returns whether the replacement is complete
  * @throws WizardError `rotation` if members did not load new files, `busy`, `cancelled` · PkiError
  */
-export async function rotate(options: RotateOptions): Promise<boolean> {
+export const rotate = (options: RotateOptions): Promise<boolean> =>
+  aloneIn(options.dir, options, () => takeStages(options));
+
+async function takeStages(options: RotateOptions): Promise<boolean> {
   const { dir, finish } = options;
-  await aloneIn(dir, {}, () => settleExchange(dir));
+  await settleExchange(dir);
   const begun = await stageOf(dir);
   if (begun === 'none') {
     if (finish) return nothingToFinish(options);
@@ -43,7 +46,7 @@ export async function rotate(options: RotateOptions): Promise<boolean> {
     const isValid = (await invalidity(options, oldPkiFolder)) === undefined;
     await replaceLeaves(options, isValid);
     if (isValid && (!finish || begun !== 'leaves-replaced')) return false;
-    await aloneIn(dir, {}, () => move(dir, oldPkiFolder, droppedPkiFolder));
+    await move(dir, oldPkiFolder, droppedPkiFolder);
   }
   await dropOld(options, (await invalidity(options, droppedPkiFolder)) === undefined);
   return true;
@@ -69,10 +72,8 @@ async function replaceInvalid(options: RotateOptions, why: string): Promise<void
     throw new WizardError('rotation', what, { hint: 'quorate down, then run the same command again' });
   }
   say(`the old CA ${why}: replacing it in one step`);
-  await aloneIn(dir, {}, async () => {
-    await carryRevocations(dir, passphrases, now());
-    await exchange(dir);
-  });
+  await carryRevocations(dir, passphrases, now());
+  await exchange(dir);
 }
 
 /** Does nothing if --finish is repeated, instead of replacing the CA once more. */
@@ -100,16 +101,14 @@ async function begin({ plan, dir, now, passphrases, say }: RotateOptions): Promi
   const { keyType, days, permitted } = artifact;
   const folder = join(dir, nextPkiFolder);
   const next = { folder, commonName, keyType, days, root, permitted, now: now() };
-  await aloneIn(dir, {}, async () => {
-    const { key } = artifact;
-    // The PIN of a token can't be reused as the passphrase of a file.
-    const passphrase = () =>
-      existing.keyUri === undefined ? passphraseOf(join(dir, pkiFolder), passphrases) : passphrases.forNew();
-    const made = await (key === undefined
-      ? createAuthority({ ...next, passphrase: await passphrase() })
-      : passphrases.open((pin) => createAuthority({ ...next, token: { uri: key, pin } })));
-    await made.close();
-  });
+  const { key } = artifact;
+  // The PIN of a token can't be reused as the passphrase of a file.
+  const passphrase = () =>
+    existing.keyUri === undefined ? passphraseOf(join(dir, pkiFolder), passphrases) : passphrases.forNew();
+  const made = await (key === undefined
+    ? createAuthority({ ...next, passphrase: await passphrase() })
+    : passphrases.open((pin) => createAuthority({ ...next, token: { uri: key, pin } })));
+  await made.close();
   say(`created the new CA ${commonName}`);
 }
 
@@ -155,10 +154,8 @@ async function trustBoth(options: RotateOptions): Promise<void> {
     );
   }
   say('both CAs are trusted');
-  await aloneIn(dir, {}, async () => {
-    await carryRevocations(dir, passphrases, now());
-    await exchange(dir);
-  });
+  await carryRevocations(dir, passphrases, now());
+  await exchange(dir);
 }
 
 async function replaceLeaves(options: RotateOptions, waits: boolean): Promise<void> {
@@ -189,7 +186,7 @@ async function dropOld(options: RotateOptions, waits: boolean): Promise<void> {
   }
   const retired = await authorityState(folder);
   const serial = retired.state === 'whole' ? retired.certificate.serial : 'unknown';
-  await aloneIn(dir, {}, () => move(dir, droppedPkiFolder, retiredFolder(serial)));
+  await move(dir, droppedPkiFolder, retiredFolder(serial));
   say(`the old CA is no longer trusted; it was moved to ${retiredFolder(serial)}, where you can delete its key`);
 }
 

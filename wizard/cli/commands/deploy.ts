@@ -28,23 +28,19 @@ export async function deploy(context: Context, given: Given): Promise<void> {
   refuseLocal(plan);
   const members = chosenMembers(plan, listOf(given.members));
   if (given.remove === true) return remove(context, given, plan, members);
-  const isDryRun = given.dryRun === true;
-  if (!isDryRun) await makeMatch(context, plan);
+  const dryRun = given.dryRun === true;
+  if (!dryRun) await makeMatch(context, plan);
   else if ((await outstandingSteps(plan, dir, now())).length > 0)
     throw new WizardError('plan-differs', `files in ${dir} differ from the plan`, { hint: applyWrites });
   if (typeof given.script === 'string') return writeScripts(context, given, plan, members);
-  try {
-    const targets = await bring({
-      ...{ plan, dir, members, signal },
-      ...{ etcd: pathOf(given.etcd), restart: given.restart === true, restore: given.restore === true },
-      ...{ mayAsk: terminal.interactive, say: terminal.say, progress: terminal.progress },
-      agree: (found) => agree(context, given, found),
-    });
-    if (given.json === true) terminal.json({ hosts: targets.map(jsonOf) });
-  } catch (error) {
-    if (error === dryRunEnds) return;
-    throw error;
-  }
+  const targets = await bring({
+    ...{ plan, dir, members, signal, dryRun },
+    ...{ etcd: pathOf(given.etcd), restart: given.restart === true, restore: given.restore === true },
+    ...{ mayAsk: terminal.interactive, say: terminal.say, progress: terminal.progress },
+    agree: (found) => agree(context, given, found),
+  });
+  if (given.json === true) terminal.json({ hosts: targets.map(jsonOf) });
+  if (dryRun) return;
   terminal.say(`${plan.cluster.name} is healthy: ${members.map(({ name }) => name).join(', ')}`);
   if (await staysWithoutAuth(context, plan)) terminal.say(authStaysOff);
   else await accessInForce(context, plan, { yes: given.yes });
@@ -94,9 +90,6 @@ async function writeScripts(context: Context, given: Given, plan: Plan, members:
   if (plan.cluster.engine === 'etcd') terminal.say(`when all run: quorate bootstrap${context.flag}`);
 }
 
-/** Thrown to stop after showing what would be done. */
-const dryRunEnds = Symbol('dry run');
-
 function refuseLocal({ cluster }: Plan): void {
   if (cluster.run === 'local')
     throw usage(`the members of ${cluster.name} run on this machine`, 'quorate up starts them');
@@ -105,11 +98,7 @@ function refuseLocal({ cluster }: Plan): void {
 async function agree(context: Context, given: Given, targets: readonly Target[]): Promise<void> {
   const { terminal } = context;
   for (const target of targets) terminal.say(lineOf(target));
-  if (given.dryRun === true) {
-    if (given.json === true) terminal.json({ hosts: targets.map(jsonOf) });
-    throw dryRunEnds;
-  }
-  if (given.yes === true || targets.every(({ tasks }) => isNothing(tasks))) return;
+  if (given.dryRun === true || given.yes === true || targets.every(({ tasks }) => isNothing(tasks))) return;
   if (!terminal.interactive) throw usage('there is no terminal to ask on, so nothing was changed', 'add --yes');
   if (!(await confirm('Do this?'))) throw new WizardError('cancelled', 'no host was changed');
 }

@@ -1,24 +1,11 @@
 // The commands for CAs that were created elsewhere, or whose root is kept there.
 
 import { join, resolve } from 'node:path';
-import {
-  authorityFiles,
-  authorityState,
-  type Certificate,
-  changePassphrase,
-  importAuthority,
-  installAuthority,
-  isTokenUri,
-  openAuthorityKey,
-  readBytes,
-  readCertificates,
-  requestAuthority,
-} from '#pki';
-import { authorityOf } from '../../../artifacts/desired.js';
+import { authorityFiles, type Certificate, isTokenUri, openAuthorityKey, readBytes, readCertificates } from '#pki';
+import { changeCaPassphrase, importCa, installCa, requestCa } from '../../../certificates/ca.js';
 import { isDeployed } from '../../../deploy/deployed.js';
 import { openAuthorityOf } from '../../../dir/authority.js';
 import { pkiFolder } from '../../../dir/layout.js';
-import { aloneIn } from '../../../dir/lock.js';
 import { type Stage, stageOf } from '../../../dir/rotation-stage.js';
 import { type ExitCode, exitCodes, WizardError } from '../../../errors.js';
 import { type Plan, usersOf } from '../../../plan/plan.js';
@@ -35,13 +22,11 @@ const keySizeMax = 65_536;
 
 /** `quorate cert ca-import` */
 export async function caImport(context: Context, given: Given): Promise<void> {
-  const { terminal, dir, signal, now } = context;
+  const { terminal, dir } = context;
   const folder = join(dir, pkiFolder);
   const certificates = await givenChain(given);
   const { key, passphrase } = await givenKey(String(given.key), context);
-  const notes = await aloneIn(dir, { signal }, () =>
-    importAuthority({ folder, certificates, key, passphrase, now: now() }),
-  );
+  const notes = await importCa(context, { certificates, key, passphrase });
   for (const note of notes) terminal.say(`note: ${note}`);
   const [{ commonName, notAfter }] = certificates;
   const certificate = join(folder, authorityFiles.certificate);
@@ -53,16 +38,9 @@ export async function caImport(context: Context, given: Given): Promise<void> {
 
 /** `quorate cert ca-request` */
 export async function caRequest(context: Context, { json }: Given): Promise<void> {
-  const { terminal, dir, signal, passphrases } = context;
-  const { key, commonName, keyType, permitted } = authorityOf(await readPlan(context));
-  const folder = join(dir, pkiFolder);
-  const order = { folder, commonName, keyType, permitted };
-  await aloneIn(dir, { signal }, async () => {
-    if ((await authorityState(folder)).state === 'waiting') return;
-    if (key === undefined) await requestAuthority({ ...order, passphrase: await passphrases.forNew() });
-    else await passphrases.open((pin) => requestAuthority({ ...order, token: { uri: key, pin } }));
-  });
-  const request = join(folder, authorityFiles.request);
+  const { terminal, dir } = context;
+  await requestCa(context, await readPlan(context));
+  const request = join(dir, pkiFolder, authorityFiles.request);
   if (json === true) terminal.json({ request });
   else terminal.result(request);
   terminal.say('sign it with the root CA, as a CA certificate; then: quorate cert ca-install CERTIFICATE --root ROOT');
@@ -70,12 +48,10 @@ export async function caRequest(context: Context, { json }: Given): Promise<void
 
 /** `quorate cert ca-install` */
 export async function caInstall(context: Context, given: Given): Promise<void> {
-  const { terminal, dir, signal, passphrases, now } = context;
+  const { terminal, dir } = context;
   const folder = join(dir, pkiFolder);
   const certificates = await givenChain(given);
-  const notes = await aloneIn(dir, { signal }, () =>
-    passphrases.open((passphrase) => installAuthority({ folder, certificates, passphrase, now: now() })),
-  );
+  const notes = await installCa(context, certificates);
   for (const note of notes) terminal.say(`note: ${note}`);
   const [{ commonName, notAfter }] = certificates;
   if (given.json === true)
@@ -105,13 +81,13 @@ async function givenKey(text: string, { passphrases }: Context) {
 
 /** `quorate cert passphrase` */
 export async function passphrase(context: Context, given: Given): Promise<void> {
-  const { terminal, dir, signal, passphrases } = context;
+  const { terminal, dir } = context;
   await checkPlanIsThere(context);
   const folder = join(dir, pkiFolder);
   // Checks the old passphrase before asking for a new one.
   await (await openAuthorityOf(context)).close();
   const next = await nextOf(context, given);
-  await aloneIn(dir, { signal }, () => passphrases.open((current) => changePassphrase({ folder, current, next })));
+  await changeCaPassphrase(context, next);
   const key = join(folder, authorityFiles.key);
   if (given.json === true) terminal.json({ key, encrypted: next !== undefined });
   if (next === undefined)

@@ -1,7 +1,8 @@
 import { idText } from '#cluster';
 import { type ExitCode, exitCodes, WizardError } from '../../../errors.js';
-import type { Added } from '../../../members/add.js';
-import { join, joined, removalLines, replaceMember, takeOut } from '../../../members/replace.js';
+import { type Added, addMember, joined } from '../../../members/add.js';
+import { removalLines, removeMember } from '../../../members/remove.js';
+import { replaceMember } from '../../../members/replace.js';
 import type { Survivor } from '../../../members/survivor.js';
 import type { Plan } from '../../../plan/plan.js';
 import { memberNameRule } from '../../../plan/rules.js';
@@ -32,7 +33,7 @@ export async function list(context: Context, { json }: Given): Promise<void> {
 /** `quorate member add` */
 export async function add(context: Context, given: Given): Promise<ExitCode> {
   const member = parseMemberLine(`${String(given.name)} ${String(given.address)}`);
-  return concludeAdding(context, given, member.name, await join(jobOf(context), member, await readPlan(context)));
+  return concludeAdding(context, given, member.name, await addMember(jobOf(context), member, await readPlan(context)));
 }
 
 /** Brings the new member to its host, or says how to start it there. */
@@ -58,7 +59,7 @@ export async function remove(context: Context, given: Given): Promise<void> {
   await confirmed(context, given, `Remove ${name} from the cluster and revoke its certificates? This can't be undone.`);
   const plan = await readPlan(context);
   checkName(name);
-  const removal = await takeOut(jobOf(context), name, plan);
+  const removal = await removeMember(jobOf(context), name, plan);
   const { revoked, data, wasLive } = removal;
   if (given.json === true) terminal.json({ name, wasLive, revoked, data });
   else for (const line of removalLines(name, removal)) terminal.say(line);

@@ -1,0 +1,41 @@
+// Changes to the CA of DIR that apply does not make. Replacing it is in rotation/.
+
+import { join } from 'node:path';
+import { authorityState, changePassphrase, importAuthority, installAuthority, requestAuthority } from '#pki';
+import { authorityOf } from '../artifacts/desired.js';
+import { pkiFolder } from '../dir/layout.js';
+import { aloneIn } from '../dir/lock.js';
+import type { Plan } from '../plan/plan.js';
+import type { Session } from '../session.js';
+
+type CaSession = Pick<Session, 'dir' | 'signal' | 'now' | 'passphrases'>;
+type ForeignCa = Omit<Parameters<typeof importAuthority>[0], 'folder' | 'now'>;
+
+const changeCa = <Result>({ dir, signal }: CaSession, change: (folder: string) => Promise<Result>): Promise<Result> =>
+  aloneIn(dir, { signal }, () => change(join(dir, pkiFolder)));
+
+/** Imports a CA that was created elsewhere. @returns notes about its limits */
+export const importCa = (session: CaSession, ca: ForeignCa): Promise<readonly string[]> =>
+  changeCa(session, (folder) => importAuthority({ ...ca, folder, now: session.now() }));
+
+/** Creates a key and a CSR for an offline root to sign, unless they exist. */
+export const requestCa = (session: CaSession, plan: Plan): Promise<void> =>
+  changeCa(session, async (folder) => {
+    if ((await authorityState(folder)).state === 'waiting') return;
+    const { key, commonName, keyType, permitted } = authorityOf(plan);
+    const order = { folder, commonName, keyType, permitted };
+    if (key === undefined) await requestAuthority({ ...order, passphrase: await session.passphrases.forNew() });
+    else await session.passphrases.open((pin) => requestAuthority({ ...order, token: { uri: key, pin } }));
+  });
+
+/** Installs the certificate that the offline root signed. @returns notes about its limits */
+export const installCa = (session: CaSession, certificates: ForeignCa['certificates']): Promise<readonly string[]> =>
+  changeCa(session, (folder) =>
+    session.passphrases.open((passphrase) =>
+      installAuthority({ folder, certificates, passphrase, now: session.now() }),
+    ),
+  );
+
+/** @param next undefined stores the key unencrypted */
+export const changeCaPassphrase = (session: CaSession, next: string | undefined): Promise<void> =>
+  changeCa(session, (folder) => session.passphrases.open((current) => changePassphrase({ folder, current, next })));
