@@ -1,7 +1,7 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { engines } from '../../wizard/plan/values.js';
-import { adminOf } from './quorate.js';
+import { adminOf, programOf } from './quorate.js';
 import { bootServers, onServers } from './servers.js';
 
 const whatIsLeft =
@@ -13,7 +13,7 @@ for (const engine of engines) {
     const booted = await bootServers(t, 4);
     const [h1, h2, h3, h4] = booted.servers;
     const { dir, quorate, done } = await adminOf(t, { ...booted, servers: [h1, h2, h3] }, engine);
-    const program = engine === 'etcd' ? ['--etcd', '/usr/bin/etcd'] : [];
+    const program = programOf(engine);
     await done('deploy', '--yes', ...program);
 
     await done('user', 'add', 'guest', '--role', 'writer');

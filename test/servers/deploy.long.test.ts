@@ -4,15 +4,11 @@ import { copyFile, mkdir, rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { unitName } from '../../wizard/artifacts/member-settings.js';
-import type { Engine } from '../../wizard/plan/plan.js';
 import { engines } from '../../wizard/plan/values.js';
 import { main } from '../wizard/cli/commands/quorate.js';
-import { adminOf } from './quorate.js';
+import { adminOf, programOf } from './quorate.js';
 import { bootServers, onServers } from './servers.js';
 import { underLoad } from './under-load.js';
-
-/** What brings the engine to servers, which have no etcd. */
-const programOf = (engine: Engine): readonly string[] => (engine === 'etcd' ? ['--etcd', '/usr/bin/etcd'] : []);
 
 for (const engine of engines) {
   onServers.test(`no request of a retrying client fails while hosts are changed: ${engine}`, async (t) => {
