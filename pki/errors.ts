@@ -1,6 +1,7 @@
 /** The codes of all errors of this wing. */
 export type PkiErrorCode =
   // requests
+  | 'name-refused'
   | 'request-refused'
   | 'request-unreadable'
   // the authority

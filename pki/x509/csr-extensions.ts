@@ -51,7 +51,8 @@ const nameOf = (oid: string): string => (oid === '1.3.6.1.5.5.7.1.24' ? 'tlsFeat
 /** @param list absent if the CSR asks for none. @throws DerError */
 export function askedExtensions(list: DerValue | undefined): AskedExtensions {
   const extensions = list === undefined ? [] : readExtensions(list);
-  const twice = extensions.find(({ oid }, index) => extensions.findIndex((each) => each.oid === oid) !== index);
+  const last = new Map(extensions.map((each) => [each.oid, each]));
+  const twice = extensions.find((each) => last.get(each.oid) !== each);
   if (twice !== undefined) throw new DerError(`it has the extension ${twice.oid} twice`);
   return {
     names: namesOf({ extensions }),

@@ -79,7 +79,7 @@ export function keyReasons(key: KeyObject): string[] {
 }
 
 /** Octets of a public key with a named curve and an uncompressed point. */
-const usualLengths: Readonly<Record<string, number>> = { prime256v1: 91, secp384r1: 120 };
+const usualLengths: Readonly<Record<string, number>> = { prime256v1: 91, secp384r1: 120, secp521r1: 158 };
 
 /**
  * Returns the public half in its canonical DER form. Keys from elsewhere may have explicit curve parameters or a
@@ -88,8 +88,9 @@ const usualLengths: Readonly<Record<string, number>> = { prime256v1: 91, secp384
 export function publicKeyDer(key: KeyObject): Buffer {
   const half = key.type === 'public' ? key : createPublicKey(key);
   const asItIs = half.export({ type: 'spki', format: 'der' });
-  if (half.asymmetricKeyType !== 'ec') return asItIs;
-  if (asItIs.length === usualLengths[half.asymmetricKeyDetails?.namedCurve ?? '']) return asItIs;
+  const usualLength = usualLengths[half.asymmetricKeyDetails?.namedCurve ?? ''];
+  // JWK has few other curves.
+  if (usualLength === undefined || asItIs.length === usualLength) return asItIs;
   const plain = createPublicKey({ key: half.export({ format: 'jwk' }), format: 'jwk' });
   return plain.export({ type: 'spki', format: 'der' });
 }

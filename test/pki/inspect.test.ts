@@ -258,6 +258,17 @@ test('a file with any octets gives findings, as a certificate and as a revocatio
   t.pass();
 });
 
+openssl.test('a key on a rare curve is reported as unsupported, and told from other keys', async (t) => {
+  const { make } = await workshop(t);
+  const root = make('root', { extensions: authority });
+  for (const curve of ['secp224r1', 'brainpoolP256r1']) {
+    const { certificate, key } = make(curve, { issuer: root, key: ['ec', '-pkeyopt', `ec_paramgen_curve:${curve}`] });
+    const files = { certificate, ca: root.certificate, now: new Date() };
+    t.deepEqual(codes(await inspectCertificate({ ...files, key })), ['weak-key']);
+    t.deepEqual(codes(await inspectCertificate({ ...files, key: root.key })), ['weak-key', 'key-mismatch']);
+  }
+});
+
 test('a certificate with one damaged byte gives an error, also if it is in its public key', async (t) => {
   const setting = await bench(t);
   const { certificate, key } = await setting.write('m1');
