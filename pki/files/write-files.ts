@@ -107,15 +107,18 @@ export const replaceTogether = (files: readonly [PathFile, ...PathFile[]]): Prom
 
 /** Creates all of these files. If one cannot be written, those before it are removed again. */
 export async function writeAllNew(files: readonly PathFile[]): Promise<void> {
-  try {
-    for (const { path, content, mode } of files) await writeNew(path, content, mode);
-  } catch (error) {
-    for (const file of files) await removeIfWritten(file).catch(() => {});
-    throw error;
+  for (const [at, { path, content, mode }] of files.entries()) {
+    try {
+      await writeNew(path, content, mode);
+    } catch (error) {
+      // An existing file is another run's, even with the same content. After other errors, this run's may be there.
+      const existed = error instanceof PkiError && error.code === 'file-exists';
+      for (const file of files.slice(0, existed ? at : at + 1)) await removeIfWritten(file).catch(() => {});
+      throw error;
+    }
   }
 }
 
-/** Removes a file that this run has written, which its content tells: no two keys, CSRs or certificates are equal. */
 async function removeIfWritten({ path, content }: PathFile): Promise<void> {
   const bytes = Buffer.from(content);
   if ((await readBytes(path, bytes.length)).equals(bytes)) await removeFile(path);

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import test, { type ExecutionContext } from 'ava';
 import { authorityState, createAuthority, PkiError, readTextIfPresent, replaceFile, sweepFolder, writeNew } from '#pki';
+import { writeAllNew } from '../../pki/files/write-files.js';
 import { ask, freshFolder, now } from './setting.js';
 
 // Serial: some of these change who this process is.
@@ -132,3 +133,11 @@ onMount(
   10,
   'read-only: cannot write PATH: the file system is read-only (mount it writable, or choose another folder)',
 );
+
+test('files that are written together leave an equal one of another run when they fail', async (t) => {
+  const folder = await temporaryFolder(t);
+  const file = (name: string) => ({ path: join(folder, name), content: name, mode: 0o600 });
+  await writeAllNew([file('ca.crt')]);
+  await t.throwsAsync(writeAllNew([file('b.key'), file('ca.crt')]), { code: 'file-exists' });
+  t.deepEqual(readdirSync(folder), ['ca.crt']);
+});
