@@ -64,11 +64,13 @@ export class SealedClient {
     const [iv, tag] = [bytes.subarray(0, ivLength), bytes.subarray(ivLength, ivLength + tagLength)];
     if (tag.length < tagLength) return [];
     const decipher = createDecipheriv(algorithm, this.#seal, iv).setAAD(key).setAuthTag(tag);
+    let text: string;
     try {
-      const text = Buffer.concat([decipher.update(bytes.subarray(ivLength + tagLength)), decipher.final()]).toString();
-      return [{ key: Buffer.from(key).toString(), value: shape.parse(JSON.parse(text)), modRevision }];
+      text = Buffer.concat([decipher.update(bytes.subarray(ivLength + tagLength)), decipher.final()]).toString();
     } catch {
       return [];
     }
+    // Throws: a list of revoked certificates that is not understood must not count as empty.
+    return [{ key: Buffer.from(key).toString(), value: shape.parse(JSON.parse(text)), modRevision }];
   }
 }
