@@ -58,6 +58,8 @@ export class WatchStream implements Recipient, AsyncIterableIterator<WatchMessag
   readonly #watchers = new Map<bigint, Watcher>();
   readonly #limits: UnsentLimits;
   readonly #waiting: { readonly answer: WatchMessage; readonly bytes: number }[] = [];
+  /** How many of them were sent. They are removed in bulk: `shift` copies a long array each time. */
+  #sent = 0;
   #waitingBytes = 0;
   #nextId = 0n;
   #taker: Taker | undefined;
@@ -75,16 +77,22 @@ export class WatchStream implements Recipient, AsyncIterableIterator<WatchMessag
   }
 
   get hasRoom(): boolean {
-    return this.#waitingBytes < this.#limits.bytesMax && this.#waiting.length < this.#limits.itemsMax;
+    return this.#waitingBytes < this.#limits.bytesMax && this.#waitingCount < this.#limits.itemsMax;
+  }
+
+  get #waitingCount(): number {
+    return this.#waiting.length - this.#sent;
   }
 
   get #isHalfEmpty(): boolean {
-    return 2 * this.#waitingBytes <= this.#limits.bytesMax && 2 * this.#waiting.length <= this.#limits.itemsMax;
+    return 2 * this.#waitingBytes <= this.#limits.bytesMax && 2 * this.#waitingCount <= this.#limits.itemsMax;
   }
 
   /** Number of events in the queue; computed on each call. */
   get pendingEvents(): number {
-    return this.#waiting.reduce((sum, { answer }) => sum + (answer.kind === 'events' ? answer.events.length : 0), 0);
+    return this.#waiting
+      .slice(this.#sent)
+      .reduce((sum, { answer }) => sum + (answer.kind === 'events' ? answer.events.length : 0), 0);
   }
 
   /** Creates a watch. The client gets `created` before anything else about it. */
@@ -219,8 +227,10 @@ export class WatchStream implements Recipient, AsyncIterableIterator<WatchMessag
     this.#taker = taker;
     while (this.#taker !== undefined && !this.#closed) {
       const wasHalfEmpty = this.#isHalfEmpty;
-      const next = this.#waiting.shift();
+      const next = this.#waiting[this.#sent];
       if (next === undefined) return;
+      this.#sent += 1;
+      if (64 * this.#sent >= this.#waiting.length) this.#sent -= this.#waiting.splice(0, this.#sent).length;
       this.#waitingBytes -= next.bytes;
       this.#give(this.#taker, next.answer);
       if (!wasHalfEmpty && this.#isHalfEmpty) this.#releaseRoom();
