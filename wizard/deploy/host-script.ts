@@ -18,9 +18,10 @@ left=$data/.removed
 
 fail() { echo "$1" >&2; exit 1; }
 
-# What an interrupted deploy began here goes on without it. The next one waits for its end. A lock on a folder leaves no file behind.
+# What an interrupted deploy began here goes on without it. The next one waits for its end. Only root can open the lock.
 lock() {
-  exec 9</run
+  command -v flock >/dev/null || fail "flock is not installed: it is in the package util-linux"
+  exec 9>/run/quorate-deploy.lock
   flock -w 50 9 || fail "another quorate deploy is still at work on this host"
 }
 
@@ -91,7 +92,7 @@ retire() {
 # Unpacks restored data, which comes on standard input, beside the data in use.
 receive_data() {
   mkdir -p -m 700 "$data"
-  rm -rf "$data/restored"
+  (lock; rm -rf "$data/restored")
   mkdir "$data/restored"
   tar -xzf - -C "$data/restored" --no-same-owner
 }

@@ -23,10 +23,11 @@ export interface RunOptions {
 
 const connectSeconds = 10;
 /** Longer than a member may take to get healthy. */
-const keptSeconds = 90;
+const keptSeconds = 200;
 const attemptsMax = 5;
 const againMs = 1000;
-const commandMs = 60_000;
+/** A command may wait 50 s for the host's lock, and as long for a pod to stop. */
+const commandMs = 120_000;
 const outputBytesMax = 16 * 1024 * 1024;
 
 /** The connections of one run of a command: one for each host, which its commands share. */
