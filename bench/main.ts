@@ -105,7 +105,7 @@ async function measureAll(names: readonly string[]): Promise<void> {
     data[name] = section.data;
     const tables = `${section.table}\n\n${how}; ${conditions()}`;
     process.stdout.write(`${tables}\n\n`);
-    if (options.write) writeTables(name, tables);
+    if (options.write && process.exitCode === undefined) writeTables(name, tables);
   }
   const results = join(project, 'bench', 'results');
   mkdirSync(results, { recursive: true });

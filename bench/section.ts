@@ -38,9 +38,10 @@ export async function measure<Subject extends { readonly engine: Engine }>(
   return measured;
 }
 
-/** Leaves the row of an engine empty that does not serve a load, so that the benchmark continues. */
+/** Leaves the row of an engine empty that does not serve a load, so that the benchmark continues. It fails at its end. */
 function withoutFigures(error: unknown): Round {
   say(String(error));
+  process.exitCode = 1;
   return {};
 }
 
