@@ -134,10 +134,10 @@ onMount(
   'read-only: cannot write PATH: the file system is read-only (mount it writable, or choose another folder)',
 );
 
-test('files that are written together leave an equal one of another run when they fail', async (t) => {
-  const folder = await temporaryFolder(t);
+test.serial('files that are written together leave an equal one of another run when they fail', async (t) => {
+  const folder = await freshFolder(t);
   const file = (name: string) => ({ path: join(folder, name), content: name, mode: 0o600 });
   await writeAllNew([file('ca.crt')]);
   await t.throwsAsync(writeAllNew([file('b.key'), file('ca.crt')]), { code: 'file-exists' });
-  t.deepEqual(readdirSync(folder), ['ca.crt']);
+  t.deepEqual(await readdir(folder), ['ca.crt']);
 });

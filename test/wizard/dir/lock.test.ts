@@ -3,8 +3,15 @@ import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import test from 'ava';
+import { requestCa } from '../../../wizard/certificates/ca.js';
+import { deploy } from '../../../wizard/deploy/deploy.js';
+import { removeFromHosts } from '../../../wizard/deploy/remove.js';
+import { noPassphrases } from '../../../wizard/dir/authority.js';
 import { aloneIn, takeLock } from '../../../wizard/dir/lock.js';
 import { identityOf } from '../../../wizard/dir/process-identity.js';
+import { addMember } from '../../../wizard/members/add.js';
+import { defaultPlan } from '../../../wizard/plan/plan.js';
+import { rotate } from '../../../wizard/rotation/rotate.js';
 import { temporaryFolder } from '../apply/folder.js';
 import { appliedCluster } from '../run/cluster.js';
 
@@ -46,4 +53,22 @@ test('a command that waits in vain says which process and which command hold DIR
   const what = `${cluster.dir} is in use by process ${process.pid} on ${hostname()} (quorate member add)`;
   t.true(stderr.startsWith(`error: ${what}\nhint: wait until it has finished; `), stderr);
   t.false(readFileSync(cluster.at('quorate.yaml'), 'utf8').includes('ann'));
+});
+
+test('an operation that a program calls waits for DIR as a command does', async (t) => {
+  const dir = temporaryFolder(t);
+  const lock = await takeLock(dir);
+  t.teardown(() => lock.release());
+  const nothing = async (): Promise<void> => {};
+  const session = { dir, signal: AbortSignal.timeout(300), now: () => new Date(), passphrases: noPassphrases };
+  const options = { ...session, plan: defaultPlan, say: nothing, progress: nothing, match: nothing, agree: nothing };
+  const hosts = { ...options, members: [], mayAsk: false };
+  const operations: readonly Promise<unknown>[] = [
+    addMember(options, { name: 'm4', host: '127.0.0.1', clientPort: 4379, peerPort: 4380 }, defaultPlan),
+    rotate({ ...options, finish: false, deliver: undefined }),
+    requestCa(session, defaultPlan),
+    deploy({ ...hosts, etcd: undefined, restore: false, restart: false, dryRun: false }),
+    removeFromHosts({ ...hosts, agreeToLoseData: async () => false }),
+  ];
+  await Promise.all(operations.map((operation) => t.throwsAsync(operation, { name: 'AbortError' })));
 });
