@@ -131,6 +131,7 @@ const advice: Readonly<Partial<Record<DoctorCode, string>>> = {
   unreachable: 'check that the member is running and that no firewall blocks the port',
   'no-leader': 'start the members that are down; quorate status shows them',
   'apply-lags': 'check the load of its disk and CPU',
+  'slow-answers': 'check the load of its host, and the network to it',
   'version-strange': 'check which server responds: curl https://HOST:PORT/version',
   'versions-differ': 'upgrade all members to the latest of these',
   'no-quorum': 'start the others: quorate up',
