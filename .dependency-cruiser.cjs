@@ -71,6 +71,7 @@ const houses = {
     ['plan', 'program'],
     [
       'at-once',
+      'cached',
       'errors',
       'finding',
       'nearest',

@@ -1,4 +1,5 @@
 import { structuredPatch } from 'diff';
+import { cached } from '../cached.js';
 import { visible } from '../shown.js';
 
 const contextLines = 1;
@@ -16,7 +17,7 @@ const withoutSecrets = (text: string): string =>
 /**
  * A unified diff without its header. Empty if only secrets differ, or if there are too many differences.
  */
-export function textDiff(before: string, after: string): string[] {
+export const textDiff = cached((before: string, after: string): readonly string[] => {
   const patch = structuredPatch('', '', withoutSecrets(before), withoutSecrets(after), '', '', {
     ...{ context: contextLines, maxEditLength: editsMax },
   });
@@ -24,4 +25,4 @@ export function textDiff(before: string, after: string): string[] {
     `@@ -${oldStart},${oldLines} +${newStart},${newLines} @@`,
     ...lines.map(visible),
   ]);
-}
+});

@@ -93,7 +93,8 @@ export const memberFiles = {
 
 /** The files of a user's kit, relative to DIR. */
 export const kitFiles = (user: string) => {
-  const at = (name: string): string => join(kitFolder(user), name);
+  const folder = kitFolder(user);
+  const at = (name: string): string => join(folder, name);
   return {
     ca: at('ca.crt'),
     certificate: at(`${user}.crt`),

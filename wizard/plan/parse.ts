@@ -1,3 +1,4 @@
+import { cached } from '../cached.js';
 import { type PlanFinding, refused } from '../finding.js';
 import { accessChecks, authorityChecks, userChecks } from './access-checks.js';
 import { cipherPairs } from './cipher-suites.js';
@@ -51,7 +52,7 @@ export function parseSource(source: PlanSource): ReadPlan {
  * @param file its name, for messages
  * @throws WizardError `plan-refused` with all mistakes
  */
-export const parsePlanText = (text: string, file: string): ReadPlan => parseSource(readSource(text, file));
+export const parsePlanText = cached((text: string, file: string): ReadPlan => parseSource(readSource(text, file)));
 
 /** Does the same for a value, such as answers. */
 export const parsePlan = (value: unknown, name: string): ReadPlan => parseSource(valueSource(value, name));

@@ -89,6 +89,7 @@ function findingsOf(issue: Issue, plan: unknown, known: readonly string[]): Plan
 
 /** Converts all issues, in the order of the fields. */
 export function shapeFindings(issues: readonly Issue[], plan: unknown): PlanFinding[] {
+  if (issues.length === 0) return [];
   const known = knownFields();
   return issues.flatMap((issue) => findingsOf(issue, plan, known));
 }

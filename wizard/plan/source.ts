@@ -5,7 +5,7 @@ import type { PlanFinding, PlanPath } from '../finding.js';
 import { counted } from '../shown.js';
 import { planShape } from './shape.js';
 import { shapeFindings } from './shape-findings.js';
-import { readYaml, readYamlHead, type YamlText } from './yaml-text.js';
+import { largeLength, readYaml, readYamlHead, readYamlValue, type YamlText } from './yaml-text.js';
 
 /** Parsed YAML, not yet checked: its value, syntax errors, and the positions of values. */
 export interface PlanSource {
@@ -119,13 +119,15 @@ const unknownFields = ({ code }: { readonly code: string }): boolean => code ===
  * @throws WizardError `plan-refused` for syntax errors, and for a large text whose beginning has unknown fields
  */
 export function readSource(text: string, file: string): PlanSource {
-  if (text.length > 16 * headLength) {
+  if (text.length > largeLength) {
     const head = sourceOf(readYamlHead(text, headLength), file);
     const mistakes = [...head.broken, ...earlyMistakes(head)];
     if (mistakes.length > 0) throw planRefused(file, mistakes);
     if (typeof head.value !== 'object') return head;
   }
-  const source = sourceOf(readYaml(text), file);
-  if (source.broken.length > 0) throw planRefused(file, source.broken);
-  return source;
+  let source: PlanSource | undefined;
+  const withPositions = (): PlanSource => (source ??= sourceOf(readYaml(text), file));
+  const value = readYamlValue(text);
+  if (value === undefined) throw planRefused(file, withPositions().broken);
+  return { file, value, broken: [], located: (finding) => withPositions().located(finding) };
 }

@@ -1,4 +1,6 @@
+import { CORE_SCHEMA, load, mergeTag } from 'js-yaml';
 import { type Document, isAlias, isMap, isNode, isSeq, LineCounter, parseDocument } from 'yaml';
+import { cached } from '../cached.js';
 
 /** Plans with 10,000 users have fewer values. The limit protects the memory. */
 const valuesMax = 1_000_000;
@@ -80,15 +82,21 @@ export function readYamlHead(text: string, length: number): YamlText {
   return { ...yaml, errors: early, value: early.length > 0 ? undefined : yaml.document.toJS({ maxAliasCount: 100 }) };
 }
 
-/** Caches the last texts. Each step of a change parses the plan again, and a large one takes a second. */
-const recent = new Map<string, YamlText>();
-const recentMax = 2;
+/** Parses YAML. Never throws. */
+export const readYaml = cached(read);
 
-/** Parses YAML, with a cache. Never throws. */
-export function readYaml(text: string): YamlText {
-  const known = recent.get(text) ?? read(text);
-  recent.delete(text);
-  recent.set(text, known);
-  for (const oldest of recent.keys()) if (recent.size > recentMax) recent.delete(oldest);
-  return known;
-}
+/** From this length on, `readYaml` takes half a second and more. */
+export const largeLength = 256 * 1024;
+
+/**
+ * The value alone, without positions; undefined if there are errors. js-yaml reads a large text several times as fast. What it refuses,
+ * and aliases and directives, are left to `readYaml`.
+ */
+export const readYamlValue = cached((text: string): unknown => {
+  if (text.length <= largeLength || /^%/m.test(text)) return readYaml(text).value;
+  try {
+    return load(text, { schema: CORE_SCHEMA.withTags(mergeTag), maxAliases: 0 });
+  } catch {
+    return readYaml(text).value;
+  }
+});

@@ -4,7 +4,10 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import test from 'ava';
 import { parseDeclared } from '../../../wizard/access/export.js';
+import { WizardError } from '../../../wizard/errors.js';
+import { withUser } from '../../../wizard/plan/edit-text.js';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
+import { largeLength, readYamlValue } from '../../../wizard/plan/yaml-text.js';
 import { temporaryFolder } from '../apply/folder.js';
 
 const repeated = (count: number, entry: (at: number) => string): string =>
@@ -67,4 +70,57 @@ test('a plan of several MB is read, as by every released version', (t) => {
   const text = head + repeated(10_000, user);
   t.true(text.length > 2 * 2 ** 20);
   t.is(parsePlanText(text, 'quorate.yaml').plan.access.users.length, 10_000);
+});
+
+test('a text has the same value when it is large', (t) => {
+  const padding = `# ${'x'.repeat(largeLength)}\n`;
+  const scalars = [
+    'yes',
+    'No',
+    'TRUE',
+    '~',
+    '',
+    '010',
+    '0o10',
+    '0x1f',
+    '-0x1f',
+    '0b1',
+    '1_000',
+    '1e3',
+    '+.5',
+    '1:30',
+    '2030-01-01',
+  ];
+  const texts = [
+    '"\\0\\u00fc"',
+    "'it''s'",
+    'अनिल',
+    '/a#b',
+    'a\u0085b',
+    '>\n  a\n  b',
+    '|-\r\n  a\r\n  b',
+    '!!str 1',
+    '!own x',
+  ];
+  const others = [
+    '[&a x, *a]',
+    '{ <<: { a: 1 }, b }',
+    '{ a: 1, a: 2 }',
+    '{ __proto__: 1 }',
+    '[\n  a,\n]',
+    '[a',
+    'a\n---\nb',
+  ];
+  const all = [...scalars, ...texts, ...others].map((value) => `field: ${value}\n`);
+  for (const text of [...all, '', '%YAML 1.1\n---\nfield: yes\n'])
+    t.deepEqual(readYamlValue(padding + text), readYamlValue(text), text);
+});
+
+test('a user is added to a large plan by one line, and a mistake there is told with its line', (t) => {
+  const before = `${head + repeated(10_000, (at) => `    - name: u${at}\n      roles:\n      - root # why\n`)}`;
+  const after = '\n  # No others.\n  roles: []\n';
+  const text = withUser(before + after, { name: 'ann', roles: ['nope'] });
+  t.is(text.slice(before.length), `    - { name: ann, roles: [ nope ] }\n${after}`);
+  const error = t.throws(() => parsePlanText(text, 'quorate.yaml'), { instanceOf: WizardError });
+  t.like(error.findings[0], { line: 30_009, what: 'unknown role "nope"' });
 });

@@ -1,0 +1,112 @@
+import { Document, isAlias, isCollection, isNode, isSeq, type Node, visit, type YAMLSeq } from 'yaml';
+
+// Finds the places in a YAML text to change for adding or removing a list item, so that the rest stays as it is.
+
+/** Replaces the text from `from` to `to`. */
+interface Cut {
+  readonly from: number;
+  readonly to: number;
+  readonly text: string;
+}
+
+/** Applies all cuts. Their positions refer to the original text. */
+export const withCuts = (text: string, cuts: readonly Cut[]): string =>
+  cuts
+    .toSorted((a, b) => b.from - a.from)
+    .reduce((all, cut) => all.slice(0, cut.from) + cut.text + all.slice(cut.to), text);
+
+type Range = readonly [start: number, valueEnd: number];
+const rangeOf = (node: unknown): Range | undefined =>
+  isNode(node) && node.range ? [node.range[0], node.range[1]] : undefined;
+
+/** The end of the line in which a value ends. The range of a value may include its line break. */
+const lineEnd = (text: string, [, end]: Range): number => {
+  const at = text.indexOf('\n', end - 1);
+  return at === -1 ? text.length : at;
+};
+
+/** The indentation of the dashes. */
+function indentOf(text: string, items: YAMLSeq): string | undefined {
+  const dash = rangeOf(items)?.[0] ?? 0;
+  const indent = text.slice(text.lastIndexOf('\n', dash) + 1, dash);
+  return /^ *$/.test(indent) ? indent : undefined;
+}
+
+/**
+ * Where the lists with dashes end that follow a field of this name, and what begins another item there. Goes by indentation alone,
+ * because parsing a large text with positions takes long.
+ */
+export function blockListEnds(text: string, field: string): readonly { readonly at: number; readonly dash: string }[] {
+  const newline = text.includes('\r\n') ? '\r\n' : '\n';
+  return [...text.matchAll(new RegExp(`^ *["']?${field}["']? *:.*`, 'gm'))].flatMap(({ index, 0: heading }) => {
+    const from = index + heading.length;
+    let end: { readonly at: number; readonly indent: string } | undefined;
+    for (const { index: offset, 0: line, 1: indent = '' } of text.slice(from).matchAll(/^( *)[^\s#].*/gm)) {
+      const own = end?.indent ?? indent;
+      if (indent.length <= own.length && !`${line} `.startsWith(`${own}- `)) break;
+      end = { at: from + offset + line.length, indent: own };
+    }
+    return end === undefined ? [] : [{ at: end.at, dash: `${newline}${end.indent}- ` }];
+  });
+}
+
+/** Adds an item to a list in brackets; undefined if the list is empty or has another form. */
+export function longerFlowList(text: string, items: YAMLSeq | undefined, item: string): string | undefined {
+  const end = rangeOf(items?.items.at(-1))?.[1];
+  if (items?.flow !== true || end === undefined) return undefined;
+  const space = /^\s+/.exec(text.slice((rangeOf(items)?.[0] ?? 0) + 1))?.[0] ?? ' ';
+  return `${text.slice(0, end)},${space}${item}${text.slice(end)}`;
+}
+
+/** Removes an item; undefined if that would remove other text as well. */
+export function shorter(text: string, items: YAMLSeq, at: number): Cut | undefined {
+  const [item, before, list] = [rangeOf(items.items[at]), rangeOf(items.items[at - 1]), rangeOf(items)];
+  if (item === undefined || list === undefined) return undefined;
+  if (items.flow === true) {
+    if (before !== undefined) return { from: before[1], to: item[1], text: '' };
+    const from = list[0] + 1 + (/^\s*/.exec(text.slice(list[0] + 1))?.[0].length ?? 0);
+    const comma = /^\s*,\s*/.exec(text.slice(item[1]))?.[0].length;
+    if (comma === undefined && items.items.length > 1) return undefined;
+    return { from, to: item[1] + (comma ?? 0), text: '' };
+  }
+  const indent = indentOf(text, items);
+  const dash = text.lastIndexOf(`\n${indent}-`, item[0]);
+  if (indent === undefined || dash === -1) return undefined;
+  const end = lineEnd(text, item);
+  return items.items.length > 1 ? { from: dash, to: end, text: '' } : { from: dash, to: end, text: ' []' };
+}
+
+/** Prints a value in one line. */
+export function inLine(value: unknown): string {
+  const line = new Document(value);
+  if (isCollection(line.contents)) line.contents.flow = true;
+  return line.toString({ lineWidth: 0 }).trimEnd();
+}
+
+/** Before an item with anchors is removed, moves each anchor and its value to the first alias that refers to it. */
+export function anchorsMoved(text: string, document: Document, item: Node): readonly Cut[] {
+  const sources = new Map<string, string>();
+  visit(item, (_, node) => {
+    const range = rangeOf(node);
+    if (!isNode(node) || !('anchor' in node) || node.anchor === undefined || range === undefined) return;
+    const own = text.slice(...range);
+    sources.set(node.anchor, `&${node.anchor} ${own.includes('\n') ? inLine(node.toJS(document)) : own}`);
+  });
+  const behind = rangeOf(item)?.[1] ?? 0;
+  const cuts: Cut[] = [];
+  visit(document, {
+    Alias: (_, alias) => {
+      const [range, source] = [rangeOf(alias), sources.get(alias.source)];
+      if (range === undefined || source === undefined || range[0] < behind) return;
+      sources.delete(alias.source);
+      cuts.push({ from: range[0], to: range[1], text: source });
+    },
+  });
+  return cuts;
+}
+
+/** The list at a path; undefined if there is an alias or none. */
+export function listAt(document: Document, path: readonly string[]): YAMLSeq | undefined {
+  const found = document.getIn(path, true);
+  return isSeq(found) && !isAlias(found) ? found : undefined;
+}
