@@ -63,6 +63,8 @@ const isUtf16 = (bytes: Buffer): boolean =>
 function fromPem(text: string, wanted: Wanted): PemBlock[] {
   const blocks = [...text.matchAll(block)];
   if (blocks.length < countOf(text)) {
+    if (/-----\r[^\n]/.test(text))
+      refuse(wanted, 'has lines that end with CR alone', `tr '\\r' '\\n' <${wanted.where} >NEW`);
     if (isOnOneLine(text))
       refuse(wanted, 'has its text on one line, as copied from JSON', `break it: ${linesCommand(wanted.where)}`);
     refuse(wanted, 'is truncated: a block has no END line');

@@ -164,11 +164,11 @@ openssl.test('a request on one line is refused with the command that breaks the 
   const setting = await bench(t);
   const folder = await freshFolder(t);
   const { csr } = byOpenssl(folder, ['-subj', '/CN=app']);
-  for (const end of [' ', '\\n']) {
+  for (const end of [' ', '\\n', '\r']) {
     const copied = `${folder}/copied.csr`;
     writeFileSync(copied, csr.toString().trim().replaceAll('\n', end));
     const error = t.throws(() => parseCertificateRequest(readFileSync(copied), copied), { instanceOf: PkiError });
-    t.regex(error?.message ?? '', /has its text on one line/);
+    t.regex(error?.message ?? '', end === '\r' ? /end with CR alone/ : /has its text on one line/);
     execFileSync('sh', ['-c', (error?.hint ?? '').replace('break it: ', '')], { cwd: folder });
     t.regex((await certify(setting, readFileSync(`${folder}/NEW`))).chainPem, /BEGIN CERTIFICATE/);
   }

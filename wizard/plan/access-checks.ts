@@ -14,7 +14,7 @@ export const authorityChecks: readonly Check[] = [lifetimes, rootName, sharedRoo
 /** For files of `access apply` as well. */
 export const accessChecks: readonly Check[] = [
   ({ roles }) => duplicateNames(roles, false),
-  ...[starsInRanges, unknownRoles, repeatedRoles, rootKeepsRoot, usersWithoutRoles],
+  ...[literalCharacters, unknownRoles, repeatedRoles, rootKeepsRoot, usersWithoutRoles],
 ];
 
 /** In a plan the users have certificates. */
@@ -62,17 +62,22 @@ function repeatedRoles(parts: PlanParts): PlanFinding[] {
   );
 }
 
-/** In etcd a star is a character like any other. */
-function starsInRanges({ roles }: PlanParts): PlanFinding[] {
+/** For etcd a star is a character like any other, and so is a typographic quote for YAML. */
+function literalCharacters({ roles }: PlanParts): PlanFinding[] {
   return roles.flatMap(({ path, value }) =>
     value.permissions.flatMap((permission, index) => {
       const [field, text] =
         'prefix' in permission ? (['prefix', permission.prefix] as const) : (['key', permission.key] as const);
+      const at = [...path, 'permissions', index, field];
+      if (/^[“”„‘’«»]/.test(text))
+        return [
+          doubtful(at, `the typographic quotes in ${quoted(text)} are a part of the ${field}`, 'write " instead'),
+        ];
       const begin = text.split('*')[0] ?? '';
       if (begin === text) return [];
       const what = `${quoted(text)} only means keys with a star: etcd has no wildcards`;
       const hint = `for all keys that begin like this write prefix: ${begin || '""'}`;
-      return [doubtful([...path, 'permissions', index, field], what, hint)];
+      return [doubtful(at, what, hint)];
     }),
   );
 }

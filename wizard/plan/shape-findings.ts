@@ -57,6 +57,8 @@ function wrongChoice(values: readonly unknown[], actual: unknown, path: PlanPath
 }
 
 function unknownField(field: string, path: PlanPath, known: readonly string[]): PlanFinding {
+  if (field.includes('\u00a0'))
+    return refused([...path, field], 'has a no-break space (U+00A0), as web pages have them', 'type a space instead');
   const meant = nearest(field, known);
   const hint = meant === undefined ? 'docs/plan-file.md lists the fields' : `did you mean ${meant}?`;
   return refused(

@@ -5,7 +5,7 @@ import type { PlanFinding, PlanPath } from '../finding.js';
 import { counted } from '../shown.js';
 import { planShape } from './shape.js';
 import { shapeFindings } from './shape-findings.js';
-import { largeLength, readYaml, readYamlHead, readYamlValue, type YamlText } from './yaml-text.js';
+import { readYaml, readYamlHead, readYamlValue, type YamlText } from './yaml-text.js';
 
 /** Parsed YAML, not yet checked: its value, syntax errors, and the positions of values. */
 export interface PlanSource {
@@ -98,14 +98,14 @@ export function checked<T>(source: PlanSource, shape: z.ZodType<T>, more: readon
 }
 
 /** Parsing takes a second per half megabyte. The beginning tells most files that are no plan, within a tenth of one. */
-const headLength = 16 * 1024;
+const headLength = 8 * 1024;
 
 /** More mistakes than a list that is cut off causes. */
 const manyMistakes = 50;
 
 /** The mistakes in the beginning of a text that nothing after it can put right. */
 function earlyMistakes(head: PlanSource): readonly PlanFinding[] {
-  const issues = planShape.safeParse(head.value).error?.issues ?? [];
+  const issues = planShape.safeParse(withoutEmptyFields(head.value)).error?.issues ?? [];
   // Files for `access apply` have other rules for names, and no members.
   const isPlan = typeof head.value === 'object' && head.value !== null && 'members' in head.value;
   const lasting = isPlan && issues.length > manyMistakes ? issues : issues.filter(unknownFields);
@@ -119,11 +119,11 @@ const unknownFields = ({ code }: { readonly code: string }): boolean => code ===
  * @throws WizardError `plan-refused` for syntax errors, and for a large text whose beginning has unknown fields
  */
 export function readSource(text: string, file: string): PlanSource {
-  if (text.length > largeLength) {
+  if (text.length > 2 * headLength) {
     const head = sourceOf(readYamlHead(text, headLength), file);
+    if (head.broken.length === 0 && (typeof head.value !== 'object' || Array.isArray(head.value))) return head;
     const mistakes = [...head.broken, ...earlyMistakes(head)];
     if (mistakes.length > 0) throw planRefused(file, mistakes);
-    if (typeof head.value !== 'object') return head;
   }
   let source: PlanSource | undefined;
   const withPositions = (): PlanSource => (source ??= sourceOf(readYaml(text), file));

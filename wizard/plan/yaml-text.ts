@@ -1,5 +1,5 @@
 import { CORE_SCHEMA, load, mergeTag } from 'js-yaml';
-import { type Document, isAlias, isMap, isNode, isSeq, LineCounter, parseDocument } from 'yaml';
+import { type Document, isAlias, isMap, isNode, isSeq, LineCounter, parseDocument, type YAMLError } from 'yaml';
 import { cached } from '../cached.js';
 
 /** Plans with 10,000 users have fewer values. The limit protects the memory. */
@@ -49,37 +49,63 @@ function valuesOf({ contents }: Document): number {
   return count(contents);
 }
 
+/** What editors and web pages do to a text, and the parser reports as other mistakes. */
+const causes: readonly (readonly [RegExp, string])[] = [
+  [/\r(?=[^\r\n])/, 'lines end with CR alone; save it with LF or CRLF'],
+  [/^```/m, 'a line of Markdown; remove the lines with ```'],
+  [/^ *(?:-|(?:- )?\w+:)?\u00a0/m, 'a no-break space (U+00A0), as web pages have them; type a space instead'],
+];
+
+const messageOf = ({ code, message }: YAMLError): string =>
+  code === 'MULTIPLE_DOCS' ? 'a second document begins here; only one is read' : message;
+
+type Parsed = Pick<YamlText, 'document' | 'lines'>;
+
+const broken = (parsed: Parsed, message: string, pos = 0): YamlText => ({
+  ...parsed,
+  value: undefined,
+  errors: [{ message, pos }],
+});
+
 function read(text: string): YamlText {
   const lines = new LineCounter();
   const deep = tooDeepAt(text);
   // Registers the lines of text that is not parsed, to report the position.
   if (deep >= 0) for (const { index } of text.matchAll(/^/gm)) lines.addNewLine(index);
   const document = parseYaml(deep >= 0 ? '' : text, deep >= 0 ? undefined : lines);
-  const broken = (message: string, pos = 0): YamlText => ({
-    ...{ document, lines, value: undefined },
-    errors: [{ message, pos }],
-  });
-  if (deep >= 0) return broken(`more than ${depthMax} nested levels`, deep);
-  const errors = document.errors.map(({ message, pos }) => ({ message, pos: pos[0] }));
+  if (deep >= 0) return broken({ document, lines }, `more than ${depthMax} nested levels`, deep);
+  const errors = document.errors.map((error) => ({ message: messageOf(error), pos: error.pos[0] }));
+  // With CR alone, a comment in the first line never ends.
+  if (errors.length > 0 || document.contents === null)
+    for (const [pattern, cause] of causes)
+      if (pattern.test(text)) return broken({ document, lines }, cause, text.search(pattern));
   if (errors.length > 0) return { document, lines, errors, value: undefined };
-  if (valuesOf(document) > valuesMax) return broken(`its aliases expand to more than ${valuesMax} values`);
+  return withValue({ document, lines });
+}
+
+function withValue(parsed: Parsed): YamlText {
+  if (valuesOf(parsed.document) > valuesMax)
+    return broken(parsed, `its aliases expand to more than ${valuesMax} values`);
   try {
-    return { document, lines, errors, value: document.toJS({ maxAliasCount: -1 }) };
+    return { ...parsed, errors: [], value: parsed.document.toJS({ maxAliasCount: -1 }) };
   } catch (error) {
-    return broken(error instanceof Error ? error.message : String(error));
+    return broken(parsed, error instanceof Error ? error.message : String(error));
   }
 }
 
 /**
  * Parses the first part of a text, which ends within a value: errors at its end are left out, and there is a value despite others.
+ * @param length not counting the comments at its beginning
  */
 export function readYamlHead(text: string, length: number): YamlText {
+  const cut = text.slice(0, Math.max(0, text.search(/^ *(?!---)[^\s#]/m)) + length);
   // No name of a field is cut in two, in JSON without line ends neither.
-  const head = text.slice(0, length).replace(/(?<=[\n}])[^\n}]*$/, '');
+  const end = Math.max(cut.lastIndexOf('\n'), cut.lastIndexOf('}')) + 1;
+  const head = cut.slice(0, end || undefined);
   const { errors, ...yaml } = read(head);
   if (errors.length === 0) return { ...yaml, errors };
   const early = errors.filter(({ pos }) => pos < head.trimEnd().length);
-  return { ...yaml, errors: early, value: early.length > 0 ? undefined : yaml.document.toJS({ maxAliasCount: 100 }) };
+  return early.length > 0 ? { ...yaml, errors: early } : withValue(yaml);
 }
 
 /** Parses YAML. Never throws. */

@@ -3,10 +3,12 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import test from 'ava';
+import { stringify } from 'yaml';
 import { parseDeclared } from '../../../wizard/access/export.js';
 import { WizardError } from '../../../wizard/errors.js';
 import { withUser } from '../../../wizard/plan/edit-text.js';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
+import { readSource } from '../../../wizard/plan/source.js';
 import { largeLength, readYamlValue } from '../../../wizard/plan/yaml-text.js';
 import { temporaryFolder } from '../apply/folder.js';
 
@@ -29,6 +31,12 @@ const mistaken: readonly (readonly [title: string, text: string, RegExp])[] = [
     /items: unknown field/,
   ],
   ['JSON of another program', JSON.stringify({ version: 1, lines: Array(500_000).fill({}) }), /lines: unknown field/],
+  ['a list in JSON', JSON.stringify(Array(500_000).fill({ a: 1 })), /is not a plan/],
+  [
+    'fields below a long comment',
+    '# licence\n'.repeat(3_000) + repeated(300_000, (at) => `k${at}: v\n`),
+    /:3001:1: k0: unknown field/,
+  ],
   ['prose', 'version: and so on '.repeat(200_000), /quorate\.yaml/],
 ];
 
@@ -124,3 +132,28 @@ test('a user is added to a large plan by one line, and a mistake there is told w
   const error = t.throws(() => parsePlanText(text, 'quorate.yaml'), { instanceOf: WizardError });
   t.like(error.findings[0], { line: 30_009, what: 'unknown role "nope"' });
 });
+
+const role = (at: number) => ({ name: `r${at}`, permissions: [{ access: 'read', prefix: '/{a}/b' }] });
+const withRoles = { ...plan, access: { roles: Array.from({ length: 300 }, (_, at) => role(at)) } };
+
+const forms: Readonly<Record<string, string>> = {
+  'JSON in one line': JSON.stringify(withRoles),
+  'indented JSON': JSON.stringify(withRoles, null, 1),
+  'YAML with braces in values': stringify(withRoles),
+  'YAML with quotes': stringify(withRoles, { defaultStringType: 'QUOTE_SINGLE' }),
+  'comments in brackets': `${head}    [\n${repeated(300, (at) => `    { name: u${at}, # {a}\n    # b\n\n    roles: [root] } # c\n    , # d\n`)}    ]\n`,
+  'values of several lines':
+    head + repeated(300, (at) => `  - name: "u\\\n      ${at}"\n    roles:\n    - >-\n      root\n    # a\n`),
+  'empty fields': head + repeated(600, (at) => `  - name: u${at}\n    password:\n`),
+  'aliases and entries of two lines':
+    head + repeated(600, (at) => `  - { name: u${at},\n     roles: ${at === 0 ? '&r [root]' : '*r'} }\n`),
+};
+
+for (const [form, text] of Object.entries(forms)) {
+  test(`no plan is refused for the place where its beginning ends: ${form}`, (t) => {
+    for (let shift = 0; shift < 130; shift += 17) {
+      const shifted = text.replace('1', `${' '.repeat(shift)}1`);
+      t.notThrows(() => readSource(shifted, 'quorate.yaml'), `${shift}`);
+    }
+  });
+}

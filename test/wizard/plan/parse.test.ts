@@ -122,6 +122,31 @@ const refusals: readonly (readonly [title: string, text: string, findings: reado
     'version: 1\ncluster: {\n',
     ['3:1: invalid YAML: flow map in block collection must be sufficiently indented and end with a }'],
   ],
+  [
+    'lines that end with CR',
+    'version: 1\rmembers: []\r',
+    ['1:11: invalid YAML: lines end with CR alone; save it with LF or CRLF'],
+  ],
+  [
+    'the same after a comment',
+    '# a\rversion: 1\r',
+    ['1:4: invalid YAML: lines end with CR alone; save it with LF or CRLF'],
+  ],
+  [
+    'a block of Markdown',
+    '```yaml\nversion: 1\n```\n',
+    ['1:1: invalid YAML: a line of Markdown; remove the lines with ```'],
+  ],
+  [
+    'a no-break space',
+    'version:\u00a01\nmembers: []\n',
+    ['1:1: invalid YAML: a no-break space (U+00A0), as web pages have them; type a space instead'],
+  ],
+  [
+    'two documents',
+    'version: 1\n---\nversion: 1\n',
+    ['2:1: invalid YAML: a second document begins here; only one is read'],
+  ],
   ['a field twice', 'version: 1\nversion: 1\n', ['2:1: invalid YAML: map keys must be unique']],
   [
     'a later version',
@@ -392,6 +417,13 @@ test('a star in a range is warned of', (t) => {
     const { warnings } = parsePlanText(plan(one, roles), 'quorate.yaml');
     t.regex(warnings.map(({ what, hint }) => `${what}; ${hint}`).join(), /no wildcards; .*write prefix: \/a\/$/, range);
   }
+});
+
+test('typographic quotes around a prefix are warned of', (t) => {
+  const roles = 'access: { roles: [{ name: a, permissions: [{ access: read, prefix: “/a/” }] }] }\n';
+  t.like(parsePlanText(plan(one, roles), '').warnings, [
+    { what: 'the typographic quotes in "“/a/”" are a part of the prefix' },
+  ]);
 });
 
 test('1,000 users share roles by an anchor; aliases that multiply are refused with the limit', (t) => {
