@@ -93,6 +93,11 @@ export class SimulatedHost {
     return this.#hasLostData;
   }
 
+  /** It was added, and has stored nothing of the cluster yet. */
+  get isNew(): boolean {
+    return this.options.isJoining && !this.#hasLostData && this.#durableBefore === 0;
+  }
+
   get isUp(): boolean {
     return this.#life !== undefined || this.#isStarting;
   }

@@ -210,14 +210,18 @@ export class Simulation {
 
   /**
    * A majority keeps its data, also when a change of the members that is under way makes them one fewer. The founder of
-   * a cluster of one keeps it, too: its flags name no other member that could know it.
+   * a cluster of one keeps it, too: its flags name no other member that could know it. A voter that was added has no data
+   * until it has joined: see docs/guarantees.md.
    */
   #mayLose(host: SimulatedHost): boolean {
     const voters = this.#membersNow().filter(({ isLearner }) => !isLearner);
     const lost = this.#hosts.filter((one) => one.hasLostData && this.#belongs(one)).length;
     if (this.#foundersCount === 1 && !host.options.isJoining) return false;
     const remaining = voters.length - (this.#changer === undefined ? 0 : 1);
-    return this.#belongs(host) && lost + 1 < remaining / 2;
+    const empty = this.#hosts.filter(
+      (one) => one !== host && one.isNew && voters.some(({ id }) => id === one.options.self.id),
+    ).length;
+    return this.#belongs(host) && lost + empty + 1 < remaining / 2;
   }
 
   #belongs({ options }: SimulatedHost): boolean {
