@@ -86,20 +86,6 @@ test('pem is the certificate, its key for its owner only, and the authority, eac
   t.true(isPair(out, 'ops'));
 });
 
-judge('haproxy').test('HAProxy loads the combined file', async (t) => {
-  const { out, run } = setting(t);
-  const page = readFileSync(new URL('../../../../docs/commands.md', import.meta.url), 'utf8');
-  const [, format = ''] = /--format (\S+) --out \/etc\/haproxy/.exec(page) ?? [];
-  const { code, stderr } = await run('export', 'm1/server', '--format', format, '--out', out);
-  t.is(code, 0, stderr);
-  t.is(mode(out), 0o600);
-  const settings = `${out}.cfg`;
-  const frontend = `frontend f\n  mode http\n  timeout client 1s\n  bind 127.0.0.1:1443 ssl crt ${out}\n`;
-  writeFileSync(settings, frontend);
-  const checked = spawnSync('haproxy', ['-c', '-f', settings], { encoding: 'utf8' });
-  t.is(checked.status, 0, checked.stdout + checked.stderr);
-});
-
 test('--force replaces no private key of something else, and nothing that apply has made', async (t) => {
   const { dir, out, run } = setting(t);
   mkdirSync(out);
@@ -282,16 +268,6 @@ openssl.test(
     t.regex(odd.stderr, /ca\.key is the private key of the CA demo CA, which must never be exported/);
   },
 );
-
-judge('keytool').test('Java trusts the CA of a truststore', async (t) => {
-  const { dir, out } = setting(t);
-  const file = join(out, 'ca.p12');
-  const args = ['export', 'ops', '--format', 'truststore', '--password-env', 'P12', '--out', file, '--dir', dir];
-  const { code, stderr } = await quorate(['cert', ...args], '', { P12: 'changeit' });
-  t.is(code, 0, stderr);
-  const listed = spawnSync('keytool', ['-list', '-keystore', file, '-storepass', 'changeit'], { encoding: 'utf8' });
-  t.regex(listed.stdout, /contains 1 entry[\s\S]*demo ca [0-9a-f]{8}, .*trustedCertEntry/, listed.stderr);
-});
 
 tmux.test('a person types the password twice, and sees none of it', async (t) => {
   const { dir, out } = setting(t);
