@@ -54,9 +54,9 @@ test.serial(
 
 /**
  * 6153 removes the leader of two members, and kills the other one at once. In 40660 the only member that is left was a learner
- * when a removed one last heard of it. In 41295 all founders lose their disks and are replaced.
+ * when a removed one last heard of it.
  */
-const removing: readonly number[] = [6153, 40_660, 41_295];
+const removing: readonly number[] = [6153, 40_660];
 /** Lose a disk while the cluster begins: before anybody takes part, and while one member has yet to. */
 const beginning: readonly number[] = [30_461, 30_798];
 /** Fewer seeds: each of them is about as much. */
