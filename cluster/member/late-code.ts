@@ -3,5 +3,7 @@
  * files while the member runs.
  */
 export async function loadLateCode(): Promise<void> {
-  await Promise.all([import('../api/http/gateway.js'), import('../api/metrics/registry.js'), import('bcrypt')]);
+  await Promise.all([import('../api/http/gateway.js'), import('../api/metrics/registry.js')]);
+  // Last: its native library shows in /proc that all is loaded.
+  await import('bcrypt');
 }

@@ -38,8 +38,9 @@ interface DeployOptions {
  * what differs.
  * @throws WizardError `host-failed`, `host-unfit`, `unhealthy`, and what `agree` throws
  */
-export const deploy = (options: DeployOptions): Promise<readonly Target[]> =>
-  options.dryRun ? deployAll(options) : aloneIn(options.dir, options, () => deployAll(options));
+export function deploy(options: DeployOptions): Promise<readonly Target[]> {
+  return options.dryRun ? deployAll(options) : aloneIn(options.dir, options, () => deployAll(options));
+}
 
 async function deployAll(options: DeployOptions): Promise<readonly Target[]> {
   const { plan, dir, progress } = options;

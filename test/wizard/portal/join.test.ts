@@ -43,7 +43,8 @@ for (const engine of ['included', 'etcd'] as const) {
       t.is(verified.code, 0, verified.stdout);
       t.notRegex((await cluster.run(['status'])).stdout, /unreadable/);
 
-      t.is((await cluster.run(['user', 'remove', 'ann', '--yes'])).code, 0);
+      const removed = await cluster.run(['user', 'remove', 'ann', '--yes']);
+      t.is(removed.code, 0, removed.stderr);
       t.not(inKit(folder, 'ann', 'etcdctl get /app/hello').status, 0);
       const refused = await quorate(['user', 'renew', folder]);
       t.is(refused.code, 1);
