@@ -8,6 +8,7 @@ import { promisify } from 'node:util';
 import test, { type ExecutionContext } from 'ava';
 import { temporaryFolder } from '../certificates.js';
 import { freePort } from '../ports.js';
+import { eventually } from '../wizard/run/cluster.js';
 
 const run = promisify(execFile);
 const top = fileURLToPath(new URL('../../../', import.meta.url));
@@ -36,6 +37,12 @@ async function startMember(t: ExecutionContext, folder: string): Promise<string>
     child.kill('SIGKILL');
     if (child.exitCode === null) await once(child, 'exit');
   });
+  await eventually('the member listens', () =>
+    fetch(`${url}/version`).then(
+      (response) => response.text(),
+      () => undefined,
+    ),
+  );
   return url;
 }
 

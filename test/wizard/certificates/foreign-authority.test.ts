@@ -1,6 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { judge } from '../../judges.js';
+import { shell } from '../../shell.js';
 import { temporaryFolder } from '../apply/folder.js';
 import { eventually, plannedCluster } from '../run/cluster.js';
 
@@ -32,15 +33,12 @@ for (const [engine, maker] of [
       const up = await cluster.run(['up', '-d']);
       t.is(up.code, 0, up.stderr);
 
-      const put = (more = ''): string => {
+      const put = async (more = ''): Promise<string> => {
         const script = `. ${cluster.at('users/app/app.env')}; ${more} exec etcdctl put /app/a 1 --command-timeout=3s 2>&1`;
-        try {
-          return execFileSync('sh', ['-c', script]).toString();
-        } catch {
-          return 'refused';
-        }
+        const { failed, stdout } = await shell(script);
+        return failed ? 'refused' : stdout;
       };
-      t.is(put(), 'OK\n');
+      t.is(await put(), 'OK\n');
 
       // Active Directory's subjects have several common names: the last one is the user, and Users has no permissions.
       const [request, own, ownKey] = ['ad.csr', 'ad.crt', 'ad.key'].map((name) => join(folder, name)) as [
@@ -55,9 +53,9 @@ for (const [engine, maker] of [
         execFileSync('openssl', ['x509', '-req', '-in', request, '-set_serial', '99', ...signed], { stdio: 'ignore' });
         return `export ETCDCTL_CERT=${own} ETCDCTL_KEY=${ownKey};`;
       };
-      t.is(put(issue('/DC=example/CN=Users/CN=app')), 'OK\n');
-      t.is(put(issue('/DC=example/CN=app/CN=Users')), 'refused');
+      t.is(await put(issue('/DC=example/CN=Users/CN=app')), 'OK\n');
+      t.is(await put(issue('/DC=example/CN=app/CN=Users')), 'refused');
       t.is((await cluster.run(['cert', 'revoke', 'app', '--yes'])).code, 0);
-      await eventually('the revoked user is refused', () => (put() === 'refused' ? true : undefined));
+      await eventually('the revoked user is refused', async () => ((await put()) === 'refused' ? true : undefined));
     },
   );

@@ -1,18 +1,15 @@
-import { execFile, execFileSync, spawnSync } from 'node:child_process';
+import { execFile, execFileSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { judge } from '../../judges.js';
+import { inKit, shell } from '../../shell.js';
 import { quorate } from '../cli/commands/quorate.js';
 import { eventually } from '../run/cluster.js';
 import { type Invitation, runningPortal, type TestPortal } from './portal.js';
 
 const joining = ({ home }: TestPortal, { link, code, name }: Invitation, folder = name) =>
   quorate(['join', link, '--code-env', 'CODE', '--out', join(home, folder)], '', { CODE: code });
-
-/** Runs a line in a shell with the settings of a kit. */
-const inKit = (folder: string, name: string, line: string) =>
-  spawnSync('sh', ['-c', `cd ${folder} && . ./${name}.env && ${line}`], { encoding: 'utf8' });
 
 for (const engine of ['included', 'etcd'] as const) {
   judge('etcdctl', ...(engine === 'etcd' ? ['etcd'] : [])).test(
@@ -25,8 +22,8 @@ for (const engine of ['included', 'etcd'] as const) {
       t.regex(joined.stderr, /read and write keys that begin with \/app\//);
       const folder = join(home, 'ann');
       t.is(statSync(join(folder, 'ann.key')).mode & 0o777, 0o600);
-      t.is(inKit(folder, 'ann', 'etcdctl put /app/hello world').stdout, 'OK\n');
-      t.not(inKit(folder, 'ann', 'etcdctl put /other world').status, 0);
+      t.is((await inKit(folder, 'ann', 'etcdctl put /app/hello world')).stdout, 'OK\n');
+      t.true((await inKit(folder, 'ann', 'etcdctl put /other world')).failed);
 
       const first = readFileSync(join(folder, 'ann.crt'), 'utf8');
       const renewed = await quorate(['user', 'renew', folder]);
@@ -34,7 +31,7 @@ for (const engine of ['included', 'etcd'] as const) {
       t.not(readFileSync(join(folder, 'ann.crt'), 'utf8'), first);
       // With curl alone.
       await promisify(execFile)('sh', [join(folder, 'renew.sh')]);
-      t.is(inKit(folder, 'ann', 'etcdctl get --print-value-only /app/hello').stdout, 'world\n');
+      t.is((await inKit(folder, 'ann', 'etcdctl get --print-value-only /app/hello')).stdout, 'world\n');
       const { users } = JSON.parse((await cluster.run(['user', 'list', '--json'])).stdout);
       t.like(users[2], { name: 'ann', key: 'portal' });
       const { certificates } = JSON.parse((await cluster.run(['cert', 'list', '--subject', 'ann', '--json'])).stdout);
@@ -45,7 +42,7 @@ for (const engine of ['included', 'etcd'] as const) {
 
       const removed = await cluster.run(['user', 'remove', 'ann', '--yes']);
       t.is(removed.code, 0, removed.stderr);
-      t.not(inKit(folder, 'ann', 'etcdctl get /app/hello').status, 0);
+      t.true((await inKit(folder, 'ann', 'etcdctl get /app/hello')).failed);
       const refused = await quorate(['user', 'renew', folder]);
       t.is(refused.code, 1);
       t.regex(refused.stderr, /does not renew this certificate/);
@@ -67,20 +64,20 @@ judge('etcdctl').test('an administrator approves the key that they were told', a
   const right = await portal.cluster.run(['user', 'approve', 'ann', '--fingerprint', key]);
   t.is(right.code, 0, right.stderr);
   t.is((await joined).code, 0);
-  t.is(inKit(join(portal.home, 'ann'), 'ann', 'etcdctl put /app/hello world').stdout, 'OK\n');
+  t.is((await inKit(join(portal.home, 'ann'), 'ann', 'etcdctl put /app/hello world')).stdout, 'OK\n');
 });
 
 judge('etcdctl', 'curl', 'openssl', 'script').test('openssl and curl are enough', async (t) => {
   const portal = await runningPortal(t);
   const { terminal, code } = await portal.invite('ann');
   // Gives it a terminal, from which the code is read.
-  const { stdout } = spawnSync('script', ['-qec', terminal, '/dev/null'], {
-    ...{ cwd: portal.home, input: `${code}\n`, encoding: 'utf8' },
+  const { stdout } = await shell(`cd ${portal.home} && echo ${code} | script -qec "$LINE" /dev/null`, {
+    LINE: terminal,
   });
   t.regex(stdout, /your key and certificate are in /);
   const folder = join(portal.home, 'ann');
   t.deepEqual(readdirSync(portal.home), ['ann']);
-  t.is(inKit(folder, 'ann', 'etcdctl put /app/hello world').stdout, 'OK\n');
+  t.is((await inKit(folder, 'ann', 'etcdctl put /app/hello world')).stdout, 'OK\n');
   t.is(statSync(join(folder, 'ann.key')).mode & 0o777, 0o600);
   execFileSync('openssl', [
     'verify',

@@ -1,7 +1,8 @@
-import { execFileSync, spawnSync } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { judge } from '../../judges.js';
 import { type Piece, workshop } from '../../pki/workshop.js';
+import { shell } from '../../shell.js';
 import { plannedCluster } from './cluster.js';
 
 for (const engine of ['included', 'etcd'] as const) {
@@ -33,13 +34,13 @@ for (const engine of ['included', 'etcd'] as const) {
           subject: '/CN=app',
           extensions: [`subjectAltName=DNS:${name}`, 'extendedKeyUsage=clientAuth'],
         });
-      const get = ({ certificate, key }: Piece) => {
+      const get = async ({ certificate, key }: Piece) => {
         const options = `--cert '${certificate}' --key '${key}' --command-timeout 3s`;
         const asked = `. '${cluster.at('users/app/app.env')}'; unset ETCDCTL_CERT ETCDCTL_KEY; etcdctl ${options} get /app/x`;
-        return spawnSync('sh', ['-c', asked], { encoding: 'utf8' }).stdout;
+        return (await shell(asked)).stdout;
       };
-      t.is(get(sign('inside.store.example')), '/app/x\n1\n');
-      t.is(get(sign('evil.example')), '');
+      t.is(await get(sign('inside.store.example')), '/app/x\n1\n');
+      t.is(await get(sign('evil.example')), '');
       const log = readFileSync(cluster.at('run/m1.log'), 'utf8') + readFileSync(cluster.at('run/m2.log'), 'utf8');
       t.regex(
         log,

@@ -1,4 +1,4 @@
-import { spawn, spawnSync } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -8,14 +8,11 @@ import { unzipSync } from 'fflate';
 import type { Page } from 'playwright-core';
 import { Sessions } from '../../../../wizard/portal/sign-in/sessions.js';
 import { judge } from '../../../judges.js';
+import { inKit } from '../../../shell.js';
 import { main, quorate } from '../../cli/commands/quorate.js';
 import { browserPage } from '../browser.js';
 import { runningPortal, type TestPortal } from '../portal.js';
 import { runningProvider } from '../provider.js';
-
-/** Runs a line in a shell with the settings of a kit. */
-const inKit = (folder: string, name: string, line: string) =>
-  spawnSync('sh', ['-c', `cd ${folder} && . ./${name}.env && ${line}`], { encoding: 'utf8' });
 
 /** At the provider. */
 async function signInAs(page: Page, id: string): Promise<void> {
@@ -66,7 +63,7 @@ for (const engine of ['included', 'etcd'] as const) {
       await page.waitForSelector('text=You get access as ann');
       t.is(await page.textContent('[data-access]'), 'read and write keys that begin with /app/');
       const kit = await downloadedKit(page, home, 'ann');
-      t.is(inKit(kit, 'ann', 'etcdctl put /app/hello world').stdout, 'OK\n');
+      t.is((await inKit(kit, 'ann', 'etcdctl put /app/hello world')).stdout, 'OK\n');
 
       // The user is not in the plan, and stays.
       const pruned = await cluster.run(['access', 'apply', '--prune']);
@@ -78,12 +75,12 @@ for (const engine of ['included', 'etcd'] as const) {
       // At once, with a refresh token that is good once.
       for (const renewed of await Promise.all([quorate(['user', 'renew', kit]), quorate(['user', 'renew', kit])]))
         t.is(renewed.code, 0, renewed.stderr);
-      t.is(inKit(kit, 'ann', 'etcdctl get --print-value-only /app/hello').stdout, 'world\n');
+      t.is((await inKit(kit, 'ann', 'etcdctl get --print-value-only /app/hello')).stdout, 'world\n');
       directory.set('17', { name: 'ann', groups: ['staff'] });
       const refused = await quorate(['user', 'renew', kit]);
       t.is(refused.code, 1);
       t.regex(refused.stderr, /the company's account gives no access any more/);
-      t.regex(inKit(kit, 'ann', 'etcdctl get /app/hello').stderr, /permission denied/);
+      t.regex((await inKit(kit, 'ann', 'etcdctl get /app/hello')).stderr, /permission denied/);
       await signInAtPortal(page, portal, '17');
       t.regex((await page.textContent('[role=alert]')) ?? '', /none of your groups has access to demo/);
       const removed = await cluster.run(['user', 'remove', 'ann', '--yes']);
@@ -112,19 +109,19 @@ for (const engine of ['included', 'etcd'] as const) {
       await signInAs(page, 'ben');
     }
     t.deepEqual(await ended, [0, null]);
-    t.is(inKit(kit, 'ben', 'etcdctl put /app/hello world').stdout, 'OK\n');
+    t.is((await inKit(kit, 'ben', 'etcdctl put /app/hello world')).stdout, 'OK\n');
 
     // Nobody loses anything because the provider is down.
     await toggle();
     const unanswered = await quorate(['user', 'renew', kit]);
     t.regex(unanswered.stderr, /the company's sign-in does not answer/);
-    t.is(inKit(kit, 'ben', 'etcdctl get --print-value-only /app/hello').stdout, 'world\n');
+    t.is((await inKit(kit, 'ben', 'etcdctl get --print-value-only /app/hello')).stdout, 'world\n');
     await toggle();
     directory.delete('ben');
     const refused = await quorate(['user', 'renew', kit]);
     t.is(refused.code, 1);
     t.is(portal.events.find(({ event }) => event === 'refused')?.reason, 'ben was disabled or signed out');
-    t.regex(inKit(kit, 'ben', 'etcdctl get /app/hello').stderr, /permission denied/);
+    t.regex((await inKit(kit, 'ben', 'etcdctl get /app/hello')).stderr, /permission denied/);
   });
 
   judge(...programs).serial(
@@ -168,7 +165,7 @@ judge('chromium', 'openssl', 'etcdctl').serial('without a refresh token, renewal
   const refused = await quorate(['user', 'renew', kit]);
   t.is(refused.code, 1);
   t.regex(refused.stderr, /you have to sign in again\nhint: quorate join 'https:\/\/localhost:\d+\/#[\w-]{43}'/);
-  t.is(inKit(kit, 'eve', 'etcdctl put /app/hello world').stdout, 'OK\n');
+  t.is((await inKit(kit, 'eve', 'etcdctl put /app/hello world')).stdout, 'OK\n');
 });
 
 test('a ticket is good once and for a while, and the oldest one ends when there are too many', (t) => {
