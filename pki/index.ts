@@ -106,7 +106,17 @@ export {
 export { inspectList, type ReadList, type Register, readRevocationList } from './verify/revocation.js';
 export { anchorsOf, type Bundle, type BundlePaths, parseServed, readBundle, readCertificates } from './x509/bundle.js';
 export type { Certificate } from './x509/certificate.js';
-export { type AuthorityChain, intermediatesOf, isRoot, publicKeyOf, rootOf } from './x509/certificate.js';
+export {
+  type AuthorityChain,
+  intermediatesOf,
+  isKeyOf,
+  isRoot,
+  parseCertificate,
+  pemOf,
+  publicKeyOf,
+  rootOf,
+  signedBy,
+} from './x509/certificate.js';
 export { type CertificateRequest, parseCertificateRequest, requestSizeMax, subjectValues } from './x509/csr.js';
 export {
   generateKey,

@@ -83,12 +83,13 @@ function readX509(pem: string | Buffer, where: string): X509Certificate {
 }
 
 /**
- * Parses `KEY=value` lines. OpenSSL escapes line breaks in values, so that every line is one field. For an empty
- * subject Node returns undefined, contrary to its types.
+ * Parses `KEY=value` lines; fields of one RDN share a line, with ` + ` between them. OpenSSL escapes both in values.
+ * Of fields with the same key the last one counts, as in Go. For an empty subject Node returns undefined, contrary to
+ * its types.
  */
 function fieldsOf(printed: string | undefined): Map<string, string> {
   const fields = new Map<string, string>();
-  for (const line of printed?.split('\n') ?? []) {
+  for (const line of printed?.split(/\n| \+ /) ?? []) {
     const border = line.indexOf('=');
     if (border > 0) fields.set(line.slice(0, border), unescapeField(line.slice(border + 1)));
   }

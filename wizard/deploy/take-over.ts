@@ -1,7 +1,6 @@
-import { X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
 import type { EtcdClient, MemberInfo } from '#cluster';
-import { readCertificates, readText } from '#pki';
+import { readCertificates, readText, signedBy } from '#pki';
 import { clientUrl, peerUrl } from '../artifacts/member-settings.js';
 import { mapAtOnce } from '../at-once.js';
 import { ask, type Credentials, shake } from '../certificates/verify/handshake.js';
@@ -79,9 +78,9 @@ async function peerFinding(
   if (url !== peerUrl(member)) return `the other members know it as ${url}, the plan as ${peerUrl(member)}`;
   const endpoint = { host: member.host, port: member.peerPort };
   const files = kitFiles(root);
-  const cas = (await readCertificates(join(dir, files.ca))).map(({ pem }) => new X509Certificate(pem));
+  const cas = await readCertificates(join(dir, files.ca));
   const { chain } = await shake({ endpoint, signal });
-  if (!chain.some((each) => cas.some((ca) => each.checkIssued(ca) && each.verify(ca.publicKey))))
+  if (!chain.some((each) => cas.some((ca) => signedBy({ pem: each.toString() }, ca))))
     return `its peer certificate is not of the CA in ${dir}`;
   // etcd accepts a member's certificate from that member's addresses only. This one has none.
   const credentials: Credentials = {

@@ -1,8 +1,17 @@
-import { createPublicKey, type KeyObject, X509Certificate } from 'node:crypto';
+import { createPublicKey, type KeyObject } from 'node:crypto';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { ClusterError, EtcdClient } from '#cluster';
-import { type Certified, ClientAuthority, generateKey, keyToPem, PkiError, readText, spokenFingerprint } from '#pki';
+import {
+  type Certified,
+  ClientAuthority,
+  generateKey,
+  isKeyOf,
+  keyToPem,
+  PkiError,
+  readText,
+  spokenFingerprint,
+} from '#pki';
 import { rightsOfRoles } from '../access/rights.js';
 import type { PortalFile } from '../artifacts/portal.js';
 import { portalFiles } from '../dir/layout.js';
@@ -218,8 +227,7 @@ export class Portal {
   /** The last certificate for a key that was renewed often today, instead of another one. */
   async #recentOf(records: PortalRecords, name: string, key: KeyObject): Promise<string | undefined> {
     const since = new Date(this.#options.now().getTime() - dayMs).toISOString();
-    const isKey = ({ certificate }: IssuedCertificate): boolean =>
-      new X509Certificate(certificate).publicKey.equals(key);
+    const isKey = ({ certificate }: IssuedCertificate): boolean => isKeyOf(key, { pem: certificate });
     const today = (await records.certificates(name)).filter(({ at }) => at > since).filter(isKey);
     if (today.length < renewalsMax) return undefined;
     const last = today.reduce((a, b) => (b.at > a.at ? b : a));

@@ -1,6 +1,13 @@
-import { X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
-import { publicMode, readText, readTextIfPresent, renewalTime, replaceFile } from '#pki';
+import {
+  parseCertificate,
+  publicMode,
+  readCertificate,
+  readText,
+  readTextIfPresent,
+  renewalTime,
+  replaceFile,
+} from '#pki';
 import { WizardError } from '../errors.js';
 import { findKit } from '../users/kit-folder.js';
 import { linkTo, type Target, targetOf } from './contact.js';
@@ -13,10 +20,8 @@ export async function portalOf(folder: string): Promise<Target | undefined> {
 
 /** When the certificate in a kit should be renewed, and when it ends. */
 export async function datesOf(folder: string): Promise<{ readonly due: Date; readonly ends: Date }> {
-  const { certificate } = await findKit(folder);
-  const { validFrom, validTo } = new X509Certificate(await readText(certificate));
-  const [notBefore, notAfter] = [new Date(validFrom), new Date(validTo)];
-  return { due: renewalTime({ notBefore, notAfter }), ends: notAfter };
+  const certificate = await readCertificate((await findKit(folder)).certificate);
+  return { due: renewalTime(certificate), ends: certificate.notAfter };
 }
 
 /**
@@ -28,9 +33,9 @@ export async function renewKit(folder: string, target: Target): Promise<Date> {
   const [cert, key] = await Promise.all([readText(kit.certificate), readText(kit.key)]);
   const { status, body } = await call(target, { path: '/renew', cert, key });
   if (status !== 200) throw notRenewed(target, status, answerOf(target, { status, body }).error ?? '');
-  const renewed = new X509Certificate(body);
+  const renewed = parseCertificate(body, `the answer of ${target.url}`);
   await replaceFile(kit.certificate, body, publicMode);
-  return new Date(renewed.validTo);
+  return renewed.notAfter;
 }
 
 /** @param said by the portal */

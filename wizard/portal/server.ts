@@ -1,4 +1,3 @@
-import type { X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createServer, type Server } from 'node:https';
@@ -8,7 +7,7 @@ import { buffer } from 'node:stream/consumers';
 import type { TLSSocket } from 'node:tls';
 import * as z from 'zod';
 import { ClusterError } from '#cluster';
-import { PkiError, publicMode, readText } from '#pki';
+import { PkiError, parseCertificate, publicMode, readText } from '#pki';
 import { portalFiles } from '../dir/layout.js';
 import { WizardError } from '../errors.js';
 import { type Entry, tar } from '../program/tar.js';
@@ -54,18 +53,18 @@ const approvalShape = z.object({ id: z.string(), key: z.string() });
 /** Whose certificate the connection has. @throws WizardError `not-invited` without a valid one */
 function callerOf({ socket }: Pick<Request, 'socket'>) {
   const certificate = socket.getPeerX509Certificate();
-  const name = /^CN=(.*)$/m.exec(certificate?.subject ?? '')?.[1];
-  if (socket.authorized && certificate !== undefined && name !== undefined) return { certificate, name };
+  if (socket.authorized && certificate !== undefined) {
+    const { commonName: name, serial } = parseCertificate(certificate.raw, 'the client');
+    if (name !== '') return { name, serial, key: certificate.publicKey };
+  }
   const hint = 'quorate cert export root --format pkcs12 writes one for browsers';
   throw new WizardError('not-invited', 'this needs a valid client certificate', { hint });
 }
 
-const serialOf = ({ serialNumber }: X509Certificate): string => serialNumber.toLowerCase();
-
 async function people(request: Request): Promise<PortalResponse> {
   const { portal, now } = request;
-  const { name, certificate } = callerOf(request);
-  const records = await portal.administration(name, serialOf(certificate));
+  const { name, serial } = callerOf(request);
+  const records = await portal.administration(name, serial);
   const [invitations, certificates] = await Promise.all([records.invitations(), records.certificates()]);
   return page(peoplePage(portal.settings.cluster, invitations, certificates, now));
 }
@@ -88,17 +87,16 @@ const routes: Routes = {
   'GET /people': people,
   'POST /people': async (request) => {
     const { id, key } = approvalShape.parse(request.body);
-    const { name, certificate } = callerOf(request);
-    const records = await request.portal.administration(name, serialOf(certificate));
+    const { name, serial } = callerOf(request);
+    const records = await request.portal.administration(name, serial);
     // Forms are sent with the line ends of Windows.
     await records.approve(id, key.replaceAll('\r', ''));
     request.log('approved', { by: name });
     return redirect('/people');
   },
   'POST /renew': async (request) => {
-    const { portal } = request;
-    const { name, certificate } = callerOf(request);
-    return text(await portal.renew(name, serialOf(certificate), certificate.publicKey));
+    const { name, serial, key } = callerOf(request);
+    return text(await request.portal.renew(name, serial, key));
   },
 };
 

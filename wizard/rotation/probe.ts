@@ -1,4 +1,4 @@
-import { X509Certificate } from 'node:crypto';
+import { signedBy } from '#pki';
 import { ask, type Credentials, shake } from '../certificates/verify/handshake.js';
 import { type Opener, withAuthorityOf } from '../dir/authority.js';
 import type { Member } from '../plan/plan.js';
@@ -35,9 +35,8 @@ export async function presents(
   credentials: Credentials,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const issuer = new X509Certificate(authority);
   const shakes = [clientPort, peerPort].map((port) => shake({ endpoint: { host, port }, credentials, signal }));
   return (await Promise.all(shakes)).every(
-    ({ chain: [leaf] }) => leaf?.checkIssued(issuer) && leaf.verify(issuer.publicKey),
+    ({ chain: [leaf] }) => leaf !== undefined && signedBy({ pem: leaf.toString() }, { pem: authority }),
   );
 }

@@ -40,7 +40,7 @@ async function isOutdated({ context }: Job, { name, host, clientPort }: Member):
   const filed = await readCertificate(join(dir, memberFolder(name), memberFiles.serverCertificate));
   const { chain } = await shake({ endpoint: { host, port: clientPort }, signal });
   const [served] = chain;
-  return served !== undefined && served.fingerprint256.replaceAll(':', '').toLowerCase() !== filed.fingerprint;
+  return served !== undefined && served.toString() !== filed.pem;
 }
 
 function notCopied({ context, plan }: Job, { name, host }: Member): WizardError {

@@ -2,7 +2,7 @@
 
 import { realpath } from 'node:fs/promises';
 import { basename, dirname, join, resolve, sep } from 'node:path';
-import { anchorsOf, type Bundle, makePkcs12, makeTruststore, placeFiles } from '#pki';
+import { anchorsOf, type Bundle, makePkcs12, makeTruststore, pemOf, placeFiles } from '#pki';
 import { tlsSecret } from '#templates';
 import { pkiFolder } from '../../dir/layout.js';
 import { WizardError } from '../../errors.js';
@@ -20,9 +20,6 @@ export interface ExportedFile {
 
 /** Whether the format has several files. */
 export const isFolderFormat = (format: ExportFormat): boolean => format === 'pem' || format === 'kubeadm';
-
-export const pemOf = (certificates: readonly { readonly pem: string }[]): string =>
-  certificates.map(({ pem }) => (pem.endsWith('\n') ? pem : `${pem}\n`)).join('');
 
 /** The certificates that a server presents: the leaf and its intermediates, without the root (RFC 8446 4.4.2). */
 const fullchain = ({ leaf, intermediates }: Bundle): string => pemOf([leaf, ...intermediates]);

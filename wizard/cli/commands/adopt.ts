@@ -1,6 +1,5 @@
-import { X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
-import { makeFolder, privateMode, publicMode, writeNew } from '#pki';
+import { makeFolder, parseCertificate, privateMode, publicMode, writeNew } from '#pki';
 import { shellArgument } from '#templates';
 import { adoptedPlan, lookAt, openPeerPorts } from '../../adopt/adopted-plan.js';
 import { recordAdopted } from '../../dir/adopted-record.js';
@@ -71,7 +70,7 @@ async function writePlan({ dir, terminal }: Context, plan: Plan, { client }: Ope
 /** With root's own certificate, DIR can be used before it has the CA's key. */
 async function keepRootsKit(dir: string, { tls: { ca, cert, key } }: OpenStore): Promise<boolean> {
   if (ca === undefined || cert === undefined || key === undefined) return false;
-  if (!/^CN=root$/m.test(new X509Certificate(cert).subject)) return false;
+  if (parseCertificate(cert, '--cert').commonName !== root) return false;
   const files = kitFiles(root);
   await makeFolder(join(dir, files.ca, '..'));
   await writeNew(join(dir, files.ca), ca, publicMode);

@@ -1,6 +1,5 @@
-import { X509Certificate } from 'node:crypto';
 import { EtcdClient } from '#cluster';
-import { type ClientFilePaths, type ClientFiles, readClientFiles } from '#pki';
+import { type ClientFilePaths, type ClientFiles, parseCertificate, readClientFiles } from '#pki';
 import { WizardError } from '../../errors.js';
 import { root } from '../../plan/plan.js';
 import { connectAsRoot } from '../../run/cluster-client.js';
@@ -91,5 +90,5 @@ async function signIn(
 }
 
 function commonName(pem: string | undefined): string | undefined {
-  return pem === undefined ? undefined : /^CN=(.*)$/m.exec(new X509Certificate(pem).subject ?? '')?.[1];
+  return pem === undefined ? undefined : parseCertificate(pem, '--cert').commonName || undefined;
 }
