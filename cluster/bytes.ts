@@ -13,3 +13,14 @@ export function eightBytes(value: bigint | number): Buffer {
 export const keyText = (key: Uint8Array): string => asBuffer(key).toString('latin1');
 
 export const keyBytes = (text: string): Buffer => Buffer.from(text, 'latin1');
+
+const two32 = 2 ** 32;
+
+/** 8 bytes, big-endian, without the cost of a bigint. */
+export function writeNumber(bytes: Buffer, value: number, at: number): void {
+  bytes.writeUInt32BE(Math.floor(value / two32), at);
+  bytes.writeUInt32BE(value >>> 0, at + 4);
+}
+
+export const readNumber = (bytes: Buffer, at: number): number =>
+  bytes.readUInt32BE(at) * two32 + bytes.readUInt32BE(at + 4);

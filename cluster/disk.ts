@@ -1,3 +1,5 @@
+import { open } from 'node:fs/promises';
+
 // The disk operations that the log needs. The interface is small so that tests can simulate a disk that loses unsynced
 // data.
 
@@ -24,4 +26,14 @@ export interface Disk {
   remove(path: string): Promise<void>;
   /** Makes creations, renames and removals in the folder durable. */
   syncFolder(folder: string): Promise<void>;
+}
+
+/** Makes a file or folder of the real disk durable. */
+export async function syncPath(path: string): Promise<void> {
+  const file = await open(path, 'r');
+  try {
+    await file.sync();
+  } finally {
+    await file.close();
+  }
 }

@@ -25,3 +25,10 @@ export function fileProblem(path: string, bytesMax: number): string | undefined 
   if (!found.isFile()) return 'it is a pipe or a device, not a file';
   return found.size > bytesMax ? `it has ${found.size} bytes; the limit is ${bytesMax}` : undefined;
 }
+
+/** Why a file can't be read, by the system's code. */
+export const readFailures: Readonly<Record<string, string>> = {
+  ENOENT: 'the file does not exist',
+  EACCES: 'permission denied',
+  EISDIR: 'it is a folder',
+};

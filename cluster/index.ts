@@ -20,6 +20,6 @@ export { ClusterError, type ClusterErrorCode } from './errors.js';
 export { portHolder } from './listener/bind.js';
 export { idText, type Revision, revision } from './numbers.js';
 export type { Access, Permission } from './operations/action.js';
-export { contains, covers, type Interval, type Intervals, minus, union } from './operations/intervals.js';
+export { contains, covers, type Interval, type Intervals, intervalOf, minus, union } from './operations/intervals.js';
 export type { AnswerHeader, Compare, KeyRange, KeyValue, Operation, WatchEvent, WatchRange } from './operations/kv.js';
 export { type Bytes, everything, keysWithPrefix, put as putOperation } from './operations/kv.js';

@@ -69,7 +69,15 @@ export {
 } from './files/read-files.js';
 export { sweepFolder } from './files/temporary-files.js';
 export { decodeText, isMarkedUtf16, unseen } from './files/text.js';
-export { makeFolder, privateMode, publicMode, replaceFile, setMode, writeNew } from './files/write-files.js';
+export {
+  makeFolder,
+  privateMode,
+  publicMode,
+  replaceFile,
+  setMode,
+  syncFolder,
+  writeNew,
+} from './files/write-files.js';
 export {
   type CertificateState,
   certificateStates,
@@ -108,6 +116,7 @@ export { anchorsOf, type Bundle, type BundlePaths, parseServed, readBundle, read
 export type { Certificate } from './x509/certificate.js';
 export {
   type AuthorityChain,
+  dayMs,
   intermediatesOf,
   isKeyOf,
   isRoot,

@@ -23,3 +23,9 @@ export function nearest(word: string, candidates: readonly string[]): string | u
     .sort((a, b) => a.steps - b.steps);
   return best !== undefined && best.steps <= best.stepsMax ? best.candidate : undefined;
 }
+
+/** The hint for a mistyped word; undefined if no candidate is close. */
+export function didYouMean(word: string, candidates: readonly string[]): string | undefined {
+  const meant = nearest(word, candidates);
+  return meant === undefined ? undefined : `did you mean ${meant}?`;
+}

@@ -1,6 +1,6 @@
 import { WizardError } from './errors.js';
 import type { Finding } from './finding.js';
-import { nearest } from './nearest.js';
+import { didYouMean } from './nearest.js';
 
 // Mistakes in what a person typed.
 
@@ -16,8 +16,7 @@ export function usageOf(findings: readonly (Finding | undefined)[], help?: strin
 
 /** For a value that is none of the choices. */
 export function noSuch(what: string, value: unknown, choices: readonly string[]): Finding {
-  const meant = nearest(String(value), choices);
-  const hint = meant === undefined ? `one of ${choices.join(', ')}` : `did you mean ${meant}?`;
+  const hint = didYouMean(String(value), choices) ?? `one of ${choices.join(', ')}`;
   return { what: `unknown ${what} ${JSON.stringify(value)}`, hint };
 }
 

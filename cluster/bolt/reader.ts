@@ -1,5 +1,6 @@
 import { closeSync, constants, fstatSync, openSync, readSync } from 'node:fs';
 import { ClusterError } from '../errors.js';
+import { readFailures } from '../given-files.js';
 import {
   bucketFlag,
   bucketHeaderBytes,
@@ -172,12 +173,6 @@ const packed = (path: string, unpack: string): ClusterError =>
     hint: `unpack it first: ${unpack} ${path} >snapshot.db`,
   });
 
-const reasons: Readonly<Record<string, string>> = {
-  ENOENT: 'the file does not exist',
-  EACCES: 'permission denied',
-  EISDIR: 'it is a folder',
-};
-
 function openFile(path: string): number {
   const refuse = (reason: string, cause?: unknown): ClusterError =>
     new ClusterError('snapshot-refused', `cannot read snapshot ${path}: ${reason}`, {
@@ -192,7 +187,7 @@ function openFile(path: string): number {
     closeSync(file);
   } catch (cause) {
     const { code = '', message } = cause as NodeJS.ErrnoException;
-    throw refuse(reasons[code] ?? message, cause);
+    throw refuse(readFailures[code] ?? message, cause);
   }
   throw refuse('it is not a regular file');
 }

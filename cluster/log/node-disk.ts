@@ -1,8 +1,9 @@
-import { close, closeSync, fdatasync, fstatSync, fsync, ftruncate, open, readSync, write, writeSync } from 'node:fs';
+import { close, fdatasync, fstatSync, ftruncate, open, readSync, write, writeSync } from 'node:fs';
 import { mkdir, readdir, rename, rm } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import type { Disk, DiskFile } from '../disk.js';
+import { syncPath } from '../disk.js';
 import type { Measures } from '../measures.js';
 
 // Uses file descriptors and callbacks, because a FileHandle's promises cost more than the write itself.
@@ -61,21 +62,12 @@ class NodeFile implements DiskFile {
   }
 }
 
-async function syncFolder(folder: string): Promise<void> {
-  const fd = await openFile(folder, 'r');
-  try {
-    await promisify(fsync)(fd);
-  } finally {
-    closeSync(fd);
-  }
-}
-
 /** Makes every created folder durable. */
 async function makeFolder(folder: string): Promise<void> {
   const top = await mkdir(folder, { recursive: true, mode: 0o700 });
   if (top === undefined) return;
   for (let made = resolve(folder); ; made = dirname(made)) {
-    await syncFolder(dirname(made));
+    await syncPath(dirname(made));
     if (made === resolve(top) || made === dirname(made)) return;
   }
 }
@@ -96,7 +88,7 @@ export const nodeDisk: Disk = {
   open: async (path, { create }) => new NodeFile(await openFile(path, create ? 'wx+' : 'r+', 0o600)),
   rename,
   remove: (path) => rm(path),
-  syncFolder,
+  syncFolder: syncPath,
 };
 
 /** Called after a sync that took too long. */

@@ -6,6 +6,7 @@
 // Written by hand for speed, because a snapshot may have a million rows. The bytes must equal etcd's, because they are hashed.
 
 import type { Row } from '../bolt/index.js';
+import { writeNumber } from '../bytes.js';
 import { leaseId, noLease, type Revision, revision } from '../numbers.js';
 import type { Change, Revisions } from '../store/index.js';
 import { toCount, toId } from '../wire/fields.js';
@@ -123,11 +124,6 @@ function writeWideVarint(bytes: Buffer, value: bigint, at: number): void {
   let rest = value;
   for (; rest >= 128n; rest >>= 7n) bytes[changeId++] = Number(rest & 127n) | 128;
   bytes[changeId] = Number(rest);
-}
-
-function writeNumber(bytes: Buffer, value: number, at: number): void {
-  bytes.writeUInt32BE(Math.floor(value / two32), at);
-  bytes.writeUInt32BE(value >>> 0, at + 4);
 }
 
 /**

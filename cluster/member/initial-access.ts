@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises';
 import * as z from 'zod';
 import { checkDeclaration } from '../auth/declaration.js';
 import { ClusterError } from '../errors.js';
-import { fileProblem } from '../given-files.js';
+import { fileProblem, readFailures } from '../given-files.js';
 import type { AccessDeclaration } from '../operations/action.js';
 
 /** Enough for a million users. */
@@ -47,7 +47,7 @@ export async function readInitialAccess(path: string): Promise<AccessDeclaration
   const problem = fileProblem(path, bytesMax);
   if (problem !== undefined) throw refuse(problem, undefined);
   const text = await readFile(path, 'utf8').catch((cause: Error) => {
-    throw refuse(reasons[(cause as NodeJS.ErrnoException).code ?? ''] ?? cause.message, cause);
+    throw refuse(readFailures[(cause as NodeJS.ErrnoException).code ?? ''] ?? cause.message, cause);
   });
   let json: unknown;
   try {
@@ -69,9 +69,3 @@ export async function readInitialAccess(path: string): Promise<AccessDeclaration
   }
   return data;
 }
-
-const reasons: Readonly<Record<string, string>> = {
-  ENOENT: 'the file does not exist',
-  EACCES: 'permission denied',
-  EISDIR: 'it is a folder',
-};

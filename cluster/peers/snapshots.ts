@@ -1,6 +1,7 @@
 import { createHash, randomUUID } from 'node:crypto';
 import { type FileHandle, mkdir, open, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { syncPath } from '../disk.js';
 import { ClusterError, isDiskFull } from '../errors.js';
 import { idText } from '../numbers.js';
 import type { SnapshotMark } from '../raft/types.js';
@@ -114,7 +115,7 @@ export async function receiveSnapshot(stream: PeerStream, peer: Peer, folder: st
     const mark = await receive(stream, handle, peer);
     await handle.sync();
     await handle.close();
-    await syncFolder(folder);
+    await syncPath(folder);
     return { mark, file };
   } catch (error) {
     await handle.close().catch(() => {});
@@ -159,11 +160,6 @@ function decoded(frame: Buffer, peer: Peer): quorate.SnapshotPart {
   } catch {
     throw damaged(peer, 'cannot be decoded');
   }
-}
-
-async function syncFolder(folder: string): Promise<void> {
-  const handle = await open(folder);
-  await handle.sync().finally(() => handle.close());
 }
 
 function asClusterError(error: unknown, peer: Peer): ClusterError {

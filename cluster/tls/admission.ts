@@ -3,7 +3,7 @@ import type { TLSSocket } from 'node:tls';
 import { remoteAddressOf, remoteOf } from '../address.js';
 import type { Logger } from '../logger.js';
 import { type CertificateId, certificateOf, idOf, keptChainOf, mayBeMember, profileOf } from './certificate-id.js';
-import { type CertificateRules, isAllowed, isFrom, type Resolver, systemResolver } from './certificate-rules.js';
+import { type CertificateRules, isAllowed, isFrom, systemResolver } from './certificate-rules.js';
 import type { TlsMaterial } from './material.js';
 
 interface AdmissionOptions {
@@ -12,7 +12,6 @@ interface AdmissionOptions {
   readonly logger: Logger;
   /** Whether only members are accepted. Certificates that quorate issued for another purpose are then refused. */
   readonly forMembers?: boolean;
-  readonly resolver?: Resolver;
   /** Called when a certificate chain was lost (see certificate-id.ts), so that later ones are kept. */
   readonly onLostChain?: () => void;
 }
@@ -129,7 +128,7 @@ export class Admission {
 
   #misplaced(socket: TLSSocket, certificate: X509Certificate): Refusal | undefined | Promise<Refusal | undefined> {
     const address = remoteAddressOf(socket);
-    const verdict = isFrom(certificate, address, this.#options.resolver ?? systemResolver);
+    const verdict = isFrom(certificate, address, systemResolver);
     const refusal: Refusal = {
       reason: `it connects from ${address}, which its certificate does not contain: ${certificate.subjectAltName}`,
       hint: `issue a certificate that contains ${address}, or behind NAT start with --peer-skip-client-san-verification`,

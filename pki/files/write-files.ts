@@ -223,7 +223,7 @@ async function writeWhole(path: string, content: string | Uint8Array, mode: numb
 }
 
 /** A file name is durable once its folder is synced. */
-async function syncFolder(path: string): Promise<void> {
+export async function syncFolder(path: string): Promise<void> {
   const folder = openSync(path, 'r');
   try {
     await sync(folder);

@@ -1,6 +1,7 @@
 // Revocations and the state of the revocation list. Functions that change something must be called within a
 // transaction.
 
+import { dayMs } from '../x509/certificate.js';
 import type { RevocationReason } from '../x509/revocation-reasons.js';
 import type { LedgerEntry, RevocationEntry } from './entry.js';
 import type { LedgerTables } from './file.js';
@@ -70,8 +71,6 @@ export interface ListOptions {
   /** A list is never valid for longer. */
   readonly authorityEnds: Date;
 }
-
-const dayMs = 86_400_000;
 
 /** Starts a new list with the next number. A list that is never finished leaves a gap, which is allowed. */
 export function beginList(tables: LedgerTables, { now, days: wanted, authorityEnds }: ListOptions): NextList {

@@ -3,6 +3,7 @@
 import { createPublicKey } from 'node:crypto';
 import { derTags, readable } from '../x509/der.js';
 import type { CertificateFields } from '../x509/fields.js';
+import { exponentMin } from '../x509/keys.js';
 import {
   type Attribute,
   all,
@@ -133,7 +134,6 @@ export const certificateRules: Rules<CertificateFields> = {
 };
 
 const rsaBitsMin = 2048;
-const exponentMin = 65_537n;
 
 /** Only checks for weak keys, since RFC 5280 does not prescribe key types. */
 function keyProblem({ publicKey }: CertificateFields): string | undefined {

@@ -6,11 +6,11 @@ import type { RevocationListFields, RevokedField } from '../x509/fields.js';
 import { authorityKeyIdRule, commonExtensionRules, criticalityRules } from './extension-rules.js';
 import {
   all,
+  type Check,
   isAfter,
   isEmptyName,
   isMinimal,
   must,
-  type Rule,
   type Rules,
   should,
   signatureRules,
@@ -18,8 +18,6 @@ import {
 } from './rule.js';
 
 const numberOctetsMax = 20;
-
-type Check<Subject> = Rule<Subject>['check'];
 
 /** Checks each entry, and reports the first that violates the rule. */
 const ofEach =

@@ -17,7 +17,7 @@ export interface Rule<Subject> {
 /** Rules by their ids. */
 export type Rules<Subject> = Readonly<Record<string, Rule<Subject>>>;
 
-type Check<Subject> = Rule<Subject>['check'];
+export type Check<Subject> = Rule<Subject>['check'];
 
 export const must = <Subject>(source: string, check: Check<Subject>): Rule<Subject> => ({
   source,

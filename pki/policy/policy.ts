@@ -3,6 +3,7 @@
 import type { KeyObject } from 'node:crypto';
 import { PkiError } from '../errors.js';
 import { quote, unseen } from '../files/text.js';
+import { dayMs } from '../x509/certificate.js';
 import { keyReasons } from '../x509/keys.js';
 import { constraintReasons } from '../x509/name-constraints.js';
 import { checkName, type SubjectName } from '../x509/names.js';
@@ -44,7 +45,6 @@ export interface Validity {
 /** X.520's upper bounds for a common name and an organisation (RFC 5280 appendix A.1). */
 const attributeLengthMax = 64;
 export const namesMax = 100;
-const dayMs = 86_400_000;
 /** Clocks differ, so certificates are valid from a little before their creation, but not before their CA is. */
 const backdatedMs = 5 * 60_000;
 

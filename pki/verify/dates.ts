@@ -1,7 +1,7 @@
 import type { Certificate } from '../x509/certificate.js';
+import { dayMs } from '../x509/certificate.js';
 import type { Finding } from './finding.js';
 
-const dayMs = 86_400_000;
 const renewalDaysMax = 30;
 
 /** Whole days until notAfter. Negative once expired. */

@@ -26,6 +26,9 @@ export interface Certificate {
   readonly pem: string;
 }
 
+/** Validity is given in days. */
+export const dayMs = 86_400_000;
+
 const extendedUsageNames: Readonly<Record<string, ExtendedUsage>> = {
   '1.3.6.1.5.5.7.3.1': 'serverAuth',
   '1.3.6.1.5.5.7.3.2': 'clientAuth',

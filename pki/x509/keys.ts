@@ -66,7 +66,7 @@ export function describeKey(key: KeyObject): string {
 }
 
 /** With smaller exponents, mistakes in other programs make signatures forgeable (FIPS 186-5 5.1). */
-const exponentMin = 65_537n;
+export const exponentMin = 65_537n;
 
 /** Why we do not issue certificates for a private or public key. */
 export function keyReasons(key: KeyObject): string[] {

@@ -13,7 +13,7 @@ import { parseEndpoints } from '../certificates/verify/whole.js';
 import { type DoctorFinding, error } from '../doctor/finding.js';
 import { scrape, type Tls } from '../doctor/metrics.js';
 import { WizardError } from '../errors.js';
-import { isLoopback, isUnspecified } from '../plan/address.js';
+import { hostOfUrl, httpsPortOf, isLoopback, isUnspecified } from '../plan/address.js';
 import { rangeFinding } from '../plan/permissions.js';
 import { type Engine, type Member, type Plan, type Role, root } from '../plan/plan.js';
 import { hostRule, roleNameRule, userNameRule } from '../plan/rules.js';
@@ -83,12 +83,12 @@ function memberOf({ name, clientUrls, peerUrls, served }: RunningMember): Member
   const [client, ...more] = clientUrls.map((url) => new URL(url)).filter(isReachable);
   const [peer] = peerUrls.map((url) => new URL(url));
   if (client === undefined || peer === undefined || client.protocol !== 'https:') throw withoutTls(name, clientUrls);
-  const host = hostOf(client);
-  const others = [...more, peer].map(hostOf);
+  const host = hostOfUrl(client);
+  const others = [...more, peer].map(hostOfUrl);
   const addresses = new Set([...others, ...certifiedNames({ served })].filter((each) => hostRule(each) === undefined));
   for (const each of [host, name, 'localhost', '127.0.0.1', '::1']) addresses.delete(each);
   return {
-    ...{ name, host, clientPort: portOf(client), peerPort: portOf(peer) },
+    ...{ name, host, clientPort: httpsPortOf(client), peerPort: httpsPortOf(peer) },
     addresses: [...addresses],
     // It never begins a cluster: its data may be in another folder than a new member's.
     joins: true,
@@ -98,9 +98,7 @@ function memberOf({ name, clientUrls, peerUrls, served }: RunningMember): Member
 const certifiedNames = ({ served }: Pick<RunningMember, 'served'>): readonly string[] =>
   served === undefined ? [] : [...served.names.map(({ value }) => value), ...served.otherNames];
 
-const isReachable = (url: URL): boolean => !isUnspecified(hostOf(url));
-const hostOf = ({ hostname }: URL): string => hostname.replace(/^\[|\]$/g, '');
-const portOf = ({ port }: URL): number => Number(port || 443);
+const isReachable = (url: URL): boolean => !isUnspecified(hostOfUrl(url));
 
 function withoutTls(member: string, urls: readonly string[]): WizardError {
   const what = `clients connect to ${member} without TLS, at ${urls.join(', ')}: a plan can't describe that`;

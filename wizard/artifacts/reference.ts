@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { join } from 'node:path';
 import { type AuthorityState, authorityState, modeOf, readBytes, readRevocationList } from '#pki';
 import { pkiFolder, revocationListSizeMax } from '../dir/layout.js';
@@ -31,7 +31,7 @@ export async function readReference(dir: string, now: Date): Promise<Reference> 
 }
 
 /** Revocation lists are compared by their SHA-256, because they may be too large to keep. */
-export const digestOf = (content: Buffer): string => createHash('sha256').update(content).digest('hex');
+export const digestOf = (content: Buffer): string => hash('sha256', content);
 
 export const digestIfPresent = async (path: string): Promise<string | undefined> =>
   (await modeOf(path)) === undefined ? undefined : digestOf(await readBytes(path, revocationListSizeMax));

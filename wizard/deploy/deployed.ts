@@ -1,7 +1,7 @@
 // What `quorate deploy` brought to which host, so that later changes can be told from what is there already.
 
 import { execFile } from 'node:child_process';
-import { createHash } from 'node:crypto';
+import { createHash, hash } from 'node:crypto';
 import { readdir, readFile } from 'node:fs/promises';
 import { basename, join, relative } from 'node:path';
 import { promisify } from 'node:util';
@@ -28,15 +28,15 @@ async function read(dir: string): Promise<Readonly<Record<string, string>>> {
 /** One hash of all that matters to a member that has run before. */
 async function stateOf(dir: string, { name }: Member): Promise<string> {
   const digests = await treeDigests(dir, name);
-  const hash = createHash('sha256');
+  const whole = createHash('sha256');
   for (const path of [...digests.keys()].sort()) {
     const file = basename(path);
     // Only for a member's first start.
     if (file === memberFiles.access) continue;
-    if (file !== memberFiles.environment) hash.update(`${path} ${digests.get(path)}\n`);
-    else hash.update((await readFile(join(dir, memberTree(name), path), 'utf8')).replace(/^ETCD_INITIAL_.*\n/gm, ''));
+    if (file !== memberFiles.environment) whole.update(`${path} ${digests.get(path)}\n`);
+    else whole.update((await readFile(join(dir, memberTree(name), path), 'utf8')).replace(/^ETCD_INITIAL_.*\n/gm, ''));
   }
-  return hash.digest('hex');
+  return whole.digest('hex');
 }
 
 export async function recordDeployed(dir: string, members: readonly Member[]): Promise<void> {
@@ -72,7 +72,7 @@ export async function treeDigests(dir: string, member: string): Promise<Readonly
   const paths = found.filter((entry) => entry.isFile()).map((entry) => join(entry.parentPath, entry.name));
   const digests = paths.map(async (path) => {
     const content = await readFile(path);
-    return [`/${relative(tree, path)}`, createHash('sha256').update(content).digest('hex')] as const;
+    return [`/${relative(tree, path)}`, hash('sha256', content)] as const;
   });
   return new Map(await Promise.all(digests));
 }

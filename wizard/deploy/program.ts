@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process';
-import { createHash } from 'node:crypto';
+import { createHash, hash } from 'node:crypto';
 import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { machine, tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
@@ -31,9 +31,7 @@ export interface Archive {
 
 export const archiveOf = async (bytes: Uint8Array | Promise<Uint8Array>): Promise<Archive> => ({
   bytes: await bytes,
-  sha256: createHash('sha256')
-    .update(await bytes)
-    .digest('hex'),
+  sha256: hash('sha256', await bytes),
 });
 
 /** Packs once, however many hosts ask for it. */
@@ -51,9 +49,9 @@ export const archiveIn = (files: readonly Entry[]): Promise<Uint8Array> =>
 
 /** This installation. */
 export async function ownProgram(): Promise<Program> {
-  const hash = createHash('sha256');
-  for await (const part of tar(programFiles('/'))) hash.update(part);
-  const home = `/opt/quorate/${version()}-${hash.digest('hex').slice(0, 8)}`;
+  const whole = createHash('sha256');
+  for await (const part of tar(programFiles('/'))) whole.update(part);
+  const home = `/opt/quorate/${version()}-${whole.digest('hex').slice(0, 8)}`;
   return {
     ...{ version: version(), architecture: machine(), home },
     file: join(home, 'dist/bundle/main.js'),
@@ -88,7 +86,7 @@ export async function etcdProgram(path: string): Promise<Program & { readonly sh
   const content = await readFile(path).catch((cause: Error) => {
     throw new WizardError('engine-missing', `can't read ${path}: ${cause.message}`, { path, cause });
   });
-  const sha256 = createHash('sha256').update(content).digest('hex');
+  const sha256 = hash('sha256', content);
   await checkSum(path, sha256);
   const binaries = /\.(?:tar\.gz|tgz)$/.test(path) ? await unpacked(path) : new Map([['etcd', content]]);
   const etcd = binaries.get('etcd');

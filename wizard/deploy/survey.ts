@@ -4,6 +4,7 @@ import { clientUrl, memberSettings, peerUrl } from '../artifacts/member-settings
 import { mapAtOnce } from '../at-once.js';
 import { replacingMark, restoredData } from '../dir/layout.js';
 import { WizardError } from '../errors.js';
+import { hostOfUrl, httpsPortOf } from '../plan/address.js';
 import type { Member, Plan } from '../plan/plan.js';
 import { treeDigests } from './deployed.js';
 import { type Facts, type HostTasks, hostTasks, parseFacts } from './facts.js';
@@ -112,8 +113,7 @@ function presentOf(member: Member, { runs, runsAt, foreign }: Facts): Member {
   )
     return member;
   const [client, peer] = [new URL(runsAt.client), new URL(runsAt.peer)];
-  const host = client.hostname.replace(/^\[|\]$/g, '');
-  return { ...member, host, clientPort: Number(client.port || 443), peerPort: Number(peer.port || 443) };
+  return { ...member, host: hostOfUrl(client), clientPort: httpsPortOf(client), peerPort: httpsPortOf(peer) };
 }
 
 async function wantedOn(member: Member, { plan, dir, program, restart, restore }: SurveyOptions) {

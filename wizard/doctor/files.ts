@@ -2,17 +2,16 @@
 
 import { readFile, stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
-import { authorityFiles, readCertificate } from '#pki';
+import { authorityFiles, dayMs, readCertificate } from '#pki';
 import { shellArgument } from '#templates';
 import { outstanding, type Step } from '../apply/apply.js';
-import { memberSettings, unitName } from '../artifacts/member-settings.js';
+import { clientUrl, memberSettings, unitName } from '../artifacts/member-settings.js';
 import { memberArtifacts } from '../artifacts/members.js';
 import { pkiFolder, planFile } from '../dir/layout.js';
 import { pidOf } from '../dir/member-records.js';
 import { startTimeOf } from '../dir/process-identity.js';
 import { lateTasks, readResults } from '../dir/upkeep-record.js';
 import type { Plan } from '../plan/plan.js';
-import { endpointOf } from '../run/cluster-client.js';
 import { faultsOfSilent } from '../run/member-faults.js';
 import { filesOfBefore } from '../run/own-paths.js';
 import { portFinding, probePort } from '../run/ports.js';
@@ -66,7 +65,7 @@ export async function brokenFindings(
   dir: string,
   healthy: readonly string[] = [],
 ): Promise<DoctorFinding[]> {
-  const silent = plan.members.filter((member) => !healthy.includes(endpointOf(member)));
+  const silent = plan.members.filter((member) => !healthy.includes(clientUrl(member)));
   return (await faultsOfSilent(plan, dir, silent)).map(({ name, why, next }) =>
     error('member-broken', name, why, next),
   );
@@ -134,7 +133,7 @@ export async function authorityFindings(plan: Plan, dir: string): Promise<Doctor
 }
 
 /** A cluster to try something needs no upkeep. */
-const trialMs = 7 * 86_400_000;
+const trialMs = 7 * dayMs;
 
 /** Checks that `quorate upkeep` runs and succeeds. */
 export async function upkeepFindings(plan: Plan, dir: string, flag: string, now: Date): Promise<DoctorFinding[]> {

@@ -1,6 +1,7 @@
 import { ClusterError, type EtcdClient, idText, type MemberInfo, type MemberStatus } from '#cluster';
 import { isLoopback, isUnspecified } from '../plan/address.js';
 import type { Plan } from '../plan/plan.js';
+import { majorityOf } from '../run/member-faults.js';
 import { quoted } from '../shown.js';
 import { hintOf, isOfAccess } from '../store-hints.js';
 import { type DoctorFinding, error, note, warning } from './finding.js';
@@ -116,7 +117,7 @@ export function membershipFindings(
   const voters = members.filter(({ learner }) => !learner);
   const answering = new Set(seen.map(({ status }) => status.header.memberId));
   const responding = voters.filter(({ id }) => answering.has(id)).length;
-  const needed = Math.floor(voters.length / 2) + 1;
+  const needed = majorityOf(voters.length);
   const found: DoctorFinding[] = [];
   if (responding < needed && seen.length > 0 && (plan !== undefined || seen.length < asked))
     found.push(

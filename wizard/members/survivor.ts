@@ -6,7 +6,7 @@ import type { Member, Plan } from '../plan/plan.js';
 import { nothingLeft } from '../run/checks.js';
 import { asRoot } from '../run/cluster-client.js';
 import { launchOf } from '../run/engine.js';
-import { untilHealthy } from '../run/health.js';
+import { healthyWithinMs, untilHealthy } from '../run/health.js';
 import { type LastEntry, lastEntryOf } from '../run/member-data.js';
 import { faultsOf, type MemberFault, majorityOf, replaceLine } from '../run/member-faults.js';
 import { startMember, stopMember, stopMembers } from '../run/member-process.js';
@@ -45,8 +45,6 @@ export async function survivorOf(plan: Plan, dir: string, replaced: string): Pro
   const next = lost[0]?.name ?? '';
   throw new WizardError('member-failed', what, { hint: replaceLine(next, dir) });
 }
-
-const healthyWithinMs = 60_000;
 
 /**
  * Starts the survivor as a cluster of one. All others have to be stopped, and join again as new members.

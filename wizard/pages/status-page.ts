@@ -1,3 +1,4 @@
+import { dayMs } from '#pki';
 import type { Extent, Matrix, MatrixRow } from '../access/matrix.js';
 import { intervalWords } from '../access/words.js';
 import { type CertificateReport, isDue, type MemberReport, type StatusReport } from '../run/status.js';
@@ -51,8 +52,6 @@ ${timeLine(certificates, now)}
 ${matrixTable(matrix)}`,
   );
 }
-
-const dayMs = 86_400_000;
 /** How far the time line goes back, to show certificates that have just expired. */
 const pastDays = 60;
 const shortestDays = 120;

@@ -1,6 +1,6 @@
 import { looksLikeHost } from '#pki';
 import { doubtful, type PlanFinding, type PlanPath, pathText, refused } from '../finding.js';
-import { nearest } from '../nearest.js';
+import { didYouMean } from '../nearest.js';
 import { quoted } from '../shown.js';
 import { skeleton } from './look-alikes.js';
 import { duplicateNames } from './member-checks.js';
@@ -48,10 +48,11 @@ function unknownRoles(parts: PlanParts): PlanFinding[] {
 }
 
 function roleHint(role: string, known: readonly string[]): string {
-  const meant = nearest(role, known);
-  if (meant !== undefined) return `did you mean ${meant}?`;
   const more = known.length > rolesMax ? ` and ${known.length - rolesMax} more` : '';
-  return `roles of the plan: ${known.slice(0, rolesMax).join(', ')}${more}; add others to quorate.yaml first`;
+  return (
+    didYouMean(role, known) ??
+    `roles of the plan: ${known.slice(0, rolesMax).join(', ')}${more}; add others to quorate.yaml first`
+  );
 }
 
 function repeatedRoles(parts: PlanParts): PlanFinding[] {

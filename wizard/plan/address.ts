@@ -33,3 +33,8 @@ export const urlHost = (host: string): string => (isIP(host) === 6 ? `[${host}]`
 
 /** `https://[::1]:2379` */
 export const httpsUrl = (host: string, port: number): string => `https://${urlHost(host)}:${port}`;
+
+/** Without the brackets around IPv6 addresses. */
+export const hostOfUrl = ({ hostname }: URL): string => hostname.replace(/^\[|\]$/g, '');
+
+export const httpsPortOf = ({ port }: URL): number => Number(port || 443);

@@ -33,7 +33,7 @@ function lengthFinding(kind: string, value: string, lengthMax: number): Finding 
 }
 
 // X.520 ub-common-name.
-const commonNameLengthMax = 64;
+export const commonNameLengthMax = 64;
 // The common name of the CA is `NAME CA`.
 const clusterNameLengthMax = commonNameLengthMax - 3;
 const roleNameLengthMax = 128;

@@ -1,7 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
 import { ClusterError } from '#cluster';
-import { isTaken, keyFingerprint, type Ledger, readTextIfPresent, recordIssued } from '#pki';
+import { dayMs, isTaken, keyFingerprint, type Ledger, readTextIfPresent, recordIssued } from '#pki';
 import { withLedgerOf } from '../dir/authority.js';
 import { planFile, portalFiles, portalFolder } from '../dir/layout.js';
 import { parsePlanText } from '../plan/parse.js';
@@ -28,8 +28,6 @@ async function withRecords<Result>(
 /** Whether the plan has a portal, and apply has made its files. */
 const hasPortal = async ({ portal }: Plan, dir: string): Promise<boolean> =>
   portal !== undefined && (await isTaken(join(dir, portalFolder(portal.member), portalFiles.authorityKey)));
-
-const dayMs = 86_400_000;
 const keptDays = 30;
 
 /**

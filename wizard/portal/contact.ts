@@ -2,6 +2,7 @@ import { createHash, X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
 import { readText } from '#pki';
 import { portalFiles } from '../dir/layout.js';
+import { httpsUrl } from '../plan/address.js';
 import type { PortalSettings } from '../plan/plan.js';
 
 /** How a caller recognizes the portal. */
@@ -17,9 +18,6 @@ export interface Contact {
   readonly fingerprint: string;
 }
 
-export const urlOf = ({ host, port }: Pick<PortalSettings, 'host' | 'port'>): string =>
-  `https://${host.includes(':') ? `[${host}]` : host}:${port}`;
-
 export const pinOf = ({ publicKey }: X509Certificate): string =>
   createHash('sha256')
     .update(publicKey.export({ type: 'spki', format: 'der' }))
@@ -29,7 +27,7 @@ export const pinOf = ({ publicKey }: X509Certificate): string =>
 export async function contactOf(folder: string, settings: PortalSettings): Promise<Contact> {
   const certificate = new X509Certificate(await readText(join(folder, portalFiles.certificate)));
   const pin = settings.certificate === undefined ? pinOf(certificate) : undefined;
-  return { url: urlOf(settings), pin, fingerprint: certificate.fingerprint256 };
+  return { url: httpsUrl(settings.host, settings.port), pin, fingerprint: certificate.fingerprint256 };
 }
 
 /** The address of a page of the portal, by which `quorate` and `curl` recognize it as well. */

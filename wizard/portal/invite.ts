@@ -1,3 +1,4 @@
+import { dayMs } from '#pki';
 import { aloneIn } from '../dir/lock.js';
 import { editPlan, type PlanEdit, tryEdit } from '../dir/plan-store.js';
 import { WizardError } from '../errors.js';
@@ -34,8 +35,8 @@ export function addPortal(options: AddOptions, host?: string): Promise<Plan> {
   });
 }
 
-const units: Readonly<Record<string, number>> = { m: 60_000, h: 3_600_000, d: 86_400_000 };
-const lifeMaxMs = 30 * 86_400_000;
+const units: Readonly<Record<string, number>> = { m: 60_000, h: 3_600_000, d: dayMs };
+const lifeMaxMs = 30 * dayMs;
 
 /** How long a link can be used, in milliseconds. @throws WizardError `usage` */
 export function linkLife(given = '24h'): number {

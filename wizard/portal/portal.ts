@@ -5,6 +5,7 @@ import { ClusterError, EtcdClient } from '#cluster';
 import {
   type Certified,
   ClientAuthority,
+  dayMs,
   generateKey,
   isKeyOf,
   keyToPem,
@@ -36,7 +37,6 @@ const wrongMs = 1_000;
 const waitingMax = 500;
 /** The portal's own certificate as root is replaced after half of this time. */
 const ownDays = 1;
-const dayMs = 86_400_000;
 
 /** What somebody with a link sends: the code, or the ticket that they got for it. */
 export interface Proof {

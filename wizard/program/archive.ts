@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { arch, machine } from 'node:os';
 import { buffer } from 'node:stream/consumers';
 import { publicMode, replaceFile } from '#pki';
@@ -38,7 +38,7 @@ interface WrittenProgram {
 export async function writeProgram(path: string, make = programArchive): Promise<WrittenProgram> {
   const content = await make();
   await replaceFile(path, content, publicMode);
-  const sha256 = createHash('sha256').update(content).digest('hex');
+  const sha256 = hash('sha256', content);
   return { version: version(), architecture: machine(), sha256, size: content.length };
 }
 
@@ -59,7 +59,7 @@ function layerEntries(): Entry[] {
   return [...foldersOf(files.map(({ path }) => path)), { path: 'tmp', mode: 0o1777 }, ...files];
 }
 
-const digest = (content: Uint8Array): string => createHash('sha256').update(content).digest('hex');
+const digest = (content: Uint8Array): string => hash('sha256', content);
 
 /**
  * A container image in the format of `docker save`, which podman, Docker and containerd load. Its one layer is made of files

@@ -4,13 +4,12 @@ import { WizardError } from '../errors.js';
 import type { Member, Plan } from '../plan/plan.js';
 import { asRoot } from '../run/cluster-client.js';
 import { launchOf } from '../run/engine.js';
-import { untilHealthy } from '../run/health.js';
+import { healthyWithinMs, untilHealthy } from '../run/health.js';
 import { startMember, stopMember } from '../run/member-process.js';
 
 /** Members reload changed files within a second, or later if the machine is busy. */
 const reloadWithinMs = 20_000;
 const pollMs = 250;
-const healthyWithinMs = 60_000;
 
 export interface Following {
   readonly plan: Plan;

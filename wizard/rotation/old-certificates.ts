@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { type Ledger, type LedgerEntry, type RevocationReason, renewRevocationList } from '#pki';
+import { dayMs, type Ledger, type LedgerEntry, type RevocationReason, renewRevocationList } from '#pki';
 import type { PassphraseSource } from '../dir/authority.js';
 import { withAuthorityOf, withLedgerOf } from '../dir/authority.js';
 import { nextPkiFolder, oldPkiFolder } from '../dir/layout.js';
@@ -29,7 +29,7 @@ function revokedByReason(ledger: Ledger, now: Date): ReadonlyMap<RevocationReaso
 }
 
 /** Certificates with a shorter validity are ignored, such as those of probe.ts. */
-const shortLivedMs = 2 * 86_400_000;
+const shortLivedMs = 2 * dayMs;
 
 /**
  * Finds valid certificates of the old CA that apply does not replace, because they were made by `cert issue`. Only while both CAs are

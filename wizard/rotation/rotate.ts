@@ -7,6 +7,7 @@ import { droppedPkiFolder, nextPkiFolder, oldPkiFolder, pkiFolder, retiredFolder
 import { aloneIn } from '../dir/lock.js';
 import { exchange, move, settleExchange, stageOf } from '../dir/rotation-stage.js';
 import { WizardError } from '../errors.js';
+import { commonNameLengthMax } from '../plan/rules.js';
 import { type Following, isDown, untilFollowed } from './members.js';
 import { carryRevocations } from './old-certificates.js';
 import { admits, presents, probeOf } from './probe.js';
@@ -118,8 +119,6 @@ const passphraseOf = (folder: string, passphrases: PassphraseSource): Promise<st
     await (await openAuthority(folder, passphrase)).close();
     return passphrase;
   });
-
-const commonNameLengthMax = 64;
 
 /** `demo CA` -> `demo CA 2` -> `demo CA 3` */
 export function nextName(name: string): string {

@@ -1,4 +1,3 @@
-import { connect } from 'node:net';
 import { join } from 'node:path';
 import { ClusterError, within } from '#cluster';
 import { isTaken } from '#pki';
@@ -10,6 +9,7 @@ import type { UsersAndRoles } from '../access/users-and-roles.js';
 import { kitFiles } from '../dir/layout.js';
 import { type Plan, root } from '../plan/plan.js';
 import { asRoot } from './cluster-client.js';
+import { accepts } from './health.js';
 
 const connectTimeoutMs = 1_000;
 const readTimeoutMs = 5_000;
@@ -47,7 +47,8 @@ export async function liveAccess(
   signal: AbortSignal,
   asked: Plan['access']['users'] = [],
 ): Promise<Live> {
-  const reachable = await Promise.all(plan.members.map(({ host, clientPort }) => accepts(host, clientPort)));
+  // The etcd client would wait for members that are starting.
+  const reachable = await Promise.all(plan.members.map((member) => accepts(member, connectTimeoutMs)));
   if (!reachable.includes(true)) return { unknown: 'no member is reachable' };
   try {
     return await asRoot(plan, dir, async (client) => {
@@ -63,17 +64,6 @@ export async function liveAccess(
     return { unknown: error.message };
   }
 }
-
-/** Opens a plain TCP connection, because the etcd client would wait for members that are starting. */
-const accepts = (host: string, port: number): Promise<boolean> =>
-  new Promise((resolve) => {
-    const socket = connect({ host, port, timeout: connectTimeoutMs });
-    const end = (result: boolean) => () => {
-      socket.destroy();
-      resolve(result);
-    };
-    socket.once('connect', end(true)).once('error', end(false)).once('timeout', end(false));
-  });
 
 export const isDrifted = (drift: Drift | undefined): boolean =>
   drift !== undefined &&

@@ -6,7 +6,7 @@ import type { Member, Plan } from '../plan/plan.js';
 import type { UpOptions } from './checks.js';
 import { asRoot } from './cluster-client.js';
 import { launchOf } from './engine.js';
-import { untilHealthy } from './health.js';
+import { healthyWithinMs, untilHealthy } from './health.js';
 import { patiently } from './live-members.js';
 import { majorityOf } from './member-faults.js';
 import { type StartedMember, startMember, stopMember } from './member-process.js';
@@ -60,8 +60,6 @@ export async function updatePeerUrls(
   };
   await patiently(async () => (await outdated()).length === 0, update, options);
 }
-
-const healthyWithinMs = 60_000;
 
 /**
  * Restarts members whose address or folder is another one by now, one after the other, each once the one before is healthy.

@@ -6,24 +6,27 @@ import { clientUrl } from '../artifacts/member-settings.js';
 import { kitFiles } from '../dir/layout.js';
 import { ownerHint } from '../dir/ownership.js';
 import { WizardError } from '../errors.js';
-import { type Member, type Plan, root } from '../plan/plan.js';
+import { type Plan, root } from '../plan/plan.js';
 
-export const endpointOf = (member: Member): string => clientUrl(member);
+/** Connects to the plan's cluster with a user's client kit in DIR. @throws PkiError */
+export async function connectAs(user: string, plan: Plan, dir: string): Promise<EtcdClient> {
+  const files = kitFiles(user);
+  const [ca, certificate, key] = [files.ca, files.certificate, files.key].map((path) => join(dir, path));
+  const tls = await readClientFiles({ ca, certificate, key });
+  return EtcdClient.connect({ endpoints: plan.members.map(clientUrl), tls });
+}
 
 /**
  * Connects to the plan's cluster with root's certificate.
  * @throws WizardError files-refused when root's client kit is missing or incomplete
  */
 export async function connectAsRoot(plan: Plan, dir: string): Promise<EtcdClient> {
-  const files = kitFiles(root);
-  const [ca, certificate, key] = [files.ca, files.certificate, files.key].map((path) => join(dir, path));
-  const tls = await readClientFiles({ ca, certificate, key }).catch(async (cause: Error) => {
+  return connectAs(root, plan, dir).catch(async (cause: Error) => {
     const hint =
       (await ownerHint(dir)) ??
       `quorate apply --dir ${shellArgument(dir)} creates missing files; move unreadable ones away first`;
     throw new WizardError('files-refused', `root's client kit can't be used: ${cause.message}`, { cause, hint });
   });
-  return EtcdClient.connect({ endpoints: plan.members.map(endpointOf), tls });
 }
 
 /** Does something on the plan's cluster as root. @throws like `connectAsRoot`, and what `work` throws */

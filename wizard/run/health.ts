@@ -3,24 +3,25 @@ import { connect } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { ClusterError, type EtcdClient } from '#cluster';
+import { clientUrl } from '../artifacts/member-settings.js';
 import { runFolder } from '../dir/layout.js';
 import { WizardError } from '../errors.js';
 import type { Member } from '../plan/plan.js';
 import type { Session } from '../session.js';
-import { endpointOf } from './cluster-client.js';
 
 export const attemptMs = 15;
-const answerMs = 2_000;
+export const healthyWithinMs = 60_000;
+export const answerMs = 2_000;
 
 /** Tries a bare connection first: it costs a starting member nothing, and is refused at once. */
-const accepts = ({ host, clientPort }: Member): Promise<boolean> =>
+export const accepts = ({ host, clientPort }: Member, timeoutMs = answerMs): Promise<boolean> =>
   new Promise((resolve) => {
     const socket = connect({ host, port: clientPort });
     const end = (result: boolean) => {
       socket.destroy();
       resolve(result);
     };
-    socket.setTimeout(answerMs, () => end(false));
+    socket.setTimeout(timeoutMs, () => end(false));
     socket.once('connect', () => end(true));
     socket.once('error', () => end(false));
   });
@@ -40,7 +41,7 @@ const passing = new Set<ClusterError['code']>([
  * @throws ClusterError errors that waiting does not help against
  */
 export async function obstacleOf(client: EtcdClient, member: Member, signal: AbortSignal): Promise<string | undefined> {
-  const endpoint = endpointOf(member);
+  const endpoint = clientUrl(member);
   if (!(await accepts(member))) return `no response from ${endpoint} yet`;
   try {
     const { leader } = await client.status(endpoint, { signal, timeoutMs: answerMs });

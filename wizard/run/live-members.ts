@@ -3,12 +3,12 @@ import { ClusterError, type ClusterErrorCode, type EtcdClient, type MemberInfo }
 import { peerUrl } from '../artifacts/member-settings.js';
 import { WizardError } from '../errors.js';
 import type { Member } from '../plan/plan.js';
+import { answerMs } from './health.js';
+import { majorityOf } from './member-faults.js';
 
 /** The cluster's member at this address, also if it never started. */
 export const liveMember = (members: readonly MemberInfo[], member: Member): MemberInfo | undefined =>
   members.find(({ peerUrls }) => peerUrls.includes(peerUrl(member)));
-
-const answerMs = 2_000;
 
 /** The endpoint of the leader; undefined if there is none. */
 export async function leaderOf(client: EtcdClient, signal: AbortSignal): Promise<string | undefined> {
@@ -39,7 +39,7 @@ export async function checkQuorumWithout(
     each.status === 'fulfilled' ? [each.value.header.memberId] : [],
   );
   const healthy = rest.filter((each) => responding.includes(each.id)).length;
-  const needed = Math.floor(rest.length / 2) + 1;
+  const needed = majorityOf(rest.length);
   if (healthy >= needed) return;
   const what = `the cluster would lose quorum: ${healthy} of the other ${rest.length} voters respond, ${needed} are needed`;
   throw new WizardError('unhealthy', what, {

@@ -10,8 +10,8 @@ import { updatePeerUrls } from './addresses.js';
 import { bootstrap } from './bootstrap.js';
 import type { UpOptions } from './checks.js';
 import { asRoot } from './cluster-client.js';
-import { attemptMs, obstacleOf } from './health.js';
-import { faultOfError, faultsOf, type MemberFault, majorityOf, tooFew } from './member-faults.js';
+import { attemptMs, healthyWithinMs, obstacleOf } from './health.js';
+import { faultOfError, faultsOf, type MemberFault, majorityOf, tooFew, upLine } from './member-faults.js';
 import type { StartedMember } from './member-process.js';
 
 /**
@@ -39,8 +39,6 @@ export async function becomeReady(
     return found;
   });
 }
-
-const healthyWithinMs = 60_000;
 /** How long to wait for the others once a majority responds. */
 const restWithinMs = 20_000;
 /** How often data and logs are searched for reasons. */
@@ -163,7 +161,7 @@ export class Settling {
       const pid = await pidOf(dir, name);
       const restart = pid === undefined ? '' : `kill -KILL ${pid}; `;
       const why = `not ready ${restWithinMs / 1000} s after the others: ${obstacle}`;
-      this.#faults.set(name, { name, why, next: `${restart}quorate up --detach --dir ${dir}` });
+      this.#faults.set(name, { name, why, next: `${restart}${upLine(dir)}` });
     }
     this.#waiting = new Map();
   }

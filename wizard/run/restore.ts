@@ -154,6 +154,6 @@ async function findTool(): Promise<string> {
 async function checkFree(folder: string): Promise<void> {
   const found = await readdir(folder).catch(() => []);
   if (found.length === 0) return;
-  const hint = `stop the member and move its data away: mv ${folder} ${folder}.old`;
+  const hint = `stop the member and move its data away: mv ${shellArgument(folder)} ${shellArgument(`${folder}.old`)}`;
   throw new WizardError('files-refused', `${folder} is not empty, and is not overwritten`, { folder, hint });
 }

@@ -2,7 +2,7 @@ import { type FileHandle, link, open, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { ClusterError, type EtcdClient } from '#cluster';
 import { type SnapshotStatus, snapshotStatus } from '#cluster/snapshots';
-import { isSpecial, isTaken, privateMode } from '#pki';
+import { isSpecial, isTaken, privateMode, syncFolder } from '#pki';
 import { WizardError } from '../errors.js';
 
 interface SaveOptions {
@@ -82,15 +82,6 @@ async function moveToFree(part: string, path: string): Promise<void> {
     const { code } = error as NodeJS.ErrnoException;
     if (code === 'EEXIST' || (await isTaken(path))) throw exists(path);
     await rename(part, path);
-  }
-}
-
-async function syncFolder(folder: string): Promise<void> {
-  const handle = await open(folder, 'r');
-  try {
-    await handle.sync();
-  } finally {
-    await handle.close();
   }
 }
 

@@ -1,13 +1,14 @@
 import { join } from 'node:path';
 import { type EtcdClient, idText, type MemberStatus } from '#cluster';
 import { authorityFiles, daysLeft, inspectKeyPair, PkiError, readCertificate, renewalTime } from '#pki';
+import { clientUrl } from '../artifacts/member-settings.js';
 import { serialsOn } from '../artifacts/reference.js';
 import { mapAtOnce } from '../at-once.js';
 import { plannedCertificates } from '../certificates/planned.js';
 import { pkiFolder } from '../dir/layout.js';
 import { pidOf } from '../dir/member-records.js';
 import type { Member, Plan } from '../plan/plan.js';
-import { asRoot, endpointOf } from './cluster-client.js';
+import { asRoot } from './cluster-client.js';
 import { type Ending, endingOf, endingTexts, faultsOfSilent, upLine } from './member-faults.js';
 
 export interface MemberReport {
@@ -66,7 +67,7 @@ function stateOf(status: MemberStatus): MemberReport['state'] {
 
 async function reportMember(client: EtcdClient, member: Member, dir: string): Promise<MemberReport> {
   const pid = await pidOf(dir, member.name);
-  const endpoint = endpointOf(member);
+  const endpoint = clientUrl(member);
   try {
     const status = await client.status(endpoint, { timeoutMs: 3000 });
     const { version, term, index, appliedIndex, dbSize, header } = status;

@@ -6,11 +6,12 @@ import { planAccess } from '../access/plan-access.js';
 import { rightsOfRoles } from '../access/rights.js';
 import { tryRefused } from '../access/try-kit.js';
 import { accessOf, withPeople } from '../access/users-and-roles.js';
+import { clientUrl } from '../artifacts/member-settings.js';
 import { kitFiles } from '../dir/layout.js';
 import { WizardError } from '../errors.js';
 import { type Plan, root } from '../plan/plan.js';
 import { printable } from '../shown.js';
-import { endpointOf } from './cluster-client.js';
+import { connectAs } from './cluster-client.js';
 
 const patienceMs = 5_000;
 
@@ -63,7 +64,7 @@ const unverified = (what: string, hint: string): WizardError => new WizardError(
 /** A client that connects without a certificate could still sign in with a password. */
 async function checkWithoutCertificate(plan: Plan, dir: string, signal: AbortSignal): Promise<void> {
   const ca = await readFile(join(dir, kitFiles(root).ca), 'utf8');
-  const client = EtcdClient.connect({ endpoints: plan.members.map(endpointOf), tls: { ca } });
+  const client = EtcdClient.connect({ endpoints: plan.members.map(clientUrl), tls: { ca } });
   try {
     await client.get('quorate', { signal, timeoutMs: patienceMs });
   } catch (error) {
@@ -80,13 +81,7 @@ async function checkWithoutCertificate(plan: Plan, dir: string, signal: AbortSig
 async function checkWithoutPermission(plan: Plan, dir: string, signal: AbortSignal): Promise<string | undefined> {
   const user = plan.access.users.find(({ roles, key }) => !roles.includes(root) && key === undefined);
   if (user === undefined) return undefined;
-  const files = kitFiles(user.name);
-  const read = (path: string): Promise<string> => readFile(join(dir, path), 'utf8');
-  const [ca, cert, key] = await Promise.all([files.ca, files.certificate, files.key].map(read));
-  const client = EtcdClient.connect({
-    endpoints: plan.members.map(endpointOf),
-    tls: { ca: ca ?? '', cert: cert ?? '', key: key ?? '' },
-  });
+  const client = await connectAs(user.name, plan, dir);
   try {
     const { outcome, said } = await tryRefused(client, await rightsOfRoles(client, user.roles, signal), signal);
     if (outcome === 'failed') throw unverified(`as ${user.name}: ${said}`, 'quorate doctor looks for the reason');

@@ -1,6 +1,14 @@
 import { X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
-import { authorityState, type Certificate, keyFingerprint, type Ledger, type LedgerEntry, renewalTime } from '#pki';
+import {
+  authorityState,
+  type Certificate,
+  dayMs,
+  keyFingerprint,
+  type Ledger,
+  type LedgerEntry,
+  renewalTime,
+} from '#pki';
 import { nameOf } from '../certificates/find.js';
 import { dueOf, type Held, heldCertificates } from '../certificates/renew/held.js';
 import { renew } from '../certificates/renew/renew.js';
@@ -13,7 +21,7 @@ import { keepPortal } from './portal.js';
 import type { Job, Task } from './task.js';
 
 /** Replacing the CA takes time: users need new client kits. */
-const authorityNoticeMs = 90 * 86_400_000;
+const authorityNoticeMs = 90 * dayMs;
 
 /** Renews what is due and whose key is in DIR, and reports what only a person can renew. */
 export const renewCertificates: Task = async (job) => {
@@ -57,7 +65,7 @@ function authorityEnds({ commonName, notAfter }: Certificate, { pki }: Plan): Wi
 // Certificates whose keys are not in DIR: issued for a certificate signing request, or to another folder.
 
 /** Certificates with a shorter validity are renewed by the program that requests them. Longer ones are due within this time. */
-const monthMs = 30 * 86_400_000;
+const monthMs = 30 * dayMs;
 
 /** The certificates that are due, can't be renewed here, and were not replaced by a later one. */
 async function endingElsewhere(plan: Plan, dir: string, now: Date): Promise<readonly LedgerEntry[]> {

@@ -3,16 +3,16 @@
 import { join } from 'node:path';
 import * as z from 'zod';
 import { ClusterError, type EtcdClient, revision } from '#cluster';
-import { privateMode, readTextIfPresent, replaceFile } from '#pki';
+import { dayMs, privateMode, readTextIfPresent, replaceFile } from '#pki';
+import { clientUrl } from '../artifacts/member-settings.js';
 import { runFolder } from '../dir/layout.js';
 import { aloneIn } from '../dir/lock.js';
 import { type Seen, seeMembers } from '../doctor/members.js';
 import { isSparse } from '../doctor/metrics.js';
-import { asRoot, endpointOf } from '../run/cluster-client.js';
+import { asRoot } from '../run/cluster-client.js';
 import { untilHealthy } from '../run/health.js';
 import type { Task } from './task.js';
 
-const dayMs = 86_400_000;
 const compactedWithinMs = 600_000;
 
 const markShape = z.object({ at: z.iso.datetime(), revision: z.int() });
@@ -75,7 +75,7 @@ export const defragment: Task = async ({ context, plan, did }) => {
         await untilHealthy(client, plan.members, { dir, timeoutMs: healthyWithinMs, signal });
         await client.defragment(endpoint, { signal, timeoutMs: defragmentedWithinMs });
         const freed = status.dbSize - (await client.status(endpoint, { signal })).dbSize;
-        const name = plan.members.find((member) => endpointOf(member) === endpoint)?.name ?? endpoint;
+        const name = plan.members.find((member) => clientUrl(member) === endpoint)?.name ?? endpoint;
         did(`defragmented ${name}: ${Math.round(freed / 1024 / 1024)} MB freed`);
       }
     });

@@ -19,6 +19,7 @@ import {
   subjectValues,
   writeNew,
 } from '#pki';
+import { shellArgument } from '#templates';
 import { kitFiles, kitFolder, pkiFolder } from '../dir/layout.js';
 import { aloneIn } from '../dir/lock.js';
 import { editPlan, type PlanEdit, tryEdit } from '../dir/plan-store.js';
@@ -112,7 +113,7 @@ async function check(csr: CertificateRequest, plan: Plan, { name }: User, dir: s
   const authority = await authorityState(join(dir, pkiFolder));
   if (authority.state === 'broken' || authority.state === 'waiting') throw authority.error;
   if (authority.state === 'absent') {
-    const hint = `quorate apply --dir ${dir} creates one`;
+    const hint = `quorate apply --dir ${shellArgument(dir)} creates one`;
     throw new PkiError('authority-absent', `there is no CA in ${join(dir, pkiFolder)}`, { dir, hint });
   }
   const request = { profile: 'client', commonName: name, names: [], days: plan.pki.certDays, csr, now } as const;

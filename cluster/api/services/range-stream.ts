@@ -1,5 +1,5 @@
 import { ClusterError } from '../../errors.js';
-import { type Revision, revision } from '../../numbers.js';
+import type { Revision } from '../../numbers.js';
 import type { Range, RangeResult } from '../../operations/kv.js';
 import { keyRangeOf } from '../../wire/fields.js';
 import type { RequestOf, ResponseOf } from '../../wire/method.js';
@@ -7,7 +7,7 @@ import { rangeOf } from '../../wire/requests.js';
 import { type Header, keyValueMessage } from '../../wire/responses.js';
 import type { kvMethods } from '../../wire/services.js';
 import type { CallContext, StreamHandler } from '../context.js';
-import { afterKey, sizeOf } from './range.js';
+import { afterKey, revisionOf, sizeOf } from './range.js';
 import type { RequestRunner } from './request-runner.js';
 import { checkKey } from './validation.js';
 
@@ -86,8 +86,6 @@ async function* chunks(
     limit = nextLimit(limit, bytes, chunkBytes);
   }
 }
-
-const revisionOf = ({ revision: at }: Header): Revision => revision(Number(at));
 
 /** Doubles or halves the limit only when a chunk was far from the wanted size, so that it does not oscillate. */
 function nextLimit(limit: number, bytes: number, wantedBytes: number): number {

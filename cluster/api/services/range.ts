@@ -146,7 +146,7 @@ async function paged(runner: RequestRunner, wanted: Range, context: CallContext)
 const encoded = (fields: etcdserverpb.RangeResponse.$Properties): Uint8Array =>
   etcdserverpb.RangeResponse.encode(fields).finish();
 
-const revisionOf = ({ revision: at }: Header): Revision => revision(Number(at));
+export const revisionOf = ({ revision: at }: Header): Revision => revision(Number(at));
 
 const nextLimit = (limit: number, tookMs: number): number =>
   Math.max(1, Math.round(limit * Math.min(growthMax, Math.max(1 / growthMax, pageMs / tookMs))));

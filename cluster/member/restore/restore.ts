@@ -1,5 +1,6 @@
 import { chown, copyFile, mkdir, mkdtemp, readdir, readFile, realpath, rename, rm, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
+import { syncPath } from '../../disk.js';
 import { ClusterError, hasCode, isDiskFull } from '../../errors.js';
 import { Log } from '../../log/log.js';
 import { nodeDisk } from '../../log/node-disk.js';
@@ -70,7 +71,7 @@ async function fill<Result>(made: readonly Made[], make: (path: string) => Promi
   const result = await make(first);
   for (const path of others) {
     await copyFile(first, path);
-    await syncFile(path);
+    await syncPath(path);
   }
   return result;
 }
@@ -93,15 +94,6 @@ async function finish(dir: DataDir, { name, mark, members, clusterId }: Whose): 
   const log = await Log.create(nodeDisk, dir.log, identity, begin);
   await log.close();
   for (const folder of [dir.log, dir.store, dir.root]) await nodeDisk.syncFolder(folder);
-}
-
-async function syncFile(path: string): Promise<void> {
-  const file = await nodeDisk.open(path, { create: false });
-  try {
-    await file.sync();
-  } finally {
-    await file.close();
-  }
 }
 
 const withoutDigest = (path: string): ClusterError =>

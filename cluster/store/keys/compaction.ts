@@ -1,18 +1,11 @@
+import { readNumber, writeNumber } from '../../bytes.js';
 import { ClusterError } from '../../errors.js';
 import { CompactionMeasures } from '../../measures.js';
 import { type Revision, revision } from '../../numbers.js';
 import type { Table } from '../../tables.js';
 import type { History } from './history.js';
 import type { KeyTree } from './key-tree.js';
-import {
-  type ChangeId,
-  changeIdKey,
-  decodeHead,
-  type Record,
-  readChangeId,
-  readNumber,
-  writeNumber,
-} from './records.js';
+import { type ChangeId, changeIdKey, decodeHead, type Record, readChangeId } from './records.js';
 
 const compactedKey = Buffer.from('compacted');
 const sweptKey = Buffer.from('swept');

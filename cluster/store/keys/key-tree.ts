@@ -1,6 +1,6 @@
+import { readNumber, writeNumber } from '../../bytes.js';
 import type { KeyRange } from '../../operations/kv.js';
 import type { RangeOptions, Table, TableSource } from '../../tables.js';
-import { readNumber, writeNumber } from './records.js';
 import {
   type Bounds,
   type Directory,

@@ -126,12 +126,6 @@ export class Kv {
     return keys.length;
   }
 
-  /** Checks an operation without applying it. Throws the same errors as `apply`. */
-  validate(op: Put | DeleteRange | Txn): void {
-    if (op.kind === 'txn') this.#plan(op);
-    else this.#check(op);
-  }
-
   /**
    * Compacts up to a revision: reads below it fail from now on; `compactStep` removes the rows later. Throws
    * ClusterError compacted (already done), future-revision.

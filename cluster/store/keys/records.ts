@@ -1,4 +1,4 @@
-import { asBuffer } from '../../bytes.js';
+import { asBuffer, readNumber, writeNumber } from '../../bytes.js';
 import { type LeaseId, leaseId, noLease, type Revision, revision } from '../../numbers.js';
 import { NumberReader, numberBytesMax, putNumber } from '../numbers.js';
 
@@ -199,16 +199,6 @@ export const tombstone = (key: Uint8Array, before: ChangeId, link: Link): Record
   before,
   ...link,
 });
-
-const two32 = 2 ** 32;
-
-export function writeNumber(bytes: Buffer, value: number, at: number): void {
-  bytes.writeUInt32BE(Math.floor(value / two32), at);
-  bytes.writeUInt32BE(value >>> 0, at + 4);
-}
-
-export const readNumber = (bytes: Buffer, at: number): number =>
-  bytes.readUInt32BE(at) * two32 + bytes.readUInt32BE(at + 4);
 
 function writeChangeId(bytes: Buffer, { main, sub }: ChangeId, at: number): void {
   writeNumber(bytes, main, at);

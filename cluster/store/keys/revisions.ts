@@ -1,9 +1,10 @@
+import { readNumber, writeNumber } from '../../bytes.js';
 import { noLease, type Revision, revision } from '../../numbers.js';
 import type { Table, TableSource } from '../../tables.js';
 import { Compaction, latestOf, markCompacted } from './compaction.js';
 import { History, LeasedKeys } from './history.js';
 import { KeyTree } from './key-tree.js';
-import { type ChangeId, decodeHead, encodeHead, type Head, type Record, readNumber, writeNumber } from './records.js';
+import { type ChangeId, decodeHead, encodeHead, type Head, type Record } from './records.js';
 
 /** One change of one key, with its position. */
 export interface Change {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { existsSync, statSync } from 'node:fs';
 import { rename, rm } from 'node:fs/promises';
+import { syncPath } from '../../disk.js';
 import { type Index, index } from '../../numbers.js';
 import type { TableSource } from '../../tables.js';
 import { failureOf } from '../failures.js';
@@ -84,7 +85,7 @@ export class Backend {
    */
   static async install(path: string, snapshotFile: string): Promise<Index> {
     const { index: applied } = await inspectFile(snapshotFile);
-    await file.syncPath(snapshotFile);
+    await syncPath(snapshotFile);
     await rename(snapshotFile, path);
     await rm(`${path}-lock`, { force: true });
     await file.syncFolderOf(path);

@@ -1,5 +1,6 @@
 import { renameSync } from 'node:fs';
 import { chmod, rm } from 'node:fs/promises';
+import { syncPath } from '../../disk.js';
 import type { Index } from '../../numbers.js';
 import { failureOf } from '../failures.js';
 import { inspectFile } from '../inspection/inspection.js';
@@ -15,7 +16,7 @@ export async function copyCommitted(root: file.Root, path: string): Promise<Inde
     await rm(path, { force: true });
     await root.backup(path, true);
     await chmod(path, 0o600);
-    await file.syncPath(path);
+    await syncPath(path);
     // Another commit may have happened in between, so the index is read from the copy.
     return (await inspectFile(path)).index;
   } catch (error) {

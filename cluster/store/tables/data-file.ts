@@ -1,6 +1,7 @@
-import { open as openFile, rm } from 'node:fs/promises';
+import { rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { open, type RootDatabase, type Transaction } from 'lmdb';
+import { syncPath } from '../../disk.js';
 import { type Index, index } from '../../numbers.js';
 import { storeError } from '../failures.js';
 import { appliedKey, backendTable, encodeApplied, indexOf, type Sums } from '../inspection/row-hash.js';
@@ -121,15 +122,6 @@ export const writeApplied = (rows: Rows, applied: Index, sums: Sums): void =>
 export async function removeFile(path: string): Promise<void> {
   await rm(path, { force: true });
   await rm(`${path}-lock`, { force: true });
-}
-
-export async function syncPath(path: string): Promise<void> {
-  const file = await openFile(path, 'r');
-  try {
-    await file.sync();
-  } finally {
-    await file.close();
-  }
 }
 
 export const syncFolderOf = (path: string): Promise<void> => syncPath(dirname(path));

@@ -156,7 +156,7 @@ test('a refused txn writes nothing, whichever operation is refused', async (t) =
   const { revision: before } = store.kv;
   const refused = (code: string, ...ops: Parameters<typeof txn>[1]): void => {
     t.throws(() => apply(store, txn([], [put('n', '1'), ...ops])), { code });
-    t.throws(() => store.kv.validate(txn([], [put('n', '1'), txn([], ops)])), { code });
+    t.throws(() => apply(store, txn([], [put('n', '1'), txn([], ops)])), { code });
   };
   refused('compacted', get('a', undefined, { revision: revision(2) }));
   refused('future-revision', get('a', undefined, { revision: revision(5) }));

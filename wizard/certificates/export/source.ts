@@ -4,7 +4,7 @@ import { basename, dirname, extname, join, resolve } from 'node:path';
 import { authorityFiles, type Bundle, type BundlePaths, isTaken, profiles, readBundle } from '#pki';
 import { issuedFolder, pkiFolder } from '../../dir/layout.js';
 import { WizardError } from '../../errors.js';
-import { nearest } from '../../nearest.js';
+import { didYouMean } from '../../nearest.js';
 import { type Plan, usersOf } from '../../plan/plan.js';
 import { plannedCertificates } from '../planned.js';
 import { type ExportedFile, type KubeadmUse, kubeadmFiles } from './formats.js';
@@ -56,11 +56,7 @@ function unknown(what: string, plan: Plan): WizardError {
     return new WizardError('usage', `the member ${what} has two certificates`, { what, hint });
   }
   const names = plannedCertificates(plan, '', usersOf(plan)).map(({ name }) => name);
-  const meant = nearest(what, names);
-  const hint =
-    meant === undefined
-      ? 'use a user, MEMBER/server, MEMBER/peer, or a path that begins with ./ or /'
-      : `did you mean ${meant}?`;
+  const hint = didYouMean(what, names) ?? 'use a user, MEMBER/server, MEMBER/peer, or a path that begins with ./ or /';
   return new WizardError('usage', `the plan has no user or certificate ${JSON.stringify(what)}`, { what, hint });
 }
 

@@ -3,6 +3,7 @@ import {
   type AuthorityState,
   authorityState,
   type Certificate,
+  dayMs,
   type ExistingKeyPair,
   isFolder,
   listFolder,
@@ -19,7 +20,7 @@ import { mapAtOnce } from '../../at-once.js';
 import { withLedgerOf } from '../../dir/authority.js';
 import { issuedFolder, pkiFolder } from '../../dir/layout.js';
 import { WizardError } from '../../errors.js';
-import { nearest } from '../../nearest.js';
+import { didYouMean } from '../../nearest.js';
 import type { Plan } from '../../plan/plan.js';
 import { findProfile } from '../../plan/profiles.js';
 import { plannedCertificates } from '../planned.js';
@@ -119,8 +120,6 @@ function renewalStateOf(certificate: Certificate | undefined, now: Date): Renewa
   return now >= renewalTime(certificate) ? 'due' : 'current';
 }
 
-const dayMs = 86_400_000;
-
 /** The certificates that `cert issue` made and whose keys are beside them, as requests for the same certificates again. */
 async function issuedArtifacts(plan: Plan, dir: string): Promise<readonly KeyPairArtifact[]> {
   const profiles = await listFolder(join(dir, issuedFolder('')));
@@ -176,8 +175,7 @@ export function choose(held: readonly Listed[], names: readonly string[]): reado
   const unknown = names.filter((wanted) => !held.some(({ name }) => name === wanted || name.startsWith(`${wanted}/`)));
   if (unknown.length > 0) {
     const known = held.map(({ name }) => name);
-    const meant = nearest(unknown[0] ?? '', known);
-    const hint = meant === undefined ? `certificates: ${known.slice(0, 20).join(', ')}` : `did you mean ${meant}?`;
+    const hint = didYouMean(unknown[0] ?? '', known) ?? `certificates: ${known.slice(0, 20).join(', ')}`;
     throw new WizardError('usage', `the plan has no certificate ${unknown.join(', ')}`, { unknown, hint });
   }
   return held.filter(isNamed);

@@ -10,6 +10,7 @@ import {
   type Register,
   servedFindings,
 } from '#pki';
+import { urlHost } from '../../plan/address.js';
 import { ask, type Credentials, type Endpoint, type Handshake, type HealthResponse, shake } from './handshake.js';
 
 // Checks the TLS server at an endpoint: its certificates, TLS versions and client authentication.
@@ -36,7 +37,7 @@ const versions: readonly SecureVersion[] = ['TLSv1', 'TLSv1.1', 'TLSv1.2', 'TLSv
 const oldVersions: readonly string[] = ['TLSv1', 'TLSv1.1'];
 
 /** HOST:PORT */
-export const endpointText = ({ host, port }: Endpoint): string => `${host.includes(':') ? `[${host}]` : host}:${port}`;
+export const endpointText = ({ host, port }: Endpoint): string => `${urlHost(host)}:${port}`;
 
 const finding = (
   severity: Finding['severity'],

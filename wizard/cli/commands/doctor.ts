@@ -1,5 +1,6 @@
 import { ClusterError } from '#cluster';
 import { decodeText, isMarkedUtf16, readBytes } from '#pki';
+import { shellArgument } from '#templates';
 import { examineForeign, examinePlan, type Surroundings } from '../../doctor/examine.js';
 import { type DoctorFinding, findingJson, sorted, whyOf } from '../../doctor/finding.js';
 import { otherEndpoints } from '../../doctor/members.js';
@@ -84,7 +85,7 @@ async function ofSettings(file: string, here: Release | undefined, now: Date): P
   if (isMarkedUtf16(bytes) && !/\.ya?ml$/.test(file))
     throw refused(
       'encoded in UTF-16, which etcd reads in YAML files only',
-      `save it as UTF-8: iconv -f UTF-16 -t UTF-8 ${file}`,
+      `save it as UTF-8: iconv -f UTF-16 -t UTF-8 ${shellArgument(file)}`,
     );
   return writtenFindings(decodeText(bytes, file), file, here, now);
 }

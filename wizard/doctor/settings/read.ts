@@ -1,5 +1,6 @@
 // Finds etcd's settings in any text: systemd units, manifests, environment files, configuration files and shell scripts.
 
+import { hostOfUrl } from '../../plan/address.js';
 import { readYaml } from '../../plan/yaml-text.js';
 import type { Release } from '../../run/engine.js';
 import type { DoctorFinding } from '../finding.js';
@@ -61,7 +62,7 @@ function parsed(text: string): Readonly<Record<string, unknown>> {
 
 export const isOn = (value: string | undefined): boolean => value !== undefined && value !== 'false';
 export const urlsOf = (value: string | undefined): string[] => value?.split(',').map((url) => url.trim()) ?? [];
-export const hostOf = (url: string): string => (URL.canParse(url) ? new URL(url).hostname.replace(/^\[|\]$/g, '') : '');
+export const hostOf = (url: string): string => (URL.canParse(url) ? hostOfUrl(new URL(url)) : '');
 
 /** A file with settings for etcd. */
 export interface Written {

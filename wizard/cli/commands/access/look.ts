@@ -1,13 +1,12 @@
-import { type Interval, keyText } from '#cluster';
+import { intervalOf, keysWithPrefix } from '#cluster';
 import { publicMode } from '#pki';
 import { declarationOf, parseDeclared, printDeclaration } from '../../../access/export.js';
 import { readAccess } from '../../../access/live.js';
 import { accessMatrix, explain as explainAccess } from '../../../access/matrix.js';
 import { rightsLines } from '../../../access/words.js';
 import { type ExitCode, exitCodes, WizardError } from '../../../errors.js';
-import { nearest } from '../../../nearest.js';
+import { didYouMean } from '../../../nearest.js';
 import { matrixPage } from '../../../pages/status-page.js';
-import { prefixEnd } from '../../../plan/permissions.js';
 import { counted, printable, quoted } from '../../../shown.js';
 import { usage } from '../../../usage.js';
 import { writeOutput } from '../../output.js';
@@ -51,7 +50,8 @@ export async function explain(context: Context, given: Given): Promise<ExitCode>
     const access = await readAccess(client, signal);
     const user = String(given.who);
     if (!access.users.has(user)) throw unknownUser(user, [...access.users.keys()]);
-    const keys = keysOf(String(given.what), given.prefix === true);
+    const key = Buffer.from(String(given.what));
+    const keys = intervalOf(given.prefix === true ? keysWithPrefix(key) : { key });
     const read = explainAccess(access, user, 'read', keys);
     const write = explainAccess(access, user, 'write', keys);
     if (given.json === true) terminal.json({ user, authIsOn, read, write });
@@ -68,20 +68,9 @@ export async function explain(context: Context, given: Given): Promise<ExitCode>
   });
 }
 
-function keysOf(text: string, isPrefix: boolean): Interval {
-  const bytes = Buffer.from(text);
-  const from = keyText(bytes);
-  if (!isPrefix) return { from, to: `${from}\0` };
-  const to = keyText(prefixEnd(bytes));
-  return { from: from === '' ? '\0' : from, to: to === '\0' ? undefined : to };
-}
-
 function unknownUser(user: string, known: readonly string[]): WizardError {
-  const meant = nearest(user, known);
-  const hint =
-    meant === undefined
-      ? `users: ${known.slice(0, 20).map(printable).join(', ')}`
-      : `did you mean ${printable(meant)}?`;
+  const names = known.map(printable);
+  const hint = didYouMean(user, names) ?? `users: ${names.slice(0, 20).join(', ')}`;
   return usage(`the store has no user ${quoted(user)}`, hint);
 }
 

@@ -1,5 +1,6 @@
 import {
   certificateStates,
+  dayMs,
   daysLeft,
   type Ledger,
   type LedgerEntry,
@@ -86,7 +87,6 @@ interface Listing {
 const states = [...certificateStates, 'reserved'] as const;
 const orders: readonly LedgerOrder[] = ['expiry', 'issue', 'subject'];
 const memberProfiles: readonly string[] = ['server', 'peer'];
-const dayMs = 86_400_000;
 
 /** @throws WizardError `usage` with all mistakes */
 function parseListing(given: Given, now: Date): Listing {

@@ -1,11 +1,8 @@
-import { join } from 'node:path';
-import { ClusterError, EtcdClient } from '#cluster';
-import { readClientFiles } from '#pki';
+import { ClusterError, type EtcdClient } from '#cluster';
 import { shellArgument } from '#templates';
-import { kitFiles } from '../../../dir/layout.js';
 import { WizardError } from '../../../errors.js';
 import { type Plan, usersOf } from '../../../plan/plan.js';
-import { endpointOf } from '../../../run/cluster-client.js';
+import { connectAs } from '../../../run/cluster-client.js';
 import { usage } from '../../../usage.js';
 import { passwordVariable } from '../../given-secrets.js';
 import { type Context, type Given, textOf } from '../command.js';
@@ -45,7 +42,7 @@ async function connect(context: Context, given: Given): Promise<Connection> {
   }
   const isOfDir = as !== undefined || context.flag !== '';
   const { settings, environment } = isOfDir ? { settings: given, ...context } : withVariables(context, given);
-  if (endpointsOf(settings).length === 0) return connectAs(context, await readPlan(context), as);
+  if (endpointsOf(settings).length === 0) return connectToPlan(context, await readPlan(context), as);
   const { client } = await openStore({ ...context, environment }, settings);
   return { client };
 }
@@ -69,19 +66,17 @@ function withVariables(
   return { settings, environment: { [passwordVariable]: password, ...environment } };
 }
 
-async function connectAs(context: Context, plan: Plan, as: Given[string]): Promise<Connection> {
+async function connectToPlan(context: Context, plan: Plan, as: Given[string]): Promise<Connection> {
   const user = textOf(as) ?? trialUser(plan).name;
   const names = usersOf(plan).map(({ name }) => name);
   if (!names.includes(user)) {
     const hint = `its users are ${names.join(', ')}`;
     throw new WizardError('no-such-user', `the plan has no user ${JSON.stringify(user)}`, { hint });
   }
-  const files = kitFiles(user);
-  const [ca, certificate, key] = [files.ca, files.certificate, files.key].map((path) => join(context.dir, path));
-  const tls = await readClientFiles({ ca, certificate, key }).catch((cause: Error) => {
+  const client = await connectAs(user, plan, context.dir).catch((cause: Error) => {
     const hint = `quorate apply --dir ${shellArgument(context.dir)} creates missing certificates; --as NAME connects as another user`;
     const what = `the client kit of ${user} cannot be used: ${cause.message}`;
     throw new WizardError('files-refused', what, { cause, hint });
   });
-  return { client: EtcdClient.connect({ endpoints: plan.members.map(endpointOf), tls }), user };
+  return { client, user };
 }

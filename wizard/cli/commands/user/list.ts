@@ -1,4 +1,4 @@
-import { daysLeft, stateOf } from '#pki';
+import { dayMs, daysLeft, stateOf } from '#pki';
 import { accessOf, userRights } from '../../../access/users-and-roles.js';
 import { rightsLines } from '../../../access/words.js';
 import { withLedgerOf } from '../../../dir/authority.js';
@@ -12,7 +12,6 @@ import { userOf } from '../../../users/add.js';
 import type { Context, Given } from '../command.js';
 import { readPlan } from '../plan-file.js';
 
-const dayMs = 86_400_000;
 const expiringDays = 30;
 const daysMax = 36_500;
 
