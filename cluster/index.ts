@@ -17,7 +17,7 @@ export {
 } from './client/client.js';
 export { within } from './deadline.js';
 export { ClusterError, type ClusterErrorCode } from './errors.js';
-export { portHolder } from './listener/bind.js';
+export { portHolder } from './listener/port-holder.js';
 export { idText, type Revision, revision } from './numbers.js';
 export type { Access, Permission } from './operations/action.js';
 export { contains, covers, type Interval, type Intervals, intervalOf, minus, union } from './operations/intervals.js';

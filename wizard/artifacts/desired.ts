@@ -1,13 +1,10 @@
-import { join } from 'node:path';
-import { parseSubtree, privateMode, type Subtree } from '#pki';
-import { type Kit, kitEnvironment, kitReadme, markdownCode } from '#templates';
-import { dataFolder, kitFiles, kitFolder, kitsFolder, membersFolder, pkiFolder, runFolder } from '../dir/layout.js';
-import type { PlanPermission } from '../plan/permissions.js';
-import { defaultIntermediateDays, kitUsersOf, type Plan, root, type User } from '../plan/plan.js';
+import { parseSubtree, type Subtree } from '#pki';
+import { dataFolder, kitFiles, kitsFolder, membersFolder, pkiFolder, runFolder } from '../dir/layout.js';
+import { defaultIntermediateDays, kitUsersOf, type Plan } from '../plan/plan.js';
 import { privateFolder, publicFolder } from './artifact.js';
 import type { AuthorityArtifact } from './kinds/authority.js';
 import { type Artifact, handlerOf } from './kinds.js';
-import { clientUrl } from './member-settings.js';
+import { kitArtifacts } from './kit.js';
 import { memberArtifacts, memberNames } from './members.js';
 import { portalArtifacts } from './portal.js';
 
@@ -73,91 +70,4 @@ export function desiredArtifacts(plan: Plan, dir: string, changed?: ReadonlySet<
     ...portalArtifacts(plan),
   ];
   return [authorityOf(plan, issues), ...all].sort((a, b) => handlerOf(a).phase - handlerOf(b).phase);
-}
-
-// The client kit of a user: a folder with certificate, key, CA certificate, settings and README.
-
-const verbs = { read: 'read', write: 'write', readwrite: 'read and write' } as const;
-
-function words(permission: PlanPermission): string {
-  const verb = verbs[permission.access];
-  if ('prefix' in permission) {
-    return permission.prefix === ''
-      ? `${verb} all keys`
-      : `${verb} all keys with the prefix ${markdownCode(permission.prefix)}`;
-  }
-  const from = markdownCode(permission.key);
-  if (permission.end === undefined) return `${verb} the key ${from}`;
-  if (permission.end === '\0') return `${verb} all keys from ${from} on`;
-  return `${verb} the keys from ${from} up to, but not including, ${markdownCode(permission.end)}`;
-}
-
-/** A key for the example commands, without invisible characters. */
-function exampleOf(permissions: readonly PlanPermission[]): Kit['example'] {
-  const keyOf = (permission: PlanPermission): string =>
-    'prefix' in permission ? `${permission.prefix}hello` : permission.key;
-  const typable = permissions.filter((permission) => !/\p{C}/u.test(keyOf(permission)));
-  const permission = typable.find(({ access }) => access === 'readwrite') ?? typable[0];
-  if (permission === undefined) return undefined;
-  return { key: keyOf(permission), readable: permission.access !== 'write', writable: permission.access !== 'read' };
-}
-
-function kitOf(plan: Plan, user: User, dir: string): Kit {
-  const files = kitFiles(user.name);
-  const permissions = plan.access.roles
-    .filter(({ name }) => user.roles.includes(name))
-    .flatMap((role) => role.permissions);
-  const isRoot = user.roles.includes(root);
-  const example = isRoot ? undefined : exampleOf(permissions);
-  return {
-    user: user.name,
-    cluster: plan.cluster.name,
-    endpoints: plan.members.map(clientUrl),
-    caFile: join(dir, files.ca),
-    certificateFile: join(dir, files.certificate),
-    keyFile: join(dir, files.key),
-    environmentFile: join(dir, files.environment),
-    keyIsElsewhere: user.key === 'elsewhere',
-    ...(user.password ? { passwordFile: join(dir, files.password) } : {}),
-    permissions: permissions.map(words),
-    isRoot,
-    ...(example === undefined ? {} : { example }),
-  };
-}
-
-function certificateOf(plan: Plan, user: User): Artifact {
-  const files = kitFiles(user.name);
-  const common = {
-    path: files.certificate,
-    title: `certificate of ${user.name}`,
-    request: { profile: 'client', commonName: user.name, names: [], days: plan.pki.certDays },
-  } as const;
-  if (user.key === 'elsewhere') return { kind: 'certificate', csrPath: files.csr, ...common };
-  return { kind: 'key-pair', keyPath: files.key, keyType: user.keyType ?? plan.pki.keyType, ...common };
-}
-
-/** @param dir absolute */
-export function kitArtifacts(plan: Plan, user: User, dir: string): Artifact[] {
-  const files = kitFiles(user.name);
-  const kit = kitOf(plan, user, dir);
-  return [
-    { kind: 'folder', path: kitFolder(user.name), mode: privateFolder },
-    ...(user.password ? [{ kind: 'password', path: files.password, user: user.name } as const] : []),
-    { kind: 'trust', path: files.ca },
-    certificateOf(plan, user),
-    {
-      kind: 'file',
-      path: files.environment,
-      mode: privateMode,
-      title: `etcdctl settings of ${user.name}`,
-      content: kitEnvironment(kit),
-    },
-    {
-      kind: 'file',
-      path: files.readme,
-      mode: privateMode,
-      title: `README for ${user.name}`,
-      content: kitReadme(kit),
-    },
-  ];
 }

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { CommanderError, type Help, type HelpConfiguration, Option, Command as Parser } from 'commander';
+import { CommanderError, Option, Command as Parser } from 'commander';
 import { planFile } from '../dir/layout.js';
 import { type ExitCode, exitCodes, WizardError } from '../errors.js';
 import { nearest } from '../nearest.js';
@@ -16,10 +16,10 @@ import {
   type ParsedCommand,
   textOf,
 } from './commands/command.js';
+import { examplesText, helpFormat } from './help.js';
 import { warnOfNode } from './node-release.js';
 import { Passphrases } from './passphrases.js';
 import type { Terminal } from './terminal.js';
-import { wrap, wrapCommand } from './wrap.js';
 
 // The command line: the catalogue as a commander program. Nothing here knows what a command does.
 
@@ -183,27 +183,4 @@ export async function runParsed(invocation: Invocation): Promise<ExitCode> {
     if (error instanceof CommanderError) return usageCode(error, invocation);
     throw error;
   }
-}
-
-// What --help looks like: no line is wider than the terminal, none is broken within a word.
-
-const descriptionColumnsMin = 40;
-
-/** A term and its description, which has lines of its own where little room is left beside the longest term. */
-function formatItem(term: string, termWidth: number, description: string, { helpWidth = 80 }: Help): string {
-  if (description === '') return `  ${term}`;
-  const column = termWidth + 4;
-  const isBeside = helpWidth - column >= descriptionColumnsMin;
-  const margin = ' '.repeat(isBeside ? column : 6);
-  const text = wrap(margin + description, helpWidth);
-  return isBeside ? `  ${term.padEnd(termWidth + 2)}${text.slice(column)}` : `  ${term}\n${text}`;
-}
-
-const helpFormat: HelpConfiguration = { showGlobalOptions: true, formatItem };
-
-function examplesText({ examples }: CliCommand, columns: number): string {
-  const lines = Object.entries(examples).map(
-    ([line, does]) => `  ${wrapCommand(line, columns - 2, '    ')}\n${wrap(`      ${does}`, columns)}`,
-  );
-  return `\nExamples:\n${lines.join('\n')}`;
 }

@@ -1,16 +1,13 @@
 // What `quorate deploy` brought to which host, so that later changes can be told from what is there already.
 
-import { execFile } from 'node:child_process';
-import { createHash, hash } from 'node:crypto';
-import { readdir, readFile } from 'node:fs/promises';
-import { basename, join, relative } from 'node:path';
-import { promisify } from 'node:util';
+import { createHash } from 'node:crypto';
+import { readFile } from 'node:fs/promises';
+import { basename, join } from 'node:path';
 import * as z from 'zod';
 import { publicMode, readTextIfPresent, replaceFile } from '#pki';
 import { memberFiles, memberTree, runFolder } from '../dir/layout.js';
 import type { Member, Plan } from '../plan/plan.js';
-import type { HostRunner } from './host-runner.js';
-import { type Archive, archiveOf } from './program.js';
+import { treeDigests } from './tree.js';
 
 const shape = z.record(z.string(), z.string());
 
@@ -59,36 +56,4 @@ export async function awaitingDeploy({ cluster, members }: Plan, dir: string): P
   const record = await read(dir);
   const states = await Promise.all(members.map((member) => stateOf(dir, member)));
   return members.filter(({ name }, at) => record[name] !== states[at]);
-}
-
-// A member's tree in DIR, which is a copy of what belongs into / on its host.
-
-const archiveBytesMax = 256 * 1024 * 1024;
-
-/** The SHA-256 of each file, by its path on the host. */
-export async function treeDigests(dir: string, member: string): Promise<ReadonlyMap<string, string>> {
-  const tree = join(dir, memberTree(member));
-  const found = await readdir(join(tree, 'etc'), { recursive: true, withFileTypes: true });
-  const paths = found.filter((entry) => entry.isFile()).map((entry) => join(entry.parentPath, entry.name));
-  const digests = paths.map(async (path) => {
-    const content = await readFile(path);
-    return [`/${relative(tree, path)}`, hash('sha256', content)] as const;
-  });
-  return new Map(await Promise.all(digests));
-}
-
-export async function treeArchive(dir: string, member: string): Promise<Archive> {
-  const { stdout } = await promisify(execFile)('tar', ['-cf', '-', '-C', join(dir, memberTree(member)), 'etc'], {
-    encoding: 'buffer',
-    maxBuffer: archiveBytesMax,
-    // Otherwise the tar of macOS adds a file of attributes to each one.
-    env: { ...process.env, COPYFILE_DISABLE: '1' },
-  });
-  return archiveOf(stdout);
-}
-
-/** Copies the whole tree. @param restart whether a running member does not notice the change */
-export async function placeTree(host: HostRunner, dir: string, member: string, restart: boolean): Promise<void> {
-  const { bytes, sha256 } = await treeArchive(dir, member);
-  await host.run('place', [sha256, restart ? 'restart' : 'keep'], [bytes]);
 }

@@ -5,10 +5,10 @@ import { shellWord } from '#templates';
 import { hostDataFolder, unitName } from '../artifacts/member-settings.js';
 import type { Member, Plan } from '../plan/plan.js';
 import { tar } from '../program/tar.js';
-import { treeArchive } from './deployed.js';
 import { hostWords } from './host-runner.js';
 import { hostScript } from './host-script.js';
 import type { Program } from './program.js';
+import { treeArchive } from './tree.js';
 
 // For hosts that ssh does not reach: one file for each, which does there what `quorate deploy` does.
 

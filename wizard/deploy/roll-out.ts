@@ -8,12 +8,12 @@ import type { Member, Plan } from '../plan/plan.js';
 import { updatePeerUrls } from '../run/addresses.js';
 import { obstacleOf, untilHealthy } from '../run/health.js';
 import { checkQuorumWithout, leaderOf, liveMember } from '../run/live-members.js';
-import { isNew } from './data.js';
-import { placeTree } from './deployed.js';
 import { runsForeignEtcd } from './fitness.js';
+import { isNew } from './lost-data.js';
 import { bringProgram, type Program } from './program.js';
 import type { Target } from './survey.js';
 import { takeOver } from './take-over.js';
+import { placeTree } from './tree.js';
 
 interface RollOutOptions {
   readonly plan: Plan;

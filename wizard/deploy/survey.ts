@@ -6,12 +6,13 @@ import { replacingMark, restoredData } from '../dir/layout.js';
 import { WizardError } from '../errors.js';
 import { hostOfUrl, httpsPortOf } from '../plan/address.js';
 import type { Member, Plan } from '../plan/plan.js';
-import { treeDigests } from './deployed.js';
-import { type Facts, type HostTasks, hostTasks, parseFacts } from './facts.js';
+import { type Facts, parseFacts } from './facts.js';
 import { doubtsAbout, hostFindings } from './fitness.js';
 import { HostRunner } from './host-runner.js';
 import type { Program } from './program.js';
 import type { Connections } from './ssh.js';
+import { type HostTasks, hostTasks } from './tasks.js';
+import { treeDigests } from './tree.js';
 
 // Looks at all hosts at once, before anything is changed on one of them.
 

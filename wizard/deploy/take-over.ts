@@ -8,8 +8,8 @@ import { adoptedMembers } from '../dir/adopted-record.js';
 import { kitFiles } from '../dir/layout.js';
 import { WizardError } from '../errors.js';
 import { type Member, type Plan, root } from '../plan/plan.js';
-import { treeArchive } from './deployed.js';
 import type { Target } from './survey.js';
+import { treeArchive } from './tree.js';
 
 // Takes over members that were set up by other means: the same data and addresses, with this plan's unit, settings and certificates.
 

@@ -12,8 +12,9 @@ import {
 } from '#pki';
 import { readAccess } from '../access/live.js';
 import { mapAtOnce } from '../at-once.js';
+import { parseEndpoints, planEndpoints, verifyServed } from '../certificates/verify/endpoints.js';
 import type { Verified } from '../certificates/verify/verify.js';
-import { parseEndpoints, planEndpoints, verifyDir, verifyServed, withRegister } from '../certificates/verify/whole.js';
+import { verifyDir, withRegister } from '../certificates/verify/whole.js';
 import { adoptedMembers } from '../dir/adopted-record.js';
 import { withLedgerOf } from '../dir/authority.js';
 import { kitFiles, pkiFolder } from '../dir/layout.js';

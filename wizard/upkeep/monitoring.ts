@@ -12,7 +12,7 @@ import {
 } from '#templates';
 import { clientUrl, unitName } from '../artifacts/member-settings.js';
 import type { ExportedFile } from '../certificates/export/formats.js';
-import { writeExport } from '../certificates/export/formats.js';
+import { writeExport } from '../certificates/export/write.js';
 import { issueOne } from '../certificates/issue-one.js';
 import { type Held, heldCertificates } from '../certificates/renew/held.js';
 import { renew } from '../certificates/renew/renew.js';

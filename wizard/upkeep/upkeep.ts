@@ -9,9 +9,10 @@ import {
 import type { Plan } from '../plan/plan.js';
 import { saveBackup } from './backups.js';
 import { renewCertificates } from './certificates.js';
+import { compact } from './compact.js';
+import { defragment } from './defragment.js';
 import { bringToHosts } from './hosts.js';
 import { renewRevocations } from './revocations.js';
-import { compact, defragment } from './store.js';
 import type { Job, Task, TaskContext } from './task.js';
 
 const tasks: Readonly<Record<TaskName, Task>> = {

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { stat } from 'node:fs/promises';
 import { createServer, type Server } from 'node:net';
 import { ClusterError, messageOf } from '../../errors.js';
-import { abstractSocketHolder } from '../../listener/bind.js';
+import { abstractSocketHolder } from '../../listener/port-holder.js';
 
 /**
  * Locks a folder for this process. The lock is a socket in Linux's abstract namespace, named after the folder's inode:

@@ -1,10 +1,11 @@
 import { chmodSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
-import { type Facts, hostTasks, isNothing, parseFacts, type Wanted } from '../../../wizard/deploy/facts.js';
+import { type Facts, parseFacts } from '../../../wizard/deploy/facts.js';
 import { hostFindings } from '../../../wizard/deploy/fitness.js';
 import { Connections } from '../../../wizard/deploy/ssh.js';
 import { survey } from '../../../wizard/deploy/survey.js';
+import { hostTasks, isNothing, type Wanted } from '../../../wizard/deploy/tasks.js';
 import { memberTree } from '../../../wizard/dir/layout.js';
 import { defaultPlan, type Member, type Plan } from '../../../wizard/plan/plan.js';
 import { temporaryFolder } from '../../certificates.js';

@@ -1,10 +1,7 @@
 // Converts a certificate with its key and chain to the files of an export format. Pure.
 
-import { realpath } from 'node:fs/promises';
-import { basename, dirname, join, resolve, sep } from 'node:path';
-import { anchorsOf, type Bundle, makePkcs12, makeTruststore, pemOf, placeFiles } from '#pki';
+import { anchorsOf, type Bundle, makePkcs12, makeTruststore, pemOf } from '#pki';
 import { tlsSecret } from '#templates';
-import { pkiFolder } from '../../dir/layout.js';
 import { WizardError } from '../../errors.js';
 
 export const exportFormats = ['pem', 'fullchain', 'combined', 'pkcs12', 'truststore', 'k8s-secret', 'kubeadm'] as const;
@@ -136,41 +133,4 @@ export async function trustFile(
   const { name, namespace } = names;
   const content = tlsSecret({ name, type: 'Opaque', caPem, ...(namespace === undefined ? {} : { namespace }) });
   return { name: 'ca.secret.yaml', content, secret: false };
-}
-
-interface WriteOptions {
-  /** The output folder, or the path of a single file. */
-  readonly out: string;
-  readonly single: boolean;
-  readonly force: boolean;
-  /** DIR, absolute. */
-  readonly dir: string;
-}
-
-/** Folders of DIR in which no file is overwritten: only apply changes them. */
-const protectedFolders: readonly string[] = [pkiFolder, 'members', 'users', 'issued', 'data', 'run'];
-
-/** Writes the files and returns their paths. @throws WizardError `usage` · PkiError `file-exists` or a file system error */
-export async function writeExport(files: readonly ExportedFile[], options: WriteOptions): Promise<string[]> {
-  const { out, single, force, dir } = options;
-  const placed = files.map(({ name, ...file }) => ({ ...file, path: single ? out : join(out, name) }));
-  if (force) for (const { path } of placed) await refuseProtected(path, dir);
-  await placeFiles(placed, { replace: force });
-  return placed.map(({ path }) => path);
-}
-
-async function refuseProtected(path: string, dir: string): Promise<void> {
-  const [real, kept] = await Promise.all([realPath(path), realPath(dir)]);
-  const folder = protectedFolders.find((each) => real.startsWith(join(kept, each) + sep));
-  if (folder === undefined) return;
-  const hint = `choose a folder outside ${join(dir, folder)}`;
-  throw new WizardError('usage', `${path} belongs to quorate and is not overwritten`, { path, hint });
-}
-
-/** Resolves links in the folder of a file, as far as it exists, but not a link at the file's own path. */
-async function realPath(path: string): Promise<string> {
-  const above = dirname(resolve(path));
-  if (above === resolve(path)) return above;
-  const folder = await realpath(above).catch(() => realPath(above));
-  return join(folder, basename(path));
 }

@@ -1,7 +1,8 @@
 import { join } from 'node:path';
 import { makeFolder, parseCertificate, privateMode, publicMode, writeNew } from '#pki';
 import { shellArgument } from '#templates';
-import { adoptedPlan, lookAt, openPeerPorts } from '../../adopt/adopted-plan.js';
+import { adoptedPlan } from '../../adopt/adopted-plan.js';
+import { lookAt, openPeerPorts } from '../../adopt/look.js';
 import { recordAdopted } from '../../dir/adopted-record.js';
 import { dataFolder, kitFiles, planFile, runFolder } from '../../dir/layout.js';
 import { examineForeign } from '../../doctor/examine.js';

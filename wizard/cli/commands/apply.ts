@@ -1,16 +1,13 @@
 import { join } from 'node:path';
 import { bringPasswords } from '../../access/passwords.js';
-import { type ApplyOptions, apply as applyPlan, outstanding, type Step } from '../../apply/apply.js';
+import { type ApplyOptions, apply as applyPlan, type Step } from '../../apply/apply.js';
 import { handlerOf, titleOf } from '../../artifacts/kinds.js';
 import { isDeployed } from '../../deploy/deployed.js';
 import { pkiFolder } from '../../dir/layout.js';
-import { type ExitCode, exitCodes } from '../../errors.js';
 import type { Plan } from '../../plan/plan.js';
-import { accessDrift, driftOf, isDrifted, type Live, liveAccess } from '../../run/access-drift.js';
+import { driftOf, isDrifted, type Live, liveAccess } from '../../run/access-drift.js';
 import { asRoot } from '../../run/cluster-client.js';
 import { counted } from '../../shown.js';
-import type { Style, Terminal } from '../terminal.js';
-import { showDrift } from './access/show.js';
 import type { Context, Given } from './command.js';
 import { readPlan } from './plan-file.js';
 
@@ -84,7 +81,7 @@ async function setPasswords(plan: Plan, dir: string, live: Live, signal: AbortSi
 }
 
 /** A step for --json. */
-const stepJson = ({ action, artifact, because, diff }: Step): object => ({
+export const stepJson = ({ action, artifact, because, diff }: Step): object => ({
   action,
   path: artifact.path,
   what: titleOf(artifact),
@@ -101,7 +98,7 @@ export function stepLines(steps: readonly Step[]): string[] {
   });
 }
 
-const changeCount = (steps: readonly Step[]): string => counted(steps.length, 'change');
+export const changeCount = (steps: readonly Step[]): string => counted(steps.length, 'change');
 
 /** `41 changes: 1 CA, 20 folders, 8 certificates, 12 files` */
 export function stepSummary(steps: readonly Step[]): string {
@@ -112,35 +109,4 @@ export function stepSummary(steps: readonly Step[]): string {
   }
   const parts = [...counts].map(([called, count]) => counted(count, called));
   return `${changeCount(steps)}: ${parts.join(', ')}`;
-}
-
-const diffColors: Readonly<Record<string, Style>> = { '+': 'green', '-': 'red', '@': 'dim' };
-const diffLinesMax = 40;
-
-function showSteps(terminal: Terminal, steps: readonly Step[]): void {
-  const lines = stepLines(steps);
-  for (const [position, { diff = [] }] of steps.entries()) {
-    terminal.result(lines[position] ?? '');
-    for (const line of diff.slice(0, diffLinesMax))
-      terminal.result(`         ${terminal.paint(diffColors[line[0] ?? ''] ?? 'reset', line)}`);
-    if (diff.length > diffLinesMax) terminal.result(`         … ${diff.length - diffLinesMax} more lines`);
-  }
-}
-
-/** `quorate plan` */
-export async function plan(context: Context, { json, offline }: Given): Promise<ExitCode> {
-  const { terminal, dir, now, signal } = context;
-  const wanted = await readPlan(context);
-  const [{ steps, kept }, drift] = await Promise.all([
-    outstanding(wanted, dir, now()),
-    offline === true ? undefined : accessDrift(wanted, dir, signal),
-  ]);
-  if (json === true) terminal.json({ dir, steps: steps.map(stepJson), kept, access: drift ?? null });
-  else {
-    showSteps(terminal, steps);
-    showDrift(terminal, drift);
-  }
-  if (steps.length > 0) terminal.say(`${changeCount(steps)}, ${kept} up to date; quorate apply makes the changes`);
-  else terminal.say(`${dir} is up to date`);
-  return steps.length > 0 || isDrifted(drift) ? exitCodes.pending : exitCodes.done;
 }

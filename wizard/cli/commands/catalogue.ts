@@ -47,7 +47,7 @@ const catalogue: Catalogue = {
       'quorate plan': 'changes to files and to users and roles of the running cluster',
       'quorate plan --json | jq .steps': 'the same for programs',
     },
-    load: async () => (await import('./apply.js')).plan,
+    load: async () => (await import('./plan.js')).plan,
   },
   apply: {
     summary: 'make the files in DIR match its quorate.yaml: certificates, units, manifests, client kits',

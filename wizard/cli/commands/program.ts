@@ -1,7 +1,8 @@
 import { basename, resolve } from 'node:path';
 import { shellArgument } from '#templates';
-import { containerImage, programArchive, switchTo, writeProgram } from '../../program/archive.js';
+import { programArchive, switchTo, writeProgram } from '../../program/archive.js';
 import { debianPackage } from '../../program/debian.js';
+import { containerImage } from '../../program/image.js';
 import { inMegabytes } from '../../shown.js';
 import { usage } from '../../usage.js';
 import type { Context, Given } from './command.js';

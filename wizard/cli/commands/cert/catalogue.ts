@@ -114,7 +114,7 @@ export const certCommands: Catalogue = {
       'quorate cert renew --check --metrics-file /var/lib/prometheus/node-exporter/quorate.prom': 'for monitoring',
     },
     changesDir: ({ check, dryRun }) => check !== true && dryRun !== true,
-    load: async () => (await import('./issue.js')).renew,
+    load: async () => (await import('./renew.js')).renew,
   },
   'cert rotate-ca': {
     summary: 'replace the CA and all certificates while the cluster runs',
@@ -129,7 +129,7 @@ export const certCommands: Catalogue = {
       'quorate cert rotate-ca --finish': 'removes the old CA; safe to repeat',
     },
     changesDir: ({ status }) => status !== true,
-    load: async () => (await import('./authority.js')).rotateCa,
+    load: async () => (await import('./rotate-ca.js')).rotateCa,
   },
   'cert export': {
     summary: 'write a certificate with its key and chain in the format that another program needs',

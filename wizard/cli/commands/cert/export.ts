@@ -14,9 +14,9 @@ import {
   secretFile,
   trustFile,
   truststoreFile,
-  writeExport,
 } from '../../../certificates/export/formats.js';
 import { isPath, kubeadmExport, sourceAt, sourceOf } from '../../../certificates/export/source.js';
+import { writeExport } from '../../../certificates/export/write.js';
 import { noSuch, usage, usageOf } from '../../../usage.js';
 import { readSecret } from '../../secret-input.js';
 import type { Terminal } from '../../terminal.js';

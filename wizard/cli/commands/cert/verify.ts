@@ -1,6 +1,7 @@
 import { resolve } from 'node:path';
 import { findingReasons, type Register, readText } from '#pki';
 import { mapAtOnce } from '../../../at-once.js';
+import { parseEndpoints, planEndpoints, verifyServed } from '../../../certificates/verify/endpoints.js';
 import {
   authorityPaths,
   collect,
@@ -15,13 +16,7 @@ import {
   verifyLists,
   verifySubjects,
 } from '../../../certificates/verify/verify.js';
-import {
-  parseEndpoints,
-  planEndpoints,
-  verifyDir,
-  verifyServed,
-  withRegister,
-} from '../../../certificates/verify/whole.js';
+import { verifyDir, withRegister } from '../../../certificates/verify/whole.js';
 import type { ExitCode } from '../../../errors.js';
 import type { Plan } from '../../../plan/plan.js';
 import { usage } from '../../../usage.js';

@@ -2,55 +2,11 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { EtcdClient, MemberInfo } from '#cluster';
-import { hostDataFolder } from '../artifacts/member-settings.js';
 import { mapAtOnce } from '../at-once.js';
 import { replacingMark, restoredFolder, runFolder } from '../dir/layout.js';
 import { WizardError } from '../errors.js';
-import type { Member, Plan } from '../plan/plan.js';
-import { liveMember, type Patience, patiently } from '../run/live-members.js';
-import { majorityOf } from '../run/member-faults.js';
+import type { Plan } from '../plan/plan.js';
 import type { Target } from './survey.js';
-
-/** Whether the member was added to the cluster and never ran. */
-export function isNew(live: readonly MemberInfo[], member: Member): boolean {
-  const found = liveMember(live, member);
-  return found?.name === '' && found.learner;
-}
-
-/**
- * Refuses to start members whose data is gone. As new ones, they could begin another cluster without the data that the others have.
- * @param before the members that ran on their hosts
- * @throws WizardError `host-unfit`
- */
-export async function refuseLost(
-  { cluster, members }: Plan,
-  targets: readonly Target[],
-  before: ReadonlySet<string>,
-  client: EtcdClient,
-  patience: Patience,
-): Promise<void> {
-  const empty = targets.filter(
-    ({ member, facts, tasks }) => before.has(member.name) && facts.data.length === 0 && !tasks.data,
-  );
-  if (empty.length === 0) return;
-  let live: readonly MemberInfo[] = [];
-  const isListed = async (): Promise<boolean> => {
-    live = await client.memberList({ signal: patience.signal });
-    return true;
-  };
-  // Without an answer, none of them can have been added.
-  await patiently(isListed, async () => undefined, patience).catch(() => patience.signal.throwIfAborted());
-  const lost = empty.flatMap(({ member }) => (isNew(live, member) ? [] : [member.name]));
-  if (lost.length === 0) return;
-  const others = members.flatMap(({ name }) => (lost.includes(name) ? [] : [name]));
-  const hint =
-    others.length >= majorityOf(members.length)
-      ? `quorate deploy ${others.join(' ')}; then quorate member replace ${lost[0]}`
-      : 'quorate snapshot restore FILE brings a backup; for a new, empty cluster: quorate deploy --remove, then quorate deploy';
-  const what = `the data of ${lost.join(', ')} is gone: ${hostDataFolder(cluster.engine)} is empty there; nothing was changed`;
-  throw new WizardError('host-unfit', what, { lost, hint });
-}
 
 // `quorate snapshot restore` makes the data of a new cluster in DIR. Here it reaches the hosts.
 

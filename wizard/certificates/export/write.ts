@@ -1,0 +1,43 @@
+import { realpath } from 'node:fs/promises';
+import { basename, dirname, join, resolve, sep } from 'node:path';
+import { placeFiles } from '#pki';
+import { pkiFolder } from '../../dir/layout.js';
+import { WizardError } from '../../errors.js';
+import type { ExportedFile } from './formats.js';
+
+interface WriteOptions {
+  /** The output folder, or the path of a single file. */
+  readonly out: string;
+  readonly single: boolean;
+  readonly force: boolean;
+  /** DIR, absolute. */
+  readonly dir: string;
+}
+
+/** Folders of DIR in which no file is overwritten: only apply changes them. */
+const protectedFolders: readonly string[] = [pkiFolder, 'members', 'users', 'issued', 'data', 'run'];
+
+/** Writes the files and returns their paths. @throws WizardError `usage` · PkiError `file-exists` or a file system error */
+export async function writeExport(files: readonly ExportedFile[], options: WriteOptions): Promise<string[]> {
+  const { out, single, force, dir } = options;
+  const placed = files.map(({ name, ...file }) => ({ ...file, path: single ? out : join(out, name) }));
+  if (force) for (const { path } of placed) await refuseProtected(path, dir);
+  await placeFiles(placed, { replace: force });
+  return placed.map(({ path }) => path);
+}
+
+async function refuseProtected(path: string, dir: string): Promise<void> {
+  const [real, kept] = await Promise.all([realPath(path), realPath(dir)]);
+  const folder = protectedFolders.find((each) => real.startsWith(join(kept, each) + sep));
+  if (folder === undefined) return;
+  const hint = `choose a folder outside ${join(dir, folder)}`;
+  throw new WizardError('usage', `${path} belongs to quorate and is not overwritten`, { path, hint });
+}
+
+/** Resolves links in the folder of a file, as far as it exists, but not a link at the file's own path. */
+async function realPath(path: string): Promise<string> {
+  const above = dirname(resolve(path));
+  if (above === resolve(path)) return above;
+  const folder = await realpath(above).catch(() => realPath(above));
+  return join(folder, basename(path));
+}

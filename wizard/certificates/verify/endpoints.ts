@@ -1,0 +1,113 @@
+import { type Register, readCertificates, readTextIfPresent } from '#pki';
+import { mapAtOnce } from '../../at-once.js';
+import { WizardError } from '../../errors.js';
+import { isLoopback } from '../../plan/address.js';
+import type { Member, Plan } from '../../plan/plan.js';
+import type { Session } from '../../session.js';
+import type { Credentials, Endpoint } from './handshake.js';
+import { endpointText, inspectEndpoint, type LiveTarget } from './live.js';
+import { withNext } from './next-command.js';
+import { authorityPaths, planSubjects, type Subject } from './subject.js';
+import { type Verified, verifyLists } from './verify.js';
+
+// Verifies the certificates that servers present.
+
+interface ServedOptions extends Pick<Session, 'dir' | 'now' | 'signal'> {
+  readonly plan: Plan | undefined;
+  readonly register: Register | undefined;
+  readonly flag: string;
+  /** CA certificate and revocation list; by default those of DIR. */
+  readonly ca?: string | undefined;
+  readonly crl?: string | undefined;
+  /** The client certificate; by default one of the plan. */
+  readonly credentials?: Credentials | undefined;
+}
+
+/** Verifies the TLS servers at these endpoints. @throws PkiError if the CA certificate can't be read */
+export async function verifyServed(endpoints: readonly Endpoint[], options: ServedOptions): Promise<Verified[]> {
+  const { register, dir, flag, ca, crl, now, signal } = options;
+  const authority = authorityPaths(dir);
+  const caPath = ca ?? authority.certificate;
+  const lists = crl === undefined ? (ca === undefined ? authority.lists : []) : [crl];
+  const [trusted, { list }] = await Promise.all([
+    readCertificates(caPath),
+    verifyLists(lists, caPath, { dir, flag, now: now() }),
+  ]);
+  const targets = await mapAtOnce(endpoints, (endpoint) => targetOf(endpoint, options));
+  return mapAtOnce(targets, async (target) => {
+    const findings = await inspectEndpoint(target, { trusted, caPath, list, register, now, signal });
+    // A cancelled check is no finding.
+    signal.throwIfAborted();
+    return { title: target.title, where: endpointText(target.endpoint), findings: withNext(findings, undefined, '') };
+  });
+}
+
+// Finds out what the plan expects at an endpoint.
+
+/** @throws WizardError `usage` with all invalid endpoints */
+export function parseEndpoints(text: string): Endpoint[] {
+  const parts = text.split(',').map((part) => part.trim());
+  const read = parts.map(parseEndpoint);
+  const wrong = parts.filter((_, index) => read[index] === undefined);
+  if (wrong.length > 0) {
+    const what = `--endpoint: ${wrong.map((part) => JSON.stringify(part)).join(', ')} is not HOST:PORT`;
+    throw new WizardError('usage', what, { wrong, hint: '--endpoint 10.0.0.1:2379,[::1]:2379' });
+  }
+  return read.filter((endpoint) => endpoint !== undefined);
+}
+
+function parseEndpoint(text: string): Endpoint | undefined {
+  const match = /^(?:https:\/\/)?(?:\[([\da-f:.]+)\]|([^:/[\]\s@]+)):(\d{1,5})\/?$/i.exec(text);
+  const [, address, name, digits] = match ?? [];
+  const [host, port] = [address ?? name, Number(digits)];
+  return host === undefined || port < 1 || port > 65_535 ? undefined : { host, port };
+}
+
+/** The client and the peer port of every member. */
+export const planEndpoints = ({ members }: Plan): Endpoint[] =>
+  members.flatMap(({ host, clientPort, peerPort }) => [
+    { host, port: clientPort },
+    { host, port: peerPort },
+  ]);
+
+function isOf(member: Member, { host, port }: Endpoint): 'server' | 'peer' | undefined {
+  const local = isLoopback(member.host) || member.host === 'localhost';
+  const here = isLoopback(host) || host === 'localhost';
+  const known = [member.host, member.name, ...member.addresses].includes(host) || (local && here);
+  if (!known) return undefined;
+  return port === member.clientPort ? 'server' : port === member.peerPort ? 'peer' : undefined;
+}
+
+/** Finds the member at an endpoint and the certificate that it should present. */
+async function targetOf(
+  endpoint: Endpoint,
+  { plan, dir, credentials }: Omit<ServedOptions, 'now' | 'signal' | 'register'>,
+): Promise<LiveTarget> {
+  const subjects = plan === undefined ? [] : planSubjects(plan, dir);
+  const root = await credentialsOf(subjects.find(({ use }) => use === 'client'));
+  // Members accept a member's certificate from its own addresses only.
+  const isHere = plan?.cluster.run === 'local';
+  for (const member of plan?.members ?? []) {
+    const use = isOf(member, endpoint);
+    const subject = subjects.find((each) => each.use === use && each.commonName === member.name);
+    if (use === undefined || subject === undefined) continue;
+    const own = use === 'server' ? root : isHere ? await credentialsOf(subject) : undefined;
+    const { title, commonName = '', names = [], forbiddenDomain } = subject;
+    return {
+      ...{ endpoint, title, use, commonName, names, credentials: credentials ?? own, filed: await filedOf(subject) },
+      ...(forbiddenDomain === undefined ? {} : { forbiddenDomain }),
+    };
+  }
+  return { endpoint, title: `server at ${endpointText(endpoint)}`, credentials: credentials ?? root };
+}
+
+async function filedOf({ certificate }: Subject): Promise<LiveTarget['filed']> {
+  const [leaf] = (await readCertificates(certificate).catch(() => undefined)) ?? [];
+  return leaf === undefined ? undefined : { path: certificate, fingerprint: leaf.fingerprint };
+}
+
+async function credentialsOf(subject: Subject | undefined): Promise<Credentials | undefined> {
+  if (subject?.key === undefined) return undefined;
+  const [cert, key] = await Promise.all([subject.certificate, subject.key].map((path) => readTextIfPresent(path)));
+  return cert === undefined || key === undefined ? undefined : { cert, key };
+}

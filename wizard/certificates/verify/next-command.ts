@@ -1,0 +1,55 @@
+import { basename } from 'node:path';
+import type { Finding, FindingCode } from '#pki';
+import { shellArgument } from '#templates';
+import type { Subject } from './subject.js';
+
+// Finds the command that fixes a problem.
+
+type Fix = 'move-certificate' | 'move-key' | 'new-key' | 'renew' | 'apply';
+
+/** What helps against which problem, by how much it changes: each fix also helps against what is below it. */
+const fixes: readonly (readonly [Fix, readonly FindingCode[]])[] = [
+  // Damaged files are never overwritten, so they have to be moved away first.
+  ['move-certificate', ['certificate-unreadable']],
+  ['move-key', ['key-unreadable']],
+  ['new-key', ['weak-key', 'is-authority', 'not-in-ledger', 'revoked']],
+  // The certificate matches the plan, so apply keeps it.
+  ['renew', ['expired', 'expires-soon', 'chain-incomplete', 'chain-order', 'chain-surplus']],
+  ['renew', ['no-usages', 'weak-signature']],
+  ['apply', ['certificate-missing', 'key-missing', 'key-mismatch', 'wrong-authority', 'not-yet-valid']],
+  ['apply', ['wrong-usage', 'wrong-name', 'no-names', 'names-missing', 'names-surplus', 'name-forbidden']],
+];
+
+const moved = (path: string): string => `mv ${shellArgument(path)} ${shellArgument(`${path}.old`)}`;
+
+/** Adds the next command to each finding. Those that need a new certificate get the same one. @param flag ` --dir DIR` if needed */
+export function withNext(
+  findings: readonly Finding[],
+  subject: Subject | undefined,
+  flag: string,
+): readonly (Finding & { readonly next?: string })[] {
+  const [fix] = fixes.find(([, codes]) => findings.some(({ code }) => codes.includes(code))) ?? [];
+  const command = fix && subject && commandFor(fix, subject, flag);
+  return findings.map((finding) => {
+    const isFixed = command !== undefined && fixes.some(([, codes]) => codes.includes(finding.code));
+    const next = isFixed ? command : finding.hint;
+    return next === undefined ? finding : { ...finding, next };
+  });
+}
+
+/** Undefined if another tool has made the certificate. */
+function commandFor(fix: Fix, { maker, certificate, key }: Subject, flag: string): string | undefined {
+  if (maker === 'other') return undefined;
+  if ('profile' in maker) {
+    // `cert issue` does not overwrite files.
+    const there = [certificate, ...(key === undefined ? [] : [key])].map(moved);
+    const [profile, name] = [maker.profile, basename(certificate, '.crt')].map(shellArgument);
+    return [...there, `quorate cert issue ${profile} ${name}${flag}`].join(' && ');
+  }
+  if (fix === 'renew' || fix === 'new-key') {
+    const option = fix === 'new-key' && key !== undefined ? ' --new-key' : '';
+    return `quorate cert renew ${shellArgument(maker.plan)}${option}${flag}`;
+  }
+  const away = fix === 'move-certificate' ? certificate : fix === 'move-key' ? key : undefined;
+  return [...(away === undefined ? [] : [moved(away)]), `quorate apply${flag}`].join(' && ');
+}

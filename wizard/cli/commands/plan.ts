@@ -1,0 +1,39 @@
+import { outstanding, type Step } from '../../apply/apply.js';
+import { type ExitCode, exitCodes } from '../../errors.js';
+import { accessDrift, isDrifted } from '../../run/access-drift.js';
+import type { Style, Terminal } from '../terminal.js';
+import { showDrift } from './access/show.js';
+import { changeCount, stepJson, stepLines } from './apply.js';
+import type { Context, Given } from './command.js';
+import { readPlan } from './plan-file.js';
+
+const diffColors: Readonly<Record<string, Style>> = { '+': 'green', '-': 'red', '@': 'dim' };
+const diffLinesMax = 40;
+
+function showSteps(terminal: Terminal, steps: readonly Step[]): void {
+  const lines = stepLines(steps);
+  for (const [position, { diff = [] }] of steps.entries()) {
+    terminal.result(lines[position] ?? '');
+    for (const line of diff.slice(0, diffLinesMax))
+      terminal.result(`         ${terminal.paint(diffColors[line[0] ?? ''] ?? 'reset', line)}`);
+    if (diff.length > diffLinesMax) terminal.result(`         … ${diff.length - diffLinesMax} more lines`);
+  }
+}
+
+/** `quorate plan` */
+export async function plan(context: Context, { json, offline }: Given): Promise<ExitCode> {
+  const { terminal, dir, now, signal } = context;
+  const wanted = await readPlan(context);
+  const [{ steps, kept }, drift] = await Promise.all([
+    outstanding(wanted, dir, now()),
+    offline === true ? undefined : accessDrift(wanted, dir, signal),
+  ]);
+  if (json === true) terminal.json({ dir, steps: steps.map(stepJson), kept, access: drift ?? null });
+  else {
+    showSteps(terminal, steps);
+    showDrift(terminal, drift);
+  }
+  if (steps.length > 0) terminal.say(`${changeCount(steps)}, ${kept} up to date; quorate apply makes the changes`);
+  else terminal.say(`${dir} is up to date`);
+  return steps.length > 0 || isDrifted(drift) ? exitCodes.pending : exitCodes.done;
+}

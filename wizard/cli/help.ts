@@ -1,0 +1,26 @@
+import type { Help, HelpConfiguration } from 'commander';
+import type { CliCommand } from './commands/command.js';
+import { wrap, wrapCommand } from './wrap.js';
+
+// What --help looks like: no line is wider than the terminal, none is broken within a word.
+
+const descriptionColumnsMin = 40;
+
+/** A term and its description, which has lines of its own where little room is left beside the longest term. */
+function formatItem(term: string, termWidth: number, description: string, { helpWidth = 80 }: Help): string {
+  if (description === '') return `  ${term}`;
+  const column = termWidth + 4;
+  const isBeside = helpWidth - column >= descriptionColumnsMin;
+  const margin = ' '.repeat(isBeside ? column : 6);
+  const text = wrap(margin + description, helpWidth);
+  return isBeside ? `  ${term.padEnd(termWidth + 2)}${text.slice(column)}` : `  ${term}\n${text}`;
+}
+
+export const helpFormat: HelpConfiguration = { showGlobalOptions: true, formatItem };
+
+export function examplesText({ examples }: CliCommand, columns: number): string {
+  const lines = Object.entries(examples).map(
+    ([line, does]) => `  ${wrapCommand(line, columns - 2, '    ')}\n${wrap(`      ${does}`, columns)}`,
+  );
+  return `\nExamples:\n${lines.join('\n')}`;
+}

@@ -1,0 +1,96 @@
+import { open, readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { listFolder } from '#pki';
+
+// What a stopped member of etcd has in its write-ahead log, data/NAME/member/wal. A file holds frames: the length in 8 bytes,
+// little-endian, whose top byte says how many bytes of padding follow; then a record (etcd's walpb): 1 its type, 3 its data.
+
+const recordTypes = { metadata: 1, entry: 2, state: 3 } as const;
+const headBytes = 4096;
+
+export interface LastEntry {
+  readonly term: number;
+  readonly index: number;
+}
+
+/** In order; none where the folder is not there. */
+export async function walFiles(data: string): Promise<string[]> {
+  const folder = join(data, 'member', 'wal');
+  return (await listFolder(folder))
+    .filter((name) => name.endsWith('.wal'))
+    .sort()
+    .map((name) => join(folder, name));
+}
+
+/** The id of the cluster that the data belongs to, in hexadecimal; undefined where the log does not say. */
+export async function clusterOfWal(data: string): Promise<string | undefined> {
+  const [first] = await walFiles(data);
+  if (first === undefined) return undefined;
+  const file = await open(first);
+  try {
+    const { buffer, bytesRead } = await file.read(Buffer.alloc(headBytes), { position: 0 });
+    for (const [type, content] of records(buffer.subarray(0, bytesRead)))
+      if (type === recordTypes.metadata) return numberIn(content, 2).toString(16);
+    return undefined;
+  } finally {
+    await file.close();
+  }
+}
+
+/** The last entry that the log names, in its newest file; undefined where there is none. */
+export async function lastEntryOfWal(data: string): Promise<LastEntry | undefined> {
+  for (const path of (await walFiles(data)).reverse()) {
+    let last: LastEntry | undefined;
+    for (const [type, content] of records(await readFile(path)))
+      if (type === recordTypes.entry)
+        last = { term: Number(numberIn(content, 2)), index: Number(numberIn(content, 3)) };
+    if (last !== undefined) return last;
+  }
+  return undefined;
+}
+
+/** Up to the first frame that is not whole: files are allocated ahead, with zeros. */
+function* records(file: Buffer): Generator<readonly [type: number, content: Buffer]> {
+  for (let at = 0; at + 8 <= file.length; ) {
+    const frame = file.readBigUInt64LE(at);
+    const length = Number(frame & 0xff_ffff_ffff_ffffn);
+    const padding = frame >> 63n === 1n ? Number((frame >> 56n) & 7n) : 0;
+    if (length === 0 || at + 8 + length > file.length) return;
+    const record = file.subarray(at + 8, at + 8 + length);
+    yield [Number(numberIn(record, 1)), bytesIn(record, 3)];
+    at += 8 + length + padding;
+  }
+}
+
+const numberIn = (message: Buffer, wanted: number): bigint => {
+  for (const [field, value] of fields(message)) if (field === wanted && typeof value === 'bigint') return value;
+  return 0n;
+};
+
+const bytesIn = (message: Buffer, wanted: number): Buffer => {
+  for (const [field, value] of fields(message)) if (field === wanted && typeof value !== 'bigint') return value;
+  return Buffer.alloc(0);
+};
+
+/** Of a protobuf message that has numbers and bytes only. */
+function* fields(message: Buffer): Generator<readonly [field: number, value: bigint | Buffer]> {
+  let at = 0;
+  const varint = (): bigint => {
+    let value = 0n;
+    for (let shift = 0n; at < message.length; shift += 7n) {
+      const byte = message[at++] ?? 0;
+      value |= BigInt(byte & 0x7f) << shift;
+      if (byte < 0x80) break;
+    }
+    return BigInt.asUintN(64, value);
+  };
+  while (at < message.length) {
+    const tag = Number(varint());
+    const value = varint();
+    if ((tag & 7) === 0) yield [tag >> 3, value];
+    else {
+      yield [tag >> 3, message.subarray(at, at + Number(value))];
+      at += Number(value);
+    }
+  }
+}
