@@ -2,10 +2,19 @@
 // and compared with the expected value. If YAML anchors, aliases or merge keys make that impossible, the change is refused.
 
 import { isDeepStrictEqual } from 'node:util';
-import { isMap, isNode, isSeq } from 'yaml';
+import { isNode } from 'yaml';
 import { WizardError } from '../errors.js';
 import type { NewMember, PortalSettings, User } from './plan.js';
-import { anchorsMoved, blockListEnds, inLine, listAt, longerFlowList, shorter, withCuts } from './yaml-lists.js';
+import {
+  anchorsMoved,
+  blockListEnds,
+  itemText,
+  listAt,
+  longerFlow,
+  shorter,
+  withCuts,
+  withField,
+} from './yaml-cuts.js';
 import { parseYaml, readYaml, readYamlValue } from './yaml-text.js';
 
 type NewUser = Pick<User, 'name' | 'roles' | 'key'> & { readonly password?: boolean };
@@ -33,13 +42,12 @@ export function withMember(text: string, member: NewMember): string {
   });
 }
 
-/** Adds or replaces the section `portal`. */
+/** Adds the section `portal`; of an existing one changes the host only. @throws WizardError `answer-refused` */
 export function withPortal(text: string, portal: PortalSettings): string {
-  if (text.trimStart().startsWith('{'))
-    return `${JSON.stringify({ ...(readYamlValue(text) as object), portal }, null, 2)}\n`;
-  const document = parseYaml(text);
-  document.set('portal', document.createNode(portal));
-  return document.toString({ lineWidth: 0 });
+  const before = readYamlValue(text);
+  const [path, value] = fieldOf(before, 'portal') ? [['portal', 'host'], portal.host] : [['portal'], portal];
+  const wanted = changed(before, path, () => value);
+  return firstRight([() => withField(text, path, value)], wanted, "can't add the portal to the plan");
 }
 
 /** Returns the text unchanged if there is no such entry. @throws WizardError `answer-refused` */
@@ -54,8 +62,8 @@ function withItem(text: string, path: Path, item: { readonly name: string }): st
         () =>
           text.slice(0, at) + dash + entry + text.slice(at),
     ),
-    () => longerFlowList(text, listAt(readYaml(text).document, path), entry),
-    () => rewritten(text, path, item),
+    () => longerFlow(text, listAt(readYaml(text).document, path), entry),
+    () => withField(text, path, [item]),
   ];
   const wanted = changed(readYamlValue(text), path, (items) => [...items, item]);
   return firstRight(ways, wanted, `can't add ${item.name} to the plan`);
@@ -71,7 +79,9 @@ function withoutItem(text: string, path: Path, name: string): string {
     const item = items?.items[at];
     if (items === undefined || !isNode(item)) return undefined;
     const cut = shorter(text, items, at);
-    return cut === undefined ? undefined : withCuts(text, [cut, ...anchorsMoved(text, document, item)]);
+    if (cut === undefined) return undefined;
+    const rest = withCuts(text, [cut, ...anchorsMoved(text, document, item)]);
+    return items.items.length > 1 || items.flow === true ? rest : withField(rest, path, []);
   };
   const wanted = changed(value, path, (items) => items.toSpliced(at, 1));
   return firstRight([ownText, () => cleared(text, path, at)], wanted, `can't remove ${name} from the plan`);
@@ -101,22 +111,6 @@ function changed(value: unknown, path: readonly string[], change: (items: readon
   if (field === undefined) return change(Array.isArray(value) ? value : []);
   const fields = typeof value === 'object' && value !== null ? value : {};
   return { ...fields, [field]: changed(fieldOf(value, field), rest, change) };
-}
-
-/** The new entry in one line; in JSON if the whole plan is. */
-const itemText = (text: string, item: object): string =>
-  text.trimStart().startsWith('{') ? JSON.stringify(item) : inLine(item);
-
-/** Prints the whole document again, with its comments, if there is no list to extend. */
-function rewritten(text: string, path: Path, item: object): string {
-  const document = parseYaml(text);
-  const [top, below] = path;
-  const items = document.getIn(path, true);
-  if (isSeq(items)) items.add(document.createNode(item, { flow: true }));
-  else if (below === undefined) document.set(top, document.createNode([item]));
-  else if (isMap(document.get(top, true))) document.setIn(path, document.createNode([item]));
-  else document.set(top, document.createNode({ [below]: [item] }));
-  return document.toString({ lineWidth: 0 });
 }
 
 /** Prints the whole document without an entry; undefined if another entry refers to it. */

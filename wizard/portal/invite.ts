@@ -27,7 +27,7 @@ export function addPortal(options: AddOptions, host?: string): Promise<Plan> {
   const edit: PlanEdit = (text, plan) =>
     plan.portal !== undefined && (host === undefined || host === plan.portal.host)
       ? text
-      : withPortal(text, { ...portalFor(plan, host), ...plan.portal, ...(host === undefined ? {} : { host }) });
+      : withPortal(text, portalFor(plan, host));
   return aloneIn(dir, { signal }, async () => {
     const plan = await editPlan(dir, edit);
     await match(plan, []);

@@ -1,6 +1,20 @@
-import { Document, isAlias, isCollection, isNode, isSeq, type Node, visit, type YAMLSeq } from 'yaml';
+import {
+  Document,
+  isAlias,
+  isCollection,
+  isMap,
+  isNode,
+  isPair,
+  isSeq,
+  type Node,
+  stringify,
+  visit,
+  type YAMLMap,
+  type YAMLSeq,
+} from 'yaml';
+import { readYaml } from './yaml-text.js';
 
-// Finds the places in a YAML text to change for adding or removing a list item, so that the rest stays as it is.
+// Finds the places in a YAML text to change for setting a field, or adding or removing a list item, so that the rest stays as it is.
 
 /** Replaces the text from `from` to `to`. */
 interface Cut {
@@ -22,13 +36,16 @@ const rangeOf = (node: unknown): Range | undefined =>
 /** The end of the line in which a value ends. The range of a value may include its line break. */
 const lineEnd = (text: string, [, end]: Range): number => {
   const at = text.indexOf('\n', end - 1);
-  return at === -1 ? text.length : at;
+  if (at === -1) return text.length;
+  return text[at - 1] === '\r' ? at - 1 : at;
 };
 
-/** The indentation of the dashes. */
-function indentOf(text: string, items: YAMLSeq): string | undefined {
-  const dash = rangeOf(items)?.[0] ?? 0;
-  const indent = text.slice(text.lastIndexOf('\n', dash) + 1, dash);
+const newlineOf = (text: string): string => (text.includes('\r\n') ? '\r\n' : '\n');
+
+/** The indentation of the dashes, or of the names of fields. */
+function indentOf(text: string, node: Node): string | undefined {
+  const start = rangeOf(node)?.[0] ?? 0;
+  const indent = text.slice(text.lastIndexOf('\n', start) + 1, start);
   return /^ *$/.test(indent) ? indent : undefined;
 }
 
@@ -37,7 +54,7 @@ function indentOf(text: string, items: YAMLSeq): string | undefined {
  * because parsing a large text with positions takes long.
  */
 export function blockListEnds(text: string, field: string): readonly { readonly at: number; readonly dash: string }[] {
-  const newline = text.includes('\r\n') ? '\r\n' : '\n';
+  const newline = newlineOf(text);
   return [...text.matchAll(new RegExp(`^ *["']?${field}["']? *:.*`, 'gm'))].flatMap(({ index, 0: heading }) => {
     const from = index + heading.length;
     let end: { readonly at: number; readonly indent: string } | undefined;
@@ -50,9 +67,10 @@ export function blockListEnds(text: string, field: string): readonly { readonly 
   });
 }
 
-/** Adds an item to a list in brackets; undefined if the list is empty or has another form. */
-export function longerFlowList(text: string, items: YAMLSeq | undefined, item: string): string | undefined {
-  const end = rangeOf(items?.items.at(-1))?.[1];
+/** Adds an item to a list or map in brackets; undefined if it is empty or has another form. */
+export function longerFlow(text: string, items: YAMLSeq | YAMLMap | undefined, item: string): string | undefined {
+  const last = items?.items.at(-1);
+  const end = rangeOf(isPair(last) ? last.value : last)?.[1];
   if (items?.flow !== true || end === undefined) return undefined;
   const space = /^\s+/.exec(text.slice((rangeOf(items)?.[0] ?? 0) + 1))?.[0] ?? ' ';
   return `${text.slice(0, end)},${space}${item}${text.slice(end)}`;
@@ -70,10 +88,9 @@ export function shorter(text: string, items: YAMLSeq, at: number): Cut | undefin
     return { from, to: item[1] + (comma ?? 0), text: '' };
   }
   const indent = indentOf(text, items);
-  const dash = text.lastIndexOf(`\n${indent}-`, item[0]);
+  const dash = text.lastIndexOf(`${newlineOf(text)}${indent}-`, item[0]);
   if (indent === undefined || dash === -1) return undefined;
-  const end = lineEnd(text, item);
-  return items.items.length > 1 ? { from: dash, to: end, text: '' } : { from: dash, to: end, text: ' []' };
+  return { from: dash, to: lineEnd(text, item), text: '' };
 }
 
 /** Prints a value in one line. */
@@ -81,6 +98,33 @@ export function inLine(value: unknown): string {
   const line = new Document(value);
   if (isCollection(line.contents)) line.contents.flow = true;
   return line.toString({ lineWidth: 0 }).trimEnd();
+}
+
+/** A value in one line; in JSON if the whole text is. */
+export const itemText = (text: string, value: unknown): string =>
+  text.trimStart().startsWith('{') ? JSON.stringify(value) : inLine(value);
+
+/** Sets a field, and adds those above it that are missing; undefined if there is no place for it. */
+export function withField(text: string, path: readonly string[], value: unknown): string | undefined {
+  const [above, name] = [path.slice(0, -1), path.at(-1)];
+  if (name === undefined) return undefined;
+  const map = readYaml(text).document.getIn(above, true);
+  if (!isMap(map) || map.items.length === 0) return withField(text, above, { [name]: value });
+  const line = itemText(text, value);
+  const pair = map.items.find(({ key }) => String(key) === name);
+  const [key, [from, to] = [0, 0]] = [rangeOf(pair?.key), rangeOf(pair?.value)];
+  if (from < to) return withCuts(text, [{ from, to, text: line }]);
+  if (key !== undefined && (map.flow === true || line === '[]')) {
+    const at = text.indexOf(':', key[1]) + 1;
+    return withCuts(text, [{ from: at, to: at, text: ` ${line}` }]);
+  }
+  if (map.flow === true) return longerFlow(text, map, `${itemText(text, name)}: ${line}`);
+  const indent = /^ +(?=[^\s#])/m.exec(text)?.[0].length ?? 2;
+  const block = stringify({ [name]: value }, { indent, lineWidth: 0 }).trimEnd();
+  const lines = block.split('\n').slice(key === undefined ? 0 : 1);
+  const at = lineEnd(text, key ?? rangeOf(map) ?? [0, 0]);
+  const start = newlineOf(text) + (indentOf(text, map) ?? '');
+  return withCuts(text, [{ from: at, to: at, text: start + lines.join(start) }]);
 }
 
 /** Before an item with anchors is removed, moves each anchor and its value to the first alias that refers to it. */
