@@ -74,6 +74,7 @@ const houses = {
       'cached',
       'errors',
       'finding',
+      'input',
       'nearest',
       'passwords',
       'shell-completion',

@@ -9,7 +9,7 @@ import { type ClientTls, connect, type EtcdClient } from '#cluster';
 import { clientUrl } from '../../wizard/artifacts/member-settings.js';
 import { kitFiles } from '../../wizard/dir/layout.js';
 import { logPath } from '../../wizard/dir/member-log.js';
-import { pidOf } from '../../wizard/dir/member-records.js';
+import { pidOf } from '../../wizard/dir/pid-files.js';
 import { parsePlan } from '../../wizard/plan/parse.js';
 import type { Engine, Plan } from '../../wizard/plan/plan.js';
 import { printPlan } from '../../wizard/plan/print.js';

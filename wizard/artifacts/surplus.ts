@@ -12,7 +12,7 @@ import {
   portalFolder,
   portalUnitFile,
 } from '../dir/layout.js';
-import { pidOf } from '../dir/member-records.js';
+import { pidOf } from '../dir/pid-files.js';
 import { type Member, type Plan, usersOf } from '../plan/plan.js';
 import { engines, runModes } from '../plan/values.js';
 import { printable } from '../shown.js';

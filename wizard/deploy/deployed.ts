@@ -6,6 +6,7 @@ import { basename, join } from 'node:path';
 import * as z from 'zod';
 import { publicMode, readTextIfPresent, replaceFile } from '#pki';
 import { memberFiles, memberTree, runFolder } from '../dir/layout.js';
+import { parseJson } from '../input.js';
 import type { Member, Plan } from '../plan/plan.js';
 import { treeDigests } from './tree.js';
 
@@ -13,14 +14,8 @@ const shape = z.record(z.string(), z.string());
 
 export const deployedRecord = (dir: string): string => join(dir, runFolder, 'deployed.json');
 
-async function read(dir: string): Promise<Readonly<Record<string, string>>> {
-  const text = await readTextIfPresent(deployedRecord(dir));
-  try {
-    return text === undefined ? {} : shape.parse(JSON.parse(text));
-  } catch {
-    return {};
-  }
-}
+const read = async (dir: string): Promise<Readonly<Record<string, string>>> =>
+  parseJson(shape, await readTextIfPresent(deployedRecord(dir))) ?? {};
 
 /** One hash of all that matters to a member that has run before. */
 async function stateOf(dir: string, { name }: Member): Promise<string> {

@@ -6,6 +6,7 @@ import * as z from 'zod';
 import { makeFolder, PkiError, privateMode, readTextIfPresent, writeNew } from '#pki';
 import { shellArgument } from '#templates';
 import { WizardError } from '../errors.js';
+import { parseJson } from '../input.js';
 import { runFolder } from './layout.js';
 import { explained, foreignOwner, giveTo } from './ownership.js';
 import { identityOf, mayBeAlive, type ProcessIdentity } from './process-identity.js';
@@ -35,14 +36,6 @@ interface LockOptions {
 
 /** The locks of the running operation, whose steps may ask for DIR again. */
 const heldHere = new AsyncLocalStorage<ReadonlyMap<string, Lock>>();
-
-function parse(text: string): Holder | undefined {
-  try {
-    return shape.safeParse(JSON.parse(text)).data;
-  } catch {
-    return undefined;
-  }
-}
 
 async function taken(path: string, content: string): Promise<boolean> {
   try {
@@ -80,7 +73,7 @@ function busy(dir: string, path: string, holder: Holder | undefined): WizardErro
 /** Waits until the lock file is gone or has another content. @throws WizardError `busy` after `deadline` */
 async function untilReleased(dir: string, path: string, content: string, deadline: number, signal?: AbortSignal) {
   while ((await readTextIfPresent(path)) === content) {
-    if (performance.now() > deadline) throw busy(dir, path, parse(content));
+    if (performance.now() > deadline) throw busy(dir, path, parseJson(shape, content));
     await delay(pollMs, undefined, { signal });
   }
 }
@@ -104,7 +97,7 @@ export async function takeLock(dir: string, { command, signal }: LockOptions = {
   while (!(await taken(path, content).catch((error) => explained(dir, error)))) {
     const found = await readTextIfPresent(path);
     if (found === undefined) continue;
-    const holder = parse(found);
+    const holder = parseJson(shape, found);
     // An unreadable lock counts as held: locks are written atomically, so another version wrote it.
     if (holder === undefined || mayBeAlive(holder)) await untilReleased(dir, path, found, deadline, signal);
     else {

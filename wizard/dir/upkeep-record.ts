@@ -2,6 +2,7 @@ import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
 import { makeFolder, privateMode, readTextIfPresent, replaceFile } from '#pki';
+import { parseJson } from '../input.js';
 import { backupsOf, type Plan } from '../plan/plan.js';
 import { runFolder } from './layout.js';
 import { forOwner } from './ownership.js';
@@ -31,15 +32,8 @@ const resultsShape = z.partialRecord(z.enum(taskNames), resultShape);
 const recordPath = (dir: string): string => join(dir, runFolder, 'upkeep.json');
 
 /** Empty before the first run, and when the file can't be understood. */
-export async function readResults(dir: string): Promise<Results> {
-  const text = await readTextIfPresent(recordPath(dir));
-  if (text === undefined) return {};
-  try {
-    return resultsShape.parse(JSON.parse(text)) as Results;
-  } catch {
-    return {};
-  }
-}
+export const readResults = async (dir: string): Promise<Results> =>
+  parseJson(resultsShape, await readTextIfPresent(recordPath(dir))) ?? {};
 
 export const writeResults = (dir: string, results: Results): Promise<void> =>
   forOwner(dir, async () => {

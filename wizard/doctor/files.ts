@@ -8,7 +8,7 @@ import { outstanding, type Step } from '../apply/apply.js';
 import { clientUrl, memberSettings, unitName } from '../artifacts/member-settings.js';
 import { memberArtifacts } from '../artifacts/members.js';
 import { pkiFolder, planFile } from '../dir/layout.js';
-import { pidOf } from '../dir/member-records.js';
+import { pidOf } from '../dir/pid-files.js';
 import { startTimeOf } from '../dir/process-identity.js';
 import { lateTasks, readResults } from '../dir/upkeep-record.js';
 import type { Plan } from '../plan/plan.js';

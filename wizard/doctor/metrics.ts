@@ -1,6 +1,7 @@
 import { request as requestPlain } from 'node:http';
 import { request as requestTls } from 'node:https';
 import { within } from '#cluster';
+import { readAtMost } from '../input.js';
 import { type DoctorFinding, error, warning } from './finding.js';
 import type { Seen } from './members.js';
 
@@ -29,15 +30,7 @@ function fetchText(url: string, tls: Tls, signal: AbortSignal): Promise<string> 
   return new Promise((resolve, reject) => {
     const request = url.startsWith('https:') ? requestTls : requestPlain;
     const asked = request(url, { ...tls, agent: false, signal }, (response) => {
-      const chunks: Buffer[] = [];
-      let bytes = 0;
-      response.on('data', (chunk: Buffer) => {
-        bytes += chunk.length;
-        chunks.push(chunk);
-        if (bytes > bytesMax) asked.destroy(new Error('response too large'));
-      });
-      response.once('end', () => resolve(Buffer.concat(chunks).toString()));
-      response.once('error', reject);
+      resolve(readAtMost(response, bytesMax, () => new Error('response too large')).then(String));
     });
     asked.once('error', reject);
     asked.end();

@@ -1,8 +1,9 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { ClusterError, type EtcdClient, type MemberInfo } from '#cluster';
 import { peerUrl } from '../artifacts/member-settings.js';
+import { remember } from '../dir/known-members.js';
 import { aloneIn } from '../dir/lock.js';
-import { pidToActOn, remember } from '../dir/member-records.js';
+import { pidToActOn } from '../dir/pid-files.js';
 import { editPlan, type PlanEdit, tryEdit } from '../dir/plan-store.js';
 import { WizardError } from '../errors.js';
 import { withMember } from '../plan/edit-text.js';

@@ -1,6 +1,6 @@
 // If a majority has lost its data, the others can't elect a leader. A new cluster is then created from the data of one member.
 
-import { pidOf } from '../dir/member-records.js';
+import { pidOf } from '../dir/pid-files.js';
 import { WizardError } from '../errors.js';
 import type { Member, Plan } from '../plan/plan.js';
 import { nothingLeft } from '../run/checks.js';

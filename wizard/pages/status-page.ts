@@ -1,7 +1,7 @@
 import { dayMs } from '#pki';
 import type { Extent, Matrix, MatrixRow } from '../access/matrix.js';
 import { intervalWords } from '../access/words.js';
-import { type CertificateReport, isDue, type MemberReport, type StatusReport } from '../run/status.js';
+import { type CertificateReport, isDue, leftWords, type MemberReport, type StatusReport } from '../run/status.js';
 import { counted, inMegabytes } from '../shown.js';
 import { html, type Markup, page } from './page.js';
 
@@ -81,12 +81,6 @@ function scale(span: Span): Markup {
   const marks = Array.from({ length: ticks }, (_, n) => span.from + (n * (span.to - span.from)) / ticks);
   const words = marks.map((at) => html`<span style="left: ${percent(fractionOf(at, span))}">${dayOf(at)}</span>`);
   return html`<div class="life"><div class="track scale">${words}</div></div>`;
-}
-
-function leftWords({ daysLeft }: CertificateReport): string {
-  if (daysLeft === undefined) return 'unreadable';
-  if (daysLeft === -1) return 'expired today';
-  return daysLeft < 0 ? `expired ${-daysLeft} days ago` : `${daysLeft} days left`;
 }
 
 function bar(certificate: CertificateReport, span: Span, now: Date): Markup {

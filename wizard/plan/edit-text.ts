@@ -4,6 +4,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { isNode } from 'yaml';
 import { WizardError } from '../errors.js';
+import { fieldsOf, valueAt } from '../input.js';
 import type { NewMember, PortalSettings, User } from './plan.js';
 import {
   anchorsMoved,
@@ -45,7 +46,7 @@ export function withMember(text: string, member: NewMember): string {
 /** Adds the section `portal`; of an existing one changes the host only. @throws WizardError `answer-refused` */
 export function withPortal(text: string, portal: PortalSettings): string {
   const before = readYamlValue(text);
-  const [path, value] = fieldOf(before, 'portal') ? [['portal', 'host'], portal.host] : [['portal'], portal];
+  const [path, value] = valueAt(before, 'portal') ? [['portal', 'host'], portal.host] : [['portal'], portal];
   const wanted = changed(before, path, () => value);
   return firstRight([() => withField(text, path, value)], wanted, "can't add the portal to the plan");
 }
@@ -71,7 +72,7 @@ function withItem(text: string, path: Path, item: { readonly name: string }): st
 
 function withoutItem(text: string, path: Path, name: string): string {
   const { document, value } = readYaml(text);
-  const isMeant = (item: unknown): boolean => (item as { name?: unknown } | null)?.name === name;
+  const isMeant = (item: unknown): boolean => valueAt(item, 'name') === name;
   const at = itemsAt(value, path).findIndex(isMeant);
   if (at === -1) return text;
   const ownText = (): string | undefined => {
@@ -97,11 +98,8 @@ function firstRight(ways: readonly (() => string | undefined)[], wanted: unknown
   throw new WizardError('answer-refused', what, { hint: 'edit quorate.yaml yourself, then run the command again' });
 }
 
-const fieldOf = (value: unknown, name: string): unknown =>
-  typeof value === 'object' && value !== null ? (value as Record<string, unknown>)[name] : undefined;
-
 function itemsAt(value: unknown, path: readonly string[]): readonly unknown[] {
-  const items = path.reduce(fieldOf, value);
+  const items = valueAt(value, ...path);
   return Array.isArray(items) ? items : [];
 }
 
@@ -109,8 +107,7 @@ function itemsAt(value: unknown, path: readonly string[]): readonly unknown[] {
 function changed(value: unknown, path: readonly string[], change: (items: readonly unknown[]) => unknown): unknown {
   const [field, ...rest] = path;
   if (field === undefined) return change(Array.isArray(value) ? value : []);
-  const fields = typeof value === 'object' && value !== null ? value : {};
-  return { ...fields, [field]: changed(fieldOf(value, field), rest, change) };
+  return { ...fieldsOf(value), [field]: changed(valueAt(value, field), rest, change) };
 }
 
 /** Prints the whole document without an entry; undefined if another entry refers to it. */

@@ -2,6 +2,7 @@
 
 import type * as z from 'zod';
 import type { PlanFinding, PlanPath } from '../finding.js';
+import { valueAt } from '../input.js';
 import { groupRolesShape } from './operation-shape.js';
 import type { CipherSuite, Engine, Member, Plan, Role, RunMode, User } from './plan.js';
 import { clusterShape, memberShape, type PlanProfile, pkiShape, profileShape, roleShape, userShape } from './shape.js';
@@ -37,9 +38,6 @@ export interface PlanParts {
 /** A check that involves several values. */
 export type Check = (parts: PlanParts) => PlanFinding[];
 
-const field = (value: unknown, name: string): unknown =>
-  typeof value === 'object' && value !== null ? (value as Record<string, unknown>)[name] : undefined;
-
 const list = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : []);
 
 /** The valid items of a list, each with its position. */
@@ -51,31 +49,31 @@ export function readable<T>(shape: z.ZodType<T>, items: unknown, path: PlanPath)
 }
 
 export function partsOf(plan: unknown): PlanParts {
-  const access = field(plan, 'access');
-  const cluster = field(plan, 'cluster');
+  const access = valueAt(plan, 'access');
+  const cluster = valueAt(plan, 'cluster');
   const { name, engine, run, image, cipherSuites } = clusterShape.shape;
   return {
-    clusterName: name.safeParse(field(cluster, 'name')).data,
-    engine: engine.safeParse(field(cluster, 'engine')).data,
-    run: run.safeParse(field(cluster, 'run')).data,
-    image: image.safeParse(field(cluster, 'image')).data,
-    suites: cipherSuites.safeParse(field(cluster, 'cipherSuites')).data,
-    members: readable(memberShape, field(plan, 'members'), ['members']),
-    memberCount: list(field(plan, 'members')).length,
-    pki: pkiShape.safeParse(field(plan, 'pki') ?? {}).data,
-    profiles: readable(profileShape, field(field(plan, 'pki'), 'profiles'), ['pki', 'profiles']),
-    roles: readable<Role>(roleShape, field(access, 'roles'), ['access', 'roles']),
-    roleNames: list(field(access, 'roles'))
-      .map((role) => field(role, 'name'))
+    clusterName: name.safeParse(valueAt(cluster, 'name')).data,
+    engine: engine.safeParse(valueAt(cluster, 'engine')).data,
+    run: run.safeParse(valueAt(cluster, 'run')).data,
+    image: image.safeParse(valueAt(cluster, 'image')).data,
+    suites: cipherSuites.safeParse(valueAt(cluster, 'cipherSuites')).data,
+    members: readable(memberShape, valueAt(plan, 'members'), ['members']),
+    memberCount: list(valueAt(plan, 'members')).length,
+    pki: pkiShape.safeParse(valueAt(plan, 'pki') ?? {}).data,
+    profiles: readable(profileShape, valueAt(plan, 'pki', 'profiles'), ['pki', 'profiles']),
+    roles: readable<Role>(roleShape, valueAt(access, 'roles'), ['access', 'roles']),
+    roleNames: list(valueAt(access, 'roles'))
+      .map((role) => valueAt(role, 'name'))
       .filter((name) => typeof name === 'string'),
-    users: readable(userShape, field(access, 'users'), ['access', 'users']),
-    portal: field(plan, 'portal') ?? {},
-    groups: groupsOf(field(field(plan, 'portal'), 'signIn')),
+    users: readable(userShape, valueAt(access, 'users'), ['access', 'users']),
+    portal: valueAt(plan, 'portal') ?? {},
+    groups: groupsOf(valueAt(plan, 'portal', 'signIn')),
   };
 }
 
 function groupsOf(signIn: unknown): AtPath<readonly string[]>[] {
-  return Object.entries(field(signIn, 'roles') ?? {}).flatMap(([group, roles]) => {
+  return Object.entries(valueAt(signIn, 'roles') ?? {}).flatMap(([group, roles]) => {
     const { data } = groupRolesShape.safeParse(roles);
     return data === undefined ? [] : [{ path: ['portal', 'signIn', 'roles', group], value: data }];
   });

@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { type PlanFinding, type PlanPath, refused } from '../finding.js';
+import { valueAt } from '../input.js';
 import { nearest } from '../nearest.js';
 import { quoted } from '../shown.js';
 import { planShape } from './shape.js';
@@ -26,14 +27,6 @@ const typeNames: Readonly<Record<string, string>> = {
   array: 'a list',
   object: 'a group of fields',
 };
-
-/** The value at a path; undefined if there is none. */
-function valueAt(value: unknown, path: PlanPath): unknown {
-  return path.reduce<unknown>(
-    (at, step) => (typeof at === 'object' && at !== null ? (at as Record<string | number, unknown>)[step] : undefined),
-    value,
-  );
-}
 
 const shown = (value: unknown): string => {
   const text = quoted(value);
@@ -70,7 +63,7 @@ function unknownField(field: string, path: PlanPath, known: readonly string[]): 
 
 function findingsOf(issue: Issue, plan: unknown, known: readonly string[]): PlanFinding[] {
   const path = issue.path.filter((step) => typeof step !== 'symbol');
-  const actual = valueAt(plan, path);
+  const actual = valueAt(plan, ...path);
   switch (issue.code) {
     case 'invalid_type':
       return [wrongType(issue.expected, actual, path)];

@@ -10,6 +10,7 @@ import { ClusterError } from '#cluster';
 import { PkiError, parseCertificate, publicMode, readText } from '#pki';
 import { portalFiles } from '../dir/layout.js';
 import { WizardError } from '../errors.js';
+import { readAtMost } from '../input.js';
 import { type Entry, tar } from '../program/tar.js';
 import { joinPage, pagePolicy, peoplePage, problemPage, startPage } from './pages.js';
 import type { Joined, Portal } from './portal.js';
@@ -109,14 +110,8 @@ async function bodyOf(request: IncomingMessage): Promise<Record<string, unknown>
   // A page of another site could use the certificate that the browser has.
   const { origin, host } = request.headers;
   if (origin !== undefined && origin !== `https://${host}`) throw new WizardError('usage', 'from another site');
-  const chunks: Buffer[] = [];
-  let size = 0;
-  for await (const chunk of request as AsyncIterable<Buffer>) {
-    size += chunk.length;
-    if (size > bodyMax) throw new WizardError('usage', `a request has at most ${bodyMax} bytes`);
-    chunks.push(chunk);
-  }
-  const body = Buffer.concat(chunks).toString();
+  const tooLarge = (): Error => new WizardError('usage', `a request has at most ${bodyMax} bytes`);
+  const body = (await readAtMost(request, bodyMax, tooLarge)).toString();
   if (body === '') return {};
   if (isJson(request)) return z.record(z.string(), z.unknown()).parse(JSON.parse(body));
   return Object.fromEntries(new URLSearchParams(body));

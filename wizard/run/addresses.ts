@@ -1,6 +1,7 @@
 import type { EtcdClient } from '#cluster';
 import { peerUrl } from '../artifacts/member-settings.js';
-import { isLeftBehind, knownAddress, pidOf, remember } from '../dir/member-records.js';
+import { knownAddress, remember } from '../dir/known-members.js';
+import { isLeftBehind, pidOf } from '../dir/pid-files.js';
 import { WizardError } from '../errors.js';
 import type { Member, Plan } from '../plan/plan.js';
 import type { UpOptions } from './checks.js';

@@ -1,6 +1,7 @@
 import { shellArgument } from '#templates';
+import { wasMember } from '../dir/known-members.js';
 import { type LastWords, lastError, loggedFaultOf, logPath } from '../dir/member-log.js';
-import { endOf, logStartOf, pidOf, wasMember } from '../dir/member-records.js';
+import { endOf, logStartOf, pidOf } from '../dir/pid-files.js';
 import { startTimeOf } from '../dir/process-identity.js';
 import { WizardError } from '../errors.js';
 import type { Member, Plan } from '../plan/plan.js';

@@ -5,8 +5,8 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { makeFolder, privateMode } from '#pki';
 import { runFolder } from '../dir/layout.js';
 import { lastWords, logPath } from '../dir/member-log.js';
-import { forgetPid, pidsToActOn, pidToActOn, recordedNames, recordPid } from '../dir/member-records.js';
 import { foreignOwner, giveTo, type Owner } from '../dir/ownership.js';
+import { forgetPid, pidsToActOn, pidToActOn, recordedNames, recordPid } from '../dir/pid-files.js';
 import { WizardError } from '../errors.js';
 import type { Launch } from './engine.js';
 

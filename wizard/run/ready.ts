@@ -3,7 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { ClusterError, type EtcdClient } from '#cluster';
 import { bringPasswords, differingPasswords } from '../access/passwords.js';
 import { runFolder } from '../dir/layout.js';
-import { pidOf } from '../dir/member-records.js';
+import { pidOf } from '../dir/pid-files.js';
 import { WizardError } from '../errors.js';
 import type { Member } from '../plan/plan.js';
 import { updatePeerUrls } from './addresses.js';

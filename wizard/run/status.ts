@@ -6,7 +6,7 @@ import { serialsOn } from '../artifacts/reference.js';
 import { mapAtOnce } from '../at-once.js';
 import { plannedCertificates } from '../certificates/planned.js';
 import { pkiFolder } from '../dir/layout.js';
-import { pidOf } from '../dir/member-records.js';
+import { pidOf } from '../dir/pid-files.js';
 import type { Member, Plan } from '../plan/plan.js';
 import { asRoot } from './cluster-client.js';
 import { type Ending, endingOf, endingTexts, faultsOfSilent, upLine } from './member-faults.js';
@@ -158,4 +158,10 @@ export async function statusOf(plan: Plan, dir: string, now: Date): Promise<Stat
     const healthy = members.every(isWell);
     return { cluster: plan.cluster.name, engine: plan.cluster.engine, healthy, members, certificates: reported };
   });
+}
+
+export function leftWords({ daysLeft }: Pick<CertificateReport, 'daysLeft'>): string {
+  if (daysLeft === undefined) return 'unreadable';
+  if (daysLeft === -1) return 'expired today';
+  return daysLeft < 0 ? `expired ${-daysLeft} days ago` : `${daysLeft} days left`;
 }

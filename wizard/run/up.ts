@@ -1,6 +1,7 @@
 import { shellArgument } from '#templates';
+import { rememberAll, wasMember } from '../dir/known-members.js';
 import { aloneIn } from '../dir/lock.js';
-import { pidOf, pidsToActOn, rememberAll, wasMember } from '../dir/member-records.js';
+import { pidOf, pidsToActOn } from '../dir/pid-files.js';
 import { WizardError } from '../errors.js';
 import type { Member, Plan } from '../plan/plan.js';
 import { moveMembers, presentPlan } from './addresses.js';

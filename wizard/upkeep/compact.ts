@@ -5,6 +5,7 @@ import * as z from 'zod';
 import { ClusterError, type EtcdClient, revision } from '#cluster';
 import { dayMs, privateMode, readTextIfPresent, replaceFile } from '#pki';
 import { runFolder } from '../dir/layout.js';
+import { parseJson } from '../input.js';
 import { asRoot } from '../run/cluster-client.js';
 import type { Task } from './task.js';
 
@@ -21,7 +22,7 @@ const markPath = (dir: string): string => join(dir, runFolder, 'revision.json');
 export const compact: Task = async ({ context, plan, did }) => {
   const { dir, now, signal } = context;
   if (plan.upkeep?.keepHistory === true) return;
-  const mark = await readMark(dir);
+  const mark = parseJson(markShape, await readTextIfPresent(markPath(dir)));
   if (mark !== undefined && now().getTime() - Date.parse(mark.at) < dayMs) return;
   return asRoot(plan, dir, async (client) => {
     const { header } = await client.range({ key: Uint8Array.of(0) }, { signal });
@@ -41,15 +42,5 @@ async function compactTo(client: EtcdClient, mark: Mark, signal: AbortSignal): P
     // Kubernetes compacts its store by itself. A restored store may be at an earlier revision.
     if (error instanceof ClusterError && ['compacted', 'future-revision'].includes(error.code)) return false;
     throw error;
-  }
-}
-
-/** Undefined before the first run. */
-async function readMark(dir: string): Promise<Mark | undefined> {
-  const text = await readTextIfPresent(markPath(dir));
-  try {
-    return markShape.parse(JSON.parse(text ?? ''));
-  } catch {
-    return undefined;
   }
 }

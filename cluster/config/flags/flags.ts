@@ -1,6 +1,6 @@
 import type { InitialMember } from './texts.js';
 // All flags of etcd 3.4 to 3.6, and our own. Names, defaults and meanings:
-// https://etcd.io/docs/v3.6/op-guide/configuration/. For older names see renamed-flags.
+// https://etcd.io/docs/v3.6/op-guide/configuration/. For older names see renamed.ts.
 
 import type { Flag } from './kinds.js';
 import { clusterFlags, limitFlags, memberFlags, upkeepFlags } from './member.js';

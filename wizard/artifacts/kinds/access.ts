@@ -8,6 +8,7 @@ import { type Permission, permissionOf, toStore } from '../../access/rights.js';
 import { onePerRange } from '../../access/steps.js';
 import { mapAtOnce } from '../../at-once.js';
 import { cached } from '../../cached.js';
+import { parseJson } from '../../input.js';
 import { hashPassword, passwordMatches, readPassword } from '../../passwords.js';
 import { type Plan, usersOf } from '../../plan/plan.js';
 import type { Read } from '../../plan/shape.js';
@@ -88,13 +89,7 @@ const shape = z.strictObject({
 });
 
 /** Returns undefined if the text is not an initial-access file. */
-const parse = cached((text: string): InitialAccess | undefined => {
-  try {
-    return shape.safeParse(JSON.parse(text)).data;
-  } catch {
-    return undefined;
-  }
-});
+const parse = cached((text: string): InitialAccess | undefined => parseJson(shape, text));
 
 const print = (value: InitialAccess): string => `${JSON.stringify(value, undefined, 2)}\n`;
 

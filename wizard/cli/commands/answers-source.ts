@@ -1,5 +1,6 @@
 import { decodeText, type PkiError, readText, textSizeMax } from '#pki';
 import { WizardError } from '../../errors.js';
+import { readAtMost } from '../../input.js';
 import { parsePlanText, type ReadPlan } from '../../plan/parse.js';
 import { defaultPlan, type Plan } from '../../plan/plan.js';
 import { probePort } from '../../run/ports.js';
@@ -31,14 +32,8 @@ export interface AnswerSource {
 const stdin = '-';
 
 async function readStdin(): Promise<string> {
-  const chunks: Buffer[] = [];
-  let length = 0;
-  for await (const chunk of process.stdin) {
-    chunks.push(chunk as Buffer);
-    length += (chunk as Buffer).length;
-    if (length > textSizeMax) throw new Error(`stdin is too large: at most ${textSizeMax} bytes are read`);
-  }
-  return decodeText(Buffer.concat(chunks), 'stdin');
+  const tooLarge = (): Error => new Error(`stdin is too large: at most ${textSizeMax} bytes are read`);
+  return decodeText(await readAtMost(process.stdin, textSizeMax, tooLarge), 'stdin');
 }
 
 async function readAnswers(file: string): Promise<ReadPlan> {

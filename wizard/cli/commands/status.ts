@@ -3,13 +3,20 @@ import { privateMode } from '#pki';
 import { shellArgument } from '#templates';
 import { accessMatrix } from '../../access/matrix.js';
 import { accessOf } from '../../access/users-and-roles.js';
-import { isLeftBehind } from '../../dir/member-records.js';
+import { isLeftBehind } from '../../dir/pid-files.js';
 import { lateTasks } from '../../dir/upkeep-record.js';
 import { type ExitCode, exitCodes } from '../../errors.js';
 import type { Plan } from '../../plan/plan.js';
 import { findInPath } from '../../run/engine.js';
 import { upLine } from '../../run/member-faults.js';
-import { type CertificateReport, isDue, type MemberReport, type StatusReport, statusOf } from '../../run/status.js';
+import {
+  type CertificateReport,
+  isDue,
+  leftWords,
+  type MemberReport,
+  type StatusReport,
+  statusOf,
+} from '../../run/status.js';
 import { inMegabytes } from '../../shown.js';
 import { program } from '../../version.js';
 import { writeOutput } from '../output.js';
@@ -57,16 +64,10 @@ async function movedHint(dir: string, members: readonly MemberReport[]): Promise
   return moved.includes(true) ? [`this folder was moved; to update paths in it: ${upLine(dir)}`] : [];
 }
 
-function validity(daysLeft: number | undefined): string {
-  if (daysLeft === undefined) return 'unreadable';
-  if (daysLeft === -1) return 'expired today';
-  return daysLeft < 0 ? `expired ${-daysLeft} days ago` : `${daysLeft} days left`;
-}
-
 const certificateRow = ({ name, daysLeft, path, reason }: CertificateReport): string[] => [
   // Its name in the JSON, which programs read.
   name === 'authority' ? 'CA' : name,
-  validity(daysLeft),
+  leftWords({ daysLeft }),
   path,
   reason ?? '',
 ];

@@ -1,4 +1,4 @@
-import { recordedNames } from '../../dir/member-records.js';
+import { recordedNames } from '../../dir/pid-files.js';
 import { type ExitCode, exitCodes } from '../../errors.js';
 import type { Plan } from '../../plan/plan.js';
 import type { MemberFault } from '../../run/member-faults.js';

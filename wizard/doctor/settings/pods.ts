@@ -1,7 +1,8 @@
 import { posix } from 'node:path';
 import { parseAllDocuments } from 'yaml';
+import { fieldsOf } from '../../input.js';
 import { type DoctorFinding, error, warning } from '../finding.js';
-import { fieldsOf, isOn, prefixes, type Rule, type Settings } from './read.js';
+import { isOn, prefixes, type Rule, type Settings } from './read.js';
 
 // Checks manifests of static pods, which the kubelet starts without an API server.
 

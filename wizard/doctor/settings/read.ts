@@ -1,5 +1,6 @@
 // Finds etcd's settings in any text: systemd units, manifests, environment files, configuration files and shell scripts.
 
+import { fieldsOf } from '../../input.js';
 import { hostOfUrl } from '../../plan/address.js';
 import { readYaml } from '../../plan/yaml-text.js';
 import type { Release } from '../../run/engine.js';
@@ -51,9 +52,6 @@ function configured(text: string): (readonly [name: string, value: string | unde
   );
   return [...found.filter(([name]) => !sections.some(([section]) => section === name)), ...inSections];
 }
-
-export const fieldsOf = (value: unknown): Readonly<Record<string, unknown>> =>
-  typeof value === 'object' && value !== null ? (value as Record<string, unknown>) : {};
 
 /** Returns no fields if the text is not valid YAML. */
 function parsed(text: string): Readonly<Record<string, unknown>> {

@@ -10,6 +10,7 @@ import {
   type WatchEvent,
 } from '#cluster';
 import { type ExitCode, exitCodes } from '../../../errors.js';
+import { readAtMost } from '../../../input.js';
 import { visibleJson } from '../../../shown.js';
 import { usage } from '../../../usage.js';
 import type { Terminal } from '../../terminal.js';
@@ -98,14 +99,9 @@ const valueBytesMax = 64 * 1024 * 1024;
 
 async function readValue({ terminal }: Context): Promise<Buffer> {
   if (terminal.interactive) terminal.say('type the value; Ctrl-D on a line of its own ends it');
-  const chunks: Buffer[] = [];
-  let length = 0;
-  for await (const chunk of process.stdin as AsyncIterable<Buffer>) {
-    length += chunk.length;
-    if (length > valueBytesMax) throw usage(`the value on stdin is larger than ${valueBytesMax} bytes`);
-    chunks.push(chunk);
-  }
-  return Buffer.concat(chunks);
+  return readAtMost(process.stdin, valueBytesMax, () =>
+    usage(`the value on stdin is larger than ${valueBytesMax} bytes`),
+  );
 }
 
 const newline = Buffer.from('\n');

@@ -1,0 +1,35 @@
+import type { z } from 'zod';
+
+// Reads input whose size or shape is not known yet.
+
+/** All bytes of a stream. @throws what `tooLarge` returns, without reading the rest */
+export async function readAtMost(
+  stream: AsyncIterable<Buffer>,
+  bytesMax: number,
+  tooLarge: () => Error,
+): Promise<Buffer> {
+  const chunks: Buffer[] = [];
+  let length = 0;
+  for await (const chunk of stream) {
+    length += chunk.length;
+    if (length > bytesMax) throw tooLarge();
+    chunks.push(chunk);
+  }
+  return Buffer.concat(chunks);
+}
+
+/** Undefined if the text is missing, no JSON, or has another shape. */
+export function parseJson<Value>(shape: z.ZodType<Value>, text = ''): Value | undefined {
+  try {
+    return shape.parse(JSON.parse(text));
+  } catch {
+    return undefined;
+  }
+}
+
+/** None for a value that is no object. */
+export const fieldsOf = (value: unknown): Readonly<Record<string, unknown>> =>
+  typeof value === 'object' && value !== null ? (value as Record<string, unknown>) : {};
+
+export const valueAt = (value: unknown, ...path: readonly (string | number)[]): unknown =>
+  path.reduce<unknown>((at, step) => fieldsOf(at)[step], value);
