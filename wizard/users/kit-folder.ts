@@ -67,19 +67,19 @@ export async function settleKit(
   { name, folder, key, certificate }: KitFolder,
   keyFile: string | undefined,
 ): Promise<void> {
-  if (keyFile !== undefined && keyFile !== key && (await readTextIfPresent(key)) !== (await readText(keyFile)))
-    await writeNew(key, await readText(keyFile), privateMode);
-  const { key: state, certificate: found } = await observeKeyPair({ certificate, key });
+  const given = keyFile === undefined ? undefined : await readText(keyFile);
+  const { key: state, certificate: found } = await observeKeyPair({ certificate, key: keyFile ?? key });
   if (state === 'absent') {
     const hint = `quorate user kit ${folder} --key ${name}.key, the file created by quorate user request`;
     throw new WizardError('files-refused', `the private key is missing in ${folder}`, { hint });
   }
   if (state !== 'matches') {
     const hint = 'use the key that was created together with the request';
-    throw new WizardError('files-refused', `${key} is not the key of ${certificate}`, { hint });
+    throw new WizardError('files-refused', `${keyFile ?? key} is not the key of ${certificate}`, { hint });
   }
   if (found !== undefined && found.commonName !== name)
     throw tampered(`${certificate} is for ${quoted(found.commonName)}, not for ${name}`);
+  if (given !== undefined && (await readTextIfPresent(key)) !== given) await writeNew(key, given, privateMode);
   const { ca, environment } = pathsIn(folder, name);
   const settings = await readText(environment);
   const paths = { CACERT: ca, CERT: certificate, KEY: key };

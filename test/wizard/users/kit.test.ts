@@ -58,6 +58,8 @@ const lifeOf = (engine: 'included' | 'etcd') => async (t: ExecutionContext) => {
   const kit = await findKit(folder);
   await t.throwsAsync(settleKit(kit, undefined), { instanceOf: WizardError, message: /private key is missing/ });
   await t.throwsAsync(settleKit(kit, cluster.at('users/app/app.key')), { message: /is not the key of/ });
+  t.false(existsSync(kit.key), 'a wrong key is not copied');
+  cpSync(cluster.at('users/app/app.key'), kit.key);
   await t.throwsAsync(settleKit(kit, keyPath), { instanceOf: PkiError, code: 'file-exists' });
   const again = join(own, 'again');
   cpSync(cluster.at('users/ann'), again, { recursive: true });
