@@ -1,13 +1,16 @@
-// `npm test` leaves out what takes long: files named *.long.test.ts. `npm run test:long` runs those, and `npm run test:servers` all that boot servers.
+// Which tests each npm script runs: docs/architecture.md.
 const { TESTS } = process.env;
+const interop = 'dist/test/{interop,differential,servers,package,wizard/portal}/**/*.test.js';
+const long = 'dist/test/**/*.long.test.js';
 const chosen = {
-  long: ['dist/test/**/*.long.test.js', '!dist/test/servers/**'],
+  interop: [interop, `!${long}`],
+  long: [long, '!dist/test/servers/**'],
   servers: ['dist/test/servers/**/*.test.js'],
 };
 
 // biome-ignore lint/style/noDefaultExport: AVA reads it
 export default {
-  files: chosen[TESTS] ?? ['dist/test/**/*.test.js', '!dist/test/**/*.long.test.js'],
+  files: chosen[TESTS] ?? ['dist/test/**/*.test.js', `!${interop}`, `!${long}`],
   require: ['./dist/test/leftovers.js'],
   timeout: '2m',
   workerThreads: false,
