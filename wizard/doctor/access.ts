@@ -2,7 +2,7 @@ import type { Ledger } from '#pki';
 import { shellArgument, typedArgument } from '#templates';
 import { planAccess } from '../access/plan-access.js';
 import type { UsersAndRoles } from '../access/users-and-roles.js';
-import { type Plan, root } from '../plan/plan.js';
+import { type Plan, root, usersOf } from '../plan/plan.js';
 import { userNameRule } from '../plan/rules.js';
 import { knownApiServer } from '../run/cluster-client.js';
 import { printable } from '../shown.js';
@@ -32,20 +32,22 @@ export function planFindings(live: UsersAndRoles, plan: Plan): DoctorFinding[] {
 /** Names that no certificate of this CA can have. */
 const isUncertifiable = (name: string): boolean => userNameRule(name) !== undefined;
 
-/**
- * @param ledger of the CA that signs client certificates
- * @param planned names of the users in the plan
- */
+/** @param ledger of the CA that signs client certificates */
 export function certificateFindings(
   live: UsersAndRoles,
   ledger: Pick<Ledger, 'select'>,
-  planned: readonly string[],
+  plan: Plan,
   now: Date,
 ): DoctorFinding[] {
   const certified = new Set(
     [...ledger.select({ now, states: ['issued'], profiles: ['client'] })].map(({ subject }) => subject),
   );
-  const without = [...live.users.keys()].filter((user) => !certified.has(user) && !live.people?.has(user));
+  const planned = usersOf(plan).map(({ name }) => name);
+  // They get certificates from the portal when they need them, and the ledger learns of them later.
+  const invited = new Set(plan.access.users.filter(({ key }) => key === 'portal').map(({ name }) => name));
+  const without = [...live.users.keys()].filter(
+    (user) => !certified.has(user) && !invited.has(user) && !live.people?.has(user),
+  );
   const unknown = [...certified].filter((name) => !live.users.has(name));
   return [
     ...without.map((user) =>

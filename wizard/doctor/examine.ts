@@ -19,7 +19,7 @@ import { adoptedMembers } from '../dir/adopted-record.js';
 import { withLedgerOf } from '../dir/authority.js';
 import { kitFiles, pkiFolder } from '../dir/layout.js';
 import { WizardError } from '../errors.js';
-import { type Plan, root, usersOf } from '../plan/plan.js';
+import { type Plan, root } from '../plan/plan.js';
 import { isDown } from '../rotation/members.js';
 import { asRoot, servesKubernetes } from '../run/cluster-client.js';
 import type { Session } from '../session.js';
@@ -149,11 +149,10 @@ async function examineOwn(plan: Plan, around: Surroundings): Promise<DoctorFindi
   const read = async (path: string): Promise<string> => (await readTextIfPresent(join(dir, path))) ?? '';
   return asRoot(plan, dir, async (client) => {
     const tls = { ca: await read(files.ca), cert: await read(files.certificate), key: await read(files.key) };
-    const planned = usersOf(plan).map(({ name }) => name);
     return examineLive(client, tls, plan, around, (access) =>
       withLedgerOf({ dir }, (ledger) => [
         ...planFindings(access, plan),
-        ...certificateFindings(access, ledger, planned, now()),
+        ...certificateFindings(access, ledger, plan, now()),
       ]),
     );
   });

@@ -92,6 +92,7 @@ judge('etcdctl', 'curl', 'openssl', 'script').test('openssl and curl are enough'
 judge('etcdctl').test('an invitation is good for one key, of one person, and ends', async (t) => {
   const portal = await runningPortal(t);
   const invitation = await portal.invite('ann');
+  t.notRegex((await portal.cluster.run(['doctor'])).stdout, /user ann/, 'no certificate yet is no mistake');
   const wrong = await joining(portal, { ...invitation, code: 'AAAA-AAAA' });
   t.is(wrong.code, 1);
   t.regex(wrong.stderr, /this link or code is not valid, or was used/);
