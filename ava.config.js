@@ -3,6 +3,8 @@ const { TESTS } = process.env;
 const interop = 'dist/test/{interop,differential,servers,package,wizard/portal}/**/*.test.js';
 const long = 'dist/test/**/*.long.test.js';
 const chosen = {
+  // The files that are named on the command line.
+  any: ['dist/test/**/*.test.js'],
   interop: [interop, `!${long}`],
   long: [long, '!dist/test/servers/**'],
   servers: ['dist/test/servers/**/*.test.js'],
