@@ -1,29 +1,39 @@
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, rename, rm, symlink } from 'node:fs/promises';
-import { join, resolve } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 
 const run = promisify(execFile);
 
-/** The first version that counts as released. */
-export const released = '18d1078';
+/** The commits that count as released, oldest first. */
+export type Release = '18d1078' | 'c15eedb';
 
-const kept = resolve('node_modules', '.cache', `quorate-${released}`);
+/** The first release. */
+export const released: Release = '18d1078';
 
-/** The bin of the released version, built from the project's history with today's packages; kept for the next time. */
-export async function releasedMain(): Promise<string> {
-  const main = join(kept, 'dist', 'bundle', 'main.js');
-  if (existsSync(main)) return main;
-  await mkdir(resolve(kept, '..'), { recursive: true });
-  const folder = await mkdtemp(`${kept}-`);
-  try {
-    await run('sh', ['-c', `git archive ${released} | tar -x -C "$0"`, folder]);
-    await symlink(resolve('node_modules'), join(folder, 'node_modules'));
-    await run('npm', ['run', 'build:wire'], { cwd: folder });
+async function build(commit: Release, folder: string): Promise<void> {
+  await run('sh', ['-c', `git archive ${commit} | tar -x -C "$0"`, folder]);
+  await symlink(resolve('node_modules'), join(folder, 'node_modules'));
+  await run('npm', ['run', 'build:wire'], { cwd: folder });
+  if (commit === '18d1078')
     await run(process.execPath, [resolve('node_modules', '.bin', 'tsc'), '--noCheck'], { cwd: folder });
-    await run(process.execPath, ['esbuild.config.mjs'], { cwd: folder });
-    await rename(folder, kept);
+  await run(process.execPath, ['esbuild.config.mjs'], { cwd: folder });
+}
+
+/** The bin of a release, built from the project's history with today's packages, and cached. */
+export async function releasedMain(commit: Release = released): Promise<string> {
+  const cached = resolve('node_modules', '.cache', `quorate-${commit}`);
+  const main = join(cached, 'dist', 'bundle', 'main.js');
+  if (existsSync(main)) return main;
+  await mkdir(dirname(cached), { recursive: true });
+  const folder = await mkdtemp(`${cached}-`);
+  try {
+    await build(commit, folder);
+    await rename(folder, cached).catch((error: unknown) => {
+      // Another test file may have built it in the meantime.
+      if (!existsSync(main)) throw error;
+    });
   } finally {
     await rm(folder, { recursive: true, force: true });
   }
