@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { privateMode, publicMode } from '#pki';
+import { privateMode, publicMode, readText } from '#pki';
 import { portalUnit } from '#templates';
 import { hostCertificateFolder, portalFiles, portalFolder, portalUnitFile } from '../dir/layout.js';
 import type { Plan, PortalSettings } from '../plan/plan.js';
@@ -16,6 +16,9 @@ export interface PortalFile extends PortalSettings {
   /** Whether the CA has name constraints, with which a user's name must not look like a host name. */
   readonly nameConstraints?: true;
 }
+
+export const readPortalFile = async (folder: string): Promise<PortalFile> =>
+  JSON.parse(await readText(join(folder, portalFiles.settings))) as PortalFile;
 
 const authorityDays = 365;
 

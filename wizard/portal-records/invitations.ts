@@ -1,5 +1,7 @@
+import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import { WizardError } from '../errors.js';
+import { mergeRevocations, noRevocations, type Revocations, revocationsShape } from './revocations.js';
 import { type SealedClient, timeout } from './sealed.js';
 
 // Invitations and the certificates that the portal issued, as keys of the store: an administrator and any number of portals share
@@ -9,6 +11,8 @@ const folder = '/quorate/portal/';
 const invitationKey = (id: string): string => `${folder}invitations/${id}`;
 const certificatesFolder = `${folder}certificates/`;
 const certificateKey = ({ name, serial }: Named): string => `${certificatesFolder}${name}/${serial}`;
+const revocationsKey = `${folder}revocations`;
+/** Only the serial numbers, which portals of earlier releases read. */
 const revokedKey = `${folder}revoked`;
 
 const invitationShape = z.object({
@@ -29,18 +33,31 @@ const invitationShape = z.object({
   key: z.string().optional(),
   /** The certificate in PEM, with its CA's. */
   certificate: z.string().optional(),
+  /** For a user who signed in: `accountOf`. */
+  account: z.string().optional(),
 });
 
 export type Invitation = z.infer<typeof invitationShape>;
 export type KnownInvitation = Invitation & { readonly id: string };
 
-const certificateShape = z.object({
+export const certificateShape = z.object({
   name: z.string(),
   serial: z.string(),
   at: z.string(),
   ends: z.string(),
   /** In PEM, without its CA's. */
   certificate: z.string(),
+  // The following fields are missing in records of earlier releases.
+  /** The id and time of the invitation from which it derives, through any number of renewals. */
+  invitation: z.string().optional(),
+  enrolledAt: z.string().optional(),
+  account: z.string().optional(),
+  /** `sealIdOf` the key that signed it. */
+  sealId: z.string().optional(),
+  /** The common name of the CA above the portal's, in the chain that its holder has fetched. */
+  chainedTo: z.string().optional(),
+  /** The fingerprints of the CA bundle that its holder has fetched last. */
+  trusts: z.array(z.string()).optional(),
 });
 
 export type IssuedCertificate = z.infer<typeof certificateShape>;
@@ -118,22 +135,50 @@ export class PortalRecords {
     return (await this.#store.list(prefix, certificateShape)).map(({ value }) => value);
   }
 
-  async isIssued(name: string, serial: string): Promise<boolean> {
-    return (await this.#store.get(certificateKey({ name, serial }), certificateShape)) !== undefined;
+  async findCertificate(named: Named): Promise<IssuedCertificate | undefined> {
+    return (await this.#store.get(certificateKey(named), certificateShape))?.value;
   }
 
-  /** Forgets certificates, which then are not renewed any more. */
+  /** Deletes the records of expired or revoked certificates. */
   async forget(certificates: readonly Named[]): Promise<void> {
     for (const each of certificates) await this.#store.client.delete(certificateKey(each), timeout);
   }
 
-  /** Serial numbers of certificates with which nobody may administrate the portal. */
+  async revocations(): Promise<Revocations> {
+    return (await this.#store.get(revocationsKey, revocationsShape))?.value ?? noRevocations;
+  }
+
+  /** The serial numbers alone, which an earlier release may have written. */
   async revoked(): Promise<readonly string[]> {
     return (await this.#store.get(revokedKey, z.array(z.string())))?.value ?? [];
   }
 
-  revoke(serials: readonly string[]): Promise<void> {
-    return this.#store.put(revokedKey, serials);
+  /** Writes only if something is new. @returns all revocations */
+  async addRevocations(added: Revocations, now: Date): Promise<Revocations> {
+    const store = this.#store;
+    for (let tries = 0; tries < triesMax; tries += 1) {
+      const found = await store.get(revocationsKey, revocationsShape);
+      const known = found?.value ?? noRevocations;
+      const merged = mergeRevocations([known, added], now);
+      if (isDeepStrictEqual(known, merged)) return merged;
+      // A value that can't be opened is overwritten, so its revision counts.
+      const number = found?.modRevision ?? (await this.#unreadableRevision(revocationsKey));
+      const serials = merged.certificates.map(({ serial }) => serial);
+      const { succeeded } = await store.client.txn(
+        {
+          compare: [{ key: Buffer.from(revocationsKey), result: 'equal', against: { target: 'mod', number } }],
+          success: [store.putting(revocationsKey, merged), store.putting(revokedKey, serials)],
+        },
+        timeout,
+      );
+      if (succeeded) return merged;
+    }
+    throw new WizardError('busy', "others are changing the portal's revocations", { hint: 'try again' });
+  }
+
+  async #unreadableRevision(key: string): Promise<number> {
+    const raw = await this.#store.client.get(key, timeout);
+    return raw !== undefined && (await this.#store.get(key, z.unknown())) === undefined ? raw.modRevision : 0;
   }
 
   async withdraw(id: string): Promise<void> {

@@ -1,4 +1,4 @@
-import { createCipheriv, createDecipheriv, createPrivateKey, hkdfSync, randomBytes } from 'node:crypto';
+import { createCipheriv, createDecipheriv, createPrivateKey, hash, hkdfSync, randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import type * as z from 'zod';
 import { type EtcdClient, type KeyValue, keysWithPrefix, type Operation, putOperation } from '#cluster';
@@ -20,6 +20,9 @@ export async function sealOf(folder: string): Promise<Uint8Array> {
   const secret = key.export({ type: 'pkcs8', format: 'der' });
   return new Uint8Array(hkdfSync('sha256', secret, '', 'records of the quorate portal', 32));
 }
+
+/** Identifies a seal, and with it a key of the portal's CA, without revealing it. */
+export const sealIdOf = (seal: Uint8Array): string => hash('sha256', seal).slice(0, 16);
 
 interface Opened<Value> extends Pick<KeyValue, 'modRevision'> {
   readonly key: string;

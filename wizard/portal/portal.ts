@@ -210,7 +210,8 @@ export class Portal {
    */
   async renew(name: string, serial: string, key: KeyObject): Promise<string> {
     const { store, records } = await this.#connection();
-    if (!(await records.isIssued(name, serial))) throw new Refused('its certificate was revoked or is from elsewhere');
+    if ((await records.findCertificate({ name, serial })) === undefined)
+      throw new Refused('its certificate was revoked or is from elsewhere');
     if ((await findPerson(store, name)) !== undefined) {
       if (this.signIn === undefined) throw signedOut('the plan has no signIn any more');
       await this.signIn.renew(name);

@@ -1,0 +1,96 @@
+import { type Plan, usersOf } from '../../../plan/plan.js';
+import { counted, printable } from '../../../shown.js';
+import { type Reconciled, reconcileUsers } from '../../../users/reconcile.js';
+import { type RevokedUsers, readmitUsers, revokeDeleted, revokeUsers } from '../../../users/revoke.js';
+import { deliveryLines } from '../cert/revoke.js';
+import type { Context } from '../command.js';
+
+// Steps about users that other commands include, with their messages.
+
+const userJob = ({ dir, now, signal, passphrases }: Context, plan: Plan) => ({
+  dir,
+  plan,
+  now: now(),
+  signal,
+  passphrases,
+});
+
+const maxShown = 20;
+
+function listed(names: readonly string[]): string {
+  const more = names.length > maxShown ? ` and ${names.length - maxShown} more` : '';
+  return names.slice(0, maxShown).map(printable).join(', ') + more;
+}
+
+/** Undoes what a restore did to removed users, applies changed roles of groups, and names the users who lack access. */
+export async function reconcileUsersOf(context: Context, plan: Plan): Promise<Reconciled> {
+  const { terminal, flag } = context;
+  const result = await reconcileUsers(userJob(context, plan));
+  const { groupRoles, list } = result;
+  const say = (names: readonly string[], line: (names: string) => string): void => {
+    if (names.length > 0) terminal.say(line(listed(names)));
+  };
+  say(result.cameBack, (names) => `removed users were back in the store, and were deleted again: ${names}`);
+  say(result.inherited, (names) => `took away the roles of removed users with the same names from: ${names}`);
+  say(result.revoked, (serials) => `revoked certificates that the portal had issued to removed users: ${serials}`);
+  for (const line of deliveryLines(plan, list.listed, list.delivered)) terminal.say(line);
+  say(
+    result.missing,
+    (names) => `users of the plan are missing in the store: ${names}; to add them: quorate access apply${flag}`,
+  );
+  say(
+    result.unknownToPortal,
+    (names) => `the portal can't renew the certificates of ${names}; for each: quorate invite NAME${flag}`,
+  );
+  say(result.signedOut, (names) => `signed-in users are missing in the store, and have to sign in again: ${names}`);
+  for (const { name, roles } of groupRoles.changed)
+    terminal.say(`the groups of ${printable(name)} now give the roles ${roles.join(', ') || '(none)'}`);
+  say(
+    groupRoles.uncertain,
+    (names) => `portal.signIn.roles applies fully to these users only from their next renewal: ${names}`,
+  );
+  if (groupRoles.unapplied) terminal.warn(`the changes to portal.signIn are not in force yet: quorate apply${flag}`);
+  else if (result.signInOutdated) {
+    const remedy =
+      plan.portal?.member === undefined
+        ? `quorate apply${flag}, and copy its folder again if it runs elsewhere`
+        : `quorate deploy${flag}`;
+    terminal.warn(`the portal still uses the previous portal.signIn: ${remedy}`);
+  }
+  return result;
+}
+
+/** Revokes the certificates of users whose lines were deleted from the plan. Call before the plan is applied. */
+export async function revokeDeletedUsers(context: Context, plan: Plan): Promise<void> {
+  const revoked = await revokeDeleted(userJob(context, plan));
+  if (revoked === undefined) return;
+  sayRevoked(context, plan, revoked, 'not in the plan any more');
+  context.terminal.say(`to delete them from the store too: quorate access apply --prune${context.flag}`);
+}
+
+/**
+ * Revokes the certificates of users who are about to be deleted from the store, unless the plan still has them.
+ * @param declared the users that `--file` declares, who may have been removed before
+ */
+export async function revokePrunedUsers(
+  context: Context,
+  plan: Plan,
+  pruned: readonly string[],
+  declared: readonly string[] = [],
+): Promise<void> {
+  await readmitUsers(userJob(context, plan), declared);
+  const planned = new Set(usersOf(plan).map(({ name }) => name));
+  const names = pruned.filter((name) => !planned.has(name));
+  if (names.length === 0) return;
+  const revoked = await revokeUsers(userJob(context, plan), names, true);
+  if (revoked.result.length > 0 || !revoked.complete) sayRevoked(context, plan, revoked, 'not in the plan');
+}
+
+export function sayRevoked({ terminal, flag }: Context, plan: Plan, revoked: RevokedUsers, reason: string): void {
+  terminal.say(`revoked ${counted(revoked.result.length, 'certificate')} of ${listed(revoked.names)} (${reason})`);
+  for (const line of deliveryLines(plan, revoked.listed, revoked.delivered)) terminal.say(line);
+  if (!revoked.complete) terminal.warn(portalNotAsked(flag));
+}
+
+export const portalNotAsked = (flag: string): string =>
+  `the portal did not answer, so certificates that only it knows are not revoked yet; once it runs: quorate apply${flag}`;

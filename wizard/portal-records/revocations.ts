@@ -1,0 +1,47 @@
+import * as z from 'zod';
+
+// What the portal must refuse. Copies are only ever merged, so neither a restore nor an old copy of DIR undoes a revocation.
+
+export const revocationsShape = z.object({
+  certificates: z.array(z.object({ serial: z.string(), ends: z.string() })),
+  /** The last removal of each name. It invalidates all earlier enrolments, including those that DIR has never seen. */
+  users: z.array(z.object({ name: z.string(), at: z.string() })),
+});
+
+export type Revocations = z.infer<typeof revocationsShape>;
+
+export const noRevocations: Revocations = { certificates: [], users: [] };
+
+/** The union, without expired certificates, in a fixed order. */
+export function mergeRevocations(all: readonly Revocations[], now: Date): Revocations {
+  const certificates = all
+    .flatMap((each) => each.certificates)
+    .filter(({ ends }) => Date.parse(ends) >= now.getTime())
+    .sort((a, b) => a.serial.localeCompare(b.serial));
+  const users = all
+    .flatMap((each) => each.users)
+    .sort((a, b) => a.name.localeCompare(b.name) || a.at.localeCompare(b.at));
+  return {
+    certificates: [...new Map(certificates.map(({ serial, ends }) => [serial, { serial, ends }])).values()],
+    users: [...new Map(users.map(({ name, at }) => [name, { name, at }])).values()],
+  };
+}
+
+/** An invitation, a sign-in, or a certificate that derives from one. */
+interface Enrolment {
+  readonly name: string;
+  readonly at: string;
+  readonly enrolledAt?: string | undefined;
+}
+
+export const enrolmentTime = ({ at, enrolledAt = at }: Enrolment): string => enrolledAt;
+
+/** Whether it belongs to a user who was removed afterwards. */
+export const predatesRemoval = (enrolment: Enrolment, { users }: Pick<Revocations, 'users'>): boolean =>
+  users.some(({ name, at }) => name === enrolment.name && enrolmentTime(enrolment) <= at);
+
+/** The time for a new enrolment: after the last removal of the name, even if that was recorded with another clock. */
+export function timeAfterRemoval(name: string, { users }: Pick<Revocations, 'users'>, now: Date): string {
+  const removed = users.filter((user) => user.name === name).map(({ at }) => Date.parse(at) + 1);
+  return new Date(Math.max(now.getTime(), ...removed)).toISOString();
+}
