@@ -8,6 +8,7 @@ import { idText } from '../numbers.js';
 import type { Member } from '../operations/action.js';
 import type { TlsMaterial } from '../tls/material.js';
 import { checkOwner, type DataDir, decodeIdentity, type Identity } from './data/folder.js';
+import { withToken } from './data/token.js';
 import { askForMembers, type KnownCluster } from './peer-pages.js';
 import { readRestoredMark, tokenOf } from './restore/mark.js';
 
@@ -52,7 +53,8 @@ export async function originOf(
 ): Promise<Origin> {
   const founding = identityOf(config, await readRestoredMark(dir.root));
   if (await Log.exists(disk, dir.log)) {
-    const found = decodeIdentity(await Log.identityIn(disk, dir.log));
+    const configured = { token: config.initialClusterToken, memberIds: founding.members.map(({ id }) => id) };
+    const found = await withToken(decodeIdentity(await Log.identityIn(disk, dir.log)), configured, dir, disk);
     checkOwner(found, founding.identity, dir.root);
     return { identity: found, members: founding.members, isJoining: false };
   }

@@ -6,6 +6,12 @@ import { ClusterError, isDiskFull } from '../../errors.js';
 import type { Logger } from '../../logger.js';
 import { type ClusterId, clusterId, idText, type MemberId, memberId } from '../../numbers.js';
 
+/** Records the cluster token of data whose identity lacks it, see token.ts. */
+export const tokenFile = (root: string): string => join(root, 'cluster-token.json');
+
+export const tokenRecord = (found: Identity, token: string | undefined): string =>
+  JSON.stringify({ cluster: idText(found.clusterId), token });
+
 /** The folders in `--data-dir`. The log may be elsewhere (`--wal-dir`). */
 export interface DataDir {
   readonly root: string;
@@ -91,10 +97,11 @@ export function decodeIdentity(bytes: Uint8Array): Identity {
 /**
  * Checks that the data belongs to this member: its name and cluster token must equal those in the flags. Ids are not compared,
  * because flags only determine them when the cluster is created.
+ * @param found without a token if it has none that could be proven, see `withToken`
  * @throws ClusterError data-dir-refused when the data belongs to another member or cluster
  */
 export function checkOwner(found: Identity, mine: Identity, root: string): void {
-  const isCluster = found.token === undefined ? found.clusterId === mine.clusterId : found.token === mine.token;
+  const isCluster = found.token === mine.token;
   if (found.name !== mine.name || !isCluster) throw anothers(found, mine, isCluster ? 'member' : 'cluster', root);
 }
 
@@ -107,6 +114,10 @@ export function checkIdentity(bytes: Uint8Array, mine: Identity, root: string): 
 
 function anothers(found: Identity, mine: Identity, whose: 'member' | 'cluster', root: string): ClusterError {
   const [cluster, member] = [idText(found.clusterId), idText(found.memberId)];
+  const compare =
+    'compare --data-dir, --name, --initial-cluster and --initial-cluster-token with the values that the data was created with';
+  const record = `echo ${quoted(tokenRecord(found, mine.token))} >${quoted(tokenFile(root))}`;
+  const isUnproven = found.token === undefined && found.name === mine.name;
   return new ClusterError(
     'data-dir-refused',
     `${root} contains the data of another ${whose}: member ${found.name} (${member}) of cluster ${cluster}; ` +
@@ -114,7 +125,9 @@ function anothers(found: Identity, mine: Identity, whose: 'member' | 'cluster', 
     {
       root,
       found: { cluster, member, name: found.name },
-      hint: 'compare --data-dir, --name, --initial-cluster and --initial-cluster-token with the values that the data was created with',
+      hint: isUnproven
+        ? `${compare}; if only the peer URLs have changed since, confirm the token as the member's user: ${record}`
+        : compare,
     },
   );
 }
@@ -146,6 +159,7 @@ export function checkForeignData({ root, log, store }: DataDir, config: Own, log
 function importCommand(root: string, file: string, config: Own): string {
   const moved = `${root.replace(/\/+$/, '')}.etcd`;
   const options: readonly (readonly [flag: string, value: string | undefined])[] = [
+    ['--engine', 'included'],
     ['--data-dir', root],
     ['--wal-dir', config.walDir],
     ['--name', config.name],

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { ClusterError } from '../../errors.js';
 
 // A restored cluster is a different cluster from the snapshot's, although its members have the same names, addresses
 // and token: a member with the old data must never be accepted into it. So the ids of a restored cluster also depend on
@@ -15,14 +16,17 @@ export const restoredMark = (sha256: string, bumped: number): string =>
 export const writeRestoredMark = (root: string, mark: string): Promise<void> =>
   writeFile(join(root, fileName), `${JSON.stringify({ mark })}\n`, { mode: 0o600, flag: 'wx', flush: true });
 
-/** Undefined when the member was not restored. */
+/** Undefined when the member was not restored. @throws ClusterError data-dir-refused when the file is damaged */
 export async function readRestoredMark(root: string): Promise<string | undefined> {
+  const path = join(root, fileName);
   try {
-    const { mark } = JSON.parse(await readFile(join(root, fileName), 'utf8')) as { mark: string };
+    const { mark } = JSON.parse(await readFile(path, 'utf8')) as Record<string, unknown>;
+    if (typeof mark !== 'string') throw new TypeError('it has no mark');
     return mark;
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
-    throw error;
+  } catch (cause) {
+    if ((cause as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
+    const hint = 'copy that file from another restored member, or replace this one: quorate member replace NAME';
+    throw new ClusterError('data-dir-refused', `${path} is unreadable`, { path, cause, hint });
   }
 }
 
