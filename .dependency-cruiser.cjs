@@ -74,6 +74,7 @@ const houses = {
       'cached',
       'errors',
       'finding',
+      'future',
       'input',
       'nearest',
       'passwords',

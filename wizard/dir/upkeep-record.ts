@@ -2,6 +2,7 @@ import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
 import { makeFolder, privateMode, readTextIfPresent, replaceFile } from '#pki';
+import { isInFuture } from '../future.js';
 import { parseJson } from '../input.js';
 import { backupsOf, type Plan } from '../plan/plan.js';
 import { runFolder } from './layout.js';
@@ -49,9 +50,11 @@ export async function lateTasks(plan: Plan, dir: string, now: Date): Promise<rea
   const everyMs = backupsOf(plan).everyHours * 3_600_000;
   const ago = (time: string): number => now.getTime() - Date.parse(time);
   return Object.entries(await readResults(dir)).flatMap(([name, { ranAt, errors, failingSince }]) => {
+    if (isInFuture(Date.parse(ranAt), now)) return [`${name}: last run ${ranAt}, which is in the future`];
     if (ago(ranAt) > 2 * everyMs) return [`${name}: last run ${ranAt}`];
     // Less than a whole interval, because the timer's delay varies.
-    const isLate = failingSince !== undefined && ago(failingSince) > everyMs / 2;
+    const isLate =
+      failingSince !== undefined && (ago(failingSince) > everyMs / 2 || isInFuture(Date.parse(failingSince), now));
     return isLate ? [`${name}: failing since ${failingSince}: ${errors.join('; ')}`] : [];
   });
 }

@@ -27,6 +27,7 @@ import { hintOf, isOfAccess } from '../store-hints.js';
 import { authFindings, certificateFindings, planFindings } from './access.js';
 import {
   authorityFindings,
+  backupFindings,
   brokenFindings,
   driftFindings,
   openFindings,
@@ -69,6 +70,7 @@ export async function examinePlan(plan: Plan, around: Surroundings): Promise<rea
     unitFindings(plan, dir),
     authorityFindings(plan, dir),
     upkeepFindings(plan, dir, flag, now()),
+    backupFindings(plan, dir, now()),
     adoptedFindings(dir),
   ]);
   const all = withoutEchoes([...drift, ...found, ...host.flat()], join(dir, pkiFolder, authorityFiles.certificate));

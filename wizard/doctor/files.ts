@@ -12,6 +12,7 @@ import { pidOf } from '../dir/pid-files.js';
 import { startTimeOf } from '../dir/process-identity.js';
 import { lateTasks, readResults } from '../dir/upkeep-record.js';
 import type { Plan } from '../plan/plan.js';
+import { futureBackupHint, futureBackups } from '../run/backup-files.js';
 import { faultsOfSilent } from '../run/member-faults.js';
 import { filesOfBefore } from '../run/own-paths.js';
 import { portFinding, probePort } from '../run/ports.js';
@@ -131,6 +132,11 @@ export async function authorityFindings(plan: Plan, dir: string): Promise<Doctor
   });
   return (await Promise.all(looked)).flat();
 }
+
+export const backupFindings = async (plan: Plan, dir: string, now: Date): Promise<DoctorFinding[]> =>
+  (await futureBackups(plan, dir, now)).map(({ path }) =>
+    warning('backup-in-future', path, 'this backup is dated in the future', futureBackupHint(path)),
+  );
 
 /** A cluster to try something needs no upkeep. */
 const trialMs = 7 * dayMs;

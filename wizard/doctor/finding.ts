@@ -92,6 +92,7 @@ const ownReasons = {
   'port-taken': "the member can't start while another program uses the port",
   'upkeep-absent': 'unless something else does it, certificates expire and there are no backups',
   'upkeep-late': 'certificates expire, and the latest backup gets old',
+  'backup-in-future': 'a clock is or was wrong; upkeep neither counts this backup nor removes it',
   'disk-low': "a member stops when it can't write",
   'client-auth-missing': 'clients without a certificate can connect',
   'authority-missing': "client certificates are then verified with the operating system's CAs",

@@ -1,12 +1,13 @@
 import { spawn } from 'node:child_process';
 import { open, readdir, rm } from 'node:fs/promises';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { within } from '#cluster';
 import { makeFolder } from '#pki';
 import { shellArgument } from '#templates';
 import { foreignOwner, type Owner } from '../dir/ownership.js';
 import { WizardError } from '../errors.js';
 import { backupsOf, type Plan } from '../plan/plan.js';
+import { backupFolder, futureBackupHint, futureBackups, savedBackups } from '../run/backup-files.js';
 import { asRoot } from '../run/cluster-client.js';
 import { saveSnapshot, snapshotName, snapshotSource, snapshotTime } from '../run/snapshot-save.js';
 import type { Session } from '../session.js';
@@ -19,8 +20,10 @@ const hourMs = 3_600_000;
 export const saveBackup: Task = async (job) => {
   const { dir, now } = job.context;
   const { folder: given, keep, everyHours, command } = backupsOf(job.plan);
-  const folder = folderOf(job.plan, dir);
-  const [latest] = await savedBackups(job.plan, dir);
+  const folder = backupFolder(job.plan, dir);
+  for (const { path } of await futureBackups(job.plan, dir, now()))
+    job.did(`warning: ignored ${path}, which is dated in the future; ${futureBackupHint(path)}`);
+  const [latest] = await savedBackups(job.plan, dir, now());
   // Half the time: neither the timer's random delay nor a backup made by hand in between may skip one.
   const isRecent = latest !== undefined && now().getTime() - latest.savedAt < (everyHours / 2) * hourMs;
   if (isRecent && !job.hasFailed) return;
@@ -30,7 +33,8 @@ export const saveBackup: Task = async (job) => {
   await removeUnfinished(folder, job.plan, now());
   await save(job, join(folder, name));
   // Older ones go only now that the new one is on the disk and verified.
-  const surplus = (await savedBackups(job.plan, dir)).slice(keep);
+  const others = (await savedBackups(job.plan, dir, now())).filter(({ path }) => path !== join(folder, name));
+  const surplus = others.slice(keep - 1);
   for (const { path } of surplus) await rm(path, { force: true });
   if (surplus.length > 0) job.did(`removed ${counted(surplus.length, 'older backup')}`);
   if (command === undefined) return;
@@ -52,32 +56,13 @@ async function save({ context, plan, did }: Job, path: string): Promise<void> {
   });
 }
 
-interface Backup {
-  readonly path: string;
-  /** In ms since 1970, from its name. */
-  readonly savedAt: number;
-}
-
-const folderOf = (plan: Plan, dir: string): string => resolve(dir, backupsOf(plan).folder ?? 'backups');
-
-/** The backups of this cluster, the latest first. Other files in their folder are left alone. */
-export async function savedBackups(plan: Plan, dir: string): Promise<readonly Backup[]> {
-  const folder = folderOf(plan, dir);
-  const names = await readdir(folder).catch(() => []);
-  return names
-    .flatMap((name) => {
-      const savedAt = snapshotTime(plan.cluster.name, name);
-      return savedAt === undefined ? [] : [{ path: join(folder, name), savedAt }];
-    })
-    .sort((a, b) => b.savedAt - a.savedAt);
-}
-
 /** Removes what runs that were killed more than a day ago have left. */
 async function removeUnfinished(folder: string, { cluster }: Plan, now: Date): Promise<void> {
   for (const name of await readdir(folder).catch(() => [])) {
     const [whole, of = ''] = /^(.*)\.part-\d+$/.exec(name) ?? [];
     const begunAt = whole === undefined ? undefined : snapshotTime(cluster.name, of);
-    if (begunAt !== undefined && now.getTime() - begunAt > 24 * hourMs) await rm(join(folder, name), { force: true });
+    if (begunAt !== undefined && Math.abs(now.getTime() - begunAt) > 24 * hourMs)
+      await rm(join(folder, name), { force: true });
   }
 }
 

@@ -5,6 +5,7 @@ import * as z from 'zod';
 import { ClusterError, type EtcdClient, revision } from '#cluster';
 import { dayMs, privateMode, readTextIfPresent, replaceFile } from '#pki';
 import { runFolder } from '../dir/layout.js';
+import { isInFuture } from '../future.js';
 import { parseJson } from '../input.js';
 import { asRoot } from '../run/cluster-client.js';
 import type { Task } from './task.js';
@@ -22,7 +23,9 @@ const markPath = (dir: string): string => join(dir, runFolder, 'revision.json');
 export const compact: Task = async ({ context, plan, did }) => {
   const { dir, now, signal } = context;
   if (plan.upkeep?.keepHistory === true) return;
-  const mark = parseJson(markShape, await readTextIfPresent(markPath(dir)));
+  const noted = parseJson(markShape, await readTextIfPresent(markPath(dir)));
+  // A mark of unknown age is replaced.
+  const mark = noted === undefined || isInFuture(Date.parse(noted.at), now()) ? undefined : noted;
   if (mark !== undefined && now().getTime() - Date.parse(mark.at) < dayMs) return;
   return asRoot(plan, dir, async (client) => {
     const { header } = await client.range({ key: Uint8Array.of(0) }, { signal });

@@ -3,14 +3,14 @@ import { renewalTime } from '#pki';
 import type { Held } from '../certificates/renew/held.js';
 import { lateTasks } from '../dir/upkeep-record.js';
 import type { Plan } from '../plan/plan.js';
-import { savedBackups } from './backups.js';
+import { savedBackups } from '../run/backup-files.js';
 
 /** Metrics for the textfile collector of Prometheus' node exporter, beside those of certificates. */
 export async function upkeepMetrics(plan: Plan, dir: string, now: Date): Promise<string> {
   const registry = new Registry();
   const gauge = (name: string, help: string) =>
     new Gauge({ name: `quorate_${name}`, help, labelNames: ['dir'], registers: [registry] });
-  const [latest] = await savedBackups(plan, dir);
+  const [latest] = await savedBackups(plan, dir, now);
   gauge('backup_timestamp_seconds', 'Time of the latest backup, 0 without one.').set(
     { dir },
     (latest?.savedAt ?? 0) / 1000,

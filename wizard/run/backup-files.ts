@@ -1,0 +1,37 @@
+import { readdir } from 'node:fs/promises';
+import { join, resolve } from 'node:path';
+import { shellArgument } from '#templates';
+import { isInFuture } from '../future.js';
+import { backupsOf, type Plan } from '../plan/plan.js';
+import { snapshotTime } from './snapshot-save.js';
+
+interface Backup {
+  readonly path: string;
+  /** In ms since 1970, from its name. */
+  readonly savedAt: number;
+}
+
+export const backupFolder = (plan: Plan, dir: string): string => resolve(dir, backupsOf(plan).folder ?? 'backups');
+
+/** The backups of this cluster, the latest first, without those that a wrong clock has dated in the future. */
+export const savedBackups = async (plan: Plan, dir: string, now: Date): Promise<readonly Backup[]> =>
+  (await allBackups(plan, dir)).filter(({ savedAt }) => !isInFuture(savedAt, now));
+
+/** These are never removed: it may be the present clock that is wrong. */
+export const futureBackups = async (plan: Plan, dir: string, now: Date): Promise<readonly Backup[]> =>
+  (await allBackups(plan, dir)).filter(({ savedAt }) => isInFuture(savedAt, now));
+
+export const futureBackupHint = (path: string): string =>
+  `if the clock of this machine is correct, rename or delete it: rm ${shellArgument(path)}`;
+
+/** Other files in their folder are left alone. */
+async function allBackups(plan: Plan, dir: string): Promise<readonly Backup[]> {
+  const folder = backupFolder(plan, dir);
+  const names = await readdir(folder).catch(() => []);
+  return names
+    .flatMap((name) => {
+      const savedAt = snapshotTime(plan.cluster.name, name);
+      return savedAt === undefined ? [] : [{ path: join(folder, name), savedAt }];
+    })
+    .sort((a, b) => b.savedAt - a.savedAt);
+}
