@@ -138,7 +138,7 @@ class SnapshotFile {
   static async write(folder: string, buckets: readonly Bucket[]): Promise<SnapshotFile> {
     const file = await nameless(folder);
     try {
-      return new SnapshotFile(file, await fill(file, buckets));
+      return new SnapshotFile(file, await writeBuckets(file, buckets));
     } catch (error) {
       await file.close();
       throw failureOf(error, folder);
@@ -183,7 +183,8 @@ async function nameless(folder: string): Promise<FileHandle> {
   }
 }
 
-async function fill(file: FileHandle, buckets: readonly Bucket[]): Promise<number> {
+/** Writes a bbolt file, and returns its length. */
+export async function writeBuckets(file: FileHandle, buckets: readonly Bucket[]): Promise<number> {
   const write = async (bytes: Uint8Array, position: number): Promise<void> => {
     for (let done = 0; done < bytes.length; ) {
       const { bytesWritten } = await file.write(bytes, done, bytes.length - done, position + done);

@@ -150,7 +150,7 @@ etcd.serial('a member of no plan is restored by the flags that it is started wit
     said.members.map(({ name }: { name: string }) => name),
     ['m1', 'm2'],
   );
-  t.deepEqual((await readdir(dataDir)).sort(), ['restored.json', 'snapshots', 'store']);
+  t.deepEqual((await readdir(dataDir)).sort(), ['member', 'restored.json', 'snapshots', 'store']);
   t.true((await readdir(walDir)).length > 0);
   const wrong = await quorate([
     'snapshot',

@@ -122,7 +122,7 @@ export async function startFaults(options: UpOptions, idle: readonly Member[]): 
   if (options.newCluster === true) checkAllEmpty(options, states);
   const known = options.newCluster === true ? [] : await present(idle.map((each) => dataFault(plan, dir, each)));
   const ofData = leaving === undefined ? known : withLeaving(known, leaving, members.length);
-  if (ofData.length === members.length && !hasBegun) throw nothingLeft(options);
+  if (ofData.length === members.length && states.every((state) => state === 'missing')) throw nothingLeft(options);
   if (members.length - ofData.length < majorityOf(members.length)) throw tooFew(ofData, members.length);
   const rest = idle.filter(({ name }) => !ofData.some((fault) => fault.name === name));
   // A new cluster needs all of its members.

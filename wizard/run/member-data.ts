@@ -2,7 +2,8 @@
 
 import { join } from 'node:path';
 import { isFolder, isTaken, listFolder } from '#pki';
-import { memberData } from '../dir/layout.js';
+import { memberData, restoredData } from '../dir/layout.js';
+import { WizardError } from '../errors.js';
 import type { Engine, Member, Plan } from '../plan/plan.js';
 import { clusterOfWal, type LastEntry, lastEntryOfWal, walFiles } from './etcd-wal.js';
 
@@ -13,10 +14,23 @@ export type DataState = 'there' | 'missing' | "another engine's";
 export async function dataState({ cluster }: Plan, dir: string, { name }: Member): Promise<DataState> {
   const data = join(dir, memberData(name));
   if ((await isTaken(data)) && !(await isFolder(data))) return 'there';
+  return stateOf(data, cluster.engine);
+}
+
+async function stateOf(data: string, engine: Engine): Promise<DataState> {
   const here = { included: await hasStore(data), etcd: (await walFiles(data)).length > 0 };
-  if (here[cluster.engine]) return 'there';
-  const other: Engine = cluster.engine === 'etcd' ? 'included' : 'etcd';
-  return here[other] ? "another engine's" : 'missing';
+  if (here[engine]) return 'there';
+  return here.included || here.etcd ? "another engine's" : 'missing';
+}
+
+/** The engine may have been changed between `snapshot restore` and `deploy --restore`. @throws WizardError `files-refused` */
+export async function checkRestoredEngine({ cluster, members }: Plan, dir: string): Promise<void> {
+  for (const { name } of members) {
+    const data = join(dir, restoredData(cluster.run, name));
+    if ((await stateOf(data, cluster.engine)) !== "another engine's") continue;
+    const what = `${data} was restored for the other engine: the plan says engine: ${cluster.engine}`;
+    throw new WizardError('files-refused', what, { hint: 'restore it again: quorate snapshot restore FILE' });
+  }
 }
 
 const hasStore = async (data: string): Promise<boolean> =>

@@ -1,60 +1,109 @@
-import { execFile } from 'node:child_process';
-import { mkdtemp, readdir, rename, rm, stat } from 'node:fs/promises';
-import { basename, dirname, join } from 'node:path';
-import { promisify } from 'node:util';
-import { type Restored, type RestoreOrder, restoreSnapshot } from '#cluster/snapshots';
-import { listFolder, makeFolder } from '#pki';
+import { rm, stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import { type Restored, type RestoreOrder, restoreSnapshot, summarizeSnapshot } from '#cluster/snapshots';
+import { listFolder } from '#pki';
 import { shellArgument } from '#templates';
-import { memberSettings, peerUrl } from '../artifacts/member-settings.js';
+import { peerUrl } from '../artifacts/member-settings.js';
+import { knownAddress, remember } from '../dir/known-members.js';
 import { dataFolder, memberData, restoredData, restoredFolder } from '../dir/layout.js';
 import { aloneIn } from '../dir/lock.js';
+import { readRestoreRecord, writeRestoreRecord } from '../dir/restore-record.js';
 import { WizardError } from '../errors.js';
-import type { Member, Plan } from '../plan/plan.js';
+import type { Engine, Plan } from '../plan/plan.js';
 import type { Session } from '../session.js';
-import { findInPath } from './engine.js';
+import { restoreWithEtcd } from './restore-etcd.js';
 
-interface RestoreOptions
-  extends Pick<RestoreOrder, 'file' | 'skipHashCheck' | 'bump'>,
-    Pick<Session, 'dir' | 'signal'> {
-  /** ` --dir DIR` if needed. */
-  readonly flag: string;
+export interface RestoreOptions extends Pick<RestoreOrder, 'file' | 'skipHashCheck'>, Pick<Session, 'signal'> {
+  /** How far to raise the revision; undefined raises it only for the data of Kubernetes. */
+  readonly bump: number | undefined;
   readonly progress: (done: number, whole: number) => void;
 }
 
-/** Members with their new data. */
-type Targets = RestoreOrder['targets'];
+/** The new cluster, and those of its members whose data is created here. */
+export type RestoreLayout = Pick<RestoreOrder, 'members' | 'token' | 'targets'>;
+
+export interface RestoreResult {
+  readonly engine: Engine;
+  readonly targets: RestoreOrder['targets'];
+  /** The contents of the snapshot; for etcd, the tool that restored it. */
+  readonly restored: Restored | string;
+  readonly revision: number;
+  /** How far the revision was raised. */
+  readonly bump: number;
+  readonly isKubernetes: boolean;
+}
+
+/** The value in etcd's guide to disaster recovery: more than a week of 1,500 writes a second. */
+const kubernetesBump = 1_000_000_000;
+
+interface Prepared extends Omit<RestoreResult, 'restored'> {
+  run(): Promise<RestoreResult>;
+}
+
+/** @param usedRevision where an earlier restore started; clients may have cached the revisions after it */
+async function prepare(
+  engine: Engine,
+  layout: RestoreLayout,
+  options: RestoreOptions,
+  usedRevision: number,
+): Promise<Prepared> {
+  const { file, skipHashCheck, signal } = options;
+  const summary = await summarizeSnapshot(file, '/registry/', { signal });
+  const isKubernetes = summary.hasPrefix;
+  const bump = options.bump ?? (isKubernetes ? kubernetesBump + Math.max(0, usedRevision - summary.revision) : 0);
+  const order = { ...layout, file, skipHashCheck, bump };
+  const result = { engine, targets: layout.targets, revision: summary.revision + bump, bump, isKubernetes };
+  const restore = () => (engine === 'etcd' ? restoreWithEtcd(order, summary, signal) : restoreSnapshot(order, options));
+  return { ...result, run: async () => ({ ...result, restored: await restore() }) };
+}
 
 /**
- * Makes the data of the plan's members in DIR from a snapshot. Members on this machine use it there; `deploy --restore` brings it to other
- * hosts.
- * @returns what the snapshot has; for members of etcd the tool that restored it
- * @throws WizardError `files-refused` if there is data · ClusterError, and like `restoreWithEtcd`
+ * Creates the data of one member, in the format of `engine`. Every host gets the same result from the same file.
+ * @throws like `restoreSnapshot` and `restoreWithEtcd`
  */
-export async function restorePlan(
-  plan: Plan,
+export const restoreMember = async (
+  engine: Engine,
+  layout: RestoreLayout,
   options: RestoreOptions,
-): Promise<{ readonly targets: Targets; readonly restored: Restored | string }> {
-  const { dir, file, skipHashCheck, bump, signal } = options;
+): Promise<RestoreResult> => (await prepare(engine, layout, options, 0)).run();
+
+interface PlanRestoreOptions extends RestoreOptions, Pick<Session, 'dir'> {
+  /** ` --dir DIR` if needed. */
+  readonly flag: string;
+}
+
+/**
+ * Creates the data of the plan's members in DIR. Members on this machine use it there; `deploy --restore` uploads it to other hosts.
+ * @throws WizardError `files-refused` if there is data · like `restoreMember`
+ */
+export async function restorePlan(plan: Plan, options: PlanRestoreOptions): Promise<RestoreResult> {
+  const { cluster, members } = plan;
+  const { dir, signal } = options;
   await checkNoData(plan, options);
-  const targets = plan.members.map(({ name }) => ({ name, dataDir: join(dir, restoredData(plan.cluster.run, name)) }));
-  const flags = [
-    ...(skipHashCheck ? ['--skip-hash-check'] : []),
-    ...(bump > 0 ? ['--bump-revision', String(bump), '--mark-compacted'] : []),
-  ];
-  const members = plan.members.map((member) => ({ name: member.name, peerUrls: [peerUrl(member)] }));
+  const layout = {
+    token: cluster.name,
+    members: members.map((member) => ({ name: member.name, peerUrls: [peerUrl(member)] })),
+    targets: members.map(({ name }) => ({ name, dataDir: join(dir, restoredData(cluster.run, name)) })),
+  };
   return aloneIn(dir, { signal }, async () => {
-    // Data that was not brought to its hosts, and can be made again.
-    if (plan.cluster.run !== 'local') await rm(join(dir, restoredFolder), { recursive: true, force: true });
-    const restored =
-      plan.cluster.engine === 'etcd'
-        ? await restoreWithEtcd(plan, options, flags)
-        : await restoreSnapshot({ file, skipHashCheck, bump, token: plan.cluster.name, members, targets }, options);
-    return { targets, restored };
+    const before = (await readRestoreRecord(dir)) ?? { revision: 0, accessPending: false };
+    const prepared = await prepare(cluster.engine, layout, options, before.revision);
+    // Data that was not uploaded to its hosts, and can be created again.
+    if (cluster.run !== 'local') await rm(join(dir, restoredFolder), { recursive: true, force: true });
+    // First, so that restored data never exists without the record, even if this process is killed.
+    await writeRestoreRecord(dir, { revision: Math.max(before.revision, prepared.revision), accessPending: true });
+    const result = await prepared.run().catch(async (error: unknown) => {
+      await writeRestoreRecord(dir, before);
+      throw error;
+    });
+    // The restored cluster has the plan's addresses, whatever the previous one had.
+    for (const member of members) if (await knownAddress(dir, member.name)) await remember(dir, member);
+    return result;
   });
 }
 
 /** Refuses existing data of members on this machine, with what moves all of it away. */
-async function checkNoData({ cluster, members }: Plan, { dir, flag }: RestoreOptions): Promise<void> {
+async function checkNoData({ cluster, members }: Plan, { dir, flag }: PlanRestoreOptions): Promise<void> {
   if (cluster.run !== 'local') return;
   const data = join(dir, dataFolder);
   for (const { name } of members) {
@@ -66,94 +115,4 @@ async function checkNoData({ cluster, members }: Plan, { dir, flag }: RestoreOpt
     const hint = `stop the members and move their data away: quorate down${flag}; mv ${from} ${to}`;
     throw new WizardError('files-refused', `cannot restore into ${folder}: it is not empty`, { folder, hint });
   }
-}
-
-// Restores members of etcd with etcd's own tools.
-
-const run = promisify(execFile);
-
-/** etcdutl replaces etcdctl here from 3.5 on; since 3.6 etcdctl no longer restores. */
-const tools = ['etcdutl', 'etcdctl'];
-
-/** @param flags more of them for the tool. @throws WizardError engine-missing, files-refused, member-failed (with what the tool said), cancelled */
-async function restoreWithEtcd(
-  plan: Plan,
-  { dir, file, signal }: RestoreOptions,
-  flags: readonly string[],
-): Promise<string> {
-  const tool = await findTool();
-  const targets = plan.members.map((member) => ({
-    member,
-    data: join(dir, restoredData(plan.cluster.run, member.name)),
-  }));
-  for (const { data } of targets) await checkFree(data);
-  const made: { readonly beside: string; readonly data: string }[] = [];
-  try {
-    for (const { member, data } of targets) {
-      // The whole data folder may have been moved away.
-      await makeFolder(dirname(data));
-      const beside = await mkdtemp(join(dirname(data), `.${basename(data)}.restoring-`));
-      made.push({ beside, data });
-      const args = ['snapshot', 'restore', file, ...identityFlags(plan, member, dir), ...flags];
-      await restoreOne(tool, [...args, '--data-dir', join(beside, 'data')], signal);
-    }
-    await moveAll(made);
-    return tool;
-  } finally {
-    for (const { beside } of made) await rm(beside, { recursive: true, force: true });
-  }
-}
-
-/** Moves all folders or none: after a failure, those that were moved go back. */
-async function moveAll(made: readonly { readonly beside: string; readonly data: string }[]): Promise<void> {
-  const done: (typeof made)[number][] = [];
-  try {
-    for (const each of made) {
-      await rename(join(each.beside, 'data'), each.data);
-      done.push(each);
-    }
-  } catch (error) {
-    for (const { beside, data } of done) await rename(data, join(beside, 'data'));
-    throw error;
-  }
-}
-
-function identityFlags(plan: Plan, member: Member, dir: string): readonly string[] {
-  const settings = memberSettings(plan, member, dir);
-  return [
-    ...['--name', member.name],
-    ...['--initial-cluster', settings.ETCD_INITIAL_CLUSTER ?? ''],
-    ...['--initial-cluster-token', settings.ETCD_INITIAL_CLUSTER_TOKEN ?? ''],
-    ...['--initial-advertise-peer-urls', settings.ETCD_INITIAL_ADVERTISE_PEER_URLS ?? ''],
-  ];
-}
-
-async function restoreOne(tool: string, args: readonly string[], signal: AbortSignal): Promise<void> {
-  const environment = Object.entries(process.env).filter(([name]) => !/^ETCD/.test(name));
-  try {
-    await run(tool, args, { signal, env: { ...Object.fromEntries(environment), ETCDCTL_API: '3' } });
-  } catch (cause) {
-    if (signal.aborted) throw new WizardError('cancelled', 'cancelled; nothing was restored', { cause });
-    const said = String((cause as { stderr?: unknown }).stderr ?? '').trim();
-    const words = said.split('\n').at(-1) || (cause instanceof Error ? cause.message : String(cause));
-    throw new WizardError('member-failed', `${tool} failed: ${words}`, { tool, cause });
-  }
-}
-
-async function findTool(): Promise<string> {
-  for (const tool of tools) {
-    const file = await findInPath(tool);
-    if (file !== undefined) return file;
-  }
-  const hint = 'install one (Debian: apt install etcd-client), or set engine: included in the plan';
-  throw new WizardError('engine-missing', 'the plan says engine: etcd, and neither etcdutl nor etcdctl is in PATH', {
-    hint,
-  });
-}
-
-async function checkFree(folder: string): Promise<void> {
-  const found = await readdir(folder).catch(() => []);
-  if (found.length === 0) return;
-  const hint = `stop the member and move its data away: mv ${shellArgument(folder)} ${shellArgument(`${folder}.old`)}`;
-  throw new WizardError('files-refused', `${folder} is not empty, and is not overwritten`, { folder, hint });
 }

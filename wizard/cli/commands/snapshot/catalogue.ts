@@ -32,9 +32,13 @@ export const snapshotCommands: Catalogue = {
     arguments: { '<file>': 'the snapshot' },
     options: {
       '--skip-hash-check': 'accept a db file copied from a data folder, which has no checksum',
-      '--bump-revision <n>': 'raise the revision by n, so that no revision is used twice',
+      '--bump-revision <n>':
+        'raise the revision by n, so that no revision is used twice; by default 1000000000 for Kubernetes data',
       '--mark-compacted': 'compact up to the raised revision, so that clients restart their watches',
-      '--data-dir <dir>': 'for a member without a plan on this machine: its data folder',
+      '--keep-revision': 'do not raise the revision, even for Kubernetes data',
+      '--data-dir <dir>': 'restore a single member, into this data folder',
+      '--engine <engine>':
+        "with --data-dir: included or etcd; by default the plan's engine, and included without a plan",
       '--wal-dir <dir>': 'with --data-dir: folder for the write-ahead log',
       '--name <name>': 'with --data-dir: name of the member',
       '--initial-cluster <members>': 'with --data-dir: NAME=URL,… of all members',
@@ -45,7 +49,7 @@ export const snapshotCommands: Catalogue = {
     examples: {
       'quorate snapshot restore demo.db': "fills data/NAME of the plan's members; then quorate up",
       'quorate snapshot restore etcd.db --bump-revision 1000000000 --mark-compacted':
-        'for Kubernetes, whose caches may have seen later revisions',
+        'for clients whose caches may have seen later revisions',
       'quorate snapshot restore demo.db --data-dir /var/lib/quorate --name m1 --initial-cluster m1=https://a:2380,m2=https://b:2380 --initial-advertise-peer-urls https://a:2380':
         'on the host of a member; use the same file on each host',
     },

@@ -1,34 +1,42 @@
 import { resolve } from 'node:path';
 import { idText } from '#cluster';
-import { type Restored, type RestoreOrder, readMemberDataConfig, restoreSnapshot } from '#cluster/snapshots';
+import { type Restored, readMemberDataConfig } from '#cluster/snapshots';
 import { isDeployed } from '../../../deploy/deployed.js';
 import { type ExitCode, exitCodes } from '../../../errors.js';
-import { restorePlan } from '../../../run/restore.js';
+import type { Engine } from '../../../plan/plan.js';
+import { engines } from '../../../plan/values.js';
+import { type RestoreLayout, type RestoreResult, restoreMember, restorePlan } from '../../../run/restore.js';
 import { counted } from '../../../shown.js';
 import { usage } from '../../../usage.js';
 import type { Terminal } from '../../terminal.js';
 import type { Context, Given } from '../command.js';
-import { readPlan } from '../plan-file.js';
-
-type Wanted = Pick<RestoreOrder, 'file' | 'skipHashCheck' | 'bump'>;
+import { findPlan, readPlan } from '../plan-file.js';
 
 /** `quorate snapshot restore` */
 export async function snapshotRestore(context: Context, given: Given): Promise<ExitCode> {
   const { terminal, dir, flag, signal } = context;
-  const wanted = {
-    ...{ file: resolve(String(given.file)), skipHashCheck: given.skipHashCheck === true },
+  const options = {
+    file: resolve(String(given.file)),
+    skipHashCheck: given.skipHashCheck === true,
     bump: bumpOf(given),
+    signal,
+    progress: (done: number, whole: number): void =>
+      terminal.progress(`restoring: ${Math.floor((100 * done) / Math.max(1, whole))} %`),
   };
-  const progress = (done: number, whole: number): void =>
-    terminal.progress(`restoring: ${Math.floor((100 * done) / Math.max(1, whole))} %`);
   if (typeof given.dataDir === 'string') {
-    const order = memberOrder(given, wanted);
-    sayRestored(terminal, given, order.targets, await restoreSnapshot(order, { signal, progress }));
+    const layout = memberLayout(given);
+    const engine = engineOf(given) ?? (await findPlan(context))?.cluster.engine ?? 'included';
+    sayRestored(terminal, given, await restoreMember(engine, layout, options));
+    terminal.say(formatNotes[engine]);
+    terminal.say(
+      'users and roles are those of the snapshot; once the cluster runs, quorate bootstrap applies the plan',
+    );
     return exitCodes.done;
   }
   const plan = await readPlan(context);
-  const { targets, restored } = await restorePlan(plan, { ...wanted, dir, flag, signal, progress });
-  sayRestored(terminal, given, targets, restored);
+  if ((engineOf(given) ?? plan.cluster.engine) !== plan.cluster.engine)
+    throw usage(`the plan says engine: ${plan.cluster.engine}`, 'omit --engine, or change the engine in the plan');
+  sayRestored(terminal, given, await restorePlan(plan, { ...options, dir, flag }));
   const agreed = given.yes === true ? ['--yes'] : [];
   if ((agreed.length > 0 || terminal.interactive) && (await isDeployed(plan, dir)))
     return context.run(['deploy', '--restore', ...agreed]);
@@ -36,26 +44,44 @@ export async function snapshotRestore(context: Context, given: Given): Promise<E
   return exitCodes.done;
 }
 
-/** @param restored what the snapshot has, or the tool of etcd that restored it */
-function sayRestored(
-  terminal: Terminal,
-  { json }: Given,
-  order: RestoreOrder['targets'],
-  restored: Restored | string,
-): void {
-  const targets = order.map(({ name, dataDir }) => ({ name, dataDir }));
+const formatNotes: Readonly<Record<Engine, string>> = {
+  included: 'this data is for the included store (quorate serve); etcd cannot read it, and needs --engine etcd',
+  etcd: 'this data is for etcd; the included store (quorate serve) cannot read it, and needs --engine included',
+};
+
+function engineOf({ engine }: Given): Engine | undefined {
+  const known = engines.find((each) => each === engine);
+  if (engine === undefined || known !== undefined) return known;
+  throw usage(`--engine ${String(engine)}: unknown engine`, `use ${engines.join(' or ')}`);
+}
+
+function sayRestored(terminal: Terminal, { json }: Given, result: RestoreResult): void {
+  const { engine, restored, revision, bump } = result;
+  const targets = result.targets.map(({ name, dataDir }) => ({ name, dataDir }));
+  const common = { engine, revision, bumpedBy: bump, restored: targets };
   if (json !== true) for (const { name, dataDir } of targets) terminal.result(`${name}  ${dataDir}`);
   if (typeof restored === 'string') {
-    if (json === true) terminal.json({ tool: restored, restored: targets });
+    if (json === true) terminal.json({ tool: restored, ...common });
     terminal.say(`restored by ${restored}`);
-    return;
+  } else {
+    const { clusterId, members, ...state } = restored;
+    const ids = { clusterId: idText(clusterId), members: members.map(({ id, name }) => ({ id: idText(id), name })) };
+    if (json === true) terminal.json({ ...common, ...state, ...ids });
+    terminal.say(summary(restored));
+    if (!restored.authEnabled)
+      terminal.warn('auth is disabled in this snapshot; once the cluster runs, quorate bootstrap enables it');
   }
-  const { clusterId, members, ...state } = restored;
-  const ids = { clusterId: idText(clusterId), members: members.map(({ id, name }) => ({ id: idText(id), name })) };
-  if (json === true) terminal.json({ ...state, ...ids, restored: targets });
-  terminal.say(summary(restored));
-  if (!restored.authEnabled)
-    terminal.warn('auth is disabled in this snapshot; once the cluster runs, quorate bootstrap enables it');
+  sayRevision(terminal, result);
+}
+
+function sayRevision(terminal: Terminal, { revision, bump, isKubernetes }: RestoreResult): void {
+  const reason = isKubernetes ? 'the snapshot contains Kubernetes objects: ' : '';
+  if (bump > 0)
+    terminal.say(
+      `${reason}raised the revision to ${revision} and marked it compacted, so that clients reload their caches`,
+    );
+  else if (isKubernetes)
+    terminal.warn(`${reason}restart every API server, controller and kubelet, or they use stale caches`);
 }
 
 const summary = ({ revision, changes, leases, users, roles, authEnabled }: Restored): string =>
@@ -74,14 +100,13 @@ const memberFlags = {
 } as const;
 
 /** Restores a single member. Its flags are parsed and checked as by `serve`. */
-function memberOrder(given: Given, wanted: Wanted): RestoreOrder {
+function memberLayout(given: Given): RestoreLayout {
   const flags = Object.entries(memberFlags).flatMap(([option, flag]) => {
     const value = given[option];
     return typeof value === 'string' ? [`--${flag}=${value}`] : [];
   });
   const { name: own, walDir, ...config } = readMemberDataConfig(flags);
   return {
-    ...wanted,
     token: config.initialClusterToken,
     members: config.initialCluster.map(({ name, urls }) => ({ name, peerUrls: urls.map(({ text }) => text) })),
     targets: [
@@ -90,9 +115,11 @@ function memberOrder(given: Given, wanted: Wanted): RestoreOrder {
   };
 }
 
-/** Reads the two options, which only make sense together. They are named as in etcdutl. */
-function bumpOf({ bumpRevision, markCompacted }: Given): number {
-  if (bumpRevision === undefined && markCompacted !== true) return 0;
+/** Undefined leaves the choice to the snapshot's contents. The first two options are named as in etcdutl. */
+function bumpOf({ bumpRevision, markCompacted, keepRevision }: Given): number | undefined {
+  if (bumpRevision === undefined && markCompacted !== true) return keepRevision === true ? 0 : undefined;
+  if (keepRevision === true)
+    throw usage('--keep-revision excludes --bump-revision and --mark-compacted', 'omit one or the other');
   if (bumpRevision === undefined || markCompacted !== true)
     throw usage(
       '--bump-revision and --mark-compacted need each other',

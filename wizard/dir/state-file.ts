@@ -1,0 +1,20 @@
+import type * as z from 'zod';
+import { privateMode, readTextIfPresent, replaceFile } from '#pki';
+import { WizardError } from '../errors.js';
+import { parseJson } from '../input.js';
+
+/** @returns undefined if there is no file. @throws WizardError `files-refused`, with `remedy` as its hint, if it is damaged */
+export async function readStateFile<Value>(
+  path: string,
+  shape: z.ZodType<Value>,
+  remedy: string,
+): Promise<Value | undefined> {
+  const text = await readTextIfPresent(path);
+  if (text === undefined) return undefined;
+  const value = parseJson(shape, text);
+  if (value === undefined) throw new WizardError('files-refused', `${path} is damaged`, { path, hint: remedy });
+  return value;
+}
+
+export const writeStateFile = (path: string, value: unknown): Promise<void> =>
+  replaceFile(path, `${JSON.stringify(value, undefined, 2)}\n`, privateMode);
