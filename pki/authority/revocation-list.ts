@@ -11,6 +11,8 @@ export interface RenewListOptions {
   readonly now: Date;
   /** The validity of this list and later ones. By default as before; initially until the CA expires. */
   readonly days?: number | undefined;
+  /** The list gets a higher number than this one, such as that of another CA's list. */
+  readonly after?: number | undefined;
 }
 
 /**
@@ -20,9 +22,9 @@ export interface RenewListOptions {
  * @returns the number of certificates in the list
  * @throws PkiError for file errors
  */
-export async function renewRevocationList({ authority, folder, now, days }: RenewListOptions): Promise<number> {
+export async function renewRevocationList({ authority, folder, now, days, after }: RenewListOptions): Promise<number> {
   const { ledger, certificate } = authority;
-  const next = await ledger.beginList({ now, days, authorityEnds: certificate.notAfter });
+  const next = await ledger.beginList({ now, days, after, authorityEnds: certificate.notAfter });
   const { pem, der } = await authority.signRevocationList(next);
   await replaceFile(join(folder, authorityFiles.crlDer), der, publicMode);
   await replaceFile(join(folder, authorityFiles.crlPem), pem, publicMode);

@@ -175,6 +175,23 @@ export class Ledger {
     return this.#tables.revoked.get(serial) as RevocationEntry | undefined;
   }
 
+  /** All revocations by serial, including those copied from other CAs. */
+  revocations(): ReadonlyMap<string, RevocationEntry> {
+    return new Map(this.#tables.revoked.getRange().map(({ key, value }) => [String(key), value as RevocationEntry]));
+  }
+
+  /** Copies revocations of another ledger, with their times and reasons. Existing revocations are not changed. */
+  async adoptRevocations(revocations: ReadonlyMap<string, RevocationEntry>): Promise<void> {
+    const missing = [...revocations].filter(([serial]) => this.revocationOf(serial) === undefined);
+    if (missing.length === 0) return;
+    await this.#write(
+      () => {
+        for (const [serial, revocation] of missing) revokeAll(this.#tables, [serial], revocation);
+      },
+      pagesEach + Math.ceil(missing.length / 8),
+    );
+  }
+
   /** Returns the state of the latest revocation list, and whether a new one is needed. */
   listState(): ListState {
     return listStateOf(this.#tables);

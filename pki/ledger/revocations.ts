@@ -68,17 +68,20 @@ export interface ListOptions {
   readonly now: Date;
   /** Also applies to later lists. When absent, the last value is used. */
   readonly days?: number | undefined;
+  /** The list gets a higher number than this one, such as that of another CA's list. */
+  readonly after?: number | undefined;
   /** A list is never valid for longer. */
   readonly authorityEnds: Date;
 }
 
 /** Starts a new list with the next number. A list that is never finished leaves a gap, which is allowed. */
-export function beginList(tables: LedgerTables, { now, days: wanted, authorityEnds }: ListOptions): NextList {
+export function beginList(tables: LedgerTables, options: ListOptions): NextList {
+  const { now, days: wanted, after = 0, authorityEnds } = options;
   const last = listStateOf(tables);
   const days = wanted ?? last.days;
   const ends = days === undefined ? authorityEnds.getTime() : now.getTime() + days * dayMs;
   const updates = { thisUpdate: now, nextUpdate: new Date(Math.min(ends, authorityEnds.getTime())) };
-  const number = last.number + 1;
+  const number = Math.max(last.number, after) + 1;
   putListState(tables, {
     number,
     thisUpdate: now.toISOString(),

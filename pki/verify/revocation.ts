@@ -7,7 +7,7 @@ import { type Certificate, openCertificate, signedBy } from '../x509/certificate
 import { DerError, readValue } from '../x509/der.js';
 import { extension } from '../x509/extensions.js';
 import { type RevocationListFields, readRevocationListFields } from '../x509/fields.js';
-import { derOf } from '../x509/pem.js';
+import { blocksOf, derOf } from '../x509/pem.js';
 import { signatureHolds } from '../x509/signature-algorithms.js';
 import { errorFinding, type Finding } from './finding.js';
 
@@ -25,14 +25,31 @@ export interface ReadList {
   readonly revoked: ReadonlyMap<string, string>;
 }
 
-/** Reads a revocation list in PEM or DER. @throws PkiError `list-unreadable`, or a file error */
-export async function readRevocationList(path: string): Promise<RevocationListFields> {
+/**
+ * Reads a revocation list in PEM or DER. Of a PEM file with the lists of several CAs, returns the first list with the
+ * entries of all.
+ * @throws PkiError `list-unreadable`, or a file error
+ */
+export const readRevocationList = async (path: string): Promise<RevocationListFields> => merged(await readLists(path));
+
+type Lists = readonly [RevocationListFields, ...RevocationListFields[]];
+
+function merged([first, ...more]: Lists): RevocationListFields {
+  if (more.length === 0) return first;
+  const entries = [first, ...more].flatMap(({ revoked = [] }) => revoked);
+  return { ...first, revoked: [...new Map(entries.map((entry) => [entry.serial, entry])).values()] };
+}
+
+async function readLists(path: string): Promise<Lists> {
   const bytes = await readBytes(path, listSizeMax);
   const code = 'list-unreadable';
   if (bytes.length > listSizeMax) throw new PkiError(code, `${path} has more than ${listSizeMax} bytes`, { path });
-  const der = derOf(bytes, { code, what: 'revocation list', labels: ['X509 CRL', 'CRL'], where: path });
+  const wanted = { code, what: 'revocation list', labels: ['X509 CRL', 'CRL'], where: path } as const;
+  const blocks = blocksOf(bytes, wanted);
+  const onlyLists = blocks.every(({ label }) => wanted.labels.some((each) => each === label));
+  const [first = derOf(bytes, wanted), ...more] = onlyLists ? blocks.map(({ der }) => der) : [];
   try {
-    return readRevocationListFields(der);
+    return [readRevocationListFields(first), ...more.map((der) => readRevocationListFields(der))];
   } catch (cause) {
     if (!(cause instanceof DerError)) throw cause;
     throw new PkiError(code, `${path} is not a revocation list: ${cause.message}`, { path, cause });
@@ -46,17 +63,18 @@ export async function inspectList(
   now: Date,
 ): Promise<{ readonly findings: Finding[]; readonly list?: ReadList }> {
   const renew = 'create a new one: quorate cert crl --renew';
-  let fields: RevocationListFields;
+  let lists: Lists;
   try {
-    fields = await readRevocationList(path);
+    lists = await readLists(path);
   } catch (error) {
     if (!(error instanceof PkiError)) throw error;
     return { findings: [errorFinding(path, 'list-unreadable', error.message, renew)] };
   }
-  if (!trusted.some((each) => hasSigned(each, fields))) {
+  if (!lists.every((list) => trusted.some((each) => hasSigned(each, list)))) {
     const names = trusted.map(({ commonName }) => commonName).join(', ');
     return { findings: [errorFinding(path, 'list-forged', `not signed by ${names}`, renew)] };
   }
+  const fields = merged(lists);
   const due = fields.nextUpdate?.date;
   const overdue = due !== undefined && now >= due;
   return {
