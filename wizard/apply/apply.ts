@@ -7,6 +7,7 @@ import { readReference } from '../artifacts/reference.js';
 import { RunContext, type RunOptions } from '../artifacts/run-context.js';
 import { surplusOf } from '../artifacts/surplus.js';
 import { mapAtOnce } from '../at-once.js';
+import { exposureWarning, protectFromGit } from '../dir/gitignore.js';
 import { kitsFolder } from '../dir/layout.js';
 import { takeLock } from '../dir/lock.js';
 import { settleExchange } from '../dir/rotation-stage.js';
@@ -125,6 +126,10 @@ async function work(options: ApplyOptions, interruptedPid: number | undefined): 
   };
   try {
     await prepare(run, steps);
+    await protectFromGit(dir, plan);
+    const createsKeys = steps.some(({ action, artifact }) => action === 'create' && artifact.kind === 'key-pair');
+    const warning = createsKeys ? await exposureWarning(dir, plan) : undefined;
+    if (warning !== undefined) say(warning);
     for (const phase of Object.values(phases)) {
       const ofPhase = steps.filter(({ artifact }) => handlerOf(artifact).phase === phase);
       await mapAtOnce(ofPhase, async (step) => (signal.aborted ? undefined : take(step)), atOnceMax);

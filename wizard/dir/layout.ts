@@ -9,6 +9,8 @@ export const pkiFolder = 'pki';
 /** Exist only while the CA is replaced. Which of them exists tells the stage: wizard/dir/rotation-stage.ts. */
 export const nextPkiFolder = 'pki-next';
 export const oldPkiFolder = 'pki-old';
+/** The new CA of a rotation that was restarted with `--new-keys`. It is dropped together with the old one. */
+export const interimPkiFolder = 'pki-interim';
 export const droppedPkiFolder = 'pki-dropped';
 /** Where a CA is moved once it is no longer trusted. */
 export const retiredFolder = (serial: string): string => join('retired', `pki-${serial.slice(0, 16)}`);
@@ -16,6 +18,9 @@ export const retiredFolder = (serial: string): string => join('retired', `pki-${
 /** Where a file or folder is moved that the plan no longer needs. */
 export const retired = (path: string, now: Date): string =>
   join('retired', `${path}-${now.toISOString().replace(/[-:]|\.\d+/g, '')}`);
+
+/** The files for the hosts of a Kubernetes control plane. */
+export const kubeadmFolder = 'kubeadm';
 
 export const runFolder = 'run';
 export const dataFolder = 'data';

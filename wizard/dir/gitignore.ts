@@ -1,0 +1,88 @@
+import { execFile } from 'node:child_process';
+import { isAbsolute, join, relative, resolve } from 'node:path';
+import { promisify } from 'node:util';
+import { isTaken, listFolder, PkiError, publicMode, writeNew } from '#pki';
+import type { Plan } from '../plan/plan.js';
+import * as layout from './layout.js';
+
+// Keeps the keys of DIR out of git.
+
+const fileName = '.gitignore';
+
+/** What quorate creates at the top of DIR, besides the plan. */
+const ownFolders: readonly string[] = [
+  layout.pkiFolder,
+  layout.nextPkiFolder,
+  layout.oldPkiFolder,
+  layout.interimPkiFolder,
+  layout.droppedPkiFolder,
+  layout.membersFolder,
+  layout.kitsFolder,
+  layout.kubeadmFolder,
+  layout.portalFolder(),
+  layout.runFolder,
+  layout.dataFolder,
+  layout.restoredFolder,
+  'portal-state',
+  'issued',
+  'retired',
+  'backups',
+];
+
+const isTemporary = (name: string): boolean => /^\..+\.tmp$/.test(name);
+
+const onlyThePlan = `# Created by quorate. Only the plan belongs in git: the rest of this folder contains keys, passwords and data.
+/*
+!/${fileName}
+!/${layout.planFile}
+`;
+
+/** The paths in DIR with secrets or data, including those that the plan names. */
+function secretPaths(dir: string, plan: Plan | undefined): readonly string[] {
+  const named = [plan?.upkeep?.backups?.folder, plan?.portal?.key, plan?.portal?.signIn?.secretFile];
+  const inside = named
+    .flatMap((path) => (path === undefined ? [] : [relative(dir, resolve(dir, path))]))
+    .filter((path) => path !== '' && path.split('/')[0] !== '..' && !isAbsolute(path));
+  return [...new Set([...ownFolders, ...inside])];
+}
+
+/** gitignore(5) treats these characters, and trailing spaces, specially. */
+const patternOf = (path: string): string => `/${path.replace(/[\\*?[ ]/g, '\\$&')}`;
+
+function onlyOwnFiles(dir: string, plan: Plan | undefined): string {
+  const comment = '# Created by quorate. These paths contain keys, passwords and data, which do not belong in git.';
+  return [comment, ...secretPaths(dir, plan).map(patternOf), '/.*.tmp', ''].join('\n');
+}
+
+/**
+ * Creates DIR/.gitignore, unless it exists. It admits only the plan. If DIR is the root of a repository or contains other files, it
+ * lists quorate's paths instead, so that the user's files stay visible to git.
+ * @throws PkiError for file system errors
+ */
+export async function protectFromGit(dir: string, plan?: Plan): Promise<void> {
+  const path = join(dir, fileName);
+  if (await isTaken(path)) return;
+  const own = new Set([layout.planFile, ...secretPaths(dir, plan)]);
+  const isShared = (await listFolder(dir)).some((name) => !own.has(name) && !isTemporary(name));
+  await writeNew(path, isShared ? onlyOwnFiles(dir, plan) : onlyThePlan, publicMode).catch((error: unknown) => {
+    if (!(error instanceof PkiError) || error.code !== 'file-exists') throw error;
+  });
+}
+
+const gitTimeoutMs = 5_000;
+
+/** Whether git would add this file. False outside a repository, and without git. */
+const isVisibleToGit = (dir: string, path: string): Promise<boolean> =>
+  promisify(execFile)('git', ['check-ignore', '--quiet', '--no-index', path], { cwd: dir, timeout: gitTimeoutMs }).then(
+    () => false,
+    ({ code }: { readonly code?: unknown }) => code === 1,
+  );
+
+/** A warning if the user's own .gitignore, which is never changed, does not cover the keys. */
+export async function exposureWarning(dir: string, plan: Plan): Promise<string | undefined> {
+  const samples = [join(layout.pkiFolder, 'ca.key'), layout.kitFiles('root').key, join(layout.runFolder, 'apply.lock')];
+  const visible = await Promise.all(samples.map((path) => isVisibleToGit(dir, path)));
+  if (!visible.includes(true)) return undefined;
+  const patterns = secretPaths(dir, plan).map(patternOf).join(' ');
+  return `warning: git does not ignore the keys in ${dir}; add these patterns to ${join(dir, fileName)}, one per line: ${patterns}`;
+}
