@@ -17,8 +17,10 @@ export const phases = {
   passwords: 2,
   certificates: 3,
   files: 4,
+  // After the CA certificates, so that a member does not lose the list of a CA that it still trusts.
+  revocations: 5,
   // Last, so that an interrupted run leaves the files of the earlier plan in place.
-  surplus: 5,
+  surplus: 6,
 } as const;
 
 /** What apply does to an artifact. */

@@ -171,12 +171,13 @@ function accessFiles(plan: Plan, member: Member): Artifact[] {
 /** @param dir absolute */
 export function memberArtifacts(plan: Plan, member: Member, dir: string): Artifact[] {
   const files = runFiles(plan, member, dir);
-  const local = plan.cluster.run === 'local';
+  const { engine, run } = plan.cluster;
+  const local = run === 'local';
   return [
     ...folders(plan, member, files),
     ...(local ? [{ kind: 'folder', path: memberData(member.name), mode: privateFolder } as const] : []),
-    { kind: 'trust', path: join(memberFolder(member.name), memberFiles.ca) },
-    { kind: 'crl', path: memberRevocations(plan.cluster.run, member.name) },
+    { kind: 'trust', path: join(memberFolder(member.name), memberFiles.ca), withListSigners: engine === 'included' },
+    { kind: 'crl', path: memberRevocations(run, member.name), engine },
     keyPair(plan, member, 'server'),
     keyPair(plan, member, 'peer'),
     ...accessFiles(plan, member),

@@ -1,34 +1,53 @@
 import { hash } from 'node:crypto';
 import { join } from 'node:path';
-import { type AuthorityState, authorityState, modeOf, readBytes, readRevocationList } from '#pki';
-import { pkiFolder, revocationListSizeMax } from '../dir/layout.js';
-import { revocationsOf, trustOf } from '../dir/rotation-stage.js';
+import { type AuthorityState, authorityState, modeOf, PkiError, readBytes, readRevocationList } from '#pki';
+import { pkiFolder, revocationFile, revocationListSizeMax } from '../dir/layout.js';
+import { outgoingFoldersOf, replacesKeys, serverAuthorityOf, trustOf } from '../dir/rotation-stage.js';
+import type { Engine } from '../plan/plan.js';
+import { listSignersOf, readMemberCrl } from './member-trust.js';
 
 /** What artifacts are compared with, beside the plan. */
 export interface Reference {
   readonly now: Date;
   readonly authority: AuthorityState;
+  /** The CA that signs the certificates of members. It differs from `authority` only during a rotation. */
+  readonly serverAuthority: AuthorityState;
+  /** Whether a rotation with `--new-keys` is under way. */
+  readonly replacesKeys: boolean;
   /** The trusted root certificates in PEM; undefined without a complete CA. */
   readonly trust: string | undefined;
-  /** SHA-256 of the revocation list; undefined if there is none. */
-  readonly crl: string | undefined;
-  /** Serial numbers on the revocation list. */
+  /** What members of the included store trust in addition, in PEM. */
+  readonly listSigners: string;
+  /** SHA-256 of the members' revocation file; undefined if there is no list. */
+  readonly crl: Readonly<Record<Engine, string | undefined>>;
+  /** Serial numbers on the revocation lists. */
   readonly revokedSerials: ReadonlySet<string>;
 }
 
 /** Reads the CA of DIR. @throws PkiError for file system errors */
 export async function readReference(dir: string, now: Date): Promise<Reference> {
   const authority = await authorityState(join(dir, pkiFolder));
-  const list = await revocationsOf(dir);
-  const crl = await digestIfPresent(list);
+  const isWhole = authority.state === 'whole';
+  const servers = await serverAuthorityOf(dir);
+  const folders = [pkiFolder, ...(await outgoingFoldersOf(dir))];
+  const serials = await Promise.all(folders.map((folder) => serialsOn(join(dir, folder, revocationFile))));
   return {
     now,
     authority,
-    trust: authority.state === 'whole' ? await trustOf(dir) : undefined,
-    crl,
-    revokedSerials: crl === undefined ? new Set() : await serialsOn(list),
+    serverAuthority: servers === pkiFolder ? authority : await authorityState(join(dir, servers)),
+    replacesKeys: await replacesKeys(dir),
+    trust: isWhole ? await trustOf(dir) : undefined,
+    listSigners: isWhole ? await listSignersOf(dir) : '',
+    crl: { etcd: await crlDigest(dir, 'etcd'), included: await crlDigest(dir, 'included') },
+    revokedSerials: new Set(serials.flatMap((each) => [...each])),
   };
 }
+
+const crlDigest = (dir: string, engine: Engine): Promise<string | undefined> =>
+  readMemberCrl(dir, engine).then(digestOf, (error: unknown) => {
+    if (error instanceof PkiError && error.code === 'file-missing') return undefined;
+    throw error;
+  });
 
 /** Revocation lists are compared by their SHA-256, because they may be too large to keep. */
 export const digestOf = (content: Buffer): string => hash('sha256', content);

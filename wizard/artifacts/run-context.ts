@@ -1,6 +1,7 @@
 import type { Authority } from '#pki';
 import { noPassphrases, openAuthorityOf, type PassphraseSource } from '../dir/authority.js';
-import { trustOf } from '../dir/rotation-stage.js';
+import { pkiFolder } from '../dir/layout.js';
+import { serverAuthorityOf, trustOf } from '../dir/rotation-stage.js';
 
 export interface RunOptions {
   /** Absolute. */
@@ -21,6 +22,7 @@ export class RunContext {
   /** By user. Each password is hashed once: hashing is slow, and all members should get the same file. */
   readonly hashes = new Map<string, Promise<string>>();
   #authority: Promise<Authority> | undefined;
+  #outgoing: Promise<Authority> | undefined;
   #trust: Promise<string> | undefined;
 
   constructor({ dir, now, passwords = new Map(), passphrases = noPassphrases }: RunOptions) {
@@ -36,6 +38,14 @@ export class RunContext {
     return this.#authority;
   }
 
+  /** The CA that signs the certificates of members. It differs from `authority` only during a rotation. */
+  async serverAuthority(): Promise<Authority> {
+    const folder = await serverAuthorityOf(this.dir);
+    if (folder === pkiFolder) return this.authority();
+    this.#outgoing ??= openAuthorityOf(this, folder);
+    return this.#outgoing;
+  }
+
   /** The trusted root certificates in PEM. Only asked for once the CA exists. */
   trust(): Promise<string> {
     this.#trust ??= trustOf(this.dir);
@@ -44,6 +54,6 @@ export class RunContext {
 
   async close(): Promise<void> {
     // If the CA could not be opened, the step that needed it has reported that.
-    await (await this.#authority?.catch(() => undefined))?.close();
+    for (const opened of [this.#authority, this.#outgoing]) await (await opened?.catch(() => undefined))?.close();
   }
 }

@@ -1,10 +1,20 @@
 // Changes to the CA of DIR that apply does not make. Replacing it is in rotation/.
 
 import { join } from 'node:path';
-import { authorityState, changePassphrase, importAuthority, installAuthority, requestAuthority } from '#pki';
+import {
+  authorityState,
+  changePassphrase,
+  importAuthority,
+  installAuthority,
+  openAuthority,
+  PkiError,
+  requestAuthority,
+} from '#pki';
 import { authorityOf } from '../artifacts/desired.js';
+import { protectFromGit } from '../dir/gitignore.js';
 import { pkiFolder } from '../dir/layout.js';
 import { aloneIn } from '../dir/lock.js';
+import { authorityFoldersOf } from '../dir/rotation-stage.js';
 import type { Plan } from '../plan/plan.js';
 import type { Session } from '../session.js';
 
@@ -12,7 +22,10 @@ type CaSession = Pick<Session, 'dir' | 'signal' | 'now' | 'passphrases'>;
 type ForeignCa = Omit<Parameters<typeof importAuthority>[0], 'folder' | 'now'>;
 
 const changeCa = <Result>({ dir, signal }: CaSession, change: (folder: string) => Promise<Result>): Promise<Result> =>
-  aloneIn(dir, { signal }, () => change(join(dir, pkiFolder)));
+  aloneIn(dir, { signal }, async () => {
+    await protectFromGit(dir);
+    return change(join(dir, pkiFolder));
+  });
 
 /** Imports a CA that was created elsewhere. @returns notes about its limits */
 export const importCa = (session: CaSession, ca: ForeignCa): Promise<readonly string[]> =>
@@ -36,6 +49,26 @@ export const installCa = (session: CaSession, certificates: ForeignCa['certifica
     ),
   );
 
-/** @param next undefined stores the key unencrypted */
+/**
+ * Changes the passphrase of every CA key in use: during a rotation, commands open all of them with one passphrase.
+ * @param next undefined stores the keys unencrypted
+ */
 export const changeCaPassphrase = (session: CaSession, next: string | undefined): Promise<void> =>
-  changeCa(session, (folder) => session.passphrases.open((current) => changePassphrase({ folder, current, next })));
+  changeCa(session, async (folder) => {
+    const [, ...others] = await authorityFoldersOf(session.dir);
+    await session.passphrases.open(async (current) => {
+      await (await openAuthority(folder, current)).close();
+      // The signing CA last: after an interruption the same command, with the same passphrases, continues.
+      for (const other of others) await changeOther(join(session.dir, other), current, next);
+      await changePassphrase({ folder, current, next });
+    });
+  });
+
+async function changeOther(folder: string, current: string | undefined, next: string | undefined): Promise<void> {
+  const found = await authorityState(folder);
+  if (found.state === 'whole' && found.keyUri !== undefined) return;
+  await changePassphrase({ folder, current, next }).catch((error: unknown) => {
+    if (!(error instanceof PkiError) || !error.code.startsWith('passphrase-')) throw error;
+    return changePassphrase({ folder, current: next, next });
+  });
+}

@@ -1,22 +1,35 @@
-import { type Ledger, type LedgerEntry, parseSerial, stateOf } from '#pki';
+import { type Ledger, type LedgerEntry, type LedgerQuery, parseSerial, stateOf } from '#pki';
 import { WizardError } from '../errors.js';
+
+/** The matching entries of one ledger after the other. Certificates of the portal may be in several, and are returned once. */
+export function* selectIn(ledgers: readonly Ledger[], query: LedgerQuery): Generator<LedgerEntry> {
+  for (const [position, ledger] of ledgers.entries()) {
+    const earlier = ledgers.slice(0, position);
+    for (const entry of ledger.select(query))
+      if (earlier.every((other) => other.find(entry.serial) === undefined)) yield entry;
+  }
+}
+
+/** The certificate with this serial number in PEM, if a ledger has a copy. */
+export const certificateIn = (ledgers: readonly Ledger[], serial: string): string | undefined =>
+  ledgers.map((ledger) => ledger.certificateOf(serial)).find(Boolean);
 
 /**
  * Finds the certificate with a serial number, in any notation, or else all valid certificates with a name, or else its latest one.
  * @throws WizardError `no-such-certificate`
  */
-export function findEntries(ledger: Ledger, wanted: string, now: Date): readonly LedgerEntry[] {
+export function findEntries(ledgers: readonly Ledger[], wanted: string, now: Date): readonly LedgerEntry[] {
   const serial = parseSerial(wanted);
-  const exact = serial === undefined ? undefined : ledger.find(serial);
+  const exact = serial === undefined ? undefined : ledgers.map((ledger) => ledger.find(serial)).find(Boolean);
   if (exact !== undefined) return [exact];
-  const named = [...ledger.select({ now, subject: wanted, order: 'issue', reverse: true })];
+  const named = [...selectIn(ledgers, { now, subject: wanted, order: 'issue', reverse: true })];
   const valid = named.filter((entry) => stateOf(entry, now) === 'issued');
   if (named.length > 0) return valid.length > 0 ? valid : named.slice(0, 1);
-  throw noSuchCertificate(ledger, wanted, serial);
+  throw noSuchCertificate(ledgers, wanted, serial);
 }
 
-function noSuchCertificate(ledger: Ledger, wanted: string, serial: string | undefined): WizardError {
-  const reserved = ledger.reservations().find((each) => each.serial === serial);
+function noSuchCertificate(ledgers: readonly Ledger[], wanted: string, serial: string | undefined): WizardError {
+  const reserved = ledgers.flatMap((ledger) => ledger.reservations()).find((each) => each.serial === serial);
   const hint =
     reserved === undefined
       ? 'quorate cert list shows all certificates'

@@ -1,16 +1,18 @@
+import assert from 'node:assert';
 import { X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
-import { type Authority, type Ledger, type LedgerEntry, renewRevocationList } from '#pki';
-import { copyCrl, readCrl } from '../artifacts/kinds/files.js';
+import { type Authority, type Ledger, type LedgerEntry, renewRevocationList, stateOf } from '#pki';
+import { copyCrl } from '../artifacts/kinds/files.js';
+import { readMemberCrl } from '../artifacts/member-trust.js';
 import { digestIfPresent, digestOf } from '../artifacts/reference.js';
-import { type Opener, withAuthorityOf } from '../dir/authority.js';
-import { memberRevocations, oldPkiFolder, pkiFolder } from '../dir/layout.js';
+import { type Opener, openAuthorityOf } from '../dir/authority.js';
+import { memberRevocations } from '../dir/layout.js';
 import { aloneIn } from '../dir/lock.js';
-import { stageOf } from '../dir/rotation-stage.js';
+import { authorityFoldersOf, settleExchange } from '../dir/rotation-stage.js';
 import { WizardError } from '../errors.js';
 import type { Finding } from '../finding.js';
 import type { Plan } from '../plan/plan.js';
-import { findEntries } from './find.js';
+import { certificateIn, findEntries, selectIn } from './find.js';
 
 /** A member's copy of the revocation list. */
 export interface RevocationCopy {
@@ -21,7 +23,7 @@ export interface RevocationCopy {
 }
 
 export async function inspectCopies(plan: Plan, dir: string): Promise<readonly RevocationCopy[]> {
-  const current = digestOf(await readCrl(dir));
+  const current = digestOf(await readMemberCrl(dir, plan.cluster.engine));
   return Promise.all(
     plan.members.map(async ({ name }) => {
       const path = memberRevocations(plan.cluster.run, name);
@@ -35,7 +37,7 @@ export async function inspectCopies(plan: Plan, dir: string): Promise<readonly R
 /** Updates every member's copy. @returns those that were outdated */
 export async function deliver(plan: Plan, dir: string): Promise<readonly RevocationCopy[]> {
   const stale = (await inspectCopies(plan, dir)).filter(({ state }) => state !== 'current');
-  for (const { path } of stale) await copyCrl(dir, path);
+  for (const { path } of stale) await copyCrl(dir, path, plan.cluster.engine);
   return stale;
 }
 
@@ -56,104 +58,131 @@ interface ListOutcome<Result> {
 }
 
 /**
- * Changes the ledger under DIR's lock, signs a new revocation list if needed, and copies it to the members' trees. Revocations are
- * recorded first, so after an interruption the same command continues.
+ * Changes the ledger of the signing CA under DIR's lock, signs a new revocation list if needed, and copies it to the members' trees.
+ * Revocations are recorded first, so after an interruption the same command continues.
  *
- * @throws WizardError `busy`, `rotation` · PkiError
+ * @throws WizardError `busy` · PkiError
  */
 export async function withList<Result>(
   job: ListJob,
-  change: (authority: Authority) => Promise<Result>,
+  change: (authority: Authority, ledgers: readonly Ledger[]) => Promise<Result>,
   always: boolean,
 ): Promise<ListOutcome<Result>> {
   const { dir, plan } = job;
   return aloneIn(dir, {}, async () => {
-    if ((await stageOf(dir)) === 'leaves-replaced') throw betweenAuthorities();
-    const changed = await changeLedger(job, pkiFolder, change, always);
+    const changed = await changeLedgers(job, change, always);
     return { ...changed, delivered: await deliver(plan, dir) };
   });
 }
 
 /** The newly revoked serial numbers. */
 export interface Revoked extends ListOutcome<readonly string[]> {
-  /** Those of them that members reject only after `cert rotate-ca --finish`. */
+  /** Always empty: revocations take effect at once. Kept for the JSON field `refusedLater`. */
   readonly later: readonly string[];
 }
 
-/**
- * Revokes the chosen certificates in the ledger of every trusted CA. While the CA is being replaced, members use the revocation list
- * of the old one, so they reject certificates of the new one only later.
- * @throws like `withList`
- */
+/** Revokes the certificates that `choose` finds in the ledger of any trusted CA. @throws like `withList` */
 export async function revokeEverywhere(
   job: ListJob,
   choose: (ledger: Ledger) => readonly LedgerEntry[],
 ): Promise<Revoked> {
-  const { dir, plan, now } = job;
-  const revoke = ({ ledger }: Authority): Promise<readonly string[]> =>
-    ledger.revoke(
-      choose(ledger).map(({ serial }) => serial),
-      'cessation-of-operation',
-      now,
-    );
-  return aloneIn(dir, {}, async () => {
-    const isReplacing = (await stageOf(dir)) === 'leaves-replaced';
-    const old = isReplacing ? await changeLedger(job, oldPkiFolder, revoke, false) : undefined;
-    const { result, listed } = await changeLedger(job, pkiFolder, revoke, false);
-    return {
-      result: [...(old?.result ?? []), ...result],
-      later: isReplacing ? result : [],
-      listed: isReplacing ? old?.listed : listed,
-      delivered: await deliver(plan, dir),
-    };
-  });
+  const revoke = ({ ledger }: Authority, ledgers: readonly Ledger[]): Promise<readonly string[]> => {
+    const serials = new Set(ledgers.flatMap((each) => choose(each)).map(({ serial }) => serial));
+    return ledger.revoke([...serials], 'cessation-of-operation', job.now);
+  };
+  return { ...(await withList(job, revoke, false)), later: [] };
 }
 
-/** Changes the ledger of the CA in the folder `caFolder`, and signs a new revocation list if needed. */
-async function changeLedger<Result>(
+/** Copies revocations between the CAs of a rotation, without updating the members' files. Needs DIR's lock. */
+export async function shareRevocations(job: ListJob, always: boolean): Promise<void> {
+  await changeLedgers(job, async () => undefined, always);
+}
+
+interface Opened {
+  readonly folder: string;
+  readonly authority: Authority;
+}
+
+async function changeLedgers<Result>(
   job: ListJob,
-  caFolder: string,
-  change: (authority: Authority) => Promise<Result>,
+  change: (authority: Authority, ledgers: readonly Ledger[]) => Promise<Result>,
   always: boolean,
 ): Promise<Omit<ListOutcome<Result>, 'delivered'>> {
-  const { dir, now, days } = job;
-  return withAuthorityOf(job, caFolder, async (authority) => {
-    const result = await change(authority);
-    const due = always || authority.ledger.listState().pending;
-    const listed = due ? await renewRevocationList({ authority, folder: join(dir, caFolder), now, days }) : undefined;
-    return { result, listed };
-  });
+  await settleExchange(job.dir);
+  const opened: Opened[] = [];
+  try {
+    for (const folder of await authorityFoldersOf(job.dir))
+      opened.push({ folder, authority: await openAuthorityOf(job, folder) });
+    const [signing] = opened;
+    assert(signing);
+    const ledgers = opened.map(({ authority }) => authority.ledger);
+    const result = await change(signing.authority, ledgers);
+    if (ledgers.length > 1) {
+      const revocations = new Map(ledgers.flatMap((ledger) => [...ledger.revocations()]));
+      for (const ledger of ledgers) await ledger.adoptRevocations(revocations);
+    }
+    return { result, listed: await renewLists(job, opened, always) };
+  } finally {
+    for (const { authority } of opened) await authority.close();
+  }
 }
 
-function betweenAuthorities(): WizardError {
-  const what = 'the CA is being replaced: until that is finished, members use the revocation list of the old CA';
-  const hint = 'run quorate cert rotate-ca --finish, then revoke';
-  return new WizardError('rotation', what, { hint });
+/**
+ * Signs new lists if needed. All get the same number, so that the numbers that members see keep increasing when the CA changes.
+ * @returns the entries on the signing CA's list; undefined if no new one was needed
+ */
+async function renewLists(job: ListJob, opened: readonly Opened[], always: boolean): Promise<number | undefined> {
+  const states = opened.map(({ authority }) => authority.ledger.listState());
+  const after = Math.max(...states.map(({ number }) => number));
+  if (!always && states.every(({ pending, number }) => !pending && number === after)) return undefined;
+  const days = job.days ?? states.find((state) => state.days !== undefined)?.days;
+  const listed: number[] = [];
+  for (const { folder, authority } of opened)
+    listed.push(await renewRevocationList({ authority, folder: join(job.dir, folder), now: job.now, days, after }));
+  return listed[0];
 }
 
 /** Whether it is the portal's CA, which is below the one of DIR. */
-function isForClients(ledger: Ledger, serial: string): boolean {
-  const pem = ledger.certificateOf(serial);
+function isForClients(ledgers: readonly Ledger[], serial: string): boolean {
+  const pem = certificateIn(ledgers, serial);
   return pem !== undefined && (new X509Certificate(pem).keyUsage ?? []).length > 0;
+}
+
+/** The valid certificates that another CA of a rotation has issued for the same key. They give the same access. */
+export function counterpartsOf(ledgers: readonly Ledger[], entry: LedgerEntry, now: Date): readonly LedgerEntry[] {
+  const keyOf = ({ serial }: LedgerEntry) => {
+    const pem = certificateIn(ledgers, serial);
+    return pem === undefined ? undefined : new X509Certificate(pem).publicKey;
+  };
+  const others = ledgers.filter((ledger) => ledger.find(entry.serial) === undefined);
+  const key = others.length === 0 ? undefined : keyOf(entry);
+  if (key === undefined) return [];
+  return [...selectIn(others, { now, subject: entry.subject })].filter(
+    (other) => stateOf(other, now) === 'issued' && keyOf(other)?.equals(key) === true,
+  );
 }
 
 /**
  * Finds the certificates to revoke, without duplicates; includes those that are already revoked.
  * @throws WizardError `no-such-certificate`, `not-revocable`, with all mistakes
  */
-export function chooseEntries(ledger: Ledger, wanted: readonly string[], now: Date): readonly LedgerEntry[] {
+export function chooseEntries(
+  ledgers: readonly Ledger[],
+  wanted: readonly string[],
+  now: Date,
+): readonly LedgerEntry[] {
   const chosen = new Map<string, LedgerEntry>();
   const wrong: (Finding & { readonly code: 'no-such-certificate' | 'not-revocable' })[] = [];
   for (const each of wanted) {
     try {
-      for (const entry of findEntries(ledger, each, now)) chosen.set(entry.serial, entry);
+      for (const entry of findEntries(ledgers, each, now)) chosen.set(entry.serial, entry);
     } catch (error) {
       if (!(error instanceof WizardError) || error.hint === undefined) throw error;
       wrong.push({ code: 'no-such-certificate', what: error.message, hint: error.hint });
     }
   }
   for (const { serial, profile, subject } of chosen.values()) {
-    if ((profile !== 'root' && profile !== 'intermediate') || isForClients(ledger, serial)) continue;
+    if ((profile !== 'root' && profile !== 'intermediate') || isForClients(ledgers, serial)) continue;
     const what = `${serial} is the CA certificate (${subject}), which can't revoke itself`;
     const hint = 'quorate cert rotate-ca replaces the CA';
     wrong.push({ code: 'not-revocable', what, hint });

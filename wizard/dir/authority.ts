@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { type Authority, type Ledger, openAuthority, openLedger } from '#pki';
 import { pkiFolder } from './layout.js';
+import { authorityFoldersOf } from './rotation-stage.js';
 
 // Opens the CA of DIR. No other file does, so a passphrase is asked for only once.
 
@@ -56,4 +57,24 @@ export async function withLedgerOf<Result>(
   } finally {
     await ledger.close();
   }
+}
+
+/**
+ * Opens the ledgers of all CAs of DIR, the signing CA's first. There are several only during a rotation.
+ * @throws like `withLedgerOf`
+ */
+export async function withLedgersOf<Result>(
+  { dir }: Pick<Opener, 'dir'>,
+  work: (ledgers: readonly [Ledger, ...Ledger[]]) => Result | Promise<Result>,
+): Promise<Result> {
+  const [, ...folders] = await authorityFoldersOf(dir);
+  return withLedgerOf({ dir }, async (own) => {
+    const others: Ledger[] = [];
+    try {
+      for (const folder of folders) others.push(await openLedger(join(dir, folder)));
+      return await work([own, ...others]);
+    } finally {
+      for (const ledger of others) await ledger.close();
+    }
+  });
 }

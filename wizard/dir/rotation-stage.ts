@@ -1,22 +1,30 @@
-import { rename } from 'node:fs/promises';
+import { rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { isTaken, makeFolder, readTrust } from '#pki';
-import { droppedPkiFolder, nextPkiFolder, oldPkiFolder, pkiFolder, revocationFile } from './layout.js';
+import { authorityFiles, isTaken, makeFolder, publicMode, readTrust, replaceFile, syncFolder } from '#pki';
+import { droppedPkiFolder, interimPkiFolder, kitFiles, nextPkiFolder, oldPkiFolder, pkiFolder } from './layout.js';
 
 /**
- * The stages of replacing the CA. Only the existing folders tell the stage, so that one rename changes it. An ordinary apply then
+ * The stages of a CA rotation. The existing folders determine the stage, so that one rename changes it. An ordinary apply then
  * updates all other files:
  *
- * | stage           | signs | trusted       | folders          |
- * |-----------------|-------|---------------|------------------|
- * | none            | pki   | pki           | pki              |
- * | both-trusted    | pki   | pki, pki-next | pki, pki-next    |
- * | leaves-replaced | pki   | pki, pki-old  | pki, pki-old     |
- * | old-dropped     | pki   | pki           | pki, pki-dropped |
+ * | stage           | signs for clients | signs for servers           | trusted       | folders          |
+ * |-----------------|-------------------|-----------------------------|---------------|------------------|
+ * | none            | pki               | pki                         | pki           | pki              |
+ * | both-trusted    | pki               | pki                         | pki, pki-next | pki, pki-next    |
+ * | leaves-replaced | pki               | pki-old; pki after --finish | pki, pki-old  | pki, pki-old     |
+ * | old-dropped     | pki               | pki                         | pki           | pki, pki-dropped |
+ *
+ * If `--new-keys` is added in leaves-replaced, the new CA may have leaked too. The rotation then passes through both-trusted once more,
+ * after which that CA is in pki-interim, and trusted for as long as pki-old is.
  */
 export type Stage = 'none' | 'both-trusted' | 'leaves-replaced' | 'old-dropped';
 
 const isThere = (dir: string, folder: string): Promise<boolean> => isTaken(join(dir, folder));
+
+async function existing(dir: string, folders: readonly string[]): Promise<readonly string[]> {
+  const found = await Promise.all(folders.map((folder) => isThere(dir, folder)));
+  return folders.filter((_, position) => found[position]);
+}
 
 /** Call `settleExchange` first. */
 export async function stageOf(dir: string): Promise<Stage> {
@@ -34,34 +42,81 @@ export async function settleExchange(dir: string): Promise<void> {
 
 /** Makes the next CA the signing one. Needs DIR's lock. */
 export async function exchange(dir: string): Promise<void> {
-  await move(dir, pkiFolder, oldPkiFolder);
+  await move(dir, pkiFolder, (await isThere(dir, oldPkiFolder)) ? interimPkiFolder : oldPkiFolder);
   await move(dir, nextPkiFolder, pkiFolder);
 }
 
 export async function move(dir: string, from: string, to: string): Promise<void> {
   await makeFolder(dirname(join(dir, to)));
   await rename(join(dir, from), join(dir, to));
+  await syncFolder(dir);
 }
+
+/** The folders of all CAs that members may still trust, `pki` first. */
+export const authorityFoldersOf = async (dir: string): Promise<readonly string[]> => [
+  pkiFolder,
+  ...(await existing(dir, [nextPkiFolder, oldPkiFolder, interimPkiFolder, droppedPkiFolder])),
+];
+
+/** The folders of the CAs that are trusted until `--finish`, the oldest first. */
+export const outgoingFoldersOf = async (dir: string): Promise<readonly string[]> =>
+  (await isThere(dir, oldPkiFolder)) ? existing(dir, [oldPkiFolder, interimPkiFolder]) : [];
+
+/** The folders of the CAs that members and clients should trust, `pki` first. */
+export const trustedFoldersOf = async (dir: string): Promise<readonly string[]> => [
+  pkiFolder,
+  ...(await existing(dir, [nextPkiFolder])),
+  ...(await outgoingFoldersOf(dir)),
+];
 
 /** The folder of the second trusted CA, if there is one. */
-export async function companionOf(dir: string): Promise<string | undefined> {
-  const stage = await stageOf(dir);
-  if (stage === 'both-trusted') return nextPkiFolder;
-  return stage === 'leaves-replaced' ? oldPkiFolder : undefined;
-}
-
-// Which CA certificates and which revocation list members and users get while the CA is being replaced.
+export const companionOf = async (dir: string): Promise<string | undefined> => (await trustedFoldersOf(dir))[1];
 
 /** The trusted root certificates in PEM, the signing CA's first. @throws PkiError `authority-absent`, `authority-broken` */
 export async function trustOf(dir: string): Promise<string> {
-  const companion = await companionOf(dir);
-  const folders = [pkiFolder, ...(companion === undefined ? [] : [companion])];
+  const folders = await trustedFoldersOf(dir);
   return (await Promise.all(folders.map((folder) => readTrust(join(dir, folder))))).join('');
 }
 
+/** The path of a file with all trusted CAs. During a rotation, only client kits and members have one. */
+export const trustFileOf = async (dir: string): Promise<string> =>
+  (await outgoingFoldersOf(dir)).length === 0
+    ? join(dir, pkiFolder, authorityFiles.certificate)
+    : join(dir, kitFiles('root').ca);
+
+// Marker files in the folder of a CA. They move with it, so they cannot disagree with the stage.
+
+const markers = {
+  'signs-servers': 'This CA signs server certificates until quorate cert rotate-ca --finish.\n',
+  leaked: 'quorate cert rotate-ca --new-keys replaces this CA and every key that it certified.\n',
+} as const;
+type Marker = keyof typeof markers;
+
+export const mark = (dir: string, folder: string, marker: Marker): Promise<void> =>
+  replaceFile(join(dir, folder, marker), markers[marker], publicMode);
+
+export const isMarked = (dir: string, folder: string, marker: Marker): Promise<boolean> =>
+  isThere(dir, join(folder, marker));
+
+async function firstMarked(dir: string, marker: Marker): Promise<string | undefined> {
+  for (const folder of await authorityFoldersOf(dir)) if (await isMarked(dir, folder, marker)) return folder;
+  return undefined;
+}
+
+/** Whether a rotation with `--new-keys` is under way. */
+export const replacesKeys = async (dir: string): Promise<boolean> => (await firstMarked(dir, 'leaked')) !== undefined;
+
 /**
- * The revocation list that members use. A file contains only one list, so while two CAs are trusted it is the old one's, whose revoked
- * certificates stay rejected. `cert revoke` refuses to work in that time.
+ * The folder of the CA that signs the certificates of members. Clients that have not received the new CA can only verify the old one.
+ * A rotation begun by an earlier release has no marker: its members already use the new CA.
  */
-export const revocationsOf = async (dir: string): Promise<string> =>
-  join(dir, (await stageOf(dir)) === 'leaves-replaced' ? oldPkiFolder : pkiFolder, revocationFile);
+export const serverAuthorityOf = async (dir: string): Promise<string> =>
+  (await firstMarked(dir, 'signs-servers')) ?? pkiFolder;
+
+/** From now on, the CA in `pki` signs the certificates of members. Needs DIR's lock. */
+export async function releaseServers(dir: string): Promise<void> {
+  for (const folder of await authorityFoldersOf(dir)) {
+    await rm(join(dir, folder, 'signs-servers' satisfies Marker), { force: true });
+    await syncFolder(join(dir, folder));
+  }
+}

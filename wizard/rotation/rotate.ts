@@ -1,15 +1,36 @@
 import { join } from 'node:path';
-import { authorityState, createAuthority, openAuthority } from '#pki';
-import { apply } from '../apply/apply.js';
-import { desiredArtifacts } from '../artifacts/desired.js';
+import { authorityFiles, authorityState, isTaken, readCertificate } from '#pki';
+import { apply, type Step } from '../apply/apply.js';
+import { choose, listCertificates, readCertificates } from '../certificates/renew/held.js';
+import { shareRevocations } from '../certificates/revoking.js';
 import type { PassphraseSource } from '../dir/authority.js';
-import { droppedPkiFolder, nextPkiFolder, oldPkiFolder, pkiFolder, retiredFolder } from '../dir/layout.js';
+import {
+  droppedPkiFolder,
+  interimPkiFolder,
+  nextPkiFolder,
+  oldPkiFolder,
+  pkiFolder,
+  retiredFolder,
+} from '../dir/layout.js';
 import { aloneIn } from '../dir/lock.js';
-import { exchange, move, settleExchange, stageOf } from '../dir/rotation-stage.js';
+import {
+  exchange,
+  isMarked,
+  mark,
+  move,
+  outgoingFoldersOf,
+  releaseServers,
+  replacesKeys,
+  serverAuthorityOf,
+  settleExchange,
+  stageOf,
+  trustedFoldersOf,
+} from '../dir/rotation-stage.js';
 import { WizardError } from '../errors.js';
-import { commonNameLengthMax } from '../plan/rules.js';
+import { updateKubeadmFiles } from './kubeadm-files.js';
 import { type Following, isDown, untilFollowed } from './members.js';
-import { carryRevocations } from './old-certificates.js';
+import { createNextAuthority, replaceableAuthority } from './new-authority.js';
+import { reissueOthers, replacePasswordFiles, setPasswords } from './new-keys.js';
 import { admits, presents, probeOf } from './probe.js';
 
 interface RotateOptions extends Following {
@@ -17,40 +38,65 @@ interface RotateOptions extends Following {
   readonly passphrases: PassphraseSource;
   /** Stop trusting the old CA. Ignored in the run that creates the new client kits, which users don't have yet. */
   readonly finish: boolean;
+  /** Replace every key and password in DIR. Applies until the rotation is finished. */
+  readonly newKeys: boolean;
+  /** Called before the first change that locks out clients with old kits. Rejects to stop. */
+  readonly confirmFinish: () => Promise<void>;
+  /** Records in the ledgers what the portal has issued, and updates its records after its keys have changed. */
+  readonly syncPortal: () => Promise<unknown>;
   readonly say: (text: string) => void;
 }
 
 /**
- * Replaces the CA. First everyone trusts both CAs, then the new one signs every certificate of the plan, and with `finish` the old one
- * is no longer trusted. Each stage is verified on the running members before the next one begins. If the run is killed, the next one
- * continues.
+ * Replaces the CA. The first run makes members and client kits trust both CAs, and gives the kits certificates of the new one; members
+ * keep theirs, so old kits still work. With `finish`, members switch to the new CA, and the old one is no longer trusted. Each stage is
+ * verified on the running members before the next one begins. If the run is killed, the next one continues.
  *
- * @returns whether the replacement is complete
+ * @returns whether the rotation is complete
  * @throws WizardError `rotation` if members did not load new files, `busy`, `cancelled` · PkiError
  */
 export const rotate = (options: RotateOptions): Promise<boolean> =>
   aloneIn(options.dir, options, () => takeStages(options));
 
 async function takeStages(options: RotateOptions): Promise<boolean> {
-  const { dir, finish } = options;
+  const { dir, finish, say } = options;
   await settleExchange(dir);
-  const begun = await stageOf(dir);
-  if (begun === 'none') {
-    if (finish) return nothingToFinish(options);
-    await begin(options);
+  const found = await stageOf(dir);
+  if (found === 'none' && finish && !(await replacesKeys(dir))) {
+    say('the CA is not being replaced; quorate cert rotate-ca starts that');
+    return true;
   }
-  if ((await stageOf(dir)) === 'both-trusted') {
-    const why = await invalidity(options, pkiFolder);
-    await (why === undefined ? trustBoth(options) : replaceInvalid(options, why));
+  if (options.newKeys && !(await replacesKeys(dir))) await recordLeak(options);
+  const hasLeaked = await isMarked(dir, pkiFolder, 'leaked');
+  if (found === 'old-dropped') {
+    await dropOld(options);
+    if (!hasLeaked) return true;
   }
-  if ((await stageOf(dir)) === 'leaves-replaced') {
-    const isValid = (await invalidity(options, oldPkiFolder)) === undefined;
-    await replaceLeaves(options, isValid);
-    if (isValid && (!finish || begun !== 'leaves-replaced')) return false;
-    await move(dir, oldPkiFolder, droppedPkiFolder);
+  // Members cannot wait for --finish with certificates that no client accepts.
+  if ((await invalidity(options, await serverAuthorityOf(dir))) !== undefined) await releaseServers(dir);
+  const stage = await stageOf(dir);
+  const kitsExist = stage === 'leaves-replaced' && !hasLeaked;
+  if (!kitsExist) {
+    if (stage !== 'both-trusted') say(`created the new CA ${await createNextAuthority(options)}`);
+    await activateNext(options);
   }
-  await dropOld(options, (await invalidity(options, droppedPkiFolder)) === undefined);
+  const isOldValid = (await validOf(options, await outgoingFoldersOf(dir))).length > 0;
+  await replaceKits(options, isOldValid);
+  if (isOldValid && !(finish && kitsExist)) return false;
+  if (isOldValid) await switchMembers(options);
+  // A higher list number lets deploy recognize a copy of DIR from before this step.
+  await shareRevocations({ ...options, now: options.now() }, true);
+  await move(dir, oldPkiFolder, droppedPkiFolder);
+  await dropOld(options);
   return true;
+}
+
+/** Marks the signing CA as leaked. A new CA that already exists may be in the leaked copy of DIR, so it is replaced as well. */
+async function recordLeak(options: RotateOptions): Promise<void> {
+  const { dir } = options;
+  await replaceableAuthority(options);
+  if ((await stageOf(dir)) === 'both-trusted') await retire(dir, nextPkiFolder);
+  await mark(dir, pkiFolder, 'leaked');
 }
 
 /**
@@ -65,139 +111,136 @@ async function invalidity({ dir, now }: RotateOptions, folder: string): Promise<
   return all.some(({ notBefore }) => notBefore > now()) ? 'is not valid yet' : undefined;
 }
 
-/** Replaces an invalid CA in one step, because no connection works. */
-async function replaceInvalid(options: RotateOptions, why: string): Promise<void> {
-  const { plan, dir, passphrases, now, say } = options;
-  if (plan.cluster.run === 'local' && !(await isDown(plan, dir))) {
+async function validOf(options: RotateOptions, folders: readonly string[]): Promise<readonly string[]> {
+  const reasons = await Promise.all(folders.map((folder) => invalidity(options, folder)));
+  return folders.filter((_, position) => reasons[position] === undefined);
+}
+
+/** Makes the new CA the signing one, once all members trust it. An invalid CA is replaced at once, because no connection works. */
+async function activateNext(options: RotateOptions): Promise<void> {
+  const { plan, dir, say } = options;
+  const why = await invalidity(options, pkiFolder);
+  if (why === undefined) {
+    await updateFiles(options);
+    await untilAllTrusted(options);
+    say('both CAs are trusted');
+    await options.syncPortal();
+    await mark(dir, await serverAuthorityOf(dir), 'signs-servers');
+  } else if (plan.cluster.run === 'local' && !(await isDown(plan, dir))) {
     const what = `the CA ${why}: it can only be replaced while all members are stopped`;
     throw new WizardError('rotation', what, { hint: 'quorate down, then run the same command again' });
-  }
-  say(`the old CA ${why}: replacing it in one step`);
-  await carryRevocations(dir, passphrases, now());
+  } else say(`the old CA ${why}: replacing it in one step`);
+  await shareRevocations({ ...options, now: options.now() }, true);
+  // Before the exchange, so that a repeated command does not change passwords that users have received.
+  if (await replacesKeys(dir)) await replacePasswordFiles(plan, dir);
   await exchange(dir);
 }
 
-/** Does nothing if --finish is repeated, instead of replacing the CA once more. */
-function nothingToFinish({ say }: RotateOptions): true {
-  say('the CA is not being replaced; quorate cert rotate-ca starts that');
-  return true;
-}
-
-/** Creates the new CA, with the passphrase of the present one. */
-async function begin({ plan, dir, now, passphrases, say }: RotateOptions): Promise<void> {
-  const existing = await authorityState(join(dir, pkiFolder));
-  if (existing.state === 'absent') {
-    throw new WizardError('rotation', `${dir} has no CA`, { dir, hint: 'quorate apply creates one' });
+/** Gives clients certificates of the new CA. @param reachable false if the old CA is invalid, so that members cannot be asked */
+async function replaceKits(options: RotateOptions, reachable: boolean): Promise<void> {
+  const { plan, dir, signal, say } = options;
+  const newKeys = await replacesKeys(dir);
+  await shareRevocations({ ...options, now: options.now() }, false);
+  const steps = await updateFiles(options);
+  if (newKeys) await reissueOthers(plan, options);
+  if (reachable && !(await isDown(plan, dir))) {
+    await untilAllTrusted(options);
+    await options.syncPortal();
+    if (newKeys) for (const line of await setPasswords(plan, dir, signal)) say(line);
   }
-  if (existing.state !== 'whole') throw existing.error;
-  const artifact = desiredArtifacts(plan, dir).find(({ kind }) => kind === 'authority');
-  if (artifact?.kind !== 'authority' || artifact.root === 'elsewhere') throw notOurs();
-  if (artifact.key !== undefined && artifact.key === existing.keyUri) throw sameKey(artifact.key);
-  const [above] = existing.issuers;
-  const commonName = nextName(existing.certificate.commonName);
-  const root =
-    artifact.root === undefined
-      ? undefined
-      : { ...artifact.root, commonName: nextName(above?.commonName ?? artifact.root.commonName) };
-  const { keyType, days, permitted } = artifact;
-  const folder = join(dir, nextPkiFolder);
-  const next = { folder, commonName, keyType, days, root, permitted, now: now() };
-  const { key } = artifact;
-  // The PIN of a token can't be reused as the passphrase of a file.
-  const passphrase = () =>
-    existing.keyUri === undefined ? passphraseOf(join(dir, pkiFolder), passphrases) : passphrases.forNew();
-  const made = await (key === undefined
-    ? createAuthority({ ...next, passphrase: await passphrase() })
-    : passphrases.open((pin) => createAuthority({ ...next, token: { uri: key, pin } })));
-  await made.close();
-  say(`created the new CA ${commonName}`);
+  const whose =
+    (await serverAuthorityOf(dir)) === pkiFolder
+      ? 'all certificates of the plan'
+      : 'the client certificates of the plan';
+  say(`the new CA has signed ${whose}${replacedText(steps)}`);
 }
 
-/** The passphrase of the present CA key. */
-const passphraseOf = (folder: string, passphrases: PassphraseSource): Promise<string | undefined> =>
-  passphrases.open(async (passphrase) => {
-    await (await openAuthority(folder, passphrase)).close();
-    return passphrase;
-  });
-
-/** `demo CA` -> `demo CA 2` -> `demo CA 3` */
-export function nextName(name: string): string {
-  const [, stem = name, number = '1'] = /^(.*) (\d{1,6})$/.exec(name) ?? [];
-  const end = ` ${Number(number) + 1}`;
-  return (
-    [...stem]
-      .slice(0, commonNameLengthMax - end.length)
-      .join('')
-      .trimEnd() + end
-  );
-}
-
-const follow = ({ plan, dir, now, passphrases, signal, say, progress }: RotateOptions) =>
-  apply({
-    plan,
-    dir,
-    now,
-    passphrases,
-    signal,
-    say,
-    progress: (done, all) => progress(`[${done}/${all}] files`),
-  });
-
-async function trustBoth(options: RotateOptions): Promise<void> {
-  const { dir, passphrases, now, signal, say } = options;
-  await follow(options);
-  if (!(await isDown(options.plan, dir))) {
-    const probes = await Promise.all([pkiFolder, nextPkiFolder].map((folder) => probeOf(options, folder, now())));
-    await untilFollowed(options, true, async (member) =>
-      (await Promise.all(probes.map((probe) => admits(member, probe, signal)))).every(Boolean),
-    );
-  }
-  say('both CAs are trusted');
-  await carryRevocations(dir, passphrases, now());
-  await exchange(dir);
-}
-
-async function replaceLeaves(options: RotateOptions, waits: boolean): Promise<void> {
-  const { dir, now, signal, say } = options;
-  const steps = await follow(options);
-  if (waits && !(await isDown(options.plan, dir))) {
-    const authority = await authorityState(join(dir, pkiFolder));
-    if (authority.state !== 'whole') throw authority.state === 'absent' ? notOurs() : authority.error;
+/** Gives members certificates of the new CA. From then on, clients that do not trust it cannot connect. */
+async function switchMembers(options: RotateOptions): Promise<void> {
+  const { plan, dir, now, signal, say } = options;
+  const isRunning = !(await isDown(plan, dir));
+  if (isRunning) await refuseRevokedMembers(options);
+  await options.confirmFinish();
+  await releaseServers(dir);
+  const steps = await updateFiles(options);
+  if (isRunning) {
+    const { pem } = await readCertificate(join(dir, pkiFolder, authorityFiles.certificate));
     const probe = await probeOf(options, pkiFolder, now());
-    await untilFollowed(options, false, (member) => presents(member, authority.certificate.pem, probe, signal));
+    await untilFollowed(options, false, (member) => presents(member, pem, probe, signal));
   }
-  const replaced = steps.filter(({ artifact: { kind } }) => kind === 'key-pair' || kind === 'certificate').length;
-  say(`the new CA has signed all certificates of the plan${replaced > 0 ? ` (${replaced} replaced)` : ''}`);
+  say(`the members have certificates of the new CA${replacedText(steps)}`);
 }
 
-async function dropOld(options: RotateOptions, waits: boolean): Promise<void> {
-  const { dir, now, signal, say } = options;
-  const folder = join(dir, droppedPkiFolder);
-  await follow(options);
-  if (waits && !(await isDown(options.plan, dir))) {
-    const [before, after] = await Promise.all(
-      [droppedPkiFolder, pkiFolder].map((each) => probeOf(options, each, now())),
-    );
+/** A rotation does not replace revoked certificates, so such a member would never switch. */
+async function refuseRevokedMembers({ plan, dir, now }: RotateOptions): Promise<void> {
+  const names = plan.members.flatMap(({ name }) => [`${name}/server`, `${name}/peer`]);
+  const held = await readCertificates(choose(await listCertificates(plan, dir), names), dir, now());
+  const revoked = held.filter(({ standing }) => standing === 'revoked').map(({ name }) => name);
+  if (revoked.length === 0) return;
+  const hint = `quorate cert renew ${revoked.join(' ')} --new-key, then run the same command again`;
+  throw new WizardError('rotation', `these certificates of members are revoked: ${revoked.join(', ')}`, { hint });
+}
+
+async function dropOld(options: RotateOptions): Promise<void> {
+  const { plan, dir, now, signal, say } = options;
+  const interim = (await isTaken(join(dir, interimPkiFolder))) ? [interimPkiFolder] : [];
+  await updateFiles(options);
+  const dropped = await validOf(options, [droppedPkiFolder, ...interim]);
+  if (dropped.length > 0 && !(await isDown(plan, dir))) {
+    const [current, ...old] = await probesOf(options, [pkiFolder, ...dropped], now());
     await untilFollowed(options, true, async (member) => {
-      const [old, next] = await Promise.all([before, after].map((probe) => probe && admits(member, probe, signal)));
-      return old === false && next === true;
+      const accepted = await Promise.all(old.map((probe) => admits(member, probe, signal)));
+      return !accepted.includes(true) && current !== undefined && admits(member, current, signal);
     });
+    // Until now, the holder of the leaked keys could have changed them.
+    if (await replacesKeys(dir)) for (const line of await setPasswords(plan, dir, signal)) say(line);
   }
-  const retired = await authorityState(folder);
-  const serial = retired.state === 'whole' ? retired.certificate.serial : 'unknown';
-  await move(dir, droppedPkiFolder, retiredFolder(serial));
-  say(`the old CA is no longer trusted; it was moved to ${retiredFolder(serial)}, where you can delete its key`);
+  for (const folder of interim) await retire(dir, folder);
+  const retired = await retire(dir, droppedPkiFolder);
+  say(`the old CA is no longer trusted; it was moved to ${retired}, where you can delete its key`);
 }
 
-function sameKey(uri: string): WizardError {
-  const hint = 'set pki.key in the plan to another object on the token, for the new key';
-  return new WizardError('rotation', `the new CA needs another key than the present one, ${uri}`, { uri, hint });
+/** @returns its new folder */
+async function retire(dir: string, folder: string): Promise<string> {
+  const found = await authorityState(join(dir, folder));
+  const retired = retiredFolder(found.state === 'whole' ? found.certificate.serial : 'unknown');
+  await move(dir, folder, retired);
+  return retired;
 }
 
-function notOurs(): WizardError {
-  const hint =
-    'create a new one with quorate cert ca-request, have it signed, and install it with quorate cert ca-install';
-  return new WizardError('rotation', "the CA is signed by an offline root CA, so it can't be replaced automatically", {
-    hint,
-  });
+async function updateFiles({
+  plan,
+  dir,
+  now,
+  passphrases,
+  signal,
+  say,
+  progress,
+}: RotateOptions): Promise<readonly Step[]> {
+  const report = (done: number, all: number): void => progress(`[${done}/${all}] files`);
+  const steps = await apply({ plan, dir, now, passphrases, signal, say, progress: report });
+  await updateKubeadmFiles(dir);
+  return steps;
+}
+
+function replacedText(steps: readonly Step[]): string {
+  const { length } = steps.filter(({ artifact: { kind } }) => kind === 'key-pair' || kind === 'certificate');
+  return length > 0 ? ` (${length} replaced)` : '';
+}
+
+/** One after the other, so that the passphrase is asked for once. */
+async function probesOf(options: RotateOptions, folders: readonly string[], now: Date) {
+  const probes = [];
+  for (const folder of folders) probes.push(await probeOf(options, folder, now));
+  return probes;
+}
+
+/** Waits until every member accepts client certificates of every trusted CA. */
+async function untilAllTrusted(options: RotateOptions): Promise<void> {
+  const { plan, dir, now, signal } = options;
+  if (await isDown(plan, dir)) return;
+  const probes = await probesOf(options, await validOf(options, await trustedFoldersOf(dir)), now());
+  await untilFollowed(options, true, async (member) =>
+    (await Promise.all(probes.map((probe) => admits(member, probe, signal)))).every(Boolean),
+  );
 }

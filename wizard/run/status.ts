@@ -7,6 +7,7 @@ import { mapAtOnce } from '../at-once.js';
 import { plannedCertificates } from '../certificates/planned.js';
 import { pkiFolder } from '../dir/layout.js';
 import { pidOf } from '../dir/pid-files.js';
+import { trustFileOf } from '../dir/rotation-stage.js';
 import type { Member, Plan } from '../plan/plan.js';
 import { asRoot } from './cluster-client.js';
 import { type Ending, endingOf, endingTexts, faultsOfSilent, upLine } from './member-faults.js';
@@ -103,7 +104,7 @@ const certificateFilesOf = (plan: Plan): readonly CertificateFiles[] => [
 async function faultOf({ path, key }: CertificateFiles, dir: string, now: Date): Promise<string | undefined> {
   if (key === undefined) return undefined;
   const at = (file: string): string => join(dir, file);
-  const findings = await inspectKeyPair({ certificate: at(path), key: at(key), ca: at(authorityPath), now });
+  const findings = await inspectKeyPair({ certificate: at(path), key: at(key), ca: await trustFileOf(dir), now });
   return findings.find(
     ({ code, severity }) => severity === 'error' && code !== 'expired' && !code.startsWith('authority'),
   )?.message;

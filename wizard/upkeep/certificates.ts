@@ -9,12 +9,14 @@ import {
   type LedgerEntry,
   renewalTime,
 } from '#pki';
+import { issuerFolderOf } from '../artifacts/issuer.js';
 import { nameOf } from '../certificates/find.js';
 import { dueOf, type Held, heldCertificates } from '../certificates/renew/held.js';
 import { renew } from '../certificates/renew/renew.js';
 import { withLedgerOf } from '../dir/authority.js';
 import { pkiFolder } from '../dir/layout.js';
 import { aloneIn } from '../dir/lock.js';
+import { serverAuthorityOf } from '../dir/rotation-stage.js';
 import { WizardError } from '../errors.js';
 import type { Plan } from '../plan/plan.js';
 import { keepPortal } from './portal.js';
@@ -26,19 +28,38 @@ const authorityNoticeMs = 90 * dayMs;
 /** Renews what is due and whose key is in DIR, and reports what only a person can renew. */
 export const renewCertificates: Task = async (job) => {
   const { dir, now, signal } = job.context;
-  const authority = await authorityState(join(dir, pkiFolder));
+  const signing = await firstToExpire(dir, pkiFolder);
   // Nothing was issued yet.
-  if (authority.state !== 'whole') return;
-  const ends = [authority.certificate, ...authority.issuers].reduce((a, b) => (b.notAfter < a.notAfter ? b : a));
+  if (signing === undefined) return;
+  const servers = await serverAuthorityOf(dir);
+  const outgoing = servers === pkiFolder ? undefined : await firstToExpire(dir, servers);
   await aloneIn(dir, { command: 'upkeep', signal }, async () => {
-    const held = dueOf(await heldCertificates(job.plan, dir, now()));
-    // A certificate that ends with the CA gets no more time from it.
-    for (const each of held) if ((each.certificate?.notAfter ?? 0) < ends.notAfter) await renewOne(job, each);
+    for (const each of dueOf(await heldCertificates(job.plan, dir, now()))) {
+      const issuer = (await issuerFolderOf(dir, each.artifact)) === pkiFolder ? signing : (outgoing ?? signing);
+      // A certificate that ends with the CA gets no more time from it.
+      if ((each.certificate?.notAfter ?? 0) < issuer.notAfter) await renewOne(job, each);
+    }
     await keepPortal(job);
   });
-  if (ends.notAfter.getTime() - now().getTime() < authorityNoticeMs) job.failed(authorityEnds(ends, job.plan));
+  const expiresSoon = ({ notAfter }: Certificate): boolean => notAfter.getTime() - now().getTime() < authorityNoticeMs;
+  if (expiresSoon(signing)) job.failed(authorityEnds(signing, job.plan));
+  if (outgoing !== undefined && expiresSoon(outgoing)) job.failed(oldAuthorityExpires(outgoing));
   for (const entry of await endingElsewhere(job.plan, dir, now())) job.failed(renewedElsewhere(entry));
 };
+
+/** The certificate in the chain of a CA that expires first; undefined without a complete CA. */
+async function firstToExpire(dir: string, folder: string): Promise<Certificate | undefined> {
+  const authority = await authorityState(join(dir, folder));
+  if (authority.state !== 'whole') return undefined;
+  return [authority.certificate, ...authority.issuers].reduce((a, b) => (b.notAfter < a.notAfter ? b : a));
+}
+
+function oldAuthorityExpires({ commonName, notAfter }: Certificate): WizardError {
+  const what = `the old CA ${commonName} expires ${notAfter.toISOString()}, and the members still use its certificates`;
+  return new WizardError('rotation', what, {
+    hint: 'distribute the new client kits, then run quorate cert rotate-ca --finish',
+  });
+}
 
 /** One after the other: one that can't be renewed keeps no other from it. */
 async function renewOne({ context, did, failed }: Job, held: Held): Promise<void> {

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { authorityFiles, isTaken, type ListState, readCertificate, renewalTime } from '#pki';
 import { inspectCopies, withList } from '../certificates/revoking.js';
-import { withLedgerOf } from '../dir/authority.js';
+import { withLedgersOf } from '../dir/authority.js';
 import { pkiFolder } from '../dir/layout.js';
 import type { Task } from './task.js';
 
@@ -10,8 +10,11 @@ export const renewRevocations: Task = async ({ context, plan, did }) => {
   const { dir, now, passphrases } = context;
   const authority = join(dir, pkiFolder, authorityFiles.certificate);
   if (!(await isTaken(authority))) return;
-  const list = await withLedgerOf(context, (ledger) => ledger.listState());
-  const isDue = list.pending || expiresSoon(list, (await readCertificate(authority)).notAfter, now());
+  const [list, isPending] = await withLedgersOf(
+    context,
+    (ledgers) => [ledgers[0].listState(), ledgers.some((ledger) => ledger.listState().pending)] as const,
+  );
+  const isDue = isPending || expiresSoon(list, (await readCertificate(authority)).notAfter, now());
   if (!isDue && (await inspectCopies(plan, dir)).every(({ state }) => state === 'current')) return;
   const job = { dir, passphrases, plan, now: now() };
   const { listed } = await withList(job, async () => undefined, isDue);

@@ -3,7 +3,7 @@ import { cpSync, existsSync, readdirSync, readFileSync, renameSync, rmSync } fro
 import { setTimeout as delay } from 'node:timers/promises';
 import { connect } from 'node:tls';
 import test from 'ava';
-import { nextName } from '../../../wizard/rotation/rotate.js';
+import { nextName } from '../../../wizard/rotation/new-authority.js';
 import { judge } from '../../judges.js';
 import { appliedCluster, eventually, rootClient, type TestCluster } from '../run/cluster.js';
 
@@ -43,16 +43,15 @@ test('an authority is replaced in stages, and what the old one signed is refused
   const first = await cluster.run(['cert', 'rotate-ca', '--json']);
   t.deepEqual([first.code, JSON.parse(first.stdout)], [2, { stage: 'leaves-replaced', over: false }], first.stderr);
   t.regex(first.stderr, /^issue these certificates again .*: metrics-client scraper$/m);
-  t.is(issuerOf(cluster, server), 'demo CA 2');
+  t.is(issuerOf(cluster, server), 'demo CA');
+  t.is(issuerOf(cluster, 'users/app/app.crt'), 'demo CA 2');
   t.is(certificatesIn(read(cluster, 'users/app/ca.crt')), 2);
-  t.true(await isAdmitted(cluster, { ...old, ca: kitOf(cluster, 'app').ca }), 'before it is dropped');
+  t.true(await isAdmitted(cluster, old), 'before it is dropped');
   t.true(await isAdmitted(cluster, kitOf(cluster, 'app')));
-  const revoke = await cluster.run(['cert', 'revoke', 'app', '--yes']);
-  t.is(revoke.code, 1);
-  t.regex(revoke.stderr, /the CA is being replaced.*\nhint: run quorate cert rotate-ca --finish/);
 
   const second = await cluster.run(['cert', 'rotate-ca', '--finish']);
   t.is(second.code, 0, second.stderr);
+  t.is(issuerOf(cluster, server), 'demo CA 2');
   t.is(certificatesIn(read(cluster, 'users/app/ca.crt')), 1);
   t.false(await isAdmitted(cluster, { ...old, ca: kitOf(cluster, 'app').ca }));
   t.true(await isAdmitted(cluster, kitOf(cluster, 'app')));
@@ -95,14 +94,15 @@ for (const engine of ['included', 'etcd'] as const)
       const removed = await cluster.run(['user', 'remove', 'app', '--yes', '--json']);
       t.is(removed.code, 0, removed.stderr);
       const { revoked, refusedLater, store } = JSON.parse(removed.stdout);
-      t.deepEqual([store, revoked.length, refusedLater.length], ['removed', 2, 1]);
+      t.deepEqual([store, revoked.length, refusedLater.length], ['removed', 2, 0]);
       t.deepEqual(await rootClient(t, cluster).auth.userList(), ['root']);
       await eventually('the old one is refused', async () =>
         (await isAdmitted(cluster, { ...old, ca })) ? undefined : true,
       );
+      await eventually('the new one is refused', async () => ((await isAdmitted(cluster, next)) ? undefined : true));
       const finished = await cluster.run(['cert', 'rotate-ca', '--finish']);
       t.is(finished.code, 0, finished.stderr);
-      await eventually('the new one is refused', async () => ((await isAdmitted(cluster, next)) ? undefined : true));
+      t.false(await isAdmitted(cluster, next));
     },
   );
 
@@ -192,7 +192,7 @@ test('an exchange that stopped between its two renames is completed by whoever c
   const apply = await cluster.run(['apply']);
   t.is(apply.code, 0, apply.stderr);
   t.false(existsSync(cluster.at('pki-next')));
-  t.is(issuerOf(cluster, server), 'demo CA 2');
+  t.is(issuerOf(cluster, 'users/app/app.crt'), 'demo CA 2');
 });
 
 test('while one of several members does not run nothing more is changed', async (t) => {

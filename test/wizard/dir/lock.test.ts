@@ -65,7 +65,14 @@ test('an operation that a program calls waits for DIR as a command does', async 
   const hosts = { ...options, members: [], mayAsk: false };
   const operations: readonly Promise<unknown>[] = [
     addMember(options, { name: 'm4', host: '127.0.0.1', clientPort: 4379, peerPort: 4380 }, defaultPlan),
-    rotate({ ...options, finish: false, deliver: undefined }),
+    rotate({
+      ...options,
+      newKeys: false,
+      confirmFinish: async () => {},
+      syncPortal: async () => {},
+      finish: false,
+      deliver: undefined,
+    }),
     requestCa(session, defaultPlan),
     deploy({ ...hosts, etcd: undefined, restore: false, restart: false, dryRun: false }),
     removeFromHosts({ ...hosts, agreeToLoseData: async () => false }),

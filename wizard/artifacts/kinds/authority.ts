@@ -12,6 +12,7 @@ import {
   type Subtree,
 } from '#pki';
 import { mapAtOnce } from '../../at-once.js';
+import { nextPkiFolder } from '../../dir/layout.js';
 import { WizardError } from '../../errors.js';
 import { counted } from '../../shown.js';
 import { created, type Kind, phases, privateFolder } from '../artifact.js';
@@ -37,6 +38,8 @@ interface Seen {
   readonly ca: AuthorityState;
   /** Existing certificates of a CA that is missing. */
   readonly orphans: readonly string[];
+  /** Whether a rotation has created its successor. */
+  readonly hasSuccessor: boolean;
 }
 
 export const authority: Kind<AuthorityArtifact, Seen> = {
@@ -50,14 +53,15 @@ export const authority: Kind<AuthorityArtifact, Seen> = {
   modes: ({ path }) => [{ path, mode: privateFolder }],
   observe: async (dir, { path, issues }) => {
     const ca = await authorityState(join(dir, path));
-    return { ca, orphans: ca.state === 'absent' ? await existing(dir, issues) : [] };
+    const orphans = ca.state === 'absent' ? await existing(dir, issues) : [];
+    return { ca, orphans, hasSuccessor: await isTaken(join(dir, nextPkiFolder)) };
   },
-  compare: ({ path, root }, { ca, orphans }) => {
+  compare: ({ path, root }, { ca, orphans, hasSuccessor }) => {
     if (ca.state === 'broken') throw ca.error;
     if (ca.state === 'waiting') return { action: 'create', because: 'the root CA has not signed ca.csr yet' };
     if (ca.state === 'absent' && orphans.length > 0) throw authorityLost(path, orphans);
     if (ca.state === 'absent') return created;
-    if (root !== undefined && ca.issuers.length === 0) throw noIntermediate(path, ca.certificate);
+    if (root !== undefined && ca.issuers.length === 0 && !hasSuccessor) throw noIntermediate(path, ca.certificate);
     return undefined;
   },
   prepare: async ({ dir, passphrases }, { path, key }) => {

@@ -14,12 +14,14 @@ import {
   readKeyIfPresent,
   renewalTime,
   replaceFile,
+  replaceKeyPair,
   requestSizeMax,
   setMode,
   writeKeyPair,
 } from '#pki';
 import { WizardError } from '../../errors.js';
 import { type Change, created, type Kind, phases } from '../artifact.js';
+import { followsServers, issuerOf, needsNewKey } from '../issuer.js';
 import type { Reference } from '../reference.js';
 
 /** The certificate of a user who keeps the key and sent a certificate signing request. */
@@ -52,17 +54,19 @@ export const certificate: Kind<CertificateArtifact, ExistingKeyPair> = {
 
 /** Compares a certificate with the request for it, wherever its key is. */
 export function certificateChange(
-  { request }: Pick<CertificateArtifact, 'request'>,
+  artifact: Pick<CertificateArtifact, 'path' | 'request'>,
   existing: ExistingKeyPair,
-  { authority, revokedSerials, now }: Reference,
+  reference: Reference,
 ): Change | undefined {
+  const { revokedSerials, now } = reference;
+  const authority = followsServers(artifact, reference.replacesKeys) ? reference.serverAuthority : reference.authority;
   const found = existing.certificate;
   if (found === undefined) return existing.key === 'absent' ? created : { ...created, because: 'for the existing key' };
   // A new CA replaces all certificates.
   if (authority.state !== 'whole') return { action: 'replace', because: 'the CA is new' };
   // A revoked certificate is not replaced automatically, only by cert renew with its name.
   if (revokedSerials.has(found.serial)) return undefined;
-  const [wrong, ...more] = keyPairFindings(existing, request, authority, now);
+  const [wrong, ...more] = keyPairFindings(existing, artifact.request, authority, now);
   if (wrong !== undefined) {
     const because = [wrong, ...more].map(({ reason }) => reason).join(', ');
     return { action: wrong.field === 'validity' ? 'renew' : 'replace', because };
@@ -105,14 +109,17 @@ export const keyPair: Kind<KeyPairArtifact, ExistingKeyPair> = {
   called: 'certificate',
   title: ({ title }) => title,
   compare: certificateChange,
-  // Issues a certificate for the existing key, if there is one: keys are never replaced.
-  make: async (run, { path, keyPath, keyType, request, title }) => {
-    const key = join(run.dir, keyPath);
-    const authority = await run.authority();
-    const keyPem = await readKeyIfPresent(key);
+  // Issues a certificate for the existing key, if there is one and a rotation does not rule it out.
+  make: async (run, artifact) => {
+    const { path, keyPath, keyType, request, title } = artifact;
+    const paths = { certificate: join(run.dir, path), key: join(run.dir, keyPath) };
+    const authority = await issuerOf(run, artifact);
+    const existing = await readKeyIfPresent(paths.key);
+    const replacesKey = existing !== undefined && (await needsNewKey(run, path, authority));
+    const keyPem = replacesKey ? undefined : existing;
     const issued = await authority.issue({ ...request, keyType, keyPem, now: run.now() });
-    await writeKeyPair({ certificate: join(run.dir, path), key }, issued);
-    await setMode(key, privateMode);
+    await (replacesKey ? replaceKeyPair : writeKeyPair)(paths, issued);
+    await setMode(paths.key, privateMode);
     return issued.notes.map((note) => `${title}: ${note}`);
   },
 };

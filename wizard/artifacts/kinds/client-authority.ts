@@ -8,6 +8,7 @@ import {
   replaceKeyPair,
 } from '#pki';
 import { created, type Kind } from '../artifact.js';
+import { needsNewKey } from '../issuer.js';
 import { withKey } from './certificate.js';
 
 /** A CA that may issue client certificates only, with its key. */
@@ -41,7 +42,8 @@ export const clientAuthority: Kind<ClientAuthorityArtifact, ExistingKeyPair> = {
     const authority = await run.authority();
     const { certificate } = await observeKeyPair(paths);
     const isRevoked = authority.ledger.revocationOf(certificate?.serial ?? '') !== undefined;
-    const keyPem = isRevoked ? undefined : await readKeyIfPresent(paths.key);
+    const keyPem =
+      isRevoked || (await needsNewKey(run, path, authority)) ? undefined : await readKeyIfPresent(paths.key);
     const issued = await authority.delegate({ commonName, keyType, days, keyPem, now: run.now() });
     await replaceKeyPair(paths, issued);
     return [];

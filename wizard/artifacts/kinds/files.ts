@@ -1,20 +1,9 @@
 import { join } from 'node:path';
-import {
-  makeFolder,
-  modeOf,
-  PkiError,
-  privateMode,
-  publicMode,
-  readBytes,
-  readTextIfPresent,
-  replaceFile,
-  setMode,
-  writeNew,
-} from '#pki';
-import { revocationListSizeMax } from '../../dir/layout.js';
-import { revocationsOf } from '../../dir/rotation-stage.js';
+import { makeFolder, modeOf, privateMode, publicMode, readTextIfPresent, replaceFile, setMode, writeNew } from '#pki';
 import { generatePassword } from '../../passwords.js';
+import type { Engine } from '../../plan/plan.js';
 import { type Kind, phases } from '../artifact.js';
+import { listSignersOf, readMemberCrl } from '../member-trust.js';
 import { digestIfPresent } from '../reference.js';
 import { textDiff } from '../text-diff.js';
 
@@ -72,19 +61,27 @@ export const password: Kind<At & { readonly kind: 'password'; readonly user: str
   },
 };
 
+interface TrustArtifact extends At {
+  readonly kind: 'trust';
+  /** For members of the included store, which verify revocation lists. */
+  readonly withListSigners?: boolean;
+}
+
 /** A copy of the CA certificates that are trusted. */
-export const trust: Kind<At & { readonly kind: 'trust' }, string> = {
+export const trust: Kind<TrustArtifact, string> = {
   phase: phases.files,
   called: 'file',
   title: () => 'CA certificate',
   modes: ({ path }) => [{ path, mode: publicMode }],
   observe: (dir, { path }) => readTextIfPresent(join(dir, path)),
-  compare: (_artifact, existing, reference) =>
-    existing === reference.trust
-      ? undefined
-      : { action: 'replace', because: 'content differs from the plan', diff: diffOf(existing, reference.trust) },
-  make: async (run, { path }) => {
-    await replaceFile(join(run.dir, path), await run.trust(), publicMode);
+  compare: ({ withListSigners }, existing, { trust: roots, listSigners }) => {
+    const wanted = roots !== undefined && withListSigners === true ? roots + listSigners : roots;
+    if (existing === wanted) return undefined;
+    return { action: 'replace', because: 'content differs from the plan', diff: diffOf(existing, wanted) };
+  },
+  make: async (run, { path, withListSigners }) => {
+    const signers = withListSigners === true ? await listSignersOf(run.dir) : '';
+    await replaceFile(join(run.dir, path), (await run.trust()) + signers, publicMode);
   },
 };
 
@@ -93,31 +90,20 @@ const diffOf = (existing: string, wanted: string | undefined): readonly string[]
   wanted === undefined || existing.startsWith('-----BEGIN CERTIFICATE') ? [] : textDiff(existing, wanted);
 
 /** A copy of the revocation list. */
-export const crl: Kind<At & { readonly kind: 'crl' }, string> = {
-  phase: phases.files,
+export const crl: Kind<At & { readonly kind: 'crl'; readonly engine: Engine }, string> = {
+  phase: phases.revocations,
   called: 'file',
   title: () => 'revocation list',
   modes: ({ path }) => [{ path, mode: publicMode }],
   observe: (dir, { path }) => digestIfPresent(join(dir, path)),
-  compare: (_artifact, digest, reference) =>
-    digest === reference.crl ? undefined : { action: 'replace', because: 'outdated' },
-  make: async ({ dir }, { path }) => {
-    await copyCrl(dir, path);
+  compare: ({ engine }, digest, reference) =>
+    digest === reference.crl[engine] ? undefined : { action: 'replace', because: 'outdated' },
+  make: async ({ dir }, { path, engine }) => {
+    await copyCrl(dir, path, engine);
   },
 };
 
 /** Copies the revocation list to a member's tree, atomically. @param path relative to DIR */
-export async function copyCrl(dir: string, path: string): Promise<void> {
-  await replaceFile(join(dir, path), await readCrl(dir), publicMode);
-}
-
-/** Reads the revocation list that members use. @throws PkiError `file-missing`, or another file system error */
-export async function readCrl(dir: string): Promise<Buffer> {
-  try {
-    return await readBytes(await revocationsOf(dir), revocationListSizeMax);
-  } catch (error) {
-    if (!(error instanceof PkiError) || error.code !== 'file-missing') throw error;
-    const hint = 'quorate cert crl --renew creates it again';
-    throw new PkiError(error.code, error.message, { ...error.details, hint, cause: error });
-  }
+export async function copyCrl(dir: string, path: string, engine: Engine): Promise<void> {
+  await replaceFile(join(dir, path), await readMemberCrl(dir, engine), publicMode);
 }

@@ -3,6 +3,7 @@
 import { basename, dirname, extname, join, resolve } from 'node:path';
 import { authorityFiles, type Bundle, type BundlePaths, isTaken, profiles, readBundle } from '#pki';
 import { issuedFolder, pkiFolder } from '../../dir/layout.js';
+import { trustFileOf } from '../../dir/rotation-stage.js';
 import { WizardError } from '../../errors.js';
 import { didYouMean } from '../../nearest.js';
 import { type Plan, usersOf } from '../../plan/plan.js';
@@ -32,7 +33,8 @@ export async function sourceAt(what: string, dir: string, { key, ca }: OtherFile
   const beside = (file: string): string => join(dirname(certificate), file);
   const keyPath = key ?? ((await isTaken(beside(`${name}.key`))) ? beside(`${name}.key`) : undefined);
   const authority = join(dir, pkiFolder, authorityFiles.certificate);
-  const caPath = ca ?? ((await isTaken(beside('ca.crt'))) ? beside('ca.crt') : authority);
+  const hasOwn = beside('ca.crt') !== authority && (await isTaken(beside('ca.crt')));
+  const caPath = ca ?? (hasOwn ? beside('ca.crt') : await trustFileOf(dir));
   const keyAt = keyPath === undefined ? undefined : resolve(keyPath);
   return { name, paths: { certificate, ca: resolve(caPath), key: keyAt } };
 }

@@ -1,7 +1,7 @@
 import { realpath } from 'node:fs/promises';
 import { basename, dirname, join, resolve, sep } from 'node:path';
 import { placeFiles } from '#pki';
-import { pkiFolder } from '../../dir/layout.js';
+import { interimPkiFolder, nextPkiFolder, oldPkiFolder, pkiFolder } from '../../dir/layout.js';
 import { WizardError } from '../../errors.js';
 import type { ExportedFile } from './formats.js';
 
@@ -15,7 +15,17 @@ interface WriteOptions {
 }
 
 /** Folders of DIR in which no file is overwritten: only apply changes them. */
-const protectedFolders: readonly string[] = [pkiFolder, 'members', 'users', 'issued', 'data', 'run'];
+const protectedFolders: readonly string[] = [
+  pkiFolder,
+  nextPkiFolder,
+  oldPkiFolder,
+  interimPkiFolder,
+  'members',
+  'users',
+  'issued',
+  'data',
+  'run',
+];
 
 /** Writes the files and returns their paths. @throws WizardError `usage` · PkiError `file-exists` or a file system error */
 export async function writeExport(files: readonly ExportedFile[], options: WriteOptions): Promise<string[]> {

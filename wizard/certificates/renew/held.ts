@@ -17,7 +17,7 @@ import {
 import { desiredArtifacts } from '../../artifacts/desired.js';
 import type { CertificateArtifact, KeyPairArtifact } from '../../artifacts/kinds/certificate.js';
 import { mapAtOnce } from '../../at-once.js';
-import { withLedgerOf } from '../../dir/authority.js';
+import { withLedgersOf } from '../../dir/authority.js';
 import { issuedFolder, pkiFolder } from '../../dir/layout.js';
 import { WizardError } from '../../errors.js';
 import { didYouMean } from '../../nearest.js';
@@ -94,8 +94,8 @@ async function revocationsOf(
   dir: string,
 ): Promise<readonly (RevocationEntry | undefined)[]> {
   try {
-    return await withLedgerOf({ dir }, (ledger) =>
-      certificates.map((each) => (each === undefined ? undefined : ledger.revocationOf(each.serial))),
+    return await withLedgersOf({ dir }, (ledgers) =>
+      certificates.map((each) => each && ledgers.map((ledger) => ledger.revocationOf(each.serial)).find(Boolean)),
     );
   } catch (error) {
     if (error instanceof PkiError && error.code === 'authority-absent') return [];

@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { replaceKeyPair } from '#pki';
+import { issuerOf } from '../../artifacts/issuer.js';
 import type { KeyPairArtifact } from '../../artifacts/kinds/certificate.js';
 import { handlerOf } from '../../artifacts/kinds.js';
 import { RunContext } from '../../artifacts/run-context.js';
@@ -47,11 +48,9 @@ export async function renew(options: RenewOptions): Promise<readonly string[]> {
   }
 }
 
-async function withNewKey(
-  run: RunContext,
-  { path, keyPath, keyType, request, title }: KeyPairArtifact,
-): Promise<readonly string[]> {
-  const issued = await (await run.authority()).issue({ ...request, keyType, now: run.now() });
+async function withNewKey(run: RunContext, artifact: KeyPairArtifact): Promise<readonly string[]> {
+  const { path, keyPath, keyType, request, title } = artifact;
+  const issued = await (await issuerOf(run, artifact)).issue({ ...request, keyType, now: run.now() });
   await replaceKeyPair({ certificate: join(run.dir, path), key: join(run.dir, keyPath) }, issued);
   return issued.notes.map((note) => `${title}: ${note}`);
 }

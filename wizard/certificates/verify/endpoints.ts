@@ -1,5 +1,6 @@
 import { type Register, readCertificates, readTextIfPresent } from '#pki';
 import { mapAtOnce } from '../../at-once.js';
+import { trustFileOf } from '../../dir/rotation-stage.js';
 import { WizardError } from '../../errors.js';
 import { isLoopback } from '../../plan/address.js';
 import type { Member, Plan } from '../../plan/plan.js';
@@ -27,11 +28,11 @@ interface ServedOptions extends Pick<Session, 'dir' | 'now' | 'signal'> {
 export async function verifyServed(endpoints: readonly Endpoint[], options: ServedOptions): Promise<Verified[]> {
   const { register, dir, flag, ca, crl, now, signal } = options;
   const authority = authorityPaths(dir);
-  const caPath = ca ?? authority.certificate;
+  const caPath = ca ?? (await trustFileOf(dir));
   const lists = crl === undefined ? (ca === undefined ? authority.lists : []) : [crl];
   const [trusted, { list }] = await Promise.all([
     readCertificates(caPath),
-    verifyLists(lists, caPath, { dir, flag, now: now() }),
+    verifyLists(lists, ca ?? authority.certificate, { dir, flag, now: now() }),
   ]);
   const targets = await mapAtOnce(endpoints, (endpoint) => targetOf(endpoint, options));
   return mapAtOnce(targets, async (target) => {

@@ -14,6 +14,7 @@ import {
 import { memberNames } from '../../artifacts/members.js';
 import { mapAtOnce } from '../../at-once.js';
 import { pkiFolder } from '../../dir/layout.js';
+import { trustFileOf } from '../../dir/rotation-stage.js';
 import type { Plan } from '../../plan/plan.js';
 import { type OtherFiles, sourceAt } from '../export/source.js';
 import { plannedCertificates } from '../planned.js';
@@ -52,18 +53,19 @@ const uses: Readonly<Record<string, CertificateUse>> = { server: 'server', peer:
 /** The certificates made by `cert issue`, which may have any names. */
 export async function issuedSubjects(dir: string): Promise<Subject[]> {
   const profiles = await listFolder(join(dir, 'issued'));
+  const ca = await trustFileOf(dir);
   const subjects = await Promise.all(
     profiles.map(async (profile) => {
       const folder = join(dir, 'issued', profile);
       const files = await listFolder(folder).catch(() => []);
       const certificates = files.filter((file) => file.endsWith('.crt'));
-      return certificates.map((file) => issuedSubject(join(folder, file), profile, files, dir));
+      return certificates.map((file) => issuedSubject(join(folder, file), profile, files, ca));
     }),
   );
   return subjects.flat();
 }
 
-function issuedSubject(certificate: string, profile: string, files: readonly string[], dir: string): Subject {
+function issuedSubject(certificate: string, profile: string, files: readonly string[], ca: string): Subject {
   const name = basename(certificate, '.crt');
   const use = uses[profile];
   return {
@@ -71,7 +73,7 @@ function issuedSubject(certificate: string, profile: string, files: readonly str
     maker: { profile },
     certificate,
     key: files.includes(`${name}.key`) ? join(dirname(certificate), `${name}.key`) : undefined,
-    ca: authorityPaths(dir).certificate,
+    ca,
     ...(use === undefined ? {} : { use }),
     ...(profile === 'peer' ? {} : { forbiddenDomain: markDomain }),
   };

@@ -119,13 +119,16 @@ export const certCommands: Catalogue = {
   'cert rotate-ca': {
     summary: 'replace the CA and all certificates while the cluster runs',
     options: {
-      '--finish': 'stop trusting the old CA, once all clients have new certificates',
-      '--status': 'only show the progress',
+      '--finish': 'stop trusting the old CA, once all clients have their new kits',
+      '--new-keys': 'also replace every key and password in DIR, after a copy of it has leaked',
+      '--status': 'only show the progress, and the clients that --finish would lock out',
+      '-y, --yes': 'with --finish: do not ask for confirmation',
       ...jsonOption,
     },
     examples: {
       'quorate cert rotate-ca':
-        'trusts both CAs and renews every certificate of the plan; exit code 2: run --finish next',
+        'trusts both CAs and issues new client kits; old kits keep working; exit code 2: run --finish next',
+      'quorate cert rotate-ca --new-keys': 'the same with new keys, after a leak',
       'quorate cert rotate-ca --finish': 'removes the old CA; safe to repeat',
     },
     changesDir: ({ status }) => status !== true,

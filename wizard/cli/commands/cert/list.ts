@@ -9,8 +9,8 @@ import {
   type Reservation,
   stateOf,
 } from '#pki';
-import { findEntries, nameOf } from '../../../certificates/find.js';
-import { withLedgerOf } from '../../../dir/authority.js';
+import { certificateIn, findEntries, nameOf, selectIn } from '../../../certificates/find.js';
+import { withLedgersOf } from '../../../dir/authority.js';
 import type { Finding } from '../../../finding.js';
 import { matchPortalOf } from '../../../portal-records/administration.js';
 import { counted } from '../../../shown.js';
@@ -24,7 +24,7 @@ export async function list(context: Context, given: Given): Promise<void> {
   const now = context.now();
   const listing = parseListing(given, now);
   await matchPortalOf(context.dir, now);
-  const { entries, reservations, more } = await withLedgerOf(context, (ledger) => readPage(ledger, listing));
+  const { entries, reservations, more } = await withLedgersOf(context, (ledgers) => readPage(ledgers, listing));
   if (given.json === true) {
     const reserved = reservations.map((reservation) => ({ ...reservation, state: 'reserved' }));
     const certificates = [...entries.map((entry) => entryJson(entry, now)), ...reserved];
@@ -54,8 +54,8 @@ interface Page {
   readonly more: boolean;
 }
 
-function readPage(ledger: Ledger, { query, fits, reserved, limit, page }: Listing): Page {
-  const reservations = reserved === 'no' ? [] : ledger.reservations();
+function readPage(ledgers: readonly Ledger[], { query, fits, reserved, limit, page }: Listing): Page {
+  const reservations = reserved === 'no' ? [] : ledgers.flatMap((ledger) => ledger.reservations());
   if (reserved === 'only') {
     const begin = (page - 1) * limit;
     const more = reservations.length > begin + limit;
@@ -63,7 +63,7 @@ function readPage(ledger: Ledger, { query, fits, reserved, limit, page }: Listin
   }
   const entries: LedgerEntry[] = [];
   let skip = (page - 1) * limit;
-  for (const entry of ledger.select(query)) {
+  for (const entry of selectIn(ledgers, query)) {
     if (!fits(entry)) continue;
     if (skip > 0) skip -= 1;
     else if (entries.length === limit) return { entries, reservations: [], more: true };
@@ -143,10 +143,10 @@ function mistakesIn(given: Given): readonly Finding[] {
 export async function show(context: Context, given: Given): Promise<void> {
   const { terminal } = context;
   const now = context.now();
-  const found = await withLedgerOf(context, (ledger) =>
-    findEntries(ledger, String(given.certificate), now).map((entry) => ({
+  const found = await withLedgersOf(context, (ledgers) =>
+    findEntries(ledgers, String(given.certificate), now).map((entry) => ({
       entry,
-      pem: ledger.certificateOf(entry.serial),
+      pem: certificateIn(ledgers, entry.serial),
     })),
   );
   if (given.json === true)

@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import {
+  type Ledger,
   type LedgerEntry,
   type ListState,
   leafDaysMax,
@@ -8,9 +9,15 @@ import {
   revocationReasons,
   stateOf,
 } from '#pki';
-import { nameOf } from '../../../certificates/find.js';
-import { chooseEntries, inspectCopies, type RevocationCopy, withList } from '../../../certificates/revoking.js';
-import { withLedgerOf } from '../../../dir/authority.js';
+import { nameOf, selectIn } from '../../../certificates/find.js';
+import {
+  chooseEntries,
+  counterpartsOf,
+  inspectCopies,
+  type RevocationCopy,
+  withList,
+} from '../../../certificates/revoking.js';
+import { withLedgersOf } from '../../../dir/authority.js';
 import { hostRevocations, kitFiles, memberFiles, memberFolder } from '../../../dir/layout.js';
 import { type Plan, usersOf } from '../../../plan/plan.js';
 import { matchPortal } from '../../../portal-records/administration.js';
@@ -64,6 +71,20 @@ function consequences(entries: readonly LedgerEntry[], plan: Plan): string[] {
   ];
 }
 
+/**
+ * During a rotation, a key has a certificate of each CA. Both are revoked if the key is compromised, or is that of the portal's CA.
+ * @returns also the counterparts that stay valid
+ */
+function choose(ledgers: readonly Ledger[], wanted: readonly string[], reason: RevocationReason, now: Date) {
+  const named = chooseEntries(ledgers, wanted, now);
+  const found = named.flatMap((entry) => counterpartsOf(ledgers, entry, now));
+  const counterparts = new Map(found.map((entry) => [entry.serial, entry]));
+  for (const { serial } of named) counterparts.delete(serial);
+  const isIncluded = ({ profile }: LedgerEntry): boolean => reason === 'key-compromise' || profile === 'intermediate';
+  const others = [...counterparts.values()];
+  return { chosen: [...named, ...others.filter(isIncluded)], spared: others.filter((entry) => !isIncluded(entry)) };
+}
+
 /** `quorate cert revoke` */
 export async function revoke(context: Context, given: Given): Promise<void> {
   const { terminal, dir, passphrases } = context;
@@ -71,7 +92,9 @@ export async function revoke(context: Context, given: Given): Promise<void> {
   const reason = parseReason(given);
   const plan = await readPlan(context);
   await matchPortal(plan, dir, now);
-  const chosen = await withLedgerOf(context, (ledger) => chooseEntries(ledger, listOf(given.certificates), now));
+  const { chosen, spared } = await withLedgersOf(context, (ledgers) =>
+    choose(ledgers, listOf(given.certificates), reason, now),
+  );
   const valid = chosen.filter((entry) => stateOf(entry, now) !== 'revoked');
   for (const entry of chosen) {
     const { revocation } = entry;
@@ -94,6 +117,8 @@ export async function revoke(context: Context, given: Given): Promise<void> {
   if (result.length === 0 && listed === undefined && delivered.length === 0) terminal.say('nothing to do');
   for (const line of deliveryLines(plan, listed, delivered)) terminal.say(line);
   for (const line of consequences(await entriesInUse(valid, dir), plan)) terminal.say(`note: ${line}`);
+  for (const entry of spared)
+    terminal.say(`note: ${title(entry)}, is for the same key and stays valid: quorate cert revoke ${entry.serial}`);
 }
 
 /** @throws WizardError `usage` */
@@ -133,9 +158,9 @@ export async function crl(context: Context, given: Given): Promise<void> {
     const { listed, delivered } = await withList(job, async () => undefined, true);
     for (const line of deliveryLines(plan, listed, delivered)) terminal.say(line);
   }
-  const shown = await withLedgerOf(context, async (ledger) => ({
-    list: ledger.listState(),
-    revoked: [...ledger.select({ now: context.now(), states: ['revoked'] })].length,
+  const shown = await withLedgersOf(context, async (ledgers) => ({
+    list: ledgers[0].listState(),
+    revoked: [...selectIn(ledgers, { now: context.now(), states: ['revoked'] })].length,
     copies: await inspectCopies(plan, dir),
   }));
   if (given.json === true) terminal.json(shown);

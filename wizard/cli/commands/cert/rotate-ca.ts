@@ -1,17 +1,19 @@
 import { isDeployed } from '../../../deploy/deployed.js';
-import { type Stage, stageOf } from '../../../dir/rotation-stage.js';
+import { pkiFolder } from '../../../dir/layout.js';
+import { replacesKeys, type Stage, serverAuthorityOf, stageOf } from '../../../dir/rotation-stage.js';
 import { type ExitCode, exitCodes, WizardError } from '../../../errors.js';
-import { type Plan, usersOf } from '../../../plan/plan.js';
-import { outsidePlan } from '../../../rotation/old-certificates.js';
+import type { Plan } from '../../../plan/plan.js';
+import { matchPortal } from '../../../portal-records/administration.js';
 import { rotate } from '../../../rotation/rotate.js';
-import { printable } from '../../../shown.js';
+import { confirmChange } from '../../questions/ask.js';
 import type { Context, Given } from '../command.js';
 import { readPlan } from '../plan-file.js';
+import { afterLeakLines, clientSteps, type Lockouts, lockoutLines, lockoutsOf } from './rotation-notes.js';
 
 const words: Readonly<Record<Stage, string>> = {
   none: 'the CA is not being replaced',
   'both-trusted': 'the new CA exists, and members and client kits are being changed to trust both',
-  'leaves-replaced': 'the new CA has signed all certificates, and the old one is still trusted: --finish removes it',
+  'leaves-replaced': 'the new CA has signed the client kits, and the old one is still trusted: --finish removes it',
   'old-dropped': 'the old CA is being removed: run --finish again to continue',
 };
 
@@ -19,21 +21,63 @@ const words: Readonly<Record<Stage, string>> = {
 export async function rotateCa(context: Context, given: Given): Promise<ExitCode> {
   const { terminal, dir, now } = context;
   const plan = await readPlan(context);
-  if (given.status === true) {
-    const stage = await stageOf(dir);
-    if (given.json === true) terminal.json({ stage, over: stage === 'none' });
-    else terminal.result(words[stage]);
+  if (given.status === true) return showStatus(context, given, plan);
+  const hadNewKeys = await replacesKeys(dir);
+  let lockedOut: Lockouts['clients'] | undefined;
+  const over = await rotate({
+    ...context,
+    plan,
+    finish: given.finish === true,
+    newKeys: given.newKeys === true,
+    deliver: (await isDeployed(plan, dir)) ? () => deliver(context) : undefined,
+    confirmFinish: async () => {
+      lockedOut = await confirmFinish(context, given, plan);
+    },
+    syncPortal: () => matchPortal(plan, dir, now()),
+    say: terminal.say,
+    progress: terminal.progress,
+  });
+  if (given.json === true) terminal.json({ ...(await stateJson(dir)), over, ...(lockedOut && { lockedOut }) });
+  if (!over) {
+    for (const line of await clientSteps(plan, context)) terminal.say(line);
+    return exitCodes.pending;
+  }
+  if (hadNewKeys) for (const line of afterLeakLines(plan, context)) terminal.say(line);
+  return exitCodes.done;
+}
+
+const stateJson = async (dir: string) => ({
+  stage: await stageOf(dir),
+  ...((await replacesKeys(dir)) && { newKeys: true }),
+});
+
+async function showStatus(context: Context, given: Given, plan: Plan): Promise<ExitCode> {
+  const { terminal, dir, flag } = context;
+  const state = await stateJson(dir);
+  const { stage, newKeys = false } = state;
+  const lockouts = stage === 'leaves-replaced' ? await lockoutsOf(plan, context) : undefined;
+  if (given.json === true) {
+    terminal.json({ ...state, over: stage === 'none' && !newKeys, ...(lockouts && { lockedOut: lockouts.clients }) });
     return exitCodes.done;
   }
-  const over = await rotate({
-    ...{ ...context, plan, finish: given.finish === true },
-    deliver: (await isDeployed(plan, dir)) ? () => deliver(context) : undefined,
-    ...{ say: terminal.say, progress: terminal.progress },
-  });
-  if (given.json === true) terminal.json({ stage: await stageOf(dir), over });
-  if (over) return exitCodes.done;
-  for (const line of await remainingSteps(plan, dir, now())) terminal.say(line);
-  return exitCodes.pending;
+  terminal.result(words[stage]);
+  if (newKeys)
+    terminal.say(`all keys are being replaced (--new-keys); quorate cert rotate-ca${flag} shows what is left to do`);
+  if (lockouts !== undefined) for (const line of lockoutLines(lockouts)) terminal.say(line);
+  return exitCodes.done;
+}
+
+/** Names the clients that will be locked out, and asks at a terminal. @throws WizardError `cancelled` */
+async function confirmFinish(context: Context, given: Given, plan: Plan): Promise<Lockouts['clients']> {
+  const { terminal, dir } = context;
+  const lockouts = await lockoutsOf(plan, context);
+  terminal.endProgress();
+  for (const line of lockoutLines(lockouts)) terminal.say(line);
+  if (given.yes === true || !terminal.interactive) return lockouts.clients;
+  if (await confirmChange('Stop trusting the old CA? Clients with an old kit can no longer connect.'))
+    return lockouts.clients;
+  const works = (await serverAuthorityOf(dir)) === pkiFolder ? '' : ', and old kits still work';
+  throw new WizardError('cancelled', `cancelled: both CAs are still trusted${works}`);
 }
 
 /** As on this machine, where members reload the files or are restarted. @throws WizardError `rotation` */
@@ -41,24 +85,4 @@ async function deliver(context: Context): Promise<void> {
   if ((await context.run(['deploy', '--yes'])) === exitCodes.done) return;
   const hint = 'run the same command again to continue';
   throw new WizardError('rotation', 'the certificates did not reach all hosts', { hint });
-}
-
-const reissue = 'issue these certificates again (quorate cert renew does it for those in issued/)';
-
-/** Limits the output. */
-const shownMax = 10;
-
-/** Says what to do before the old CA is removed. */
-async function remainingSteps(plan: Plan, dir: string, now: Date): Promise<string[]> {
-  const users = usersOf(plan);
-  const away = users.filter(({ key }) => key === 'elsewhere').map(({ name }) => name);
-  const others = await outsidePlan(plan, dir, now);
-  const shown = others.slice(0, shownMax).map(({ profile, subject }) => `${profile} ${printable(subject)}`);
-  const more = others.length > shownMax ? ` and ${others.length - shownMax} more` : '';
-  return [
-    `send the new client kits in users/ to: ${users.map(({ name }) => name).join(', ')}`,
-    ...(away.length === 0 ? [] : [`users who keep their own key need only NAME.crt and ca.crt: ${away.join(', ')}`]),
-    ...(others.length === 0 ? [] : [`${reissue}: ${shown.join(', ')}${more}`]),
-    'then run quorate cert rotate-ca --finish, after which certificates of the old CA are rejected',
-  ];
 }

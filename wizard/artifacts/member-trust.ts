@@ -1,0 +1,36 @@
+import { join } from 'node:path';
+import { authorityFiles, isRoot, PkiError, pemOf, readBytes, readCertificates } from '#pki';
+import { pkiFolder, revocationListSizeMax } from '../dir/layout.js';
+import { outgoingFoldersOf, trustedFoldersOf } from '../dir/rotation-stage.js';
+import type { Engine } from '../plan/plan.js';
+
+// The revocation lists of members. During a rotation, the list of each CA has the revoked serial numbers of all CAs. etcd reads one
+// list and compares only serial numbers (checkCRL in its client/pkg/transport). The included store applies a list only to certificates
+// of the CA that signed it, so it needs every list, in PEM, and the certificates to verify them.
+
+/** The content of a member's revocation file. @throws PkiError `file-missing`, or another file system error */
+export async function readMemberCrl(dir: string, engine: Engine): Promise<Buffer> {
+  const outgoing = await outgoingFoldersOf(dir);
+  const [oldest] = outgoing;
+  if (oldest === undefined || engine === 'etcd') return readList(join(dir, oldest ?? pkiFolder, authorityFiles.crlDer));
+  const lists = [...outgoing, pkiFolder].map((folder) => readList(join(dir, folder, authorityFiles.crlPem)));
+  return Buffer.concat(await Promise.all(lists));
+}
+
+async function readList(path: string): Promise<Buffer> {
+  try {
+    return await readBytes(path, revocationListSizeMax);
+  } catch (error) {
+    if (!(error instanceof PkiError) || error.code !== 'file-missing') throw error;
+    const hint = 'quorate cert crl --renew creates it again';
+    throw new PkiError(error.code, error.message, { ...error.details, hint, cause: error });
+  }
+}
+
+/** The intermediate CAs that sign revocation lists during a rotation, in PEM. At other times a member has the only one in its chain. */
+export async function listSignersOf(dir: string): Promise<string> {
+  const folders = await trustedFoldersOf(dir);
+  if (folders.length === 1) return '';
+  const chains = folders.map((folder) => readCertificates(join(dir, folder, authorityFiles.certificate)));
+  return pemOf((await Promise.all(chains)).flat().filter((certificate) => !isRoot(certificate)));
+}

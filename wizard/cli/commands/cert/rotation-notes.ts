@@ -1,0 +1,139 @@
+import { join } from 'node:path';
+import { isFolder } from '#pki';
+import { shellArgument } from '#templates';
+import { nameOf } from '../../../certificates/find.js';
+import { type Held, heldCertificates } from '../../../certificates/renew/held.js';
+import { issuedFolder, kubeadmFolder, pkiFolder } from '../../../dir/layout.js';
+import { replacesKeys, serverAuthorityOf } from '../../../dir/rotation-stage.js';
+import { kitUsersOf, type Plan, usersOf } from '../../../plan/plan.js';
+import { usersWithPasswords } from '../../../rotation/new-keys.js';
+import { withoutSuccessor } from '../../../rotation/old-certificates.js';
+import { apiServer } from '../../../run/cluster-client.js';
+import { printable } from '../../../shown.js';
+import { hostFolder } from '../../../users/control-plane.js';
+import type { Context } from '../command.js';
+
+// What `cert rotate-ca` tells the operator about clients.
+
+type Place = Pick<Context, 'dir' | 'flag' | 'now'>;
+
+/** Limits the output. */
+const shownMax = 10;
+
+const abridged = (items: readonly string[]): string =>
+  items.slice(0, shownMax).join(', ') + (items.length > shownMax ? ` and ${items.length - shownMax} more` : '');
+
+const namesOf = (items: readonly { readonly name: string }[]): string[] => items.map(({ name }) => name);
+
+/** The line, unless it would name nobody. */
+const lineFor = (text: string, names: readonly string[]): string[] =>
+  names.length === 0 ? [] : [`${text}: ${names.join(', ')}`];
+
+/** What clients have to do before `--finish`. */
+export async function clientSteps(plan: Plan, place: Place): Promise<string[]> {
+  const { dir, flag, now } = place;
+  const newKeys = await replacesKeys(dir);
+  const held = await heldCertificates(plan, dir, now());
+  const revoked = new Set(namesOf(held.filter(({ standing }) => standing === 'revoked')));
+  const users = kitUsersOf(plan).filter(({ name }) => !revoked.has(name));
+  const others = (await withoutSuccessor(plan, dir, now())).map(
+    (entry) => `${entry.profile} ${printable(nameOf(entry))}`,
+  );
+  const reissue = 'issue these certificates again (quorate cert renew does it for those in issued/)';
+  const oldKits =
+    (await serverAuthorityOf(dir)) === pkiFolder
+      ? 'the members already use the new CA: clients cannot connect until they have the new ca.crt'
+      : 'old and new client kits both work until --finish';
+  return [
+    oldKits,
+    ...lineFor('send the new client kits in users/ to', namesOf(users)),
+    'each client replaces all files of its kit, including ca.crt, and restarts if it reads them only at startup; repeat exports from a kit',
+    ...lineFor(
+      'users who keep their own key need only NAME.crt and ca.crt',
+      namesOf(users.filter(({ key }) => key === 'elsewhere')),
+    ),
+    ...lineFor('these certificates are revoked, and were not replaced', [...revoked]),
+    ...(newKeys ? newKeyLines(plan, held) : renewalLines(plan)),
+    ...(await kubernetesSteps(plan, dir)),
+    ...(others.length === 0 ? [] : [`${reissue}: ${abridged(others)}`]),
+    `then run quorate cert rotate-ca --finish${flag}, after which certificates of the old CA are rejected`,
+  ];
+}
+
+function renewalLines(plan: Plan): string[] {
+  if (plan.portal === undefined) return [];
+  const renew = 'renew their kits, which fetches the new CA (quorate user renew FOLDER)';
+  const invited = namesOf(usersOf(plan).filter(({ key }) => key === 'portal'));
+  return [
+    ...lineFor(`invited users have to ${renew}`, invited),
+    ...(plan.portal.signIn === undefined ? [] : [`single sign-on users have to ${renew}`]),
+  ];
+}
+
+function newKeyLines(plan: Plan, held: readonly Held[]): string[] {
+  const issued = held.filter(({ name, standing }) => name.startsWith(issuedFolder('')) && standing !== 'revoked');
+  return [
+    ...lineFor('these users have new passwords, and the old ones no longer work', namesOf(usersWithPasswords(plan))),
+    ...lineFor('copy these certificates, their new keys and users/root/ca.crt to where they are used', namesOf(issued)),
+    'the leaked keys work until --finish: run it as soon as possible',
+  ];
+}
+
+const hasApiServer = (plan: Plan): boolean => usersOf(plan).some(({ name }) => name === apiServer);
+
+async function kubernetesSteps(plan: Plan, dir: string): Promise<string[]> {
+  if (!hasApiServer(plan)) return [];
+  const folder = join(dir, kubeadmFolder);
+  const restart = 'restart its API server, which reads the CA only at startup';
+  if (!(await isFolder(folder)))
+    return [`Kubernetes: copy the kit of ${apiServer} to each control plane host, and ${restart}`];
+  return [
+    `Kubernetes: copy the new files to each control plane host, one at a time, and ${restart}:`,
+    `  tar -cC ${shellArgument(folder)} . | ssh root@HOST 'tar -xC ${hostFolder} --no-same-owner'`,
+    `  ssh root@HOST 'crictl stop $(crictl ps -q --name kube-apiserver)'    # the kubelet starts it again`,
+  ];
+}
+
+/** The clients that `--finish` is known to lock out. */
+export interface Lockouts {
+  readonly clients: readonly { readonly name: string; readonly reason: string; readonly remedy: string }[];
+  /** Clients whose state cannot be checked from here. */
+  readonly unknown: readonly string[];
+}
+
+export async function lockoutsOf(plan: Plan, { dir, flag, now }: Place): Promise<Lockouts> {
+  const held = await heldCertificates(plan, dir, now());
+  const certificates = (await withoutSuccessor(plan, dir, now())).map((entry) => {
+    const file = held.find(({ certificate }) => certificate?.serial === entry.serial);
+    return {
+      name: nameOf(entry),
+      reason: `${entry.profile} certificate ${entry.serial} of the old CA`,
+      remedy: file === undefined ? 'issue it again' : `quorate cert renew ${shellArgument(file.name)}${flag}`,
+    };
+  });
+  return {
+    clients: certificates,
+    unknown: [
+      'any client that still uses a kit from before the rotation',
+      ...(hasApiServer(plan) ? ['any Kubernetes API server that was not restarted with the new files'] : []),
+    ],
+  };
+}
+
+export function lockoutLines({ clients, unknown }: Lockouts): string[] {
+  return [
+    '--finish locks out:',
+    ...clients.map(({ name, reason, remedy }) => `  ${printable(name)}: ${reason}; ${remedy}`),
+    ...unknown.map((text) => `  ${text}`),
+  ];
+}
+
+/** What is left once the leaked keys are rejected. */
+export function afterLeakLines({ portal }: Plan, { flag }: Place): string[] {
+  const external = [portal?.key, portal?.signIn?.secretFile].filter((path) => path !== undefined);
+  return [
+    'the leaked keys are rejected; clients should replace ca.crt once more, so that they stop trusting servers of the leaked CA',
+    `check for users and roles that were created with the leaked keys: quorate access plan --prune${flag}`,
+    ...lineFor('replace these secrets yourself, because quorate did not create them', external),
+  ];
+}
