@@ -1,17 +1,22 @@
 import { join } from 'node:path';
 import { ClusterError, type EtcdClient } from '#cluster';
 import { shellArgument } from '#templates';
+import { applyAccess } from '../access/apply-access.js';
+import { recordAccess } from '../access/history.js';
+import { readAccess } from '../access/live.js';
 import { bringPasswords, differingPasswords } from '../access/passwords.js';
 import { fromStore, permissionOf, toStore } from '../access/rights.js';
 import { leaveToPlan } from '../access/signed-in.js';
-import { roleChange } from '../access/steps.js';
+import { restoreLines, stepLines } from '../access/step-lines.js';
+import { accessPhases, roleChange, stepsOf } from '../access/steps.js';
+import { restoredTarget, targetAccess } from '../access/target.js';
+import { accessOf } from '../access/users-and-roles.js';
+import { isAdopted } from '../dir/adoption.js';
 import { kitFiles } from '../dir/layout.js';
+import { hasRestoredAccess, recordAccessReconciled } from '../dir/restore-record.js';
 import { goesOn, WizardError } from '../errors.js';
 import { readPassword } from '../passwords.js';
-import { type Plan, type Role, root, type User, usersOf } from '../plan/plan.js';
-
-/** First of all: auth can't be enabled without it, and every later step is taken as root. */
-const rootRole: Role = { name: root, permissions: [] };
+import { type Plan, type Role, type User, usersOf } from '../plan/plan.js';
 
 interface Bringing {
   readonly client: EtcdClient;
@@ -21,8 +26,16 @@ interface Bringing {
   readonly done: string[];
 }
 
+interface BootstrapOptions {
+  /** False leaves auth disabled if it is. */
+  readonly enablesAuth?: boolean;
+  /** Gets each line; those about users and roles before the change is made, so that an interruption hides none. */
+  readonly announce?: (line: string) => void;
+}
+
 /**
- * Adds missing roles, users and permissions, then enables auth. Removes nothing; safe to repeat.
+ * Gives the plan's users and roles what it declares, revokes what it no longer declares, then enables auth. Safe to repeat.
+ * See access/target.ts for what is kept.
  * @returns a line for each step that was taken
  */
 export async function bootstrap(
@@ -30,17 +43,34 @@ export async function bootstrap(
   plan: Plan,
   dir: string,
   signal: AbortSignal,
+  { enablesAuth = true, announce = () => {} }: BootstrapOptions = {},
 ): Promise<readonly string[]> {
   const { auth } = client;
-  const work: Bringing = { client, dir, signal, done: [] };
-  await bring(work, [rootRole, ...plan.access.roles], usersOf(plan));
-  const { enabled } = await auth.status({ signal });
-  if (!enabled) await take(work, 'enabled auth', () => auth.enable({ signal }));
-  const differences = await differingPasswords(auth, plan.access.users, dir, signal);
-  return [...work.done, ...(await bringPasswords(auth, differences, dir, signal))];
+  const declared = accessOf(plan.access);
+  const history = await recordAccess(dir, plan.access);
+  const isRestored = await hasRestoredAccess(dir);
+  const live = await readAccess(client, signal);
+  const target = (isRestored && !(await isAdopted(dir)) ? restoredTarget : targetAccess)(live, declared, history);
+  const phases = accessPhases(live, target);
+  const passwords = new Map<string, string | undefined>();
+  for (const user of usersOf(plan))
+    if (!live.users.has(user.name)) passwords.set(user.name, await passwordOf(user, dir));
+  const done = [...(isRestored ? restoreLines(live, declared, target) : []), ...stepLines(stepsOf(phases), live)];
+  for (const line of done) announce(line);
+  await leaveToPlan(client, usersOf(plan));
+  await applyAccess({ auth, phases, passwordOf: async (user) => passwords.get(user), progress: () => {}, signal });
+  const last: string[] = [];
+  if (enablesAuth && !(await auth.status({ signal })).enabled)
+    await take({ client, dir, signal, done: last }, 'enabled auth', () => auth.enable({ signal }));
+  last.push(
+    ...(await bringPasswords(auth, await differingPasswords(auth, plan.access.users, dir, signal), dir, signal)),
+  );
+  for (const line of last) announce(line);
+  if (isRestored) await recordAccessReconciled(dir);
+  return [...done, ...last];
 }
 
-/** The same for one user of the plan and its roles; auth stays as it is. */
+/** Adds one user of the plan and its roles. Revokes nothing, and leaves auth as it is. */
 export async function bringUser(
   client: EtcdClient,
   plan: Plan,

@@ -23,6 +23,10 @@ export interface UpOptions extends Pick<Session, 'dir' | 'signal' | 'progress'> 
   readonly begins?: boolean;
   /** Starts an empty cluster although its members had data before. */
   readonly newCluster?: boolean;
+  /** Applies changes of users and roles. Otherwise that is done only for a new or restored cluster. */
+  readonly appliesAccess?: boolean;
+  /** Gets a line for each of those changes. */
+  readonly say?: (text: string) => void;
 }
 
 /** @throws WizardError `not-local` */

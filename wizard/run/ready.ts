@@ -1,13 +1,12 @@
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { ClusterError, type EtcdClient } from '#cluster';
-import { bringPasswords, differingPasswords } from '../access/passwords.js';
 import { runFolder } from '../dir/layout.js';
 import { pidOf } from '../dir/pid-files.js';
 import { WizardError } from '../errors.js';
 import type { Member } from '../plan/plan.js';
+import { accessAtStart } from './access-at-start.js';
 import { updatePeerUrls } from './addresses.js';
-import { bootstrap } from './bootstrap.js';
 import type { UpOptions } from './checks.js';
 import { asRoot } from './cluster-client.js';
 import { attemptMs, healthyWithinMs, obstacleOf } from './health.js';
@@ -24,21 +23,15 @@ export async function becomeReady(
   started: readonly StartedMember[],
   faults: readonly MemberFault[],
 ): Promise<readonly MemberFault[]> {
-  const { plan, dir, signal, progress } = options;
+  const { plan, dir, progress } = options;
   return asRoot(plan, dir, async (client) => {
     progress('waiting for a leader');
     const found = await new Settling(client, options, started, faults).done();
-    // The included store applies the plan's users and roles before it responds; passwords may have changed while it was stopped.
-    if (plan.cluster.engine === 'included') {
-      const differences = await differingPasswords(client.auth, plan.access.users, dir, signal);
-      await bringPasswords(client.auth, differences, dir, signal);
-      return found;
-    }
-    progress('applying users and roles, enabling auth');
-    await bootstrap(client, plan, dir, signal);
+    await accessAtStart(client, options);
     return found;
   });
 }
+
 /** How long to wait for the others once a majority responds. */
 const restWithinMs = 20_000;
 /** How often data and logs are searched for reasons. */

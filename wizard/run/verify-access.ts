@@ -1,15 +1,17 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ClusterError, EtcdClient } from '#cluster';
+import { authorityFiles, isTaken, readCertificates } from '#pki';
 import { readAccess } from '../access/live.js';
 import { planAccess } from '../access/plan-access.js';
 import { rightsOfRoles } from '../access/rights.js';
 import { tryRefused } from '../access/try-kit.js';
 import { accessOf, withPeople } from '../access/users-and-roles.js';
 import { clientUrl } from '../artifacts/member-settings.js';
-import { kitFiles } from '../dir/layout.js';
+import { withLedgerOf } from '../dir/authority.js';
+import { kitFiles, pkiFolder } from '../dir/layout.js';
 import { WizardError } from '../errors.js';
-import { type Plan, root } from '../plan/plan.js';
+import { type Plan, root, type User } from '../plan/plan.js';
 import { printable } from '../shown.js';
 import { connectAs } from './cluster-client.js';
 
@@ -77,9 +79,21 @@ async function checkWithoutCertificate(plan: Plan, dir: string, signal: AbortSig
   throw unverified('a request without a certificate was answered', 'quorate doctor shows the setting that allows it');
 }
 
-/** @returns the user it was tried as; undefined when no user with limited permissions has its key here */
+async function userToTry(plan: Plan, dir: string): Promise<User | undefined> {
+  const hasLedger = await isTaken(join(dir, pkiFolder, authorityFiles.certificate));
+  for (const user of plan.access.users.filter(({ roles, key }) => !roles.includes(root) && key === undefined)) {
+    const path = join(dir, kitFiles(user.name).certificate);
+    if (!(await isTaken(path))) continue;
+    const [{ serial, notAfter }] = await readCertificates(path);
+    const isRevoked = hasLedger && (await withLedgerOf({ dir }, (ledger) => ledger.revocationOf(serial))) !== undefined;
+    if (!isRevoked && notAfter > new Date()) return user;
+  }
+  return undefined;
+}
+
+/** @returns the user it was tried as; undefined when no user with limited permissions has a valid certificate and its key here */
 async function checkWithoutPermission(plan: Plan, dir: string, signal: AbortSignal): Promise<string | undefined> {
-  const user = plan.access.users.find(({ roles, key }) => !roles.includes(root) && key === undefined);
+  const user = await userToTry(plan, dir);
   if (user === undefined) return undefined;
   const client = await connectAs(user.name, plan, dir);
   try {

@@ -1,9 +1,12 @@
 import { join } from 'node:path';
 import { makeFolder, parseCertificate, privateMode, publicMode, writeNew } from '#pki';
 import { shellArgument } from '#templates';
+import { recordAccess } from '../../access/history.js';
 import { adoptedPlan } from '../../adopt/adopted-plan.js';
+import { clientsNear } from '../../adopt/clients.js';
 import { lookAt, openPeerPorts } from '../../adopt/look.js';
 import { recordAdopted } from '../../dir/adopted-record.js';
+import { adoptedHeader, recordClients } from '../../dir/adoption.js';
 import { dataFolder, kitFiles, planFile, runFolder } from '../../dir/layout.js';
 import { examineForeign } from '../../doctor/examine.js';
 import { findingJson, sorted } from '../../doctor/finding.js';
@@ -34,6 +37,9 @@ export async function adopt(context: Context, given: Given): Promise<ExitCode> {
     await makeFolder(join(dir, runFolder));
     const names = plan.members.map((member) => member.name);
     if (plan.cluster.run !== 'local') await recordAdopted(dir, names);
+    await recordAccess(dir, plan.access);
+    const files = [given.cert, given.cacert].filter((file) => typeof file === 'string');
+    await recordClients(dir, await clientsNear(files, store.tls.ca ?? ''));
     const hasKit = await keepRootsKit(dir, store);
     const unsafe = sorted([
       ...(await examineForeign(store, { ...context, note: terminal.say })),
@@ -60,7 +66,7 @@ export async function adopt(context: Context, given: Given): Promise<ExitCode> {
 
 async function writePlan({ dir, terminal }: Context, plan: Plan, { client }: OpenStore): Promise<string> {
   const path = join(dir, planFile);
-  const origin = `# Written by quorate adopt, from ${client.endpoints.join(', ')}. Users keep the passwords that they have in the store.\n`;
+  const origin = `${adoptedHeader}, from ${client.endpoints.join(', ')}. Users keep the passwords that they have in the store.\n`;
   const text = origin + printPlan(plan);
   for (const warning of parsePlanText(text, path).warnings) sayFinding(terminal, warning);
   await makeFolder(dir);

@@ -1,15 +1,18 @@
 import { join } from 'node:path';
+import { recordAccess } from '../../access/history.js';
 import { bringPasswords } from '../../access/passwords.js';
 import { type ApplyOptions, apply as applyPlan, type Step } from '../../apply/apply.js';
 import { handlerOf, titleOf } from '../../artifacts/kinds.js';
 import { isDeployed } from '../../deploy/deployed.js';
 import { pkiFolder } from '../../dir/layout.js';
+import { aloneIn } from '../../dir/lock.js';
 import type { Plan } from '../../plan/plan.js';
 import { driftOf, isDrifted, type Live, liveAccess } from '../../run/access-drift.js';
 import { asRoot } from '../../run/cluster-client.js';
 import { counted } from '../../shown.js';
 import type { Context, Given } from './command.js';
 import { readPlan } from './plan-file.js';
+import { reconcileUsersOf, revokeDeletedUsers } from './user/reconcile.js';
 
 const keyNotEncrypted = 'the CA key is not encrypted; quorate cert passphrase encrypts it';
 
@@ -23,21 +26,23 @@ export const makesAuthority = (steps: readonly Step[]): boolean =>
 type MatchOptions = Partial<Pick<ApplyOptions, 'passwords' | 'keepSurplus' | 'users'>>;
 
 /** Makes DIR match the plan, and shows the progress. @returns the steps taken */
-export async function makeMatch(
-  { terminal, dir, signal, now, passphrases }: Context,
-  plan: Plan,
-  options: MatchOptions = {},
-): Promise<readonly Step[]> {
+export async function makeMatch(context: Context, plan: Plan, options: MatchOptions = {}): Promise<readonly Step[]> {
+  const { terminal, dir, signal, now, passphrases } = context;
   try {
-    const steps = await applyPlan({
-      plan,
-      dir,
-      now,
-      ...options,
-      passphrases,
-      signal,
-      say: terminal.say,
-      progress: (done, all, { artifact }) => terminal.progress(`[${done}/${all}] ${titleOf(artifact)}`),
+    const steps = await aloneIn(dir, { signal }, async () => {
+      await revokeDeletedUsers(context, plan);
+      const taken = await applyPlan({
+        plan,
+        dir,
+        now,
+        ...options,
+        passphrases,
+        signal,
+        say: terminal.say,
+        progress: (done, all, { artifact }) => terminal.progress(`[${done}/${all}] ${titleOf(artifact)}`),
+      });
+      await recordAccess(dir, plan.access);
+      return taken;
     });
     if (makesAuthority(steps)) {
       if (plan.pki.key === undefined && (await passphrases.forNew()) === undefined) terminal.say(keyNotEncrypted);
@@ -67,6 +72,7 @@ export async function apply(context: Context, { json }: Given): Promise<void> {
   terminal.say(`${dir} is up to date${steps.length === 0 ? '' : ` (${counted(steps.length, 'change')})`}`);
   if (steps.length > 0 && plan.cluster.run !== 'local' && !(await isDeployed(plan, dir)))
     terminal.say(`to bring the files to the hosts: quorate deploy${flag}`);
+  await reconcileUsersOf(context, plan);
   const live = await liveAccess(plan, dir, signal, plan.access.users);
   for (const line of await setPasswords(plan, dir, live, signal)) terminal.say(line);
   const drift = driftOf(plan, 'unknown' in live ? live : { ...live, passwords: [] });

@@ -1,26 +1,35 @@
 import type { EtcdClient } from '#cluster';
+import { isAdopted } from '../../dir/adoption.js';
 import { WizardError } from '../../errors.js';
 import { type Plan, root } from '../../plan/plan.js';
 import { bootstrap as bringAccess } from '../../run/bootstrap.js';
 import { apiServer, asRoot, servesKubernetes } from '../../run/cluster-client.js';
 import { verifyAccess } from '../../run/verify-access.js';
+import { confirmLockout, undoLine } from './access/lockout.js';
+import { sayPendingAccess } from './access/pending.js';
 import type { Context, Given } from './command.js';
 import { readPlan } from './plan-file.js';
+import { reconcileUsersOf } from './user/reconcile.js';
 
 /** `quorate bootstrap` */
 export async function bootstrap(context: Context, given: Given): Promise<void> {
   await accessInForce(context, await readPlan(context), given);
 }
 
-/** Brings users and roles of the plan to the running cluster, enables auth, and verifies it. */
-export async function accessInForce(context: Context, plan: Plan, { json, yes }: Given): Promise<void> {
+/** Applies the plan's users and roles to the running cluster, enables auth, and verifies it. `keepAccess` only reports what differs. */
+export async function accessInForce(context: Context, plan: Plan, given: Given): Promise<void> {
   const { terminal, dir, signal } = context;
+  if (given.keepAccess === true) return sayPendingAccess(context, plan);
   await asRoot(plan, dir, async (client) => {
-    if (yes !== true) await checkApiServer(client, plan, context);
-    const done = await bringAccess(client, plan, dir, signal);
+    const mayLockOut = (await isAdopted(dir)) && !(await client.auth.status({ signal })).enabled;
+    if (mayLockOut) {
+      await confirmLockout(context, plan, client, given);
+      terminal.say(undoLine(plan, dir));
+    } else if (given.yes !== true) await checkApiServer(client, plan, context);
+    const done = await bringAccess(client, plan, dir, signal, { announce: terminal.say });
+    await reconcileUsersOf(context, plan);
     const verified = await verifyAccess(client, plan, dir, signal);
-    if (json === true) terminal.json({ done, verified });
-    for (const line of done) terminal.say(line);
+    if (given.json === true) terminal.json({ done, verified });
     terminal.say('users, roles and auth are up to date');
     for (const line of verified) terminal.say(line);
   });

@@ -90,9 +90,13 @@ async function make(session: Session, { plan, passwords }: AnsweredPlan): Promis
   return made;
 }
 
-async function finish({ context, ask }: Session, plan: Plan): Promise<void> {
+async function finish({ context, ask, existing }: Session, plan: Plan): Promise<void> {
   const { terminal, flag } = context;
   if (plan.cluster.run !== 'local') {
+    if (existing !== undefined) {
+      const { sayPendingAccess } = await import('./access/pending.js');
+      await sayPendingAccess(context, plan);
+    }
     const question = `Bring it to the ${counted(plan.members.length, 'host')} now?`;
     if (ask && (await confirm(question))) await context.run(['deploy']);
     else {

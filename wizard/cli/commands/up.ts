@@ -5,28 +5,38 @@ import type { MemberFault } from '../../run/member-faults.js';
 import { type StartedMember, stopMembers, down as takeDown } from '../../run/member-process.js';
 import { up as startMembers } from '../../run/up.js';
 import { report } from '../report.js';
+import { sayPendingAccess } from './access/pending.js';
 import type { Context, Given } from './command.js';
 import { endSignal, untilAborted } from './end-signal.js';
 import { linesToTry, sayUpkeep } from './next-lines.js';
 import { checkPlanIsThere, readPlan } from './plan-file.js';
+import { reconcileUsersOf } from './user/reconcile.js';
 
 /**
  * Starts the members on this machine, which keep running, and reports broken ones.
  * @returns those that it started, once a majority is healthy
  */
-export async function start(
-  plan: Plan,
-  { terminal, dir, signal, now }: Context,
-  newCluster = false,
-): Promise<readonly StartedMember[]> {
-  const { progress } = terminal;
-  const { started, faults, moved } = await startMembers({ plan, dir, now: now(), signal, progress, newCluster });
+export async function start(plan: Plan, context: Context, newCluster = false): Promise<readonly StartedMember[]> {
+  const { terminal, dir, signal, now } = context;
+  const { progress, say } = terminal;
+  const { started, faults, moved } = await startMembers({
+    plan,
+    dir,
+    now: now(),
+    signal,
+    progress,
+    say,
+    newCluster,
+    appliesAccess: true,
+  });
   terminal.say(summary(plan, started, faults));
   if (moved.length > 0) terminal.say(`restarted at their present address and folder: ${moved.join(', ')}`);
   for (const { name, why, next } of faults) {
     terminal.warn(`member ${name} is unavailable: ${why}`);
     terminal.hint(next);
   }
+  await reconcileUsersOf(context, plan);
+  await sayPendingAccess(context, plan);
   return started;
 }
 

@@ -3,6 +3,7 @@ import { type PkiError, readText } from '#pki';
 import { shellArgument } from '#templates';
 import { bringAccess, compareAccess } from '../../../access/bring.js';
 import { parseDeclared } from '../../../access/export.js';
+import { recordAccess } from '../../../access/history.js';
 import { stepsOf } from '../../../access/steps.js';
 import type { Declared } from '../../../access/users-and-roles.js';
 import { type ExitCode, exitCodes, WizardError } from '../../../errors.js';
@@ -12,6 +13,7 @@ import { sayFinding } from '../../report.js';
 import { type Context, type Given, pathOf } from '../command.js';
 import { readPlan } from '../plan-file.js';
 import { type Connection, endpointsOf, withStore } from '../store-connection.js';
+import { reconcileUsersOf, revokePrunedUsers } from '../user/reconcile.js';
 import { changeCounts, showChanges } from './show.js';
 
 /** `quorate access plan` */
@@ -32,7 +34,8 @@ export async function plan(context: Context, given: Given): Promise<ExitCode> {
 /** `quorate access apply` */
 export async function apply(context: Context, given: Given): Promise<void> {
   const { terminal, signal } = context;
-  const declared = await readDeclaration(context, given);
+  const planned = given.file === undefined && given.endpoints === undefined ? await readPlan(context) : undefined;
+  const declared = planned?.access ?? (await readDeclaration(context, given));
   await withStore(context, given, async (store) => {
     const { say, progress } = terminal;
     const options = {
@@ -42,7 +45,14 @@ export async function apply(context: Context, given: Given): Promise<void> {
     const compared = await compareAccess(options);
     const { changes } = compared;
     if (given.json !== true) showChanges(terminal, changes);
+    if (options.isOfDir) await recordAccess(context.dir, declared);
+    // With --file, the cluster of DIR is still the one that is changed.
+    const own = given.endpoints === undefined ? (planned ?? (await readPlan(context))) : undefined;
+    const pruned = changes.filter(({ kind, action }) => kind === 'user' && action === 'remove').map(({ name }) => name);
+    const ofFile = given.file === undefined ? [] : declared.users.map(({ name }) => name);
+    if (own !== undefined) await revokePrunedUsers(context, own, pruned, ofFile);
     const steps = await bringAccess(options, compared);
+    if (own !== undefined) await reconcileUsersOf(context, own);
     if (given.json === true) terminal.json({ changes, steps });
     terminal.say(`${changeCounts(changes, true)}; verified`);
     if (!store.authIsOn) terminal.say(await authOff(store.client, given, signal));

@@ -1,0 +1,42 @@
+// What `up`, `bootstrap` and `deploy` turn the store's users and roles into. Pure.
+
+import { allows, type Permission, rightsOf } from './rights.js';
+import { wantedAccess } from './steps.js';
+import type { UsersAndRoles } from './users-and-roles.js';
+
+const rangeOf = ({ key, end }: Permission): string => JSON.stringify([key, end]);
+
+function grantedDirectly(live: readonly Permission[], history: readonly Permission[]): readonly Permission[] {
+  const planned = new Map(history.map((permission) => [rangeOf(permission), permission]));
+  return live.filter((permission) => {
+    const once = planned.get(rangeOf(permission));
+    return once === undefined || !allows(rightsOf([once]), rightsOf([permission]));
+  });
+}
+
+/**
+ * Declared users and roles get what the plan declares, and keep what was granted directly in the store. Others stay as they are.
+ * @param history everything that the plan has ever granted
+ */
+export function targetAccess(live: UsersAndRoles, declared: UsersAndRoles, history: UsersAndRoles): UsersAndRoles {
+  const roles = [...declared.roles].map(([name, permissions]) => {
+    const direct = grantedDirectly(live.roles.get(name) ?? [], history.roles.get(name) ?? []);
+    return [name, [...permissions, ...direct]] as const;
+  });
+  const users = [...declared.users].map(([name, held]) => {
+    const direct = (live.users.get(name) ?? []).filter((role) => !history.users.get(name)?.includes(role));
+    return [name, [...new Set([...held, ...direct])]] as const;
+  });
+  return wantedAccess(live, { roles: new Map(roles), users: new Map(users) }, false);
+}
+
+/**
+ * After a restore, declared users and roles get exactly what the plan declares, because a direct grant in the snapshot may have
+ * been revoked since. Users who have left the plan are deleted, unless they sign in with SSO now.
+ */
+export function restoredTarget(live: UsersAndRoles, declared: UsersAndRoles, history: UsersAndRoles): UsersAndRoles {
+  const { roles, users } = wantedAccess(live, declared, false);
+  const hasLeft = (name: string): boolean =>
+    history.users.has(name) && !declared.users.has(name) && !live.people?.has(name);
+  return { roles, users: new Map([...users].filter(([name]) => !hasLeft(name))) };
+}

@@ -1,0 +1,59 @@
+import { join } from 'node:path';
+import type { EtcdClient } from '#cluster';
+import { readText } from '#pki';
+import { shellArgument } from '#templates';
+import { readAccess } from '../../../access/live.js';
+import { accessOf } from '../../../access/users-and-roles.js';
+import { clientsAt, distinctClients, rolesOf } from '../../../adopt/clients.js';
+import { clientUrl } from '../../../artifacts/member-settings.js';
+import { recordClients, recordedClients } from '../../../dir/adoption.js';
+import { kitFiles } from '../../../dir/layout.js';
+import { WizardError } from '../../../errors.js';
+import { type Plan, root } from '../../../plan/plan.js';
+import { servesKubernetes } from '../../../run/cluster-client.js';
+import { printable } from '../../../shown.js';
+import { confirmChange } from '../../questions/ask.js';
+import { type Context, type Given, listOf } from '../command.js';
+
+/** The command that disables auth again. */
+export function undoLine({ members }: Plan, dir: string): string {
+  const kit = kitFiles(root);
+  const files = { cacert: kit.ca, cert: kit.certificate, key: kit.key };
+  const flags = Object.entries(files).map(([flag, file]) => `--${flag} ${shellArgument(join(dir, file))}`);
+  return `to undo it: etcdctl --endpoints ${shellArgument(members.map(clientUrl).join(','))} ${flags.join(' ')} auth disable`;
+}
+
+/**
+ * Before auth is enabled on an adopted cluster: lists its known clients, and requires confirmation, because the store can't tell
+ * which other clients it has.
+ * @throws WizardError `answer-refused` without a terminal and `--yes`, `cancelled`, `usage`
+ */
+export async function confirmLockout(context: Context, plan: Plan, client: EtcdClient, given: Given): Promise<void> {
+  const { terminal, dir, flag, signal } = context;
+  const named = await clientsAt(listOf(given.clients), await readText(join(dir, kitFiles(root).ca)));
+  const clients = distinctClients([...(await recordedClients(dir)), ...named]);
+  if (named.length > 0) await recordClients(dir, clients);
+  const [live, declared] = [await readAccess(client, signal), accessOf(plan.access)];
+  terminal.say('with auth enabled, a client needs a user with the common name of its certificate, and a role');
+  for (const each of clients) {
+    const roles = rolesOf(each, live, declared).map(printable);
+    const who = `${printable(each.name) || '(no common name)'} (${printable(each.file)})`;
+    if (roles.length > 0) terminal.say(`keeps access: ${who}, as ${roles.join(', ')}`);
+    else terminal.warn(`would be locked out: ${who}`);
+  }
+  terminal.say(`there may be other clients; to check their certificates: quorate bootstrap --clients PATH…${flag}`);
+  if (await servesKubernetes(client, signal))
+    terminal.warn(
+      'Kubernetes uses this store: the certificate in --etcd-certfile of every API server needs a user with the role root',
+    );
+  if (given.yes === true) return;
+  const hint = `quorate user add NAME --role ROLE${flag} gives a client access (API servers and backup jobs need the role root); quorate bootstrap --yes${flag} enables auth`;
+  if (!terminal.interactive)
+    throw new WizardError(
+      'answer-refused',
+      'enabling auth on an adopted cluster needs confirmation; nothing was changed',
+      { hint },
+    );
+  if (!(await confirmChange('Enable auth, and lock out every client without a user and a role?')))
+    throw new WizardError('cancelled', 'cancelled: auth is still disabled', { hint });
+}

@@ -1,0 +1,31 @@
+import type { AccessChange } from '../../../access/plan-access.js';
+import type { Plan } from '../../../plan/plan.js';
+import { driftOf, liveAccess } from '../../../run/access-drift.js';
+import { printable } from '../../../shown.js';
+import type { Context } from '../command.js';
+
+// Passwords are not compared here, because each takes the store 0.1 s.
+
+const maxShown = 10;
+
+const isPending = ({ action }: AccessChange): boolean => action !== 'keep';
+
+/** What `quorate access apply` would change; nothing if the cluster does not respond. */
+export async function pendingAccess({ dir, signal }: Context, plan: Plan): Promise<readonly AccessChange[]> {
+  const drift = driftOf(plan, await liveAccess(plan, dir, signal));
+  return 'unknown' in drift ? [] : drift.changes.filter(isPending);
+}
+
+/** Warns if users and roles of the running cluster differ from the plan, or are not enforced. */
+export async function sayPendingAccess({ terminal, dir, flag, signal }: Context, plan: Plan): Promise<void> {
+  const drift = driftOf(plan, await liveAccess(plan, dir, signal));
+  if ('unknown' in drift) return;
+  if (!drift.authIsOn)
+    terminal.warn(`auth is disabled, so permissions have no effect: quorate bootstrap${flag} enables it`);
+  const pending = drift.changes.filter(isPending);
+  if (pending.length === 0) return;
+  terminal.warn(`access changes are pending: quorate access apply${flag} applies them`);
+  for (const { kind, name, because, diff } of pending.slice(0, maxShown))
+    terminal.say(`  ${kind} ${printable(name)}: ${diff.join(', ') || because}`);
+  if (pending.length > maxShown) terminal.say(`  and ${pending.length - maxShown} more: quorate access plan${flag}`);
+}
