@@ -228,6 +228,8 @@ ${files.map((file) => `LoadCredential=${unitText(`${file}:${folder}/${file}`)}\n
 Restart=on-failure
 RestartSec=2
 DynamicUser=yes
+StateDirectory=quorate-portal
+StateDirectoryMode=0700
 
 CapabilityBoundingSet=${capabilities}
 AmbientCapabilities=${capabilities}

@@ -1,8 +1,16 @@
-import { join } from 'node:path';
+import { join, relative } from 'node:path';
 import { privateMode, publicMode, readText } from '#pki';
 import { portalUnit } from '#templates';
-import { hostCertificateFolder, portalFiles, portalFolder, portalUnitFile } from '../dir/layout.js';
+import {
+  hostCertificateFolder,
+  hostRevocations,
+  memberRevocations,
+  portalFiles,
+  portalFolder,
+  portalUnitFile,
+} from '../dir/layout.js';
 import type { Plan, PortalSettings } from '../plan/plan.js';
+import { listenAddressOf } from '../plan/portal-listen.js';
 import { privateFolder } from './artifact.js';
 import type { Artifact } from './kinds.js';
 import { clientUrl } from './member-settings.js';
@@ -13,6 +21,8 @@ export interface PortalFile extends PortalSettings {
   readonly cluster: string;
   /** The members' client URLs. */
   readonly endpoints: readonly string[];
+  /** The members' revocation list, where the portal runs beside one: absolute, or relative to its folder. */
+  readonly revocationList?: string;
   /** Whether the CA has name constraints, with which a user's name must not look like a host name. */
   readonly nameConstraints?: true;
 }
@@ -30,7 +40,10 @@ export function portalArtifacts(plan: Plan): Artifact[] {
   const at = (file: keyof typeof portalFiles): string => join(folder, portalFiles[file]);
   const { keyType, certDays } = pki;
   const settings: PortalFile = {
-    ...{ cluster: cluster.name, endpoints: plan.members.map(clientUrl), ...portal },
+    cluster: cluster.name,
+    endpoints: plan.members.map(clientUrl),
+    ...portal,
+    revocationList: revocationListOf(plan, portal),
     ...((pki.nameConstraints ?? false) === false ? {} : { nameConstraints: true }),
   };
   return [
@@ -70,14 +83,20 @@ export function portalArtifacts(plan: Plan): Artifact[] {
   ];
 }
 
+function revocationListOf({ cluster, members }: Plan, { member }: PortalSettings): string {
+  if (member !== undefined) return hostRevocations(cluster.run);
+  return relative(portalFolder(), memberRevocations(cluster.run, members[0]?.name ?? ''));
+}
+
 /** The unit, where `quorate deploy` runs the portal. */
-function unitOf({ cluster }: Plan, { member, port, signIn }: PortalSettings): Artifact[] {
+function unitOf({ cluster }: Plan, portal: PortalSettings): Artifact[] {
+  const { member, signIn } = portal;
   if (member === undefined) return [];
   const { signInSecret, ...files } = portalFiles;
   const content = portalUnit({
     ...{ cluster: cluster.name, command: ['quorate', 'portal'], folder: `${hostCertificateFolder}/portal` },
     files: [...Object.values(files), ...(signIn?.secretFile === undefined ? [] : [signInSecret])],
-    lowPort: port < unprivilegedPortMin,
+    lowPort: listenAddressOf(portal).port < unprivilegedPortMin,
   });
   return [
     { kind: 'file', path: portalUnitFile(member), mode: publicMode, title: 'systemd unit of the portal', content },

@@ -2,6 +2,7 @@
 
 import * as z from 'zod';
 import { quoted } from '../shown.js';
+import { listenRule } from './portal-listen.js';
 import { hostRule, matching, portRule, type Rule, wholeNumber } from './rules.js';
 import { defaultPortal, defaultSignIn } from './values.js';
 
@@ -93,6 +94,8 @@ const signInShape = z.strictObject({
   secretFile: path.exactOptional(),
   /** The claim that becomes the user name. */
   user: claim.default(defaultSignIn.user),
+  /** With `user: email`: accepts addresses from a provider that sends no claim `email_verified`. */
+  assumeEmailVerified: z.boolean().exactOptional(),
   /** The claim with the groups. */
   groups: claim.default(defaultSignIn.groups),
   /** The roles that each group gives. */
@@ -104,6 +107,8 @@ export const portalShape = z.strictObject({
   /** The name or address in links. */
   host: text(hostRule),
   port: number(portRule).default(defaultPortal.port),
+  /** `ADDRESS` or `ADDRESS:PORT` to listen on. By default all addresses, or only loopback for a loopback host. */
+  listen: text(listenRule).exactOptional(),
   /** Validity of the certificates that it issues. Short, because a removed user can keep one until it ends. */
   days: number(wholeNumber('number of days', 90)).default(defaultPortal.days),
   /** Files with a certificate that browsers know, and its key, relative to DIR; by default one of the cluster's CA. */

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
+import { keysWithPrefix } from '#cluster';
 import { WizardError } from '../errors.js';
 import { mergeRevocations, noRevocations, type Revocations, revocationsShape } from './revocations.js';
 import { type SealedClient, timeout } from './sealed.js';
@@ -48,8 +49,9 @@ export const certificateShape = z.object({
   /** In PEM, without its CA's. */
   certificate: z.string(),
   // The following fields are missing in records of earlier releases.
-  /** The id and time of the invitation from which it derives, through any number of renewals. */
+  /** For the first certificate of a key: the id of its invitation. */
   invitation: z.string().optional(),
+  /** The time of the invitation from which it derives, through any number of renewals. */
   enrolledAt: z.string().optional(),
   account: z.string().optional(),
   /** `sealIdOf` the key that signed it. */
@@ -133,6 +135,12 @@ export class PortalRecords {
   async certificates(name?: string): Promise<readonly IssuedCertificate[]> {
     const prefix = name === undefined ? certificatesFolder : certificateKey({ name, serial: '' });
     return (await this.#store.list(prefix, certificateShape)).map(({ value }) => value);
+  }
+
+  /** The serial numbers of all recorded certificates, without reading them. */
+  async serials(): Promise<ReadonlySet<string>> {
+    const { kvs } = await this.#store.client.range({ ...keysWithPrefix(certificatesFolder), keysOnly: true }, timeout);
+    return new Set(kvs.map(({ key }) => Buffer.from(key).toString().replace(/^.*\//s, '')));
   }
 
   async findCertificate(named: Named): Promise<IssuedCertificate | undefined> {

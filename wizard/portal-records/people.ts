@@ -15,6 +15,7 @@ const personShape = z.object({
   roles: z.array(z.string()),
   /** What the provider reported the last time. Missing in records of earlier releases. */
   groups: z.array(z.string()).optional(),
+  /** The time of the last sign-in. */
   at: z.string(),
   /** With which the portal asks the provider again, at each renewal. */
   refreshToken: z.string().optional(),

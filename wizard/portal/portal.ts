@@ -1,42 +1,33 @@
 import { createPublicKey, type KeyObject } from 'node:crypto';
-import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { ClusterError, EtcdClient } from '#cluster';
-import {
-  type Certified,
-  ClientAuthority,
-  dayMs,
-  generateKey,
-  isKeyOf,
-  keyToPem,
-  PkiError,
-  readText,
-  spokenFingerprint,
-} from '#pki';
+import { isDeepStrictEqual } from 'node:util';
+import { ClusterError } from '#cluster';
+import { isKeyOf, PkiError, parseCertificate, spokenFingerprint } from '#pki';
 import { rightsOfRoles } from '../access/rights.js';
 import type { PortalFile } from '../artifacts/portal.js';
-import { portalFiles } from '../dir/layout.js';
 import { WizardError } from '../errors.js';
 import { root } from '../plan/plan.js';
-import { type Invitation, type IssuedCertificate, PortalRecords } from '../portal-records/invitations.js';
+import type { Invitation, PortalRecords } from '../portal-records/invitations.js';
+import { Journal, journalFolderFor } from '../portal-records/journal.js';
 import { findPerson } from '../portal-records/people.js';
-import { SealedClient, sealOf } from '../portal-records/sealed.js';
-import { hashTicket, isCode, isTicket, newTicket, noCode } from './codes.js';
-import { type Contact, contactOf } from './contact.js';
+import { predatesRemoval } from '../portal-records/revocations.js';
+import { timeout } from '../portal-records/sealed.js';
+import { hashTicket, isTicket, newTicket } from './codes.js';
+import type { Contact } from './contact.js';
+import { type PortalFiles, readPortalFiles, stampOfFiles } from './files.js';
 import { accessWords, kitTexts } from './kit.js';
+import { expected, proveCode } from './proof.js';
+import { certificateRefused, Refused } from './refused.js';
+import { Register } from './register.js';
+import { type Caller, isSignedBy, issueFrom, type RenewedKit, recentOf } from './renewal.js';
 import { signedOut } from './sign-in/account.js';
 import type { SignIn } from './sign-in/sign-in.js';
+import { type Connected, StoreConnection } from './store-connection.js';
 
-/** Certificates for one key within a day. */
-const renewalsMax = 10;
-/** Codes typed for one invitation before it ends. */
-export const triesMax = 10;
 /** How long wrong codes wait for their answer. */
 const wrongMs = 1_000;
 /** Requests are served one after the other, which takes less memory. More than that many are refused. */
 const waitingMax = 500;
-/** The portal's own certificate as root is replaced after half of this time. */
-const ownDays = 1;
 
 /** What somebody with a link sends: the code, or the ticket that they got for it. */
 export interface Proof {
@@ -67,94 +58,122 @@ export type Joined =
     }
   | { readonly waiting: string };
 
-/** Why nobody gets in. Whoever asks gets the same answer in all cases; only the log has the reason. */
-class Refused extends WizardError {
-  constructor(reason: string, what = 'this link or code is not valid, or was used') {
-    const hint = 'check the code for typing mistakes, or ask the administrator for a new invitation';
-    super('not-invited', what, { reason, hint });
-  }
-}
-
 interface PortalOptions {
-  readonly contact: Contact;
   /** The portal's files. */
   readonly folder: string;
+  /** The folder of its journal; by default beside its files. */
+  readonly journalFolder?: string | undefined;
   readonly now: () => Date;
   /** Reports what happened, for the administrator. */
   readonly log: (event: string, details: Readonly<Record<string, unknown>>) => void;
 }
 
-interface Authorities {
-  readonly authority: ClientAuthority;
-  readonly trust: string;
-  readonly seal: Uint8Array;
+/** @returns undefined if its folder can't be created, as on a read-only file system */
+async function openJournal({ folder, journalFolder, log }: PortalOptions): Promise<Journal | undefined> {
+  const journal = new Journal(journalFolder ?? journalFolderFor(folder));
+  try {
+    await journal.create();
+    return journal;
+  } catch (error) {
+    if (!(error instanceof PkiError)) throw error;
+    const hint = 'set STATE_DIRECTORY to a writable folder, or a restore loses what was issued since the snapshot';
+    log('running without a journal', { reason: error.message, hint });
+    return undefined;
+  }
 }
 
-const settingsIn = async (folder: string): Promise<PortalFile> =>
-  JSON.parse(await readText(join(folder, portalFiles.settings))) as PortalFile;
+const signInPart = ({ settings, contact, signInSecret }: PortalFiles) => [
+  settings.signIn,
+  settings.cluster,
+  settings.nameConstraints,
+  contact.url,
+  signInSecret,
+];
 
-async function authoritiesIn(folder: string): Promise<Authorities> {
-  const read = (file: keyof typeof portalFiles): Promise<string> => readText(join(folder, portalFiles[file]));
-  const authority = new ClientAuthority(await read('authority'), await read('authorityKey'));
-  return { authority, trust: await read('ca'), seal: await sealOf(folder) };
-}
-
-/** Issues certificates to those who were invited, and renews them. */
+/** Issues certificates to invited users, and renews them. */
 export class Portal {
-  settings: PortalFile;
-  /** With the company's account, if the plan has it. */
+  /** Single sign-on, if the plan has it. */
   signIn: SignIn | undefined;
+  readonly register: Register;
   readonly #options: PortalOptions;
-  #authority: ClientAuthority;
-  /** The certificates of the members' CA. */
-  #trust: string;
-  #seal: Uint8Array;
-  #connected: { readonly store: SealedClient; readonly records: PortalRecords; readonly until: number } | undefined;
+  readonly #store = new StoreConnection();
+  #files: PortalFiles;
+  #stamp = '';
+  #reloading: Promise<unknown> = Promise.resolve();
   #waiting = 0;
   #last: Promise<unknown> = Promise.resolve();
 
-  private constructor(options: PortalOptions, settings: PortalFile, { authority, trust, seal }: Authorities) {
+  private constructor(options: PortalOptions, files: PortalFiles, journal: Journal | undefined) {
     this.#options = options;
-    this.settings = settings;
-    this.#authority = authority;
-    this.#trust = trust;
-    this.#seal = seal;
+    this.#files = files;
+    this.register = new Register({
+      journal,
+      now: options.now,
+      records: async () => (await this.#connection()).records,
+      isListed: (serial) => this.#files.revoked.has(serial),
+    });
   }
 
-  /** @throws PkiError if a file is missing or unreadable */
-  static async open(options: Omit<PortalOptions, 'contact'>): Promise<Portal> {
-    const settings = await settingsIn(options.folder);
-    const contact = await contactOf(options.folder, settings);
-    const portal = new Portal({ ...options, contact }, settings, await authoritiesIn(options.folder));
-    if (settings.signIn === undefined) return portal;
-    const { SignIn } = await import('./sign-in/sign-in.js');
-    const store = async (): Promise<SealedClient> => (await portal.#connection()).store;
-    portal.signIn = await SignIn.open(settings, { ...options, store, url: contact.url });
+  /** @throws PkiError if a file is missing or unreadable · WizardError `files-refused` if the journal is damaged */
+  static async open(options: PortalOptions): Promise<Portal> {
+    const files = await readPortalFiles(options.folder);
+    const portal = new Portal(options, files, await openJournal(options));
+    await portal.register.load();
+    portal.signIn = await portal.#signInFor(files);
     return portal;
   }
 
-  get contact(): Contact {
-    return this.#options.contact;
+  get files(): PortalFiles {
+    return this.#files;
   }
 
-  /** Reads its files again: certificates may have been renewed or replaced. @throws PkiError */
-  async reload(): Promise<void> {
-    const { authority, trust, seal } = await authoritiesIn(this.#options.folder);
-    this.settings = await settingsIn(this.#options.folder);
-    const isSame = trust === this.#trust && authority.certificate.serial === this.#authority.certificate.serial;
-    [this.#authority, this.#trust, this.#seal] = [authority, trust, seal];
-    if (!isSame && this.#connected !== undefined) this.#connected = { ...this.#connected, until: 0 };
+  get settings(): PortalFile {
+    return this.#files.settings;
+  }
+
+  get contact(): Contact {
+    return this.#files.contact;
+  }
+
+  /** Reads its files again if any has changed. @throws like `readPortalFiles` */
+  reload(): Promise<void> {
+    const reloaded = this.#reloading.then(async () => {
+      const { folder } = this.#options;
+      const stamp = await stampOfFiles(folder, this.settings);
+      if (stamp === this.#stamp) return;
+      const files = await readPortalFiles(folder);
+      if (!isDeepStrictEqual(signInPart(files), signInPart(this.#files))) {
+        const signIn = await this.#signInFor(files);
+        this.signIn?.close();
+        this.signIn = signIn;
+      }
+      [this.#files, this.#stamp] = [files, stamp];
+    });
+    this.#reloading = reloaded.catch(() => {});
+    return reloaded;
+  }
+
+  async #signInFor(files: PortalFiles): Promise<SignIn | undefined> {
+    if (files.settings.signIn === undefined) return undefined;
+    const { SignIn } = await import('./sign-in/sign-in.js');
+    const { now, log } = this.#options;
+    return SignIn.open(files, {
+      now,
+      log,
+      register: this.register,
+      store: async () => (await this.#connection()).store,
+    });
   }
 
   async close(): Promise<void> {
     this.signIn?.close();
-    this.#connected?.store.client.close();
+    await this.#store.close();
   }
 
   /** Checks the code of an invitation. @throws WizardError `not-invited`, `busy` */
   async enter(id: string, code: string): Promise<Offer> {
     const ticket = newTicket();
-    const { records } = await this.#connection();
+    const { store, records } = await this.#connection();
     const invitation = await this.#prove(id, { code });
     const { name } = invitation;
     const { rights } = await this.#alone(async () => {
@@ -165,7 +184,9 @@ export class Portal {
     });
     const { cluster, days } = this.settings;
     const at = this.#options.now().toISOString();
-    return { ticket, name, cluster, access: accessWords(rights), days, approve: invitation.approve, at };
+    const { enabled } = await store.client.auth.status(timeout);
+    const access = enabled ? accessWords(rights) : ['read and write all keys, because the cluster has auth disabled'];
+    return { ticket, name, cluster, access, days, approve: invitation.approve, at };
   }
 
   /**
@@ -181,7 +202,9 @@ export class Portal {
 
   async #joinWith(records: PortalRecords, id: string, key: KeyObject): Promise<Joined> {
     const pem = key.export({ type: 'spki', format: 'pem' }).toString();
-    this.#authority.checkKey(key);
+    const files = this.#files;
+    const { authority } = files;
+    authority.checkKey(key);
     let event: string | undefined;
     const invitation = await records.change(id, async (known) => {
       const next = { ...expected(known), key: pem, tries: 0 };
@@ -189,85 +212,88 @@ export class Portal {
         throw new Refused('another key was used before');
       event = known?.state === 'open' ? 'waiting for approval' : undefined;
       if (next.state === 'joined') return { next };
+      // A restore reopens an invitation that was used after the snapshot.
+      if (this.register.issued.some((each) => each.invitation === id && !isKeyOf(key, { pem: each.certificate })))
+        throw new Refused('another key was used before');
       if (next.approve && next.state !== 'approved') return { next: { ...next, state: 'waiting' } };
       // Refuses a user who was removed since.
       await this.#accessOf(next.name);
       event = 'issued';
-      const certified = await this.#issue(next.name, key);
-      const issued = this.#issuedOf(next.name, certified);
-      return { next: { ...next, state: 'joined', certificate: certified.chainPem }, issued };
+      const issued = {
+        ...(await issueFrom(files, next, key, this.#options.now())),
+        invitation: id,
+        chainedTo: authority.certificate.issuer,
+        trusts: [...files.trusts],
+      };
+      return {
+        next: { ...next, state: 'joined', certificate: issued.certificate + authority.certificate.pem },
+        issued,
+      };
     });
     const { name, certificate } = invitation;
     const fingerprint = spokenFingerprint(key);
     if (event !== undefined) this.#options.log(event, { name, key: fingerprint });
-    return certificate === undefined ? { waiting: fingerprint } : this.#filesOf(name, certificate);
+    if (certificate === undefined) return { waiting: fingerprint };
+    // Also enters it into the journal.
+    await this.register.validRecord(name, parseCertificate(certificate, 'an invitation').serial);
+    const { rights, isRoot } = await this.#accessOf(name);
+    const { texts, example } = kitTexts(files.settings, { name, rights, isRoot, contact: files.contact });
+    return { name, files: { [`${name}.crt`]: certificate, 'ca.crt': files.trust, ...texts }, example };
   }
 
   /**
    * Issues a new certificate for the key of one that the portal issued before.
-   * @param serial of the certificate with which the caller has connected
-   * @throws WizardError `not-invited` if the user or the certificate was removed
+   * @param fetches whether the caller replaces the CA bundle too
+   * @throws WizardError `not-invited` if the user or the certificate was removed, `signed-out`
    */
-  async renew(name: string, serial: string, key: KeyObject): Promise<string> {
-    const { store, records } = await this.#connection();
-    if ((await records.findCertificate({ name, serial })) === undefined)
-      throw new Refused('its certificate was revoked or is from elsewhere');
-    if ((await findPerson(store, name)) !== undefined) {
+  async renew({ name, serial, certificate }: Caller, fetches: 'certificate' | 'kit'): Promise<RenewedKit> {
+    const files = this.#files;
+    if (!isSignedBy(files, certificate)) throw certificateRefused(`the certificate of ${name} is from another CA`);
+    const last = await this.register.validRecord(name, serial);
+    if ((await findPerson((await this.#connection()).store, name)) !== undefined) {
       if (this.signIn === undefined) throw signedOut('the plan has no signIn any more');
       await this.signIn.renew(name);
     }
-    await this.#accessOf(name);
-    const recent = await this.#recentOf(records, name, key);
-    if (recent !== undefined) return recent;
-    const certified = await this.#issue(name, key);
-    await records.record(this.#issuedOf(name, certified));
-    this.#options.log('renewed', { name, serial: certified.serial, ends: certified.notAfter });
-    return certified.chainPem;
+    await this.#accessOf(name, last.account === undefined ? certificateRefused : signedOut);
+    const [key, now] = [certificate.publicKey, this.#options.now()];
+    const recent = recentOf(await this.register.validOf(name), key, now);
+    const issued = recent ?? (await issueFrom(files, last, key, now));
+    const { issuer: chainedTo, pem } = files.authority.certificate;
+    await this.register.record({ ...issued, chainedTo, trusts: fetches === 'kit' ? [...files.trusts] : last.trusts });
+    // A removal since the first check may have missed the new certificate, which must then not leave the portal.
+    await this.register.validRecord(name, serial);
+    if (recent === undefined) this.#options.log('renewed', { name, serial: issued.serial, ends: issued.ends });
+    return { certificate: issued.certificate + pem, ca: files.trust, endpoints: files.settings.endpoints };
   }
 
-  /** The last certificate for a key that was renewed often today, instead of another one. */
-  async #recentOf(records: PortalRecords, name: string, key: KeyObject): Promise<string | undefined> {
-    const since = new Date(this.#options.now().getTime() - dayMs).toISOString();
-    const isKey = ({ certificate }: IssuedCertificate): boolean => isKeyOf(key, { pem: certificate });
-    const today = (await records.certificates(name)).filter(({ at }) => at > since).filter(isKey);
-    if (today.length < renewalsMax) return undefined;
-    const last = today.reduce((a, b) => (b.at > a.at ? b : a));
-    return last.certificate + this.#authority.certificate.pem;
-  }
-
-  /** What an administrator may see and approve. @throws WizardError `not-invited` for others */
-  async administration(name: string, serial: string): Promise<PortalRecords> {
-    const { isRoot } = await this.#accessOf(name);
+  /**
+   * What an administrator may see and approve.
+   * @param caller whose chain TLS has verified
+   * @throws WizardError `not-invited` for others
+   */
+  async administration({ name, serial, certificate }: Caller): Promise<PortalRecords> {
     const { records } = await this.#connection();
-    if ((await records.revoked()).includes(serial)) throw new Refused(`the certificate ${serial} was revoked`);
-    if (!isRoot)
+    await this.register.revocations();
+    if (this.register.isRevoked(serial) || (await records.revoked()).includes(serial))
+      throw certificateRefused(`the certificate ${serial} of ${name} was revoked`);
+    if (parseCertificate(certificate.raw, 'the client').issuer === this.#files.authority.certificate.commonName) {
+      if (!isSignedBy(this.#files, certificate))
+        throw certificateRefused("an earlier key of the portal's CA signed it");
+      await this.register.validRecord(name, serial);
+    }
+    if (!(await this.#accessOf(name, certificateRefused)).isRoot)
       throw new Refused(`${name} has not the role ${root}`, 'only users with the role root may see this page');
     return records;
   }
 
-  #issue(commonName: string, key: KeyObject): Promise<Certified> {
-    return this.#authority.issue({ commonName, key, days: this.settings.days, now: this.#options.now() });
-  }
-
-  #issuedOf(name: string, { serial, notAfter, certificatePem }: Certified) {
-    const at = this.#options.now().toISOString();
-    return { name, serial, at, ends: notAfter.toISOString(), certificate: certificatePem };
-  }
-
-  async #filesOf(name: string, certificate: string): Promise<Joined> {
-    const { rights, isRoot } = await this.#accessOf(name);
-    const { texts, example } = kitTexts(this.settings, { name, rights, isRoot, contact: this.#options.contact });
-    return { name, files: { [`${name}.crt`]: certificate, 'ca.crt': this.#trust, ...texts }, example };
-  }
-
   /** What the store allows a user now. @throws WizardError `not-invited` for one who was removed */
-  async #accessOf(name: string) {
+  async #accessOf(name: string, refusal = (reason: string): WizardError => new Refused(reason)) {
     const { client } = (await this.#connection()).store;
     try {
       const roles = await client.auth.userGet(name, { timeoutMs: 5_000 });
       return { isRoot: roles.includes(root), rights: await rightsOfRoles(client, roles, AbortSignal.timeout(5_000)) };
     } catch (error) {
-      if (error instanceof ClusterError && error.code === 'user-not-found') throw new Refused(`${name} was removed`);
+      if (error instanceof ClusterError && error.code === 'user-not-found') throw refusal(`${name} was removed`);
       throw error;
     }
   }
@@ -281,34 +307,18 @@ export class Portal {
       return this.#current(invitation);
     }
     try {
-      return await this.#alone(() => this.#proveCode(records, id, code));
+      return await this.#alone(async () => this.#current(await proveCode(records, id, code)));
     } catch (error) {
       if (error instanceof Refused) await delay(wrongMs);
       throw error;
     }
   }
 
-  async #proveCode(records: PortalRecords, id: string, code: string): Promise<Invitation> {
-    if (code.length > 64) throw new Refused('a wrong code');
-    // Counted before it is checked, so that nobody gains tries by several portals or a lost connection.
-    const counted = await records.find(id).then((found) =>
-      found === undefined
-        ? undefined
-        : records.change(id, async (known) => {
-            const invitation = expected(known);
-            if (invitation.tries >= triesMax) throw new Refused(`${triesMax} wrong codes`);
-            return { next: { ...invitation, tries: invitation.tries + 1 } };
-          }),
-    );
-    const isRight = isCode(code, counted?.code ?? noCode);
-    if (counted === undefined) throw new Refused('an unknown link');
-    if (!isRight) throw new Refused(`a wrong code for ${counted.name}, the ${counted.tries}. in a row`);
-    return this.#current(counted);
-  }
-
-  #current(invitation: Invitation): Invitation {
-    if (Date.parse(invitation.ends) > this.#options.now().getTime()) return invitation;
-    throw new Refused(`the invitation of ${invitation.name} ended ${invitation.ends}`);
+  async #current(invitation: Invitation): Promise<Invitation> {
+    const { name, ends } = invitation;
+    if (Date.parse(ends) <= this.#options.now().getTime()) throw new Refused(`the invitation of ${name} ended ${ends}`);
+    if (predatesRemoval(invitation, await this.register.revocations())) throw new Refused(`${name} was removed`);
+    return invitation;
   }
 
   /** Takes its turn. @throws WizardError `busy` */
@@ -323,30 +333,9 @@ export class Portal {
     });
   }
 
-  /** Signs in as root, with a certificate that the portal makes for itself. */
-  async #connection(): Promise<{ readonly store: SealedClient; readonly records: PortalRecords }> {
-    const now = this.#options.now();
-    if (this.#connected !== undefined && now.getTime() < this.#connected.until) return this.#connected;
-    const key = await generateKey('ecdsa-p256');
-    const { chainPem } = await this.#authority.issue({
-      ...{ commonName: root, organization: 'quorate portal', days: ownDays, now },
-      key: createPublicKey(key),
-    });
-    const tls = { ca: this.#trust, cert: chainPem, key: keyToPem(key) };
-    const client = EtcdClient.connect({ endpoints: this.settings.endpoints, tls });
-    const store = new SealedClient(client, this.#seal);
-    const old = this.#connected?.store.client;
-    // Requests that still use it end within seconds.
-    if (old !== undefined) setTimeout(() => old.close(), 60_000).unref();
-    this.#connected = { store, records: new PortalRecords(store), until: now.getTime() + (ownDays * dayMs) / 2 };
-    return this.#connected;
+  #connection(): Promise<Connected> {
+    return this.#store.get(this.#files, this.#options.now());
   }
-}
-
-/** An invitation that was there a moment ago. */
-function expected(invitation: Invitation | undefined): Invitation {
-  if (invitation === undefined) throw new Refused('the invitation was withdrawn');
-  return invitation;
 }
 
 function readPublicKey(pem: string): KeyObject {

@@ -1,5 +1,5 @@
 import { shellWord } from '#templates';
-import type { Contact } from './contact.js';
+import type { Contact, Target } from './contact.js';
 
 /** The options with which curl accepts this portal, and nobody else. */
 export const curlOptions = ({ pin }: Pick<Contact, 'pin'>): string =>
@@ -47,9 +47,13 @@ echo "  cd $name && . ./$name.env"
 echo "$name/README.md has more"
 `;
 
-/** Renews the certificate of a kit with curl alone: the request is signed with the key that is there. */
-export const renewScript = (contact: Contact, name: string): string => `#!/bin/sh
-# Gets a new certificate for your key. With --daily, systemd runs this every day from now on.
+/**
+ * Renews a kit with curl and tar. It never replaces itself and checks the endpoints, so that a compromised portal can't run commands
+ * on users' machines.
+ */
+export const renewScript = (contact: Target, name: string): string => `#!/bin/sh
+# Gets a new certificate for your key, and the cluster's current CA certificates and endpoints.
+# With --daily, systemd runs this every day from now on.
 set -eu
 cd "$(dirname "$0")"
 if [ "\${1:-}" = --daily ]; then
@@ -74,6 +78,29 @@ END
   systemctl --user enable --now quorate-${name}.timer
   exit
 fi
-curl -f ${curlOptions(contact)} --cert ${name}.crt --key ${name}.key -X POST ${contact.url}/renew -o ${name}.crt.new
-mv ${name}.crt.new ${name}.crt
+umask 077
+work=$(mktemp -d ./.renew-XXXXXX)
+trap 'rm -rf "$work"' EXIT
+status=$(curl ${curlOptions(contact)} --max-time 60 --cert ./${name}.crt --key ./${name}.key -X POST ${shellWord(`${contact.url}/renew/kit`)} -o "$work/response" -w '%{http_code}')
+if [ "$status" != 200 ]; then
+  echo "the portal did not renew the certificate ($status): $(cat "$work/response")" >&2
+  exit 22
+fi
+for file in ca certificate endpoints; do tar -xOf "$work/response" $file >"$work/$file"; done
+endpoints=$(cat "$work/endpoints")
+case $endpoints in
+  '' | *[!][A-Za-z0-9.:/,_-]*)
+    echo 'the portal sent invalid endpoints' >&2
+    exit 1
+    ;;
+esac
+chmod 644 "$work/ca" "$work/certificate"
+mv "$work/ca" ca.crt
+mv "$work/certificate" ./${name}.crt
+for file in ./${name}.env ./${name}.ps1 README.md; do
+  [ -f "$file" ] || continue
+  sed -e "s|^\\( *export ETCDCTL_ENDPOINTS=\\).*|\\1'$endpoints'|" \\
+    -e "s|^\\( *[$]env:ETCDCTL_ENDPOINTS = \\)'[^']*'\\([[:space:]]*\\)$|\\1'$endpoints'\\2|" "$file" >"$work/changed"
+  cmp -s "$work/changed" "$file" || mv "$work/changed" "$file"
+done
 `;

@@ -1,22 +1,19 @@
-import { readFile } from 'node:fs/promises';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createServer, type Server } from 'node:https';
 import type { Socket } from 'node:net';
-import { join } from 'node:path';
-import { buffer } from 'node:stream/consumers';
 import type { TLSSocket } from 'node:tls';
+import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import { ClusterError } from '#cluster';
-import { PkiError, parseCertificate, publicMode, readText } from '#pki';
-import { portalFiles } from '../dir/layout.js';
+import { PkiError } from '#pki';
 import { WizardError } from '../errors.js';
 import { readAtMost } from '../input.js';
-import { type Entry, tar } from '../program/tar.js';
-import { joinPage, pagePolicy, peoplePage, problemPage, startPage } from './pages.js';
-import type { Joined, Portal } from './portal.js';
-import { json, type Log, type PortalResponse, page, type Request, type Routes, redirect, text } from './route.js';
-import { joinScript } from './script.js';
-import { signInRoutes } from './sign-in/routes.js';
+import { type ListenAddress, listenAddressOf } from '../plan/portal-listen.js';
+import type { PortalFiles } from './files.js';
+import { pagePolicy, problemPage } from './pages.js';
+import type { Portal } from './portal.js';
+import { json, type Log, type PortalResponse, page, type Routes, text } from './route.js';
+import { isFromDir, isJson, routes } from './routes.js';
 
 // The portal's HTTPS server.
 
@@ -28,90 +25,20 @@ const handshakeMs = 10_000;
 const fromOneMax = 100;
 /** The part of a refused request's path that is logged. */
 const pathMax = 100;
-/** How often certificates are read again. */
-const reloadMs = 60_000;
-
-const proofShape = z.object({ code: z.string().optional(), ticket: z.string().optional(), key: z.string() });
-const codeShape = z.object({ code: z.string() });
-
-/** The kit without its key as a tar archive, for machines without a program that makes one of JSON. */
-async function archive(joined: Joined): Promise<PortalResponse> {
-  if ('waiting' in joined) {
-    const what = `An administrator has to approve your key. Tell them its fingerprint: ${joined.waiting}\n`;
-    return text(what, 202);
-  }
-  const { name, files } = joined;
-  const entries = Object.entries(files).map(
-    ([file, content]): Entry => ({ path: `${name}/${file}`, mode: publicMode, content }),
-  );
-  return { type: 'application/x-tar', body: await buffer(tar(entries)) };
-}
-
-const script = new URL('./browser/join.js', import.meta.url);
-
-const approvalShape = z.object({ id: z.string(), key: z.string() });
-
-/** Whose certificate the connection has. @throws WizardError `not-invited` without a valid one */
-function callerOf({ socket }: Pick<Request, 'socket'>) {
-  const certificate = socket.getPeerX509Certificate();
-  if (socket.authorized && certificate !== undefined) {
-    const { commonName: name, serial } = parseCertificate(certificate.raw, 'the client');
-    if (name !== '') return { name, serial, key: certificate.publicKey };
-  }
-  const hint = 'quorate cert export root --format pkcs12 writes one for browsers';
-  throw new WizardError('not-invited', 'this needs a valid client certificate', { hint });
-}
-
-async function people(request: Request): Promise<PortalResponse> {
-  const { portal, now } = request;
-  const { name, serial } = callerOf(request);
-  const records = await portal.administration(name, serial);
-  const [invitations, certificates] = await Promise.all([records.invitations(), records.certificates()]);
-  return page(peoplePage(portal.settings.cluster, invitations, certificates, now));
-}
-
-const routes: Routes = {
-  ...signInRoutes,
-  'GET /': ({ portal }) => page(startPage(portal.settings.cluster, portal.signIn && portal.contact)),
-  'GET /join.js': async () => ({ type: 'text/javascript; charset=utf-8', body: await readFile(script) }),
-  'GET /join/*': ({ portal }) => page(joinPage(portal.settings.cluster)),
-  'GET /join/*/script': ({ portal, id }) => text(joinScript(portal.contact, id)),
-  'POST /join/*/code': async ({ portal, id, body }) => json(await portal.enter(id, codeShape.parse(body).code)),
-  'POST /join/*/certificate': async ({ portal, id, body }) => {
-    const { key, ...proof } = proofShape.parse(body);
-    return json(await portal.join(id, proof, key));
-  },
-  'POST /join/*/kit': async ({ portal, id, body }) => {
-    const { key, ...proof } = proofShape.parse(body);
-    return archive(await portal.join(id, proof, key));
-  },
-  'GET /people': people,
-  'POST /people': async (request) => {
-    const { id, key } = approvalShape.parse(request.body);
-    const { name, serial } = callerOf(request);
-    const records = await request.portal.administration(name, serial);
-    // Forms are sent with the line ends of Windows.
-    await records.approve(id, key.replaceAll('\r', ''));
-    request.log('approved', { by: name });
-    return redirect('/people');
-  },
-  'POST /renew': async (request) => {
-    const { name, serial, key } = callerOf(request);
-    return text(await request.portal.renew(name, serial, key));
-  },
-};
-
-const isJson = ({ headers }: IncomingMessage): boolean =>
-  headers['content-type']?.startsWith('application/json') === true;
+/** DIR sends all revocations. */
+const bodyFromDirMax = 16 * 1024 * 1024;
+/** How often it checks whether its certificate or address has changed. Other changes count from the next request. */
+const followMs = 1_000;
+const maintainMs = 60_000;
 
 /** @throws WizardError `usage` for one that is too large or of another type */
-async function bodyOf(request: IncomingMessage): Promise<Record<string, unknown>> {
+async function bodyOf(request: IncomingMessage, maxBytes: number): Promise<Record<string, unknown>> {
   if (request.method !== 'POST') return {};
   // A page of another site could use the certificate that the browser has.
   const { origin, host } = request.headers;
   if (origin !== undefined && origin !== `https://${host}`) throw new WizardError('usage', 'from another site');
-  const tooLarge = (): Error => new WizardError('usage', `a request has at most ${bodyMax} bytes`);
-  const body = (await readAtMost(request, bodyMax, tooLarge)).toString();
+  const tooLarge = (): Error => new WizardError('usage', `a request has at most ${maxBytes} bytes`);
+  const body = (await readAtMost(request, maxBytes, tooLarge)).toString();
   if (body === '') return {};
   if (isJson(request)) return z.record(z.string(), z.unknown()).parse(JSON.parse(body));
   return Object.fromEntries(new URLSearchParams(body));
@@ -137,7 +64,6 @@ function wordsOf(error: unknown, status: number): string {
 
 export interface ServerOptions {
   readonly portal: Portal;
-  readonly folder: string;
   readonly now: () => Date;
   readonly log: Log;
 }
@@ -161,17 +87,71 @@ function limitEach(server: Server, max: number): void {
   });
 }
 
-/** Starts to listen. @throws WizardError `port-in-use` */
-export async function servePortal({ portal, folder, now, log }: ServerOptions): Promise<Server> {
+/** HEAD is answered like GET, except where GET starts or uses up a sign-in. */
+function routeOf(method: string | undefined, path: string): Routes[string] | undefined {
+  if (method !== 'HEAD') return routes[`${method} ${path}`];
+  const route = routes[`GET ${path}`];
+  return route && path.startsWith('/sign-in') ? () => ({ ...text('', 405), headers: { allow: 'GET' } }) : route;
+}
+
+/** Requests are refused while the files are unusable, because they may contain a revocation. */
+const reloaded = (portal: Portal): Promise<void> =>
+  portal.reload().catch((cause: unknown) => {
+    const details = { reason: String(cause), hint: 'try again in a moment', cause };
+    throw new WizardError('busy', "the portal can't read its files", details);
+  });
+
+/** @throws WizardError `port-in-use`, `plan-refused` */
+const listen = (server: Server, { host, port }: ListenAddress): Promise<void> =>
+  new Promise((resolve, reject) => {
+    const failed = (cause: NodeJS.ErrnoException): void => {
+      if (cause.code === 'EADDRINUSE') {
+        const hint = 'stop what listens there, or set portal.port in the plan';
+        reject(new WizardError('port-in-use', `port ${port} is in use`, { port, hint, cause }));
+      } else if (cause.code === 'EADDRNOTAVAIL') {
+        const hint = 'set portal.listen in the plan to an address of this machine';
+        reject(new WizardError('plan-refused', `this machine does not have the address ${host}`, { hint, cause }));
+      } else reject(cause);
+    };
+    server.once('error', failed);
+    server.listen({ port, ...(host !== undefined && { host }) }, () => {
+      server.off('error', failed);
+      resolve();
+    });
+  });
+
+const materialOf = ({ server, trust }: PortalFiles) => ({ ...server, ca: trust });
+
+/** Runs `work` now and at intervals, never twice at once, and logs each new failure. @returns what stops it */
+function repeat(intervalMs: number, work: () => Promise<void>, failed: (reason: string) => void): () => void {
+  let [isRunning, lastFailure] = [false, ''];
+  const run = async (): Promise<void> => {
+    if (isRunning) return;
+    isRunning = true;
+    const failure = await work().then(() => '', String);
+    if (failure !== '' && failure !== lastFailure) failed(failure);
+    [isRunning, lastFailure] = [false, failure];
+  };
+  void run();
+  const timer = setInterval(run, intervalMs);
+  return () => clearInterval(timer);
+}
+
+/** Starts to listen. @returns what stops it. @throws like `listen` */
+export async function servePortal({ portal, now, log }: ServerOptions): Promise<() => void> {
   const answer = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
     const socket = request.socket as TLSSocket;
     const path = new URL(request.url ?? '/', portal.contact.url).pathname;
     const id = /^\/join\/([^/]+)/.exec(path)?.[1] ?? '';
-    const route = routes[`${request.method} ${id === '' ? path : path.replace(id, '*')}`];
+    const route = routeOf(request.method, id === '' ? path : path.replace(id, '*'));
     let answer: PortalResponse;
     try {
       if (route === undefined) answer = text('there is nothing here\n', 404);
-      else answer = await route({ portal, id, socket, message: request, now: now(), log, body: await bodyOf(request) });
+      else {
+        await reloaded(portal);
+        const body = await bodyOf(request, isFromDir(portal, request) ? bodyFromDirMax : bodyMax);
+        answer = await route({ portal, id, socket, message: request, now: now(), log, body });
+      }
     } catch (error) {
       const status = statusOf(error);
       const reason = error instanceof WizardError ? (error.details.reason ?? error.message) : String(error);
@@ -181,7 +161,8 @@ export async function servePortal({ portal, folder, now, log }: ServerOptions): 
         path: path.slice(0, pathMax),
       });
       const words = wordsOf(error, status);
-      if (request.method === 'GET') answer = { ...page(problemPage(portal.settings.cluster, words)), status };
+      if (request.method !== 'POST' && path !== '/healthz')
+        answer = { ...page(problemPage(portal.settings.cluster, words)), status };
       else answer = isJson(request) ? json({ error: words }, status) : text(`${words}\n`, status);
     }
     response.writeHead(answer.status ?? 200, {
@@ -194,11 +175,8 @@ export async function servePortal({ portal, folder, now, log }: ServerOptions): 
     });
     response.end(answer.body);
   };
-  const material = async () => {
-    const files = ['certificate', 'key', 'ca'] as const;
-    const [cert, key, ca] = await Promise.all(files.map((file) => readText(join(folder, portalFiles[file]))));
-    return { cert, key, ca };
-  };
+  let material = materialOf(portal.files);
+  let address = listenAddressOf(portal.settings);
   const options = {
     requestCert: true,
     rejectUnauthorized: false,
@@ -206,7 +184,7 @@ export async function servePortal({ portal, folder, now, log }: ServerOptions): 
     headersTimeout: requestMs,
     handshakeTimeout: handshakeMs,
   };
-  const server = createServer({ ...(await material()), ...options }, (request, response) => {
+  const server = createServer({ ...material, ...options }, (request, response) => {
     answer(request, response).catch((error: unknown) => {
       log('failed', { reason: String(error) });
       response.destroy();
@@ -214,21 +192,31 @@ export async function servePortal({ portal, folder, now, log }: ServerOptions): 
   });
   server.maxConnections = connectionsMax;
   limitEach(server, fromOneMax);
-  const reloading = setInterval(() => {
-    Promise.all([material(), portal.reload()]).then(
-      ([read]) => server.setSecureContext(read),
-      (error: unknown) => log('failed to read its certificates again', { reason: String(error) }),
-    );
-  }, reloadMs);
-  server.on('close', () => clearInterval(reloading));
-  await new Promise<void>((resolve, reject) => {
-    const { port } = portal.settings;
-    server.once('error', (cause: NodeJS.ErrnoException) => {
-      const hint = 'stop what listens there, or set portal.port in the plan';
-      const isTaken = cause.code === 'EADDRINUSE';
-      reject(isTaken ? new WizardError('port-in-use', `port ${port} is in use`, { port, hint, cause }) : cause);
-    });
-    server.listen(port, resolve);
-  });
-  return server;
+  await listen(server, address);
+  let isStopped = false;
+  const follow = async (): Promise<void> => {
+    await portal.reload();
+    const next = materialOf(portal.files);
+    if (!isDeepStrictEqual(next, material)) server.setSecureContext(next);
+    material = next;
+    if (isStopped || (server.listening && isDeepStrictEqual(address, listenAddressOf(portal.settings)))) return;
+    address = listenAddressOf(portal.settings);
+    server.close();
+    await listen(server, address);
+    log('listening', { ...address });
+  };
+  const stops = [
+    repeat(followMs, follow, (reason) => log('failed to apply its changed files', { reason })),
+    repeat(
+      maintainMs,
+      () => portal.register.maintain(),
+      (reason) => log('failed to compare its journal with the store', { reason }),
+    ),
+  ];
+  return () => {
+    isStopped = true;
+    for (const stop of stops) stop();
+    server.close();
+    server.closeAllConnections();
+  };
 }

@@ -32,11 +32,11 @@ export const signedOut = (reason: string): WizardError => {
 
 /** The user name of an account. @throws WizardError `not-invited` */
 export function nameOf({ claims }: Account, { signIn, nameConstraints }: PortalFile): string {
-  const { user = '' } = signIn ?? {};
+  const { user = '', assumeEmailVerified = false } = signIn ?? {};
   const name = claims[user];
   if (typeof name !== 'string') throw noAccess(`the account has no claim ${user}`);
   // Somebody could enter the address of a colleague, where the provider does not check it.
-  if (user === 'email' && claims.email_verified === false) throw noAccess(`${quoted(name)} is not verified`);
+  if (user === 'email') checkVerified(name, claims.email_verified, assumeEmailVerified);
   const finding = userNameRule(name);
   if (finding !== undefined) throw noAccess(`claim ${user}: ${finding.what}`);
   if (nameConstraints === true && looksLikeHost(name))
@@ -44,14 +44,16 @@ export function nameOf({ claims }: Account, { signIn, nameConstraints }: PortalF
   return name;
 }
 
-const groupsOf = ({ claims }: Account, { groups }: SignInSettings): readonly string[] =>
-  [claims[groups] ?? []].flat().map(String);
-
-/** The roles that the groups of an account give. */
-export function rolesOf(account: Account, settings: SignInSettings): readonly string[] {
-  const given = new Map(Object.entries(settings.roles));
-  return [...new Set(groupsOf(account, settings).flatMap((group) => given.get(group) ?? []))].sort();
+/** Some providers, such as Amazon Cognito, send the claim as a string. @throws WizardError `not-invited` */
+function checkVerified(address: string, claim: unknown, isAssumed: boolean): void {
+  if (claim === true || claim === 'true') return;
+  if (claim !== undefined) throw noAccess(`${quoted(address)} is not verified`);
+  const remedy = 'if it verifies all addresses, set portal.signIn.assumeEmailVerified: true';
+  if (!isAssumed) throw noAccess(`the provider sent no claim email_verified for ${quoted(address)}; ${remedy}`);
 }
+
+export const groupsOf = ({ claims }: Account, { groups }: SignInSettings): readonly string[] =>
+  [claims[groups] ?? []].flat().map(String);
 
 const groupsShown = 20;
 
@@ -59,5 +61,8 @@ const groupsShown = 20;
 export function withoutRoles(name: string, account: Account, settings: SignInSettings): string {
   const groups = groupsOf(account, settings);
   if (groups.length === 0) return `the claim ${settings.groups} of ${name} has no groups`;
-  return `no roles for the groups of ${name}: ${groups.slice(0, groupsShown).map(quoted).join(', ')}`;
+  return `no roles for the groups of ${name}: ${groups
+    .slice(0, groupsShown)
+    .map((group) => quoted(group))
+    .join(', ')}`;
 }

@@ -1,7 +1,8 @@
 import { ClusterError } from '#cluster';
 import { skeleton } from '../../plan/look-alikes.js';
 import { root } from '../../plan/plan.js';
-import { findPerson, type Person, recordPerson } from '../../portal-records/people.js';
+import type { IssuedCertificate } from '../../portal-records/invitations.js';
+import { accountOf, findPerson, type Person, recordPerson } from '../../portal-records/people.js';
 import { type SealedClient, timeout } from '../../portal-records/sealed.js';
 import { quoted } from '../../shown.js';
 import { noAccess } from './account.js';
@@ -9,11 +10,13 @@ import { noAccess } from './account.js';
 /**
  * Refuses a name that belongs to somebody else: to a user of the plan, who is invited, to a member, whose certificate would sign in as
  * this user, or to another account.
+ * @param certificates the valid ones for this name
  * @throws WizardError `not-invited`
  */
 export async function checkName(
   store: SealedClient,
   person: Pick<Person, 'name' | 'issuer' | 'subject'>,
+  certificates: readonly IssuedCertificate[],
 ): Promise<void> {
   const { name, issuer, subject } = person;
   const [known, users, members] = await Promise.all([
@@ -31,6 +34,9 @@ export async function checkName(
       `${name} is a user already`,
       'ask the administrator for an invitation',
     );
+  // After a restore the store may have forgotten the user to whom they were issued.
+  if (known === undefined && certificates.some(({ account }) => account !== accountOf(person)))
+    throw noAccess(`another user named ${name} has valid certificates: quorate user remove ${name} revokes them`);
   const looks = skeleton(name);
   if (members.some((member) => skeleton(member.name) === looks))
     throw noAccess(`${quoted(name)} is the name of a member`);

@@ -1,14 +1,14 @@
-import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { readText } from '#pki';
 import type { PortalFile } from '../../artifacts/portal.js';
-import { portalFiles } from '../../dir/layout.js';
 import type { SignInSettings } from '../../plan/plan.js';
 import { PortalRecords } from '../../portal-records/invitations.js';
-import { findPerson, type Person, recordPerson } from '../../portal-records/people.js';
+import { accountOf, findPerson, type Person, recordPerson, rolesOfGroups } from '../../portal-records/people.js';
+import { timeAfterRemoval } from '../../portal-records/revocations.js';
 import type { SealedClient } from '../../portal-records/sealed.js';
 import { hashCode, newCode, newId } from '../codes.js';
-import { type Account, callbackPath, nameOf, noAccess, rolesOf, signedOut, withoutRoles } from './account.js';
+import type { PortalFiles } from '../files.js';
+import type { Register } from '../register.js';
+import { type Account, callbackPath, groupsOf, nameOf, noAccess, signedOut, withoutRoles } from './account.js';
 import { type Checks, Provider } from './provider.js';
 import { bringPerson, checkName } from './roles.js';
 import { Sessions } from './sessions.js';
@@ -45,6 +45,7 @@ interface SignInOptions {
   readonly provider: Provider;
   /** Signed in as root. */
   readonly store: () => Promise<SealedClient>;
+  readonly register: Register;
   readonly now: () => Date;
   readonly log: (event: string, details: Readonly<Record<string, unknown>>) => void;
 }
@@ -62,16 +63,13 @@ export class SignIn {
     this.#options = options;
   }
 
-  /** @param url of the portal. @throws PkiError if the client secret is missing */
-  static async open(
-    portal: PortalFile,
-    { folder, url, ...options }: Pick<SignInOptions, 'store' | 'now' | 'log'> & { folder: string; url: string },
-  ): Promise<SignIn | undefined> {
+  static open(
+    { settings: portal, contact, signInSecret: secret }: PortalFiles,
+    options: Pick<SignInOptions, 'store' | 'register' | 'now' | 'log'>,
+  ): SignIn | undefined {
     const { signIn: settings } = portal;
     if (settings === undefined) return undefined;
-    const secret =
-      settings.secretFile === undefined ? undefined : await readText(join(folder, portalFiles.signInSecret));
-    const provider = new Provider({ settings, secret: secret?.trim(), callback: `${url}${callbackPath}` });
+    const provider = new Provider({ settings, secret, callback: `${contact.url}${callbackPath}` });
     return new SignIn({ ...options, portal, settings, provider });
   }
 
@@ -114,37 +112,45 @@ export class SignIn {
 
   /** Gives the user in the store what the groups give, and makes an invitation for them. */
   async #admit(account: Account): Promise<Entry> {
-    const { portal, settings, now, log } = this.#options;
+    const { portal, settings, register, now, log } = this.#options;
     const { subject, refreshToken } = account;
     const person = { name: nameOf(account, portal), issuer: settings.issuer, subject };
     const store = await this.#options.store();
-    await checkName(store, person);
-    const roles = rolesOf(account, settings);
-    await this.#bring(person, roles, refreshToken);
+    await checkName(store, person, await register.validOf(person.name));
+    const at = timeAfterRemoval(person.name, await register.revocations(), now());
+    const roles = await this.#bring({ ...person, at }, groupsOf(account, settings), refreshToken);
     if (roles.length === 0) {
       const hint = 'ask the administrator which group you need';
       const reason = withoutRoles(person.name, account, settings);
       throw noAccess(reason, `none of your groups has access to ${portal.cluster}`, hint);
     }
-    const [id, code, at] = [newId(), newCode(), now()];
+    const [id, code] = [newId(), newCode()];
     await new PortalRecords(store).invite(id, {
-      ...{ name: person.name, by: 'sign-in', approve: false, tries: 0, state: 'open', code: hashCode(code) },
-      ...{ at: at.toISOString(), ends: new Date(at.getTime() + lifeMs).toISOString() },
+      name: person.name,
+      account: accountOf(person),
+      by: 'sign-in',
+      approve: false,
+      tries: 0,
+      state: 'open',
+      code: hashCode(code),
+      at,
+      ends: new Date(now().getTime() + lifeMs).toISOString(),
     });
     log('signed in', { name: person.name, roles });
     return { id, code };
   }
 
-  /** Somebody without access is recorded only if they had some. */
+  /** A user without access is recorded only if they had some. @returns the roles */
   async #bring(
-    person: Pick<Person, 'name' | 'issuer' | 'subject'>,
-    roles: readonly string[],
+    person: Pick<Person, 'name' | 'issuer' | 'subject' | 'at'>,
+    groups: readonly string[],
     refreshToken: string | undefined,
-  ): Promise<void> {
+  ): Promise<readonly string[]> {
     const store = await this.#options.store();
-    if (roles.length === 0 && (await findPerson(store, person.name)) === undefined) return;
-    const token = refreshToken === undefined ? {} : { refreshToken };
-    await bringPerson(store, { ...person, roles: [...roles], at: this.#options.now().toISOString(), ...token });
+    const roles = rolesOfGroups(groups, this.#options.settings);
+    if (roles.length > 0 || (await findPerson(store, person.name)) !== undefined)
+      await bringPerson(store, { ...person, roles, groups: [...groups], refreshToken });
+    return roles;
   }
 
   /**
@@ -172,9 +178,9 @@ export class SignIn {
     // Another portal may have used the token at the same time, and recorded the next one.
     if (account === undefined && (await findPerson(store, name))?.refreshToken !== person.refreshToken)
       return this.#renew(name);
-    const roles = account === undefined ? [] : rolesOf(account, settings);
+    const groups = account === undefined ? [] : groupsOf(account, settings);
     // The old token is kept, so that the next renewal ends the same way, and takes what an interruption has left.
-    await this.#bring(person, roles, account?.refreshToken ?? person.refreshToken);
+    const roles = await this.#bring(person, groups, account?.refreshToken ?? person.refreshToken);
     if (roles.length > 0) return;
     log('lost access', { name, had: person.roles });
     throw signedOut(

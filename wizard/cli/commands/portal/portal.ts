@@ -29,20 +29,25 @@ export async function portal(context: Context, given: Given): Promise<void> {
   const { terminal, flag, now } = context;
   saveMemory();
   const folder = pathOf(given.folder) ?? (await made(context, given));
-  const [{ Portal }, { servePortal }] = await Promise.all([
+  const [{ Portal }, { servePortal }, { journalFolderIn }] = await Promise.all([
     import('../../../portal/portal.js'),
     import('../../../portal/server.js'),
+    import('../../../portal-records/journal.js'),
   ]);
   const signal = endSignal('SIGTERM', 'SIGINT');
   // A line of JSON for each event, for the journal.
   const log = (event: string, details: Readonly<Record<string, unknown>>): void =>
     terminal.result(JSON.stringify({ at: now().toISOString(), event, ...details }));
-  const opened = await Portal.open({ folder, now, log });
-  const server = await servePortal({ portal: opened, folder, now, log });
+  // systemd sets the variable for a unit with StateDirectory=.
+  const journalFolder =
+    given.folder === undefined
+      ? journalFolderIn(context.dir)
+      : context.environment.STATE_DIRECTORY?.split(':')[0] || undefined;
+  const opened = await Portal.open({ folder, journalFolder, now, log });
+  const stop = await servePortal({ portal: opened, now, log });
   terminal.say(`${opened.contact.url} is open; to invite somebody: quorate invite NAME --role ROLE${flag}`);
   await untilAborted(signal);
-  server.close();
-  server.closeAllConnections();
+  stop();
   await opened.close();
 }
 

@@ -1,0 +1,64 @@
+import { createPrivateKey, X509Certificate } from 'node:crypto';
+import { stat } from 'node:fs/promises';
+import { join, resolve } from 'node:path';
+import { ClientAuthority, readCertificates, readRevocationList, readText } from '#pki';
+import { type PortalFile, readPortalFile } from '../artifacts/portal.js';
+import { portalFiles } from '../dir/layout.js';
+import { WizardError } from '../errors.js';
+import { sealOf } from '../portal-records/sealed.js';
+import { type Contact, contactOf } from './contact.js';
+
+/** The content of the portal's folder at one time. */
+export interface PortalFiles {
+  readonly settings: PortalFile;
+  readonly contact: Contact;
+  readonly authority: ClientAuthority;
+  readonly seal: Uint8Array;
+  /** The CA bundle of the members, and the fingerprints in it. */
+  readonly trust: string;
+  readonly trusts: readonly string[];
+  readonly server: { readonly cert: string; readonly key: string };
+  readonly signInSecret: string | undefined;
+  /** Serial numbers on the members' revocation list; none where the portal runs from a copy of its folder. */
+  readonly revoked: ReadonlySet<string>;
+}
+
+const listOf = (folder: string, { revocationList }: PortalFile): string | undefined =>
+  revocationList === undefined ? undefined : resolve(folder, revocationList);
+
+/** Changes whenever the file is written or replaced. Empty if there is none. */
+async function stampOf(path: string | undefined): Promise<string> {
+  const found = path === undefined ? undefined : await stat(path, { bigint: true }).catch(() => undefined);
+  return found === undefined ? '' : `${found.ino} ${found.ctimeNs} ${found.size}`;
+}
+
+/** Changes whenever `readPortalFiles` may return something else. */
+export async function stampOfFiles(folder: string, settings: PortalFile): Promise<string> {
+  const paths = [...Object.values(portalFiles).map((file) => join(folder, file)), listOf(folder, settings)];
+  return (await Promise.all(paths.map(stampOf))).join();
+}
+
+/** @throws PkiError if a file is missing or unreadable · WizardError `busy` while a key pair is half replaced */
+export async function readPortalFiles(folder: string): Promise<PortalFiles> {
+  const read = (file: keyof typeof portalFiles): Promise<string> => readText(join(folder, portalFiles[file]));
+  const settings = await readPortalFile(folder);
+  const [certificate, key] = [await read('authority'), await read('authorityKey')];
+  const authority = new ClientAuthority(certificate, key);
+  if (!new X509Certificate(certificate).checkPrivateKey(createPrivateKey(key))) {
+    const what = `${portalFiles.authorityKey} is not the key of ${portalFiles.authority}`;
+    throw new WizardError('busy', what, { hint: 'quorate apply completes the files of the portal' });
+  }
+  const list = listOf(folder, settings);
+  const { revoked = [] } = list === undefined || (await stampOf(list)) === '' ? {} : await readRevocationList(list);
+  return {
+    settings,
+    contact: await contactOf(folder, settings),
+    authority,
+    seal: await sealOf(folder),
+    trust: await read('ca'),
+    trusts: (await readCertificates(join(folder, portalFiles.ca))).map(({ fingerprint }) => fingerprint),
+    server: { cert: await read('certificate'), key: await read('key') },
+    signInSecret: settings.signIn?.secretFile === undefined ? undefined : (await read('signInSecret')).trim(),
+    revoked: new Set(revoked.map(({ serial }) => serial)),
+  };
+}

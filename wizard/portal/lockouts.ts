@@ -1,0 +1,99 @@
+import { join } from 'node:path';
+import { authorityState, parseCertificate, readTrust } from '#pki';
+import { shellArgument } from '#templates';
+import { withLedgerOf } from '../dir/authority.js';
+import { portalFolder } from '../dir/layout.js';
+import type { Plan } from '../plan/plan.js';
+import type { IssuedCertificate } from '../portal-records/invitations.js';
+import { predatesRemoval } from '../portal-records/revocations.js';
+import { hasPortal, keyOf, synchronizePortal } from '../portal-records/synchronize.js';
+import { validOf } from '../users/certificates.js';
+import { contactOf, linkTo, type Target } from './contact.js';
+import { curlOptions } from './script.js';
+
+// Which users of the portal lose access when the old CA is dropped.
+
+export interface Lockout {
+  readonly name: string;
+  readonly reason: string;
+  readonly remedy: string;
+}
+
+export interface Lockouts {
+  readonly users: readonly Lockout[];
+  /** False if neither the store nor the portal could be asked. */
+  readonly complete: boolean;
+}
+
+/**
+ * The invited and signed-in users with a device that is not ready for the new CA.
+ * @param newCaFolder relative to DIR
+ */
+export async function portalLockouts(plan: Plan, dir: string, now: Date, newCaFolder: string): Promise<Lockouts> {
+  const { portal } = plan;
+  if (portal === undefined || !(await hasPortal(plan, dir))) return { users: [], complete: true };
+  const authority = await authorityState(join(dir, newCaFolder));
+  if (authority.state !== 'whole') return { users: [], complete: false };
+  const { fingerprint } = parseCertificate(await readTrust(join(dir, newCaFolder)), newCaFolder);
+  const view = await synchronizePortal(plan, dir, now);
+  const contact = await contactOf(join(dir, portalFolder(portal.member)), portal);
+  const hasChain = ({ chainedTo }: IssuedCertificate): boolean => chainedTo === authority.certificate.commonName;
+  const isReady = (each: IssuedCertificate): boolean => hasChain(each) && each.trusts?.includes(fingerprint) === true;
+  const people = (view.store?.people ?? []).filter(
+    (each) => each.roles.length > 0 && !predatesRemoval(each, view.revocations),
+  );
+  const invited = plan.access.users.filter(({ key }) => key === 'portal');
+  const names = new Set(
+    [...invited, ...people, ...(view.store === undefined ? view.renewable : [])].map(({ name }) => name),
+  );
+  const certified = await withLedgerOf(
+    { dir },
+    (ledger) => new Set([...names].filter((name) => validOf(ledger, { name, plan }, now).length > 0)),
+  );
+  const users = [...names].flatMap((name): Lockout[] => {
+    const certificates = view.renewable.filter((each) => each.name === name);
+    if (certificates.length === 0) {
+      if (!certified.has(name)) return [];
+      const remedy = invited.some((user) => user.name === name)
+        ? `quorate invite ${shellArgument(name)}`
+        : `${name} signs in again: quorate join '${linkTo(contact, '/')}' --out NEW-FOLDER`;
+      return [{ name, reason: "the portal can't renew their certificate", remedy }];
+    }
+    const readyKeys = new Set(certificates.filter(isReady).map(keyOf));
+    const behind = certificates.filter((each) => !readyKeys.has(keyOf(each)));
+    return behind.length === 0 ? [] : [notRenewed(name, behind, behind.some(hasChain), contact)];
+  });
+  return { users, complete: view.store !== undefined || view.journalRead };
+}
+
+function notRenewed(
+  name: string,
+  behind: readonly IssuedCertificate[],
+  usedOldScript: boolean,
+  portal: Target,
+): Lockout {
+  const hasOldScript = usedOldScript || behind.every(({ trusts }) => trusts === undefined);
+  const download = `curl -f ${curlOptions(portal)} --cert ${name}.crt --key ${name}.key ${portal.url}/renew/script -o renew.sh`;
+  return {
+    name,
+    reason: usedOldScript
+      ? 'renewed with an old renew.sh, which does not update ca.crt'
+      : 'has not renewed since the rotation began',
+    remedy: `${name} runs in the kit's folder: quorate user renew . (or: ${hasOldScript ? `${download} && ` : ''}sh renew.sh)`,
+  };
+}
+
+/** What to tell the operator once the portal has new keys. */
+export function newPortalKeysLines({ portal }: Plan): readonly string[] {
+  if (portal === undefined) return [];
+  const { key, signIn } = portal;
+  return [
+    'the portal has new keys: earlier links do not work, and earlier kits are not renewed and stop working with --finish',
+    'every invited user needs a new invitation: quorate invite NAME',
+    ...(signIn === undefined ? [] : ['every user of single sign-on has to sign in again']),
+    ...(key === undefined ? [] : [`${key} (portal.key) was not replaced: get a new certificate with a new key for it`]),
+    ...(signIn?.secretFile === undefined
+      ? []
+      : [`change the client secret at the OIDC provider and in ${signIn.secretFile}`]),
+  ];
+}

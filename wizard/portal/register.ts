@@ -1,0 +1,119 @@
+import { dayMs } from '#pki';
+import type { IssuedCertificate, PortalRecords } from '../portal-records/invitations.js';
+import type { Journal } from '../portal-records/journal.js';
+import { mergeRevocations, noRevocations, predatesRemoval, type Revocations } from '../portal-records/revocations.js';
+import { certificateRefused } from './refused.js';
+
+/** An invitation is valid for at most this long. Until then its first certificate proves that it was used. */
+const invitationMs = 30 * dayMs;
+
+interface RegisterOptions {
+  /** Undefined if the portal has no writable folder. */
+  readonly journal: Journal | undefined;
+  readonly records: () => Promise<PortalRecords>;
+  /** Whether the members' revocation list has a serial number. */
+  readonly isListed: (serial: string) => boolean;
+  readonly now: () => Date;
+}
+
+/** What the portal has issued and what is revoked, according to its journal and the store together. */
+export class Register {
+  readonly #options: RegisterOptions;
+  readonly #issued = new Map<string, IssuedCertificate>();
+  #revocations = noRevocations;
+
+  constructor(options: RegisterOptions) {
+    this.#options = options;
+  }
+
+  /** @throws WizardError `files-refused` if the journal is damaged */
+  async load(): Promise<void> {
+    for (const each of (await this.#options.journal?.certificates()) ?? []) this.#issued.set(each.serial, each);
+    await this.revoke(noRevocations);
+  }
+
+  get isDurable(): boolean {
+    return this.#options.journal !== undefined;
+  }
+
+  /** The certificates in the journal. */
+  get issued(): readonly IssuedCertificate[] {
+    return [...this.#issued.values()];
+  }
+
+  /** Adds revocations to the journal. @returns all that are known without the store */
+  async revoke(added: Revocations): Promise<Revocations> {
+    const { journal, now } = this.#options;
+    const written = (await journal?.revoke(added, now())) ?? added;
+    this.#revocations = mergeRevocations([this.#revocations, written], now());
+    return this.#revocations;
+  }
+
+  /** All revocations, with those that the store has now. */
+  async revocations(): Promise<Revocations> {
+    return this.revoke(await (await this.#options.records()).revocations());
+  }
+
+  /** By the revocations that were read last. */
+  isRevoked(serial: string): boolean {
+    return this.#options.isListed(serial) || this.#revocations.certificates.some((each) => each.serial === serial);
+  }
+
+  /** By the revocations that were read last. */
+  isValid(issued: IssuedCertificate): boolean {
+    return !this.#isExpired(issued) && !this.isRevoked(issued.serial) && !predatesRemoval(issued, this.#revocations);
+  }
+
+  /** The record of a certificate that still gives access. @throws WizardError `not-invited` */
+  async validRecord(name: string, serial: string): Promise<IssuedCertificate> {
+    await this.revocations();
+    const journaled = this.#issued.get(serial);
+    const issued = journaled ?? (await (await this.#options.records()).findCertificate({ name, serial }));
+    if (issued?.name !== name)
+      throw certificateRefused(`the certificate ${serial} of ${name} was revoked or is unknown`);
+    if (journaled === undefined) await this.#keep(issued);
+    if (this.#isExpired(issued)) throw certificateRefused(`the certificate ${serial} of ${name} has expired`);
+    if (!this.isValid(issued)) throw certificateRefused(`the certificate ${serial} of ${name} was revoked`);
+    return issued;
+  }
+
+  /** The unrevoked, unexpired certificates of a user. */
+  async validOf(name: string): Promise<readonly IssuedCertificate[]> {
+    await this.revocations();
+    const stored = await (await this.#options.records()).certificates(name);
+    const all = [...stored, ...this.issued.filter((each) => each.name === name)];
+    return [...new Map(all.map((each) => [each.serial, each])).values()].filter((each) => this.isValid(each));
+  }
+
+  async record(issued: IssuedCertificate): Promise<void> {
+    await this.#keep(issued);
+    await (await this.#options.records()).record(issued);
+  }
+
+  /**
+   * Writes back what a restore has taken from the store, so that DIR learns of it even if it can't reach the portal, and drops
+   * expired certificates from the journal.
+   */
+  async maintain(): Promise<void> {
+    const { journal, now } = this.#options;
+    const records = await this.#options.records();
+    await this.revoke(await records.addRevocations(this.#revocations, now()));
+    const stored = await records.serials();
+    for (const each of this.issued) {
+      if (this.#isExpired(each)) {
+        if (each.invitation !== undefined && Date.parse(each.at) + invitationMs > now().getTime()) continue;
+        await journal?.forget(each.serial);
+        this.#issued.delete(each.serial);
+      } else if (!stored.has(each.serial) && !this.isRevoked(each.serial)) await records.record(each);
+    }
+  }
+
+  async #keep(issued: IssuedCertificate): Promise<void> {
+    await this.#options.journal?.record(issued);
+    this.#issued.set(issued.serial, issued);
+  }
+
+  #isExpired({ ends }: IssuedCertificate): boolean {
+    return Date.parse(ends) < this.#options.now().getTime();
+  }
+}

@@ -1,0 +1,53 @@
+import { createPublicKey } from 'node:crypto';
+import { EtcdClient } from '#cluster';
+import { dayMs, generateKey, keyToPem } from '#pki';
+import { root } from '../plan/plan.js';
+import { PortalRecords } from '../portal-records/invitations.js';
+import { SealedClient } from '../portal-records/sealed.js';
+import type { PortalFiles } from './files.js';
+
+/** The portal's own certificate is replaced after half of this time. */
+const ownDays = 1;
+/** Requests that still use a replaced connection end within seconds. */
+const lingerMs = 60_000;
+
+export interface Connected {
+  readonly store: SealedClient;
+  readonly records: PortalRecords;
+}
+
+/** Signs in as root, with a certificate that the portal issues to itself. Reconnects when members or CAs change. */
+export class StoreConnection {
+  #present: { readonly connected: Promise<Connected>; readonly to: string; readonly until: number } | undefined;
+
+  get(files: PortalFiles, now: Date): Promise<Connected> {
+    const to = [files.authority.certificate.serial, ...files.trusts, ...files.settings.endpoints].join();
+    const old = this.#present;
+    if (old?.to === to && now.getTime() < old.until) return old.connected;
+    if (old !== undefined) setTimeout(() => void close(old.connected), lingerMs).unref();
+    const connected = connect(files, now);
+    this.#present = { connected, to, until: now.getTime() + (ownDays * dayMs) / 2 };
+    connected.catch(() => {
+      if (this.#present?.connected === connected) this.#present = undefined;
+    });
+    return connected;
+  }
+
+  async close(): Promise<void> {
+    if (this.#present !== undefined) await close(this.#present.connected);
+  }
+}
+
+const close = (connected: Promise<Connected>): Promise<void> =>
+  connected.then(
+    ({ store }) => store.client.close(),
+    () => {},
+  );
+
+async function connect({ authority, trust, seal, settings }: PortalFiles, now: Date): Promise<Connected> {
+  const key = await generateKey('ecdsa-p256');
+  const request = { commonName: root, organization: 'quorate portal', days: ownDays, now, key: createPublicKey(key) };
+  const tls = { ca: trust, cert: (await authority.issue(request)).chainPem, key: keyToPem(key) };
+  const store = new SealedClient(EtcdClient.connect({ endpoints: settings.endpoints, tls }), seal);
+  return { store, records: new PortalRecords(store) };
+}
