@@ -2,7 +2,15 @@ import type { X509Certificate } from 'node:crypto';
 import type { TLSSocket } from 'node:tls';
 import { remoteAddressOf, remoteOf } from '../address.js';
 import type { Logger } from '../logger.js';
-import { type CertificateId, certificateOf, idOf, keptChainOf, mayBeMember, profileOf } from './certificate-id.js';
+import {
+  type CertificateId,
+  certificateOf,
+  idOf,
+  isMemberChain,
+  keptChainOf,
+  mayBeMember,
+  profileOf,
+} from './certificate-id.js';
 import { type CertificateRules, isAllowed, isFrom, systemResolver } from './certificate-rules.js';
 import type { TlsMaterial } from './material.js';
 
@@ -69,7 +77,7 @@ export class Admission {
       const hint = `Node ${process.version} lost it (nodejs/node#65579); connect again, from now on chains are kept`;
       return { reason: 'the issuers of its certificate are unknown', hint, ...describe(certificate) };
     }
-    const refusal = this.#distrust(chain) ?? this.#misused(certificate) ?? this.#forbidden(certificate);
+    const refusal = this.#distrust(chain) ?? this.#misused(certificate, chain) ?? this.#forbidden(certificate);
     if (refusal !== undefined) return refusal;
     this.#watch(socket, chain);
     return this.#options.rules.fromItsAddress ? this.#misplaced(socket, certificate) : undefined;
@@ -106,13 +114,16 @@ export class Admission {
     return { reason: `${whose} revoked`, hint, subject: revoked.subject, serial: revoked.serial };
   }
 
-  #misused(certificate: X509Certificate): Refusal | undefined {
-    if (!this.#options.forMembers || mayBeMember(certificate, this.#material.pair.certificate)) return undefined;
-    return {
-      reason: `its certificate has the profile ${profileOf(certificate) ?? 'client'}, but members need the profile peer`,
-      hint: 'issue one for a member: quorate cert issue peer NAME',
-      ...describe(certificate),
-    };
+  #misused(certificate: X509Certificate, chain: readonly CertificateId[]): Refusal | undefined {
+    if (!this.#options.forMembers) return undefined;
+    const { certificate: own, authorities } = this.#material.pair;
+    const hint = 'issue one for a member: quorate cert issue peer NAME';
+    if (!mayBeMember(certificate, own)) {
+      const reason = `its certificate has the profile ${profileOf(certificate) ?? 'client'}, but members need the profile peer`;
+      return { reason, hint, ...describe(certificate) };
+    }
+    if (isMemberChain(chain, authorities)) return undefined;
+    return { reason: 'its certificate is not from a CA that may certify members', hint, ...describe(certificate) };
   }
 
   #forbidden(certificate: X509Certificate): Refusal | undefined {

@@ -12,6 +12,8 @@ export interface CertificateId {
   readonly subject: string;
   /** Milliseconds since 1970. */
   readonly endsAt: number;
+  /** The certificate in DER. */
+  readonly raw: Buffer;
 }
 
 /** @throws Error when the bytes are not a certificate */
@@ -27,6 +29,7 @@ function certificateId(raw: Buffer, subject: string): CertificateId {
     holder: createHash('sha256').update(name.whole).update(publicKey.whole).digest('base64'),
     subject,
     endsAt: derTime(derSequence(validity)[1]).getTime(),
+    raw,
   };
 }
 
@@ -141,10 +144,30 @@ const clientAuth = '1.3.6.1.5.5.7.3.2';
 export function mayBeMember(certificate: X509Certificate, own: X509Certificate): boolean {
   const profile = profileOf(certificate);
   if (profile !== undefined) return profile === 'peer';
+  return !isForClients(certificate) || profileOf(own) === undefined;
+}
+
+function isForClients(certificate: X509Certificate): boolean {
   // Undefined without the extension, despite Node's types; the certificate is then valid for any use.
   const usages: readonly string[] = certificate.keyUsage ?? [];
-  const isClients = usages.includes(clientAuth) && !usages.includes(serverAuth);
-  return !isClients || profileOf(own) === undefined;
+  return usages.includes(clientAuth) && !usages.includes(serverAuth);
+}
+
+/**
+ * Whether a chain leads to a trusted CA without passing through a CA for clients, such as the portal's. The signatures are verified
+ * again: Node reports a chain by names alone, so the other side could send a decoy that hides the CA which OpenSSL has verified.
+ */
+export function isMemberChain(chain: readonly CertificateId[], authorities: readonly X509Certificate[]): boolean {
+  const certificates = chain.map(({ raw }) => new X509Certificate(raw));
+  if (certificates.slice(1).some(isForClients)) return false;
+  for (const [at, certificate] of certificates.entries()) {
+    const isIssuer = (issuer: X509Certificate): boolean => certificate.verify(issuer.publicKey);
+    if (authorities.some((each) => !isForClients(each) && (isIssuer(each) || each.raw.equals(certificate.raw))))
+      return true;
+    const next = certificates[at + 1];
+    if (next === undefined || !next.ca || !isIssuer(next)) return false;
+  }
+  return false;
 }
 
 /** An extension's value is DER inside an OCTET STRING. */
