@@ -8,10 +8,12 @@ import { runsPortal } from '../plan/portal-check.js';
 import { userNameRule } from '../plan/rules.js';
 import { defaultPortal } from '../plan/values.js';
 import { recordInvitation } from '../portal-records/administration.js';
+import { timeAfterRemoval } from '../portal-records/revocations.js';
+import { synchronizePortal } from '../portal-records/synchronize.js';
 import { quoted } from '../shown.js';
 import { usage } from '../usage.js';
 import type { AddOptions } from '../users/add.js';
-import { planWith, refusedAnswer, refusedUser, storeUser } from '../users/add.js';
+import { freeNames, planWith, refusedAnswer, refusedUser, storeUser } from '../users/add.js';
 import { hashCode, newCode, newId } from './codes.js';
 
 /** The portal of a plan without one: beside the first member. */
@@ -64,6 +66,9 @@ export interface Invited {
   readonly ends: Date;
   readonly user: User;
   readonly plan: Plan;
+  readonly authIsOn: boolean;
+  /** False if the portal may know certificates of a removed user with this name that are not revoked yet. */
+  readonly complete: boolean;
 }
 
 /**
@@ -80,11 +85,19 @@ export async function invite(options: InviteOptions): Promise<Invited> {
     throw new WizardError('not-running', `the cluster does not answer: ${store.reason}`, { hint });
   }
   const [id, code, ends] = [newId(), newCode(), new Date(now.getTime() + lifeMs)];
+  const { revocations, journalRead } = await synchronizePortal(plan, dir, now);
   await recordInvitation(plan, dir, id, {
-    ...{ name, by, approve, tries: 0, state: 'open', code: hashCode(code) },
-    ...{ at: now.toISOString(), ends: ends.toISOString() },
+    name,
+    by,
+    approve,
+    tries: 0,
+    state: 'open',
+    code: hashCode(code),
+    at: timeAfterRemoval(name, revocations, now),
+    ends: ends.toISOString(),
   });
-  return { id, code, ends, user, plan };
+  const complete = journalRead || !revocations.users.some((removed) => removed.name === name);
+  return { id, code, ends, user, plan, authIsOn: store.authIsOn, complete };
 }
 
 /** Adds the user to the text of a plan. @throws WizardError `answer-refused` */
@@ -107,6 +120,7 @@ export async function checkInvited(options: Pick<InviteOptions, 'name' | 'roles'
 
 async function addUser(options: InviteOptions): Promise<{ user: User; plan: Plan }> {
   const { name, dir, match } = options;
+  await freeNames(options, withInvited(options), [options], 'any');
   const plan = await editPlan(dir, withInvited(options), refusedUser);
   await match(plan, [name]);
   const user = plan.access.users.find((each) => each.name === name);

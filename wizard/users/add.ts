@@ -1,22 +1,26 @@
 import { ClusterError, within } from '#cluster';
 import type { LedgerEntry } from '#pki';
+import type { Opener } from '../dir/authority.js';
 import { aloneIn } from '../dir/lock.js';
-import { editPlan, type PlanEdit } from '../dir/plan-store.js';
+import { editPlan, type PlanEdit, tryEdit } from '../dir/plan-store.js';
 import { WizardError } from '../errors.js';
 import { withUser } from '../plan/edit-text.js';
 import { type Plan, root, type User, usersOf } from '../plan/plan.js';
 import { userNameRule } from '../plan/rules.js';
+import { readRoster } from '../portal-records/roster.js';
 import { bringUser } from '../run/bootstrap.js';
 import { asRoot } from '../run/cluster-client.js';
 import { otherCertificates } from './certificates.js';
+import { dropInherited } from './inherited.js';
+import { type RevokedUsers, revokeFormerHolders } from './revoke.js';
 
-export interface AddOptions {
-  /** Absolute. */
-  readonly dir: string;
+export interface AddOptions extends Opener {
   readonly now: Date;
   readonly signal: AbortSignal;
   /** Makes DIR match the plan, of which only these users changed. */
   readonly match: (plan: Plan, users: readonly string[]) => Promise<unknown>;
+  /** Reports that certificates of earlier users with the same names were revoked. */
+  readonly onFormerHolders?: (plan: Plan, revoked: RevokedUsers) => void;
 }
 
 type NonEmpty<T> = readonly [T, ...T[]];
@@ -42,6 +46,7 @@ export async function addUsers(options: AddOptions, users: NonEmpty<User>): Prom
     if (name === root) throw refusedAnswer('the user root always exists', 'choose another name');
   }
   return aloneIn(dir, { signal }, async () => {
+    await freeNames(options, planWithAll(users), users, 'portal');
     const plan = await editPlan(dir, planWithAll(users), refusedUser);
     await match(
       plan,
@@ -52,6 +57,25 @@ export async function addUsers(options: AddOptions, users: NonEmpty<User>): Prom
     for (const user of others) added.push(await bringToStore(plan, user, options));
     return added;
   });
+}
+
+/** Before users are added to the plan by `edit`: makes sure that earlier users with their names don't get their access. */
+export async function freeNames(
+  options: AddOptions,
+  edit: PlanEdit,
+  users: readonly Pick<User, 'name'>[],
+  issuedBy: 'portal' | 'any',
+): Promise<void> {
+  let before: Plan | undefined;
+  const noting: PlanEdit = (text, plan) => {
+    before = plan;
+    return edit(text, plan);
+  };
+  await tryEdit(options.dir, noting, refusedUser);
+  if (before === undefined) return;
+  const names = users.map(({ name }) => name);
+  for (const revoked of await revokeFormerHolders({ ...options, plan: before }, names, issuedBy))
+    options.onFormerHolders?.(before, revoked);
 }
 
 const planWithAll =
@@ -105,7 +129,7 @@ export const isUnreachable = (error: unknown): error is ClusterError =>
   error instanceof ClusterError && ['connection-failed', 'timeout', 'no-leader', 'cancelled'].includes(error.code);
 
 export type StoreUser =
-  | { readonly reached: true; readonly done: readonly string[] }
+  | { readonly reached: true; readonly done: readonly string[]; readonly authIsOn: boolean }
   | { readonly reached: false; readonly reason: string };
 
 /** What a user who is not in the store yet needs. */
@@ -117,13 +141,23 @@ export function toStore(name: string, { cluster }: Plan, flag: string, reason: s
   return `${name} is not in the store yet: ${next}`;
 }
 
+/** The warning for a user whose roles have no effect. */
+export const allPermissions = (name: string, flag: string): string =>
+  `auth is disabled, so ${name} has all permissions and can read, change and delete every key, whatever the roles say; to enable auth: quorate bootstrap${flag}`;
+
 /** Creates the user with their roles in the store, if the cluster runs. @throws ClusterError if a running cluster rejects it */
 export async function storeUser(plan: Plan, user: User, dir: string, signal: AbortSignal): Promise<StoreUser> {
   try {
-    const done = await asRoot(plan, dir, (client) =>
-      within(timeoutMs, signal, (late) => bringUser(client, plan, user, dir, late)),
+    const former = (await readRoster(plan, dir, new Date())).removed.find(({ name }) => name === user.name);
+    return await asRoot(plan, dir, (client) =>
+      within(timeoutMs, signal, async (late) => {
+        const done = await bringUser(client, plan, user, dir, late);
+        const taken = former === undefined ? [] : await dropInherited(client, user, former, dir, late);
+        const { enabled } = await client.auth.status({ signal: late });
+        const lines = taken.map((role) => `took away role ${role}, which an earlier user ${user.name} had`);
+        return { reached: true, done: [...done, ...lines], authIsOn: enabled };
+      }),
     );
-    return { reached: true, done };
   } catch (error) {
     if (signal.aborted || !isUnreachable(error)) throw error;
     return { reached: false, reason: error.message };

@@ -26,7 +26,15 @@ import { editPlan, type PlanEdit, tryEdit } from '../dir/plan-store.js';
 import { type Plan, type User, usersOf } from '../plan/plan.js';
 import { userNameRule } from '../plan/rules.js';
 import { printable, quoted } from '../shown.js';
-import { type AddedUser, type AddOptions, bringToStore, planWith, refusedAnswer, refusedUser } from './add.js';
+import {
+  type AddedUser,
+  type AddOptions,
+  bringToStore,
+  freeNames,
+  planWith,
+  refusedAnswer,
+  refusedUser,
+} from './add.js';
 
 interface ApproveOptions extends AddOptions {
   /** The parsed request. It is not read again, so exactly what was shown is approved. */
@@ -60,6 +68,7 @@ export async function approve(options: ApproveOptions): Promise<Approved> {
     const next = await tryEdit(dir, edit, refusedUser);
     const user = userOf(next);
     await check(csr, next, user, dir, now);
+    await freeNames(options, edit, [user], 'portal');
     await placeRequest(dir, user.name, csr);
     const plan = await editPlan(dir, edit, refusedUser);
     await options.match(plan, [user.name]);

@@ -1,7 +1,7 @@
 import { ClusterError, type EtcdClient, type LeaseInfo, within } from '#cluster';
 import { rightsOfRoles } from '../access/rights.js';
 import { forgetPerson } from '../access/signed-in.js';
-import { type Revoked, revokeEverywhere } from '../certificates/revoking.js';
+import type { Revoked } from '../certificates/revoking.js';
 import type { PassphraseSource } from '../dir/authority.js';
 import { kitFolder } from '../dir/layout.js';
 import { aloneIn } from '../dir/lock.js';
@@ -10,11 +10,13 @@ import { setAside } from '../dir/set-aside.js';
 import { withoutUser } from '../plan/edit-text.js';
 import { type Plan, usersOf } from '../plan/plan.js';
 import { matchPortal } from '../portal-records/administration.js';
+import { readRoster } from '../portal-records/roster.js';
 import { restartAll } from '../rotation/members.js';
 import { asRoot } from '../run/cluster-client.js';
 import { type AddOptions, isUnreachable } from './add.js';
-import { validOf } from './certificates.js';
 import { type FoundLeases, leasesWithin } from './leases.js';
+import { forgetRemoval, revokeUsers } from './revoke.js';
+import { membersAdmitting } from './still-admitted.js';
 
 export interface RemoveOptions extends AddOptions {
   readonly name: string;
@@ -30,6 +32,12 @@ export interface Removal extends Omit<Revoked, 'result'> {
   readonly store: 'removed' | 'not-there' | { readonly unreachable: string };
   /** Whether the user has signed in with the company's account, and may do so again. */
   readonly signedIn: boolean;
+  /** False if the portal may have issued certificates that DIR does not know yet. */
+  readonly complete: boolean;
+  /** With auth disabled, only the revocation list ends access. */
+  readonly authIsOn: boolean;
+  /** While auth is disabled: the members that still accept the user's certificates. */
+  readonly admittedBy: readonly string[];
   /** Whether open watches were closed: etcd checks permissions only when a watch starts. */
   readonly watchesEnded: boolean;
   /** Leases on keys that the user could write. */
@@ -54,17 +62,35 @@ async function remove(options: RemoveOptions, plan: Plan): Promise<Removal> {
   await tryEdit(dir, edit);
   const isDeclared = usersOf(plan).some((user) => user.name === name);
   const job = { dir, passphrases, plan, now };
-  await matchPortal(plan, dir, now);
-  const { result: revoked, ...list } = await revokeEverywhere(job, (ledger) => validOf(ledger, { name, plan }, now));
-  const { store, signedIn = false, leases, unseen } = await removeFromStore(options, plan);
+  const { users, removed } = await readRoster(plan, dir, now);
+  const wasKnown = isDeclared || [...users, ...removed].some((user) => user.name === name);
+  const { result: revoked, later, listed, delivered, complete } = await revokeUsers(job, [name], true);
+  const { store, signedIn = false, authIsOn = true, leases, unseen } = await removeFromStore(options, plan);
+  if (store === 'not-there' && !wasKnown && revoked.length === 0) await forgetRemoval(job, name);
   // After an interrupted removal the user may be gone from the store, but still have open watches.
   const mayWatch = store === 'removed' || (store === 'not-there' && isDeclared);
   const watchesEnded = plan.cluster.engine === 'included' || (mayWatch && (await restartAll({ ...options, plan })));
+  const admittedBy = authIsOn ? [] : await membersAdmitting(name, plan, dir, options.signal);
   const next = await editPlan(dir, edit);
   const kit = await setAside(dir, kitFolder(name), now);
   await match(next, [name]);
   await matchPortal(next, dir, now);
-  return { revoked, ...list, store, signedIn, watchesEnded, leases, leasesUnseen: unseen, kit, plan: next };
+  return {
+    revoked,
+    later,
+    listed,
+    delivered,
+    complete,
+    authIsOn,
+    admittedBy,
+    store,
+    signedIn,
+    watchesEnded,
+    leases,
+    leasesUnseen: unseen,
+    kit,
+    plan: next,
+  };
 }
 
 const noLeases: FoundLeases = { leases: [], unseen: 0 };
@@ -74,19 +100,22 @@ function ignoreClusterError(error: unknown): FoundLeases {
   throw error;
 }
 
-type FromStore = Pick<Removal, 'store'> & Partial<Pick<Removal, 'signedIn'>> & FoundLeases;
+type FromStore = Pick<Removal, 'store'> & Partial<Pick<Removal, 'signedIn' | 'authIsOn'>> & FoundLeases;
 
 /** Removes the user from the store, which invalidates their tokens. */
 async function removeFromStore({ dir, name, signal }: RemoveOptions, plan: Plan): Promise<FromStore> {
   const work = async (client: EtcdClient, late: AbortSignal): Promise<FromStore> => {
+    const { enabled: authIsOn } = await client.auth.status({ signal: late });
     // First: the portal takes a user without this record for one of the plan, and gives no access.
     const signedIn = await forgetPerson(client, name);
+    if (!(await client.auth.userList({ signal: late })).includes(name))
+      return { store: 'not-there', authIsOn, ...noLeases };
     const roles = await client.auth.userGet(name, { signal: late });
     const rights = await rightsOfRoles(client, roles, late);
     await client.auth.userDelete(name, { signal: late });
     // The user is removed even if the leases can't be listed.
     const found = await leasesWithin(client, rights, late).catch(ignoreClusterError);
-    return { store: 'removed', signedIn, ...found };
+    return { store: 'removed', signedIn, authIsOn, ...found };
   };
   try {
     return await asRoot(plan, dir, (client) => within(timeoutMs, signal, (late) => work(client, late)));

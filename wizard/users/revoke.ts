@@ -1,11 +1,13 @@
+import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { type Ledger, type LedgerEntry, stateOf } from '#pki';
+import { authorityState, type Ledger, type LedgerEntry, stateOf } from '#pki';
 import { type Revoked, revokeEverywhere } from '../certificates/revoking.js';
 import { type Opener, withLedgerOf } from '../dir/authority.js';
+import { pkiFolder } from '../dir/layout.js';
 import { aloneIn } from '../dir/lock.js';
 import { tryEdit } from '../dir/plan-store.js';
 import { companionOf } from '../dir/rotation-stage.js';
-import type { Plan } from '../plan/plan.js';
+import { type Plan, usersOf } from '../plan/plan.js';
 import { enrolmentTime, predatesRemoval } from '../portal-records/revocations.js';
 import {
   plannedUsers,
@@ -143,4 +145,34 @@ export async function revokeDeleted(job: UserJob): Promise<RevokedUsers | undefi
     await changeRoster(job, (roster) => ({ ...roster, users: plannedUsers(plan) }));
     return revoked;
   });
+}
+
+/**
+ * Before names are given to new users: revokes the valid certificates that others still hold for them. Names in the plan, and of
+ * users who have signed in, are not new.
+ * @param issuedBy `portal` keeps those of `quorate cert issue`, which may have been issued for the new user
+ */
+export async function revokeFormerHolders(
+  job: UserJob,
+  names: readonly string[],
+  issuedBy: 'portal' | 'any',
+): Promise<RevokedUsers[]> {
+  const { plan, dir, now } = job;
+  const fresh = without(
+    names.map((name) => ({ name })),
+    usersOf(plan).map(({ name }) => name),
+  );
+  if (fresh.length === 0 || (await authorityState(join(dir, pkiFolder))).state !== 'whole') return [];
+  // A line may have been deleted from the plan without `quorate apply`.
+  const deleted = await revokeDeleted(job);
+  const view = await synchronizePortal(plan, dir, now);
+  const people = (view.store?.people ?? []).filter((each) => !predatesRemoval(each, view.revocations));
+  const ofPortal = new Set(view.issued.map(({ serial }) => serial));
+  const isHeld = (ledger: Ledger, name: string): boolean =>
+    validOf(ledger, { name, plan }, now).some(({ serial }) => issuedBy === 'any' || ofPortal.has(serial));
+  const held = await withLedgerOf(job, (ledger) =>
+    fresh.map(({ name }) => name).filter((name) => !people.some((each) => each.name === name) && isHeld(ledger, name)),
+  );
+  const revoked = held.length === 0 ? undefined : await revokeUsers(job, held, false);
+  return [deleted, revoked].filter((each) => each !== undefined);
 }

@@ -4,16 +4,18 @@ import { portalFolder } from '../../../dir/layout.js';
 import { contactOf, linkTo } from '../../../portal/contact.js';
 import { addPortal, checkInvited, invite as inviteUser, linkLife } from '../../../portal/invite.js';
 import { curlOptions } from '../../../portal/script.js';
-import { jobOf } from '../apply.js';
+import { allPermissions } from '../../../users/add.js';
 import { type Context, type Given, listOf, textOf } from '../command.js';
 import { checkPlanIsThere } from '../plan-file.js';
+import { addingJob } from '../user/add.js';
+import { portalNotAsked } from '../user/reconcile.js';
 
 /** `quorate invite` */
 export async function invite(context: Context, given: Given): Promise<void> {
   const { terminal, dir, flag } = context;
   const lifeMs = linkLife(textOf(given.for));
   await checkPlanIsThere(context);
-  const options = jobOf(context);
+  const options = addingJob(context);
   const wanted = { name: String(given.name), roles: listOf(given.role) };
   await checkInvited({ ...wanted, dir });
   const { portal } = await addPortal(options);
@@ -23,14 +25,26 @@ export async function invite(context: Context, given: Given): Promise<void> {
     ...{ ...options, ...wanted },
     ...{ lifeMs, approve, by: operator() },
   });
-  const { id, code, ends, user } = invited;
+  const { id, code, ends, user, authIsOn } = invited;
+  if (!authIsOn) terminal.warn(allPermissions(user.name, flag));
+  if (!invited.complete) terminal.warn(portalNotAsked(flag));
   const contact = await contactOf(join(dir, portalFolder(portal.member)), portal);
   const link = linkTo(contact, `/join/${id}`);
   const typed = `curl ${curlOptions(contact)} ${contact.url}/join/${id}/script | sh`;
   if (given.json === true) {
     const { name, roles } = user;
     const { fingerprint } = contact;
-    return terminal.json({ name, roles, link, code, ends: ends.toISOString(), approve, fingerprint, terminal: typed });
+    return terminal.json({
+      name,
+      roles,
+      link,
+      code,
+      ends: ends.toISOString(),
+      approve,
+      fingerprint,
+      terminal: typed,
+      authIsOn,
+    });
   }
   terminal.result(link);
   terminal.say(`code: ${code}`);

@@ -8,13 +8,25 @@ import type { Plan, User } from '../../../plan/plan.js';
 import { approveKey, waitingKey } from '../../../portal-records/administration.js';
 import { quoted } from '../../../shown.js';
 import { usage } from '../../../usage.js';
-import { type AddedUser, addUsers, toStore, userOf } from '../../../users/add.js';
+import { type AddedUser, addUsers, allPermissions, toStore, userOf } from '../../../users/add.js';
 import { approve as approveRequest, checkFingerprint, readRequest, requestWords } from '../../../users/approve.js';
 import { otherLines } from '../../../users/certificates.js';
+import type { RevokedUsers } from '../../../users/revoke.js';
 import { confirm } from '../../questions/ask.js';
 import { jobOf } from '../apply.js';
 import { type Context, type Given, listOf } from '../command.js';
 import { checkPlanIsThere, readPlan } from '../plan-file.js';
+import { sayRevoked } from './reconcile.js';
+
+/** What adding a user takes from the command that does it. */
+export const addingJob = (context: Context) => ({
+  ...jobOf(context),
+  onFormerHolders: (plan: Plan, revoked: RevokedUsers) => sayRevoked(context, plan, revoked, 'removed earlier'),
+});
+
+function warnOfAuth({ terminal, flag }: Context, { user, store }: AddedUser): void {
+  if (store.reached && !store.authIsOn) terminal.warn(allPermissions(user.name, flag));
+}
 
 /** `quorate user add` */
 export async function add(context: Context, given: Given): Promise<void> {
@@ -27,7 +39,8 @@ export async function add(context: Context, given: Given): Promise<void> {
   const packs = packsOf(names, given);
   // Checked before anything is changed.
   for (const file of packs.values()) if (await isTaken(file)) throw taken(file);
-  const added = await addUsers(jobOf(context), [first, ...more]);
+  const added = await addUsers(addingJob(context), [first, ...more]);
+  for (const each of added) warnOfAuth(context, each);
   const passphrases =
     packs.size === 0 ? [] : await (await import('../../../users/kit-archive.js')).writePackedKits(dir, packs);
   const isAlone = more.length === 0;
@@ -66,6 +79,7 @@ function rolesOf({ role }: Given): readonly string[] {
 const addedJson = ({ dir }: Context, { user, store, others }: AddedUser) => ({
   ...{ name: user.name, roles: user.roles, kit: join(dir, kitFolder(user.name)) },
   store: store.reached ? 'done' : 'not reached',
+  authIsOn: store.reached ? store.authIsOn : undefined,
   otherCertificates: others.map(({ serial }) => serial),
 });
 
@@ -88,7 +102,8 @@ export async function approve(context: Context, given: Given): Promise<void> {
   const csr = await readRequest(file);
   for (const line of requestWords(csr)) terminal.say(line);
   await agreeTo(context, given, csr, roles);
-  const approved = await approveRequest({ ...jobOf(context), csr, roles });
+  const approved = await approveRequest({ ...addingJob(context), csr, roles });
+  warnOfAuth(context, approved);
   const { user, fingerprint, spoken } = approved;
   if (given.json === true) return terminal.json({ ...addedJson(context, approved), fingerprint, spoken });
   sayAdded(context, approved);

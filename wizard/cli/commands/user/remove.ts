@@ -4,6 +4,7 @@ import { withLedgerOf } from '../../../dir/authority.js';
 import { WizardError } from '../../../errors.js';
 import { root, usersOf } from '../../../plan/plan.js';
 import { userNameRule } from '../../../plan/rules.js';
+import { matchPortal } from '../../../portal-records/administration.js';
 import { counted } from '../../../shown.js';
 import { usage } from '../../../usage.js';
 import { issuedTo, validOf } from '../../../users/certificates.js';
@@ -14,6 +15,7 @@ import { deliveryLines } from '../cert/revoke.js';
 import type { Context, Given } from '../command.js';
 import { confirmed } from '../confirm.js';
 import { readPlan } from '../plan-file.js';
+import { portalNotAsked } from './reconcile.js';
 
 /** `quorate user remove` */
 export async function remove(context: Context, given: Given): Promise<void> {
@@ -30,6 +32,7 @@ export async function remove(context: Context, given: Given): Promise<void> {
   const finding = userNameRule(name);
   if (finding !== undefined) throw usage(finding.what);
   const user = { name, plan };
+  await matchPortal(plan, dir, now);
   const { length: certificates } = await withLedgerOf({ dir }, (ledger) => validOf(ledger, user, now));
   const isDeclared = usersOf(plan).some((user) => user.name === name);
   if (!isDeclared && certificates === 0)
@@ -45,8 +48,17 @@ export async function remove(context: Context, given: Given): Promise<void> {
   }
   const { revoked, later, store, watchesEnded, kit, leases, leasesUnseen } = removal;
   const result = { name, revoked, refusedLater: later, store, watchesEnded, kit };
-  if (given.json === true) terminal.json({ ...result, leases: leases.map(leaseJson), leasesUnseen });
+  const { admittedBy, complete } = removal;
+  if (given.json === true) terminal.json({ ...result, leases: leases.map(leaseJson), leasesUnseen, admittedBy });
   else for (const line of lines(name, removal)) terminal.say(line);
+  if (!complete) terminal.warn(portalNotAsked(context.flag));
+  if (admittedBy.length > 0) {
+    const where = `auth is disabled, and the revocation list is not in force on ${admittedBy.join(', ')}`;
+    terminal.warn(`the access of ${name} has not ended: ${where}`);
+    terminal.hint(
+      `quorate deploy${context.flag} makes members read the list (etcd's --client-crl-file); or enable auth: quorate bootstrap${context.flag}`,
+    );
+  }
   if (typeof store === 'string') return;
   const hint = 'start the cluster, then run the same command again to continue';
   throw new WizardError('not-running', `${name} is still in the store: ${store.unreachable}`, { hint });

@@ -1,0 +1,29 @@
+import { ClusterError } from '#cluster';
+import { PkiError } from '#pki';
+import { clientUrl } from '../artifacts/member-settings.js';
+import { adoptedMembers } from '../dir/adopted-record.js';
+import type { Member, Plan } from '../plan/plan.js';
+import { connectAs } from '../run/cluster-client.js';
+import { answerMs } from '../run/health.js';
+
+/**
+ * The members that accept the revoked certificates of a user, because they do not read the revocation list. Tries the user's client
+ * kit if its key is in DIR. Otherwise these are the members that still run as others set them up.
+ */
+export async function membersAdmitting(name: string, plan: Plan, dir: string, signal: AbortSignal): Promise<string[]> {
+  const client = await connectAs(name, plan, dir).catch((error: unknown) => {
+    if (error instanceof PkiError) return undefined;
+    throw error;
+  });
+  if (client === undefined) return [...((await adoptedMembers(dir)) ?? [])];
+  const admits = async (member: Member): Promise<string[]> => {
+    try {
+      await client.status(clientUrl(member), { signal, timeoutMs: answerMs });
+      return [member.name];
+    } catch (error) {
+      if (error instanceof ClusterError && !signal.aborted) return [];
+      throw error;
+    }
+  };
+  return (await Promise.all(plan.members.map(admits)).finally(() => client.close())).flat();
+}
