@@ -27,9 +27,25 @@ export async function becomeReady(
   return asRoot(plan, dir, async (client) => {
     progress('waiting for a leader');
     const found = await new Settling(client, options, started, faults).done();
-    await accessAtStart(client, options);
+    await accessAtStart(client, options).catch(async (error: unknown) => {
+      throw await explained(error, started, found);
+    });
     return found;
   });
+}
+
+const exitNoticedWithinMs = 1_000;
+
+/** A member that has just exited explains a failed request better than the request's own error. */
+async function explained(
+  error: unknown,
+  started: readonly StartedMember[],
+  known: readonly MemberFault[],
+): Promise<unknown> {
+  const isLost = error instanceof ClusterError || (error instanceof WizardError && error.code === 'not-running');
+  if (!isLost) return error;
+  const running = started.filter(({ name }) => !known.some((fault) => fault.name === name));
+  return Promise.race([...running.map(({ ended }) => ended), delay(exitNoticedWithinMs, error)]);
 }
 
 /** How long to wait for the others once a majority responds. */

@@ -1,3 +1,4 @@
+import { protectFromGit } from '../../dir/gitignore.js';
 import { recordedNames } from '../../dir/pid-files.js';
 import { type ExitCode, exitCodes } from '../../errors.js';
 import type { Plan } from '../../plan/plan.js';
@@ -19,6 +20,7 @@ import { reconcileUsersOf } from './user/reconcile.js';
 export async function start(plan: Plan, context: Context, newCluster = false): Promise<readonly StartedMember[]> {
   const { terminal, dir, signal, now } = context;
   const { progress, say } = terminal;
+  await protectFromGit(dir, plan);
   const { started, faults, moved } = await startMembers({
     plan,
     dir,
@@ -35,8 +37,13 @@ export async function start(plan: Plan, context: Context, newCluster = false): P
     terminal.warn(`member ${name} is unavailable: ${why}`);
     terminal.hint(next);
   }
-  await reconcileUsersOf(context, plan);
-  await sayPendingAccess(context, plan);
+  try {
+    await reconcileUsersOf(context, plan);
+    await sayPendingAccess(context, plan);
+  } catch (error) {
+    // After Ctrl-C the caller still needs the members, to stop them.
+    if (!signal.aborted) throw error;
+  }
   return started;
 }
 
