@@ -20,7 +20,6 @@ import { reconcileUsersOf } from './user/reconcile.js';
 export async function start(plan: Plan, context: Context, newCluster = false): Promise<readonly StartedMember[]> {
   const { terminal, dir, signal, now } = context;
   const { progress, say } = terminal;
-  await protectFromGit(dir, plan);
   const { started, faults, moved } = await startMembers({
     plan,
     dir,
@@ -31,6 +30,7 @@ export async function start(plan: Plan, context: Context, newCluster = false): P
     newCluster,
     appliesAccess: true,
   });
+  await protectFromGit(dir, plan);
   terminal.say(summary(plan, started, faults));
   if (moved.length > 0) terminal.say(`restarted at their present address and folder: ${moved.join(', ')}`);
   for (const { name, why, next } of faults) {
