@@ -88,6 +88,8 @@ export class TlsMaterial {
       if (pair.content !== this.#pair.content) this.#take(pair);
     } catch (error) {
       if (!(error instanceof ClusterError)) throw error;
+      // A read may fail for reasons that `stat` does not show, such as too many open files: try again next time.
+      if (error.cause instanceof Error && 'syscall' in error.cause) this.#state = '';
       if (this.#broken?.reason !== error.message) this.#broken = { reason: error.message, told: false };
     }
   }
@@ -129,8 +131,13 @@ function stateOf(files: TlsFiles): string {
 }
 
 function fileState(file: string): string {
-  const stat = statSync(file, { bigint: true, throwIfNoEntry: false });
-  return stat === undefined ? 'none' : `${stat.ino}:${stat.size}:${stat.mtimeNs}:${stat.ctimeNs}`;
+  try {
+    const stat = statSync(file, { bigint: true });
+    return `${stat.ino}:${stat.size}:${stat.mtimeNs}:${stat.ctimeNs}`;
+  } catch {
+    // Reading the file reports the reason.
+    return 'unavailable';
+  }
 }
 
 function tlsWarnings(files: TlsFiles, pair: TlsPair, protocol: TlsProtocol, now: Date): readonly string[] {
