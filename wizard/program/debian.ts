@@ -61,12 +61,17 @@ const debianVersion = (): string => version().replace('-', '~');
 async function controlEntries(data: readonly Entry[]): Promise<Entry[]> {
   let bytes = 0;
   let glibc = 0;
+  let needsAtomic = false;
   const sums: string[] = [];
   for (const entry of data) {
     const content = await contentOf(entry);
     if (content === undefined) continue;
     bytes += content.length;
-    if (/\.node$|\/node$/.test(entry.path)) glibc = Math.max(glibc, glibcOf(content));
+    if (/\.node$|\/node$/.test(entry.path)) {
+      glibc = Math.max(glibc, glibcOf(content));
+      // Node.js links to it in recent versions.
+      needsAtomic ||= Buffer.from(content.buffer, content.byteOffset, content.length).includes('\0libatomic.so.1\0');
+    }
     sums.push(`${createHash('md5').update(content).digest('hex')}  ${entry.path}`);
   }
   const control = `Package: quorate
@@ -74,7 +79,7 @@ Version: ${debianVersion()}
 Architecture: ${architectures[arch()] ?? arch()}
 Maintainer: ${maintainer}
 Installed-Size: ${Math.ceil(bytes / 1024)}
-Depends: libc6 (>= 2.${glibc}), libstdc++6
+Depends: libc6 (>= 2.${glibc}), libstdc++6${needsAtomic ? ', libatomic1' : ''}
 Section: database
 Priority: optional
 Description: secured clusters of etcd, or of the included store
