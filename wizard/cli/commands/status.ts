@@ -21,6 +21,7 @@ import { inMegabytes } from '../../shown.js';
 import { program } from '../../version.js';
 import { writeOutput } from '../output.js';
 import type { Terminal } from '../terminal.js';
+import { pendingAccess, sayPendingAccess } from './access/pending.js';
 import type { Context, Given } from './command.js';
 import { readPlan } from './plan-file.js';
 
@@ -122,9 +123,11 @@ export async function status(context: Context, { json, html }: Given): Promise<E
   const plan = await readPlan(context);
   const report = await statusOf(plan, dir, now());
   if (typeof html === 'string') await writePage(context, plan, report, html);
-  else if (json === true) terminal.json(report);
+  else if (json === true)
+    terminal.json({ ...report, pendingAccess: report.healthy ? await pendingAccess(context, plan) : [] });
   else {
     await sayTables(terminal, report, context);
+    if (report.healthy) await sayPendingAccess(context, plan);
     for (const late of await lateTasks(plan, dir, now()))
       terminal.say(terminal.paint('yellow', `warning: quorate upkeep: ${late}`));
   }
