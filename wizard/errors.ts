@@ -21,6 +21,8 @@ type WizardErrorCode =
   | 'host-failed'
   /** A member can't run on a host as it is. */
   | 'host-unfit'
+  /** The cluster is managed from a newer copy of DIR, or from another one. */
+  | 'stale-dir'
   | 'files-refused'
   | 'key-elsewhere'
   | 'not-issued'

@@ -12,7 +12,7 @@ step=$(cat "$(dirname "$0")/step")
 PATH=\${PATH#*:}
 case $(printf %s "$*" | tr -d "'") in
   *" m2 2379 $step" | *" m2 2379 $step "*)
-    head -c 500 | ssh "$@" >/dev/null 2>&1
+    { read -r script; echo "$script"; head -c 500; } | ssh "$@" >/dev/null 2>&1
     echo 'client_loop: send disconnect: Broken pipe' >&2
     exit 255 ;;
 esac
@@ -43,7 +43,7 @@ for (const engine of engines) {
         await done('deploy', '--yes', ...words);
       };
 
-      await deployLosing(['look', 'program', 'place', 'start'], ...program);
+      await deployLosing(['look', 'program', 'try_program', 'record', 'link', 'place', 'start'], ...program);
       await done('kv', 'put', '/app/x', 'saved');
       await deployLosing(['restart'], '--restart');
       const snapshot = join(dir, 'backup.db');

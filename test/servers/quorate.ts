@@ -42,10 +42,13 @@ access:
 }
 
 /** A folder of the admin's machine, without a plan. */
-export async function adminIn(t: ExecutionContext, { admin }: Pick<Servers<0>, 'admin'>): Promise<Admin> {
-  const dir = await temporaryFolder(t);
+export const adminIn = async (t: ExecutionContext, servers: Pick<Servers<0>, 'admin'>): Promise<Admin> =>
+  adminAt(t, servers, await temporaryFolder(t));
+
+/** @param bin the release of Quorate to run */
+export function adminAt(t: ExecutionContext, { admin }: Pick<Servers<0>, 'admin'>, dir: string, bin = main): Admin {
   const quorate = async (...args: readonly string[]): Promise<Output> => {
-    const [program, words] = admin(process.execPath, main, '--dir', dir, ...args);
+    const [program, words] = admin(process.execPath, bin, '--dir', dir, ...args);
     return promisify(execFile)(program, words).then(
       ({ stdout, stderr }) => ({ code: 0, stdout, stderr }),
       ({ code, stdout, stderr }) => ({ code, stdout, stderr }),

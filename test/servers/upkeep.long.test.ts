@@ -51,7 +51,7 @@ onServers.test('renewed certificates reach hosts or are reported, and a timer sa
   writeFileSync(path, text);
 
   // Brought there by other means than `quorate deploy`.
-  rmSync(join(dir, 'run/deployed.json'));
+  for (const record of ['run/deployed.json', 'deployment.json']) rmSync(join(dir, record));
   const other = await quorate('upkeep');
   t.is(other.code, 1);
   t.regex(other.stderr, /^error: hosts: m1 does not use its renewed certificate yet\nhint: quorate deploy m1$/m);

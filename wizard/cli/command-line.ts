@@ -91,7 +91,10 @@ function addCommand(
   });
 }
 
-/** A command that changes DIR has it to itself. Without a plan there is nothing to keep others from, and the command says so. */
+/**
+ * A command that changes DIR has it to itself, and an outdated copy of DIR changes nothing. Without a plan there is nothing to protect,
+ * and the command says so.
+ */
 async function runAlone(command: ParsedCommand, context: Context, given: Given, operands: Operands): Promise<ExitCode> {
   const work = await command.load();
   const run = async (): Promise<ExitCode> => {
@@ -102,16 +105,29 @@ async function runAlone(command: ParsedCommand, context: Context, given: Given, 
   const { dir, signal, terminal, now } = context;
   if (command.copiesNode) warnOfNode(terminal, now());
   const changesDir = typeof command.changesDir === 'function' ? command.changesDir(given) : command.changesDir;
-  if (changesDir !== true || !existsSync(join(dir, planFile))) return run();
-  const { aloneIn } = await import('../dir/lock.js');
-  return aloneIn(dir, { command: command.name, signal }, async () => {
+  const isGuarded = changesDir === true || changesCluster(command.name, given);
+  if (!isGuarded || !existsSync(join(dir, planFile))) return run();
+  const [{ aloneIn }, { fromCurrentDir }] = await Promise.all([import('../dir/lock.js'), import('./current-dir.js')]);
+  if (changesDir !== true) return fromCurrentDir(command.name, context, given, run);
+  const runAndDeploy = async (): Promise<ExitCode> => {
     const code = await run();
-    if (code === exitCodes.done) {
+    if (code === exitCodes.done && given.recover !== true) {
       const { bringToHosts } = await import('./commands/hosts.js');
       await bringToHosts(context, given);
     }
     return code;
-  });
+  };
+  return aloneIn(dir, { command: command.name, signal }, () =>
+    fromCurrentDir(command.name, context, given, runAndDeploy),
+  );
+}
+
+/** Whether a command that does not hold DIR's lock throughout can change the cluster of DIR. */
+function changesCluster(name: string, given: Given): boolean {
+  if (name === 'upkeep') return given.status !== true && given.uninstall !== true;
+  if (name === 'access apply') return given.endpoints === undefined;
+  if (name === 'init') return given.dryRun !== true;
+  return ['up', 'down', 'deploy', 'bootstrap', 'invite'].includes(name);
 }
 
 function newProgram({ terminal }: Invocation): Parser {

@@ -1,3 +1,4 @@
+import { mapAtOnce } from '../at-once.js';
 import { adoptedMembers, recordAdopted } from '../dir/adopted-record.js';
 import { aloneIn } from '../dir/lock.js';
 import { WizardError } from '../errors.js';
@@ -5,8 +6,11 @@ import type { Member, Plan } from '../plan/plan.js';
 import { asRoot } from '../run/cluster-client.js';
 import { deployedMembers, recordDeployed } from './deployed.js';
 import { etcdProgram } from './etcd-program.js';
+import { advanceLineage } from './lineage.js';
 import { refuseLost } from './lost-data.js';
 import { ownImage, ownProgram, type Program } from './program.js';
+import { recordOn } from './record.js';
+import { stageRelease } from './release.js';
 import { bringRestoredData, refusePart } from './restored-data.js';
 import { bringFiles, bringMembers } from './roll-out.js';
 import { Connections } from './ssh.js';
@@ -24,6 +28,8 @@ interface DeployOptions {
   readonly restore: boolean;
   /** Whether members are restarted that have no other reason. */
   readonly restart: boolean;
+  /** Whether hosts that trust another CA get the CA of DIR. */
+  readonly replaceCa?: boolean;
   /** Stops after `agree`. */
   readonly dryRun: boolean;
   readonly signal: AbortSignal;
@@ -38,7 +44,7 @@ interface DeployOptions {
 /**
  * Makes the hosts of members what the plan says, and the members run there. Repeated, it continues where it was interrupted, and does only
  * what differs.
- * @throws WizardError `host-failed`, `host-unfit`, `unhealthy`, and what `agree` throws
+ * @throws WizardError `host-failed`, `host-unfit`, `stale-dir`, `unhealthy`, and what `agree` throws
  */
 export function deploy(options: DeployOptions): Promise<readonly Target[]> {
   return options.dryRun ? deployAll(options) : aloneIn(options.dir, options, () => deployAll(options));
@@ -60,6 +66,10 @@ async function deployAll(options: DeployOptions): Promise<readonly Target[]> {
       await checkTakeOver(targets, { ...options, client });
       await options.agree(targets);
       if (options.dryRun) return;
+      await stageRelease(targets, { ...options, program });
+      // DIR first, then the hosts, then their files: after an interruption no host is ahead of DIR.
+      const lineage = await advanceLineage(plan, dir);
+      await mapAtOnce(targets, (target) => recordOn(target, { plan, dir, lineage }));
       await bringFiles(targets, { ...options, client, program });
       await bringRestoredData(targets, options);
       await bringMembers(targets, { ...options, client, program, isFirst: before.size === 0 });

@@ -1,4 +1,14 @@
+import { type Installation, parseInstallation } from './installation.js';
+
 export interface Facts {
+  /** Whose member is installed there, or has left its data. */
+  readonly installation: Installation | undefined;
+  /** Whether a member was started there before, so that it must have data. */
+  readonly wasStarted: boolean;
+  /** Whether its release was switched, and the member has not been seen healthy since. */
+  readonly isUpgrading: boolean;
+  /** Changes with each start of the member's process. */
+  readonly invocation: string;
   /** As `uname -m` says it: `x86_64`. */
   readonly architecture: string;
   /** How far its clock is ahead of this machine's. */
@@ -53,6 +63,10 @@ export function parseFacts(text: string, asked: { readonly from: number; readonl
   const number = (key: string): number | undefined => (one(key) === '' ? undefined : Number(one(key)));
   const [systemd, sync] = [number('systemd'), number('sync')];
   return {
+    installation: parseInstallation(text),
+    wasStarted: one('started') === 'before',
+    isUpgrading: one('upgrade') === 'unconfirmed',
+    invocation: one('invocation'),
     architecture: one('architecture'),
     aheadMs: aheadOf(Number(one('clock')), asked),
     ...(systemd === undefined ? {} : { systemd }),

@@ -7,9 +7,15 @@ import type { Host } from './ssh.js';
 /** What host-script.ts can do on a host. */
 type Action =
   | 'look'
+  | 'identify'
+  | 'record'
+  | 'process'
   | 'log'
   | 'program'
+  | 'try_program'
   | 'link'
+  | 'roll_back'
+  | 'confirm'
   | 'place'
   | 'stop'
   | 'retire'
@@ -47,7 +53,8 @@ export class HostRunner {
 
   /** @throws WizardError `host-failed` */
   run(action: Action, args: readonly string[] = [], input?: Readable | readonly Uint8Array[]): Promise<string> {
-    const limits = { signal: this.#signal, ...(input === undefined ? {} : { input, timeoutMs: copyMs }) };
+    const isCopy = input !== undefined && action !== 'record';
+    const limits = { signal: this.#signal, input: input ?? [], ...(isCopy ? { timeoutMs: copyMs } : {}) };
     return this.host.run(this.#script, [...this.#words, action, ...args], limits);
   }
 }

@@ -14,7 +14,7 @@ export function isNew(live: readonly MemberInfo[], member: Member): boolean {
 
 /**
  * Refuses to start members whose data is gone. As new ones, they could begin another cluster without the data that the others have.
- * @param before the members that ran on their hosts
+ * @param before the members that ran on their hosts, as DIR has recorded; hosts that still have their files know it too
  * @throws WizardError `host-unfit`
  */
 export async function refuseLost(
@@ -25,7 +25,8 @@ export async function refuseLost(
   patience: Patience,
 ): Promise<void> {
   const empty = targets.filter(
-    ({ member, facts, tasks }) => before.has(member.name) && facts.data.length === 0 && !tasks.data,
+    ({ member, facts, tasks }) =>
+      (before.has(member.name) || facts.wasStarted) && facts.data.length === 0 && !tasks.data,
   );
   if (empty.length === 0) return;
   let live: readonly MemberInfo[] = [];

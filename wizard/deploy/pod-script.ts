@@ -3,6 +3,11 @@ export const podScript = String.raw`
 manifests=/etc/kubernetes/manifests
 # The manifest while no pod shall run, and the name of the image that was brought.
 ready=/etc/kubernetes/quorate
+run=static-pod
+# An image that was uploaded and is not imported yet: importing it would replace another build of the same version.
+uploaded=/var/lib/quorate-image.tar
+# While an upgrade is unconfirmed: the name of the image that ran before it.
+previous=$ready/.previous
 
 facts() {
   ! pgrep -x kubelet >/dev/null || echo "kubelet runs"
@@ -12,10 +17,19 @@ facts() {
     sha256sum "$manifest" | sed "s/^/file /"
   else manifest=$ready/$name.yaml
   fi
-  [ ! -e "$manifest" ] || sed -n "/- name: ETCD_/ { N; s/.*- name: \(.*\)\n *value: /setting \1=/p }" "$manifest"
+  [ ! -e "$manifest" ] || pod_settings "$manifest" | sed "s/^/setting /"
   image=$(cat "$ready/image" 2>/dev/null || true)
-  ! images | grep -qxF "$(echo "$image" | sed "s/@.*//")" || echo "program $image"
+  ! images | grep -qxF "$(tag_in "$ready/image")" || echo "program $image"
 }
+
+tag_in() { sed "s/@.*//" "$1" 2>/dev/null || true; }
+
+logs() { ls -tr /var/log/pods/kube-system_"$unit-$(echo "$name" | tr "[:upper:]" "[:lower:]")"-*/*/*.log 2>/dev/null || true; }
+
+# The kubelet begins a log file for each start of the container.
+process() { echo "invocation $(logs | tail -n 1)"; }
+
+is_enabled() { [ -e "$manifests/$name.yaml" ]; }
 
 # containerd or CRI-O, which has its images in common with podman.
 has_containerd() { [ -S /run/containerd/containerd.sock ]; }
@@ -23,34 +37,62 @@ images() {
   if has_containerd; then ctr --namespace k8s.io images ls -q; else podman images --format "{{.Repository}}:{{.Tag}}"; fi
 }
 
-install_program() {
-  if has_containerd; then ctr --namespace k8s.io images import "$1"; else podman load --input "$1"; fi >/dev/null
-  mkdir -p -m 755 "$ready"
-  echo "$2" >"$ready/image"
+tag() {
+  if has_containerd; then ctr --namespace k8s.io images tag --force "$1" "$2"; else podman tag "$1" "$2"; fi >/dev/null
+}
+
+install_program() { mv "$1" $uploaded; }
+
+# Runs the uploaded image in a chroot. It contains the libraries that its native modules need.
+try_program() {
+  unpacked=$(mktemp -d /var/lib/.quorate-XXXXXX)
+  trap "rm -rf $unpacked" EXIT
+  tar -xOf $uploaded layer.tar | tar -xzf - -C "$unpacked" --no-same-owner
+  chroot "$unpacked" /usr/local/bin/quorate --version >/dev/null
+}
+
+# Imports the uploaded image, whose name is $1. With $2 = upgrade, "roll_back" can undo that.
+link() {
+  public_folder "$ready"
+  if [ "$2" = upgrade ] && [ ! -d "$previous" ] && [ -e "$ready/image" ]; then
+    rm -rf "$previous.new"
+    mkdir "$previous.new"
+    tag "$(tag_in "$ready/image")" localhost/quorate:previous
+    cp "$ready/image" "$previous.new/"
+    mv "$previous.new" "$previous"
+  fi
+  require_restart
+  if has_containerd; then ctr --namespace k8s.io images import $uploaded; else podman load --input $uploaded; fi >/dev/null
+  echo "$1" >"$ready/image"
+  rm $uploaded
+}
+
+# Restarts the member with its previous image.
+roll_back() {
+  [ -d "$previous" ] || fail "there is no previous release"
+  tag localhost/quorate:previous "$(tag_in "$previous/image")"
+  sed -i "s|localhost/quorate:[0-9A-Za-z._-]*|$(tag_in "$previous/image")|" "$ready/$name.yaml"
+  cp "$previous/image" "$ready/image"
+  start restart
+  rm -rf "$previous" "$due"
 }
 
 # The kubelet starts a pod as soon as its manifest is there, so this comes later.
-install_files() {
-  tar -xf "$1" -C / --no-same-owner --no-overwrite-dir --transform "s|^etc/kubernetes/manifests|etc/kubernetes/quorate|"
-}
+install_files() { install_tree "$1" --transform "s|^etc/kubernetes/manifests|etc/kubernetes/quorate|"; }
 
 # Lets the member begin a cluster, where its settings say that it joins one.
 found() { sed -i "/ETCD_INITIAL_CLUSTER_STATE/ { n; s/existing/new/ }" "$ready/$name.yaml"; }
 
 start() {
   [ "$1" = start ] || stop
-  mkdir -p -m 755 "$manifests"
+  public_folder "$manifests"
   cp "$ready/$name.yaml" "$manifests/.$name"
   mv "$manifests/.$name" "$manifests/$name.yaml"
 }
 
-listens() {
-  awk "\$4 == \"0A\" && \$2 ~ /:$(printf %04X "$port")\$/ {found = 1} END {exit !found}" /proc/net/tcp /proc/net/tcp6 2>/dev/null
-}
-
 stop() {
   if [ -e "$ready/$name.yaml" ]; then rm -f "$manifests/$name.yaml"
-  elif [ -e "$manifests/$name.yaml" ]; then mkdir -p -m 755 "$ready"; mv "$manifests/$name.yaml" "$ready/"
+  elif [ -e "$manifests/$name.yaml" ]; then public_folder "$ready"; mv "$manifests/$name.yaml" "$ready/"
   fi
   for _ in $(seq 50); do
     listens || return 0
@@ -62,7 +104,8 @@ stop() {
 give_data() { chown -R root:root "$data"; }
 
 uninstall() {
-  stop
+  # A manifest of that name may be another installation of etcd.
+  if [ -e "$ready/$name.yaml" ] || grep -qs /etc/quorate "$manifests/$name.yaml"; then stop; fi
   # containerd has further names for an image that pods have used.
   if has_containerd; then
     ctr --namespace k8s.io images ls |
@@ -71,8 +114,8 @@ uninstall() {
   else
     images | grep "^localhost/quorate:" | xargs -r podman rmi --force >/dev/null
   fi
-  rm -rf "$ready"
+  rm -rf "$ready" $uploaded
 }
 
-log() { tail -qn 10 /var/log/pods/kube-system_"$unit-$(echo "$name" | tr "[:upper:]" "[:lower:]")"-*/*/*.log 2>/dev/null || true; }
+log() { logs | tail -n 1 | xargs -r tail -n 10; }
 `;

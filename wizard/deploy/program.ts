@@ -5,8 +5,6 @@ import { foldersOf, programFiles } from '../program/contents.js';
 import { containerImage } from '../program/image.js';
 import { compressedTar, type Entry, tar } from '../program/tar.js';
 import { imageName, version } from '../version.js';
-import type { Facts } from './facts.js';
-import type { HostRunner } from './host-runner.js';
 
 /** A program as hosts get it: a folder of its own, named by version and content, so that another one goes beside the one that runs. */
 export interface Program {
@@ -60,13 +58,4 @@ export async function ownImage(): Promise<Program> {
   const { architecture, home } = await ownProgram();
   const name = `${imageName(version())}@${home.slice(-8)}`;
   return { ...{ version: version(), architecture, home: name, file: name }, archive: packedOnce(containerImage) };
-}
-
-export async function bringProgram(program: Program, host: HostRunner, { installed }: Facts): Promise<void> {
-  if (installed.includes(program.home)) {
-    await host.run('link', [program.home]);
-    return;
-  }
-  const { sha256, bytes } = await program.archive();
-  await host.run('program', [sha256, program.home], [bytes]);
 }

@@ -1,12 +1,15 @@
 import { rm } from 'node:fs/promises';
+import { hostDataFolder } from '../artifacts/member-settings.js';
 import { mapAtOnce } from '../at-once.js';
 import { adoptedRecord } from '../dir/adopted-record.js';
 import { aloneIn } from '../dir/lock.js';
+import { WizardError } from '../errors.js';
 import type { Member, Plan } from '../plan/plan.js';
-import { deployedRecord } from './deployed.js';
+import { refuseConflicts } from './conflicts.js';
+import { forgetDeployed } from './deployed.js';
 import { HostRunner } from './host-runner.js';
 import { Connections } from './ssh.js';
-import { connectAll } from './survey.js';
+import { connectAll, look } from './survey.js';
 
 export interface RemoveOptions {
   readonly plan: Plan;
@@ -21,7 +24,11 @@ export interface RemoveOptions {
   readonly agreeToLoseData: () => Promise<boolean>;
 }
 
-/** Takes away from hosts what `deploy` brought there, the data last. @returns whether the data is gone as well */
+/**
+ * Removes from hosts what `deploy` installed there, the data last.
+ * @returns whether the data is gone as well
+ * @throws WizardError `host-failed`, `host-unfit` if a host has something that is not this member's, `stale-dir`
+ */
 export const removeFromHosts = (options: RemoveOptions): Promise<boolean> =>
   aloneIn(options.dir, options, () => removeAll(options));
 
@@ -29,12 +36,20 @@ async function removeAll(options: RemoveOptions): Promise<boolean> {
   const { plan, dir, members, signal } = options;
   const connections = await Connections.open();
   try {
-    const runners = members.map((member) => new HostRunner(connections.to(plan, member, dir), plan, member, signal));
+    const hosts = members.map((member) => ({
+      member,
+      runner: new HostRunner(connections.to(plan, member, dir), plan, member, signal),
+    }));
+    const runners = hosts.map(({ runner }) => runner);
     await connectAll(runners, options);
+    const found = await mapAtOnce(hosts, async ({ member, runner }) => ({ member, ...(await look(runner)) }));
+    await refuseConflicts(found, { plan, dir, isRemoval: true });
+    const unowned = found.filter(({ installation, data }) => installation === undefined && data.length > 0);
+    if (unowned.length > 0) throw notInstalled(plan, unowned);
     await options.agree();
     const onAll = (action: 'remove' | 'remove_data') => mapAtOnce(runners, (runner) => runner.run(action));
     await onAll('remove');
-    if (members.length === plan.members.length) await rm(deployedRecord(dir), { force: true });
+    if (members.length === plan.members.length) await forgetDeployed(dir);
     if (!(await options.agreeToLoseData())) return false;
     await onAll('remove_data');
     // A new cluster is set up by Quorate.
@@ -43,4 +58,12 @@ async function removeAll(options: RemoveOptions): Promise<boolean> {
   } finally {
     await connections.close();
   }
+}
+
+function notInstalled({ cluster }: Plan, hosts: readonly { readonly member: Member }[]): WizardError {
+  const names = hosts.map(({ member }) => member.name).join(', ');
+  const what = `${names}: ${hostDataFolder(cluster.engine)} has data that Quorate did not install; nothing was changed`;
+  return new WizardError('host-unfit', what, {
+    hint: 'if it is no longer needed, stop its service and delete it on the host',
+  });
 }

@@ -3,6 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { EtcdClient } from '#cluster';
 import { clientUrl } from '../artifacts/member-settings.js';
 import { mapAtOnce } from '../at-once.js';
+import { WizardError } from '../errors.js';
 import { promoted } from '../members/add.js';
 import type { Member, Plan } from '../plan/plan.js';
 import { updatePeerUrls } from '../run/addresses.js';
@@ -10,7 +11,8 @@ import { obstacleOf, untilHealthy } from '../run/health.js';
 import { checkQuorumWithout, leaderOf, liveMember } from '../run/live-members.js';
 import { runsForeignEtcd } from './fitness.js';
 import { isNew } from './lost-data.js';
-import { bringProgram, type Program } from './program.js';
+import type { Program } from './program.js';
+import { isUpgrade, rollBack, switchRelease, unlessCrashing } from './release.js';
 import type { Target } from './survey.js';
 import { takeOver } from './take-over.js';
 import { placeTree } from './tree.js';
@@ -21,6 +23,7 @@ interface RollOutOptions {
   readonly dir: string;
   readonly client: EtcdClient;
   readonly program: Program | undefined;
+  readonly replaceCa?: boolean;
   readonly signal: AbortSignal;
   readonly say: (text: string) => void;
   readonly progress: (text: string) => void;
@@ -35,11 +38,10 @@ const lookMs = 250;
 /** Copies what is missing to all hosts at once. A running member goes on as it is. */
 export async function bringFiles(targets: readonly Target[], options: RollOutOptions): Promise<void> {
   const { dir, program, progress } = options;
-  await mapAtOnce(targets, async ({ member, runner, facts, tasks, isAdopted }) => {
-    if (tasks.program && program !== undefined) {
-      progress(`${member.name}: copying the program`);
-      await bringProgram(program, runner, facts);
-    }
+  await mapAtOnce(targets, async (target) => {
+    const { member, runner, tasks, isAdopted } = target;
+    // The first release on a host replaces none, and a portal needs it as soon as its unit is there.
+    if (!isUpgrade(target) && !isAdopted) await switchRelease(target, program);
     // What is there counts until its turn comes.
     if (tasks.files.length > 0 && !isAdopted) {
       progress(`${member.name}: copying files`);
@@ -84,42 +86,90 @@ export async function bringMembers(
   const isEmpty = options.isFirst && !hasMajority && targets.every(({ facts }) => facts.data.length === 0);
   const founders = atOnce.filter(({ member }) => isEmpty && member.joins === true);
   await mapAtOnce(founders, ({ runner }) => runner.run('found'));
-  await startTogether(atOnce, added, options);
   const running = plan.members.filter(
     (member) => serving.includes(member) || targets.some((each) => each.member === member),
   );
-  const healthy = (): Promise<void> =>
+  const healthy: Healthy = (until) =>
     untilHealthy(
       client,
       running.filter((member) => !isMoved(member)),
-      { ...options, timeoutMs: healthyWithinMs(plan) },
-    ).catch(async (error: unknown) => {
-      await sayLogs(targets, options);
-      throw error;
-    });
-  await healthy();
+      { ...options, signal: until, timeoutMs: healthyWithinMs(plan) },
+    );
+  const turn: Turn = (starting, start) => takeTurn(starting, start, healthy, { ...options, targets });
+  await turn(atOnce, () => startTogether(atOnce, added, options));
   for (const { member } of atOnce) if (member.joins === true) await promoted(client, member, true, options);
   while (moved.length > 0) {
     const next = await withoutLeadership(client, moved, signal);
     await updatePeerUrls(client, [next.member], options);
     moved.splice(moved.indexOf(next), 1);
-    await restartInTurn([next], healthy, options);
+    await restartInTurn([next], turn, options);
   }
   const left = targets.filter(
     (target) => target.tasks.member === 'restart' && target.present === target.member && !atOnce.includes(target),
   );
   await restartInTurn(
     left.filter(({ isAdopted }) => isAdopted),
-    healthy,
+    turn,
     options,
   );
   // Until all are taken over, members accept the certificates that the others had. The next restart ends that.
   const own = targets.filter((target) => target.isAdopted || left.includes(target));
   await restartInTurn(
-    own.map((target) => ({ ...target, isAdopted: false })),
-    healthy,
+    own.map((target) =>
+      target.isAdopted ? { ...target, isAdopted: false, tasks: { ...target.tasks, program: false } } : target,
+    ),
+    turn,
     options,
   );
+  await reportRestarts(
+    targets.filter(
+      (target) => target.tasks.member === 'keep' && target.present === target.member && !atOnce.includes(target),
+    ),
+    options,
+  );
+}
+
+/** Resolves once all running members are healthy. */
+type Healthy = (signal: AbortSignal) => Promise<void>;
+type Turn = (starting: readonly Target[], start: () => Promise<unknown>) => Promise<void>;
+
+/** Switches members to the new release, starts them, and waits for the cluster. Those that fail get their previous release back. */
+async function takeTurn(
+  starting: readonly Target[],
+  start: () => Promise<unknown>,
+  healthy: Healthy,
+  options: RollOutOptions & { readonly targets: readonly Target[] },
+): Promise<void> {
+  const { client, program, signal, targets } = options;
+  const upgrades = starting.filter(isUpgrade);
+  try {
+    const switching = starting.filter((target) => isUpgrade(target) || target.isAdopted);
+    await mapAtOnce(switching, (target) => switchRelease(target, program));
+    await start();
+    await unlessCrashing(upgrades, signal, healthy);
+  } catch (error) {
+    signal.throwIfAborted();
+    await sayLogs(targets, options);
+    const serving = await servingOf(
+      client,
+      upgrades.map(({ member }) => member),
+      signal,
+    );
+    const failed = upgrades.filter(({ member }) => !serving.includes(member));
+    if (failed.length === 0 || !(error instanceof WizardError)) throw error;
+    throw await rollBack(failed, error, () => healthy(signal));
+  }
+  await mapAtOnce(starting, ({ runner }) => runner.run('confirm'));
+}
+
+/** systemd and the kubelet restart a member that crashes, after which it looks healthy. */
+async function reportRestarts(kept: readonly Target[], { say }: RollOutOptions): Promise<void> {
+  await mapAtOnce(kept, async ({ member, runner, facts }) => {
+    const now = /^invocation (.*)$/m.exec(await runner.run('process'))?.[1] ?? '';
+    if (now === facts.invocation) return;
+    const log = await runner.run('log');
+    say(`warning: ${member.name} restarted unexpectedly during the deployment; its log ends with:\n${log}`.trimEnd());
+  });
 }
 
 const startTogether = (targets: readonly Target[], added: readonly Member[], { dir, progress }: RollOutOptions) =>
@@ -134,7 +184,7 @@ const startTogether = (targets: readonly Target[], added: readonly Member[], { d
 
 async function restartInTurn(
   targets: readonly Target[],
-  healthy: () => Promise<void>,
+  turn: Turn,
   { client, dir, signal, progress }: RollOutOptions,
 ): Promise<void> {
   const left = [...targets];
@@ -144,9 +194,7 @@ async function restartInTurn(
     const members = await client.memberList({ signal });
     const live = liveMember(members, next.member);
     if (live !== undefined && members.length > 1) await checkQuorumWithout(client, members, live, signal);
-    if (next.isAdopted) await takeOver(next, dir);
-    else await next.runner.run('restart');
-    await healthy();
+    await turn([next], () => (next.isAdopted ? takeOver(next, dir) : next.runner.run('restart')));
     left.splice(left.indexOf(next), 1);
   }
 }
@@ -172,12 +220,16 @@ const isMajority = (members: readonly Member[], plan: Plan): boolean => members.
  */
 async function settledServing(
   targets: readonly Target[],
-  { plan, client, signal, progress }: RollOutOptions,
+  { plan, client, signal, progress, replaceCa }: RollOutOptions,
 ): Promise<readonly Member[]> {
+  // etcd reads its CA only at startup: until then it rejects this client, however long it waits.
+  const rejectsClient = ({ tasks }: Target): boolean =>
+    replaceCa === true && plan.cluster.engine === 'etcd' && tasks.files.includes('/etc/quorate/ca.crt');
   const stopped = targets.filter(
     ({ facts, tasks, isAdopted }) => tasks.data || !facts.runs || (!isAdopted && runsForeignEtcd(facts)),
   );
-  const running = plan.members.filter((member) => !stopped.some((target) => target.member === member));
+  const silent = [...stopped, ...targets.filter(rejectsClient)];
+  const running = plan.members.filter((member) => !silent.some((target) => target.member === member));
   const deadline = performance.now() + settledWithinMs;
   for (;;) {
     const present = plan.members.map((member) => targets.find((target) => target.member === member)?.present ?? member);

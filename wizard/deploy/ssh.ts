@@ -16,7 +16,7 @@ import { visible } from '../shown.js';
 
 export interface RunOptions {
   /** Sent to the command's standard input. */
-  readonly input?: Readable | readonly Uint8Array[];
+  readonly input?: AsyncIterable<Uint8Array> | readonly Uint8Array[];
   readonly timeoutMs?: number;
   readonly signal: AbortSignal;
 }
@@ -29,6 +29,12 @@ const againMs = 1000;
 /** A command may wait 50 s for the host's lock, and as long for a pod to stop. */
 const commandMs = 120_000;
 const outputBytesMax = 16 * 1024 * 1024;
+
+/**
+ * Runs the script in the first line of standard input. The login shell may be any shell, and tcsh executes each line of a quoted script
+ * itself, so it sees only this. `read` leaves the rest of the input to the script, and fails if the line is incomplete.
+ */
+const loader = 'read -r script && script=$(echo "$script" | base64 -d) && eval "$script"';
 
 /** The connections of one run of a command: one for each host, which its commands share. */
 export class Connections {
@@ -130,8 +136,12 @@ export class Host {
 
   /** Runs a script as root. `args` are its $1, $2 … @throws WizardError `host-failed` with what it wrote to stderr */
   async run(script: string, args: readonly string[], options: RunOptions): Promise<string> {
-    const words = ['sh', '-c', script, 'quorate', ...args].map(shellWord);
-    return this.#run(`${this.#sudo}${words.join(' ')}`, options);
+    const words = ['sh', '-c', loader, 'quorate', ...args].map(shellWord);
+    async function* input(): AsyncGenerator<Uint8Array> {
+      yield Buffer.from(`${Buffer.from(script).toString('base64')}\n`);
+      yield* options.input ?? [];
+    }
+    return this.#run(`${this.#sudo}${words.join(' ')}`, { ...options, input: input() });
   }
 
   async close(): Promise<void> {

@@ -6,6 +6,7 @@ import { replacingMark, restoredData } from '../dir/layout.js';
 import { WizardError } from '../errors.js';
 import { hostOfUrl, httpsPortOf } from '../plan/address.js';
 import type { Member, Plan } from '../plan/plan.js';
+import { refuseConflicts } from './conflicts.js';
 import { type Facts, parseFacts } from './facts.js';
 import { doubtsAbout, hostFindings } from './fitness.js';
 import { HostRunner } from './host-runner.js';
@@ -40,13 +41,15 @@ interface SurveyOptions {
   readonly mayAsk: boolean;
   readonly restart: boolean;
   readonly restore: boolean;
+  /** Whether hosts that trust another CA are accepted. */
+  readonly replaceCa?: boolean;
   /** Names of members that were set up by other means. */
   readonly adopted: ReadonlySet<string>;
   readonly signal: AbortSignal;
   readonly say: (text: string) => void;
 }
 
-/** @throws WizardError `host-failed` if a host can't be reached, `host-unfit` if a member can't run on one */
+/** @throws WizardError `host-failed` if a host can't be reached, `host-unfit` if a member can't run on one, `stale-dir` */
 export async function survey(options: SurveyOptions): Promise<readonly Target[]> {
   const { plan, dir, members, connections, signal, say } = options;
   const runners = members.map((member) => ({
@@ -66,6 +69,8 @@ export async function survey(options: SurveyOptions): Promise<readonly Target[]>
     return { member, runner, facts, tasks, isAdopted, present: presentOf(member, facts) };
   });
   refuseUnfit(plan, targets, options.program);
+  const found = targets.map(({ member, facts }) => ({ member, installation: facts.installation }));
+  await refuseConflicts(found, options);
   for (const { member, facts, isAdopted } of targets)
     for (const doubt of doubtsAbout(facts, isAdopted)) say(`warning: ${member.name}: ${doubt}`);
   return targets;

@@ -32,7 +32,7 @@ export interface Wanted {
 export function hostTasks(wanted: Wanted, facts: Facts): HostTasks {
   const differ = [...wanted.files].filter(([path, digest]) => facts.files.get(path) !== digest).map(([path]) => path);
   const files = [...differ, ...surplusPortal(wanted, facts)];
-  const program = wanted.program !== undefined && facts.program !== wanted.program;
+  const program = wanted.program !== undefined && (facts.program !== wanted.program || facts.isUpgrading);
   const restart =
     wanted.restart || facts.restartDue || program || files.some((path) => needsRestart(path, wanted, facts));
   return { files, program, data: wanted.data, member: !facts.runs ? 'start' : restart ? 'restart' : 'keep' };

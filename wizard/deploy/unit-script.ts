@@ -1,5 +1,9 @@
 /** The part of host-script.ts for members that systemd runs. */
 export const unitScript = String.raw`
+run=systemd
+# While an upgrade is unconfirmed: the commands in /usr/local/bin as they were before it.
+previous=/opt/$unit/.previous
+
 facts() {
   echo "systemd $(systemctl --version 2>/dev/null | sed -n "1s/^systemd \([0-9]*\).*/\1/p")"
   echo "state $(systemctl is-active "$unit" 2>/dev/null || true)"
@@ -11,6 +15,14 @@ facts() {
   ls -d /opt/quorate/*/ /opt/etcd/*/ 2>/dev/null | sed "s/^/installed /; s/.$//" || true
   [ "$unit" != etcd ] || { echo "etcd $(version_of etcd)"; foreign_facts; }
 }
+
+# Which process runs, and how often systemd has restarted the member since it was last started on request.
+process() {
+  systemctl show --property=InvocationID --property=NRestarts "$unit" 2>/dev/null |
+    sed "s/^InvocationID=/invocation /; s/^NRestarts=/crashes /"
+}
+
+is_enabled() { [ -e /etc/quorate/member.env ] && systemctl is-enabled --quiet "$unit" 2>/dev/null; }
 
 version_of() { "$1" --version 2>/dev/null | sed -n "s/^etcd Version: //p"; }
 
@@ -73,7 +85,7 @@ take_over() {
   for old in "$units/$unit.service" "$units/$unit.service.d"; do
     [ ! -e "$old" ] || grep -qs quorate "$old" "$old/kept.conf" || mv "$old" "$old.before-quorate"
   done
-  mkdir -p -m 755 "$units/$unit.service.d"
+  public_folder "$units/$unit.service.d"
   (umask 022; { echo "[Service]"; echo "# As before quorate deploy"; sed 1d $taking_over; } >"$units/$unit.service.d/kept.conf")
   install_files "$received"
   stop
@@ -86,40 +98,72 @@ take_over() {
     mv "$from/member" "$data/member"
   fi
   give_data
-  mkdir -p -m 755 "$(dirname $lenient)" "$(dirname "$due")"
+  public_folder "$(dirname $lenient)"
   printf "[Service]\nUnsetEnvironment=ETCD_PEER_CERT_ALLOWED_HOSTNAME\n" >$lenient
   systemctl daemon-reload
-  : >"$due"
+  require_restart
   launch restart
   rm $taking_over
 }
 
-# Unpacks the program $1, unless folder $2 is there, and links its commands into PATH.
+# Unpacks the release $1, unless folder $2 is there.
 install_program() {
-  if [ ! -d "$2" ]; then
-    unpacked=$(mktemp -d "$(existing "$2")/.quorate-XXXXXX")
-    trap "rm -rf $1 $unpacked" EXIT
-    tar -xzf "$1" -C "$unpacked" --no-same-owner
-    mkdir -p -m 755 "$(dirname "$2")"
-    mv "$unpacked$2" "$2"
-  fi
-  link "$2"
+  [ ! -d "$2" ] || return 0
+  unpacked=$(mktemp -d "$(existing "$2")/.quorate-XXXXXX")
+  trap "rm -rf $1 $unpacked" EXIT
+  tar -xzf "$1" -C "$unpacked" --no-same-owner
+  public_folder "$(dirname "$2")"
+  mv "$unpacked$2" "$2"
+}
+
+# Runs the release in folder $1, and loads its native modules. Members use no PKCS #11 tokens.
+try_program() {
+  "$1/bin/$unit" --version >/dev/null
+  [ "$unit" = etcd ] || find "$1" -name "*.node" ! -path "*/pkcs11js/*" -exec "$1/bin/node" -e "
+    try { for (const file of process.argv.slice(1)) process.dlopen({ exports: {} }, file); }
+    catch (error) { console.error(error.message); process.exit(1); }" {} +
 }
 
 # Node.js is in the same folder, and not for others.
+commands_of() { ls "$1/bin" | grep -vx node; }
+
+# Links the commands of the release in folder $1 into PATH. With $2 = upgrade, "roll_back" can undo that.
 link() {
-  mkdir -p -m 755 /usr/local/bin
-  for file in "$1"/bin/*; do
-    link=/usr/local/bin/$(basename "$file")
-    [ "$link" != /usr/local/bin/node ] || continue
-    ln -sfn "$file" "$link.new"
-    mv -T "$link.new" "$link"
+  public_folder /usr/local/bin
+  if [ "$2" = upgrade ] && [ ! -d "$previous" ]; then
+    rm -rf "$previous.new"
+    mkdir -p "$previous.new/bin"
+    for command in $(commands_of "$1"); do
+      cp -a "/usr/local/bin/$command" "$previous.new/bin/" 2>/dev/null || : >"$previous.new/bin/$command"
+    done
+    mv "$previous.new" "$previous"
+  fi
+  require_restart
+  for command in $(commands_of "$1"); do
+    ln -sfn "$1/bin/$command" "/usr/local/bin/$command.new"
+    mv -T "/usr/local/bin/$command.new" "/usr/local/bin/$command"
   done
+  systemctl try-restart quorate-portal 2>/dev/null || true
+}
+
+# Restarts the member with its previous release. An empty file stands for a command that did not exist.
+roll_back() {
+  [ -d "$previous" ] || fail "there is no previous release"
+  for command in $(commands_of "$previous"); do
+    if [ -s "$previous/bin/$command" ]; then
+      cp -a --remove-destination "$previous/bin/$command" "/usr/local/bin/$command.new"
+      mv -T "/usr/local/bin/$command.new" "/usr/local/bin/$command"
+    else rm -f "/usr/local/bin/$command"
+    fi
+  done
+  systemctl try-restart quorate-portal 2>/dev/null || true
+  start restart
+  rm -rf "$previous" "$due"
 }
 
 install_files() {
-  tar -xf "$1" -C / --no-same-owner --no-overwrite-dir
-  if tar -tf "$1" | grep -q quorate-portal; then
+  install_tree "$1"
+  if [ -e "$tree/etc/systemd/system/quorate-portal.service" ]; then
     systemctl daemon-reload
     systemctl enable --quiet quorate-portal
     # It reads its certificates when it starts.
@@ -159,9 +203,13 @@ give_data() {
 }
 
 uninstall() {
-  systemctl disable --quiet --now "$unit" 2>/dev/null || true
+  # A unit of that name may be another installation of etcd.
+  if grep -qs /etc/quorate/member.env "/etc/systemd/system/$unit.service"; then
+    systemctl disable --quiet --now "$unit" 2>/dev/null || true
+    rm "/etc/systemd/system/$unit.service"
+  fi
   systemctl stop quorate-certificates.path 2>/dev/null || true
-  find /etc/systemd/system -maxdepth 1 -type f \( -name "$unit.service" -o -name "quorate-certificates*" \) -delete
+  rm -f /etc/systemd/system/quorate-certificates*
   remove_portal
   rm -f "/etc/systemd/system/$unit.service.d/kept.conf"
   rmdir "/etc/systemd/system/$unit.service.d" 2>/dev/null || true
@@ -174,6 +222,7 @@ uninstall() {
     done
     rm -rf "$home"
   done
+  rm -rf "$previous" "$previous.new"
   rmdir /opt/quorate /opt/etcd 2>/dev/null || true
 }
 

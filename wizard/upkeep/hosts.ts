@@ -28,7 +28,7 @@ async function deploy({ context, plan, did }: Job, members: readonly Member[]): 
     throw new WizardError('plan-differs', 'hosts need renewed files, but the plan has changes', { hint });
   }
   const names = members.map(({ name }) => name);
-  const code = await run(['deploy', '--yes', ...names]);
+  const code = await run(['deploy', '--yes', '--keep-access', ...names]);
   if (code !== exitCodes.done)
     throw new WizardError('unhealthy', `quorate deploy failed with exit code ${code}`, { hint: 'quorate deploy' });
   did(`brought renewed files to the hosts of ${names.join(', ')}`);

@@ -112,6 +112,10 @@ const catalogue: Catalogue = {
       '--restore': 'replace the data of all members by what quorate snapshot restore made',
       '--remove': 'stop the members and remove all that was brought, and the data last, if confirmed',
       '--data': 'with --remove --yes: the data as well',
+      '--keep-access': 'do not change users and roles',
+      '--replace-ca': 'after DIR was lost: install its new CA on hosts that trust another one; the data is kept',
+      '--recover': 'after the newest copy of DIR was lost: continue from this copy, with the revocations of the hosts',
+      '--crl <file>': 'with --recover, for hosts without ssh: the revocation list copied from a host',
       ...jsonOption,
     },
     examples: {
@@ -125,7 +129,12 @@ const catalogue: Catalogue = {
   },
   bootstrap: {
     summary: 'apply users and roles of the plan to a running cluster, enable auth, and verify it',
-    options: { '-y, --yes': 'also if the plan has no user for the Kubernetes API server', ...jsonOption },
+    options: {
+      '-y, --yes': 'enable auth without asking, even if clients would be locked out',
+      '--clients <paths...>':
+        'on an adopted cluster: certificates of its clients, or folders with them, to check who would be locked out',
+      ...jsonOption,
+    },
     examples: { 'quorate bootstrap': 'after the first start of etcd members on other hosts; safe to repeat' },
     load: async () => (await import('./bootstrap.js')).bootstrap,
   },

@@ -4,6 +4,8 @@ import { outstandingSteps } from '../../apply/apply.js';
 import { hostDataFolder } from '../../artifacts/member-settings.js';
 import { deploy as bring, chosenMembers, programFor } from '../../deploy/deploy.js';
 import { writeInstaller } from '../../deploy/installer.js';
+import { advanceLineage } from '../../deploy/lineage.js';
+import { importFromOtherCa } from '../../deploy/recover.js';
 import { removeFromHosts } from '../../deploy/remove.js';
 import type { Target } from '../../deploy/survey.js';
 import { type HostTasks, isNothing } from '../../deploy/tasks.js';
@@ -12,14 +14,17 @@ import { adoptedMembers } from '../../dir/adopted-record.js';
 import { WizardError } from '../../errors.js';
 import type { Member, Plan } from '../../plan/plan.js';
 import { asRoot } from '../../run/cluster-client.js';
+import { checkRestoredEngine } from '../../run/member-data.js';
 import { counted } from '../../shown.js';
 import { usage } from '../../usage.js';
 import { confirm, confirmChange } from '../questions/ask.js';
-import { makeMatch } from './apply.js';
+import { jobOf, makeMatch } from './apply.js';
 import { accessInForce } from './bootstrap.js';
 import { type Context, type Given, listOf, pathOf } from './command.js';
 import { confirmed } from './confirm.js';
 import { readPlan } from './plan-file.js';
+import { recover } from './recover.js';
+import { reconcileUsersOf } from './user/reconcile.js';
 
 /** `quorate deploy` */
 export async function deploy(context: Context, given: Given): Promise<void> {
@@ -27,13 +32,19 @@ export async function deploy(context: Context, given: Given): Promise<void> {
   const plan = await readPlan(context);
   refuseLocal(plan);
   const members = chosenMembers(plan, listOf(given.members));
+  refuseMixtures(given, members.length === plan.members.length);
+  if (given.recover === true) return recover(context, given, plan);
   if (given.remove === true) return remove(context, given, plan, members);
   const dryRun = given.dryRun === true;
   if (!dryRun) await makeMatch(context, plan);
   else if ((await outstandingSteps(plan, dir, now())).length > 0)
     throw new WizardError('plan-differs', `files in ${dir} differ from the plan`, { hint: applyWrites });
   if (typeof given.script === 'string') return writeScripts(context, given, plan, members);
+  if (given.restore === true) await checkRestoredEngine(plan, dir);
+  const replaceCa = given.replaceCa === true;
+  if (replaceCa && !dryRun) await importFromOtherCa({ ...jobOf(context), plan, mayAsk: terminal.interactive });
   const targets = await bring({
+    replaceCa,
     ...{ plan, dir, members, signal, dryRun },
     ...{ etcd: pathOf(given.etcd), restart: given.restart === true, restore: given.restore === true },
     ...{ mayAsk: terminal.interactive, say: terminal.say, progress: terminal.progress },
@@ -42,10 +53,28 @@ export async function deploy(context: Context, given: Given): Promise<void> {
   if (given.json === true) terminal.json({ hosts: targets.map(jsonOf) });
   if (dryRun) return;
   terminal.say(`${plan.cluster.name} is healthy: ${members.map(({ name }) => name).join(', ')}`);
-  if (await staysWithoutAuth(context, plan)) terminal.say(authStaysOff);
-  else await accessInForce(context, plan, { yes: given.yes });
+  if (await staysWithoutAuth(context, plan)) {
+    await reconcileUsersOf(context, plan);
+    terminal.say(authStaysOff);
+  } else await accessInForce(context, plan, { yes: given.yes, keepAccess: given.keepAccess });
   await verifyWrites(plan, { dir, signal, progress: terminal.progress });
   terminal.say('verified: a key was written, read and deleted');
+  if (replaceCa) terminal.say(`the hosts trust only the CA in ${dir}: send every client its new kit from users/`);
+}
+
+function refuseMixtures(given: Given, isAll: boolean): void {
+  const isGiven = (name: string): boolean => given[name] !== undefined;
+  if (isGiven('crl') && !isGiven('recover')) throw usage('--crl needs --recover');
+  if (
+    isGiven('recover') &&
+    (!isAll || ['remove', 'script', 'dryRun', 'restore', 'restart', 'etcd', 'replaceCa'].some(isGiven))
+  )
+    throw usage('--recover changes no member, and takes no members or other actions', 'quorate deploy --recover');
+  if (isGiven('replaceCa') && (!isAll || isGiven('remove')))
+    throw usage('--replace-ca deploys to all members at once', 'quorate deploy --replace-ca');
+  if (isGiven('replaceCa') && isGiven('script'))
+    throw usage('--replace-ca is an option of the scripts themselves', 'on each host: sh install-NAME.sh --replace-ca');
+  if (isGiven('remove') && isGiven('dryRun')) throw usage('--remove has no dry run', 'without --yes it asks first');
 }
 
 const applyWrites = 'quorate apply writes them';
@@ -85,7 +114,8 @@ async function writeScripts(context: Context, given: Given, plan: Plan, members:
   const folder = resolve(String(given.script));
   await makeFolder(folder);
   const program = await programFor({ plan, etcd: pathOf(given.etcd), say: terminal.say });
-  for (const member of members) terminal.result(await writeInstaller(plan, member, { dir, folder, program }));
+  const lineage = await advanceLineage(plan, dir);
+  for (const member of members) terminal.result(await writeInstaller(plan, member, { dir, folder, program, lineage }));
   terminal.say('copy each to its host, run it there as root, and delete it: it holds private keys');
   if (plan.cluster.engine === 'etcd') terminal.say(`when all run: quorate bootstrap${context.flag}`);
 }
@@ -98,6 +128,7 @@ function refuseLocal({ cluster }: Plan): void {
 async function agree(context: Context, given: Given, targets: readonly Target[]): Promise<void> {
   const { terminal } = context;
   for (const target of targets) terminal.say(lineOf(target));
+  if (given.replaceCa === true) terminal.say('clients with certificates of another CA will be rejected');
   if (given.dryRun === true || given.yes === true || targets.every(({ tasks }) => isNothing(tasks))) return;
   if (!terminal.interactive) throw usage('there is no terminal to ask on, so nothing was changed', 'add --yes');
   if (!(await confirm('Do this?'))) throw new WizardError('cancelled', 'no host was changed');

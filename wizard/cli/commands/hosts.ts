@@ -20,7 +20,9 @@ export async function bringToHosts(context: Context, given: Given): Promise<bool
   const names = members.map(({ name }) => name).join(', ');
   const question = `Bring the changes to the hosts of ${names} now?`;
   const wanted = given.yes === true || (terminal.interactive && (await confirm(question)));
-  const ended = wanted ? await context.run(['deploy', '--yes', ...members.map(({ name }) => name)]) : undefined;
+  const ended = wanted
+    ? await context.run(['deploy', '--yes', '--keep-access', ...members.map(({ name }) => name)])
+    : undefined;
   if (ended === exitCodes.done) return true;
   terminal.say(`${names}: the changes are not on the hosts yet: quorate deploy${flag}`);
   return false;
@@ -38,7 +40,7 @@ export async function clearHost({ terminal, dir, signal }: Context, plan: Plan, 
     });
     terminal.say(`stopped it on its host; its data is still in ${hostDataFolder(plan.cluster.engine)} there`);
   } catch (error) {
-    if (!(error instanceof WizardError && error.code === 'host-failed')) throw error;
+    if (!(error instanceof WizardError && ['host-failed', 'host-unfit'].includes(error.code))) throw error;
     terminal.say(`its host can't be cleared: ${error.message}`);
   }
 }

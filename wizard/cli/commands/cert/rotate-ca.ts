@@ -82,7 +82,7 @@ async function confirmFinish(context: Context, given: Given, plan: Plan): Promis
 
 /** As on this machine, where members reload the files or are restarted. @throws WizardError `rotation` */
 async function deliver(context: Context): Promise<void> {
-  if ((await context.run(['deploy', '--yes'])) === exitCodes.done) return;
+  if ((await context.run(['deploy', '--yes', '--keep-access'])) === exitCodes.done) return;
   const hint = 'run the same command again to continue';
   throw new WizardError('rotation', 'the certificates did not reach all hosts', { hint });
 }

@@ -1,4 +1,6 @@
 import { idText } from '#cluster';
+import { isDeployed } from '../../../deploy/deployed.js';
+import { checkNewHost } from '../../../deploy/new-host.js';
 import { type ExitCode, exitCodes, WizardError } from '../../../errors.js';
 import { type Added, addMember, joined } from '../../../members/add.js';
 import { removalLines, removeMember } from '../../../members/remove.js';
@@ -92,6 +94,8 @@ export async function replace(context: Context, given: Given): Promise<ExitCode>
   const question = `Replace ${name} by an empty member? Its data on this machine is moved away, and its certificates are revoked.`;
   await confirmed(context, given, question);
   checkName(name);
+  if (member.host !== existing?.host && (await isDeployed(plan, context.dir)))
+    await checkNewHost({ addresses: [], ...member }, { ...context, plan, mayAsk: context.terminal.interactive });
   const agree = (survivor: Survivor): Promise<void> => agreeToNewCluster(context, given, plan, survivor);
   return concludeAdding(context, given, name, await replaceMember({ ...jobOf(context), agree }, member, plan));
 }

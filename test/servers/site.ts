@@ -1,0 +1,86 @@
+import { execFile } from 'node:child_process';
+import { copyFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import type { ExecutionContext } from 'ava';
+import type { Engine } from '../../wizard/plan/plan.js';
+import { temporaryFolder } from '../certificates.js';
+import { type Admin, adminAt, adminIn } from './quorate.js';
+import type { Server, Servers } from './servers.js';
+
+const execute = promisify(execFile);
+
+type Network = Pick<Servers<0>, 'admin' | 'sshConfig'> & { readonly servers: readonly Server[] };
+
+export interface PlanOptions {
+  readonly engine: Engine;
+  readonly name?: string;
+  readonly run?: string;
+  /** More fields of each member. */
+  readonly ports?: string;
+}
+
+/** A new folder with nothing but a plan: a member on each server, and the users app and eve. */
+export async function folderWithPlan(t: ExecutionContext, network: Network, options: PlanOptions): Promise<Admin> {
+  const { engine, name = 'demo', run = 'systemd', ports = '' } = options;
+  const made = await adminIn(t, network);
+  const plan = `version: 1
+cluster: { name: ${name}, engine: ${engine}, run: ${run}, ssh: { config: ${network.sshConfig} } }
+members:
+${network.servers.map(({ address }, at) => `  - { name: m${at + 1}, host: ${address}${ports} }`).join('\n')}
+access:
+  roles: [{ name: writer, permissions: [{ access: readwrite, prefix: /app/ }] }]
+  users:
+    - { name: app, roles: [writer] }
+    - { name: eve, roles: [writer] }
+`;
+  await writeFile(join(made.dir, 'quorate.yaml'), plan);
+  return made;
+}
+
+export async function copyOf(t: ExecutionContext, network: Network, { dir }: Admin): Promise<Admin> {
+  const copy = await temporaryFolder(t);
+  await execute('cp', ['-a', `${dir}/.`, copy]);
+  return adminAt(t, network, copy);
+}
+
+/** Runs etcdctl against the first server with a copy of the user's kit. Resolves to its output, or to `refused`. */
+export async function clientOf(t: ExecutionContext, network: Network, { dir }: Admin, user: string) {
+  const kit = await temporaryFolder(t);
+  await execute('cp', ['-a', `${dir}/users/${user}/.`, kit]);
+  const flags = [
+    `--endpoints=https://${network.servers[0]?.address}:2379`,
+    `--cacert=${kit}/ca.crt`,
+    `--cert=${kit}/${user}.crt`,
+    `--key=${kit}/${user}.key`,
+  ];
+  return (...args: readonly string[]): Promise<string> =>
+    execute(...network.admin('etcdctl', ...flags, ...args)).then(
+      ({ stdout }) => stdout.trim(),
+      () => 'refused',
+    );
+}
+
+/** Writes the installer of m1, and copies it to /root/NAME on the server. */
+export async function copyInstaller(
+  admin: Admin,
+  server: Server,
+  name: string,
+  ...args: readonly string[]
+): Promise<void> {
+  await admin.done('deploy', 'm1', '--script', join(admin.dir, 'scripts'), ...args);
+  await copyFile(join(admin.dir, 'scripts/install-m1.sh'), join(server.disk, 'root', name));
+}
+
+/** Asserts that a command fails. @returns what it says on stderr */
+export async function refused(t: ExecutionContext, { quorate }: Admin, ...args: readonly string[]): Promise<string> {
+  const { code, stderr } = await quorate(...args);
+  t.is(code, 1, `${args.join(' ')}: ${stderr}`);
+  return stderr;
+}
+
+/** The files of a member on its host, and its process. */
+export const stateOf = (server: Server): Promise<string> =>
+  server.run(
+    'find /etc/quorate* /etc/systemd/system -type f -exec sha256sum {} + | sort; systemctl show -p InvocationID quorate etcd',
+  );

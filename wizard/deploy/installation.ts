@@ -1,0 +1,51 @@
+import { generationPattern } from './lineage.js';
+
+/** Whose member a host has, by the files there. */
+export interface Installation {
+  /**
+   * `reserved`: its first deployment was interrupted before it had settings. `removed`: only its data is left. `archived`: only data that
+   * had been replaced is left.
+   */
+  readonly state: string;
+  readonly cluster: string;
+  readonly member: string;
+  /** Absent where the files don't say. */
+  readonly engine: string | undefined;
+  readonly run: string | undefined;
+  /** The CA certificates that it trusts: DER in base64. */
+  readonly authorities: readonly string[];
+  readonly crl: Buffer | undefined;
+  /** Absent on a host that an earlier release deployed. */
+  readonly record: HostRecord | undefined;
+}
+
+export interface HostRecord {
+  readonly path: string;
+  /** Absent if the file is damaged. */
+  readonly generation: string | undefined;
+  /** USER@MACHINE, and when. */
+  readonly by: string;
+  readonly at: string;
+}
+
+/** Reads what `identify` in owner-script.ts prints. Undefined for a host without a member. */
+export function parseInstallation(text: string): Installation | undefined {
+  const lines = text.split('\n');
+  const all = (key: string): string[] =>
+    lines.filter((line) => line.startsWith(`${key} `)).map((line) => line.slice(key.length + 1));
+  const one = (key: string): string | undefined => all(key)[0];
+  const [state, crl, path] = [one('owner-state'), one('owner-crl'), one('owner-record')];
+  if (state === undefined) return undefined;
+  const generation = all('record-generation').find((id) => generationPattern.test(id));
+  return {
+    state,
+    cluster: one('owner-cluster') ?? '',
+    member: one('owner-member') ?? '',
+    engine: one('owner-engine'),
+    run: one('owner-run'),
+    authorities: all('owner-ca'),
+    crl: crl === undefined ? undefined : Buffer.from(crl, 'base64'),
+    record:
+      path === undefined ? undefined : { path, generation, by: one('record-by') ?? '', at: one('record-at') ?? '' },
+  };
+}

@@ -1,0 +1,86 @@
+// All CAs that DIR has or had, and what they have revoked. Tells DIR from an older copy, and from the folder of another cluster.
+
+import { X509Certificate } from 'node:crypto';
+import { join } from 'node:path';
+import { authorityFiles, isTaken, listFolder, readCertificates, readRevocationList } from '#pki';
+import { withLedgerOf } from './authority.js';
+import { droppedPkiFolder, interimPkiFolder, nextPkiFolder, oldPkiFolder, pkiFolder } from './layout.js';
+
+export interface RevocationList {
+  /** The issuer's name: DER in hexadecimal. */
+  readonly issuer: string;
+  /** Increases with each list of that issuer. */
+  readonly number: number;
+  readonly serials: ReadonlySet<string>;
+}
+
+export interface KnownAuthority {
+  /** Relative to DIR. */
+  readonly folder: string;
+  /** Its root certificate: DER in base64. */
+  readonly root: string;
+  /** The same, with its intermediate CAs. */
+  readonly chain: readonly string[];
+  readonly list: RevocationList | undefined;
+}
+
+const crlNumberOid = '2.5.29.20';
+
+/** @throws PkiError `list-unreadable`, or a file error */
+export async function readList(path: string): Promise<RevocationList> {
+  const { issuer, revoked = [], extensions } = await readRevocationList(path);
+  // A DER INTEGER: tag, length, value.
+  const number = extensions?.find(({ oid }) => oid === crlNumberOid)?.value.subarray(2);
+  return {
+    issuer: issuer.toString('hex'),
+    number: number === undefined ? 0 : Number.parseInt(number.toString('hex'), 16),
+    serials: new Set(revoked.map(({ serial }) => serial)),
+  };
+}
+
+/** The signing CA first. Needs no keys, which may be offline or deleted. @throws PkiError if a certificate can't be read */
+export async function knownAuthorities(dir: string): Promise<readonly KnownAuthority[]> {
+  const retired = (await listFolder(join(dir, 'retired'))).filter((name) => name.startsWith('pki-'));
+  const folders = [
+    pkiFolder,
+    nextPkiFolder,
+    oldPkiFolder,
+    interimPkiFolder,
+    droppedPkiFolder,
+    ...retired.map((name) => join('retired', name)),
+  ];
+  const found = await Promise.all(
+    folders.map(async (folder) => {
+      const path = join(dir, folder, authorityFiles.certificate);
+      if (!(await isTaken(path))) return [];
+      const chain = (await readCertificates(path)).map(({ pem }) => new X509Certificate(pem).raw.toString('base64'));
+      const list = await readList(join(dir, folder, authorityFiles.crlDer)).catch(() => undefined);
+      return [{ folder, root: chain.at(-1) ?? '', chain, list }];
+    }),
+  );
+  return found.flat();
+}
+
+/** The serials that DIR has revoked: those on its lists, and those that have left the lists because their certificates expired. */
+export async function revokedSerials(dir: string, known: readonly KnownAuthority[]): Promise<ReadonlySet<string>> {
+  const serials = new Set(known.flatMap(({ list }) => [...(list?.serials ?? [])]));
+  const now = new Date();
+  for (const { folder } of known) {
+    if (!(await isTaken(join(dir, folder, authorityFiles.ledger)))) continue;
+    const entries = await withLedgerOf({ dir }, (ledger) => [...ledger.select({ now, states: ['revoked'] })], folder);
+    for (const { serial, notAfter } of entries) if (new Date(notAfter) < now) serials.add(serial);
+  }
+  return serials;
+}
+
+/** The serials of a list that DIR has not revoked. */
+export async function missingSerials(
+  dir: string,
+  known: readonly KnownAuthority[],
+  { serials }: RevocationList,
+): Promise<readonly string[]> {
+  const unlisted = [...serials].filter((serial) => !known.some(({ list }) => list?.serials.has(serial)));
+  if (unlisted.length === 0) return [];
+  const revoked = await revokedSerials(dir, known);
+  return unlisted.filter((serial) => !revoked.has(serial));
+}
