@@ -51,7 +51,7 @@ export function parseCertificate(pem: string | Buffer, where: string): Certifica
     commonName: subject.get('CN') ?? '',
     organization: subject.get('O'),
     issuer: fieldsOf(x509.issuer).get('CN') ?? '',
-    ...namesOf(x509.subjectAltName ?? ''),
+    ...namesOf(printedNames(x509, where)),
     extendedUsages: usages.flatMap((oid) => extendedUsageNames[oid] ?? []),
     isAuthority: x509.ca,
     notBefore: new Date(x509.validFrom),
@@ -59,6 +59,19 @@ export function parseCertificate(pem: string | Buffer, where: string): Certifica
     fingerprint: x509.fingerprint256.replaceAll(':', '').toLowerCase(),
     pem: x509.toString(),
   };
+}
+
+/** For a malformed extension, some versions of Node.js return null and others throw. */
+function printedNames(x509: X509Certificate, where: string): string {
+  let cause: unknown;
+  try {
+    const printed: string | undefined | null = x509.subjectAltName;
+    if (printed !== null) return printed ?? '';
+  } catch (error) {
+    cause = error;
+  }
+  const what = `the subject alternative names of the certificate in ${where} are malformed`;
+  throw new PkiError('certificate-unreadable', what, { where, hint: 'issue the certificate again', cause });
 }
 
 /** Caches parsed certificates. Chain checks read each certificate many times, and parsing takes most of their time. */

@@ -38,8 +38,9 @@ test('a certificate chain that Node has lost is detected and refused, and kept f
   const reasonFor = async (cert: string): Promise<string | undefined> => {
     const client = connect({ port, host: '127.0.0.1', ...contentsOf(leaf), cert, ca }).on('error', () => {});
     const [socket] = (await once(server, 'secureConnection')) as [TLSSocket];
-    // What some versions of Node do themselves (nodejs/node#65579).
-    socket.getPeerX509Certificate();
+    // Some versions of Node lose the issuers after the handshake (nodejs/node#65579). This imitates it on all versions.
+    const { issuerCertificate: _, ...leafOnly } = socket.getPeerCertificate(true);
+    socket.getPeerCertificate = (() => leafOnly) as TLSSocket['getPeerCertificate'];
     const refusal = await admission.decide(socket);
     client.destroy();
     return refusal?.reason;

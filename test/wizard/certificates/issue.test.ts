@@ -127,7 +127,8 @@ test('a profile of the plan gives what it says, and one without a common name ha
   t.deepEqual([long.code, filesBelow(join(dir, 'issued/batch'))], [2, ['nightly.crt', 'nightly.key']]);
   t.regex(long.stderr, /--days 4: must be a whole number from 1 to 3\n/);
   const proxy = await issued('proxy-client', 'proxy1');
-  t.deepEqual([proxy.subject, proxy.subjectAltName], [undefined as unknown as string, 'DNS:proxy1']);
+  // Older versions of Node.js return undefined for an empty subject.
+  t.deepEqual([proxy.subject ?? '', proxy.subjectAltName], ['', 'DNS:proxy1']);
   const kubernetes = await issued('apiserver-etcd-client');
   t.is(kubernetes.subject, 'CN=kube-apiserver-etcd-client');
 });
