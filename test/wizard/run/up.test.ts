@@ -7,6 +7,7 @@ import { text } from 'node:stream/consumers';
 import test from 'ava';
 import { identityOf, mayBeAlive } from '../../../wizard/dir/process-identity.js';
 import { down } from '../../../wizard/run/member-process.js';
+import { judge } from '../../judges.js';
 import { main, quorate } from '../cli/commands/quorate.js';
 import { appliedCluster, eventually, isAlive, plannedCluster, type TestCluster } from './cluster.js';
 
@@ -28,10 +29,10 @@ test('up --detach says how to connect, status sees every member, a second up sta
   const up = await cluster.run(['up', '--detach']);
   t.is(up.code, 0, up.stderr);
   t.regex(up.stderr, /demo is healthy: started m1, m2, m3\nfor daily .*: quorate upkeep --install --dir .*\n$/);
-  t.is(
-    up.stdout,
-    `. ${cluster.at('users/app/app.env')}\netcdctl put /app/hello world\nquorate status --dir ${cluster.dir}\n`,
-  );
+  const put = judge('etcdctl').present
+    ? `. ${cluster.at('users/app/app.env')}\netcdctl put /app/hello world`
+    : `quorate kv put /app/hello world --dir ${cluster.dir}`;
+  t.is(up.stdout, `${put}\nquorate status --dir ${cluster.dir}\n`);
   const status = await statusOf(cluster);
   t.is(status.code, 0);
   t.deepEqual(
