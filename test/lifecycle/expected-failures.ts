@@ -1,0 +1,20 @@
+import type { Violation } from './violation.js';
+import type { World } from './world.js';
+
+/** A known violation. Sequences that run into it are still generated, and continue with all other checks. */
+export interface ExpectedFailure {
+  readonly name: string;
+  matches(violation: Violation, world: World): boolean;
+}
+
+/** docs/guarantees.md lists them under "Known exceptions". */
+export const expectedFailures: readonly ExpectedFailure[] = [
+  {
+    name: 'a command that uploads files also upgrades members',
+    matches: ({ invariant, message }, { site, model }) =>
+      invariant === 'scope' &&
+      /version|settings/.test(message) &&
+      site.kind === 'servers' &&
+      model.version === 'installed',
+  },
+];

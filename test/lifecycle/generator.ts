@@ -1,0 +1,103 @@
+import { Arbitrary, type Random, Stream, Value } from 'fast-check';
+import { type Engine, initialModel, type Model } from './model.js';
+import { type OperationName, operationNames, operations, possibleSteps, type Sequence, type Step } from './sequence.js';
+
+export interface GeneratorOptions {
+  readonly engine: Engine;
+  readonly length: number;
+  /** Whether some sequences begin on the previous release. */
+  readonly upgrades: boolean;
+  /** How many steps of a sequence ran before it failed: the others need not be tried again. */
+  readonly stepsRun?: (sequence: Sequence) => number | undefined;
+}
+
+/** Leaves most of a sequence to the current build. */
+const maxReleasedSteps = 4;
+const maxKillAt = 24;
+
+const chance = (random: Random, probability: number): boolean => random.nextDouble() < probability;
+
+function pick<Item>(random: Random, items: readonly Item[]): Item {
+  const item = items[random.nextInt(0, items.length - 1)];
+  if (item === undefined) throw new Error('nothing to pick from');
+  return item;
+}
+
+function candidates(model: Model, position: number): OperationName[] {
+  if (model.version === 'released' && position >= maxReleasedSteps) return ['install', 'upgrade'];
+  return operationNames.filter((name) => {
+    const { choices, isEvent } = operations[name];
+    return choices(model).length > 0 && !(isEvent === true && model.version === 'released');
+  });
+}
+
+/**
+ * Sequences in which every step is possible. Each sequence favours a random third of the operations, so that those meet more often
+ * than they would by chance (Groce et al., "Swarm Testing", 2012).
+ */
+export class SequenceArbitrary extends Arbitrary<Sequence> {
+  readonly #options: GeneratorOptions;
+
+  constructor(options: GeneratorOptions) {
+    super();
+    this.#options = options;
+  }
+
+  generate(random: Random): Value<Sequence> {
+    const { engine, length, upgrades } = this.#options;
+    const members = pick(random, [1, 2, 3, 3, 3]);
+    const setup = { engine, members, portal: chance(random, 0.5), released: chance(random, 0.2) && upgrades };
+    const favoured = new Set(operationNames.filter(() => chance(random, 1 / 3)));
+    const steps: Step[] = [];
+    let model = initialModel(setup);
+    while (steps.length < length) {
+      const lots = candidates(model, steps.length)
+        .filter((name) => name !== steps.at(-1)?.name || chance(random, 0.3))
+        .flatMap((name) => Array<OperationName>(operations[name].weight * (favoured.has(name) ? 4 : 1)).fill(name));
+      const name = pick(random, lots);
+      const { choices, next, isEvent } = operations[name];
+      const args = pick(random, choices(model));
+      const isKilled = isEvent !== true && model.version !== 'released' && chance(random, 0.2);
+      // Short commands have few side effects, so small numbers are likelier.
+      const killAt = Math.ceil(maxKillAt ** random.nextDouble());
+      steps.push(isKilled ? { name, args, killAt } : { name, args });
+      model = next(model, args);
+    }
+    return new Value({ setup, steps }, undefined);
+  }
+
+  canShrinkWithoutContext(_value: unknown): _value is Sequence {
+    return false;
+  }
+
+  /** The context is the position from which steps are still to be tried without: a run takes too long to begin again each time. */
+  shrink(sequence: Sequence, context: unknown): Stream<Value<Sequence>> {
+    return new Stream(this.#simpler(sequence, typeof context === 'number' ? context : 0));
+  }
+
+  *#simpler(sequence: Sequence, from: number): IterableIterator<Value<Sequence>> {
+    const { setup } = sequence;
+    const steps = sequence.steps.slice(0, this.#options.stepsRun?.(sequence));
+    const value = (simpler: readonly Step[], position: number) =>
+      new Value({ setup, steps: possibleSteps(setup, simpler) }, position);
+    for (let position = from; position < steps.length; position += 1) {
+      if (position + 3 < steps.length) yield value(steps.toSpliced(position, 3), position);
+      yield value(steps.toSpliced(position, 1), position);
+      const { killAt, ...whole } = steps[position] as Step;
+      if (killAt !== undefined) yield value(steps.with(position, whole), position + 1);
+    }
+  }
+}
+
+/** The ordered pairs of operations in the sequences: `adjacent` ones, and those with any number of steps between them. */
+export function pairsOf(sequences: readonly Sequence[]): { adjacent: number; anyDistance: number } {
+  const adjacent = new Set<string>();
+  const anyDistance = new Set<string>();
+  for (const { steps } of sequences)
+    for (const [position, first] of steps.entries())
+      for (const [distance, second] of steps.slice(position + 1).entries()) {
+        anyDistance.add(`${first.name} ${second.name}`);
+        if (distance === 0) adjacent.add(`${first.name} ${second.name}`);
+      }
+  return { adjacent: adjacent.size, anyDistance: anyDistance.size };
+}

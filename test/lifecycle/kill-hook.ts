@@ -1,0 +1,32 @@
+// `node --import kill-hook.js`: kills the process before its Nth side effect, N being KILL_AT. Side effects are renames, by which every
+// file is written, child processes, and requests to the store. Counting them hits the same place in a replay, as a timer would not.
+import childProcess from 'node:child_process';
+import { writeSync } from 'node:fs';
+import fs from 'node:fs/promises';
+import http2 from 'node:http2';
+import { syncBuiltinESMExports } from 'node:module';
+
+const killAt = Number(process.env.KILL_AT);
+delete process.env.KILL_AT;
+let effects = 0;
+
+function counted<Args extends unknown[], Result>(original: (...args: Args) => Result): (...args: Args) => Result {
+  return (...args) => {
+    effects += 1;
+    if (effects === killAt) process.kill(process.pid, 'SIGKILL');
+    return original(...args);
+  };
+}
+
+if (killAt > 0) {
+  const { connect } = http2;
+  fs.rename = counted(fs.rename);
+  childProcess.spawn = counted(childProcess.spawn) as typeof childProcess.spawn;
+  http2.connect = ((...args: Parameters<typeof connect>) => {
+    const session = connect(...args);
+    session.request = counted(session.request.bind(session));
+    return session;
+  }) as typeof connect;
+  syncBuiltinESMExports();
+  process.on('exit', () => writeSync(2, `side effects: ${effects}\n`));
+}

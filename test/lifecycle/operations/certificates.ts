@@ -1,0 +1,69 @@
+import { usersWhere, withUser } from '../model.js';
+import { Violation } from '../violation.js';
+import { combine, type Operation, when } from './operation.js';
+
+export const certificateOperations = {
+  /** Renews all certificates, those of a member, or a user's with a new key. */
+  renew: {
+    weight: 3,
+    choices: (model) =>
+      combine(['all', ...Object.keys(model.members).slice(0, 1), ...usersWhere(model, (user) => !user.invited)]),
+    next: (model, [name = '']) =>
+      name in model.users ? withUser(model, name, { revoked: false }) : { ...model, copy: 'old' },
+    async run({ operator, clients, model }, [name = '']) {
+      await operator.complete(['cert', 'renew', ...(name === 'all' ? ['--all'] : [name, '--new-key']), '--yes']);
+      if (name in model.users) await clients.receiveKit(name);
+    },
+  },
+
+  /** What the daily timer of an invited user does. */
+  'renew-kit': {
+    weight: 2,
+    choices: (model) => combine(usersWhere(model, (user) => user.invited && !user.revoked)),
+    next: (model) => model,
+    run: (world, [name = '']) => world.renewKit(name),
+  },
+
+  revoke: {
+    weight: 2,
+    choices: (model) =>
+      combine(
+        usersWhere(model, (user) => !user.revoked),
+        ['unspecified', 'key-compromise'],
+      ),
+    next: (model, [name = '']) => withUser(model, name, { revoked: true }),
+    async run({ operator, clients }, [name = '', reason = '']) {
+      await operator.complete(['cert', 'revoke', name, '--reason', reason, '--yes']);
+      clients.end(name);
+    },
+  },
+
+  rotate: {
+    weight: 3,
+    choices: (model) => when(model.rotation === 'none', model.version === 'released' ? [[]] : [[], [], ['new-keys']]),
+    next: (model, [keys]) => ({
+      ...model,
+      rotation: keys === undefined ? 'begun' : 'begun-with-new-keys',
+      copy: 'old',
+    }),
+    async run(world, [keys]) {
+      world.keysBeforeRotation = await world.operator.privateKeys();
+      world.clients.noteRotation();
+      await world.operator.complete(['cert', 'rotate-ca', ...(keys === undefined ? [] : ['--new-keys']), '--yes'], 2);
+    },
+  },
+
+  finish: {
+    weight: 4,
+    choices: (model) => when(model.rotation !== 'none'),
+    next: (model) => ({ ...model, rotation: 'none', copy: 'old' }),
+    async run({ operator, clients, model, keysBeforeRotation }) {
+      await operator.complete(['cert', 'rotate-ca', '--finish', '--yes']);
+      clients.endKitsOfOldCa();
+      if (model.rotation !== 'begun-with-new-keys') return;
+      const kept = [...(await operator.privateKeys())].filter(([key]) => keysBeforeRotation.has(key));
+      if (kept.length > 0)
+        throw new Violation('revocation', `--new-keys kept ${kept.map(([, path]) => path).join(', ')}`);
+    },
+  },
+} satisfies Record<string, Operation>;

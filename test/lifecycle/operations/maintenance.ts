@@ -1,0 +1,100 @@
+import { Violation } from '../violation.js';
+import type { World } from '../world.js';
+import { always, type Operation, unchanged, when } from './operation.js';
+
+/** Follows docs/upgrading.md. */
+async function upgrade(world: World): Promise<void> {
+  const { operator, site, model } = world;
+  if (model.version === 'released') await world.installCurrentBuild();
+  await operator.complete(['apply', '--yes']);
+  if (site.kind === 'servers') await operator.complete(site.deployArgs);
+  else {
+    await world.repair();
+    for (const [name, host] of Object.entries(model.members)) {
+      await site.stopHost(name, host);
+      await operator.complete(site.deployArgs);
+    }
+  }
+  await world.restartPortal();
+}
+
+export const maintenanceOperations = {
+  save: {
+    weight: 2,
+    choices: always,
+    next: unchanged,
+    run: (world) => world.saveSnapshot(),
+  },
+
+  /** Follows docs/backup.md. */
+  restore: {
+    weight: 4,
+    scope: ['membership', 'version', 'settings'],
+    hasDowntime: true,
+    choices: always,
+    next: unchanged,
+    async run(world) {
+      const { operator, site } = world;
+      await site.prepareRestore(operator);
+      await operator.complete(['snapshot', 'restore', world.snapshot, '--yes']);
+      if (site.kind === 'local') await operator.complete(site.deployArgs);
+      world.written = new Set(world.inSnapshot);
+      await world.forgetOutage();
+    },
+  },
+
+  upkeep: {
+    weight: 2,
+    choices: always,
+    next: unchanged,
+    async run({ operator }) {
+      await operator.complete(['upkeep']);
+    },
+  },
+
+  deploy: {
+    weight: 2,
+    scope: ['version', 'settings'],
+    choices: always,
+    next: unchanged,
+    async run({ operator, site }) {
+      await operator.complete(site.deployArgs);
+    },
+  },
+
+  'dry-run': {
+    weight: 1,
+    choices: always,
+    next: unchanged,
+    async run({ operator, site }) {
+      const fingerprint = async () => new Map([...(await operator.files()), ...(await site.deployedFiles())]);
+      const before = await fingerprint();
+      await operator.run(['cert', 'renew', '--all', '--dry-run']);
+      await operator.run(site.kind === 'servers' ? ['deploy', '--dry-run'] : ['plan']);
+      const after = await fingerprint();
+      const changed = [...new Set([...before.keys(), ...after.keys()])].filter(
+        (path) => before.get(path) !== after.get(path),
+      );
+      if (changed.length > 0) throw new Violation('scope', `a dry run changed ${changed.join(', ')}`);
+    },
+  },
+
+  /** The administrator installs the current build, and does not upgrade the members yet. */
+  install: {
+    weight: 3,
+    choices: (model) => when(model.version === 'released'),
+    next: (model) => ({ ...model, version: 'installed' }),
+    async run(world) {
+      await world.installCurrentBuild();
+      await world.restartPortal();
+    },
+  },
+
+  upgrade: {
+    weight: 6,
+    scope: ['version', 'settings'],
+    choices: (model) => when(model.version !== 'current'),
+    next: (model) => ({ ...model, version: 'current' }),
+    run: upgrade,
+  },
+} satisfies Record<string, Operation>;

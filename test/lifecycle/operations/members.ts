@@ -1,0 +1,51 @@
+import { type Model, memberNames, spareHost, without } from '../model.js';
+import { combine, type Operation, when } from './operation.js';
+
+const names = (model: Model): string[] => Object.keys(model.members);
+
+const onSpareHost = (model: Model, name: string): Model => ({
+  ...model,
+  members: { ...model.members, [name]: spareHost(model) ?? 0 },
+  copy: 'old',
+});
+
+const scope = ['membership', 'settings'] as const;
+
+export const memberOperations = {
+  'add-member': {
+    weight: 3,
+    scope,
+    choices: (model) => combine(memberNames.filter((name) => !(name in model.members))),
+    next: (model, [name = '']) => onSpareHost(model, name),
+    async run({ operator, site, target }, [name = '']) {
+      await operator.complete(['member', 'add', name, site.address(target.members[name] ?? 0), '--yes']);
+    },
+  },
+
+  'remove-member': {
+    weight: 2,
+    scope,
+    choices: (model) => when(names(model).length > 1, combine(names(model))),
+    next: (model, [name = '']) => ({ ...model, members: without(model.members, name), copy: 'old' }),
+    async run(world, [name = '']) {
+      await world.operator.complete(['member', 'remove', name, '--yes']);
+      await world.forgetOutageOf(name);
+    },
+  },
+
+  'replace-member': {
+    weight: 2,
+    scope,
+    choices: (model) =>
+      when(
+        names(model).length > 1,
+        combine(names(model), spareHost(model) === undefined ? ['here'] : ['here', 'moved']),
+      ),
+    next: (model, [name = '', where]) => (where === 'moved' ? onSpareHost(model, name) : { ...model, copy: 'old' }),
+    async run(world, [name = '', where]) {
+      const address = where === 'moved' ? [world.site.address(world.target.members[name] ?? 0)] : [];
+      await world.operator.complete(['member', 'replace', name, ...address, '--yes']);
+      await world.forgetOutageOf(name);
+    },
+  },
+} satisfies Record<string, Operation>;

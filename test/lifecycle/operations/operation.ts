@@ -1,0 +1,32 @@
+import type { Model } from '../model.js';
+import type { World } from '../world.js';
+
+export type Args = readonly string[];
+
+/** What a step may change, besides certificates. */
+export type Scope = 'membership' | 'version' | 'settings';
+
+/** Something that an administrator does, or that happens to the cluster. */
+export interface Operation {
+  /** How often it is chosen, relative to others that are possible. */
+  readonly weight: number;
+  readonly scope?: readonly Scope[];
+  /** An event is not a command: it can't be killed, and the previous release is not tested with it. */
+  readonly isEvent?: boolean;
+  /** Whether the cluster stops serving during the step. */
+  readonly hasDowntime?: boolean;
+  /** Every list of arguments that is possible now. */
+  choices(model: Model): readonly Args[];
+  next(model: Model, args: Args): Model;
+  /** `world.model` is the model before the step, and `world.target` the one after it. */
+  run(world: World, args: Args): Promise<void>;
+}
+
+export const always = (): readonly Args[] => [[]];
+export const when = (condition: boolean, choices: readonly Args[] = [[]]): readonly Args[] =>
+  condition ? choices : [];
+export const unchanged = (model: Model): Model => model;
+
+/** `combine(['a', 'b'], ['x'])` is `[['a', 'x'], ['b', 'x']]`. */
+export const combine = (...lists: readonly Args[]): readonly Args[] =>
+  lists.reduce<readonly Args[]>((rows, list) => rows.flatMap((row) => list.map((item) => [...row, item])), [[]]);

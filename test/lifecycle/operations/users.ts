@@ -1,0 +1,92 @@
+import { type Model, type Role, roles, userNames, usersWhere, without, withUser } from '../model.js';
+import type { World } from '../world.js';
+import { combine, type Operation } from './operation.js';
+
+const freeNames = (model: Model): string[] => userNames.filter((name) => !(name in model.users));
+
+const removed = (model: Model, name: string): Model => ({ ...model, users: without(model.users, name), copy: 'old' });
+
+/** The two ways in which an edited plan reaches the store. */
+const ways = ['access-apply', 'deploy'];
+
+async function applyAccess({ operator, site }: World, way: string, ...options: readonly string[]): Promise<void> {
+  await operator.complete(['apply', '--yes']);
+  await operator.complete(way === 'deploy' ? site.deployArgs : ['access', 'apply', '--yes', ...options]);
+}
+
+export const userOperations = {
+  'add-user': {
+    weight: 3,
+    choices: (model) => combine(freeNames(model), roles),
+    next: (model, [name = '', role]) => withUser(model, name, { role: role as Role }),
+    async run({ operator, clients }, [name = '', role = '']) {
+      await operator.complete(['user', 'add', name, '--role', role, '--yes']);
+      await clients.receiveKit(name);
+    },
+  },
+
+  invite: {
+    weight: 4,
+    choices: (model) => [
+      ...combine(freeNames(model), roles),
+      ...Object.entries(model.users).flatMap(([name, user]) =>
+        user.invited && user.revoked ? [[name, user.role]] : [],
+      ),
+    ],
+    next: (model, [name = '', role]) => withUser(model, name, { role: role as Role, invited: true, revoked: false }),
+    run: (world, [name = '', role = '']) => world.invite(name, role),
+  },
+
+  'remove-user': {
+    weight: 4,
+    choices: (model) => combine(usersWhere(model)),
+    next: (model, [name = '']) => removed(model, name),
+    async run({ operator, clients }, [name = '']) {
+      await operator.complete(['user', 'remove', name, '--yes']);
+      clients.end(name);
+    },
+  },
+
+  /** Deletes the user's entry from the plan. */
+  'prune-user': {
+    weight: 1,
+    choices: (model) => combine(usersWhere(model)),
+    next: (model, [name = '']) => removed(model, name),
+    async run(world, [name = '']) {
+      await world.operator.editPlan(({ access }) => {
+        access.users = access.users.filter((user) => user.name !== name);
+      });
+      await applyAccess(world, 'access-apply', '--prune');
+      world.clients.end(name);
+    },
+  },
+
+  'set-role': {
+    weight: 2,
+    scope: ['version', 'settings'],
+    choices: (model) =>
+      combine(usersWhere(model), roles, ways).filter(([name = '', role]) => model.users[name]?.role !== role),
+    next: (model, [name = '', role]) => withUser(model, name, { role: role as Role }),
+    async run(world, [name = '', role = '', way = '']) {
+      await world.operator.editPlan(({ access }) => {
+        for (const user of access.users) if (user.name === name) user.roles = [role];
+      });
+      await applyAccess(world, way);
+    },
+  },
+
+  /** Changes what the role `editor` may do. */
+  'set-permission': {
+    weight: 1,
+    scope: ['version', 'settings'],
+    choices: (model) => combine([model.editorAccess === 'read' ? 'readwrite' : 'read'], ways),
+    next: (model, [access]) => ({ ...model, editorAccess: access as Model['editorAccess'], copy: 'old' }),
+    async run(world, [permitted = '', way = '']) {
+      await world.operator.editPlan(({ access }) => {
+        for (const role of access.roles)
+          if (role.name === 'editor') role.permissions = [{ access: permitted, prefix: '/app/' }];
+      });
+      await applyAccess(world, way);
+    },
+  },
+} satisfies Record<string, Operation>;

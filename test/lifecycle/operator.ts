@@ -1,0 +1,161 @@
+import { createPrivateKey } from 'node:crypto';
+import { readFile, rename, rm, writeFile } from 'node:fs/promises';
+import { join, relative } from 'node:path';
+import { parse, stringify } from 'yaml';
+import { main, runHere } from '../wizard/cli/commands/quorate.js';
+import { hintOf, pendingCommand } from './instructions.js';
+import { digest, digests, execute, type Output, readTree } from './processes.js';
+import type { Site } from './site.js';
+import { Violation } from './violation.js';
+
+/** The parts of the plan that steps edit. */
+export interface EditablePlan {
+  portal?: object;
+  access: {
+    roles: { name: string; permissions: object[] }[];
+    users: { name: string; roles: string[] }[];
+  };
+}
+
+export interface OperatorListener {
+  /** Called with everything that a command in DIR has printed. */
+  printed(output: string): void;
+  /** Called when a command has failed or was killed. @returns whether something was repaired that may have been the reason */
+  failed(wasKilled: boolean): Promise<boolean>;
+}
+
+interface RunOptions {
+  readonly dir?: string;
+  readonly environment?: NodeJS.ProcessEnv;
+  readonly killable?: boolean;
+}
+
+const killHook = new URL('kill-hook.js', import.meta.url).href;
+const maxAttempts = 4;
+/** Members' data and logs change while no command runs. */
+const volatilePaths = /\/(data|run)$|-lock$/;
+
+/** The administrator: runs commands, repeats those that were interrupted, and follows their hints. */
+export class Operator {
+  readonly dir: string;
+  /** The bin of the installed version. */
+  main: string;
+  /** Side effects until the next command is killed. */
+  killAt: number | undefined;
+  kills = 0;
+  readonly transcript: string[] = [];
+  readonly #site: Site;
+  readonly #listener: OperatorListener;
+
+  constructor(dir: string, bin: string, site: Site, listener: OperatorListener) {
+    this.dir = dir;
+    this.main = bin;
+    this.#site = site;
+    this.#listener = listener;
+  }
+
+  /** Runs a command once, whatever its result. */
+  async run(args: readonly string[], { dir = this.dir, environment, killable }: RunOptions = {}): Promise<Output> {
+    const killAt = killable === true ? this.killAt : undefined;
+    const node = killAt === undefined ? [] : ['--import', killHook];
+    const began = performance.now();
+    const output = await execute(this.#site.onAdminMachine(process.execPath, ...node, this.main, ...args), {
+      ...environment,
+      QUORATE_DIR: dir,
+      KILL_AT: String(killAt ?? ''),
+    });
+    const { code, stdout, stderr } = output;
+    const where = dir === this.dir ? '' : ` (in ${relative(join(this.dir, '..'), dir)})`;
+    const seconds = ((performance.now() - began) / 1000).toFixed(1);
+    const printed = `${stdout}${stderr}`;
+    this.transcript.push(`$ quorate ${args.join(' ')}${where}\n${printed}[exit ${code ?? 'killed'}, ${seconds} s]`);
+    if (killAt !== undefined)
+      this.killAt = code === null ? undefined : killAt - Number(/^side effects: (\d+)$/m.exec(stderr)?.[1] ?? 0);
+    if (dir === this.dir && args[0] !== 'status') this.#listener.printed(printed);
+    return output;
+  }
+
+  /** Runs after every step, so in this process where that is possible: it takes a fifth of the time. */
+  status(): Promise<Output> {
+    return this.#site.kind === 'local' && this.main === main
+      ? runHere(['status', '--dir', this.dir])
+      : this.run(['status']);
+  }
+
+  /**
+   * Runs a command until it succeeds. It may fail while a member is broken, or with a hint that helps.
+   * @throws Violation `hints` if it does not get there
+   */
+  async complete(args: readonly string[], successCode = 0, environment: NodeJS.ProcessEnv = {}): Promise<Output> {
+    for (let failures = 0; ; ) {
+      const wasToBeKilled = this.killAt !== undefined;
+      const output = await this.run(args, { environment, killable: true });
+      if (output.code === successCode) {
+        const pending = pendingCommand(output.stderr);
+        if (pending !== undefined && pending[0] !== args[0]) await this.complete(this.#withOptions(pending));
+        return output;
+      }
+      const wasKilled = output.code === null && wasToBeKilled;
+      if (wasKilled) this.kills += 1;
+      const wasRepaired = await this.#listener.failed(wasKilled);
+      if (wasKilled || wasRepaired) continue;
+      failures += 1;
+      if (failures === maxAttempts || !(await this.#followHint(output)))
+        throw new Violation('hints', `quorate ${args.join(' ')} does not succeed: ${lastLines(output)}`);
+    }
+  }
+
+  /** @returns false if the hint gives nothing to do */
+  async #followHint({ stderr }: Output): Promise<boolean> {
+    const { text, command, move } = hintOf(stderr);
+    if (command !== undefined) await this.run(this.#withOptions(command));
+    if (move !== undefined) {
+      const [from = '', to = ''] = move;
+      await rm(to, { recursive: true, force: true });
+      await rename(from, to);
+    }
+    return command !== undefined || move !== undefined || /\bagain\b/.test(text);
+  }
+
+  /** Adds what a script needs: no questions, no command that stays in the foreground. */
+  #withOptions(command: readonly string[]): readonly string[] {
+    const [name, ...options] = this.#site.deployArgs;
+    const added = command[0] === name ? options : ['--yes'];
+    return [...command, ...added.filter((option) => !command.includes(option))];
+  }
+
+  /** Starts the members on this machine, as the line in crontab does after a reboot. */
+  async startMembers(): Promise<void> {
+    const first = await this.run(this.#site.deployArgs);
+    // After an upgrade, DIR's files have to be written again.
+    const { code, stderr } =
+      hintOf(first.stderr).command?.[0] === 'apply' && (await this.#followHint(first))
+        ? await this.run(this.#site.deployArgs)
+        : first;
+    if (code !== 0) throw new Violation('restart', `the members do not start: ${stderr.trim()}`);
+  }
+
+  async editPlan(edit: (plan: EditablePlan) => void): Promise<void> {
+    const file = join(this.dir, 'quorate.yaml');
+    const plan: EditablePlan = parse(await readFile(file, 'utf8'));
+    edit(plan);
+    await writeFile(file, stringify(plan));
+  }
+
+  /** Digests of DIR's files, by path. */
+  files = async (): Promise<Map<string, string>> => digests(await readTree(this.dir, volatilePaths));
+
+  /** The paths of the private keys in use, by a digest of the key. */
+  async privateKeys(): Promise<Map<string, string>> {
+    const files = [...(await readTree(this.dir, /\/(data|run|retired|restored|backups)$/))];
+    const keys = files.filter(([, content]) => content.includes('PRIVATE KEY-----'));
+    return new Map(
+      keys.map(([path, content]) => [
+        digest(createPrivateKey(content).export({ type: 'pkcs8', format: 'der' })),
+        relative(this.dir, path),
+      ]),
+    );
+  }
+}
+
+const lastLines = ({ stderr }: Output): string => stderr.trim().split('\n').slice(-3).join(' | ');

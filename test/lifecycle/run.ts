@@ -1,0 +1,104 @@
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expectedFailures } from './expected-failures.js';
+import { checkContinuously, checkFootprint, checkState, type Footprint, footprintOf } from './invariants.js';
+import { LocalSite } from './local-site.js';
+import { formatStep, operations, type Sequence, type Step } from './sequence.js';
+import type { Site, SiteKind } from './site.js';
+import { type Invariant, Violation } from './violation.js';
+import { type Builds, World } from './world.js';
+
+export interface Failure {
+  /** `released`: a command of the previous release failed while it prepared the cluster. `test`: anything unforeseen. */
+  readonly kind: Invariant | 'released' | 'test';
+  readonly message: string;
+  readonly transcript: string;
+}
+
+export interface Result {
+  /** Including the one that failed. */
+  readonly stepsRun: number;
+  readonly kills: number;
+  /** Names of expected failures, once for each time. */
+  readonly excused: readonly string[];
+  readonly failure?: Failure;
+}
+
+/** Follows the steps of every sequence, so that damage that only a restart shows is found. */
+const lastStep: Step = { name: 'restart', args: [] };
+
+async function perform(world: World, { name, args, killAt }: Step, isJudged: boolean): Promise<void> {
+  const operation = operations[name];
+  const done = new AbortController();
+  const watching = isJudged && operation.hasDowntime !== true ? checkContinuously(world, done.signal) : undefined;
+  world.operator.killAt = killAt;
+  const running = operation.run(world, args).finally(() => done.abort());
+  for (const result of await Promise.allSettled([watching, running]))
+    if (result.status === 'rejected') throw result.reason;
+  world.operator.killAt = undefined;
+}
+
+async function runStep(world: World, step: Step, before: Footprint | undefined, excused: string[]) {
+  const operation = operations[step.name];
+  world.operator.transcript.push(`\n# ${formatStep(step)}`);
+  world.target = operation.next(world.model, step.args);
+  world.hasRepaired = false;
+  await perform(world, step, world.model.version !== 'released');
+  world.model = world.target;
+  await world.followInstructions();
+  await world.noticeRecovery();
+  if (world.model.version === 'released') return undefined;
+  await checkState(world);
+  const after = await footprintOf(world);
+  try {
+    const repairs = world.hasRepaired ? (['membership', 'version', 'settings'] as const) : [];
+    if (before !== undefined) checkFootprint(before, after, [...(operation.scope ?? []), ...repairs]);
+  } catch (error) {
+    const expected = expectedFailures.find(({ matches }) => error instanceof Violation && matches(error, world));
+    if (expected === undefined) throw error;
+    excused.push(expected.name);
+  }
+  return after;
+}
+
+async function failureOf(error: unknown, world: World): Promise<Failure> {
+  const transcript = `${world.operator.transcript.join('\n')}\n\n# logs\n${await world.site.logs()}`;
+  if (!(error instanceof Violation))
+    return { kind: 'test', message: error instanceof Error ? (error.stack ?? '') : String(error), transcript };
+  return {
+    kind: world.model.version === 'released' ? 'released' : error.invariant,
+    message: error.message,
+    transcript,
+  };
+}
+
+async function createSite(kind: SiteKind, folder: string, dir: string, { setup }: Sequence): Promise<Site> {
+  if (kind === 'local') return LocalSite.create(folder, dir);
+  // Importing it boots a container, to see whether that is possible.
+  return (await import('./server-site.js')).ServerSite.create(setup.engine);
+}
+
+/** Sets up a cluster, takes the steps, and checks the invariants after each. */
+export async function runSequence(sequence: Sequence, kind: SiteKind, builds: Builds): Promise<Result> {
+  const folder = await mkdtemp(join(tmpdir(), 'quorate-lifecycle-'));
+  const dir = join(folder, 'quorate');
+  const site = await createSite(kind, folder, dir, sequence);
+  const world = new World(folder, dir, site, builds, sequence.setup);
+  const excused: string[] = [];
+  let stepsRun = 0;
+  try {
+    await world.setUp(sequence.setup);
+    let footprint = sequence.setup.released ? undefined : await footprintOf(world);
+    for (const step of [...sequence.steps, lastStep]) {
+      stepsRun += 1;
+      footprint = await runStep(world, step, footprint, excused);
+    }
+    return { stepsRun, kills: world.operator.kills, excused };
+  } catch (error) {
+    return { stepsRun, kills: world.operator.kills, excused, failure: await failureOf(error, world) };
+  } finally {
+    await site.close();
+    await rm(folder, { recursive: true, force: true });
+  }
+}

@@ -1,0 +1,75 @@
+import { type Engine, initialModel, type Model, type Setup } from './model.js';
+import { certificateOperations } from './operations/certificates.js';
+import { events } from './operations/events.js';
+import { maintenanceOperations } from './operations/maintenance.js';
+import { memberOperations } from './operations/members.js';
+import type { Args, Operation } from './operations/operation.js';
+import { userOperations } from './operations/users.js';
+
+const table = { ...userOperations, ...certificateOperations, ...memberOperations, ...maintenanceOperations, ...events };
+
+export type OperationName = keyof typeof table;
+export const operations: Readonly<Record<OperationName, Operation>> = table;
+export const operationNames = Object.keys(operations) as OperationName[];
+
+export interface Step {
+  readonly name: OperationName;
+  readonly args: Args;
+  /** Kills the step's commands before this side effect, counted from 1: kill-hook.ts. */
+  readonly killAt?: number;
+}
+
+export interface Sequence {
+  readonly setup: Setup;
+  readonly steps: readonly Step[];
+}
+
+export const formatStep = ({ name, args, killAt }: Step): string =>
+  [name, ...args, ...(killAt === undefined ? [] : [`kill@${killAt}`])].join(' ');
+
+/** `etcd 3: invite bob root; save; remove-user bob kill@4; restore` */
+export const formatSequence = ({ setup, steps }: Sequence): string =>
+  `${setup.engine} ${setup.members}${setup.portal ? ' portal' : ''}${setup.released ? ' released' : ''}: ${steps.map(formatStep).join('; ')}`;
+
+function parseStep(text: string): Step {
+  const [, words = '', killAt] = /^(.*?)(?: kill@(\d+))?$/.exec(text.trim()) ?? [];
+  const [first, ...args] = words.split(/\s+/);
+  const name = operationNames.find((known) => known === first);
+  if (name === undefined) throw new Error(`unknown step "${text.trim()}"; there are ${operationNames.join(', ')}`);
+  return killAt === undefined ? { name, args } : { name, args, killAt: Number(killAt) };
+}
+
+/** Reads what `formatSequence` writes. */
+export function parseSequence(text: string): Sequence {
+  const [, engine, members, portal, released, rest] =
+    /^(included|etcd) ([1-4])( portal)?( released)?:(.*)$/s.exec(text.trim()) ?? [];
+  if (rest === undefined) throw new Error(`"${text}" is not a sequence such as "etcd 3: save; restore"`);
+  const setup = {
+    engine: engine as Engine,
+    members: Number(members),
+    portal: portal !== undefined,
+    released: released !== undefined,
+  };
+  const steps = rest
+    .split(';')
+    .filter((step) => step.trim() !== '')
+    .map(parseStep);
+  const possible = possibleSteps(setup, steps);
+  const impossible = steps.find((step) => !possible.includes(step));
+  if (impossible !== undefined)
+    throw new Error(`"${formatStep(impossible)}" is not possible after the steps before it`);
+  return { setup, steps };
+}
+
+const isPossible = (model: Model, { name, args }: Step): boolean =>
+  operations[name].choices(model).some((choice) => choice.join(' ') === args.join(' '));
+
+/** Leaves out the steps that are not possible at their turn. */
+export function possibleSteps(setup: Setup, steps: readonly Step[]): Step[] {
+  let model = initialModel(setup);
+  return steps.filter((step) => {
+    if (!isPossible(model, step)) return false;
+    model = operations[step.name].next(model, step.args);
+    return true;
+  });
+}

@@ -1,0 +1,125 @@
+import { mkdir, readFile, readlink, stat, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { ExecutionContext } from 'ava';
+import { programOf } from '../servers/quorate.js';
+import { bootServers, type Server, type Servers } from '../servers/servers.js';
+import { type Engine, hostCount } from './model.js';
+import { type CommandLine, digests, readTree } from './processes.js';
+import type { Installation, Site } from './site.js';
+
+const sharedFolders = ['etc', 'etc/systemd', 'etc/systemd/system', 'opt', 'usr/local/bin', 'var/lib'];
+const foreignFiles = ['etc/neighbour/key', 'var/lib/neighbour/data', 'etc/systemd/system/neighbour.service'];
+
+/** Members as systemd units on booted servers. */
+export class ServerSite implements Site {
+  readonly kind = 'servers';
+  readonly clusterFields: object;
+  /** The first invitation puts it beside a member. */
+  readonly portalFields = undefined;
+  readonly deployArgs: readonly string[];
+  readonly removeArgs = ['deploy', '--remove', '--data', '--yes'];
+  readonly #booted: Servers<typeof hostCount>;
+  readonly #teardowns: readonly (() => unknown)[];
+  /** The name of the unit, the program and the data folder. */
+  readonly #service: string;
+  readonly #stopped = new Set<Server>();
+
+  private constructor(engine: Engine, booted: Servers<typeof hostCount>, teardowns: readonly (() => unknown)[]) {
+    this.#booted = booted;
+    this.#teardowns = teardowns;
+    this.#service = engine === 'etcd' ? 'etcd' : 'quorate';
+    this.clusterFields = { run: 'systemd', ssh: { config: booted.sshConfig } };
+    this.deployArgs = ['deploy', '--yes', ...programOf(engine)];
+  }
+
+  static async create(engine: Engine): Promise<ServerSite> {
+    const teardowns: (() => unknown)[] = [];
+    const owner = { teardown: (teardown: () => unknown) => teardowns.unshift(teardown) };
+    const booted = await bootServers(owner as unknown as ExecutionContext, hostCount);
+    for (const { disk } of booted.servers)
+      for (const file of foreignFiles) {
+        await mkdir(join(disk, file, '..'), { recursive: true });
+        await writeFile(join(disk, file), '# of another service\n');
+      }
+    return new ServerSite(engine, booted, teardowns);
+  }
+
+  #server(host: number): Server {
+    const server = this.#booted.servers[host];
+    if (server === undefined) throw new Error(`there is no host ${host}`);
+    return server;
+  }
+
+  memberFields = (host: number): object => ({ host: this.address(host) });
+  address = (host: number): string => this.#server(host).address;
+  endpoint = (host: number): string => `https://${this.address(host)}:2379`;
+  onAdminMachine = (program: string, ...args: readonly string[]): CommandLine => this.#booted.admin(program, ...args);
+
+  async stopHost(_member: string, host: number): Promise<void> {
+    this.#stopped.add(this.#server(host));
+    await this.#server(host).stop();
+  }
+
+  async bootHosts(): Promise<void> {
+    await Promise.all([...this.#stopped].map((server) => server.boot()));
+    this.#stopped.clear();
+  }
+
+  async isRunning(_member: string, host: number): Promise<boolean> {
+    const server = this.#server(host);
+    if (this.#stopped.has(server)) return false;
+    return (await server.run(`systemctl is-active ${this.#service} || true`)).trim() === 'active';
+  }
+
+  async loseDisk(_member: string, host: number): Promise<void> {
+    const unit = this.#service;
+    await this.#server(host).run(
+      `systemctl stop ${unit} && find /var/lib/${unit}/ -mindepth 1 -delete && systemctl start --no-block ${unit}`,
+    );
+  }
+
+  /** `snapshot restore` stops the members. */
+  prepareRestore = async (): Promise<void> => {};
+
+  async installation(_member: string, host: number): Promise<Installation | undefined> {
+    const { disk } = this.#server(host);
+    return Promise.all([
+      readlink(join(disk, 'usr/local/bin', this.#service)),
+      readFile(join(disk, 'etc/quorate/member.env'), 'utf8'),
+    ]).then(
+      ([version, settings]) => ({ version, settings }),
+      () => undefined,
+    );
+  }
+
+  async deployedFiles(): Promise<ReadonlyMap<string, string>> {
+    const folders = this.#booted.servers.flatMap(({ disk }) =>
+      ['etc/quorate', 'etc/quorate-crl', 'etc/systemd/system'].map((folder) => join(disk, folder)),
+    );
+    const trees = await Promise.all(folders.map((folder) => readTree(folder)));
+    return digests(new Map(trees.flatMap((tree) => [...tree])));
+  }
+
+  async foreignState(): Promise<string> {
+    const describe = async (path: string, isFile: boolean): Promise<string> => {
+      const found = await stat(path).catch(() => undefined);
+      return `${path} ${found?.mode.toString(8)} ${found?.uid} ${isFile ? found?.mtimeMs : ''}`;
+    };
+    const lines = this.#booted.servers.flatMap(({ disk }) => [
+      ...sharedFolders.map((folder) => describe(join(disk, folder), false)),
+      ...foreignFiles.map((file) => describe(join(disk, file), true)),
+    ]);
+    return (await Promise.all(lines)).join('\n');
+  }
+
+  async logs(): Promise<string> {
+    const running = this.#booted.servers.filter((server) => !this.#stopped.has(server));
+    const journal = `journalctl --no-pager --output=cat --lines=15 --unit=${this.#service} --unit=quorate-portal`;
+    const logs = running.map(async (server) => `${server.name}:\n${await server.run(journal).catch(String)}`);
+    return (await Promise.all(logs)).join('\n');
+  }
+
+  async close(): Promise<void> {
+    for (const teardown of this.#teardowns) await teardown();
+  }
+}

@@ -1,0 +1,46 @@
+import type { Operator } from './operator.js';
+import type { CommandLine } from './processes.js';
+
+export type SiteKind = 'local' | 'servers';
+
+/** What a member runs with. */
+export interface Installation {
+  readonly version: string;
+  readonly settings: string;
+}
+
+/** Where members run. Hosts are numbered from 0. */
+export interface Site {
+  readonly kind: SiteKind;
+  /** Fields of the plan's `cluster` and `portal`. */
+  readonly clusterFields: object;
+  readonly portalFields: object | undefined;
+  /** The command that starts or updates the members, and the one that takes them away. */
+  readonly deployArgs: readonly string[];
+  readonly removeArgs: readonly string[];
+  /** Fields of a member in the plan. */
+  memberFields(host: number): object;
+  /** As `member add` takes it. */
+  address(host: number): string;
+  endpoint(host: number): string;
+  /** Runs a program on the administrator's machine, where clients run too. */
+  onAdminMachine(program: string, ...args: readonly string[]): CommandLine;
+  /** Like a power cut. */
+  stopHost(member: string, host: number): Promise<void>;
+  /** Powers on the hosts that are off. */
+  bootHosts(operator: Operator): Promise<void>;
+  /** Whether the member's process exists. */
+  isRunning(member: string, host: number): Promise<boolean>;
+  /** Empties the member's data folder. */
+  loseDisk(member: string, host: number): Promise<void>;
+  prepareRestore(operator: Operator): Promise<void>;
+  /** undefined if that can't be seen now. */
+  installation(member: string, host: number): Promise<Installation | undefined>;
+  /** Digests of Quorate's files outside DIR, by path. */
+  deployedFiles(): Promise<ReadonlyMap<string, string>>;
+  /** Describes what belongs to other services. It must never change. */
+  foreignState(): Promise<string>;
+  /** The ends of the members' logs, for the report of a failure. */
+  logs(): Promise<string>;
+  close(): Promise<void>;
+}

@@ -1,0 +1,263 @@
+import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdir, open, readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { stringify } from 'yaml';
+import { until } from '../interop/until.js';
+import { Clients, type Kit } from './clients.js';
+import { hintOf, kitsToRenew, kitsToSend, usersToInvite } from './instructions.js';
+import { checkAfterFailure, checkRestart } from './invariants.js';
+import { bystander, initialModel, type Model, type Setup } from './model.js';
+import { Operator } from './operator.js';
+import { copyFolder, execute, type Output } from './processes.js';
+import type { Site } from './site.js';
+import { Violation } from './violation.js';
+
+/** Bins of the versions. */
+export interface Builds {
+  readonly underTest: string;
+  readonly released: string;
+}
+
+interface Outage {
+  readonly member: string;
+  readonly host: number;
+  readonly kind: 'host' | 'disk';
+}
+
+/** A cluster with its administrator and its users. */
+export class World {
+  readonly folder: string;
+  readonly copyOfDir: string;
+  readonly snapshot: string;
+  readonly site: Site;
+  readonly operator: Operator;
+  readonly clients: Clients;
+  /** The model before the present step, and after it. */
+  model: Model;
+  target: Model;
+  /** At most one member is broken at a time, so that a quorum remains. */
+  outage: Outage | undefined;
+  /** Whether the present step has repaired a member, which may change more than the step itself. */
+  hasRepaired = false;
+  /** The keys whose writes were acknowledged. */
+  written = new Set<string>();
+  inSnapshot: ReadonlySet<string> = new Set();
+  keysBeforeRotation: ReadonlyMap<string, string> = new Map();
+  readonly #builds: Builds;
+  #portal: ChildProcess | undefined;
+  #hasPortal = false;
+  #unread = '';
+  #keyCount = 0;
+
+  constructor(folder: string, dir: string, site: Site, builds: Builds, setup: Setup) {
+    this.folder = folder;
+    this.copyOfDir = join(folder, 'copy');
+    this.snapshot = join(folder, 'snapshot.db');
+    this.site = site;
+    this.#builds = builds;
+    this.model = initialModel(setup);
+    this.target = this.model;
+    this.clients = new Clients(join(folder, 'home'), dir);
+    this.operator = new Operator(dir, setup.released ? builds.released : builds.underTest, site, {
+      printed: (output) => {
+        this.#unread += output;
+      },
+      failed: (wasKilled) => this.#afterFailure(wasKilled),
+    });
+  }
+
+  async setUp({ engine }: Setup): Promise<void> {
+    const { site, operator, model } = this;
+    const users = Object.entries(model.users);
+    const planned = users.filter(([, user]) => !user.invited);
+    const role = (name: string, access: string) => ({ name, permissions: [{ access, prefix: '/app/' }] });
+    const plan = {
+      version: 1,
+      cluster: { name: 'demo', engine, ...site.clusterFields },
+      members: Object.entries(model.members).map(([name, host]) => ({ name, ...site.memberFields(host) })),
+      access: {
+        roles: [role('writer', 'readwrite'), role('reader', 'read'), role('editor', model.editorAccess)],
+        users: planned.map(([name, user]) => ({ name, roles: [user.role] })),
+      },
+    };
+    await mkdir(operator.dir, { recursive: true });
+    await mkdir(join(this.folder, 'home'));
+    await writeFile(join(operator.dir, 'quorate.yaml'), stringify(plan));
+    await operator.complete(['apply', '--yes']);
+    await operator.complete(site.deployArgs);
+    for (const [name, user] of users)
+      await (user.invited ? this.invite(name, user.role) : this.clients.receiveKit(name));
+    await this.saveSnapshot();
+    await this.copyDir();
+  }
+
+  async saveSnapshot(): Promise<void> {
+    const acknowledged = new Set(this.written);
+    await this.operator.complete(['snapshot', 'save', this.snapshot, '--force']);
+    this.inSnapshot = acknowledged;
+  }
+
+  newKey(): string {
+    this.#keyCount += 1;
+    return `/app/key-${this.#keyCount}`;
+  }
+
+  copyDir = (): Promise<void> => copyFolder(this.operator.dir, this.copyOfDir);
+
+  /** Passes on to users what the commands since the last call have printed for them. */
+  async followInstructions(): Promise<void> {
+    const { clients } = this;
+    const output = this.#unread;
+    this.#unread = '';
+    const isInvited = (name: string): boolean => clients.current.get(name)?.invited === true;
+    const toInvite = new Set(usersToInvite(output).filter(isInvited));
+    for (const name of new Set(kitsToSend(output)))
+      if (clients.current.has(name) && !isInvited(name)) await clients.receiveKit(name);
+    for (const name of toInvite) await this.invite(name, this.target.users[name]?.role ?? '');
+    for (const name of new Set(kitsToRenew(output)))
+      if (isInvited(name) && !toInvite.has(name)) await this.renewKit(name, 'quorate');
+    // What these commands printed is not for others.
+    this.#unread = '';
+  }
+
+  async #afterFailure(wasKilled: boolean): Promise<boolean> {
+    if (this.model.version !== 'released') await checkAfterFailure(this);
+    if (wasKilled || this.outage === undefined) return false;
+    await this.repair();
+    return true;
+  }
+
+  // Invited users.
+
+  async invite(name: string, role: string): Promise<void> {
+    const { operator, site, clients } = this;
+    const { portalFields } = site;
+    if (!this.#hasPortal && portalFields !== undefined)
+      await operator.editPlan((plan) => {
+        plan.portal = portalFields;
+      });
+    const { stdout, stderr } = await operator.complete(['invite', name, '--role', role, '--yes']);
+    if (!this.#hasPortal) await (site.kind === 'local' ? this.#startPortal() : operator.complete(site.deployArgs));
+    this.#hasPortal = true;
+    const [link = ''] = /^https:\S+/m.exec(stdout) ?? [];
+    const [, code] = /^code: (\S+)/m.exec(stderr) ?? [];
+    const folder = clients.newFolder(name);
+    const joining = ['join', link, '--code-env', 'CODE', '--out', folder];
+    await this.#usePortal(`${name} can't join`, () => operator.run(joining, { environment: { CODE: code } }));
+    clients.use({ user: name, folder, invited: true });
+  }
+
+  /** Renews a copy, so that the kit as it was can be tried later. */
+  async renewKit(name: string, by: 'script' | 'quorate' = 'script'): Promise<void> {
+    const kit = await this.clients.duplicate(this.clients.current.get(name) as Kit);
+    await this.#usePortal(`${name} can't renew`, () =>
+      by === 'script' ? this.runRenewalScript(kit) : this.operator.run(['user', 'renew', kit.folder]),
+    );
+    this.clients.use(kit);
+  }
+
+  runRenewalScript = (kit: Kit): Promise<Output> =>
+    execute(this.site.onAdminMachine('sh', join(kit.folder, 'renew.sh')));
+
+  /** The portal may be on the host that is down, or be starting. */
+  async #usePortal(failure: string, request: () => Promise<Output>): Promise<void> {
+    let output = await request();
+    for (let attempt = 0; output.code !== 0 && attempt < 3; attempt += 1) {
+      await this.repair();
+      await new Promise((resolve) => setTimeout(resolve, 2_000));
+      output = await request();
+    }
+    if (output.code !== 0) throw new Violation('access', `${failure}: ${output.stderr.trim()}`);
+  }
+
+  async #startPortal(): Promise<void> {
+    const path = join(this.folder, 'portal.log');
+    const log = await open(path, 'w');
+    const args = [this.operator.main, 'portal', '--dir', this.operator.dir];
+    const portal = spawn(process.execPath, args, { stdio: ['ignore', log.fd, log.fd] });
+    this.#portal = portal;
+    await log.close();
+    await until('the portal has started', async () => {
+      const printed = await readFile(path, 'utf8');
+      if (portal.exitCode !== null) throw new Violation('restart', `the portal does not start: ${printed}`);
+      return printed.includes('https://');
+    });
+  }
+
+  /** Of a portal on this machine. */
+  async restartPortal(): Promise<void> {
+    const portal = this.#portal;
+    if (portal === undefined) return;
+    if (portal.exitCode === null && portal.kill('SIGKILL')) await once(portal, 'exit');
+    await this.#startPortal();
+  }
+
+  /** Also makes up for the faults of the previous release, so that only the build under test is judged. */
+  async installCurrentBuild(): Promise<void> {
+    await this.operator.complete(['access', 'apply', '--prune', '--yes']);
+    await this.clients.catchUp();
+    await this.copyDir();
+    this.operator.main = this.#builds.underTest;
+  }
+
+  // Outages.
+
+  async beginOutage(member: string, kind: Outage['kind']): Promise<void> {
+    await this.repair();
+    const host = this.model.members[member] ?? 0;
+    await (kind === 'host' ? this.site.stopHost(member, host) : this.site.loseDisk(member, host));
+    this.outage = { member, host, kind };
+  }
+
+  /** A command may have started a member on this machine again. */
+  async noticeRecovery(): Promise<void> {
+    const { outage, site } = this;
+    if (outage?.kind === 'host' && (await site.isRunning(outage.member, outage.host))) this.outage = undefined;
+  }
+
+  /** Call it when the member is gone. Its host comes back, with whatever was left on it. */
+  async forgetOutageOf(member: string): Promise<void> {
+    if (this.outage?.member === member) await this.forgetOutage();
+  }
+
+  async forgetOutage(): Promise<void> {
+    this.outage = undefined;
+    if (this.site.kind === 'servers') await this.site.bootHosts(this.operator);
+  }
+
+  async repair(): Promise<void> {
+    const { outage, operator, site } = this;
+    if (outage === undefined) return;
+    const { killAt } = operator;
+    operator.killAt = undefined;
+    this.outage = undefined;
+    this.hasRepaired = true;
+    if (outage.kind === 'host') await site.bootHosts(operator);
+    else await operator.complete([...(await this.#remedyForLostDisk(outage.member)), '--yes']);
+    operator.killAt = killAt;
+  }
+
+  async #remedyForLostDisk(member: string): Promise<readonly string[]> {
+    const { stderr } = await this.operator.run(this.site.deployArgs);
+    const remedy = ['member', 'replace', member];
+    if (stderr.includes(`quorate ${remedy.join(' ')}`)) return remedy;
+    throw new Violation('restart', `${member} has lost its data, and the remedy is not named: ${hintOf(stderr).text}`);
+  }
+
+  /** Cuts the power of all hosts, and starts them again. */
+  async restartEverything(): Promise<void> {
+    const { site, operator, model } = this;
+    await Promise.all(Object.entries(model.members).map(([member, host]) => site.stopHost(member, host)));
+    if (this.outage?.kind === 'host') this.outage = undefined;
+    await site.bootHosts(operator);
+    await this.restartPortal();
+    await checkRestart(this);
+  }
+
+  /** The members that should be serving, with their hosts. */
+  servingMembers = (model = this.model): [string, number][] =>
+    Object.entries(model.members).filter(([name]) => name !== this.outage?.member);
+
+  bystanderKit = (): Kit => this.clients.current.get(bystander) as Kit;
+}
