@@ -5,7 +5,7 @@ import { ClusterError } from '#cluster';
 import { dayMs, isTaken, keyFingerprint, type Ledger, recordIssued } from '#pki';
 import { withLedgerOf } from '../dir/authority.js';
 import { pkiFolder, portalFiles, portalFolder } from '../dir/layout.js';
-import { companionOf } from '../dir/rotation-stage.js';
+import { authorityFoldersOf } from '../dir/rotation-stage.js';
 import { type Plan, type PortalSettings, root, usersOf } from '../plan/plan.js';
 import { asRoot } from '../run/cluster-client.js';
 import { exchangeRecords, signInDigest } from './exchange.js';
@@ -93,7 +93,9 @@ async function synchronize(plan: Plan, portal: PortalSettings, dir: string, now:
   const people = stored?.people ?? [];
   const roots = usersOf(plan).filter(({ roles }) => roles.includes(root));
   const names = new Set([...roots, ...people, ...known].map(({ name }) => name));
-  const inLedgers = await updateLedgers(dir, known, names, now);
+  const sealId = sealIdOf(seal);
+  const hasPresentKey = (each: IssuedCertificate): boolean => (each.sealId ?? sealId) === sealId;
+  const inLedgers = await updateLedgers(dir, known, hasPresentKey, names, now);
   const sources = [removals, ...inLedgers, report?.revocations ?? noRevocations, stored?.revocations ?? noRevocations];
   const revocations = mergeRevocations(sources, now);
   if (report !== undefined && !isDeepStrictEqual(report.revocations, revocations))
@@ -108,12 +110,11 @@ async function synchronize(plan: Plan, portal: PortalSettings, dir: string, now:
       return withdrawObsolete(records, [...plan.access.users, ...people], revocations, now);
     }).catch(unlessStoreFails));
   const issued = known.filter((each) => !isExpired(each));
-  const sealId = sealIdOf(seal);
   const runsFromDir = portal.member === undefined && (await isTaken(journalFolderIn(dir)));
   return {
     issued,
     renewable: issued.filter(
-      (each) => !revoked.has(each.serial) && !predatesRemoval(each, revocations) && (each.sealId ?? sealId) === sealId,
+      (each) => !revoked.has(each.serial) && !predatesRemoval(each, revocations) && hasPresentKey(each),
     ),
     revocations,
     store: invitations && { invitations, people },
@@ -122,22 +123,28 @@ async function synchronize(plan: Plan, portal: PortalSettings, dir: string, now:
   };
 }
 
-/** Records certificates in the ledger of each trusted CA, since both certify the portal's CA. @returns what each has revoked */
+/**
+ * Records certificates in the ledger of each CA of a rotation, since all certify the portal's key. Those of an earlier key are not
+ * recorded for the newest CA, under which they are invalid.
+ * @returns what each has revoked, of the users with these names
+ */
 async function updateLedgers(
   dir: string,
   issued: readonly IssuedCertificate[],
+  hasPresentKey: (issued: IssuedCertificate) => boolean,
   names: ReadonlySet<string>,
   now: Date,
 ): Promise<Revocations[]> {
-  const update = async (ledger: Ledger): Promise<Revocations> => {
-    await recordIssued(ledger, issued, now);
-    const entries = [...ledger.select({ now, states: ['revoked'] })].filter(({ subject }) => names.has(subject));
-    const revoked = entries.map(({ serial, notAfter }) => ({ serial, ends: notAfter }));
-    return { certificates: [...revoked, ...withLostKeys(issued, ledger)], users: [] };
-  };
-  const companion = await companionOf(dir);
-  const found = [await withLedgerOf({ dir }, update, pkiFolder)];
-  if (companion !== undefined) found.push(await withLedgerOf({ dir }, update, companion));
+  const found: Revocations[] = [];
+  for (const folder of await authorityFoldersOf(dir)) {
+    const update = async (ledger: Ledger): Promise<Revocations> => {
+      await recordIssued(ledger, folder === pkiFolder ? issued.filter(hasPresentKey) : issued, now);
+      const entries = [...ledger.select({ now, states: ['revoked'] })].filter(({ subject }) => names.has(subject));
+      const revoked = entries.map(({ serial, notAfter }) => ({ serial, ends: notAfter }));
+      return { certificates: [...revoked, ...withLostKeys(issued, ledger)], users: [] };
+    };
+    found.push(await withLedgerOf({ dir }, update, folder));
+  }
   return found;
 }
 

@@ -1,8 +1,9 @@
 import { join } from 'node:path';
-import { authorityState, parseCertificate, readTrust } from '#pki';
+import { authorityState, type Ledger, parseCertificate, readTrust } from '#pki';
 import { shellArgument } from '#templates';
 import { withLedgerOf } from '../dir/authority.js';
 import { portalFolder } from '../dir/layout.js';
+import { authorityFoldersOf } from '../dir/rotation-stage.js';
 import type { Plan } from '../plan/plan.js';
 import type { IssuedCertificate } from '../portal-records/invitations.js';
 import { predatesRemoval } from '../portal-records/revocations.js';
@@ -46,10 +47,11 @@ export async function portalLockouts(plan: Plan, dir: string, now: Date, newCaFo
   const names = new Set(
     [...invited, ...people, ...(view.store === undefined ? view.renewable : [])].map(({ name }) => name),
   );
-  const certified = await withLedgerOf(
-    { dir },
-    (ledger) => new Set([...names].filter((name) => validOf(ledger, { name, plan }, now).length > 0)),
-  );
+  const certified = new Set<string>();
+  for (const folder of await authorityFoldersOf(dir)) {
+    const hasValid = (ledger: Ledger) => [...names].filter((name) => validOf(ledger, { name, plan }, now).length > 0);
+    for (const name of await withLedgerOf({ dir }, hasValid, folder)) certified.add(name);
+  }
   const users = [...names].flatMap((name): Lockout[] => {
     const certificates = view.renewable.filter((each) => each.name === name);
     if (certificates.length === 0) {

@@ -11,7 +11,7 @@ import type { Invitation, PortalRecords } from '../portal-records/invitations.js
 import { Journal, journalFolderFor } from '../portal-records/journal.js';
 import { findPerson } from '../portal-records/people.js';
 import { predatesRemoval } from '../portal-records/revocations.js';
-import { timeout } from '../portal-records/sealed.js';
+import { sealIdOf, timeout } from '../portal-records/sealed.js';
 import { hashTicket, isTicket, newTicket } from './codes.js';
 import type { Contact } from './contact.js';
 import { type PortalFiles, readPortalFiles, stampOfFiles } from './files.js';
@@ -110,6 +110,7 @@ export class Portal {
       journal,
       now: options.now,
       records: async () => (await this.#connection()).records,
+      sealId: () => sealIdOf(this.#files.seal),
       isListed: (serial) => this.#files.revoked.has(serial),
     });
   }
@@ -256,7 +257,8 @@ export class Portal {
     }
     await this.#accessOf(name, last.account === undefined ? certificateRefused : signedOut);
     const [key, now] = [certificate.publicKey, this.#options.now()];
-    const recent = recentOf(await this.register.validOf(name), key, now);
+    const valid = (await this.register.validOf(name)).filter(({ sealId }) => sealId === sealIdOf(files.seal));
+    const recent = recentOf(valid, key, now);
     const issued = recent ?? (await issueFrom(files, last, key, now));
     const { issuer: chainedTo, pem } = files.authority.certificate;
     await this.register.record({ ...issued, chainedTo, trusts: fetches === 'kit' ? [...files.trusts] : last.trusts });

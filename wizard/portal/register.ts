@@ -13,6 +13,8 @@ interface RegisterOptions {
   readonly records: () => Promise<PortalRecords>;
   /** Whether the members' revocation list has a serial number. */
   readonly isListed: (serial: string) => boolean;
+  /** Of the present key, with which the records in the store are sealed. */
+  readonly sealId: () => string;
   readonly now: () => Date;
 }
 
@@ -71,7 +73,7 @@ export class Register {
     const issued = journaled ?? (await (await this.#options.records()).findCertificate({ name, serial }));
     if (issued?.name !== name)
       throw certificateRefused(`the certificate ${serial} of ${name} was revoked or is unknown`);
-    if (journaled === undefined) await this.#keep(issued);
+    if (journaled === undefined) await this.#keep({ ...issued, sealId: issued.sealId ?? this.#options.sealId() });
     if (this.#isExpired(issued)) throw certificateRefused(`the certificate ${serial} of ${name} has expired`);
     if (!this.isValid(issued)) throw certificateRefused(`the certificate ${serial} of ${name} was revoked`);
     return issued;

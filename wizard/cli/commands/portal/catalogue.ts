@@ -16,6 +16,7 @@ export const portalCommands: Catalogue = {
       'quorate invite ann --role app-writer': 'prints a link and a code for ann; quorate portal has to run',
       'quorate invite ann': 'for another machine of ann, or after the certificate has ended',
     },
+    changesDir: true,
     load: async () => (await import('./invite.js')).invite,
   },
   portal: {

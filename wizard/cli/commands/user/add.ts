@@ -21,7 +21,8 @@ import { sayRevoked } from './reconcile.js';
 /** What adding a user takes from the command that does it. */
 export const addingJob = (context: Context) => ({
   ...jobOf(context),
-  onFormerHolders: (plan: Plan, revoked: RevokedUsers) => sayRevoked(context, plan, revoked, 'removed earlier'),
+  onFormerHolders: (plan: Plan, revoked: RevokedUsers) =>
+    sayRevoked(context, plan, revoked, 'earlier users with the same name'),
 });
 
 function warnOfAuth({ terminal, flag }: Context, { user, store }: AddedUser): void {

@@ -4,6 +4,7 @@ import { type Reconciled, reconcileUsers } from '../../../users/reconcile.js';
 import { type RevokedUsers, readmitUsers, revokeDeleted, revokeUsers } from '../../../users/revoke.js';
 import { deliveryLines } from '../cert/revoke.js';
 import type { Context } from '../command.js';
+import { bringToHosts } from '../hosts.js';
 
 // Steps about users that other commands include, with their messages.
 
@@ -57,6 +58,7 @@ export async function reconcileUsersOf(context: Context, plan: Plan): Promise<Re
         : `quorate deploy${flag}`;
     terminal.warn(`the portal still uses the previous portal.signIn: ${remedy}`);
   }
+  if (list.delivered.length > 0) await bringToHosts(context, {});
   return result;
 }
 
@@ -84,10 +86,11 @@ export async function revokePrunedUsers(
   if (names.length === 0) return;
   const revoked = await revokeUsers(userJob(context, plan), names, true);
   if (revoked.result.length > 0 || !revoked.complete) sayRevoked(context, plan, revoked, 'not in the plan');
+  if (revoked.delivered.length > 0) await bringToHosts(context, {});
 }
 
 export function sayRevoked({ terminal, flag }: Context, plan: Plan, revoked: RevokedUsers, reason: string): void {
-  terminal.say(`revoked ${counted(revoked.result.length, 'certificate')} of ${listed(revoked.names)} (${reason})`);
+  terminal.say(`${reason}: ${listed(revoked.names)}; revoked ${counted(revoked.result.length, 'certificate')}`);
   for (const line of deliveryLines(plan, revoked.listed, revoked.delivered)) terminal.say(line);
   if (!revoked.complete) terminal.warn(portalNotAsked(flag));
 }

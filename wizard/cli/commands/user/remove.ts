@@ -79,14 +79,11 @@ const leasesShown = 20;
 
 function lines(
   name: string,
-  { revoked, later, listed, delivered, store, signedIn, watchesEnded, kit, leases, leasesUnseen, plan }: Removal,
+  { revoked, listed, delivered, store, signedIn, watchesEnded, kit, leases, leasesUnseen, plan }: Removal,
 ): string[] {
   return [
     revoked.length === 0 ? 'no valid certificate to revoke' : `revoked ${revoked.join(', ')}`,
     ...deliveryLines(plan, listed, delivered),
-    later.length === 0
-      ? ''
-      : `members accept ${later.join(', ')} until the CA is replaced: quorate cert rotate-ca --finish`,
     store === 'removed' ? removedWords(name, watchesEnded) : '',
     signedIn ? `${name} can sign in with the company's account again, until it leaves the groups in portal.signIn` : '',
     store === 'not-there' ? `the store had no user ${name}` : '',
