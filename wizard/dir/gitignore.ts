@@ -10,7 +10,7 @@ import * as layout from './layout.js';
 const fileName = '.gitignore';
 
 /** What quorate creates at the top of DIR, besides the plan. */
-const ownFolders: readonly string[] = [
+const ownPaths: readonly string[] = [
   layout.pkiFolder,
   layout.nextPkiFolder,
   layout.oldPkiFolder,
@@ -27,6 +27,9 @@ const ownFolders: readonly string[] = [
   'issued',
   'retired',
   'backups',
+  'access-history.json',
+  'adopted-clients.json',
+  'last-restore.json',
 ];
 
 const isTemporary = (name: string): boolean => /^\..+\.tmp$/.test(name);
@@ -43,7 +46,7 @@ function secretPaths(dir: string, plan: Plan | undefined): readonly string[] {
   const inside = named
     .flatMap((path) => (path === undefined ? [] : [relative(dir, resolve(dir, path))]))
     .filter((path) => path !== '' && path.split('/')[0] !== '..' && !isAbsolute(path));
-  return [...new Set([...ownFolders, ...inside])];
+  return [...new Set([...ownPaths, ...inside])];
 }
 
 /** gitignore(5) treats these characters, and trailing spaces, specially. */
@@ -57,32 +60,40 @@ function onlyOwnFiles(dir: string, plan: Plan | undefined): string {
 /**
  * Creates DIR/.gitignore, unless it exists. It admits only the plan. If DIR is the root of a repository or contains other files, it
  * lists quorate's paths instead, so that the user's files stay visible to git.
+ * @returns whether it was created
  * @throws PkiError for file system errors
  */
-export async function protectFromGit(dir: string, plan?: Plan): Promise<void> {
+export async function protectFromGit(dir: string, plan?: Plan): Promise<boolean> {
   const path = join(dir, fileName);
-  if (await isTaken(path)) return;
+  if (await isTaken(path)) return false;
   const own = new Set([layout.planFile, ...secretPaths(dir, plan)]);
   const isShared = (await listFolder(dir)).some((name) => !own.has(name) && !isTemporary(name));
   await writeNew(path, isShared ? onlyOwnFiles(dir, plan) : onlyThePlan, publicMode).catch((error: unknown) => {
     if (!(error instanceof PkiError) || error.code !== 'file-exists') throw error;
   });
+  return true;
 }
 
 const gitTimeoutMs = 5_000;
 
-/** Whether git would add this file. False outside a repository, and without git. */
-const isVisibleToGit = (dir: string, path: string): Promise<boolean> =>
-  promisify(execFile)('git', ['check-ignore', '--quiet', '--no-index', path], { cwd: dir, timeout: gitTimeoutMs }).then(
-    () => false,
-    ({ code }: { readonly code?: unknown }) => code === 1,
+/** The exit code of git in DIR: 128 outside a repository, and undefined without git. */
+const gitStatus = (dir: string, args: readonly string[]): Promise<unknown> =>
+  promisify(execFile)('git', ['-c', 'core.fsmonitor=false', ...args], { cwd: dir, timeout: gitTimeoutMs }).then(
+    () => 0,
+    ({ code }: { readonly code?: unknown }) => (typeof code === 'number' ? code : undefined),
   );
 
-/** A warning if the user's own .gitignore, which is never changed, does not cover the keys. */
+/** A warning if git already tracks keys, or if the user's own .gitignore, which is never changed, does not cover them. */
 export async function exposureWarning(dir: string, plan: Plan): Promise<string | undefined> {
-  const samples = [join(layout.pkiFolder, 'ca.key'), layout.kitFiles('root').key, join(layout.runFolder, 'apply.lock')];
-  const visible = await Promise.all(samples.map((path) => isVisibleToGit(dir, path)));
-  if (!visible.includes(true)) return undefined;
-  const patterns = secretPaths(dir, plan).map(patternOf).join(' ');
-  return `warning: git does not ignore the keys in ${dir}; add these patterns to ${join(dir, fileName)}, one per line: ${patterns}`;
+  const keys = [join(layout.pkiFolder, 'ca.key'), layout.kitFiles('root').key];
+  for (const key of keys) {
+    const tracked = await gitStatus(dir, ['ls-files', '--error-unmatch', key]);
+    if (tracked === 0)
+      return `warning: git tracks keys in ${dir}, such as ${key}: remove them with git rm -r --cached, and replace them if they were pushed: quorate cert rotate-ca --new-keys`;
+    if (tracked !== 1) return undefined;
+    if ((await gitStatus(dir, ['check-ignore', '--quiet', key])) !== 1) continue;
+    const patterns = secretPaths(dir, plan).map(patternOf).join(' ');
+    return `warning: git does not ignore the keys in ${dir}; add these patterns to ${join(dir, fileName)}, one per line: ${patterns}`;
+  }
+  return undefined;
 }

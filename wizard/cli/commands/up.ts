@@ -1,4 +1,4 @@
-import { protectFromGit } from '../../dir/gitignore.js';
+import { exposureWarning, protectFromGit } from '../../dir/gitignore.js';
 import { recordedNames } from '../../dir/pid-files.js';
 import { type ExitCode, exitCodes } from '../../errors.js';
 import type { Plan } from '../../plan/plan.js';
@@ -30,8 +30,9 @@ export async function start(plan: Plan, context: Context, newCluster = false): P
     newCluster,
     appliesAccess: true,
   });
-  await protectFromGit(dir, plan);
   terminal.say(summary(plan, started, faults));
+  const exposure = (await protectFromGit(dir, plan)) ? await exposureWarning(dir, plan) : undefined;
+  if (exposure !== undefined) say(exposure);
   if (moved.length > 0) terminal.say(`restarted at their present address and folder: ${moved.join(', ')}`);
   for (const { name, why, next } of faults) {
     terminal.warn(`member ${name} is unavailable: ${why}`);
