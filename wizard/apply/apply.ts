@@ -7,6 +7,7 @@ import { readReference } from '../artifacts/reference.js';
 import { RunContext, type RunOptions } from '../artifacts/run-context.js';
 import { surplusOf } from '../artifacts/surplus.js';
 import { mapAtOnce } from '../at-once.js';
+import { withLedgersOf } from '../dir/authority.js';
 import { exposureWarning, protectFromGit } from '../dir/gitignore.js';
 import { kitsFolder } from '../dir/layout.js';
 import { takeLock } from '../dir/lock.js';
@@ -72,10 +73,16 @@ async function stepsFor(artifacts: readonly Artifact[], dir: string, now: Date):
     artifact,
     compare: await handlerOf(artifact).observe(dir),
   }));
-  return observed.flatMap(({ artifact, compare }) => {
+  const steps = observed.flatMap(({ artifact, compare }): Step[] => {
     const change = compare(reference);
     return change === undefined ? [] : [{ ...change, artifact }];
   });
+  if (steps.every(({ expiredSerial }) => expiredSerial === undefined)) return steps;
+  return withLedgersOf({ dir }, (ledgers) =>
+    steps.filter(
+      ({ expiredSerial: serial }) => serial === undefined || !ledgers.some((each) => each.revocationOf(serial)),
+    ),
+  );
 }
 
 // Keys are generated and files synced outside the event loop: several at a time keep disk and CPUs busy.
@@ -126,9 +133,9 @@ async function work(options: ApplyOptions, interruptedPid: number | undefined): 
   };
   try {
     await prepare(run, steps);
-    await protectFromGit(dir, plan);
+    const wasUnprotected = await protectFromGit(dir, plan);
     const createsKeys = steps.some(({ action, artifact }) => action === 'create' && artifact.kind === 'key-pair');
-    const warning = createsKeys ? await exposureWarning(dir, plan) : undefined;
+    const warning = wasUnprotected || createsKeys ? await exposureWarning(dir, plan) : undefined;
     if (warning !== undefined) say(warning);
     for (const phase of Object.values(phases)) {
       const ofPhase = steps.filter(({ artifact }) => handlerOf(artifact).phase === phase);

@@ -31,6 +31,8 @@ export interface Change {
   readonly because: string;
   /** For files that follow from the plan: the difference between the existing and the new content. */
   readonly diff?: readonly string[];
+  /** The serial number of an expired certificate. Revocation lists omit those, so the ledger has to be asked whether it was revoked. */
+  readonly expiredSerial?: string;
 }
 
 export const created: Change = { action: 'create', because: '' };

@@ -1,6 +1,5 @@
 import { join } from 'node:path';
 import { isTaken, listFolder } from '#pki';
-import { shellArgument } from '#templates';
 import { mapAtOnce } from '../at-once.js';
 import {
   kitFiles,
@@ -49,7 +48,7 @@ async function kitsOfOthers(plan: Plan, dir: string): Promise<Candidate[]> {
   const names = (await listFolder(join(dir, kitsFolder))).filter((name) => !known.has(name));
   return names.map((name) => ({
     ...{ path: kitFolder(name), mark: kitFiles(name).certificate, title: `client kit of ${printable(name)}` },
-    because: `not in the plan; quorate user remove ${shellArgument(name)} also revokes the certificate`,
+    because: 'not in the plan',
   }));
 }
 

@@ -138,7 +138,7 @@ test('what the plan has no more is set aside with its keys, and nothing else is'
     ),
     'remove members/m2: not in the plan',
     'remove members/m3: not in the plan',
-    'remove users/app: not in the plan; quorate user remove app also revokes the certificate',
+    'remove users/app: not in the plan',
   ]);
   await run(fewer);
   t.is(readFileSync(join(dir, 'retired/users/app-20300101T000000Z/app.key'), 'utf8'), key);

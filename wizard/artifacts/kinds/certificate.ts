@@ -69,7 +69,8 @@ export function certificateChange(
   const [wrong, ...more] = keyPairFindings(existing, artifact.request, authority, now);
   if (wrong !== undefined) {
     const because = [wrong, ...more].map(({ reason }) => reason).join(', ');
-    return { action: wrong.field === 'validity' ? 'renew' : 'replace', because };
+    const action = wrong.field === 'validity' ? 'renew' : 'replace';
+    return { action, because, ...(found.notAfter <= now && { expiredSerial: found.serial }) };
   }
   if (now < renewalTime(found)) return undefined;
   return { action: 'renew', because: `expires ${found.notAfter.toISOString()}` };
