@@ -3,6 +3,7 @@ import { authorityFiles, isTaken, type ListState, readCertificate, renewalTime }
 import { inspectCopies, withList } from '../certificates/revoking.js';
 import { withLedgersOf } from '../dir/authority.js';
 import { pkiFolder } from '../dir/layout.js';
+import { isInFuture } from '../future.js';
 import type { Task } from './task.js';
 
 /** Signs a new revocation list before the present one expires, and updates the members' copies. */
@@ -25,5 +26,7 @@ export const renewRevocations: Task = async ({ context, plan, did }) => {
 function expiresSoon({ thisUpdate, nextUpdate }: ListState, authorityEnds: Date, now: Date): boolean {
   if (thisUpdate === undefined || nextUpdate === undefined) return false;
   const [notBefore, notAfter] = [new Date(thisUpdate), new Date(nextUpdate)];
+  // A list that was signed while the clock was ahead is not valid yet.
+  if (isInFuture(notBefore.getTime(), now)) return true;
   return notAfter < authorityEnds && now >= renewalTime({ notBefore, notAfter });
 }
