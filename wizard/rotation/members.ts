@@ -1,4 +1,8 @@
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import { privateMode, readTextIfPresent, replaceFile } from '#pki';
+import { runFolder } from '../dir/layout.js';
 import { pidOf } from '../dir/pid-files.js';
 import { WizardError } from '../errors.js';
 import type { Member, Plan } from '../plan/plan.js';
@@ -83,6 +87,7 @@ async function refuseStopped(plan: Plan, dir: string): Promise<void> {
  */
 export async function restartAll(following: Following): Promise<boolean> {
   const { plan, dir, progress } = following;
+  await resumeRestart(following);
   if (!isRestartedHere(plan) || (await stoppedOf(plan, dir)).length > 0) return false;
   for (const member of plan.members) {
     progress(`restarting ${member.name}`);
@@ -91,14 +96,33 @@ export async function restartAll(following: Following): Promise<boolean> {
   return true;
 }
 
-const restart = ({ plan, dir, signal }: Following, member: Member): Promise<void> =>
+/** Names the member that is being restarted, so that a command that is killed meanwhile does not leave it stopped. */
+const restartRecord = (dir: string): string => join(dir, runFolder, 'restarting');
+
+/** @param interrupted whether an earlier restart may have stopped it, so that the cluster cannot be healthy first */
+const restart = ({ plan, dir, signal }: Following, member: Member, interrupted = false): Promise<void> =>
   asRoot(plan, dir, async (client) => {
     const healthy = () => untilHealthy(client, plan.members, { dir, timeoutMs: healthyWithinMs, signal });
-    await healthy();
+    if (!interrupted) await healthy();
+    await replaceFile(restartRecord(dir), member.name, privateMode);
     await stopMember(dir, member.name);
     await startMember(dir, member.name, await launchOf(plan, member, dir));
+    await rm(restartRecord(dir), { force: true });
     await healthy();
   });
+
+/** Completes the restart of a member that a killed command began, provided that all other members are running. */
+export async function resumeRestart(following: Following): Promise<void> {
+  const { plan, dir, progress } = following;
+  const name = await readTextIfPresent(restartRecord(dir));
+  if (name === undefined) return;
+  const member = plan.members.find((each) => each.name === name);
+  if (member !== undefined && isRestartedHere(plan) && (await stoppedOf(plan, dir)).every((each) => each === name)) {
+    progress(`restarting ${name}`);
+    await restart(following, member, true);
+  }
+  await rm(restartRecord(dir), { force: true });
+}
 
 function lagging({ cluster }: Plan, members: readonly Member[]): WizardError {
   const names = members.map(({ name }) => name).join(', ');

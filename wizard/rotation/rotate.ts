@@ -28,7 +28,7 @@ import {
 } from '../dir/rotation-stage.js';
 import { WizardError } from '../errors.js';
 import { updateKubeadmFiles } from './kubeadm-files.js';
-import { type Following, isDown, untilFollowed } from './members.js';
+import { type Following, isDown, resumeRestart, untilFollowed } from './members.js';
 import { createNextAuthority, replaceableAuthority } from './new-authority.js';
 import { reissueOthers, replacePasswordFiles, setPasswords } from './new-keys.js';
 import { admits, presents, probeOf } from './probe.js';
@@ -61,6 +61,7 @@ export const rotate = (options: RotateOptions): Promise<boolean> =>
 async function takeStages(options: RotateOptions): Promise<boolean> {
   const { dir, finish, say } = options;
   await settleExchange(dir);
+  await resumeRestart(options);
   const found = await stageOf(dir);
   if (found === 'none' && finish && !(await replacesKeys(dir))) {
     say('the CA is not being replaced; quorate cert rotate-ca starts that');
@@ -124,12 +125,12 @@ async function activateNext(options: RotateOptions): Promise<void> {
     await updateFiles(options);
     await untilAllTrusted(options);
     say('both CAs are trusted');
-    await options.syncPortal();
     await mark(dir, await serverAuthorityOf(dir), 'signs-servers');
   } else if (plan.cluster.run === 'local' && !(await isDown(plan, dir))) {
     const what = `the CA ${why}: it can only be replaced while all members are stopped`;
     throw new WizardError('rotation', what, { hint: 'quorate down, then run the same command again' });
   } else say(`the old CA ${why}: replacing it in one step`);
+  await options.syncPortal();
   await shareRevocations({ ...options, now: options.now() }, true);
   // Before the exchange, so that a repeated command does not change passwords that users have received.
   if (await replacesKeys(dir)) await replacePasswordFiles(plan, dir);
@@ -145,9 +146,9 @@ async function replaceKits(options: RotateOptions, reachable: boolean): Promise<
   if (newKeys) await reissueOthers(plan, options);
   if (reachable && !(await isDown(plan, dir))) {
     await untilAllTrusted(options);
-    await options.syncPortal();
     if (newKeys) for (const line of await setPasswords(plan, dir, signal)) say(line);
   }
+  await options.syncPortal();
   const whose =
     (await serverAuthorityOf(dir)) === pkiFolder
       ? 'all certificates of the plan'

@@ -8,6 +8,7 @@ import { rotate } from '../../../rotation/rotate.js';
 import { confirmChange } from '../../questions/ask.js';
 import type { Context, Given } from '../command.js';
 import { readPlan } from '../plan-file.js';
+import { revokeDeletedUsers } from '../user/reconcile.js';
 import { afterLeakLines, clientSteps, type Lockouts, lockoutLines, lockoutsOf } from './rotation-notes.js';
 
 const words: Readonly<Record<Stage, string>> = {
@@ -22,6 +23,8 @@ export async function rotateCa(context: Context, given: Given): Promise<ExitCode
   const { terminal, dir, now } = context;
   const plan = await readPlan(context);
   if (given.status === true) return showStatus(context, given, plan);
+  // The rotation would otherwise move their kits away, and leave their certificates valid.
+  await revokeDeletedUsers(context, plan);
   const hadNewKeys = await replacesKeys(dir);
   let lockedOut: Lockouts['clients'] | undefined;
   const over = await rotate({
@@ -42,7 +45,7 @@ export async function rotateCa(context: Context, given: Given): Promise<ExitCode
     for (const line of await clientSteps(plan, context)) terminal.say(line);
     return exitCodes.pending;
   }
-  if (hadNewKeys) for (const line of afterLeakLines(plan, context)) terminal.say(line);
+  if (hadNewKeys) for (const line of afterLeakLines(context)) terminal.say(line);
   return exitCodes.done;
 }
 

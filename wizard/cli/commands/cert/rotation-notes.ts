@@ -6,6 +6,7 @@ import { type Held, heldCertificates } from '../../../certificates/renew/held.js
 import { issuedFolder, kubeadmFolder, pkiFolder } from '../../../dir/layout.js';
 import { replacesKeys, serverAuthorityOf } from '../../../dir/rotation-stage.js';
 import { kitUsersOf, type Plan, usersOf } from '../../../plan/plan.js';
+import { type Lockout, newPortalKeysLines, portalLockouts } from '../../../portal/lockouts.js';
 import { usersWithPasswords } from '../../../rotation/new-keys.js';
 import { withoutSuccessor } from '../../../rotation/old-certificates.js';
 import { apiServer } from '../../../run/cluster-client.js';
@@ -62,7 +63,7 @@ export async function clientSteps(plan: Plan, place: Place): Promise<string[]> {
 
 function renewalLines(plan: Plan): string[] {
   if (plan.portal === undefined) return [];
-  const renew = 'renew their kits, which fetches the new CA (quorate user renew FOLDER)';
+  const renew = 'renew their kits, which fetches the new CA (quorate user renew . in the folder of the kit)';
   const invited = namesOf(usersOf(plan).filter(({ key }) => key === 'portal'));
   return [
     ...lineFor(`invited users have to ${renew}`, invited),
@@ -75,6 +76,7 @@ function newKeyLines(plan: Plan, held: readonly Held[]): string[] {
   return [
     ...lineFor('these users have new passwords, and the old ones no longer work', namesOf(usersWithPasswords(plan))),
     ...lineFor('copy these certificates, their new keys and users/root/ca.crt to where they are used', namesOf(issued)),
+    ...newPortalKeysLines(plan),
     'the leaked keys work until --finish: run it as soon as possible',
   ];
 }
@@ -96,7 +98,7 @@ async function kubernetesSteps(plan: Plan, dir: string): Promise<string[]> {
 
 /** The clients that `--finish` is known to lock out. */
 export interface Lockouts {
-  readonly clients: readonly { readonly name: string; readonly reason: string; readonly remedy: string }[];
+  readonly clients: readonly Lockout[];
   /** Clients whose state cannot be checked from here. */
   readonly unknown: readonly string[];
 }
@@ -111,9 +113,13 @@ export async function lockoutsOf(plan: Plan, { dir, flag, now }: Place): Promise
       remedy: file === undefined ? 'issue it again' : `quorate cert renew ${shellArgument(file.name)}${flag}`,
     };
   });
+  const portal = await portalLockouts(plan, dir, now(), pkiFolder);
   return {
-    clients: certificates,
+    clients: [...portal.users, ...certificates],
     unknown: [
+      ...(portal.complete
+        ? []
+        : ['any user of the portal who has not renewed: neither the store nor the portal responds']),
       'any client that still uses a kit from before the rotation',
       ...(hasApiServer(plan) ? ['any Kubernetes API server that was not restarted with the new files'] : []),
     ],
@@ -129,11 +135,7 @@ export function lockoutLines({ clients, unknown }: Lockouts): string[] {
 }
 
 /** What is left once the leaked keys are rejected. */
-export function afterLeakLines({ portal }: Plan, { flag }: Place): string[] {
-  const external = [portal?.key, portal?.signIn?.secretFile].filter((path) => path !== undefined);
-  return [
-    'the leaked keys are rejected; clients should replace ca.crt once more, so that they stop trusting servers of the leaked CA',
-    `check for users and roles that were created with the leaked keys: quorate access plan --prune${flag}`,
-    ...lineFor('replace these secrets yourself, because quorate did not create them', external),
-  ];
-}
+export const afterLeakLines = ({ flag }: Place): string[] => [
+  'the leaked keys are rejected; clients should replace ca.crt once more, so that they stop trusting servers of the leaked CA',
+  `check for users and roles that were created with the leaked keys: quorate access plan --prune${flag}`,
+];

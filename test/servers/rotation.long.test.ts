@@ -1,0 +1,53 @@
+import { execFile } from 'node:child_process';
+import { cp } from 'node:fs/promises';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { engines } from '../../wizard/plan/values.js';
+import { temporaryFolder } from '../certificates.js';
+import { until } from '../interop/until.js';
+import { certificateAt, type KitCopy, kitIn } from '../wizard/certificates/kit-copies.js';
+import { adminOf, programOf } from './quorate.js';
+import { bootServers, onServers } from './servers.js';
+
+const execute = promisify(execFile);
+
+for (const engine of engines)
+  onServers.test(
+    `copies of kits work throughout a rotation with new keys, also with a host down: ${engine}`,
+    async (t) => {
+      t.timeout(900_000);
+      const { servers, ...machines } = await bootServers(t, 3);
+      const { dir, quorate, done } = await adminOf(t, { servers, ...machines }, engine);
+      const copyKit = async (user: string): Promise<KitCopy> => {
+        const folder = await temporaryFolder(t);
+        await cp(join(dir, 'users', user), folder, { recursive: true });
+        return kitIn(folder, user);
+      };
+      /** The number of members through which etcdctl can write. */
+      const writable = async ({ ca, cert, key }: KitCopy): Promise<number> => {
+        const files = [`--cacert=${ca}`, `--cert=${cert}`, `--key=${key}`];
+        const puts = servers.map(({ address }) =>
+          execute(
+            ...machines.admin('etcdctl', `--endpoints=https://${address}:2379`, ...files, 'put', '/app/key', 'value'),
+          ),
+        );
+        return (await Promise.allSettled(puts)).filter(({ status }) => status === 'fulfilled').length;
+      };
+      await done('deploy', '--yes', ...programOf(engine));
+      const [oldApp, oldRoot] = [await copyKit('app'), await copyKit('root')];
+
+      await done('cert', 'rotate-ca', '--new-keys');
+      const [newRoot, newApp] = [await copyKit('root'), await copyKit('app')];
+      t.deepEqual(await Promise.all([oldApp, newRoot, newApp].map(writable)), [3, 3, 3]);
+      await done('cert', 'revoke', certificateAt(newApp.cert).serialNumber, '--yes');
+      t.is(await writable(newApp), 0);
+
+      await servers[2].stop();
+      t.is((await quorate('cert', 'rotate-ca', '--finish')).code, 1);
+      await servers[2].boot();
+      await until('all members accept the old kit', async () => (await writable(oldApp)) === 3);
+
+      await done('cert', 'rotate-ca', '--finish');
+      t.deepEqual(await Promise.all([newRoot, oldRoot, newApp].map(writable)), [3, 0, 0]);
+    },
+  );
