@@ -1,6 +1,6 @@
 // A copy of DIR with `run: local` has the same ports, pid files and root certificate as the original, but its own plan, CA and data.
 
-import { readdir, realpath } from 'node:fs/promises';
+import { readdir, realpath, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { isTaken, readTextIfPresent } from '#pki';
 import { shellArgument } from '#templates';
@@ -8,7 +8,7 @@ import { WizardError } from '../errors.js';
 import { httpsUrl } from '../plan/address.js';
 import { type Plan, root } from '../plan/plan.js';
 import { type KnownAuthority, knownAuthorities, missingSerials } from './authority-history.js';
-import { kitFiles, planFile } from './layout.js';
+import { dataFolder, kitFiles, planFile } from './layout.js';
 import { pidOf, recordedNames } from './pid-files.js';
 import { variableOf } from './process-identity.js';
 
@@ -43,8 +43,27 @@ async function authoritiesOfCopy(other: string, dir: string): Promise<readonly K
   return theirs.some((their) => ours.some((our) => our.root === their.root)) ? theirs : undefined;
 }
 
-/** Whether the other copy has CAs or revocations that DIR lacks. */
-async function isBehind(dir: string, theirs: readonly KnownAuthority[]): Promise<boolean> {
+/** When the members of a folder last wrote their data; 0 without data. */
+async function lastWrite(dir: string): Promise<number> {
+  const found = await readdir(join(dir, dataFolder), { recursive: true, withFileTypes: true }).catch(() => []);
+  const files = found.filter((entry) => entry.isFile()).map(({ parentPath, name }) => join(parentPath, name));
+  const times = await Promise.all(
+    files.map((path) =>
+      stat(path).then(
+        ({ mtimeMs }) => mtimeMs,
+        () => 0,
+      ),
+    ),
+  );
+  return Math.max(0, ...times);
+}
+
+/** Archives keep whole seconds only. */
+const timePrecisionMs = 1000;
+
+/** Whether the original has data, CAs or revocations that DIR lacks. */
+async function isBehind(dir: string, original: string, theirs: readonly KnownAuthority[]): Promise<boolean> {
+  if ((await lastWrite(original)) > (await lastWrite(dir)) + timePrecisionMs) return true;
   const ours = await knownAuthorities(dir);
   for (const { root: certificate, list } of theirs) {
     if (!ours.some((our) => our.root === certificate)) return true;
@@ -53,7 +72,7 @@ async function isBehind(dir: string, theirs: readonly KnownAuthority[]): Promise
   return false;
 }
 
-/** @throws WizardError `stale-dir` if the members run from another copy of DIR, or the original has revoked more than this copy */
+/** @throws WizardError `stale-dir` if the members run from another copy of DIR, or the original has changed since it was copied */
 export async function refuseLocalCopy(plan: Plan, dir: string): Promise<void> {
   for (const other of new Set(await runningFrom(plan, dir))) {
     if ((await authoritiesOfCopy(other, dir)) === undefined) continue;
@@ -62,10 +81,8 @@ export async function refuseLocalCopy(plan: Plan, dir: string): Promise<void> {
   }
   const original = await previousPath(dir);
   const theirs = original === undefined ? undefined : await authoritiesOfCopy(original, dir);
-  if (original === undefined || theirs === undefined || !(await isBehind(dir, theirs))) return;
-  const what = `${dir} is an outdated copy of ${original}, which has revoked certificates or replaced the CA since; nothing was changed`;
-  throw new WizardError('stale-dir', what, {
-    other: original,
-    hint: `run the command with --dir ${shellArgument(original)}`,
-  });
+  if (original === undefined || theirs === undefined || !(await isBehind(dir, original, theirs))) return;
+  const what = `${dir} is an outdated copy of ${original}, which has newer data or certificates; nothing was changed`;
+  const hint = `run the command with --dir ${shellArgument(original)}; to give up its changes, rename or delete that folder`;
+  throw new WizardError('stale-dir', what, { other: original, hint });
 }
