@@ -1,5 +1,5 @@
 import { X509Certificate } from 'node:crypto';
-import { copyFileSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { copyFileSync, readFileSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import test, { type ExecutionContext } from 'ava';
 import { ClusterError } from '../../../cluster/errors.js';
 import { TlsMaterial } from '../../../cluster/tls/material.js';
@@ -112,3 +112,21 @@ test(refused, /ca\.crt: contains an invalid certificate$/, (files) =>
 test(refused, /m1\.key: does not belong to the certificate in .*m1\.crt$/, (files) =>
   copyFileSync(`${files.ca.slice(0, -4)}.key`, files.key),
 );
+
+test('files that cannot even be inspected leave the old ones in use, until they are back', async (t) => {
+  const { folder, authority, files, material, logger } = setUp(t);
+  const good = material.context;
+  const next = reissue(folder, authority);
+  // A loop of links makes stat fail for root too, as a closed folder does for others.
+  rmSync(files.cert);
+  symlinkSync(files.cert, files.cert);
+  await eventually('the warning', () => logger.warnings().length > 0);
+  material.refresh();
+  t.deepEqual(logger.warnings(), [
+    `TLS files changed but cannot be used, keeping the old ones: ${files.cert}: cannot be read (ELOOP)`,
+  ]);
+  t.is(material.context, good);
+  renameSync(next.key, files.key);
+  renameSync(next.cert, files.cert);
+  await eventually('the change', () => material.context !== good);
+});
