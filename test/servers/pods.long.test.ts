@@ -6,9 +6,11 @@ import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
+import { releasedMain } from '../interop/released.js';
 import { judge } from '../judges.js';
-import { adminIn } from './quorate.js';
+import { adminAt, adminIn } from './quorate.js';
 import { bootServers, onServers, type Servers } from './servers.js';
+import { refused } from './site.js';
 
 const execute = promisify(execFile);
 const script = fileURLToPath(new URL('../../../test/servers/kubelet.sh', import.meta.url));
@@ -42,7 +44,15 @@ for (const cluster of ['engine: included', 'engine: etcd, image: localhost/etcd:
     const { dir, quorate, done } = await adminIn(t, servers);
     const plan = `version: 1\ncluster: { name: demo, run: static-pod, ${cluster} }\nmembers: [{ name: M1, host: ${address} }]\n`;
     await writeFile(join(dir, 'quorate.yaml'), plan);
-    t.regex(await done('deploy', '--yes'), /M1 \(10\.78\.0\.1\): copy .*\d+ files, start the member\n/);
+    const released = adminAt(t, servers, dir, await releasedMain('c15eedb'));
+    const first = cluster.includes('included') ? released.done : done;
+    t.regex(await first('deploy', '--yes'), /M1 \(10\.78\.0\.1\): copy .*\d+ files, start the member\n/);
+    await done('deploy', '--yes');
+    const other = await adminIn(t, servers);
+    await writeFile(join(other.dir, 'quorate.yaml'), plan);
+    t.regex(await refused(t, other, 'deploy', '--yes'), /trust a CA that .* does not have/);
+    await writeFile(join(other.dir, 'quorate.yaml'), plan.replace('demo', 'events').replace('M1', 'M2'));
+    t.regex(await refused(t, other, 'deploy', '--remove', '--data', '--yes'), /member M1 of cluster demo/);
     t.regex(await done('deploy'), /: up to date\n/);
     await done('kv', 'put', 'hello', 'world');
     // Otherwise the kubelet would end the member after four minutes.

@@ -122,7 +122,7 @@ function explain(kind: Conflict['kind'], { plan, dir }: ConflictOptions): { what
     case 'other-member':
       return {
         what: 'hosts belong to another cluster or member, and a host can run only one',
-        hint: "check the addresses in the plan; to free a host, run quorate deploy --remove in the other cluster's folder",
+        hint: "check the addresses in the plan. To free a host, run quorate deploy --remove in the other cluster's folder; or stop and disable its member there, and move /etc/quorate and its data away",
       };
     case 'other-engine':
       return {

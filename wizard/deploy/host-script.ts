@@ -130,7 +130,15 @@ confirm() {
   [ -z "$(used)" ] || rm -f $unstarted
 }
 
-# For installers, which can't ask the cluster. After an upgrade: fails unless the member listens for 5 s in a row within $1 seconds.
+# For installers, which can't ask the cluster whether the member has started.
+await_data() {
+  for _ in $(seq 20); do
+    [ -z "$(used)" ] || return 0
+    sleep 0.5
+  done
+}
+
+# For installers. After an upgrade: fails unless the member listens for 5 s in a row within $1 seconds.
 await_upgrade() {
   [ -d "$previous" ] || return 0
   stable=0
@@ -203,7 +211,7 @@ remove_data() {
 
 const choice = `
 case $what in
-  log | used | identify | process | record | program | try_program | await_upgrade | place | take_over | receive_data) "$what" "$@" ;;
+  log | used | identify | process | record | program | try_program | await_upgrade | await_data | place | take_over | receive_data) "$what" "$@" ;;
   look | found | link | roll_back | confirm | stop | retire | use_data | remove | remove_data) lock; "$what" "$@" ;;
   start | restart) lock; start "$what"; rm -f "$due" "$left" "$left".* ;;
   *) fail "unknown: $what" ;;

@@ -35,7 +35,7 @@ host place ${treeSha256} restart <"$files/tree.tar"`;
   return `echo copying the program to ${home}
 host program ${release.sha256} ${home} <"$files/program.tar.gz"
 host try_program ${home} || refuse "the new release does not run on this host" "install what it lacks, and run this script again"
-if has "started before" && has "program ..*"; then host link ${home} upgrade; else host link ${home} first; fi
+if has "data .*" && has "program ..*"; then host link ${home} upgrade; else host link ${home} first; fi
 ${place}
 if ! { host restart && host await_upgrade ${cluster.run === 'static-pod' ? 180 : 60}; }; then
   host roll_back
@@ -74,6 +74,7 @@ if [ "$option" = --uninstall ]; then
   exit
 fi
 ${steps}
+host await_data
 host confirm
 echo "${cluster.run === 'static-pod' ? `the kubelet starts ${name}` : `${unit} runs: journalctl --unit=${unit} shows its log`}"
 exit

@@ -165,6 +165,8 @@ async function takeTurn(
 /** systemd and the kubelet restart a member that crashes, after which it looks healthy. */
 async function reportRestarts(kept: readonly Target[], { say }: RollOutOptions): Promise<void> {
   await mapAtOnce(kept, async ({ member, runner, facts }) => {
+    // The deployment that started it was interrupted.
+    if (!facts.wasStarted) await runner.run('confirm');
     const now = /^invocation (.*)$/m.exec(await runner.run('process'))?.[1] ?? '';
     if (now === facts.invocation) return;
     const log = await runner.run('log');
