@@ -120,7 +120,7 @@ install_program() {
 try_program() {
   "$1/bin/$unit" --version >/dev/null
   [ "$unit" = etcd ] || find "$1" -name "*.node" ! -path "*/pkcs11js/*" -exec "$1/bin/node" -e "
-    try { for (const file of process.argv.slice(1)) process.dlopen({ exports: {} }, file); }
+    try { for (const file of process.argv.slice(1)) process.dlopen({ exports: Object() }, file); }
     catch (error) { console.error(error.message); process.exit(1); }" {} +
 }
 
