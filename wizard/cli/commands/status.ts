@@ -4,6 +4,7 @@ import { shellArgument } from '#templates';
 import { accessMatrix } from '../../access/matrix.js';
 import { accessOf } from '../../access/users-and-roles.js';
 import { isLeftBehind } from '../../dir/pid-files.js';
+import { stageOf } from '../../dir/rotation-stage.js';
 import { lateTasks } from '../../dir/upkeep-record.js';
 import { type ExitCode, exitCodes } from '../../errors.js';
 import type { Plan } from '../../plan/plan.js';
@@ -130,6 +131,8 @@ export async function status(context: Context, { json, html }: Given): Promise<E
     if (report.healthy) await sayPendingAccess(context, plan);
     for (const late of await lateTasks(plan, dir, now()))
       terminal.say(terminal.paint('yellow', `warning: quorate upkeep: ${late}`));
+    if ((await stageOf(dir)) !== 'none')
+      terminal.say(`a CA rotation is not finished: quorate cert rotate-ca --status${context.flag}`);
   }
   return report.healthy ? exitCodes.done : exitCodes.failed;
 }
