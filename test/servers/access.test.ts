@@ -1,0 +1,35 @@
+import { readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { adminIn } from './quorate.js';
+import { bootServers, onServers } from './servers.js';
+
+onServers.test('deploy revokes what the plan has narrowed, also after a restore; a renewal does not', async (t) => {
+  t.timeout(300_000);
+  const booted = await bootServers(t, 1);
+  const { dir, quorate, done } = await adminIn(t, booted);
+  const [plan, snapshot] = [join(dir, 'quorate.yaml'), join(dir, 'backup.db')];
+  await writeFile(
+    plan,
+    `version: 1
+cluster: { name: demo, run: systemd, ssh: { config: ${booted.sshConfig}, user: admin } }
+members: [{ name: m1, host: ${booted.servers[0].address} }]
+access:
+  roles: [{ name: writer, permissions: [{ access: readwrite, prefix: /app/ }] }]
+  users: [{ name: app, roles: [writer] }]
+`,
+  );
+  const writes = async (): Promise<boolean> => (await quorate('kv', 'put', '/app/a', '1', '--as', 'app')).code === 0;
+  const revoked = /^revoked write prefix \/app\/ from role writer$/m;
+  await done('deploy', '--yes');
+  await done('snapshot', 'save', snapshot);
+
+  await writeFile(plan, (await readFile(plan, 'utf8')).replace('readwrite', 'read'));
+  t.regex(await done('init', '--yes'), /access changes are pending/);
+  await done('cert', 'renew', '--all', '--yes');
+  t.true(await writes());
+  t.regex(await done('deploy', '--yes'), revoked);
+  t.false(await writes());
+
+  t.regex(await done('snapshot', 'restore', snapshot, '--yes'), revoked);
+  t.false(await writes());
+});
