@@ -19,6 +19,7 @@ type Action =
   | 'place'
   | 'stop'
   | 'retire'
+  | 'archive'
   | 'receive_data'
   | 'use_data'
   | 'found'

@@ -152,9 +152,10 @@ await_upgrade() {
   return 1
 }
 
-# Stops the member, and moves its data aside. It stays in the same folder, which may be a disk of its own.
-retire() {
-  stop
+retire() { stop; archive; }
+
+# Moves the data aside. It stays in the same folder, which may be a disk of its own.
+archive() {
   old=$data/retired-$(date -u +%Y%m%dT%H%M%SZ)
   mkdir "$old"
   for entry in "$data"/*; do
@@ -213,6 +214,7 @@ const choice = `
 case $what in
   log | used | identify | process | record | program | try_program | await_upgrade | await_data | place | take_over | receive_data) "$what" "$@" ;;
   look | found | link | roll_back | confirm | stop | retire | use_data | remove | remove_data) lock; "$what" "$@" ;;
+  archive) lock; archive ;;
   start | restart) lock; start "$what"; rm -f "$due" "$left" "$left".* ;;
   *) fail "unknown: $what" ;;
 esac

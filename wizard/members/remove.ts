@@ -8,8 +8,9 @@ import { memberData } from '../dir/layout.js';
 import { aloneIn } from '../dir/lock.js';
 import { editPlan, type PlanEdit, tryEdit } from '../dir/plan-store.js';
 import { setAside } from '../dir/set-aside.js';
+import { WizardError } from '../errors.js';
 import { withoutMember } from '../plan/edit-text.js';
-import type { Plan } from '../plan/plan.js';
+import type { Member, Plan } from '../plan/plan.js';
 import { asRoot } from '../run/cluster-client.js';
 import { checkQuorumWithout, liveMember, patiently } from '../run/live-members.js';
 import { stopMember } from '../run/member-process.js';
@@ -20,14 +21,19 @@ export interface ChangeOptions extends QuorumOptions {
   /** Makes DIR match the plan. */
   readonly match: (plan: Plan) => Promise<unknown>;
   readonly say: (text: string) => void;
+  /** Uninstalls a member that has left the cluster from its host. */
+  readonly clearHost?: (member: Member) => Promise<void>;
 }
 
-/** The result of removing a member. */
-export interface MemberRemoval {
+/** The result of taking a member out of the cluster. */
+export interface Eviction {
   readonly wasLive: boolean;
   readonly revoked: readonly string[];
   /** Where its data was moved, if it was on this machine. */
   readonly data: string | undefined;
+}
+
+export interface MemberRemoval extends Eviction {
   readonly plan: Plan;
 }
 
@@ -55,7 +61,7 @@ export const removeMember = (options: ChangeOptions, name: string, plan: Plan): 
     return removal;
   });
 
-export const removalLines = (name: string, { wasLive, revoked, data }: MemberRemoval): readonly string[] => [
+export const removalLines = (name: string, { wasLive, revoked, data }: Eviction): readonly string[] => [
   wasLive ? `removed ${name} from the cluster` : `${name} was not in the cluster`,
   ...(revoked.length === 0 ? [] : [`revoked ${revoked.join(', ')}`]),
   ...(data === undefined ? [] : [`moved its data to ${data}; you can delete it`]),
@@ -68,16 +74,34 @@ export async function startNeeded(options: ChangeOptions, leaving: string, plan:
     options.say(`started ${started.join(', ')}, because the cluster needs a quorum for this change`);
 }
 
-/**
- * Removes a member from the cluster, then revokes its certificates, moves its data away and removes it from the plan. A repeated call
- * completes an interrupted one.
- * @throws WizardError `unhealthy` if the cluster would lose quorum, `busy` · ClusterError · PkiError
- */
+/** Evicts a member, and removes it from its host and, last, from the plan: a repeated call completes an interrupted one. */
 export async function retire(options: ChangeOptions, name: string, plan: Plan): Promise<MemberRemoval> {
-  const { dir, now, passphrases, signal, progress } = options;
   const edit: PlanEdit = (text) => withoutMember(text, name);
   // A plan without members is invalid, but checkQuorumWithout has the better message for the last one.
-  if (plan.members.length > 1) await tryEdit(dir, edit);
+  if (plan.members.length > 1) {
+    refusePortalHost(plan, name);
+    await tryEdit(options.dir, edit);
+  }
+  const eviction = await evict(options, name, plan);
+  const member = plan.members.find((each) => each.name === name);
+  if (member !== undefined) await options.clearHost?.(member);
+  return { ...eviction, plan: await editPlan(options.dir, edit) };
+}
+
+/** @throws WizardError `answer-refused` if the portal runs on this member's host, which is about to be given up */
+export function refusePortalHost({ portal }: Plan, name: string): void {
+  if (portal?.member !== name) return;
+  const hint =
+    'move it first: set portal.member and portal.host in the plan to another member, and run quorate deploy; then every invited user needs a new invitation';
+  throw new WizardError('answer-refused', `the portal runs on the host of ${name}; nothing was changed`, { hint });
+}
+
+/**
+ * Removes a member from the cluster, then revokes its certificates and moves its data away. Safe to repeat.
+ * @throws WizardError `unhealthy` if the cluster would lose quorum, `busy` · ClusterError · PkiError
+ */
+export async function evict(options: ChangeOptions, name: string, plan: Plan): Promise<Eviction> {
+  const { dir, now, passphrases, signal, progress } = options;
   let wasLive = false;
   await asRoot(plan, dir, async (client) => {
     const has = async (): Promise<MemberInfo | undefined> => {
@@ -104,5 +128,5 @@ export async function retire(options: ChangeOptions, name: string, plan: Plan): 
   const data = await setAside(dir, memberData(name), now);
   await forget(dir, name);
   await forgetAdopted(dir, name);
-  return { wasLive, revoked, data, plan: await editPlan(dir, edit) };
+  return { wasLive, revoked, data };
 }

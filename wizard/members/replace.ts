@@ -1,9 +1,12 @@
+import { join } from 'node:path';
+import { memberFiles, memberFolder } from '../dir/layout.js';
 import { aloneIn } from '../dir/lock.js';
-import { tryEdit } from '../dir/plan-store.js';
+import { editPlan, type PlanEdit, tryEdit } from '../dir/plan-store.js';
+import { setAside } from '../dir/set-aside.js';
 import { withoutMember } from '../plan/edit-text.js';
 import type { NewMember, Plan } from '../plan/plan.js';
 import { type Added, addition, addMember } from './add.js';
-import { type ChangeOptions, removalLines, retire, startNeeded } from './remove.js';
+import { type ChangeOptions, evict, refusePortalHost, removalLines, retire, startNeeded } from './remove.js';
 import { type Survivor, startNewCluster, survivorOf } from './survivor.js';
 
 interface ReplaceOptions extends ChangeOptions {
@@ -12,15 +15,18 @@ interface ReplaceOptions extends ChangeOptions {
 }
 
 /**
- * Replaces a member by an empty one, which may have another address.
+ * Replaces a member by an empty one, which may have another address. The plan has the member at all times, so that an interrupted
+ * replacement can be repeated.
  * @throws WizardError `member-failed`, `unhealthy`, and what `agree` throws · ClusterError · PkiError
  */
 export const replaceMember = (options: ReplaceOptions, member: NewMember, plan: Plan): Promise<Added> =>
   aloneIn(options.dir, options, async () => {
-    const { dir, say, match } = options;
+    const { dir, say, now } = options;
     const { name } = member;
-    // Checks both changes of the plan before making the first one.
-    await tryEdit(dir, (text, before) => addition(member)(withoutMember(text, name), before));
+    const left = plan.members.find((each) => each.name === name && each.host !== member.host);
+    if (left !== undefined) refusePortalHost(plan, name);
+    const edit: PlanEdit = (text, before) => addition(member)(withoutMember(text, name), before);
+    await tryEdit(dir, edit);
     try {
       await startNeeded(options, name, plan);
     } catch (error) {
@@ -28,11 +34,19 @@ export const replaceMember = (options: ReplaceOptions, member: NewMember, plan: 
       if (survivor === undefined) throw error;
       return recover(options, survivor, member, plan);
     }
-    const removal = await retire(options, name, plan);
-    await match(removal.plan);
-    for (const line of removalLines(name, removal)) say(line);
-    return addMember(options, member, removal.plan);
+    for (const line of removalLines(name, await evict(options, name, plan))) say(line);
+    if (left !== undefined) await options.clearHost?.(left);
+    for (const file of keyPairFiles) await setAside(dir, join(memberFolder(name), file), now);
+    return addMember(options, member, await editPlan(dir, edit));
   });
+
+/** Certificates first: apply issues one for a key that has none, but refuses a certificate without its key. */
+const keyPairFiles = [
+  memberFiles.serverCertificate,
+  memberFiles.peerCertificate,
+  memberFiles.serverKey,
+  memberFiles.peerKey,
+];
 
 /** Creates a new cluster from the data of one member, which all others join as new members. */
 async function recover(

@@ -38,9 +38,9 @@ export async function clearHost({ terminal, dir, signal }: Context, plan: Plan, 
       agree: async () => {},
       agreeToLoseData: async () => false,
     });
-    terminal.say(`stopped it on its host; its data is still in ${hostDataFolder(plan.cluster.engine)} there`);
+    terminal.say(`stopped ${name} on its host; its data is still in ${hostDataFolder(plan.cluster.engine)} there`);
   } catch (error) {
     if (!(error instanceof WizardError && ['host-failed', 'host-unfit'].includes(error.code))) throw error;
-    terminal.say(`its host can't be cleared: ${error.message}`);
+    terminal.say(`the host of ${name} can't be cleared: ${error.message}`);
   }
 }

@@ -1,12 +1,12 @@
 import { idText } from '#cluster';
 import { isDeployed } from '../../../deploy/deployed.js';
-import { checkNewHost } from '../../../deploy/new-host.js';
+import { prepareNewHost } from '../../../deploy/new-host.js';
 import { type ExitCode, exitCodes, WizardError } from '../../../errors.js';
 import { type Added, addMember, joined } from '../../../members/add.js';
 import { removalLines, removeMember } from '../../../members/remove.js';
 import { replaceMember } from '../../../members/replace.js';
 import type { Survivor } from '../../../members/survivor.js';
-import type { Plan } from '../../../plan/plan.js';
+import { kitUsersOf, type Member, type NewMember, type Plan } from '../../../plan/plan.js';
 import { memberNameRule } from '../../../plan/rules.js';
 import { asRoot } from '../../../run/cluster-client.js';
 import { quoted } from '../../../shown.js';
@@ -17,6 +17,7 @@ import { jobOf } from '../apply.js';
 import type { Context, Given } from '../command.js';
 import { confirmed } from '../confirm.js';
 import { bringToHosts, clearHost } from '../hosts.js';
+import { renewalLines, sendKitsLine } from '../kit-notes.js';
 import { installLine } from '../next-lines.js';
 import { readPlan } from '../plan-file.js';
 
@@ -35,7 +36,29 @@ export async function list(context: Context, { json }: Given): Promise<void> {
 /** `quorate member add` */
 export async function add(context: Context, given: Given): Promise<ExitCode> {
   const member = parseMemberLine(`${String(given.name)} ${String(given.address)}`);
-  return concludeAdding(context, given, member.name, await addMember(jobOf(context), member, await readPlan(context)));
+  const plan = await readPlan(context);
+  if (!plan.members.some(({ name }) => name === member.name)) await prepareHost(context, plan, member);
+  const added = await addMember(jobOf(context), member, plan);
+  sayNewEndpoints(context, plan);
+  return concludeAdding(context, given, member.name, added);
+}
+
+async function prepareHost(context: Context, plan: Plan, member: NewMember): Promise<void> {
+  if (!(await isDeployed(plan, context.dir))) return;
+  const { interactive, say } = context.terminal;
+  await prepareNewHost({ addresses: [], ...member }, { ...context, plan, mayAsk: interactive, say });
+}
+
+const changeOptions = (context: Context, plan: Plan) => ({
+  ...jobOf(context),
+  clearHost: (member: Member) => clearHost(context, plan, member.name),
+});
+
+/** Kits name the members: a client that is never told loses access once all members that it knows are gone. */
+function sayNewEndpoints({ terminal }: Context, plan: Plan): void {
+  terminal.say('the endpoints have changed; a client keeps working while one of its old endpoints is a member');
+  for (const line of [...sendKitsLine(kitUsersOf(plan)), ...renewalLines(plan, 'the new endpoints')])
+    terminal.say(line);
 }
 
 /** Brings the new member to its host, or says how to start it there. */
@@ -61,11 +84,11 @@ export async function remove(context: Context, given: Given): Promise<void> {
   await confirmed(context, given, `Remove ${name} from the cluster and revoke its certificates? This can't be undone.`);
   const plan = await readPlan(context);
   checkName(name);
-  const removal = await removeMember(jobOf(context), name, plan);
+  const removal = await removeMember(changeOptions(context, plan), name, plan);
   const { revoked, data, wasLive } = removal;
   if (given.json === true) terminal.json({ name, wasLive, revoked, data });
   else for (const line of removalLines(name, removal)) terminal.say(line);
-  await clearHost(context, plan, name);
+  sayNewEndpoints(context, plan);
 }
 
 /** Refuses invalid names, because the name is part of the paths that are moved. @throws WizardError `usage` */
@@ -94,10 +117,11 @@ export async function replace(context: Context, given: Given): Promise<ExitCode>
   const question = `Replace ${name} by an empty member? Its data on this machine is moved away, and its certificates are revoked.`;
   await confirmed(context, given, question);
   checkName(name);
-  if (member.host !== existing?.host && (await isDeployed(plan, context.dir)))
-    await checkNewHost({ addresses: [], ...member }, { ...context, plan, mayAsk: context.terminal.interactive });
+  if (member.host !== existing?.host) await prepareHost(context, plan, member);
   const agree = (survivor: Survivor): Promise<void> => agreeToNewCluster(context, given, plan, survivor);
-  return concludeAdding(context, given, name, await replaceMember({ ...jobOf(context), agree }, member, plan));
+  const added = await replaceMember({ ...changeOptions(context, plan), agree }, member, plan);
+  if (given.address !== undefined) sayNewEndpoints(context, plan);
+  return concludeAdding(context, given, name, added);
 }
 
 /** @throws WizardError `usage` without a terminal to confirm on, `cancelled` */

@@ -1,0 +1,23 @@
+import { type Plan, usersOf } from '../../plan/plan.js';
+
+// What users have to do when their client kits have changed.
+
+export const namesOf = (items: readonly { readonly name: string }[]): string[] => items.map(({ name }) => name);
+
+/** The line, unless its list is empty. */
+export const lineFor = (text: string, names: readonly string[]): string[] =>
+  names.length === 0 ? [] : [`${text}: ${names.join(', ')}`];
+
+export const sendKitsLine = (users: readonly { readonly name: string }[]): string[] =>
+  lineFor('send the new client kits in users/ to', namesOf(users));
+
+/** @param change what the renewal fetches */
+export function renewalLines(plan: Plan, change: string): string[] {
+  if (plan.portal === undefined) return [];
+  const renew = `renew their kits, which fetches ${change} (quorate user renew FOLDER)`;
+  const invited = namesOf(usersOf(plan).filter(({ key }) => key === 'portal'));
+  return [
+    ...lineFor(`invited users have to ${renew}`, invited),
+    ...(plan.portal.signIn === undefined ? [] : [`single sign-on users have to ${renew}`]),
+  ];
+}
