@@ -1,6 +1,7 @@
 // Which tests each npm script runs: docs/architecture.md.
 const { TESTS } = process.env;
 const interop = 'dist/test/{interop,differential,servers,package,wizard/portal}/**/*.test.js';
+const seeds = 'dist/test/lifecycle/seeds.test.js';
 const long = 'dist/test/**/*.long.test.js';
 const chosen = {
   // The files that are named on the command line.
@@ -12,7 +13,7 @@ const chosen = {
 
 // biome-ignore lint/style/noDefaultExport: AVA reads it
 export default {
-  files: chosen[TESTS] ?? ['dist/test/**/*.test.js', `!${interop}`, `!${long}`],
+  files: chosen[TESTS] ?? ['dist/test/**/*.test.js', `!${interop}`, `!${long}`, `!${seeds}`],
   require: ['./dist/test/leftovers.js'],
   timeout: '2m',
   workerThreads: false,

@@ -23,6 +23,15 @@ function pick<Item>(random: Random, items: readonly Item[]): Item {
   return item;
 }
 
+function pickWeighted<Item>(random: Random, items: readonly Item[], weightOf: (item: Item) => number): Item {
+  let rest = random.nextDouble() * items.reduce((sum, item) => sum + weightOf(item), 0);
+  for (const item of items) {
+    rest -= weightOf(item);
+    if (rest < 0) return item;
+  }
+  return pick(random, items);
+}
+
 function candidates(model: Model, position: number): OperationName[] {
   if (model.version === 'released' && position >= maxReleasedSteps) return ['install', 'upgrade'];
   return operationNames.filter((name) => {
@@ -49,12 +58,12 @@ export class SequenceArbitrary extends Arbitrary<Sequence> {
     const setup = { engine, members, portal: chance(random, 0.5), released: chance(random, 0.2) && upgrades };
     const favoured = new Set(operationNames.filter(() => chance(random, 1 / 3)));
     const steps: Step[] = [];
+    // Each use halves the weight, so that no operation fills a sequence.
+    const weightOf = (name: OperationName): number =>
+      (operations[name].weight * (favoured.has(name) ? 4 : 1)) / 2 ** steps.filter((step) => step.name === name).length;
     let model = initialModel(setup);
     while (steps.length < length) {
-      const lots = candidates(model, steps.length)
-        .filter((name) => name !== steps.at(-1)?.name || chance(random, 0.3))
-        .flatMap((name) => Array<OperationName>(operations[name].weight * (favoured.has(name) ? 4 : 1)).fill(name));
-      const name = pick(random, lots);
+      const name = pickWeighted(random, candidates(model, steps.length), weightOf);
       const { choices, next, isEvent } = operations[name];
       const args = pick(random, choices(model));
       const isKilled = isEvent !== true && model.version !== 'released' && chance(random, 0.2);

@@ -10,7 +10,7 @@ import { Violation } from './violation.js';
 
 /** The parts of the plan that steps edit. */
 export interface EditablePlan {
-  portal?: object;
+  portal?: { readonly member?: string | undefined; readonly host?: string };
   access: {
     roles: { name: string; permissions: object[] }[];
     users: { name: string; roles: string[] }[];
@@ -21,7 +21,7 @@ export interface OperatorListener {
   /** Called with everything that a command in DIR has printed. */
   printed(output: string): void;
   /** Called when a command has failed or was killed. @returns whether something was repaired that may have been the reason */
-  failed(wasKilled: boolean): Promise<boolean>;
+  failed(output: Output): Promise<boolean>;
 }
 
 interface RunOptions {
@@ -97,7 +97,7 @@ export class Operator {
       }
       const wasKilled = output.code === null && wasToBeKilled;
       if (wasKilled) this.kills += 1;
-      const wasRepaired = await this.#listener.failed(wasKilled);
+      const wasRepaired = await this.#listener.failed(output);
       if (wasKilled || wasRepaired) continue;
       failures += 1;
       if (failures === maxAttempts || !(await this.#followHint(output)))

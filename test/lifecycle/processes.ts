@@ -17,10 +17,12 @@ export interface Output {
 /** Longer than any limit of a command. */
 export const commandTimeoutMs = 300_000;
 
+/** Reading additional CA certificates can take longer than the rest of Node.js's start. */
+export const childEnvironment = (): NodeJS.ProcessEnv => ({ ...process.env, NODE_EXTRA_CA_CERTS: undefined });
+
 export async function execute([program, args]: CommandLine, environment: NodeJS.ProcessEnv = {}): Promise<Output> {
   const child = spawn(program, args, {
-    // Reading additional CA certificates can take longer than the rest of Node.js's start.
-    env: { ...process.env, NODE_EXTRA_CA_CERTS: undefined, ...environment },
+    env: { ...childEnvironment(), ...environment },
     stdio: ['ignore', 'pipe', 'pipe'],
     timeout: commandTimeoutMs,
     killSignal: 'SIGKILL',

@@ -98,6 +98,7 @@ export async function runSequence(sequence: Sequence, kind: SiteKind, builds: Bu
   } catch (error) {
     return { stepsRun, kills: world.operator.kills, excused, failure: await failureOf(error, world) };
   } finally {
+    await world.stopPortal();
     await site.close();
     await rm(folder, { recursive: true, force: true });
   }

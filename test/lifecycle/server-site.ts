@@ -7,6 +7,7 @@ import { type Engine, hostCount } from './model.js';
 import { type CommandLine, digests, readTree } from './processes.js';
 import type { Installation, Site } from './site.js';
 
+const adminAddress = '10.78.0.1';
 const sharedFolders = ['etc', 'etc/systemd', 'etc/systemd/system', 'opt', 'usr/local/bin', 'var/lib'];
 const foreignFiles = ['etc/neighbour/key', 'var/lib/neighbour/data', 'etc/systemd/system/neighbour.service'];
 
@@ -14,8 +15,7 @@ const foreignFiles = ['etc/neighbour/key', 'var/lib/neighbour/data', 'etc/system
 export class ServerSite implements Site {
   readonly kind = 'servers';
   readonly clusterFields: object;
-  /** The first invitation puts it beside a member. */
-  readonly portalFields = undefined;
+  readonly portalFields: object | undefined;
   readonly deployArgs: readonly string[];
   readonly removeArgs = ['deploy', '--remove', '--data', '--yes'];
   readonly #booted: Servers<typeof hostCount>;
@@ -29,6 +29,7 @@ export class ServerSite implements Site {
     this.#teardowns = teardowns;
     this.#service = engine === 'etcd' ? 'etcd' : 'quorate';
     this.clusterFields = { run: 'systemd', ssh: { config: booted.sshConfig } };
+    this.portalFields = engine === 'etcd' ? { host: adminAddress } : undefined;
     this.deployArgs = ['deploy', '--yes', ...programOf(engine)];
   }
 

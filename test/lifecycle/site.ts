@@ -12,8 +12,9 @@ export interface Installation {
 /** Where members run. Hosts are numbered from 0. */
 export interface Site {
   readonly kind: SiteKind;
-  /** Fields of the plan's `cluster` and `portal`. */
+  /** Fields of the plan's `cluster`. */
   readonly clusterFields: object;
+  /** Fields of a portal on the administrator's machine; undefined if the first invitation puts it beside a member. */
   readonly portalFields: object | undefined;
   /** The command that starts or updates the members, and the one that takes them away. */
   readonly deployArgs: readonly string[];

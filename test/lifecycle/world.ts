@@ -9,7 +9,7 @@ import { hintOf, kitsToRenew, kitsToSend, usersToInvite } from './instructions.j
 import { checkAfterFailure, checkRestart } from './invariants.js';
 import { bystander, initialModel, type Model, type Setup } from './model.js';
 import { Operator } from './operator.js';
-import { copyFolder, execute, type Output } from './processes.js';
+import { childEnvironment, copyFolder, execute, type Output } from './processes.js';
 import type { Site } from './site.js';
 import { Violation } from './violation.js';
 
@@ -63,7 +63,7 @@ export class World {
       printed: (output) => {
         this.#unread += output;
       },
-      failed: (wasKilled) => this.#afterFailure(wasKilled),
+      failed: (output) => this.#afterFailure(output),
     });
   }
 
@@ -121,10 +121,12 @@ export class World {
     this.#unread = '';
   }
 
-  async #afterFailure(wasKilled: boolean): Promise<boolean> {
+  async #afterFailure({ code, stderr }: Output): Promise<boolean> {
     if (this.model.version !== 'released') await checkAfterFailure(this);
-    if (wasKilled || this.outage === undefined) return false;
-    await this.repair();
+    if (code === null) return false;
+    if (hintOf(stderr).text.includes('set portal.member')) await this.#movePortal();
+    else if (this.outage !== undefined) await this.repair();
+    else return false;
     return true;
   }
 
@@ -138,7 +140,7 @@ export class World {
         plan.portal = portalFields;
       });
     const { stdout, stderr } = await operator.complete(['invite', name, '--role', role, '--yes']);
-    if (!this.#hasPortal) await (site.kind === 'local' ? this.#startPortal() : operator.complete(site.deployArgs));
+    if (!this.#hasPortal) await (portalFields === undefined ? operator.complete(site.deployArgs) : this.#startPortal());
     this.#hasPortal = true;
     const [link = ''] = /^https:\S+/m.exec(stdout) ?? [];
     const [, code] = /^code: (\S+)/m.exec(stderr) ?? [];
@@ -175,7 +177,10 @@ export class World {
     const path = join(this.folder, 'portal.log');
     const log = await open(path, 'w');
     const args = [this.operator.main, 'portal', '--dir', this.operator.dir];
-    const portal = spawn(process.execPath, args, { stdio: ['ignore', log.fd, log.fd] });
+    const portal = spawn(...this.site.onAdminMachine(process.execPath, ...args), {
+      env: childEnvironment(),
+      stdio: ['ignore', log.fd, log.fd],
+    });
     this.#portal = portal;
     await log.close();
     await until('the portal has started', async () => {
@@ -185,12 +190,27 @@ export class World {
     });
   }
 
-  /** Of a portal on this machine. */
-  async restartPortal(): Promise<void> {
+  /** Of a portal on the administrator's machine. */
+  async stopPortal(): Promise<void> {
     const portal = this.#portal;
-    if (portal === undefined) return;
-    if (portal.exitCode === null && portal.kill('SIGKILL')) await once(portal, 'exit');
+    if (portal?.exitCode === null && portal.kill('SIGKILL')) await once(portal, 'exit');
+  }
+
+  async restartPortal(): Promise<void> {
+    if (this.#portal === undefined) return;
+    await this.stopPortal();
     await this.#startPortal();
+  }
+
+  /** Follows the hint of a command that would give up the portal's host. */
+  async #movePortal(): Promise<void> {
+    const { operator, site, model } = this;
+    await this.repair();
+    await operator.editPlan((plan) => {
+      const [member, host = 0] = Object.entries(model.members).find(([name]) => name !== plan.portal?.member) ?? [];
+      plan.portal = { ...plan.portal, member, host: site.address(host) };
+    });
+    await operator.complete(site.deployArgs);
   }
 
   /** Also makes up for the faults of the previous release, so that only the build under test is judged. */

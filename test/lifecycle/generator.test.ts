@@ -1,0 +1,38 @@
+import test from 'ava';
+import fc from 'fast-check';
+import { SequenceArbitrary } from './generator.js';
+import { hintOf, kitsToRenew, kitsToSend } from './instructions.js';
+import { formatSequence, operationNames, parseSequence, type Sequence } from './sequence.js';
+
+const sequences = new SequenceArbitrary({ engine: 'etcd', length: 12, upgrades: true });
+const namesIn = ({ steps }: Sequence): string[] => steps.map(({ name }) => name);
+
+test('a generated sequence has all its steps, and can be replayed from its text', (t) => {
+  for (const sequence of fc.sample(sequences, { seed: 1, numRuns: 200 })) {
+    t.is(sequence.steps.length, 12);
+    t.deepEqual(parseSequence(formatSequence(sequence)), sequence);
+  }
+});
+
+test('a hundred sequences contain every operation', (t) => {
+  const generated = new Set(fc.sample(sequences, { seed: 1, numRuns: 100 }).flatMap(namesIn));
+  t.deepEqual([...generated].toSorted(), operationNames.toSorted());
+});
+
+test('a failing sequence shrinks to the steps that matter', (t) => {
+  const hasNoBug = (sequence: Sequence): boolean => !/restore.*add-member/.test(namesIn(sequence).join(' '));
+  const { counterexample } = fc.check(fc.property(sequences, hasNoBug), { seed: 1 });
+  t.deepEqual(counterexample?.map(namesIn), [['restore', 'add-member']]);
+});
+
+test('a sequence with an unknown or impossible step is refused', (t) => {
+  t.throws(() => parseSequence('etcd 3: explode'), { message: /unknown step "explode"/ });
+  t.throws(() => parseSequence('etcd 3: finish'), { message: /"finish" is not possible/ });
+});
+
+test('commands and names are read from sentences', (t) => {
+  const { command } = hintOf('error: x\nhint: start it with quorate member replace m2 --dir /srv/quorate, then go on\n');
+  t.deepEqual(command, ['member', 'replace', 'm2']);
+  t.deepEqual(kitsToSend('send the new client kits in users/ to: root, ann\nthen'), ['root', 'ann']);
+  t.deepEqual(kitsToRenew('invited users have to renew their kits (quorate user renew FOLDER): bob\n'), ['bob']);
+});
