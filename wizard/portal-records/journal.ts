@@ -4,9 +4,9 @@ import { isDeepStrictEqual } from 'node:util';
 import { listFolder, makeFolder, privateMode, replaceFile } from '#pki';
 import { mapAtOnce } from '../at-once.js';
 import { portalFolder } from '../dir/layout.js';
+import { readStateFile } from '../dir/state-file.js';
 import { certificateShape, type IssuedCertificate } from './invitations.js';
 import { mergeRevocations, noRevocations, type Revocations, revocationsShape } from './revocations.js';
-import { readStateFile } from './state-file.js';
 
 /** Beside the portal's folder, which may be replaced by a new copy. */
 export const journalFolderFor = (folder: string): string => `${resolve(folder)}-state`;

@@ -3,8 +3,8 @@ import * as z from 'zod';
 import { authorityState, isTaken, type Ledger, listFolder, privateMode, replaceFile, stateOf } from '#pki';
 import { withLedgerOf } from '../dir/authority.js';
 import { kitFiles, kitsFolder, pkiFolder, runFolder } from '../dir/layout.js';
+import { readStateFile } from '../dir/state-file.js';
 import { type Plan, root, usersOf } from '../plan/plan.js';
-import { readStateFile } from './state-file.js';
 
 // Which users DIR has had. The plan alone can't tell a user who was removed from one whom it never knew.
 

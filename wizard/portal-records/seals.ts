@@ -3,10 +3,10 @@ import * as z from 'zod';
 import { privateMode, replaceFile } from '#pki';
 import { peopleNames } from '../access/signed-in.js';
 import { runFolder } from '../dir/layout.js';
+import { readStateFile } from '../dir/state-file.js';
 import { type Plan, usersOf } from '../plan/plan.js';
 import { allPeople, recordPerson } from './people.js';
 import { SealedClient } from './sealed.js';
-import { readStateFile } from './state-file.js';
 
 // When the key of the portal's CA is replaced, the portal can't read its earlier records. Invitations and certificates are meant to
 // be lost, because a leaked key could have forged them. The accounts of signed-in users are kept, or they could not sign in again.

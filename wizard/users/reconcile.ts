@@ -22,6 +22,8 @@ export interface ReconcileJob extends UserJob {
 export interface Reconciled {
   /** False if the store did not answer; the work may then be incomplete. */
   readonly reached: boolean;
+  /** Whether members run, but could not be checked for removed users. */
+  readonly unchecked: boolean;
   /** Removed users who were in the store, and were deleted from it. */
   readonly cameBack: readonly string[];
   /** Users who had roles of a removed user of the same name, which were taken from them. */
@@ -42,6 +44,7 @@ export interface Reconciled {
 
 const notReached: Reconciled = {
   reached: false,
+  unchecked: false,
   cameBack: [],
   inherited: [],
   missing: [],
@@ -66,8 +69,9 @@ export async function reconcileUsers(job: ReconcileJob): Promise<Reconciled> {
   const reachable = await Promise.all(plan.members.map((member) => accepts(member, connectTimeoutMs)));
   if (!reachable.includes(true)) return notReached;
   const view = await synchronizePortal(plan, dir, now);
-  if (view.store === undefined) return notReached;
   const { removed } = await readRoster(plan, dir, now);
+  const failed = { ...notReached, unchecked: removed.length > 0 };
+  if (view.store === undefined) return failed;
   const planned = new Set(usersOf(plan).map(({ name }) => name));
   const people = view.store.people.filter(
     (each) => !planned.has(each.name) && !predatesRemoval(each, view.revocations),
@@ -82,12 +86,13 @@ export async function reconcileUsers(job: ReconcileJob): Promise<Reconciled> {
     return undefined;
   });
   const { result: revoked, ...list } = await revokeLateCertificates(job, view);
-  if (inStore === undefined) return { ...notReached, revoked, list };
+  if (inStore === undefined) return { ...failed, revoked, list };
   const known = new Set([...planned, ...people.map(({ name }) => name)]);
   const signedOut = view.renewable.filter(({ name, account }) => account !== undefined && !known.has(name));
   return {
     ...inStore,
     reached: true,
+    unchecked: false,
     unknownToPortal: await unknownToPortal(job, view, inStore.missing),
     signedOut: [...new Set(signedOut.map(({ name }) => name))],
     revoked,

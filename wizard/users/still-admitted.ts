@@ -2,6 +2,8 @@ import { ClusterError } from '#cluster';
 import { PkiError } from '#pki';
 import { clientUrl } from '../artifacts/member-settings.js';
 import { adoptedMembers } from '../dir/adopted-record.js';
+import { isAdopted } from '../dir/adoption.js';
+import { pidOf } from '../dir/pid-files.js';
 import type { Member, Plan } from '../plan/plan.js';
 import { connectAs } from '../run/cluster-client.js';
 import { answerMs } from '../run/health.js';
@@ -15,7 +17,7 @@ export async function membersAdmitting(name: string, plan: Plan, dir: string, si
     if (error instanceof PkiError) return undefined;
     throw error;
   });
-  if (client === undefined) return [...((await adoptedMembers(dir)) ?? [])];
+  if (client === undefined) return setUpByOthers(plan, dir);
   const admits = async (member: Member): Promise<string[]> => {
     try {
       await client.status(clientUrl(member), { signal, timeoutMs: answerMs });
@@ -26,4 +28,11 @@ export async function membersAdmitting(name: string, plan: Plan, dir: string, si
     }
   };
   return (await Promise.all(plan.members.map(admits)).finally(() => client.close())).flat();
+}
+
+async function setUpByOthers({ cluster, members }: Plan, dir: string): Promise<string[]> {
+  if (cluster.run !== 'local') return [...((await adoptedMembers(dir)) ?? [])];
+  if (!(await isAdopted(dir))) return [];
+  const pids = await Promise.all(members.map(({ name }) => pidOf(dir, name)));
+  return members.filter((_, at) => pids[at] === undefined).map(({ name }) => name);
 }

@@ -31,6 +31,8 @@ export async function reconcileUsersOf(context: Context, plan: Plan): Promise<Re
   const say = (names: readonly string[], line: (names: string) => string): void => {
     if (names.length > 0) terminal.say(line(listed(names)));
   };
+  if (result.unchecked)
+    terminal.warn(`the store could not be checked for removed users; once it is healthy: quorate apply${flag}`);
   say(result.cameBack, (names) => `removed users were back in the store, and were deleted again: ${names}`);
   say(result.inherited, (names) => `took away the roles of removed users with the same names from: ${names}`);
   say(result.revoked, (serials) => `revoked certificates that the portal had issued to removed users: ${serials}`);
