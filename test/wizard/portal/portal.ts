@@ -28,7 +28,9 @@ export interface TestPortal {
   /** What the portal said so far. */
   readonly events: readonly { readonly event: string; readonly reason?: string; readonly name?: string }[];
   /** Ends the portal at once, and starts it again. */
-  restart(): Promise<void>;
+  restart(program?: string): Promise<void>;
+  /** Ends the portal at once. */
+  stop(): Promise<void>;
   pid(): number | undefined;
 }
 
@@ -57,8 +59,8 @@ export async function runningPortal(
   const up = await cluster.run(['up', '--detach']);
   t.is(up.code, 0, up.stderr);
   const events: TestPortal['events'][number][] = [];
-  const start = async () => {
-    const child = spawn(process.execPath, [main, 'portal', '--dir', cluster.dir], {
+  const start = async (bin = main) => {
+    const child = spawn(process.execPath, [bin, 'portal', '--dir', cluster.dir], {
       stdio: ['ignore', 'pipe', 'pipe'],
       env: { ...process.env, ...signIn?.environment },
     });
@@ -68,6 +70,7 @@ export async function runningPortal(
   };
   let running = await start();
   const stop = async () => {
+    if (running.signalCode !== null) return;
     const closed = once(running, 'exit');
     running.kill('SIGKILL');
     await closed;
@@ -83,9 +86,10 @@ export async function runningPortal(
       return JSON.parse(stdout);
     },
     pid: () => running.pid,
-    restart: async () => {
+    stop,
+    restart: async (program) => {
       await stop();
-      running = await start();
+      running = await start(program);
     },
   };
 }

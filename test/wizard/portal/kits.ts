@@ -1,0 +1,92 @@
+import { readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import type { ExecutionContext } from 'ava';
+import { inKit, shell } from '../../shell.js';
+import { runHere } from '../cli/commands/quorate.js';
+import type { TestCluster } from '../run/cluster.js';
+import type { TestPortal } from './portal.js';
+
+/** A client kit on a user's machine. */
+export interface Kit {
+  readonly name: string;
+  readonly folder: string;
+}
+
+/** Runs a command that has to succeed. @returns its messages */
+export async function done(t: ExecutionContext, cluster: TestCluster, ...args: readonly string[]): Promise<string> {
+  const { code, stderr } = await cluster.run(args);
+  t.is(code, 0, `${args.join(' ')}: ${stderr}`);
+  return stderr;
+}
+
+let count = 0;
+
+/** Uses an invitation, in a new folder. */
+export async function joinWith(t: ExecutionContext, { home }: TestPortal, link: string, code: string): Promise<string> {
+  count += 1;
+  const [folder, variable] = [join(home, `kit${count}`), `CODE_${count}`];
+  process.env[variable] = code;
+  const joined = await runHere(['join', link, '--code-env', variable, '--out', folder]);
+  t.is(joined.code, 0, joined.stderr);
+  return folder;
+}
+
+/** Invites a user, who joins. */
+export async function joined(t: ExecutionContext, portal: TestPortal, name: string, role = 'writer'): Promise<Kit> {
+  const invited = await portal.cluster.run(['invite', name, '--role', role, '--json']);
+  t.is(invited.code, 0, invited.stderr);
+  const { link, code } = JSON.parse(invited.stdout);
+  return { name, folder: await joinWith(t, portal, link, code) };
+}
+
+/** Whether etcdctl can write with a kit, on a new connection. */
+export const writes = async ({ folder, name }: Kit, seconds = 20): Promise<boolean> =>
+  !(await inKit(folder, name, `etcdctl --dial-timeout ${seconds}s --command-timeout ${seconds}s put /app/x y`)).failed;
+
+/** etcdctl retries a rejected handshake until its time limit. */
+export const isRejected = async (kit: Kit): Promise<boolean> => !(await writes(kit, 2));
+
+export const renews = async ({ folder }: Kit): Promise<boolean> => !(await shell(`sh ${folder}/renew.sh`)).failed;
+
+/** The status of a request with the certificate of a kit. */
+export async function statusOf({ folder, name }: Kit, url: string, method = 'GET'): Promise<string> {
+  const tls = `--cert ${folder}/${name}.crt --key ${folder}/${name}.key`;
+  return (await shell(`curl -sk -X ${method} ${tls} -o /dev/null -w '%{http_code}' ${url}`)).stdout;
+}
+
+/** Saves a snapshot. @returns what restores it as the manual says, and gives the messages of `quorate up` */
+export async function snapshotOf(t: ExecutionContext, cluster: TestCluster): Promise<() => Promise<string>> {
+  const file = cluster.at('../snapshot.db');
+  await done(t, cluster, 'snapshot', 'save', file);
+  return async () => {
+    await done(t, cluster, 'down');
+    rmSync(cluster.at('data'), { recursive: true });
+    await done(t, cluster, 'snapshot', 'restore', file);
+    return done(t, cluster, 'up', '--detach');
+  };
+}
+
+/** Signs in at the test provider with curl, as a browser would. @returns the last page of the portal */
+export async function signInPage({ home, url }: TestPortal, account: string): Promise<string> {
+  count += 1;
+  const jar = join(home, `cookies${count}`);
+  const curl = async (words: string) => (await shell(`curl -skL -b ${jar} -c ${jar} ${words}`)).stdout;
+  let page = await curl(`${url}/sign-in`);
+  for (let forms = 0; forms < 5; forms += 1) {
+    const [, action] = /<form[^>]* action="([^"]*interaction[^"]*)"/.exec(page) ?? [];
+    const [, prompt] = /name="prompt" value="(\w+)"/.exec(page) ?? [];
+    if (action === undefined) break;
+    page = await curl(`-d 'prompt=${prompt}&login=${account}&password=any' '${action}'`);
+  }
+  return page;
+}
+
+export async function signedIn(t: ExecutionContext, portal: TestPortal, name: string): Promise<Kit> {
+  const page = await signInPage(portal, name);
+  const [, id, code = ''] = /data-id="([^"]+)".*?name="code" value="([^"]+)"/s.exec(page) ?? [];
+  t.truthy(id, page.slice(-600));
+  const [, pin] = /#([\w-]{43})/.exec((await shell(`curl -sk ${portal.url}/`)).stdout.split('<main>')[1] ?? '') ?? [];
+  return { name, folder: await joinWith(t, portal, `${portal.url}/join/${id}#${pin}`, code) };
+}
+
+export const fileOf = ({ folder }: Kit, file: string): string => readFileSync(join(folder, file), 'utf8');

@@ -1,0 +1,77 @@
+import test from 'ava';
+import type { PortalFile } from '../../../../wizard/artifacts/portal.js';
+import { nameOf } from '../../../../wizard/portal/sign-in/account.js';
+import { judge } from '../../../judges.js';
+import { runHere } from '../../cli/commands/quorate.js';
+import { eventually, rootClient } from '../../run/cluster.js';
+import { done, isRejected, renews, signedIn, signInPage, snapshotOf, statusOf, writes } from '../kits.js';
+import { runningPortal } from '../portal.js';
+import { runningProvider } from '../provider.js';
+
+for (const engine of ['included', 'etcd'] as const) {
+  const { serial } = judge('etcdctl', 'curl', 'openssl', ...(engine === 'etcd' ? ['etcd'] : []));
+
+  serial(`${engine}: revocations and changed roles of groups are in force when the command ends`, async (t) => {
+    t.timeout(300_000);
+    const { directory, signIn } = await runningProvider(t, false);
+    const portal = await runningPortal(t, { engine, signIn });
+    const { cluster, url } = portal;
+    for (const name of ['ann', 'bob', 'vic']) directory.set(name, { groups: ['ops'] });
+    const [ann, vic] = [await signedIn(t, portal, 'ann'), await signedIn(t, portal, 'vic')];
+    t.is(await statusOf(vic, `${url}/people`), '200');
+    await done(t, cluster, 'cert', 'revoke', 'vic', '--reason', 'key-compromise', '--yes');
+    t.is(await statusOf(vic, `${url}/people`), '403');
+    t.false(await renews(vic));
+
+    const { auth } = rootClient(t, cluster);
+    cluster.writePlan((text) => text.replace('"ops":["writer","root"]', '"ops":["writer"]'));
+    t.regex(await done(t, cluster, 'access', 'apply'), /changes to portal\.signIn are not in force yet: quorate apply/);
+    t.regex(await done(t, cluster, 'apply'), /the groups of ann now give the roles writer\n/);
+    t.deepEqual(await auth.userGet('ann'), ['writer']);
+    t.true(await renews(ann));
+    await signedIn(t, portal, 'bob');
+    for (const name of ['ann', 'bob']) t.deepEqual(await auth.userGet(name), ['writer']);
+  });
+}
+
+judge('etcdctl', 'curl', 'openssl').serial('signed-in users after a restore, and after new keys', async (t) => {
+  t.timeout(300_000);
+  const { directory, signIn } = await runningProvider(t, false);
+  const portal = await runningPortal(t, { signIn });
+  const { cluster } = portal;
+  for (const name of ['ann', 'vic']) directory.set(name, { groups: ['dev'] });
+  const vic = await signedIn(t, portal, 'vic');
+  const restore = await snapshotOf(t, cluster);
+  await done(t, cluster, 'user', 'remove', 'vic', '--yes');
+  const ann = await signedIn(t, portal, 'ann');
+  const said = await restore();
+  t.regex(said, /were deleted again: vic\n/);
+  t.regex(said, /have to sign in again: ann\n/);
+  await eventually('ann is told to sign in again', async () =>
+    /sign in again/.exec((await runHere(['user', 'renew', ann.folder])).stderr)?.at(0),
+  );
+  directory.set('impostor', { name: 'ann', groups: ['dev'] });
+  t.regex(await signInPage(portal, 'impostor'), /get access here/);
+  t.true(await writes(await signedIn(t, portal, 'vic')));
+  t.true(await isRejected(vic));
+
+  t.is((await cluster.run(['cert', 'rotate-ca', '--new-keys'])).code, 2);
+  t.true(await writes(await signedIn(t, portal, 'vic')));
+});
+
+test('an email address becomes a user name only if it is verified', (t) => {
+  const accepts = (verified: unknown, assumeEmailVerified = false): boolean => {
+    const signIn = { issuer: '', clientId: '', user: 'email', groups: 'groups', roles: {}, assumeEmailVerified };
+    const portal: PortalFile = { cluster: 'demo', endpoints: [], host: 'localhost', port: 8443, days: 7, signIn };
+    const claims = { email: 'ann@example.org', email_verified: verified };
+    try {
+      return nameOf({ subject: '1', claims, refreshToken: undefined, needsConsent: false }, portal) === claims.email;
+    } catch {
+      return false;
+    }
+  };
+  for (const verified of [true, 'true']) t.true(accepts(verified));
+  for (const verified of [false, 'false', undefined, null, 1, 'yes', '']) t.false(accepts(verified), String(verified));
+  t.true(accepts(undefined, true));
+  for (const verified of [false, 'false']) t.false(accepts(verified, true));
+});
