@@ -25,8 +25,9 @@ export async function refuseLost(
   patience: Patience,
 ): Promise<void> {
   const empty = targets.filter(
-    ({ member, facts, tasks }) =>
-      (before.has(member.name) || facts.wasStarted) && facts.data.length === 0 && !tasks.data,
+    // During a take-over the data is still in its old folder.
+    ({ member, facts, tasks, isAdopted }) =>
+      (before.has(member.name) || (facts.wasStarted && !isAdopted)) && facts.data.length === 0 && !tasks.data,
   );
   if (empty.length === 0) return;
   let live: readonly MemberInfo[] = [];
