@@ -13,6 +13,9 @@ import type { Context, Given } from './commands/command.js';
 /** Set while a checked command runs, which may run others. */
 const checked = new AsyncLocalStorage<true>();
 
+/** These reach no host themselves. Those for the CA have to work while DIR has none. */
+const withoutHosts = ['init', 'up', 'down', 'cert ca-import', 'cert ca-request', 'cert ca-install'];
+
 /** Undefined for an invalid plan, which the command reports if it needs one. */
 async function validPlan(dir: string): Promise<Plan | undefined> {
   const path = join(dir, planFile);
@@ -37,7 +40,7 @@ export async function fromCurrentDir(
     await refuseLocalCopy(plan, dir);
     return run();
   }
-  if (['init', 'up', 'down'].includes(name) || given.recover === true) return run();
+  if (withoutHosts.includes(name) || given.recover === true) return run();
   // Hosts that were set up by scripts or by hand may have no ssh.
   const { isDeployed } = await import('../deploy/deployed.js');
   const usesSsh = (name === 'deploy' && given.script === undefined) || (await isDeployed(plan, dir));
