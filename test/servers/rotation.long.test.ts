@@ -36,6 +36,8 @@ for (const engine of engines)
       await done('deploy', '--yes', ...programOf(engine));
       const [oldApp, oldRoot] = [await copyKit('app'), await copyKit('root')];
 
+      // Added to a rotation under way, --new-keys gives the included store three revocation lists.
+      if (engine === 'included') await done('cert', 'rotate-ca');
       await done('cert', 'rotate-ca', '--new-keys');
       const [newRoot, newApp] = [await copyKit('root'), await copyKit('app')];
       t.deepEqual(await Promise.all([oldApp, newRoot, newApp].map(writable)), [3, 3, 3]);
