@@ -14,7 +14,7 @@ export const sendKitsLine = (users: readonly { readonly name: string }[]): strin
 /** @param change what the renewal fetches */
 export function renewalLines(plan: Plan, change: string): string[] {
   if (plan.portal === undefined) return [];
-  const renew = `renew their kits, which fetches ${change} (quorate user renew FOLDER)`;
+  const renew = `renew their kits, which fetches ${change} (quorate user renew . in the folder of the kit)`;
   const invited = namesOf(usersOf(plan).filter(({ key }) => key === 'portal'));
   return [
     ...lineFor(`invited users have to ${renew}`, invited),

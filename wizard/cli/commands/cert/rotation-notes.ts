@@ -13,6 +13,7 @@ import { apiServer } from '../../../run/cluster-client.js';
 import { printable } from '../../../shown.js';
 import { hostFolder } from '../../../users/control-plane.js';
 import type { Context } from '../command.js';
+import { lineFor, namesOf, renewalLines, sendKitsLine } from '../kit-notes.js';
 
 // What `cert rotate-ca` tells the operator about clients.
 
@@ -23,12 +24,6 @@ const shownMax = 10;
 
 const abridged = (items: readonly string[]): string =>
   items.slice(0, shownMax).join(', ') + (items.length > shownMax ? ` and ${items.length - shownMax} more` : '');
-
-const namesOf = (items: readonly { readonly name: string }[]): string[] => items.map(({ name }) => name);
-
-/** The line, unless it would name nobody. */
-const lineFor = (text: string, names: readonly string[]): string[] =>
-  names.length === 0 ? [] : [`${text}: ${names.join(', ')}`];
 
 /** What clients have to do before `--finish`. */
 export async function clientSteps(plan: Plan, place: Place): Promise<string[]> {
@@ -47,27 +42,17 @@ export async function clientSteps(plan: Plan, place: Place): Promise<string[]> {
       : 'old and new client kits both work until --finish';
   return [
     oldKits,
-    ...lineFor('send the new client kits in users/ to', namesOf(users)),
+    ...sendKitsLine(users),
     'each client replaces all files of its kit, including ca.crt, and restarts if it reads them only at startup; repeat exports from a kit',
     ...lineFor(
       'users who keep their own key need only NAME.crt and ca.crt',
       namesOf(users.filter(({ key }) => key === 'elsewhere')),
     ),
     ...lineFor('these certificates are revoked, and were not replaced', [...revoked]),
-    ...(newKeys ? newKeyLines(plan, held) : renewalLines(plan)),
+    ...(newKeys ? newKeyLines(plan, held) : renewalLines(plan, 'the new CA')),
     ...(await kubernetesSteps(plan, dir)),
     ...(others.length === 0 ? [] : [`${reissue}: ${abridged(others)}`]),
     `then run quorate cert rotate-ca --finish${flag}, after which certificates of the old CA are rejected`,
-  ];
-}
-
-function renewalLines(plan: Plan): string[] {
-  if (plan.portal === undefined) return [];
-  const renew = 'renew their kits, which fetches the new CA (quorate user renew . in the folder of the kit)';
-  const invited = namesOf(usersOf(plan).filter(({ key }) => key === 'portal'));
-  return [
-    ...lineFor(`invited users have to ${renew}`, invited),
-    ...(plan.portal.signIn === undefined ? [] : [`single sign-on users have to ${renew}`]),
   ];
 }
 
