@@ -3,7 +3,6 @@ import { join } from 'node:path';
 import { until } from '../interop/until.js';
 import { freePorts } from '../ports.js';
 import { hostCount } from './model.js';
-import type { Operator } from './operator.js';
 import { type CommandLine, digest, readTree } from './processes.js';
 import type { Installation, Site } from './site.js';
 
@@ -69,20 +68,13 @@ export class LocalSite implements Site {
     await until(`${member} has exited`, async () => !(await this.isRunning(member)));
   }
 
-  async bootHosts(operator: Operator): Promise<void> {
-    await operator.startMembers();
-  }
+  bootHosts = async (): Promise<void> => {};
 
   isRunning = async (member: string): Promise<boolean> => (await this.#pidOf(member)) !== undefined;
 
   async loseDisk(member: string): Promise<void> {
     await this.stopHost(member);
     await rm(join(this.#dir, 'data', member), { recursive: true });
-  }
-
-  async prepareRestore(operator: Operator): Promise<void> {
-    await operator.complete(['down']);
-    await rm(join(this.#dir, 'data'), { recursive: true });
   }
 
   async installation(member: string): Promise<Installation | undefined> {

@@ -2,7 +2,14 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expectedFailures } from './expected-failures.js';
-import { checkContinuously, checkFootprint, checkState, type Footprint, footprintOf } from './invariants.js';
+import {
+  checkAfterFailure,
+  checkContinuously,
+  checkFootprint,
+  checkState,
+  type Footprint,
+  footprintOf,
+} from './invariants.js';
 import { LocalSite } from './local-site.js';
 import { formatStep, operations, type Sequence, type Step } from './sequence.js';
 import type { Site, SiteKind } from './site.js';
@@ -85,6 +92,7 @@ export async function runSequence(sequence: Sequence, kind: SiteKind, builds: Bu
   const dir = join(folder, 'quorate');
   const site = await createSite(kind, folder, dir, sequence);
   const world = new World(folder, dir, site, builds, sequence.setup);
+  world.checkAfterFailure = () => checkAfterFailure(world);
   const excused: string[] = [];
   let stepsRun = 0;
   try {

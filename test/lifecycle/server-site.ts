@@ -79,9 +79,6 @@ export class ServerSite implements Site {
     );
   }
 
-  /** `snapshot restore` stops the members. */
-  prepareRestore = async (): Promise<void> => {};
-
   async installation(_member: string, host: number): Promise<Installation | undefined> {
     const { disk } = this.#server(host);
     return Promise.all([

@@ -1,4 +1,3 @@
-import type { Operator } from './operator.js';
 import type { CommandLine } from './processes.js';
 
 export type SiteKind = 'local' | 'servers';
@@ -28,13 +27,12 @@ export interface Site {
   onAdminMachine(program: string, ...args: readonly string[]): CommandLine;
   /** Like a power cut. */
   stopHost(member: string, host: number): Promise<void>;
-  /** Powers on the hosts that are off. */
-  bootHosts(operator: Operator): Promise<void>;
+  /** Powers on the hosts that are off. On servers, that starts their members. */
+  bootHosts(): Promise<void>;
   /** Whether the member's process exists. */
   isRunning(member: string, host: number): Promise<boolean>;
   /** Empties the member's data folder. */
   loseDisk(member: string, host: number): Promise<void>;
-  prepareRestore(operator: Operator): Promise<void>;
   /** undefined if that can't be seen now. */
   installation(member: string, host: number): Promise<Installation | undefined>;
   /** Digests of Quorate's files outside DIR, by path. */

@@ -6,7 +6,6 @@ import { stringify } from 'yaml';
 import { until } from '../interop/until.js';
 import { Clients, type Kit } from './clients.js';
 import { hintOf, kitsToRenew, kitsToSend, usersToInvite } from './instructions.js';
-import { checkAfterFailure, checkRestart } from './invariants.js';
 import { bystander, initialModel, type Model, type Setup } from './model.js';
 import { Operator } from './operator.js';
 import { childEnvironment, copyFolder, execute, type Output } from './processes.js';
@@ -44,6 +43,8 @@ export class World {
   written = new Set<string>();
   inSnapshot: ReadonlySet<string> = new Set();
   keysBeforeRotation: ReadonlyMap<string, string> = new Map();
+  /** Called whenever a command has failed or was killed. */
+  checkAfterFailure: () => Promise<void> = async () => {};
   readonly #builds: Builds;
   #portal: ChildProcess | undefined;
   #hasPortal = false;
@@ -122,7 +123,7 @@ export class World {
   }
 
   async #afterFailure({ code, stderr }: Output): Promise<boolean> {
-    if (this.model.version !== 'released') await checkAfterFailure(this);
+    if (this.model.version !== 'released') await this.checkAfterFailure();
     if (code === null) return false;
     if (hintOf(stderr).text.includes('set portal.member')) await this.#movePortal();
     else if (this.outage !== undefined) await this.repair();
@@ -243,17 +244,17 @@ export class World {
 
   async forgetOutage(): Promise<void> {
     this.outage = undefined;
-    if (this.site.kind === 'servers') await this.site.bootHosts(this.operator);
+    await this.site.bootHosts();
   }
 
   async repair(): Promise<void> {
-    const { outage, operator, site } = this;
+    const { outage, operator } = this;
     if (outage === undefined) return;
     const { killAt } = operator;
     operator.killAt = undefined;
     this.outage = undefined;
     this.hasRepaired = true;
-    if (outage.kind === 'host') await site.bootHosts(operator);
+    if (outage.kind === 'host') await this.#powerOn();
     else await operator.complete([...(await this.#remedyForLostDisk(outage.member)), '--yes']);
     operator.killAt = killAt;
   }
@@ -267,12 +268,16 @@ export class World {
 
   /** Cuts the power of all hosts, and starts them again. */
   async restartEverything(): Promise<void> {
-    const { site, operator, model } = this;
+    const { site, model } = this;
     await Promise.all(Object.entries(model.members).map(([member, host]) => site.stopHost(member, host)));
     if (this.outage?.kind === 'host') this.outage = undefined;
-    await site.bootHosts(operator);
+    await this.#powerOn();
     await this.restartPortal();
-    await checkRestart(this);
+  }
+
+  async #powerOn(): Promise<void> {
+    await this.site.bootHosts();
+    if (this.site.kind === 'local') await this.operator.startMembers();
   }
 
   /** The members that should be serving, with their hosts. */

@@ -1,5 +1,6 @@
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { checkRestart } from '../invariants.js';
 import type { Model } from '../model.js';
 import { copyFolder } from '../processes.js';
 import type { World } from '../world.js';
@@ -26,7 +27,10 @@ export const events = {
     scope: ['version'],
     choices: always,
     next: unchanged,
-    run: (world) => world.restartEverything(),
+    async run(world) {
+      await world.restartEverything();
+      await checkRestart(world);
+    },
   },
 
   'stop-host': {

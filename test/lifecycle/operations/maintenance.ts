@@ -1,3 +1,5 @@
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
 import { Violation } from '../violation.js';
 import type { World } from '../world.js';
 import { always, type Operation, unchanged, when } from './operation.js';
@@ -35,7 +37,10 @@ export const maintenanceOperations = {
     next: unchanged,
     async run(world) {
       const { operator, site } = world;
-      await site.prepareRestore(operator);
+      if (site.kind === 'local') {
+        await operator.complete(['down']);
+        await rm(join(operator.dir, 'data'), { recursive: true });
+      }
       await operator.complete(['snapshot', 'restore', world.snapshot, '--yes']);
       if (site.kind === 'local') await operator.complete(site.deployArgs);
       world.written = new Set(world.inSnapshot);

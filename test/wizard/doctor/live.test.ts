@@ -97,7 +97,8 @@ async function checkOf(t: ExecutionContext, engine: 'included' | 'etcd'): Promis
 }
 
 judge('etcdctl').test('nothing is wrong with three members, and each mistake is found: the included store', (t) =>
-  checkOf(t, 'included'));
+  checkOf(t, 'included'),
+);
 judge('etcd', 'etcdctl').test('nothing is wrong with three members, and each mistake is found: etcd', (t) =>
   checkOf(t, 'etcd'),
 );
