@@ -11,6 +11,7 @@ import type { Member, NewMember, Plan } from '../plan/plan.js';
 import { checkPorts } from '../run/checks.js';
 import { asRoot } from '../run/cluster-client.js';
 import { launchOf } from '../run/engine.js';
+import { healthyWithinMs, untilHealthy } from '../run/health.js';
 import { leaderOf, liveMember, patiently } from '../run/live-members.js';
 import { startMember } from '../run/member-process.js';
 
@@ -63,13 +64,21 @@ async function join(options: AddMemberOptions, member: Member, plan: Plan): Prom
     );
     const next = known === undefined ? await editPlan(dir, edit) : plan;
     await match(next);
-    if (runs || !isHere) return await promoted(client, member, isHere, options);
-    progress(`starting ${member.name}`);
-    const { ended } = await startMember(dir, member.name, await launchOf(next, member, dir));
-    const added = await Promise.race([
-      promoted(client, member, isHere, options),
-      ended.then((error) => Promise.reject(error)),
-    ]);
+    const promote = async (): Promise<Added> => {
+      const added = await promoted(client, member, isHere, options);
+      // etcd can be promoted seconds before it serves clients.
+      if (added === 'voter')
+        await asRoot(next, dir, (all) => untilHealthy(all, [member], { dir, signal, timeoutMs: healthyWithinMs }));
+      return added;
+    };
+    if (!isHere) return await promote();
+    const exits: Promise<never>[] = [];
+    if (!runs) {
+      progress(`starting ${member.name}`);
+      const { ended } = await startMember(dir, member.name, await launchOf(next, member, dir));
+      exits.push(ended.then((error) => Promise.reject(error)));
+    }
+    const added = await Promise.race([...exits, promote()]);
     await remember(dir, member);
     return added;
   });
