@@ -47,6 +47,14 @@ async function checkData(world: World, unavailable: Invariant): Promise<void> {
 
 export const checkRestart = (world: World): Promise<void> => checkData(world, 'restart');
 
+/** The store has no key that was written after the snapshot. */
+export async function checkRestored(world: World): Promise<void> {
+  const keys = await askAsRoot(world, 'honesty', ['get', '--prefix', '--keys-only', '/app/key-']);
+  const later = keys.find((key) => Number(/\d+$/.exec(key)) > world.lastKeyOfSnapshot);
+  if (later !== undefined)
+    throw new Violation('honesty', `${later} was written after the snapshot, and is still there`);
+}
+
 /** The user has exactly the permissions of their role. */
 async function checkAccess(world: World, kit: Kit): Promise<void> {
   const { role = 'reader' } = world.model.users[kit.user] ?? {};

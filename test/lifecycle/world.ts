@@ -41,7 +41,9 @@ export class World {
   hasRepaired = false;
   /** The keys whose writes were acknowledged. */
   written = new Set<string>();
+  /** Keys that the snapshot must have, and keys that it may have: those written while it was saved. */
   inSnapshot: ReadonlySet<string> = new Set();
+  lastKeyOfSnapshot = 0;
   keysBeforeRotation: ReadonlyMap<string, string> = new Map();
   /** Called whenever a command has failed or was killed. */
   checkAfterFailure: () => Promise<void> = async () => {};
@@ -97,6 +99,7 @@ export class World {
     const acknowledged = new Set(this.written);
     await this.operator.complete(['snapshot', 'save', this.snapshot, '--force']);
     this.inSnapshot = acknowledged;
+    this.lastKeyOfSnapshot = this.#keyCount;
   }
 
   newKey(): string {

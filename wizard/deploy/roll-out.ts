@@ -62,7 +62,9 @@ export async function bringMembers(
 ): Promise<void> {
   const { plan, client, signal } = options;
   const serving = await settledServing(targets, options);
-  const hasMajority = isMajority(serving, plan);
+  const added = serving.length > 0 ? await addedTo(client, plan.members, signal) : [];
+  // Learners do not count: a single voter is a majority while a second member joins it.
+  const hasMajority = isMajority(serving, { members: plan.members.filter((member) => !added.includes(member)) });
   const moved = hasMajority ? targets.filter((target) => target.present !== target.member) : [];
   const isMoved = (member: Member): boolean => moved.some((target) => target.member === member);
   // Those that are restarted at a changed address follow one by one.
@@ -72,7 +74,6 @@ export async function bringMembers(
       plan.members.filter((member) => !isMoved(member)),
       options,
     );
-  const added = hasMajority ? await addedTo(client, plan.members, signal) : [];
   const atOnce = targets.filter(
     ({ member, tasks, isAdopted, facts }) =>
       // The last: its take-over was interrupted.
@@ -214,7 +215,8 @@ async function sayLogs(targets: readonly Target[], { client, signal, say }: Roll
   }
 }
 
-const isMajority = (members: readonly Member[], plan: Plan): boolean => members.length > plan.members.length / 2;
+const isMajority = (members: readonly Member[], plan: Pick<Plan, 'members'>): boolean =>
+  members.length > plan.members.length / 2;
 
 /**
  * The members that serve. If a majority runs and does not serve, an election is going on, or the hosts are busy: those members must not be

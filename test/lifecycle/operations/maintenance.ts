@@ -1,5 +1,6 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { checkRestored } from '../invariants.js';
 import { Violation } from '../violation.js';
 import type { World } from '../world.js';
 import { always, type Operation, unchanged, when } from './operation.js';
@@ -45,6 +46,7 @@ export const maintenanceOperations = {
       if (site.kind === 'local') await operator.complete(site.deployArgs);
       world.written = new Set(world.inSnapshot);
       await world.forgetOutage();
+      await checkRestored(world);
     },
   },
 

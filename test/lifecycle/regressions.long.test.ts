@@ -1,0 +1,29 @@
+import { type Judge, judge } from '../judges.js';
+import { onServers } from '../servers/servers.js';
+import { runSequence } from './run.js';
+import { currentBuilds, describeFailure } from './search.js';
+import { parseSequence } from './sequence.js';
+import type { SiteKind } from './site.js';
+
+// Sequences that violated an invariant.
+
+const needs: Readonly<Record<SiteKind, Judge>> = { local: judge('etcd', 'etcdctl', 'curl'), servers: onServers };
+
+function replay(site: SiteKind, title: string, text: string): void {
+  needs[site].serial(`${title}: ${site}`, async (t) => {
+    t.timeout(900_000);
+    const sequence = parseSequence(text);
+    const result = await runSequence(sequence, site, await currentBuilds());
+    t.is(result.failure?.kind, undefined, describeFailure({ sequence, result }, site));
+  });
+}
+
+replay('local', 'clients are told of new endpoints', 'included 1 portal: add-member m2; remove-member m1');
+replay('local', 'an interrupted replacement can be repeated', 'etcd 3: replace-member m2 here kill@14');
+replay('servers', 'one of two members can be replaced', 'etcd 2: replace-member m1 here');
+replay('servers', "the portal's member can be replaced", 'included 3 portal: lose-disk m1; repair; renew-kit bob');
+replay(
+  'servers',
+  'the host of a former member can be used again',
+  'included 3: stop-host m2; remove-member m2; add-member m4',
+);
