@@ -1,0 +1,31 @@
+import { execFile } from 'node:child_process';
+import { cp, readFile, symlink, writeFile } from 'node:fs/promises';
+import { join, resolve } from 'node:path';
+import { promisify } from 'node:util';
+import test from 'ava';
+import { temporaryFolder } from '../certificates.js';
+
+const sources = ['pki', 'cluster', 'wizard', 'templates', 'test', 'bench'];
+const settings = ['package.json', 'tsconfig.json', 'esbuild.config.mjs', 'ava.config.js'];
+
+test('npm test runs one file on the source as it is, not on the previous build', async (t) => {
+  t.timeout(300_000);
+  const clone = await temporaryFolder(t);
+  for (const path of [...sources, ...settings, 'dist']) await cp(path, join(clone, path), { recursive: true });
+  await symlink(resolve('node_modules'), join(clone, 'node_modules'));
+  const source = join(clone, 'wizard/cli/wrap.ts');
+  await writeFile(source, (await readFile(source, 'utf8')).replace('(text).length;', '(text).length * 0;'));
+  const npmTest = (file: string) =>
+    promisify(execFile)('npm', ['test', '--', file], { cwd: clone }).then(
+      ({ stdout }) => ({ code: 0, printed: stdout }),
+      ({ code, stdout, stderr }) => ({ code, printed: `${stdout}${stderr}` }),
+    );
+
+  const broken = await npmTest('test/wizard/cli/wrap.test.ts');
+  t.is(broken.code, 1, broken.printed);
+  t.regex(broken.printed, /3 tests failed/);
+
+  const missing = await npmTest('test/wizard/cli/warp.test.ts');
+  t.is(missing.code, 2);
+  t.regex(missing.printed, /there is no test file test\/wizard\/cli\/warp\.test\.ts/);
+});
