@@ -45,7 +45,6 @@ const commonName = '2.5.4.3';
 
 /** The rule -> the fault, as openssl makes it, and further rules that it breaks. */
 const byOpenssl: Readonly<Record<string, readonly [Wanted, more?: readonly string[]]>> = {
-  'version-3': [{ extensions: [] }],
   'serial-positive': [{ more: ['-set_serial', '-5'] }],
   'serial-length': [{ more: ['-set_serial', `0x${'7f'.repeat(21)}`] }],
   'signature-strong': [{ more: ['-sha1'] }],
@@ -123,6 +122,8 @@ const subjectOf =
 /** The same for what openssl does not make. */
 const byHand: Readonly<Record<string, readonly [Plant, more?: readonly string[], kind?: 'authority']>> = {
   version: [(it) => plant(it, swap(at.version, der(0xa0, integer('01'))))],
+  // OpenSSL 3.2 and later issue version 3 only.
+  'version-3': [(it) => plant(it, (parts) => parts.slice(at.serial, at.key + 1))],
   'serial-minimal': [(it) => plant(it, swap(at.serial, integer('0001')))],
   'algorithms-equal': [(it) => plantBehind(it, swap(0, ecdsaSha384))],
   'algorithm-parameters': [
