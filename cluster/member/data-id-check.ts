@@ -5,7 +5,7 @@ import { idText, type MemberId } from '../numbers.js';
 import type { Member } from '../operations/action.js';
 import type { PeerNetwork } from '../peers/network.js';
 import { type DataIds, type Ids, idsFromJson, idsToJson } from './data/ids.js';
-import type { KnownMembers, MembersState } from './known-members.js';
+import type { KnownMembers, LookUp, MembersState } from './known-members.js';
 
 const topic = 'introduction';
 const againMsMin = 10;
@@ -20,6 +20,7 @@ interface DataIdCheckOptions {
   readonly hasRun: boolean;
   readonly state: MembersState;
   readonly knownMembers: Pick<KnownMembers, 'findMembers' | 'membersOf'>;
+  readonly lookUpAnyCluster?: LookUp | undefined;
   readonly network: Pick<PeerNetwork, 'ask' | 'onQuestion'>;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -106,9 +107,24 @@ export class DataIdCheck {
     } catch (error) {
       // The member is not up or not ready yet, and is asked again.
       this.#failures.set(member.id, messageOf(error));
+      if (hasCode(error, 'wrong-cluster')) this.#refusal ??= await this.#refusalOfOtherCluster(member);
     } finally {
       this.#asking.delete(member.id);
     }
+  }
+
+  /**
+   * After a restore or a change of members, --initial-cluster no longer yields the cluster's id. A member that lost its data then takes
+   * itself for the founder of another cluster, and only its name and address show who it was.
+   */
+  async #refusalOfOtherCluster(member: Member): Promise<ClusterError | undefined> {
+    const { self, state, lookUpAnyCluster } = this.#options;
+    if (!this.#isBeginning) return undefined;
+    const ownUrls = state.members.member(self.id)?.peerUrls ?? [];
+    const former = (await lookUpAnyCluster?.([member]))?.find(
+      (one) => one.name === self.name && hasStarted(one) && one.peerUrls.some((url) => ownUrls.includes(url)),
+    );
+    return former === undefined ? undefined : dataLost(former, member);
   }
 
   async #isAcceptedBy(member: Member): Promise<boolean> {

@@ -120,6 +120,7 @@ export class Member implements AsyncDisposable {
       initialMembers: members,
       isJoining,
       lookUpMembers: (known) => askAnyForMembers(known, identity.clusterId, peerMaterial),
+      lookUpAnyCluster: (known) => askAnyForMembers(known, 'any', peerMaterial),
       forceNewCluster: config.forceNewCluster,
       access,
       heartbeatMs: config.heartbeatMs,

@@ -114,12 +114,12 @@ export async function askForMembers(url: string, material: TlsMaterial | undefin
 /** The member list from the first known member that answers and belongs to the cluster; [] when none does. */
 export async function askAnyForMembers(
   known: readonly Member[],
-  clusterId: ClusterId,
+  clusterId: ClusterId | 'any',
   material: TlsMaterial | undefined,
 ): Promise<readonly Member[]> {
   for (const url of known.flatMap(({ peerUrls }) => peerUrls)) {
     const cluster = await askForMembers(url, material).catch(() => undefined);
-    if (cluster?.clusterId === clusterId) return cluster.members;
+    if (cluster !== undefined && (clusterId === 'any' || cluster.clusterId === clusterId)) return cluster.members;
   }
   return [];
 }

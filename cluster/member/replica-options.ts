@@ -31,6 +31,8 @@ export interface ReplicaOptions {
   readonly isJoining?: boolean;
   /** See KnownMembers. */
   readonly lookUpMembers?: LookUp;
+  /** The same, from members of any cluster. */
+  readonly lookUpAnyCluster?: LookUp;
   /** --force-new-cluster */
   readonly forceNewCluster?: boolean;
   readonly access: AccessDeclaration | undefined;

@@ -194,6 +194,7 @@ export class Replica {
     this.#dataIdCheck = new DataIdCheck({
       ...{ self: { id: memberId, name: identity.name }, hasRun },
       ...{ data, dataIds, state, knownMembers: this.#knownMembers, network, clock, logger },
+      lookUpAnyCluster: options.lookUpAnyCluster,
     });
     const others = () => state.members.list().filter(({ id }) => id !== memberId);
     this.#removal = new Removal({

@@ -27,3 +27,4 @@ replay(
   'the host of a former member can be used again',
   'included 3: stop-host m2; remove-member m2; add-member m4',
 );
+replay('servers', 'a lost disk is recognised after a restore', 'included 3: restore; lose-disk m1; repair');

@@ -4,7 +4,8 @@ import { mkdir, open, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { stringify } from 'yaml';
 import { until } from '../interop/until.js';
-import { Clients, type Kit } from './clients.js';
+import { Clients, credentialsOf, type Kit } from './clients.js';
+import { etcdctl } from './etcdctl.js';
 import { hintOf, kitsToRenew, kitsToSend, usersToInvite } from './instructions.js';
 import { bystander, initialModel, type Model, type Setup } from './model.js';
 import { Operator } from './operator.js';
@@ -234,10 +235,13 @@ export class World {
     this.outage = { member, host, kind };
   }
 
-  /** A command may have started a member on this machine again. */
+  /** A command may have started a member on this machine again, and etcd may have rejoined without its data. */
   async noticeRecovery(): Promise<void> {
     const { outage, site } = this;
-    if (outage?.kind === 'host' && (await site.isRunning(outage.member, outage.host))) this.outage = undefined;
+    if (outage === undefined || !(await site.isRunning(outage.member, outage.host))) return;
+    const client = { ...(await credentialsOf(this.bystanderKit())), endpoints: [site.endpoint(outage.host)] };
+    if (outage.kind === 'host' || (await etcdctl(site, client, ['get', '/app/'])).outcome === 'allowed')
+      this.outage = undefined;
   }
 
   /** Call it when the member is gone. Its host comes back, with whatever was left on it. */
@@ -258,15 +262,20 @@ export class World {
     this.outage = undefined;
     this.hasRepaired = true;
     if (outage.kind === 'host') await this.#powerOn();
-    else await operator.complete([...(await this.#remedyForLostDisk(outage.member)), '--yes']);
+    else await this.#replaceAfterDiskLoss(outage.member);
     operator.killAt = killAt;
   }
 
-  async #remedyForLostDisk(member: string): Promise<readonly string[]> {
-    const { stderr } = await this.operator.run(this.site.deployArgs);
-    const remedy = ['member', 'replace', member];
-    if (stderr.includes(`quorate ${remedy.join(' ')}`)) return remedy;
-    throw new Violation('restart', `${member} has lost its data, and the remedy is not named: ${hintOf(stderr).text}`);
+  async #replaceAfterDiskLoss(member: string): Promise<void> {
+    const { code, stderr } = await this.operator.run(this.site.deployArgs);
+    if (stderr.includes(`quorate member replace ${member}`))
+      await this.operator.complete(['member', 'replace', member, '--yes']);
+    // With exit code 0 it has rejoined, as etcd can do after an election. The checks show whether that is true.
+    else if (code !== 0)
+      throw new Violation(
+        'restart',
+        `${member} has lost its data, and the remedy is not named: ${hintOf(stderr).text}`,
+      );
   }
 
   /** Cuts the power of all hosts, and starts them again. */

@@ -157,10 +157,20 @@ async function takeTurn(
       signal,
     );
     const failed = upgrades.filter(({ member }) => !serving.includes(member));
-    if (failed.length === 0 || !(error instanceof WizardError)) throw error;
+    if (!(error instanceof WizardError)) throw error;
+    if (failed.length === 0) throw await withRemedy(error, options);
     throw await rollBack(failed, error, () => healthy(signal));
   }
   await mapAtOnce(starting, ({ runner }) => runner.run('confirm'));
+}
+
+/** While a majority serves, a member that does not start can be replaced. */
+async function withRemedy(error: WizardError, { plan, client, signal }: RollOutOptions): Promise<WizardError> {
+  const serving = await servingOf(client, plan.members, signal);
+  const broken = plan.members.find((member) => !serving.includes(member));
+  if (broken === undefined || !isMajority(serving, plan)) return error;
+  const hint = `if the log above says that its data is lost, damaged or of another cluster: quorate member replace ${broken.name}`;
+  return new WizardError(error.code, error.message, { ...error.details, cause: error, hint });
 }
 
 /** systemd and the kubelet restart a member that crashes, after which it looks healthy. */

@@ -1,11 +1,13 @@
 import { writeFileSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
+import { readFile, rm } from 'node:fs/promises';
+import test from 'ava';
 import { memberSettings } from '../../../wizard/artifacts/member-settings.js';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
+import { stopMember } from '../../../wizard/run/member-process.js';
 import { releasedMain } from '../../interop/released.js';
 import { judge } from '../../judges.js';
 import { freePort } from '../../ports.js';
-import { quorate } from '../cli/commands/quorate.js';
+import { type Ended, quorate } from '../cli/commands/quorate.js';
 import { appliedCluster, type TestCluster } from '../run/cluster.js';
 import { discardData, engines, etcdctlAs, succeed } from './clusters.js';
 
@@ -40,12 +42,33 @@ for (const engine of engines)
     await restart();
   });
 
-/** Starts m1 with another cluster token, and returns its error. */
-async function serveForeign(cluster: TestCluster): Promise<string> {
+test('a restored member that has lost its data exits and names the remedy', async (t) => {
+  t.timeout(240_000);
+  const cluster = await appliedCluster(t, { count: 2 });
+  const run = (...words: string[]) => succeed(t, cluster.run(words));
+  const snapshot = cluster.at('../saved.db');
+  await run('up', '-d');
+  await run('snapshot', 'save', snapshot);
+  await discardData(t, cluster);
+  await run('snapshot', 'restore', snapshot);
+  await run('up', '-d');
+  await stopMember(cluster.dir, 'm1');
+  await rm(cluster.at('data/m1'), { recursive: true });
+  // As systemd starts it, without the checks of `up`.
+  const { code, stderr } = await serveFirst(cluster);
+  t.is(code, 1);
+  t.regex(stderr, /^error: the data of m1 is lost: .*\nhint: .*quorate member replace m1/m);
+});
+
+async function serveFirst(cluster: TestCluster, environment: NodeJS.ProcessEnv = {}): Promise<Ended> {
   const { plan } = parsePlanText(await readFile(cluster.at('quorate.yaml'), 'utf8'), 'quorate.yaml');
   const [settings] = plan.members.map((member) => memberSettings(plan, member, cluster.dir));
-  return (await quorate(['serve'], '', { ...settings, ETCD_INITIAL_CLUSTER_TOKEN: 'other' })).stderr;
+  return quorate(['serve'], '', { ...settings, ...environment });
 }
+
+/** Starts m1 with another cluster token, and returns its error. */
+const serveForeign = async (cluster: TestCluster): Promise<string> =>
+  (await serveFirst(cluster, { ETCD_INITIAL_CLUSTER_TOKEN: 'other' })).stderr;
 
 judge('etcdctl').test(
   'data that c15eedb restored starts after a member was added, but not in another cluster',
