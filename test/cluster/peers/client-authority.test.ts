@@ -1,4 +1,5 @@
 import { execFileSync } from 'node:child_process';
+import { X509Certificate } from 'node:crypto';
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
@@ -45,7 +46,11 @@ for (const withDecoy of [false, true]) {
     const clients = intermediate(folder, root, { file: 'clients', usages: 'clientAuth' });
     // OpenSSL skips the expired decoy, and Node reports it.
     const forger = makeAuthority(join(folder, 'forger'));
-    const decoys = withDecoy ? [intermediate(folder, forger, { file: 'decoy', like: 'clients', days: -1 })] : [];
+    const decoys = withDecoy ? [intermediate(folder, forger, { file: 'decoy', like: 'clients', days: 0 })] : [];
+    for (const { cert } of decoys) {
+      const expiresAt = Date.parse(new X509Certificate(readFileSync(cert)).validTo);
+      await eventually('the decoy has expired', () => Date.now() > expiresAt + 1000);
+    }
     const one = await openMember(t, { id: 1n, files: member('m1', ordinary) });
     const two = await openMember(t, { id: 2n, files: member('m2', ordinary) });
     const forged = await openMember(t, { id: 3n, files: member('m3', clients, ...decoys) });

@@ -180,7 +180,7 @@ openssl.test('a password comes by a variable or is made up, and never from the c
     ['own', own],
     ['made', generated],
   ] as const) {
-    t.regex(subjects(to(name), password), /subject=CN = ops\n[\s\S]*BEGIN CERTIFICATE/, name);
+    t.regex(subjects(to(name), password), /subject=CN ?= ?ops\n[\s\S]*BEGIN CERTIFICATE/, name);
     t.is(mode(to(name)), 0o600);
   }
   const refused = await run(...args('none'), '--password', 'secret');
@@ -254,7 +254,7 @@ openssl.test(
       for (const file of files) t.false(holdsKey(join(folder, file), text(key), 'changeit'), `${format}: ${file}`);
     }
     t.deepEqual(text(out, 'pem/ca.crt'), text(certificate));
-    t.regex(subjects(join(out, 'pkcs12/ca.p12'), 'changeit'), /subject=CN = demo CA\n[\s\S]*BEGIN CERTIFICATE/);
+    t.regex(subjects(join(out, 'pkcs12/ca.p12'), 'changeit'), /subject=CN ?= ?demo CA\n[\s\S]*BEGIN CERTIFICATE/);
     const { data, type } = parse(text(out, 'k8s-secret/ca.secret.yaml'));
     t.deepEqual([type, Object.keys(data)], ['Opaque', ['ca.crt']]);
 
@@ -284,7 +284,7 @@ tmux.test('a person types the password twice, and sees none of it', async (t) =>
   pane.type('battery staple');
   pane.press('Enter');
   t.notRegex(await pane.shows(/ended with 0/), /staple/);
-  t.regex(subjects(file, 'battery staple'), /subject=CN = ops/);
+  t.regex(subjects(file, 'battery staple'), /subject=CN ?= ?ops/);
 });
 
 test('what can not be exported is refused, by its name and with the way out', async (t) => {

@@ -26,7 +26,7 @@ openssl.test(
       encoding: 'utf8',
       stdio: ['ignore', 'pipe', 'ignore'],
     });
-    t.regex(said, /CN = ann/);
+    t.regex(said, /CN ?= ?ann/);
     const der = execFileSync('openssl', ['pkey', '-in', `${folder}/ann.key`, '-pubout', '-outform', 'DER']);
     const digest = execFileSync('openssl', ['dgst', '-sha256', '-binary'], { input: der }).toString('base64');
     t.true(stderr.includes(`SHA256:${digest.replace(/=+$/, '')}`), stderr);
