@@ -10,7 +10,7 @@ import { type Plan, root } from '../plan/plan.js';
 import { type KnownAuthority, knownAuthorities, missingSerials } from './authority-history.js';
 import { dataFolder, kitFiles, planFile } from './layout.js';
 import { pidOf, recordedNames } from './pid-files.js';
-import { variableOf } from './process-identity.js';
+import { processesWith, variableOf } from './process-identity.js';
 
 /** DIR of a member's process, which keeps its data in DIR/data/NAME. */
 function folderOf(pid: number): string[] {
@@ -24,8 +24,7 @@ async function runningFrom({ members }: Plan, dir: string): Promise<readonly str
   const folders = recorded.flatMap((pid) => (pid === undefined ? [] : folderOf(pid)));
   if (folders.length > 0) return folders;
   const urls = members.map(({ host, clientPort }) => httpsUrl(host, clientPort));
-  const pids = (await readdir('/proc').catch(() => [])).map(Number).filter(Number.isInteger);
-  return pids.filter((pid) => urls.includes(variableOf(pid, 'ETCD_ADVERTISE_CLIENT_URLS') ?? '')).flatMap(folderOf);
+  return (await processesWith('ETCD_ADVERTISE_CLIENT_URLS', urls)).flatMap(folderOf);
 }
 
 /** Where DIR was when root's kit was last written. */

@@ -13,6 +13,7 @@ import {
   isOfEarlierBoot,
   mayBeAlive,
   type ProcessIdentity,
+  processesWith,
   variableOf,
 } from './process-identity.js';
 
@@ -30,10 +31,15 @@ function parse(text: string): ProcessIdentity | undefined {
   return { pid: Number(pid), host, started, ...(machine === '' ? {} : { machine }) };
 }
 
+/** In place of the pid while a member is being started. If the command is killed then, the process is found by its data folder. */
+const startingText = 'starting\n';
+
 /** Undefined when there is no pid file, or none that can be parsed. */
 async function recorded(dir: string, name: string): Promise<ProcessIdentity | undefined> {
   const text = await readTextIfPresent(pidPath(dir, name));
-  return text === undefined ? undefined : parse(text);
+  if (text !== startingText) return text === undefined ? undefined : parse(text);
+  const [pid] = await processesWith('ETCD_DATA_DIR', [join(dir, memberData(name))]);
+  return pid === undefined ? undefined : identityOf(pid);
 }
 
 /** The pid of a member that was started on this machine and still runs. */
@@ -89,6 +95,9 @@ function startedElsewhere(dir: string, found: readonly (readonly [string, Proces
 
 export const pidToActOn = async (dir: string, name: string): Promise<number | undefined> =>
   (await pidsToActOn(dir, [name])).get(name);
+
+export const recordStarting = (dir: string, name: string): Promise<void> =>
+  replaceFile(pidPath(dir, name), startingText, privateMode);
 
 /** @param logFrom how long its log was before, in bytes */
 export const recordPid = (dir: string, name: string, pid: number, logFrom: number): Promise<void> =>

@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { readFileSync, readlinkSync } from 'node:fs';
+import { readdir } from 'node:fs/promises';
 import { hostname } from 'node:os';
 
 /** A process, told apart from later ones with the same pid. */
@@ -64,6 +65,12 @@ export function variableOf(pid: number, name: string): string | undefined {
   } catch {
     return undefined;
   }
+}
+
+/** The processes that were started with one of these values in a variable. None where there is no /proc. */
+export async function processesWith(name: string, values: readonly string[]): Promise<number[]> {
+  const pids = (await readdir('/proc').catch(() => [])).map(Number).filter(Number.isInteger);
+  return pids.filter((pid) => values.includes(variableOf(pid, name) ?? ''));
 }
 
 /** USER_HZ is 100 on all Linux platforms that Node.js supports. */

@@ -6,7 +6,7 @@ import { makeFolder, privateMode } from '#pki';
 import { runFolder } from '../dir/layout.js';
 import { lastWords, logPath } from '../dir/member-log.js';
 import { foreignOwner, giveTo, type Owner } from '../dir/ownership.js';
-import { forgetPid, pidsToActOn, pidToActOn, recordedNames, recordPid } from '../dir/pid-files.js';
+import { forgetPid, pidsToActOn, pidToActOn, recordedNames, recordPid, recordStarting } from '../dir/pid-files.js';
 import { WizardError } from '../errors.js';
 import type { Launch } from './engine.js';
 
@@ -29,10 +29,14 @@ export async function startMember(dir: string, name: string, command: Launch): P
     const { size: logFrom } = await log.stat();
     // It runs as the owner of DIR, whose files it reads and writes.
     if (owner !== undefined) await giveTo(owner);
-    const child = await spawned(command, dir, log.fd, owner);
+    await recordStarting(dir, name);
+    const child = await spawned(command, dir, log.fd, owner).catch(async (error: unknown) => {
+      await forgetPid(dir, name);
+      throw error;
+    });
     const ended = whenEnded(child, dir, name, logFrom);
     await recordPid(dir, name, child.pid ?? 0, logFrom).catch((error: unknown) => {
-      // Without this file no command would find the process again.
+      // Other machines, and scripts, would not find the process.
       child.kill('SIGKILL');
       throw error;
     });
