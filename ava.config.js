@@ -1,6 +1,6 @@
 // Which tests each npm script runs: docs/architecture.md.
 const { TESTS } = process.env;
-const interop = 'dist/test/{interop,differential,servers,package,wizard/portal}/**/*.test.js';
+const interop = 'dist/test/{interop,differential,servers,package,wizard/portal,wizard/program}/**/*.test.js';
 const seeds = 'dist/test/lifecycle/seeds.test.js';
 const long = 'dist/test/**/*.long.test.js';
 const chosen = {
