@@ -7,13 +7,15 @@ export interface GeneratorOptions {
   readonly length: number;
   /** Whether some sequences begin on the previous release. */
   readonly upgrades: boolean;
+  /** Operations, or `kill`, to leave out: a search for the next bug gets past the known ones. */
+  readonly without?: readonly string[];
   /** How many steps of a sequence ran before it failed: the others need not be tried again. */
   readonly stepsRun?: (sequence: Sequence) => number | undefined;
 }
 
 /** Leaves most of a sequence to the current build. */
 const maxReleasedSteps = 4;
-const maxKillAt = 24;
+const maxKillAt = 48;
 
 const chance = (random: Random, probability: number): boolean => random.nextDouble() < probability;
 
@@ -53,7 +55,7 @@ export class SequenceArbitrary extends Arbitrary<Sequence> {
   }
 
   generate(random: Random): Value<Sequence> {
-    const { engine, length, upgrades } = this.#options;
+    const { engine, length, upgrades, without = [] } = this.#options;
     const members = pick(random, [1, 2, 3, 3, 3]);
     const setup = { engine, members, portal: chance(random, 0.5), released: chance(random, 0.2) && upgrades };
     const favoured = new Set(operationNames.filter(() => chance(random, 1 / 3)));
@@ -63,13 +65,17 @@ export class SequenceArbitrary extends Arbitrary<Sequence> {
       (operations[name].weight * (favoured.has(name) ? 4 : 1)) / 2 ** steps.filter((step) => step.name === name).length;
     let model = initialModel(setup);
     while (steps.length < length) {
-      const name = pickWeighted(random, candidates(model, steps.length), weightOf);
+      const name = pickWeighted(
+        random,
+        candidates(model, steps.length).filter((each) => !without.includes(each)),
+        weightOf,
+      );
       const { choices, next, isEvent } = operations[name];
       const args = pick(random, choices(model));
       const isKilled = isEvent !== true && model.version !== 'released' && chance(random, 0.2);
       // Short commands have few side effects, so small numbers are likelier.
       const killAt = Math.ceil(maxKillAt ** random.nextDouble());
-      steps.push(isKilled ? { name, args, killAt } : { name, args });
+      steps.push(isKilled && !without.includes('kill') ? { name, args, killAt } : { name, args });
       model = next(model, args);
     }
     return new Value({ setup, steps }, undefined);

@@ -134,19 +134,22 @@ export async function checkState(world: World): Promise<void> {
   await all([...[...clients.current.values()].map((kit) => checkAccess(world, kit)), checkHonesty(world)]);
 }
 
-/** What holds even while a command has failed or was interrupted. */
-export async function checkAfterFailure(world: World): Promise<void> {
+/** No member rejects the kits that users have now. The cluster may be unavailable. */
+export async function checkNotRejected(world: World, when: string): Promise<void> {
   const { clients, model, target, site } = world;
-  const checkConnects = async (kit: Kit): Promise<void> => {
+  const check = async (kit: Kit): Promise<void> => {
     const credentials = await credentialsOf(kit);
     if ((await etcdctl(site, credentials, ['get', '/app/'])).outcome !== 'rejected') return;
     const response = await etcdctl(site, credentials, ['get', '/app/']);
     if (response.outcome === 'rejected')
-      throw new Violation('access', `after a failed command, ${kit.user} is ${describeResponse(response)}`);
+      throw new Violation('access', `${when}, ${kit.user} is ${describeResponse(response)}`);
   };
-  const unaffected = [...clients.current.values()].filter(({ user }) => model.users[user] === target.users[user]);
-  await all([...unaffected.map(checkConnects), ...clients.ended.map((kit) => checkEnded(world, kit))]);
+  await all([...clients.current.values()].filter(({ user }) => model.users[user] === target.users[user]).map(check));
 }
+
+/** What holds even while a command has failed or was interrupted. */
+export const checkAfterFailure = (world: World): Promise<void> =>
+  all([checkNotRejected(world, 'after a failed command'), ...world.clients.ended.map((kit) => checkEnded(world, kit))]);
 
 /** Writes on new connections until the signal is aborted. Members may be unavailable meanwhile, but never reject the client. */
 export async function checkContinuously(world: World, signal: AbortSignal): Promise<void> {

@@ -1,8 +1,7 @@
-// `node --import kill-hook.js`: kills the process before its Nth side effect, N being KILL_AT. Side effects are renames, by which every
-// file is written, child processes, and requests to the store. Counting them hits the same place in a replay, as a timer would not.
+// `node --import kill-hook.js`: kills the process before its Nth side effect, N being KILL_AT. Side effects are renames and links, by
+// which files are written, child processes, and requests to the store. Counting hits the same place in a replay, as a timer would not.
 import childProcess from 'node:child_process';
-import { writeSync } from 'node:fs';
-import fs from 'node:fs/promises';
+import fs from 'node:fs';
 import http2 from 'node:http2';
 import { syncBuiltinESMExports } from 'node:module';
 
@@ -20,7 +19,9 @@ function counted<Args extends unknown[], Result>(original: (...args: Args) => Re
 
 if (killAt > 0) {
   const { connect } = http2;
-  fs.rename = counted(fs.rename);
+  fs.renameSync = counted(fs.renameSync);
+  fs.linkSync = counted(fs.linkSync);
+  fs.promises.rename = counted(fs.promises.rename);
   childProcess.spawn = counted(childProcess.spawn) as typeof childProcess.spawn;
   http2.connect = ((...args: Parameters<typeof connect>) => {
     const session = connect(...args);
@@ -28,5 +29,5 @@ if (killAt > 0) {
     return session;
   }) as typeof connect;
   syncBuiltinESMExports();
-  process.on('exit', () => writeSync(2, `side effects: ${effects}\n`));
+  process.on('exit', () => fs.writeSync(2, `side effects: ${effects}\n`));
 }

@@ -90,7 +90,8 @@ export class Operator {
     for (let failures = 0; ; ) {
       const wasToBeKilled = this.killAt !== undefined;
       const output = await this.run(args, { environment, killable: true });
-      if (output.code === successCode) {
+      // Usage errors also exit with 2.
+      if (output.code === successCode && (successCode === 0 || !/^error: /m.test(output.stderr))) {
         const pending = pendingCommand(output.stderr);
         if (pending !== undefined && pending[0] !== args[0]) await this.complete(this.#withOptions(pending));
         return output;

@@ -6,6 +6,7 @@ import {
   checkAfterFailure,
   checkContinuously,
   checkFootprint,
+  checkNotRejected,
   checkState,
   type Footprint,
   footprintOf,
@@ -51,7 +52,9 @@ async function runStep(world: World, step: Step, before: Footprint | undefined, 
   world.operator.transcript.push(`\n# ${formatStep(step)}`);
   world.target = operation.next(world.model, step.args);
   world.hasRepaired = false;
-  await perform(world, step, world.model.version !== 'released');
+  const isJudged = world.model.version !== 'released';
+  await perform(world, step, isJudged);
+  if (isJudged && world.hasInstructions()) await checkNotRejected(world, 'until the new kit arrives');
   world.model = world.target;
   await world.followInstructions();
   await world.noticeRecovery();

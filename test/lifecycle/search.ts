@@ -15,6 +15,7 @@ export interface SearchOptions {
   readonly builds: Builds;
   readonly length: number;
   readonly shrink: boolean;
+  readonly without?: readonly string[];
 }
 
 export interface Trial {
@@ -35,11 +36,13 @@ export const currentBuilds = async (): Promise<Builds> => ({
 export const engineOf = (seed: number): Engine => (seed % 2 === 0 ? 'etcd' : 'included');
 
 /** Runs the sequence that follows from a seed. */
-export async function runSeed(seed: number, { site, builds, length, shrink }: SearchOptions): Promise<SeedResult> {
+export async function runSeed(seed: number, options: SearchOptions): Promise<SeedResult> {
+  const { site, builds, length, shrink, without = [] } = options;
   const results = new Map<Sequence, Result>();
   const arbitrary = new SequenceArbitrary({
     engine: engineOf(seed),
     length,
+    without,
     upgrades: builds.underTest !== builds.released,
     stepsRun: (sequence) => results.get(sequence)?.stepsRun,
   });

@@ -110,6 +110,9 @@ export class World {
 
   copyDir = (): Promise<void> => copyFolder(this.operator.dir, this.copyOfDir);
 
+  hasInstructions = (): boolean =>
+    [kitsToSend, kitsToRenew, usersToInvite].some((read) => read(this.#unread).length > 0);
+
   /** Passes on to users what the commands since the last call have printed for them. */
   async followInstructions(): Promise<void> {
     const { clients } = this;

@@ -41,6 +41,7 @@ export const maintenanceOperations = {
       if (site.kind === 'local') {
         await operator.complete(['down']);
         await rm(join(operator.dir, 'data'), { recursive: true });
+        await world.forgetOutage();
       }
       await operator.complete(['snapshot', 'restore', world.snapshot, '--yes']);
       if (site.kind === 'local') await operator.complete(site.deployArgs);
