@@ -83,7 +83,9 @@ export async function rollBack(
       () => 'rolled back to the previous release; the cluster is healthy',
       (error: Error) => `the rollback to the previous release failed too: ${error.message}`,
     );
-  const what = `${names} failed with the new release: ${cause.message}\n${outcome}`;
+  // Further lines are the member's log, which has been printed already.
+  const [reason] = cause.message.split('\n');
+  const what = `${names} failed with the new release: ${reason}\n${outcome}`;
   return new WizardError(cause.code, what, {
     cause,
     hint: cause.hint ?? 'fix the cause in the log above, then run quorate deploy again',
