@@ -17,23 +17,35 @@ export interface Response extends Output {
 }
 
 const deniedPattern = /etcdserver: (permission denied|user name not found|user name is empty)/;
-/** With TLS 1.3 a client learns that its certificate was rejected only when the server closes the connection. */
-const rejectedPattern = /x509:|tls:|connection closed|broken pipe|connection reset/;
+
+const count = (pattern: RegExp, text: string): number => text.match(pattern)?.length ?? 0;
+
+/**
+ * Reads gRPC's debug log, because etcdctl reports every failed connection as a timeout. With TLS 1.3, a rejected certificate shows only
+ * as a connection that fails after it was established.
+ */
+function wasRejected(log: string): boolean {
+  if (log.includes('Connectivity change to READY')) return false;
+  // Warnings are logged twice.
+  const unreachable = count(/Error while dialing/g, log) / 2;
+  return count(/Subchannel Connectivity change to TRANSIENT_FAILURE/g, log) > unreachable;
+}
 
 function outcomeOf({ code, stderr }: Output): Outcome {
   if (code === 0) return 'allowed';
   if (deniedPattern.test(stderr)) return 'denied';
-  return rejectedPattern.test(stderr) ? 'rejected' : 'unavailable';
+  return wasRejected(stderr) ? 'rejected' : 'unavailable';
 }
 
 /** Sends one request on a new connection. */
 export async function etcdctl(
-  site: Site,
+  site: Pick<Site, 'onAdminMachine'>,
   { ca, certificate, key, endpoints }: Credentials,
   args: readonly string[],
   timeoutSeconds = 2,
 ): Promise<Response> {
   const flags = [
+    '--debug',
     `--endpoints=${endpoints.join(',')}`,
     `--cacert=${ca}`,
     `--cert=${certificate}`,
@@ -50,7 +62,7 @@ const timeoutsSeconds = [2, 3, 5, 10, 10];
 
 /** Retries while the cluster is unavailable, and once after a rejection, which a member that exits can cause as well. */
 export async function etcdctlWithRetries(
-  site: Site,
+  site: Pick<Site, 'onAdminMachine'>,
   credentials: Credentials,
   args: readonly string[],
 ): Promise<Response> {
@@ -65,5 +77,7 @@ export async function etcdctlWithRetries(
   return previous as Response;
 }
 
-export const describeResponse = ({ outcome, stderr }: Response): string =>
-  `${outcome}${stderr === '' ? '' : ` (${stderr.trim().replaceAll('\n', ' ').slice(-300)})`}`;
+export function describeResponse({ outcome, stderr }: Response): string {
+  const reason = /Err: (.*)/.exec(stderr)?.[1] ?? /^Error: (.*)/m.exec(stderr)?.[1];
+  return reason === undefined || outcome === 'allowed' ? outcome : `${outcome} (${reason})`;
+}

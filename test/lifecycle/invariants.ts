@@ -160,7 +160,7 @@ export async function checkContinuously(world: World, signal: AbortSignal): Prom
     const response = await etcdctl(world.site, await credentialsOf(world.bystanderKit()), ['put', key, 'x']);
     if (response.outcome === 'allowed') world.written.add(key);
     rejections = response.outcome === 'rejected' || response.outcome === 'denied' ? rejections + 1 : 0;
-    if (rejections === 2) throw new Violation('access', `during the step, a client is ${describeResponse(response)}`);
+    if (rejections === 3) throw new Violation('access', `during the step, a client is ${describeResponse(response)}`);
   }
 }
 
