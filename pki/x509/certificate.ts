@@ -61,12 +61,16 @@ export function parseCertificate(pem: string | Buffer, where: string): Certifica
   };
 }
 
-/** For a malformed extension, some versions of Node.js return null and others throw. */
+/** 2.5.29.17 in DER. */
+const subjectAltNameOid = Buffer.from('0603551d11', 'hex');
+
+/** For a malformed extension, Node.js returns null or undefined, or throws, depending on its version. */
 function printedNames(x509: X509Certificate, where: string): string {
   let cause: unknown;
   try {
-    const printed: string | undefined | null = x509.subjectAltName;
-    if (printed !== null) return printed ?? '';
+    const printed = x509.subjectAltName;
+    if (typeof printed === 'string') return printed;
+    if (!x509.raw.includes(subjectAltNameOid)) return '';
   } catch (error) {
     cause = error;
   }
