@@ -2,7 +2,7 @@
 
 import { realpath, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { listFolder, privateMode, readTextIfPresent, replaceFile } from '#pki';
+import { isTaken, listFolder, privateMode, readTextIfPresent, replaceFile } from '#pki';
 import { shellArgument } from '#templates';
 import { WizardError } from '../errors.js';
 import { memberData, runFolder } from './layout.js';
@@ -17,9 +17,10 @@ import {
   variableOf,
 } from './process-identity.js';
 
-const suffix = '.pid';
+const pidPath = (dir: string, name: string): string => join(dir, runFolder, `${name}.pid`);
 
-const pidPath = (dir: string, name: string): string => join(dir, runFolder, `${name}${suffix}`);
+/** Exists until the pid is recorded. If the command is killed before that, the process is found by its data folder. */
+const startingPath = (dir: string, name: string): string => join(dir, runFolder, `${name}.starting`);
 
 /** The pid on a line of its own, for scripts; then what identifies the process, with the start of its log in between. */
 const pidText = ({ pid, host, started, machine = '' }: ProcessIdentity, logFrom: number): string =>
@@ -31,15 +32,14 @@ function parse(text: string): ProcessIdentity | undefined {
   return { pid: Number(pid), host, started, ...(machine === '' ? {} : { machine }) };
 }
 
-/** In place of the pid while a member is being started. If the command is killed then, the process is found by its data folder. */
-const startingText = 'starting\n';
-
 /** Undefined when there is no pid file, or none that can be parsed. */
 async function recorded(dir: string, name: string): Promise<ProcessIdentity | undefined> {
   const text = await readTextIfPresent(pidPath(dir, name));
-  if (text !== startingText) return text === undefined ? undefined : parse(text);
-  const [pid] = await processesWith('ETCD_DATA_DIR', [join(dir, memberData(name))]);
-  return pid === undefined ? undefined : identityOf(pid);
+  if (await isTaken(startingPath(dir, name))) {
+    const [pid] = await processesWith('ETCD_DATA_DIR', [join(dir, memberData(name))]);
+    if (pid !== undefined) return identityOf(pid);
+  }
+  return text === undefined ? undefined : parse(text);
 }
 
 /** The pid of a member that was started on this machine and still runs. */
@@ -97,11 +97,13 @@ export const pidToActOn = async (dir: string, name: string): Promise<number | un
   (await pidsToActOn(dir, [name])).get(name);
 
 export const recordStarting = (dir: string, name: string): Promise<void> =>
-  replaceFile(pidPath(dir, name), startingText, privateMode);
+  replaceFile(startingPath(dir, name), '', privateMode);
 
 /** @param logFrom how long its log was before, in bytes */
-export const recordPid = (dir: string, name: string, pid: number, logFrom: number): Promise<void> =>
-  replaceFile(pidPath(dir, name), pidText(identityOf(pid), logFrom), privateMode);
+export async function recordPid(dir: string, name: string, pid: number, logFrom: number): Promise<void> {
+  await replaceFile(pidPath(dir, name), pidText(identityOf(pid), logFrom), privateMode);
+  await rm(startingPath(dir, name), { force: true });
+}
 
 /** Undefined for a member that an earlier version started. */
 export async function logStartOf(dir: string, name: string): Promise<number | undefined> {
@@ -109,13 +111,12 @@ export async function logStartOf(dir: string, name: string): Promise<number | un
   return line === undefined || line === '' ? undefined : Number(line);
 }
 
-export const forgetPid = (dir: string, name: string): Promise<void> => rm(pidPath(dir, name), { force: true });
+export async function forgetPid(dir: string, name: string): Promise<void> {
+  for (const path of [pidPath(dir, name), startingPath(dir, name)]) await rm(path, { force: true });
+}
 
 /** The members that have a pid file, whatever the plan says by now. */
 export async function recordedNames(dir: string): Promise<readonly string[]> {
   const files = await listFolder(join(dir, runFolder)).catch((error) => explained(dir, error));
-  return files
-    .filter((file) => file.endsWith(suffix))
-    .map((file) => file.slice(0, -suffix.length))
-    .sort();
+  return [...new Set(files.flatMap((file) => /^(.*)\.(?:pid|starting)$/.exec(file)?.[1] ?? []))].sort();
 }

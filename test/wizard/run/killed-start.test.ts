@@ -1,4 +1,3 @@
-import { readFileSync } from 'node:fs';
 import test from 'ava';
 import { processesWith } from '../../../wizard/dir/process-identity.js';
 import { quorate } from '../cli/commands/quorate.js';
@@ -17,7 +16,7 @@ test('a member is found again if up is killed right after starting it', async (t
     t.is((await quorate(['up', '--detach', '--dir', cluster.dir], '', environment)).code, null);
   }
   const [pid = 0] = await processes();
-  t.notRegex(readFileSync(cluster.at('run/m1.pid'), 'utf8'), /^\d/);
+  t.is(cluster.pid('m1'), undefined);
 
   const up = await cluster.run(['up', '--detach']);
   t.is(up.code, 0, up.stderr);
