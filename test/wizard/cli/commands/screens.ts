@@ -45,6 +45,8 @@ export function film(
       // A machine without an address proposes a name.
       .replaceAll(`m1 ${address}:2379`, 'm1 m1:2379')
       .replace(/[ \t]+$/gm, '')
+      // Without colours, progress is printed instead of redrawn, but only on a slow machine.
+      .replace(/^\[\d+\/\d+\] .*\n/gm, '')
       .replace(/^warning: no security fixes for Node\.js[^\n]*\n/m, '')
       .replace(/; this host has (systemd|a kubelet)$/gm, '')
       .replace(/which (is installed on this machine|has to be installed)/g, 'which IS OR IS NOT HERE')

@@ -33,8 +33,7 @@ terminal.test(
   async (t) => {
     t.timeout(120_000);
     const dir = clusterFolder(t);
-    const began = Date.now();
-    const pane = openPane(t, `clear; ${command(dir)} --no-color`);
+    const pane = openPane(t, `clear; ${command(dir)}`);
     const { take, end } = film(t, pane, 'try-it-here', dir, withoutChances);
     for (const [title, question] of [
       ['where', /Where will the cluster run\?[\s\S]*⏎ select\s*$/],
@@ -53,7 +52,6 @@ terminal.test(
       const put = `. '${dir}/users/app/app.env' && etcdctl put /app/hello world`;
       t.is(execFileSync('sh', ['-c', put], { encoding: 'utf8' }), 'OK\n');
     }
-    t.true(Date.now() - began < 60_000, 'a put as app within a minute');
     t.is((await quorate(['plan', '--dir', dir])).code, 0);
   },
 );

@@ -30,7 +30,7 @@ terminal.test(
     const typed = `m4 127.0.0.1:${ports.join(',')}`;
     const pane = openPane(
       t,
-      `while :; do clear; NO_COLOR=1 '${process.execPath}' '${main}' --dir '${dir}'; echo "ended with $?"; read next; done`,
+      `while :; do clear; env -u NO_COLOR '${process.execPath}' '${main}' --dir '${dir}'; echo "ended with $?"; read next; done`,
     );
     const { take, end } = film(t, pane, 'day-two-live', dir, withoutChances);
     const again = async (): Promise<void> => {
