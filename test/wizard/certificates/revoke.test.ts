@@ -195,6 +195,11 @@ openssl.test(
     t.is(check.code, 1);
     t.regex(check.stdout, /^ops +revoked .*\napp +revoked /m);
     t.regex((await cert('renew')).stderr, /no certificate is due for renewal/);
+    for (const options of [['--all'], ['--all', '--new-key']]) {
+      const all = await cert('renew', ...options);
+      t.is(all.code, 0, all.stderr);
+      t.regex(all.stderr, /skipping revoked certificates: ops, app\n3 certificates renewed/);
+    }
     t.deepEqual(
       ['app', 'ops'].map((user) => serialOf(`users/${user}/${user}.crt`)),
       before,
@@ -202,7 +207,7 @@ openssl.test(
 
     const refused = await cert('renew', 'app');
     t.is(refused.code, 1);
-    t.regex(refused.stderr, /the key of app is compromised.*\nhint: quorate cert renew NAME --new-key/);
+    t.regex(refused.stderr, /the key of app is compromised.*\nhint: quorate cert renew app --new-key/);
     const key = readFileSync(at('users/app/app.key'), 'utf8');
     t.is((await cert('renew', 'app', '--new-key')).code, 0);
     t.not(readFileSync(at('users/app/app.key'), 'utf8'), key);

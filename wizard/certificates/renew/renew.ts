@@ -65,10 +65,13 @@ function refuseElsewhere(held: readonly Held[]): void {
 
 /** Refuses to renew a certificate for a compromised key. */
 function refuseCompromised(held: readonly Held[]): void {
-  const compromised = held.filter(({ revocation }) => revocation?.reason === 'key-compromise').map(({ name }) => name);
-  if (compromised.length === 0) return;
+  const affected = held.filter(({ revocation }) => revocation?.reason === 'key-compromise');
+  if (affected.length === 0) return;
+  const compromised = affected.map(({ name }) => name);
   const what = `the key of ${compromised.join(', ')} is compromised: it gets no new certificate`;
-  const hint = 'quorate cert renew NAME --new-key; users who keep their own key run quorate user request NAME';
+  const hint = affected.every(({ artifact }) => artifact.kind === 'key-pair')
+    ? `quorate cert renew ${compromised.join(' ')} --new-key`
+    : 'quorate cert renew NAME --new-key; users who keep their own key run quorate user request NAME';
   throw new WizardError('key-compromised', what, { compromised, hint });
 }
 

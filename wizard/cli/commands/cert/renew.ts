@@ -20,7 +20,7 @@ export async function renew(context: Context, given: Given): Promise<ExitCode> {
   if (given.check === true) return check(context, given, plan, held);
   if (given.metricsFile !== undefined) throw usage('--metrics-file needs --check');
   if (names.length > 0 && given.all === true) throw usage('--all and names exclude each other', 'use only one of them');
-  const chosen = names.length > 0 || given.all === true ? held : dueOf(held);
+  const chosen = names.length > 0 ? held : given.all === true ? withoutRevoked(context, held) : dueOf(held);
   const dryRun = given.dryRun === true;
   if (!dryRun) {
     const options = { dir, held: chosen, days: daysOf(given), newKey: given.newKey === true };
@@ -33,6 +33,13 @@ export async function renew(context: Context, given: Given): Promise<ExitCode> {
   else for (const { name, certificate } of after) terminal.result(`${name}  ${expiryText(certificate?.notAfter)}`);
   terminal.say(summary(chosen, plan, dryRun, names.length === 0 && given.all !== true));
   return exitCodes.done;
+}
+
+/** A new certificate would undo the revocation, so that needs a name. */
+function withoutRevoked({ terminal }: Context, held: readonly Held[]): readonly Held[] {
+  const revoked = held.filter(({ standing }) => standing === 'revoked').map(({ name }) => name);
+  if (revoked.length > 0) terminal.say(`note: skipping revoked certificates: ${revoked.join(', ')}`);
+  return held.filter(({ standing }) => standing !== 'revoked');
 }
 
 const expiryText = (end: Date | undefined): string => (end === undefined ? '' : `expires ${end.toISOString()}`);
