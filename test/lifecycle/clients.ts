@@ -83,6 +83,12 @@ export class Clients {
     this.ended.push(...kits.map((kit) => ({ ...kit, endedWith: 'user' as const })));
   }
 
+  /** Every user waits for a new kit. */
+  withdrawAll(): void {
+    this.#superseded.push(...this.current.values());
+    this.current.clear();
+  }
+
   /** Call it before a rotation begins. */
   noteRotation(): void {
     this.#ofOldCa = new Set([...this.#superseded, ...this.current.values()]);

@@ -4,7 +4,7 @@ import { SequenceArbitrary } from './generator.js';
 import { hintOf, kitsToRenew, kitsToSend } from './instructions.js';
 import { formatSequence, operationNames, parseSequence, type Sequence } from './sequence.js';
 
-const sequences = new SequenceArbitrary({ engine: 'etcd', length: 12, upgrades: true });
+const sequences = new SequenceArbitrary({ engine: 'etcd', site: 'servers', length: 12, upgrades: true });
 const namesIn = ({ steps }: Sequence): string[] => steps.map(({ name }) => name);
 
 test('a generated sequence has all its steps, and can be replayed from its text', (t) => {

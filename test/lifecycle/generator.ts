@@ -1,9 +1,11 @@
 import { Arbitrary, type Random, Stream, Value } from 'fast-check';
 import { type Engine, initialModel, type Model } from './model.js';
-import { type OperationName, operationNames, operations, possibleSteps, type Sequence, type Step } from './sequence.js';
+import { type OperationName, operations, operationsOn, possibleSteps, type Sequence, type Step } from './sequence.js';
+import type { SiteKind } from './site.js';
 
 export interface GeneratorOptions {
   readonly engine: Engine;
+  readonly site: SiteKind;
   readonly length: number;
   /** Whether some sequences begin on the previous release. */
   readonly upgrades: boolean;
@@ -34,9 +36,9 @@ function pickWeighted<Item>(random: Random, items: readonly Item[], weightOf: (i
   return pick(random, items);
 }
 
-function candidates(model: Model, position: number): OperationName[] {
+function candidates(site: SiteKind, model: Model, position: number): OperationName[] {
   if (model.version === 'released' && position >= maxReleasedSteps) return ['install', 'upgrade'];
-  return operationNames.filter((name) => {
+  return operationsOn(site).filter((name) => {
     const { choices, isEvent } = operations[name];
     return choices(model).length > 0 && !(isEvent === true && model.version === 'released');
   });
@@ -55,10 +57,10 @@ export class SequenceArbitrary extends Arbitrary<Sequence> {
   }
 
   generate(random: Random): Value<Sequence> {
-    const { engine, length, upgrades, without = [] } = this.#options;
+    const { engine, site, length, upgrades, without = [] } = this.#options;
     const members = pick(random, [1, 2, 3, 3, 3]);
     const setup = { engine, members, portal: chance(random, 0.5), released: chance(random, 0.2) && upgrades };
-    const favoured = new Set(operationNames.filter(() => chance(random, 1 / 3)));
+    const favoured = new Set(operationsOn(site).filter(() => chance(random, 1 / 3)));
     const steps: Step[] = [];
     // Each use halves the weight, so that no operation fills a sequence.
     const weightOf = (name: OperationName): number =>
@@ -67,7 +69,7 @@ export class SequenceArbitrary extends Arbitrary<Sequence> {
     while (steps.length < length) {
       const name = pickWeighted(
         random,
-        candidates(model, steps.length).filter((each) => !without.includes(each)),
+        candidates(site, model, steps.length).filter((each) => !without.includes(each)),
         weightOf,
       );
       const { choices, next, isEvent } = operations[name];

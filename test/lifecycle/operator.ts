@@ -118,11 +118,11 @@ export class Operator {
     return command !== undefined || move !== undefined || /\bagain\b/.test(text);
   }
 
-  /** Adds what a script needs: no questions, no command that stays in the foreground. */
+  /** Adds what a script needs: no questions, no command that stays in the foreground, the file for `--etcd`. */
   #withOptions(command: readonly string[]): readonly string[] {
     const [name, ...options] = this.#site.deployArgs;
     const added = command[0] === name ? options : ['--yes'];
-    return [...command, ...added.filter((option) => !command.includes(option))];
+    return [...command.filter((word) => !added.includes(word)), ...added];
   }
 
   /** Starts the members on this machine, as the line in crontab does after a reboot. */

@@ -20,6 +20,11 @@ function replay(site: SiteKind, title: string, text: string): void {
 
 replay('local', 'clients are told of new endpoints', 'included 1 portal: add-member m2; remove-member m1');
 replay('local', 'an interrupted replacement can be repeated', 'etcd 3: replace-member m2 here kill@14');
+replay(
+  'local',
+  'renewing all certificates does not undo a revocation',
+  'included 1: revoke ann unspecified; renew all',
+);
 replay('servers', 'one of two members can be replaced', 'etcd 2: replace-member m1 here');
 replay('servers', "the portal's member can be replaced", 'included 3 portal: lose-disk m1; repair; renew-kit bob');
 replay(

@@ -6,7 +6,7 @@ import { judge } from '../judges.js';
 import { pairsOf } from './generator.js';
 import { runSequence } from './run.js';
 import { currentBuilds, describeFailure, runSeed, type SearchOptions, type SeedResult } from './search.js';
-import { formatSequence, operationNames, parseSequence } from './sequence.js';
+import { formatSequence, operationsOn, parseSequence } from './sequence.js';
 
 // The random search. README.md beside this file lists its variables.
 
@@ -39,14 +39,15 @@ async function report(name: string, trial: SeedResult, { site }: SearchOptions):
   process.stderr.write(`${lines.join('\n    ')}\n`);
 }
 
-function summary(trials: readonly SeedResult[]): string[] {
+function summary(trials: readonly SeedResult[], { site }: SearchOptions): string[] {
+  const count = operationsOn(site).length;
   const ran = trials.map(({ sequence, result }) => ({ ...sequence, steps: sequence.steps.slice(0, result.stepsRun) }));
   const { adjacent, anyDistance } = pairsOf(ran);
   const excused = trials.flatMap(({ result }) => result.excused);
   return [
     `${trials.length} sequences, ${ran.flatMap(({ steps }) => steps).length} steps`,
     `${trials.reduce((sum, { result }) => sum + result.kills, 0)} commands killed`,
-    `ordered pairs of ${operationNames.length} operations: ${anyDistance} of ${operationNames.length ** 2}, ${adjacent} adjacent`,
+    `ordered pairs of ${count} operations: ${anyDistance} of ${count ** 2}, ${adjacent} adjacent`,
     ...[...new Set(excused)].map(
       (name) => `expected failure, ${excused.filter((each) => each === name).length} times: ${name}`,
     ),
@@ -70,7 +71,7 @@ judge('etcd', 'etcdctl', 'curl').test('the invariants hold after every step of r
     await report(sequence === undefined ? `seed ${firstSeed + position}` : `replay ${position + 1}`, trial, options);
   };
   await mapAtOnce([...Array(count).keys()], runTrial, Number(setting('JOBS') ?? 1));
-  for (const line of summary(trials)) t.log(line);
+  for (const line of summary(trials, options)) t.log(line);
   const failed = trials.filter(({ result }) => result.failure !== undefined);
   t.deepEqual(
     failed.map((trial) => describeFailure(trial.shrunk ?? trial, options.site)),

@@ -41,6 +41,7 @@ export async function runSeed(seed: number, options: SearchOptions): Promise<See
   const results = new Map<Sequence, Result>();
   const arbitrary = new SequenceArbitrary({
     engine: engineOf(seed),
+    site,
     length,
     without,
     upgrades: builds.underTest !== builds.released,

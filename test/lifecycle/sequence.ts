@@ -1,16 +1,28 @@
 import { type Engine, initialModel, type Model, type Setup } from './model.js';
 import { certificateOperations } from './operations/certificates.js';
 import { events } from './operations/events.js';
+import { lostDirOperations } from './operations/lost-dir.js';
 import { maintenanceOperations } from './operations/maintenance.js';
 import { memberOperations } from './operations/members.js';
 import type { Args, Operation } from './operations/operation.js';
 import { userOperations } from './operations/users.js';
+import type { SiteKind } from './site.js';
 
-const table = { ...userOperations, ...certificateOperations, ...memberOperations, ...maintenanceOperations, ...events };
+const table = {
+  ...userOperations,
+  ...certificateOperations,
+  ...memberOperations,
+  ...maintenanceOperations,
+  ...events,
+  ...lostDirOperations,
+};
 
 export type OperationName = keyof typeof table;
 export const operations: Readonly<Record<OperationName, Operation>> = table;
 export const operationNames = Object.keys(operations) as OperationName[];
+
+export const operationsOn = (site: SiteKind): OperationName[] =>
+  operationNames.filter((name) => site === 'servers' || operations[name].needsServers !== true);
 
 export interface Step {
   readonly name: OperationName;

@@ -13,6 +13,7 @@ export interface Operation {
   readonly scope?: readonly Scope[];
   /** An event is not a command: it can't be killed, and the previous release is not tested with it. */
   readonly isEvent?: boolean;
+  readonly needsServers?: boolean;
   /** Whether the cluster stops serving during the step. */
   readonly hasDowntime?: boolean;
   /** Every list of arguments that is possible now. */

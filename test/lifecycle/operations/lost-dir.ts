@@ -1,0 +1,70 @@
+// DIR is lost, and the administrator follows docs/servers.md. Members on this machine would lose their data with it.
+import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { type Model, usersWhere, withUser } from '../model.js';
+import { copyFolder } from '../processes.js';
+import { combine, type Operation, when } from './operation.js';
+
+/** Users of the plan get a certificate of the new CA, also those whose old one was revoked. */
+const withNewCa = (model: Model): Model => ({
+  ...usersWhere(model, (user) => !user.invited).reduce((next, name) => withUser(next, name, { revoked: false }), model),
+  rotation: 'none',
+  copy: 'old',
+});
+
+export const lostDirOperations = {
+  /** Continues from a copy that lacks the last revocation. */
+  recover: {
+    weight: 2,
+    needsServers: true,
+    scope: ['version', 'settings'],
+    choices: (model) => when(model.version !== 'released', combine(usersWhere(model, (user) => !user.revoked))),
+    next: (model, [name = '']) => withUser(model, name, { revoked: true }),
+    async run(world, [name = '']) {
+      const { operator, site, clients } = world;
+      // The copy would not know a member that is replaced during the revocation.
+      if (world.outage?.kind === 'disk') await world.repair();
+      await world.copyDir();
+      await operator.complete(['cert', 'revoke', name, '--yes']);
+      clients.end(name);
+      await world.stopPortal();
+      await copyFolder(world.copyOfDir, operator.dir);
+      await operator.complete(['deploy', '--recover', '--yes']);
+      await operator.complete(site.deployArgs);
+      await world.restartPortal();
+    },
+  },
+
+  /** Continues from the plan alone. */
+  'replace-ca': {
+    weight: 2,
+    needsServers: true,
+    isEvent: true,
+    hasDowntime: true,
+    scope: ['version', 'settings'],
+    choices: (model) => when(model.version !== 'released'),
+    next: withNewCa,
+    async run(world) {
+      const { operator, site, clients, target } = world;
+      if (world.outage?.kind === 'disk') await world.repair();
+      await world.stopPortal();
+      const planFile = join(operator.dir, 'quorate.yaml');
+      const plan = await readFile(planFile);
+      await rm(operator.dir, { recursive: true });
+      await mkdir(operator.dir);
+      await writeFile(planFile, plan);
+      clients.noteRotation();
+      clients.withdrawAll();
+      const command = [...site.deployArgs, '--replace-ca'];
+      if (world.outage !== undefined) await operator.run(command);
+      await world.repair();
+      await operator.complete(command);
+      await world.restartPortal();
+      clients.endKitsOfOldCa();
+      for (const [name, { invited, revoked, role }] of Object.entries(target.users))
+        if (!revoked) await (invited ? world.invite(name, role) : clients.receiveKit(name));
+      // The record of removed users is lost too, so an older snapshot would bring them back.
+      await world.saveSnapshot();
+    },
+  },
+} satisfies Record<string, Operation>;
