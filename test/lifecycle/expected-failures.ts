@@ -17,4 +17,9 @@ export const expectedFailures: readonly ExpectedFailure[] = [
       site.kind === 'servers' &&
       model.version === 'installed',
   },
+  {
+    name: 'a command that uploads files also uploads the list of members that `member add` left pending',
+    matches: ({ invariant, message }, { site }) =>
+      invariant === 'scope' && message.endsWith(': ETCD_INITIAL_CLUSTER') && site.kind === 'servers',
+  },
 ];

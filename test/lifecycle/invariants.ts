@@ -181,14 +181,28 @@ export async function footprintOf(world: World): Promise<Footprint> {
   return { version, settings, membership, foreign: await site.foreignState() };
 }
 
-/** Ownership and scope. */
-export function checkFootprint(before: Footprint, after: Footprint, allowed: readonly Scope[]): void {
+/** The variables whose lines differ between two environment files. */
+function changedVariables(before: string, after: string): string[] {
+  const [oldLines, newLines] = [before.split('\n'), after.split('\n')];
+  const changed = [...oldLines, ...newLines].filter((line) => oldLines.includes(line) !== newLines.includes(line));
+  return [...new Set(changed.map((line) => line.replace(/=.*/, '')))];
+}
+
+/** Ownership and scope. @returns all violations, so that an expected one hides no other */
+export function footprintViolations(before: Footprint, after: Footprint, allowed: readonly Scope[]): Violation[] {
+  const violations: Violation[] = [];
   if (before.foreign !== after.foreign)
-    throw new Violation('ownership', `files of others changed from\n${before.foreign}\nto\n${after.foreign}`);
+    violations.push(
+      new Violation('ownership', `files of others changed from\n${before.foreign}\nto\n${after.foreign}`),
+    );
   for (const scope of ['membership', 'version', 'settings'] as const) {
     if (allowed.includes(scope)) continue;
-    for (const [member, value] of after[scope])
-      if (value !== (before[scope].get(member) ?? value))
-        throw new Violation('scope', `the step changed the ${scope} of ${member}`);
+    for (const [member, value] of after[scope]) {
+      const old = before[scope].get(member) ?? value;
+      if (value === old) continue;
+      const details = scope === 'settings' ? `: ${changedVariables(old, value).join(', ')}` : '';
+      violations.push(new Violation('scope', `the step changed the ${scope} of ${member}${details}`));
+    }
   }
+  return violations;
 }

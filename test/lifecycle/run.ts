@@ -5,11 +5,11 @@ import { expectedFailures } from './expected-failures.js';
 import {
   checkAfterFailure,
   checkContinuously,
-  checkFootprint,
   checkNotRejected,
   checkState,
   type Footprint,
   footprintOf,
+  footprintViolations,
 } from './invariants.js';
 import { LocalSite } from './local-site.js';
 import { formatStep, operations, type Sequence, type Step } from './sequence.js';
@@ -53,7 +53,11 @@ async function runStep(world: World, step: Step, before: Footprint | undefined, 
   world.target = operation.next(world.model, step.args);
   world.hasRepaired = false;
   const isJudged = world.model.version !== 'released';
-  await perform(world, step, isJudged);
+  await perform(world, step, isJudged).catch((error: unknown) => {
+    if (isJudged || !(error instanceof Violation) || !world.leavePreviousRelease()) throw error;
+    excused.push('the previous release failed, and the current build repeated the step');
+    return perform(world, step, false);
+  });
   if (isJudged && world.hasInstructions()) await checkNotRejected(world, 'until the new kit arrives');
   world.model = world.target;
   await world.followInstructions();
@@ -61,12 +65,10 @@ async function runStep(world: World, step: Step, before: Footprint | undefined, 
   if (world.model.version === 'released') return undefined;
   await checkState(world);
   const after = await footprintOf(world);
-  try {
-    const repairs = world.hasRepaired ? (['membership', 'version', 'settings'] as const) : [];
-    if (before !== undefined) checkFootprint(before, after, [...(operation.scope ?? []), ...repairs]);
-  } catch (error) {
-    const expected = expectedFailures.find(({ matches }) => error instanceof Violation && matches(error, world));
-    if (expected === undefined) throw error;
+  const repairs = world.hasRepaired ? (['membership', 'version', 'settings'] as const) : [];
+  for (const violation of footprintViolations(before ?? after, after, [...(operation.scope ?? []), ...repairs])) {
+    const expected = expectedFailures.find(({ matches }) => matches(violation, world));
+    if (expected === undefined) throw violation;
     excused.push(expected.name);
   }
   return after;

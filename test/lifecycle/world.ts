@@ -229,6 +229,13 @@ export class World {
     this.operator.main = this.#builds.underTest;
   }
 
+  /** After the previous release has failed at a step. @returns false if it is not the one in use */
+  leavePreviousRelease(): boolean {
+    const isInUse = this.operator.main !== this.#builds.underTest;
+    this.operator.main = this.#builds.underTest;
+    return isInUse;
+  }
+
   // Outages.
 
   async beginOutage(member: string, kind: Outage['kind']): Promise<void> {
