@@ -73,6 +73,8 @@ export function withUser(model: Model, name: string, change: Partial<User>): Mod
 export const mayWrite = (model: Model, role: Role): boolean =>
   role === 'editor' ? model.editorAccess === 'readwrite' : role !== 'reader';
 
-/** The first host without a member. */
-export const spareHost = (model: Model): number | undefined =>
-  memberNames.map((_, host) => host).find((host) => !Object.values(model.members).includes(host));
+export const hostsWithoutMember = (model: Model): number[] =>
+  memberNames.map((_, host) => host).filter((host) => !Object.values(model.members).includes(host));
+
+/** The host that the next new or moved member gets. */
+export const spareHost = (model: Model): number | undefined => hostsWithoutMember(model)[0];

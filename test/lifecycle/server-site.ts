@@ -79,6 +79,14 @@ export class ServerSite implements Site {
     );
   }
 
+  async freeHost(host: number): Promise<void> {
+    const unit = this.#service;
+    // An uninstalled member has left only its data.
+    await this.#server(host).run(
+      `systemctl disable --now ${unit}; to=$(mktemp -d /root/former-XXXX); mv /etc/quorate "$to/etc"; mv /var/lib/${unit} "$to/data"`,
+    );
+  }
+
   async installation(_member: string, host: number): Promise<Installation | undefined> {
     const { disk } = this.#server(host);
     return Promise.all([

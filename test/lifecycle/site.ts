@@ -33,6 +33,8 @@ export interface Site {
   isRunning(member: string, host: number): Promise<boolean>;
   /** Empties the member's data folder. */
   loseDisk(member: string, host: number): Promise<void>;
+  /** Stops and disables what a former member left on a host, and moves its files away. */
+  freeHost?(host: number): Promise<void>;
   /** undefined if that can't be seen now. */
   installation(member: string, host: number): Promise<Installation | undefined>;
   /** Digests of Quorate's files outside DIR, by path. */

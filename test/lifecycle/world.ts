@@ -7,7 +7,7 @@ import { until } from '../interop/until.js';
 import { Clients, credentialsOf, type Kit } from './clients.js';
 import { etcdctl } from './etcdctl.js';
 import { hintOf, kitsToRenew, kitsToSend, usersToInvite } from './instructions.js';
-import { bystander, initialModel, type Model, type Setup } from './model.js';
+import { bystander, initialModel, type Model, type Setup, spareHost } from './model.js';
 import { Operator } from './operator.js';
 import { childEnvironment, copyFolder, execute, type Output } from './processes.js';
 import type { Site } from './site.js';
@@ -46,6 +46,8 @@ export class World {
   inSnapshot: ReadonlySet<string> = new Set();
   lastKeyOfSnapshot = 0;
   keysBeforeRotation: ReadonlyMap<string, string> = new Map();
+  /** Hosts that had no member when DIR was lost. The new DIR can't tell that what is left on them is its own. */
+  forgottenHosts = new Set<number>();
   /** Called whenever a command has failed or was killed. */
   checkAfterFailure: () => Promise<void> = async () => {};
   readonly #builds: Builds;
@@ -132,10 +134,18 @@ export class World {
   async #afterFailure({ code, stderr }: Output): Promise<boolean> {
     if (this.model.version !== 'released') await this.checkAfterFailure();
     if (code === null) return false;
-    if (hintOf(stderr).text.includes('set portal.member')) await this.#movePortal();
+    const hint = hintOf(stderr).text;
+    if (hint.includes('set portal.member')) await this.#movePortal();
+    else if (hint.includes('To free a host')) await this.#freeNewHost(stderr);
     else if (this.outage !== undefined) await this.repair();
     else return false;
     return true;
+  }
+
+  async #freeNewHost(refusal: string): Promise<void> {
+    const host = spareHost(this.model) ?? -1;
+    if (!this.forgottenHosts.delete(host)) throw new Violation('hints', `our own host is refused: ${refusal.trim()}`);
+    await this.site.freeHost?.(host);
   }
 
   // Invited users.

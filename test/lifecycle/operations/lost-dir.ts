@@ -1,7 +1,7 @@
 // DIR is lost, and the administrator follows docs/servers.md. Members on this machine would lose their data with it.
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type Model, usersWhere, withUser } from '../model.js';
+import { hostsWithoutMember, type Model, usersWhere, withUser } from '../model.js';
 import { copyFolder } from '../processes.js';
 import { combine, type Operation, when } from './operation.js';
 
@@ -53,6 +53,7 @@ export const lostDirOperations = {
       await rm(operator.dir, { recursive: true });
       await mkdir(operator.dir);
       await writeFile(planFile, plan);
+      world.forgottenHosts = new Set(hostsWithoutMember(target));
       clients.noteRotation();
       clients.withdrawAll();
       const command = [...site.deployArgs, '--replace-ca'];
