@@ -53,8 +53,8 @@ async function runStep(world: World, step: Step, before: Footprint | undefined, 
   world.target = operation.next(world.model, step.args);
   world.hasRepaired = false;
   const isJudged = world.model.version !== 'released';
-  await perform(world, step, isJudged).catch((error: unknown) => {
-    if (isJudged || !(error instanceof Violation) || !world.leavePreviousRelease()) throw error;
+  await perform(world, step, isJudged).catch(async (error: unknown) => {
+    if (isJudged || !(error instanceof Violation) || !(await world.leavePreviousRelease())) throw error;
     excused.push('the previous release failed, and the current build repeated the step');
     return perform(world, step, false);
   });

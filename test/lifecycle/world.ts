@@ -240,10 +240,11 @@ export class World {
   }
 
   /** After the previous release has failed at a step. @returns false if it is not the one in use */
-  leavePreviousRelease(): boolean {
-    const isInUse = this.operator.main !== this.#builds.underTest;
+  async leavePreviousRelease(): Promise<boolean> {
+    if (this.operator.main === this.#builds.underTest) return false;
     this.operator.main = this.#builds.underTest;
-    return isInUse;
+    await this.restartPortal();
+    return true;
   }
 
   // Outages.
