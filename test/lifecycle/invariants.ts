@@ -6,6 +6,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { credentialsOf, type EndedKit, type Kit } from './clients.js';
 import { type Credentials, describeResponse, etcdctl, etcdctlWithRetries, type Outcome } from './etcdctl.js';
+import { throwUnlessExpected, unrecordedNote } from './expected-failures.js';
 import { mayWrite } from './model.js';
 import type { Scope } from './operations/operation.js';
 import { type Invariant, Violation } from './violation.js';
@@ -95,10 +96,9 @@ async function checkEnded(world: World, kit: EndedKit): Promise<void> {
     if (response.outcome === 'unavailable') response = await etcdctl(world.site, credentials, ['get', '/app/'], 4);
     if (response.outcome !== 'allowed') continue;
     const why = kit.endedWith === 'ca' ? 'its CA was replaced' : 'the user was removed or revoked';
-    throw new Violation(
-      'revocation',
-      `a kit of ${kit.invited ? 'the invited ' : ''}${kit.user} works, although ${why}`,
-    );
+    const note = world.unrecordedCertificates.has(await readFile(certificate, 'utf8')) ? unrecordedNote : '';
+    const what = `a kit of ${kit.invited ? 'the invited ' : ''}${kit.user} works, although ${why}${note}`;
+    throwUnlessExpected(new Violation('revocation', what), world);
   }
 }
 

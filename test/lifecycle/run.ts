@@ -1,7 +1,7 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expectedFailures } from './expected-failures.js';
+import { throwUnlessExpected } from './expected-failures.js';
 import {
   checkAfterFailure,
   checkContinuously,
@@ -47,7 +47,7 @@ async function perform(world: World, { name, args, killAt }: Step, isJudged: boo
   world.operator.killAt = undefined;
 }
 
-async function runStep(world: World, step: Step, before: Footprint | undefined, excused: string[]) {
+async function runStep(world: World, step: Step, before: Footprint | undefined) {
   const operation = operations[step.name];
   world.operator.transcript.push(`\n# ${formatStep(step)}`);
   world.target = operation.next(world.model, step.args);
@@ -55,7 +55,7 @@ async function runStep(world: World, step: Step, before: Footprint | undefined, 
   const isJudged = world.model.version !== 'released';
   await perform(world, step, isJudged).catch(async (error: unknown) => {
     if (isJudged || !(error instanceof Violation) || !(await world.leavePreviousRelease())) throw error;
-    excused.push('the previous release failed, and the current build repeated the step');
+    world.excused.push('the previous release failed, and the current build repeated the step');
     return perform(world, step, false);
   });
   if (isJudged && world.hasInstructions()) await checkNotRejected(world, 'until the new kit arrives');
@@ -66,11 +66,8 @@ async function runStep(world: World, step: Step, before: Footprint | undefined, 
   await checkState(world);
   const after = await footprintOf(world);
   const repairs = world.hasRepaired ? (['membership', 'version', 'settings'] as const) : [];
-  for (const violation of footprintViolations(before ?? after, after, [...(operation.scope ?? []), ...repairs])) {
-    const expected = expectedFailures.find(({ matches }) => matches(violation, world));
-    if (expected === undefined) throw violation;
-    excused.push(expected.name);
-  }
+  for (const violation of footprintViolations(before ?? after, after, [...(operation.scope ?? []), ...repairs]))
+    throwUnlessExpected(violation, world);
   return after;
 }
 
@@ -98,14 +95,14 @@ export async function runSequence(sequence: Sequence, kind: SiteKind, builds: Bu
   const site = await createSite(kind, folder, dir, sequence);
   const world = new World(folder, dir, site, builds, sequence.setup);
   world.checkAfterFailure = () => checkAfterFailure(world);
-  const excused: string[] = [];
+  const { excused } = world;
   let stepsRun = 0;
   try {
     await world.setUp(sequence.setup);
     let footprint = sequence.setup.released ? undefined : await footprintOf(world);
     for (const step of [...sequence.steps, lastStep]) {
       stepsRun += 1;
-      footprint = await runStep(world, step, footprint, excused);
+      footprint = await runStep(world, step, footprint);
     }
     return { stepsRun, kills: world.operator.kills, excused };
   } catch (error) {

@@ -46,6 +46,9 @@ export const maintenanceOperations = {
       await operator.complete(['snapshot', 'restore', world.snapshot, '--yes']);
       if (site.kind === 'local') await operator.complete(site.deployArgs);
       world.written = new Set(world.inSnapshot);
+      if (world.model.version === 'released')
+        for (const certificate of await world.clients.certificatesFromPortal())
+          if (!world.certificatesInSnapshot.includes(certificate)) world.unrecordedCertificates.add(certificate);
       await world.forgetOutage();
       await checkRestored(world);
     },
