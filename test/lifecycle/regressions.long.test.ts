@@ -25,6 +25,12 @@ replay(
   'renewing all certificates does not undo a revocation',
   'included 1: revoke ann unspecified; renew all',
 );
+for (const engine of ['included', 'etcd'])
+  replay(
+    'local',
+    `new keys end the certificates that the previous release left unrecorded: ${engine}`,
+    `${engine} 1 portal released: renew-kit bob; restore; revoke bob unspecified; upgrade; rotate new-keys; finish`,
+  );
 replay('servers', 'one of two members can be replaced', 'etcd 2: replace-member m1 here');
 replay('servers', "the portal's member can be replaced", 'included 3 portal: lose-disk m1; repair; renew-kit bob');
 replay(

@@ -57,10 +57,11 @@ export const certificateOperations = {
     weight: 4,
     choices: (model) => when(model.rotation !== 'none'),
     next: (model) => ({ ...model, rotation: 'none', copy: 'old' }),
-    async run({ operator, clients, model, keysBeforeRotation }) {
+    async run({ operator, clients, model, keysBeforeRotation, unrecordedCertificates }) {
       await operator.complete(['cert', 'rotate-ca', '--finish', '--yes']);
       clients.endKitsOfOldCa();
       if (model.rotation !== 'begun-with-new-keys') return;
+      unrecordedCertificates.clear();
       const kept = [...(await operator.privateKeys())].filter(([key]) => keysBeforeRotation.has(key));
       if (kept.length > 0)
         throw new Violation('revocation', `--new-keys kept ${kept.map(([, path]) => path).join(', ')}`);

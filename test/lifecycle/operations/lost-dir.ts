@@ -62,9 +62,10 @@ export const lostDirOperations = {
       await operator.complete(command);
       await world.restartPortal();
       clients.endKitsOfOldCa();
+      world.unrecordedCertificates.clear();
       for (const [name, { invited, revoked, role }] of Object.entries(target.users))
         if (!revoked) await (invited ? world.invite(name, role) : clients.receiveKit(name));
-      // The record of removed users is lost too, so an older snapshot would bring them back.
+      // The record of removed users is lost too, so an older snapshot would restore them.
       await world.saveSnapshot();
     },
   },
