@@ -1,4 +1,4 @@
-import type { PassphraseSource } from './dir/authority.js';
+import type { PassphraseSource } from './workspace/authority.js';
 
 /** What the work that a command starts has in common. Each function takes the part that it needs. */
 export interface Session {

@@ -1,7 +1,7 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
-import { pidOf } from '../../wizard/dir/pid-files.js';
+import { pidOf } from '../../wizard/runtime/local/pid-files.js';
 import { LocalCluster } from './local-cluster.js';
 import { until } from './until.js';
 

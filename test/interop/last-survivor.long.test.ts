@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
 import { EtcdClient } from '#cluster';
 import { parsePlanText } from '../../wizard/plan/parse.js';
-import { launchOf } from '../../wizard/run/engine.js';
+import { launchOf } from '../../wizard/runtime/local/launch.js';
 import { judge } from '../judges.js';
 import { appliedCluster, eventually, type TestCluster } from '../wizard/run/cluster.js';
 

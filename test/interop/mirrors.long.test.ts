@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import test from 'ava';
 import { keysWithPrefix } from '#cluster';
-import { kitFiles } from '../../wizard/dir/layout.js';
+import { kitFiles } from '../../wizard/workspace/layout.js';
 import { judge } from '../judges.js';
 import { LocalCluster } from './local-cluster.js';
 import { until } from './until.js';

@@ -1,7 +1,7 @@
 import { copyFile, readFile, writeFile } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
-import { unitName } from '../../wizard/artifacts/member-settings.js';
 import { engines } from '../../wizard/plan/values.js';
+import { unitName } from '../../wizard/runtime/member-settings.js';
 import { temporaryFolder } from '../certificates.js';
 import { adminOf, programOf } from './quorate.js';
 import { bootServers, onServers, type Servers } from './servers.js';

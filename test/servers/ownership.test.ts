@@ -1,9 +1,9 @@
 import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { unitName } from '../../wizard/artifacts/member-settings.js';
 import type { Engine } from '../../wizard/plan/plan.js';
 import { engines } from '../../wizard/plan/values.js';
+import { unitName } from '../../wizard/runtime/member-settings.js';
 import { releasedMain } from '../interop/released.js';
 import { until } from '../interop/until.js';
 import { judge } from '../judges.js';

@@ -1,7 +1,7 @@
 import { mkdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { unitName } from '../../wizard/artifacts/member-settings.js';
 import { engines } from '../../wizard/plan/values.js';
+import { unitName } from '../../wizard/runtime/member-settings.js';
 import { temporaryFolder } from '../certificates.js';
 import { releasedMain } from '../interop/released.js';
 import { adminAt, programOf } from './quorate.js';

@@ -1,9 +1,9 @@
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
-import { forOwner } from '../dir/ownership.js';
-import { readStateFile, writeStateFile } from '../dir/state-file.js';
 import { accesses } from '../plan/values.js';
+import { forOwner } from '../workspace/ownership.js';
+import { readStateFile, writeStateFile } from '../workspace/state-file.js';
 import { onePerRange } from './steps.js';
 import { accessOf, type Declared, type UsersAndRoles } from './users-and-roles.js';
 

@@ -1,11 +1,11 @@
 import { join } from 'node:path';
 import { ClusterError, type EtcdClient, within } from '#cluster';
 import { mapAtOnce } from '../at-once.js';
-import { kitFiles } from '../dir/layout.js';
-import { setAside } from '../dir/set-aside.js';
 import { WizardError } from '../errors.js';
 import { generatePassword, readPassword } from '../passwords.js';
 import { root } from '../plan/plan.js';
+import { kitFiles } from '../workspace/layout.js';
+import { setAside } from '../workspace/set-aside.js';
 import type { AccessChange } from './plan-access.js';
 import type { Declared } from './users-and-roles.js';
 

@@ -7,14 +7,14 @@ import { readReference } from '../artifacts/reference.js';
 import { RunContext, type RunOptions } from '../artifacts/run-context.js';
 import { surplusOf } from '../artifacts/surplus.js';
 import { mapAtOnce } from '../at-once.js';
-import { withLedgersOf } from '../dir/authority.js';
-import { exposureWarning, protectFromGit } from '../dir/gitignore.js';
-import { kitsFolder } from '../dir/layout.js';
-import { takeLock } from '../dir/lock.js';
-import { settleExchange } from '../dir/rotation-stage.js';
 import { goesOn, WizardError } from '../errors.js';
 import { type Plan, usersOf } from '../plan/plan.js';
 import { counted } from '../shown.js';
+import { withLedgersOf } from '../workspace/authority.js';
+import { exposureWarning, protectFromGit } from '../workspace/gitignore.js';
+import { kitsFolder } from '../workspace/layout.js';
+import { takeLock } from '../workspace/lock.js';
+import { settleExchange } from '../workspace/rotation-stage.js';
 
 /** One change that apply makes. */
 export interface Step extends Change {

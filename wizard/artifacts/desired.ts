@@ -1,6 +1,6 @@
 import { parseSubtree, type Subtree } from '#pki';
-import { dataFolder, kitFiles, kitsFolder, membersFolder, pkiFolder, runFolder } from '../dir/layout.js';
 import { defaultIntermediateDays, kitUsersOf, type Plan } from '../plan/plan.js';
+import { dataFolder, kitFiles, kitsFolder, membersFolder, pkiFolder, runFolder } from '../workspace/layout.js';
 import { privateFolder, publicFolder } from './artifact.js';
 import type { AuthorityArtifact } from './kinds/authority.js';
 import { type Artifact, handlerOf } from './kinds.js';

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { type Authority, type Request, readCertificates, signedBy } from '#pki';
-import { issuedFolder, pkiFolder } from '../dir/layout.js';
-import { isMarked, replacesKeys, serverAuthorityOf } from '../dir/rotation-stage.js';
+import { issuedFolder, pkiFolder } from '../workspace/layout.js';
+import { isMarked, replacesKeys, serverAuthorityOf } from '../workspace/rotation-stage.js';
 import type { RunContext } from './run-context.js';
 
 // Which CA signs a certificate during a rotation, and whether its key is kept.

@@ -1,12 +1,12 @@
 import { join } from 'node:path';
 import { privateMode } from '#pki';
 import { type Kit, kitEnvironment, kitReadme, markdownCode } from '#templates';
-import { kitFiles, kitFolder } from '../dir/layout.js';
 import type { PlanPermission } from '../plan/permissions.js';
 import { type Plan, root, type User } from '../plan/plan.js';
+import { clientUrl } from '../runtime/member-settings.js';
+import { kitFiles, kitFolder } from '../workspace/layout.js';
 import { privateFolder } from './artifact.js';
 import type { Artifact } from './kinds.js';
-import { clientUrl } from './member-settings.js';
 
 // The client kit of a user: a folder with certificate, key, CA certificate, settings and README.
 

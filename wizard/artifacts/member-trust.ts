@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { authorityFiles, isRoot, PkiError, pemOf, readBytes, readCertificates } from '#pki';
-import { pkiFolder, revocationListSizeMax } from '../dir/layout.js';
-import { outgoingFoldersOf, trustedFoldersOf } from '../dir/rotation-stage.js';
 import type { Engine } from '../plan/plan.js';
+import { pkiFolder, revocationListSizeMax } from '../workspace/layout.js';
+import { outgoingFoldersOf, trustedFoldersOf } from '../workspace/rotation-stage.js';
 
 // The revocation lists of members. During a rotation, the list of each CA has the revoked serial numbers of all CAs. etcd reads one
 // list and compares only serial numbers (checkCRL in its client/pkg/transport). The included store applies a list only to certificates

@@ -1,6 +1,10 @@
 import { dirname, join } from 'node:path';
 import { peerName, privateMode, publicMode } from '#pki';
 import { certificateUnits, environmentFile, memberUnit, staticPod } from '#templates';
+import { exitCodes } from '../errors.js';
+import { type Member, metricsPort, type Plan, usersOf } from '../plan/plan.js';
+import { hostDataFolder, memberSettings, unitName } from '../runtime/member-settings.js';
+import { imageName, version } from '../version.js';
 import {
   hostCertificateFolder,
   kitFiles,
@@ -10,16 +14,12 @@ import {
   memberFolder,
   memberRevocations,
   memberTree,
-} from '../dir/layout.js';
-import { exitCodes } from '../errors.js';
-import { type Member, metricsPort, type Plan, usersOf } from '../plan/plan.js';
-import { imageName, version } from '../version.js';
+} from '../workspace/layout.js';
 import { privateFolder, publicFolder } from './artifact.js';
 import { initialAccess } from './kinds/access.js';
 import type { KeyPairArtifact } from './kinds/certificate.js';
 import type { FileArtifact } from './kinds/files.js';
 import type { Artifact } from './kinds.js';
-import { hostDataFolder, memberSettings, unitName } from './member-settings.js';
 
 // A member's tree: the files to copy to its host.
 

@@ -1,6 +1,9 @@
 import { join, relative } from 'node:path';
 import { privateMode, publicMode, readText } from '#pki';
 import { portalUnit } from '#templates';
+import type { Plan, PortalSettings } from '../plan/plan.js';
+import { listenAddressOf } from '../plan/portal-listen.js';
+import { clientUrl } from '../runtime/member-settings.js';
 import {
   hostCertificateFolder,
   hostRevocations,
@@ -8,12 +11,9 @@ import {
   portalFiles,
   portalFolder,
   portalUnitFile,
-} from '../dir/layout.js';
-import type { Plan, PortalSettings } from '../plan/plan.js';
-import { listenAddressOf } from '../plan/portal-listen.js';
+} from '../workspace/layout.js';
 import { privateFolder } from './artifact.js';
 import type { Artifact } from './kinds.js';
-import { clientUrl } from './member-settings.js';
 import { unprivilegedPortMin } from './members.js';
 
 /** What the portal knows of the plan: portal.json. */

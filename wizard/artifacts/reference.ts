@@ -1,9 +1,9 @@
 import { hash } from 'node:crypto';
 import { join } from 'node:path';
 import { type AuthorityState, authorityState, modeOf, PkiError, readBytes, readRevocationList } from '#pki';
-import { pkiFolder, revocationFile, revocationListSizeMax } from '../dir/layout.js';
-import { outgoingFoldersOf, replacesKeys, serverAuthorityOf, trustOf } from '../dir/rotation-stage.js';
 import type { Engine } from '../plan/plan.js';
+import { pkiFolder, revocationFile, revocationListSizeMax } from '../workspace/layout.js';
+import { outgoingFoldersOf, replacesKeys, serverAuthorityOf, trustOf } from '../workspace/rotation-stage.js';
 import { listSignersOf, readMemberCrl } from './member-trust.js';
 
 /** What artifacts are compared with, beside the plan. */

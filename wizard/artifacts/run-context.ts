@@ -1,7 +1,7 @@
 import type { Authority } from '#pki';
-import { noPassphrases, openAuthorityOf, type PassphraseSource } from '../dir/authority.js';
-import { pkiFolder } from '../dir/layout.js';
-import { serverAuthorityOf, trustOf } from '../dir/rotation-stage.js';
+import { noPassphrases, openAuthorityOf, type PassphraseSource } from '../workspace/authority.js';
+import { pkiFolder } from '../workspace/layout.js';
+import { serverAuthorityOf, trustOf } from '../workspace/rotation-stage.js';
 
 export interface RunOptions {
   /** Absolute. */

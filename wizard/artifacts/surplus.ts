@@ -1,6 +1,10 @@
 import { join } from 'node:path';
 import { isTaken, listFolder } from '#pki';
 import { mapAtOnce } from '../at-once.js';
+import { type Member, type Plan, usersOf } from '../plan/plan.js';
+import { engines, runModes } from '../plan/values.js';
+import { pidOf } from '../runtime/local/pid-files.js';
+import { printable } from '../shown.js';
 import {
   kitFiles,
   kitFolder,
@@ -10,11 +14,7 @@ import {
   memberTree,
   portalFolder,
   portalUnitFile,
-} from '../dir/layout.js';
-import { pidOf } from '../dir/pid-files.js';
-import { type Member, type Plan, usersOf } from '../plan/plan.js';
-import { engines, runModes } from '../plan/values.js';
-import { printable } from '../shown.js';
+} from '../workspace/layout.js';
 import type { SurplusArtifact } from './kinds/surplus.js';
 import type { Artifact } from './kinds.js';
 import { memberArtifacts } from './members.js';

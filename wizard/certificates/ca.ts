@@ -11,12 +11,12 @@ import {
   requestAuthority,
 } from '#pki';
 import { authorityOf } from '../artifacts/desired.js';
-import { protectFromGit } from '../dir/gitignore.js';
-import { pkiFolder } from '../dir/layout.js';
-import { aloneIn } from '../dir/lock.js';
-import { authorityFoldersOf } from '../dir/rotation-stage.js';
 import type { Plan } from '../plan/plan.js';
 import type { Session } from '../session.js';
+import { protectFromGit } from '../workspace/gitignore.js';
+import { pkiFolder } from '../workspace/layout.js';
+import { aloneIn } from '../workspace/lock.js';
+import { authorityFoldersOf } from '../workspace/rotation-stage.js';
 
 type CaSession = Pick<Session, 'dir' | 'signal' | 'now' | 'passphrases'>;
 type ForeignCa = Omit<Parameters<typeof importAuthority>[0], 'folder' | 'now'>;

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import type { BundlePaths } from '#pki';
-import { kitFiles, memberFiles, memberFolder } from '../dir/layout.js';
 import { kitUsersOf, type Plan } from '../plan/plan.js';
+import { kitFiles, memberFiles, memberFolder } from '../workspace/layout.js';
 
 /** A certificate that the plan asks for, with its files in DIR. */
 interface Planned extends BundlePaths {

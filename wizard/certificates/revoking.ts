@@ -5,13 +5,13 @@ import { type Authority, type Ledger, type LedgerEntry, renewRevocationList, sta
 import { copyCrl } from '../artifacts/kinds/files.js';
 import { readMemberCrl } from '../artifacts/member-trust.js';
 import { digestIfPresent, digestOf } from '../artifacts/reference.js';
-import { type Opener, openAuthorityOf } from '../dir/authority.js';
-import { memberRevocations } from '../dir/layout.js';
-import { aloneIn } from '../dir/lock.js';
-import { authorityFoldersOf, settleExchange } from '../dir/rotation-stage.js';
 import { WizardError } from '../errors.js';
 import type { Finding } from '../finding.js';
 import type { Plan } from '../plan/plan.js';
+import { type Opener, openAuthorityOf } from '../workspace/authority.js';
+import { memberRevocations } from '../workspace/layout.js';
+import { aloneIn } from '../workspace/lock.js';
+import { authorityFoldersOf, settleExchange } from '../workspace/rotation-stage.js';
 import { certificateIn, findEntries, selectIn } from './find.js';
 
 /** A member's copy of the revocation list. */

@@ -1,10 +1,10 @@
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { CommanderError, Option, Command as Parser } from 'commander';
-import { planFile } from '../dir/layout.js';
 import { type ExitCode, exitCodes, WizardError } from '../errors.js';
 import { nearest } from '../nearest.js';
 import { version } from '../version.js';
+import { planFile } from '../workspace/layout.js';
 import { commands, groups, otherNames, otherSecondNames } from './commands/catalogue.js';
 import {
   type CliCommand,
@@ -107,7 +107,10 @@ async function runAlone(command: ParsedCommand, context: Context, given: Given, 
   const changesDir = typeof command.changesDir === 'function' ? command.changesDir(given) : command.changesDir;
   const isGuarded = changesDir === true || changesCluster(command.name, given);
   if (!isGuarded || !existsSync(join(dir, planFile))) return run();
-  const [{ aloneIn }, { fromCurrentDir }] = await Promise.all([import('../dir/lock.js'), import('./current-dir.js')]);
+  const [{ aloneIn }, { fromCurrentDir }] = await Promise.all([
+    import('../workspace/lock.js'),
+    import('./current-dir.js'),
+  ]);
   if (changesDir !== true) return fromCurrentDir(command.name, context, given, run);
   const runAndDeploy = async (): Promise<ExitCode> => {
     const code = await run();

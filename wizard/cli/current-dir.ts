@@ -3,11 +3,11 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { join } from 'node:path';
 import { readTextIfPresent } from '#pki';
-import { planFile } from '../dir/layout.js';
-import { refuseLocalCopy } from '../dir/local-copy.js';
 import type { ExitCode } from '../errors.js';
 import { parsePlanText } from '../plan/parse.js';
 import type { Plan } from '../plan/plan.js';
+import { refuseLocalCopy } from '../runtime/local/copies.js';
+import { planFile } from '../workspace/layout.js';
 import type { Context, Given } from './commands/command.js';
 
 /** Set while a checked command runs, which may run others. */
@@ -42,7 +42,7 @@ export async function fromCurrentDir(
   }
   if (withoutHosts.includes(name) || given.recover === true) return run();
   // Hosts that were set up by scripts or by hand may have no ssh.
-  const { isDeployed } = await import('../deploy/deployed.js');
+  const { isDeployed } = await import('../runtime/hosts/deployed.js');
   const usesSsh = (name === 'deploy' && given.script === undefined) || (await isDeployed(plan, dir));
   return usesSsh ? checked.run(true, () => withHostsChecked(name, plan, context, given, run)) : run();
 }
@@ -56,8 +56,8 @@ async function withHostsChecked(
   run: () => Promise<ExitCode>,
 ): Promise<ExitCode> {
   const [{ throwConflicts }, { recordGeneration, withInspection }] = await Promise.all([
-    import('../deploy/conflicts.js'),
-    import('../deploy/inspect.js'),
+    import('../runtime/hosts/conflicts.js'),
+    import('../runtime/hosts/inspect.js'),
   ]);
   return withInspection({ plan, dir, signal, mayAsk: false }, async ({ hosts, unreachable }) => {
     const own = hosts.filter(({ installation, conflict }) => installation !== undefined && conflict === undefined);

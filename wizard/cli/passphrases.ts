@@ -1,6 +1,6 @@
 import type { PkiError } from '#pki';
-import type { PassphraseSource } from '../dir/authority.js';
 import { usage } from '../usage.js';
+import type { PassphraseSource } from '../workspace/authority.js';
 import { givenSecret, newPassphraseVariable, passphraseVariable } from './given-secrets.js';
 import { askKnownSecret, askSecret } from './questions/ask.js';
 import type { Terminal } from './terminal.js';

@@ -4,8 +4,8 @@ import { planAccess } from '../access/plan-access.js';
 import type { UsersAndRoles } from '../access/users-and-roles.js';
 import { type Plan, root, usersOf } from '../plan/plan.js';
 import { userNameRule } from '../plan/rules.js';
-import { knownApiServer } from '../run/cluster-client.js';
 import { printable } from '../shown.js';
+import { knownApiServer } from '../store/client.js';
 import { type DoctorFinding, error, warning } from './finding.js';
 
 // Compares users and roles of the store with the plan and with the issued certificates.

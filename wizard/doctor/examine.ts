@@ -15,15 +15,15 @@ import { mapAtOnce } from '../at-once.js';
 import { parseEndpoints, planEndpoints, verifyServed } from '../certificates/verify/endpoints.js';
 import type { Verified } from '../certificates/verify/verify.js';
 import { verifyDir, withRegister } from '../certificates/verify/whole.js';
-import { adoptedMembers } from '../dir/adopted-record.js';
-import { withLedgerOf } from '../dir/authority.js';
-import { kitFiles, pkiFolder } from '../dir/layout.js';
 import { WizardError } from '../errors.js';
+import { isDown } from '../operations/rotation/members.js';
 import { type Plan, root } from '../plan/plan.js';
-import { isDown } from '../rotation/members.js';
-import { asRoot, servesKubernetes } from '../run/cluster-client.js';
 import type { Session } from '../session.js';
+import { asRoot, servesKubernetes } from '../store/client.js';
 import { hintOf, isOfAccess } from '../store-hints.js';
+import { adoptedMembers } from '../workspace/adopted-record.js';
+import { withLedgerOf } from '../workspace/authority.js';
+import { kitFiles, pkiFolder } from '../workspace/layout.js';
 import { authFindings, certificateFindings, planFindings } from './access.js';
 import {
   authorityFindings,

@@ -5,17 +5,17 @@ import { join } from 'node:path';
 import { authorityFiles, dayMs, readCertificate } from '#pki';
 import { shellArgument } from '#templates';
 import { outstanding, type Step } from '../apply/apply.js';
-import { clientUrl, memberSettings, unitName } from '../artifacts/member-settings.js';
 import { memberArtifacts } from '../artifacts/members.js';
-import { pkiFolder, planFile } from '../dir/layout.js';
-import { pidOf } from '../dir/pid-files.js';
-import { startTimeOf } from '../dir/process-identity.js';
-import { lateTasks, readResults } from '../dir/upkeep-record.js';
+import { filesOfBefore } from '../artifacts/own-paths.js';
 import type { Plan } from '../plan/plan.js';
-import { futureBackupHint, futureBackups } from '../run/backup-files.js';
-import { faultsOfSilent } from '../run/member-faults.js';
-import { filesOfBefore } from '../run/own-paths.js';
-import { portFinding, probePort } from '../run/ports.js';
+import { faultsOfSilent } from '../runtime/local/member-faults.js';
+import { pidOf } from '../runtime/local/pid-files.js';
+import { portFinding, probePort } from '../runtime/local/ports.js';
+import { clientUrl, memberSettings, unitName } from '../runtime/member-settings.js';
+import { futureBackupHint, futureBackups } from '../store/backup-files.js';
+import { pkiFolder, planFile } from '../workspace/layout.js';
+import { startTimeOf } from '../workspace/process-identity.js';
+import { lateTasks, readResults } from '../workspace/upkeep-record.js';
 import { type DoctorFinding, error, note, warning } from './finding.js';
 
 /** Certificates and keys are checked by `cert verify`, in more detail. */

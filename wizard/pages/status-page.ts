@@ -1,7 +1,13 @@
 import { dayMs } from '#pki';
 import type { Extent, Matrix, MatrixRow } from '../access/matrix.js';
 import { intervalWords } from '../access/words.js';
-import { type CertificateReport, isDue, leftWords, type MemberReport, type StatusReport } from '../run/status.js';
+import {
+  type CertificateReport,
+  isDue,
+  leftWords,
+  type MemberReport,
+  type StatusReport,
+} from '../operations/status.js';
 import { counted, inMegabytes } from '../shown.js';
 import { html, type Markup, page } from './page.js';
 

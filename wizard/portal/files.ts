@@ -3,10 +3,10 @@ import { stat } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { ClientAuthority, readCertificates, readRevocationList, readText } from '#pki';
 import { type PortalFile, readPortalFile } from '../artifacts/portal.js';
-import { portalFiles } from '../dir/layout.js';
 import { WizardError } from '../errors.js';
-import { sealOf } from '../portal-records/sealed.js';
+import { portalFiles } from '../workspace/layout.js';
 import { type Contact, contactOf } from './contact.js';
+import { sealOf } from './records/sealed.js';
 
 /** The content of the portal's folder at one time. */
 export interface PortalFiles {

@@ -1,20 +1,20 @@
 import { dayMs } from '#pki';
-import { aloneIn } from '../dir/lock.js';
-import { editPlan, type PlanEdit, tryEdit } from '../dir/plan-store.js';
 import { WizardError } from '../errors.js';
+import type { AddOptions } from '../operations/users/add.js';
+import { freeNames, planWith, refusedAnswer, refusedUser, storeUser } from '../operations/users/add.js';
 import { withPortal } from '../plan/edit-text.js';
 import { type Plan, type PortalSettings, root, type User } from '../plan/plan.js';
 import { runsPortal } from '../plan/portal-check.js';
 import { userNameRule } from '../plan/rules.js';
 import { defaultPortal } from '../plan/values.js';
-import { recordInvitation } from '../portal-records/administration.js';
-import { timeAfterRemoval } from '../portal-records/revocations.js';
-import { synchronizePortal } from '../portal-records/synchronize.js';
 import { quoted } from '../shown.js';
 import { usage } from '../usage.js';
-import type { AddOptions } from '../users/add.js';
-import { freeNames, planWith, refusedAnswer, refusedUser, storeUser } from '../users/add.js';
+import { aloneIn } from '../workspace/lock.js';
+import { editPlan, type PlanEdit, tryEdit } from '../workspace/plan-store.js';
 import { hashCode, newCode, newId } from './codes.js';
+import { recordInvitation } from './records/administration.js';
+import { timeAfterRemoval } from './records/revocations.js';
+import { synchronizePortal } from './records/synchronize.js';
 
 /** The portal of a plan without one: beside the first member. */
 const portalFor = ({ members: [first], cluster }: Plan, host?: string): PortalSettings => ({

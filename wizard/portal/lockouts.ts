@@ -1,15 +1,15 @@
 import { join } from 'node:path';
 import { authorityState, type Ledger, parseCertificate, readTrust } from '#pki';
 import { shellArgument } from '#templates';
-import { withLedgerOf } from '../dir/authority.js';
-import { portalFolder } from '../dir/layout.js';
-import { authorityFoldersOf } from '../dir/rotation-stage.js';
+import { validOf } from '../operations/users/certificates.js';
 import type { Plan } from '../plan/plan.js';
-import type { IssuedCertificate } from '../portal-records/invitations.js';
-import { predatesRemoval } from '../portal-records/revocations.js';
-import { hasPortal, keyOf, synchronizePortal } from '../portal-records/synchronize.js';
-import { validOf } from '../users/certificates.js';
+import { withLedgerOf } from '../workspace/authority.js';
+import { portalFolder } from '../workspace/layout.js';
+import { authorityFoldersOf } from '../workspace/rotation-stage.js';
 import { contactOf, linkTo, type Target } from './contact.js';
+import type { IssuedCertificate } from './records/invitations.js';
+import { predatesRemoval } from './records/revocations.js';
+import { hasPortal, keyOf, synchronizePortal } from './records/synchronize.js';
 import { curlOptions } from './script.js';
 
 // Which users of the portal lose access when the old CA is dropped.

@@ -1,8 +1,8 @@
 import { createHash, createPublicKey } from 'node:crypto';
 import { spokenFingerprint } from '#pki';
 import { html, Markup, page } from '../pages/page.js';
-import type { IssuedCertificate, KnownInvitation } from '../portal-records/invitations.js';
 import { type Contact, linkTo } from './contact.js';
+import type { IssuedCertificate, KnownInvitation } from './records/invitations.js';
 import type { Entry } from './sign-in/sign-in.js';
 
 // The portal's pages. They load nothing from elsewhere; the script is browser/join.ts.

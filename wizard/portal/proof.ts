@@ -1,5 +1,5 @@
-import type { Invitation, PortalRecords } from '../portal-records/invitations.js';
 import { isCode, noCode } from './codes.js';
+import type { Invitation, PortalRecords } from './records/invitations.js';
 import { Refused } from './refused.js';
 
 /** Codes typed for one invitation before it is blocked. */

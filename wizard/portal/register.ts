@@ -1,7 +1,7 @@
 import { dayMs } from '#pki';
-import type { IssuedCertificate, PortalRecords } from '../portal-records/invitations.js';
-import type { Journal } from '../portal-records/journal.js';
-import { mergeRevocations, noRevocations, predatesRemoval, type Revocations } from '../portal-records/revocations.js';
+import type { IssuedCertificate, PortalRecords } from './records/invitations.js';
+import type { Journal } from './records/journal.js';
+import { mergeRevocations, noRevocations, predatesRemoval, type Revocations } from './records/revocations.js';
 import { certificateRefused } from './refused.js';
 
 /** An invitation is valid for at most this long. Until then its first certificate proves that it was used. */

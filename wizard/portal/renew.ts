@@ -12,7 +12,7 @@ import {
 } from '#pki';
 import { WizardError } from '../errors.js';
 import { parseJson } from '../input.js';
-import { findKit, type KitFolder } from '../users/kit-folder.js';
+import { findKit, type KitFolder } from '../operations/users/kit-folder.js';
 import { linkTo, type Target, targetOf } from './contact.js';
 import { answerOf, call } from './join.js';
 import { renewScript } from './script.js';

@@ -1,9 +1,9 @@
 import { type KeyObject, X509Certificate } from 'node:crypto';
 import { dayMs, isKeyOf } from '#pki';
-import type { IssuedCertificate } from '../portal-records/invitations.js';
-import { enrolmentTime } from '../portal-records/revocations.js';
-import { sealIdOf } from '../portal-records/sealed.js';
 import type { PortalFiles } from './files.js';
+import type { IssuedCertificate } from './records/invitations.js';
+import { enrolmentTime } from './records/revocations.js';
+import { sealIdOf } from './records/sealed.js';
 
 /** Certificates for one key within a day. */
 const renewalsMax = 10;

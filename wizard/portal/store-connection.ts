@@ -2,9 +2,9 @@ import { createPublicKey } from 'node:crypto';
 import { EtcdClient } from '#cluster';
 import { dayMs, generateKey, keyToPem } from '#pki';
 import { root } from '../plan/plan.js';
-import { PortalRecords } from '../portal-records/invitations.js';
-import { SealedClient } from '../portal-records/sealed.js';
 import type { PortalFiles } from './files.js';
+import { PortalRecords } from './records/invitations.js';
+import { SealedClient } from './records/sealed.js';
 
 /** The portal's own certificate is replaced after half of this time. */
 const ownDays = 1;

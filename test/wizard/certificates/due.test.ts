@@ -3,9 +3,9 @@ import test from 'ava';
 import { inspectKeyPair, readCertificate } from '#pki';
 import { outstandingSteps } from '../../../wizard/apply/apply.js';
 import { heldCertificates } from '../../../wizard/certificates/renew/held.js';
+import { isDue } from '../../../wizard/operations/status.js';
+import { certificateMetrics } from '../../../wizard/operations/upkeep/metrics.js';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
-import { isDue } from '../../../wizard/run/status.js';
-import { certificateMetrics } from '../../../wizard/upkeep/metrics.js';
 import { plannedCluster } from '../run/cluster.js';
 
 const dayMs = 86_400_000;

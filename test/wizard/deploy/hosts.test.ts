@@ -1,13 +1,13 @@
 import { chmodSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
-import { type Facts, parseFacts } from '../../../wizard/deploy/facts.js';
-import { hostFindings } from '../../../wizard/deploy/fitness.js';
-import { Connections } from '../../../wizard/deploy/ssh.js';
-import { survey } from '../../../wizard/deploy/survey.js';
-import { hostTasks, isNothing, type Wanted } from '../../../wizard/deploy/tasks.js';
-import { memberTree } from '../../../wizard/dir/layout.js';
 import { defaultPlan, type Member, type Plan } from '../../../wizard/plan/plan.js';
+import { hostTasks, isNothing, type Wanted } from '../../../wizard/rollout/planner.js';
+import { type Facts, parseFacts } from '../../../wizard/runtime/hosts/facts.js';
+import { hostFindings } from '../../../wizard/runtime/hosts/preflight.js';
+import { Connections } from '../../../wizard/runtime/hosts/ssh.js';
+import { survey } from '../../../wizard/runtime/hosts/survey.js';
+import { memberTree } from '../../../wizard/workspace/layout.js';
 import { temporaryFolder } from '../../certificates.js';
 
 const member: Member = { name: 'm1', host: '10.0.0.1', clientPort: 2379, peerPort: 2380, addresses: [] };

@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { readdirSync, renameSync, rmSync, utimesSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
-import { down } from '../../../wizard/run/member-process.js';
+import { down } from '../../../wizard/runtime/local/member-process.js';
 import { temporaryFolder } from '../apply/folder.js';
 import { runHere } from '../cli/commands/quorate.js';
 import { appliedCluster } from '../run/cluster.js';

@@ -5,8 +5,8 @@ import { promisify } from 'node:util';
 import test from 'ava';
 import { accessMatrix } from '../../../wizard/access/matrix.js';
 import { permissionOf } from '../../../wizard/access/rights.js';
+import type { StatusReport } from '../../../wizard/operations/status.js';
 import { statusPage } from '../../../wizard/pages/status-page.js';
-import type { StatusReport } from '../../../wizard/run/status.js';
 import { judge } from '../../judges.js';
 import { temporaryFolder } from '../apply/folder.js';
 

@@ -4,7 +4,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { machine } from 'node:os';
 import { join } from 'node:path';
 import test from 'ava';
-import { programHome, writeProgram } from '../../../wizard/program/archive.js';
+import { programHome, writeProgram } from '../../../wizard/packaging/archive.js';
 import { version } from '../../../wizard/version.js';
 import { temporaryFolder } from '../../certificates.js';
 import { quorate } from '../cli/commands/quorate.js';

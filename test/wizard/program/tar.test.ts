@@ -3,7 +3,7 @@ import { readFileSync, readlinkSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import test from 'ava';
-import { compressedTar, type Entry } from '../../../wizard/program/tar.js';
+import { compressedTar, type Entry } from '../../../wizard/packaging/tar.js';
 import { temporaryFolder } from '../../certificates.js';
 
 const long = Array.from({ length: 9 }, (_, index) => `folder-${index}-of-a-long-path`).join('/');

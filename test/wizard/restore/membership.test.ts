@@ -1,9 +1,9 @@
 import { writeFileSync } from 'node:fs';
 import { readFile, rm } from 'node:fs/promises';
 import test from 'ava';
-import { memberSettings } from '../../../wizard/artifacts/member-settings.js';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
-import { stopMember } from '../../../wizard/run/member-process.js';
+import { stopMember } from '../../../wizard/runtime/local/member-process.js';
+import { memberSettings } from '../../../wizard/runtime/member-settings.js';
 import { releasedMain } from '../../interop/released.js';
 import { judge } from '../../judges.js';
 import { freePort } from '../../ports.js';

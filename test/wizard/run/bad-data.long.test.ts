@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import test, { type ExecutionContext } from 'ava';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
-import { connectAsRoot } from '../../../wizard/run/cluster-client.js';
+import { connectAsRoot } from '../../../wizard/store/client.js';
 import { judge } from '../../judges.js';
 import { temporaryFolder } from '../apply/folder.js';
 import { main, quorate } from '../cli/commands/quorate.js';

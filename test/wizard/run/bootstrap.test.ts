@@ -1,12 +1,12 @@
 import { readFileSync } from 'node:fs';
 import test from 'ava';
 import { EtcdClient } from '#cluster';
+import { bootstrap } from '../../../wizard/access/bootstrap.js';
+import { verifyAccess } from '../../../wizard/access/verify.js';
 import { checkApiServer } from '../../../wizard/cli/commands/bootstrap.js';
 import { WizardError } from '../../../wizard/errors.js';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
-import { bootstrap } from '../../../wizard/run/bootstrap.js';
-import { connectAsRoot } from '../../../wizard/run/cluster-client.js';
-import { verifyAccess } from '../../../wizard/run/verify-access.js';
+import { connectAsRoot } from '../../../wizard/store/client.js';
 import { startEtcd } from '../../etcd.js';
 import { judge } from '../../judges.js';
 import { temporaryFolder } from '../apply/folder.js';

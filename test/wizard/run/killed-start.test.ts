@@ -1,5 +1,5 @@
 import test from 'ava';
-import { processesWith } from '../../../wizard/dir/process-identity.js';
+import { processesWith } from '../../../wizard/workspace/process-identity.js';
 import { quorate } from '../cli/commands/quorate.js';
 import { appliedCluster, isAlive } from './cluster.js';
 

@@ -1,7 +1,7 @@
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import test from 'ava';
-import { variableOf } from '../../../wizard/dir/process-identity.js';
-import { down } from '../../../wizard/run/member-process.js';
+import { down } from '../../../wizard/runtime/local/member-process.js';
+import { variableOf } from '../../../wizard/workspace/process-identity.js';
 import { quorate } from '../cli/commands/quorate.js';
 import { appliedCluster, eventually, isAlive, type TestCluster } from './cluster.js';
 

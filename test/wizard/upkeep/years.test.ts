@@ -4,10 +4,10 @@ import test from 'ava';
 import { heldCertificates } from '../../../wizard/certificates/renew/held.js';
 import { withList } from '../../../wizard/certificates/revoking.js';
 import type { Context } from '../../../wizard/cli/commands/command.js';
-import { noPassphrases, withLedgerOf } from '../../../wizard/dir/authority.js';
+import { renewCertificates } from '../../../wizard/operations/upkeep/certificates.js';
+import { renewRevocations } from '../../../wizard/operations/upkeep/revocations.js';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
-import { renewCertificates } from '../../../wizard/upkeep/certificates.js';
-import { renewRevocations } from '../../../wizard/upkeep/revocations.js';
+import { noPassphrases, withLedgerOf } from '../../../wizard/workspace/authority.js';
 import { plannedCluster } from '../run/cluster.js';
 
 const dayMs = 86_400_000;

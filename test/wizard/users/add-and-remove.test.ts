@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import test, { type ExecutionContext } from 'ava';
-import { unpackKit } from '../../../wizard/users/kit-archive.js';
+import { unpackKit } from '../../../wizard/operations/users/kit-archive.js';
 import { judge } from '../../judges.js';
 import { temporaryFolder } from '../apply/folder.js';
 import { appliedCluster, eventually, rootClient, type TestCluster } from '../run/cluster.js';

@@ -12,9 +12,9 @@ import {
   type Subtree,
 } from '#pki';
 import { mapAtOnce } from '../../at-once.js';
-import { nextPkiFolder } from '../../dir/layout.js';
 import { WizardError } from '../../errors.js';
 import { counted } from '../../shown.js';
+import { nextPkiFolder } from '../../workspace/layout.js';
 import { created, type Kind, phases, privateFolder } from '../artifact.js';
 import type { RunContext } from '../run-context.js';
 

@@ -1,4 +1,4 @@
-import { setAside } from '../../dir/set-aside.js';
+import { setAside } from '../../workspace/set-aside.js';
 import { type Kind, phases } from '../artifact.js';
 
 /** A file or folder that only an earlier plan needed. */

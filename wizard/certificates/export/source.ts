@@ -2,11 +2,11 @@
 
 import { basename, dirname, extname, join, resolve } from 'node:path';
 import { authorityFiles, type Bundle, type BundlePaths, isTaken, profiles, readBundle } from '#pki';
-import { issuedFolder, pkiFolder } from '../../dir/layout.js';
-import { trustFileOf } from '../../dir/rotation-stage.js';
 import { WizardError } from '../../errors.js';
 import { didYouMean } from '../../nearest.js';
 import { type Plan, usersOf } from '../../plan/plan.js';
+import { issuedFolder, pkiFolder } from '../../workspace/layout.js';
+import { trustFileOf } from '../../workspace/rotation-stage.js';
 import { plannedCertificates } from '../planned.js';
 import { type ExportedFile, type KubeadmUse, kubeadmFiles } from './formats.js';
 

@@ -1,8 +1,8 @@
 import { realpath } from 'node:fs/promises';
 import { basename, dirname, join, resolve, sep } from 'node:path';
 import { placeFiles } from '#pki';
-import { interimPkiFolder, nextPkiFolder, oldPkiFolder, pkiFolder } from '../../dir/layout.js';
 import { WizardError } from '../../errors.js';
+import { interimPkiFolder, nextPkiFolder, oldPkiFolder, pkiFolder } from '../../workspace/layout.js';
 import type { ExportedFile } from './formats.js';
 
 interface WriteOptions {

@@ -17,12 +17,12 @@ import {
 import { desiredArtifacts } from '../../artifacts/desired.js';
 import type { CertificateArtifact, KeyPairArtifact } from '../../artifacts/kinds/certificate.js';
 import { mapAtOnce } from '../../at-once.js';
-import { withLedgersOf } from '../../dir/authority.js';
-import { issuedFolder, pkiFolder } from '../../dir/layout.js';
 import { WizardError } from '../../errors.js';
 import { didYouMean } from '../../nearest.js';
 import type { Plan } from '../../plan/plan.js';
 import { findProfile } from '../../plan/profiles.js';
+import { withLedgersOf } from '../../workspace/authority.js';
+import { issuedFolder, pkiFolder } from '../../workspace/layout.js';
 import { plannedCertificates } from '../planned.js';
 
 /** A certificate of the plan, which may be missing in DIR, or one that `cert issue` made there. */

@@ -4,9 +4,9 @@ import { issuerOf } from '../../artifacts/issuer.js';
 import type { KeyPairArtifact } from '../../artifacts/kinds/certificate.js';
 import { handlerOf } from '../../artifacts/kinds.js';
 import { RunContext } from '../../artifacts/run-context.js';
-import { takeLock } from '../../dir/lock.js';
 import { WizardError } from '../../errors.js';
 import type { Session } from '../../session.js';
+import { takeLock } from '../../workspace/lock.js';
 import type { Held } from './held.js';
 
 interface RenewOptions extends Pick<Session, 'dir' | 'now' | 'passphrases' | 'signal'> {

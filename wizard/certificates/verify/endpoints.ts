@@ -1,11 +1,11 @@
 import { type Register, readCertificates, readTextIfPresent } from '#pki';
 import { mapAtOnce } from '../../at-once.js';
-import { trustFileOf } from '../../dir/rotation-stage.js';
 import { WizardError } from '../../errors.js';
 import { isLoopback } from '../../plan/address.js';
 import type { Member, Plan } from '../../plan/plan.js';
 import type { Session } from '../../session.js';
-import type { Credentials, Endpoint } from './handshake.js';
+import type { Credentials, Endpoint } from '../../store/handshake.js';
+import { trustFileOf } from '../../workspace/rotation-stage.js';
 import { endpointText, inspectEndpoint, type LiveTarget } from './live.js';
 import { withNext } from './next-command.js';
 import { authorityPaths, planSubjects, type Subject } from './subject.js';

@@ -11,7 +11,14 @@ import {
   servedFindings,
 } from '#pki';
 import { urlHost } from '../../plan/address.js';
-import { ask, type Credentials, type Endpoint, type Handshake, type HealthResponse, shake } from './handshake.js';
+import {
+  ask,
+  type Credentials,
+  type Endpoint,
+  type Handshake,
+  type HealthResponse,
+  shake,
+} from '../../store/handshake.js';
 
 // Checks the TLS server at an endpoint: its certificates, TLS versions and client authentication.
 

@@ -13,9 +13,9 @@ import {
 } from '#pki';
 import { memberNames } from '../../artifacts/members.js';
 import { mapAtOnce } from '../../at-once.js';
-import { pkiFolder } from '../../dir/layout.js';
-import { trustFileOf } from '../../dir/rotation-stage.js';
 import type { Plan } from '../../plan/plan.js';
+import { pkiFolder } from '../../workspace/layout.js';
+import { trustFileOf } from '../../workspace/rotation-stage.js';
 import { type OtherFiles, sourceAt } from '../export/source.js';
 import { plannedCertificates } from '../planned.js';
 

@@ -12,8 +12,8 @@ import {
   readCertificates,
 } from '#pki';
 import { mapAtOnce } from '../../at-once.js';
-import { pkiFolder } from '../../dir/layout.js';
 import type { Plan } from '../../plan/plan.js';
+import { pkiFolder } from '../../workspace/layout.js';
 import { inspectCopies } from '../revoking.js';
 import { withNext } from './next-command.js';
 import { authorityPaths, type Subject, trustPaths } from './subject.js';

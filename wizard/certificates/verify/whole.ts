@@ -2,8 +2,8 @@
 
 import { join } from 'node:path';
 import { type Ledger, openLedger, PkiError, type Register, readCertificates } from '#pki';
-import { pkiFolder } from '../../dir/layout.js';
 import type { Plan } from '../../plan/plan.js';
+import { pkiFolder } from '../../workspace/layout.js';
 import { authorityPaths, issuedSubjects, planSubjects } from './subject.js';
 import {
   type Verified,

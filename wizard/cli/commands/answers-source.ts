@@ -3,7 +3,7 @@ import { WizardError } from '../../errors.js';
 import { readAtMost } from '../../input.js';
 import { parsePlanText, type ReadPlan } from '../../plan/parse.js';
 import { defaultPlan, type Plan } from '../../plan/plan.js';
-import { probePort } from '../../run/ports.js';
+import { probePort } from '../../runtime/local/ports.js';
 import { chosenPasswords, planFromAnswers } from '../questions/answers.js';
 import { chooseOne, prompter } from '../questions/ask.js';
 import { Interview, type InterviewState } from '../questions/interview.js';

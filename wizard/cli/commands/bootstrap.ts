@@ -1,10 +1,10 @@
 import type { EtcdClient } from '#cluster';
-import { isAdopted } from '../../dir/adoption.js';
+import { bootstrap as bringAccess } from '../../access/bootstrap.js';
+import { verifyAccess } from '../../access/verify.js';
 import { WizardError } from '../../errors.js';
 import { type Plan, root } from '../../plan/plan.js';
-import { bootstrap as bringAccess } from '../../run/bootstrap.js';
-import { apiServer, asRoot, servesKubernetes } from '../../run/cluster-client.js';
-import { verifyAccess } from '../../run/verify-access.js';
+import { apiServer, asRoot, servesKubernetes } from '../../store/client.js';
+import { isAdopted } from '../../workspace/adoption.js';
 import { confirmLockout, undoLine } from './access/lockout.js';
 import { sayPendingAccess } from './access/pending.js';
 import type { Context, Given } from './command.js';

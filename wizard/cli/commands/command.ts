@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
-import type { PassphraseSource } from '../../dir/authority.js';
 import type { ExitCode } from '../../errors.js';
+import type { PassphraseSource } from '../../workspace/authority.js';
 import { passphraseVariable, passwordVariable } from '../given-secrets.js';
 import { plainVariable, type Terminal } from '../terminal.js';
 

@@ -6,7 +6,7 @@ import { type DoctorFinding, findingJson, sorted, whyOf } from '../../doctor/fin
 import { otherEndpoints } from '../../doctor/members.js';
 import { writtenFindings } from '../../doctor/settings/findings.js';
 import { type ExitCode, exitCodes, WizardError } from '../../errors.js';
-import { installedEtcd, type Release } from '../../run/engine.js';
+import { installedEtcd, type Release } from '../../runtime/local/launch.js';
 import { counted } from '../../shown.js';
 import { usage } from '../../usage.js';
 import type { Terminal } from '../terminal.js';

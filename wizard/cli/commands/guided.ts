@@ -1,7 +1,7 @@
 import { shellArgument } from '#templates';
-import { stageOf } from '../../dir/rotation-stage.js';
 import type { ExitCode } from '../../errors.js';
 import type { Plan } from '../../plan/plan.js';
+import { stageOf } from '../../workspace/rotation-stage.js';
 import { prompter } from '../questions/ask.js';
 import { type Answer, back, proposing, type Question } from '../questions/question.js';
 import { type Task, tasksOf } from '../questions/tasks.js';

@@ -1,8 +1,8 @@
-import { hostDataFolder } from '../../artifacts/member-settings.js';
-import { awaitingDeploy, isDeployed } from '../../deploy/deployed.js';
-import { removeFromHosts } from '../../deploy/remove.js';
 import { exitCodes, WizardError } from '../../errors.js';
+import { removeFromHosts } from '../../operations/deploy/remove.js';
 import type { Plan } from '../../plan/plan.js';
+import { awaitingDeploy, isDeployed } from '../../runtime/hosts/deployed.js';
+import { hostDataFolder } from '../../runtime/member-settings.js';
 import { confirm } from '../questions/ask.js';
 import type { Context, Given } from './command.js';
 import { findPlan } from './plan-file.js';

@@ -2,14 +2,14 @@ import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { publicMode, writeNew } from '#pki';
 import { outstandingSteps } from '../../apply/apply.js';
-import type { PassphraseSource } from '../../dir/authority.js';
-import { planFile } from '../../dir/layout.js';
-import { aloneIn } from '../../dir/lock.js';
 import { type ExitCode, exitCodes, WizardError } from '../../errors.js';
 import type { Plan } from '../../plan/plan.js';
 import { printPlan } from '../../plan/print.js';
 import { counted } from '../../shown.js';
 import { usage } from '../../usage.js';
+import type { PassphraseSource } from '../../workspace/authority.js';
+import { planFile } from '../../workspace/layout.js';
+import { aloneIn } from '../../workspace/lock.js';
 import { warnOfNode } from '../node-release.js';
 import { Passphrases } from '../passphrases.js';
 import { confirm } from '../questions/ask.js';
@@ -56,11 +56,11 @@ async function sourceOf({ context, ask, answersFile, existing }: Session): Promi
 async function onFreePorts({ context, answersFile, existing }: Session, chosen: AnsweredPlan): Promise<AnsweredPlan> {
   const { plan } = chosen;
   if (plan.cluster.run !== 'local' || existing !== undefined) return chosen;
-  const { probePort, withFreePorts } = await import('../../run/ports.js');
+  const { probePort, withFreePorts } = await import('../../runtime/local/ports.js');
   if (answersFile === undefined) {
     return { ...chosen, plan: await withFreePorts(plan, probePort, context.terminal.say) };
   }
-  const { checkPorts } = await import('../../run/checks.js');
+  const { checkPorts } = await import('../../runtime/local/checks.js');
   await checkPorts(plan.members);
   return chosen;
 }

@@ -1,7 +1,7 @@
 import { kubeadmVersions, shellArgument } from '#templates';
-import { apiServer } from '../../run/cluster-client.js';
+import { addControlPlane, hostFolder } from '../../operations/users/control-plane.js';
+import { apiServer } from '../../store/client.js';
 import { usage } from '../../usage.js';
-import { addControlPlane, hostFolder } from '../../users/control-plane.js';
 import { jobOf } from './apply.js';
 import type { Context, Given } from './command.js';
 import { checkPlanIsThere } from './plan-file.js';

@@ -1,6 +1,6 @@
 import { join, resolve } from 'node:path';
 import { monitoringFiles, shellArgument } from '#templates';
-import { writeMonitoring } from '../../upkeep/monitoring.js';
+import { writeMonitoring } from '../../operations/upkeep/monitoring.js';
 import type { Context, Given } from './command.js';
 import { readPlan } from './plan-file.js';
 

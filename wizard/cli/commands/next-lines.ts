@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import { shellArgument } from '#templates';
-import { unitName } from '../../artifacts/member-settings.js';
-import { kitFiles, memberTree } from '../../dir/layout.js';
 import { urlHost } from '../../plan/address.js';
 import { type Member, type Plan, root, usersOf } from '../../plan/plan.js';
-import { findInPath } from '../../run/engine.js';
+import { findInPath } from '../../runtime/local/launch.js';
+import { unitName } from '../../runtime/member-settings.js';
+import { kitFiles, memberTree } from '../../workspace/layout.js';
 import { self } from '../typed.js';
 import type { Context } from './command.js';
 
@@ -44,8 +44,8 @@ export async function sayUpkeep(
 ): Promise<void> {
   if (started.length < plan.members.length) return;
   const [{ readResults }, { hasTimer }] = await Promise.all([
-    import('../../dir/upkeep-record.js'),
-    import('../../upkeep/timer.js'),
+    import('../../workspace/upkeep-record.js'),
+    import('../../operations/upkeep/timer.js'),
   ]);
   if (Object.keys(await readResults(dir)).length > 0 || (await hasTimer(plan, dir))) return;
   terminal.say(`for daily backups and renewed certificates: quorate upkeep --install${flag}`);

@@ -1,6 +1,6 @@
 import { WizardError } from '../../errors.js';
-import { isDown } from '../../rotation/members.js';
-import { upLine } from '../../run/member-faults.js';
+import { isDown } from '../../operations/rotation/members.js';
+import { upLine } from '../../runtime/local/member-faults.js';
 import type { Context, Given } from './command.js';
 import { findPlan } from './plan-file.js';
 

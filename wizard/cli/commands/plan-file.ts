@@ -1,10 +1,10 @@
 import { dirname, join } from 'node:path';
 import { isTaken, modeOf, readTextIfPresent } from '#pki';
 import { shellArgument } from '#templates';
-import { planFile } from '../../dir/layout.js';
 import { WizardError } from '../../errors.js';
 import { parsePlanText } from '../../plan/parse.js';
 import type { Plan } from '../../plan/plan.js';
+import { planFile } from '../../workspace/layout.js';
 import { sayFinding } from '../report.js';
 import type { Context } from './command.js';
 

@@ -1,6 +1,6 @@
+import { accessDrift, isDrifted } from '../../access/drift.js';
 import { outstanding, type Step } from '../../apply/apply.js';
 import { type ExitCode, exitCodes } from '../../errors.js';
-import { accessDrift, isDrifted } from '../../run/access-drift.js';
 import type { Style, Terminal } from '../terminal.js';
 import { showDrift } from './access/show.js';
 import { changeCount, stepJson, stepLines } from './apply.js';

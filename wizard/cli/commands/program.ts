@@ -1,8 +1,8 @@
 import { basename, resolve } from 'node:path';
 import { shellArgument } from '#templates';
-import { programArchive, switchTo, writeProgram } from '../../program/archive.js';
-import { debianPackage } from '../../program/debian.js';
-import { containerImage } from '../../program/image.js';
+import { programArchive, switchTo, writeProgram } from '../../packaging/archive.js';
+import { debianPackage } from '../../packaging/debian.js';
+import { containerImage } from '../../packaging/image.js';
 import { inMegabytes } from '../../shown.js';
 import { usage } from '../../usage.js';
 import type { Context, Given } from './command.js';

@@ -1,5 +1,5 @@
 import { shellArgument } from '#templates';
-import { recoverFromHosts, recoverFromList, revokedInPlan } from '../../deploy/recover.js';
+import { recoverFromHosts, recoverFromList, revokedInPlan } from '../../operations/deploy/recover.js';
 import { type Plan, root } from '../../plan/plan.js';
 import { counted } from '../../shown.js';
 import { jobOf } from './apply.js';

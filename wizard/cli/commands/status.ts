@@ -3,13 +3,7 @@ import { privateMode } from '#pki';
 import { shellArgument } from '#templates';
 import { accessMatrix } from '../../access/matrix.js';
 import { accessOf } from '../../access/users-and-roles.js';
-import { isLeftBehind } from '../../dir/pid-files.js';
-import { stageOf } from '../../dir/rotation-stage.js';
-import { lateTasks } from '../../dir/upkeep-record.js';
 import { type ExitCode, exitCodes } from '../../errors.js';
-import type { Plan } from '../../plan/plan.js';
-import { findInPath } from '../../run/engine.js';
-import { upLine } from '../../run/member-faults.js';
 import {
   type CertificateReport,
   isDue,
@@ -17,9 +11,15 @@ import {
   type MemberReport,
   type StatusReport,
   statusOf,
-} from '../../run/status.js';
+} from '../../operations/status.js';
+import type { Plan } from '../../plan/plan.js';
+import { findInPath } from '../../runtime/local/launch.js';
+import { upLine } from '../../runtime/local/member-faults.js';
+import { isLeftBehind } from '../../runtime/local/pid-files.js';
 import { inMegabytes } from '../../shown.js';
 import { program } from '../../version.js';
+import { stageOf } from '../../workspace/rotation-stage.js';
+import { lateTasks } from '../../workspace/upkeep-record.js';
 import { writeOutput } from '../output.js';
 import type { Terminal } from '../terminal.js';
 import { pendingAccess, sayPendingAccess } from './access/pending.js';
@@ -102,7 +102,7 @@ async function writePage(
   file: string,
 ): Promise<void> {
   const [{ liveAccess }, { statusPage }] = await Promise.all([
-    import('../../run/access-drift.js'),
+    import('../../access/drift.js'),
     import('../../pages/status-page.js'),
   ]);
   const live = await liveAccess(plan, dir, signal);

@@ -2,7 +2,7 @@ import { EtcdClient } from '#cluster';
 import { type ClientFilePaths, type ClientFiles, parseCertificate, readClientFiles } from '#pki';
 import { WizardError } from '../../errors.js';
 import { root } from '../../plan/plan.js';
-import { connectAsRoot } from '../../run/cluster-client.js';
+import { connectAsRoot } from '../../store/client.js';
 import { usage } from '../../usage.js';
 import { passwordVariable, secretOf } from '../given-secrets.js';
 import { type Context, type Given, listOf, pathOf } from './command.js';

@@ -1,10 +1,10 @@
-import { exposureWarning, protectFromGit } from '../../dir/gitignore.js';
-import { recordedNames } from '../../dir/pid-files.js';
 import { type ExitCode, exitCodes } from '../../errors.js';
+import { up as startMembers } from '../../operations/up.js';
 import type { Plan } from '../../plan/plan.js';
-import type { MemberFault } from '../../run/member-faults.js';
-import { type StartedMember, stopMembers, down as takeDown } from '../../run/member-process.js';
-import { up as startMembers } from '../../run/up.js';
+import type { MemberFault } from '../../runtime/local/member-faults.js';
+import { type StartedMember, stopMembers, down as takeDown } from '../../runtime/local/member-process.js';
+import { recordedNames } from '../../runtime/local/pid-files.js';
+import { exposureWarning, protectFromGit } from '../../workspace/gitignore.js';
 import { report } from '../report.js';
 import { sayPendingAccess } from './access/pending.js';
 import type { Context, Given } from './command.js';

@@ -4,11 +4,7 @@ import { join } from 'node:path';
 import { ClusterError } from '#cluster';
 import { authorityState, openAuthority, PkiError } from '#pki';
 import { shellArgument } from '#templates';
-import { pkiFolder } from '../../dir/layout.js';
-import { forgetResults, lateTasks, type Result, type Results, readResults } from '../../dir/upkeep-record.js';
 import { type ExitCode, exitCodes, WizardError } from '../../errors.js';
-import type { Plan } from '../../plan/plan.js';
-import { hintOf } from '../../store-hints.js';
 import {
   cronLine,
   hasSystemd,
@@ -17,9 +13,13 @@ import {
   removeTimer,
   stopsAtSignOut,
   timerOf,
-} from '../../upkeep/timer.js';
-import { keepUp, timeText } from '../../upkeep/upkeep.js';
+} from '../../operations/upkeep/timer.js';
+import { keepUp, timeText } from '../../operations/upkeep/upkeep.js';
+import type { Plan } from '../../plan/plan.js';
+import { hintOf } from '../../store-hints.js';
 import { usage } from '../../usage.js';
+import { pkiFolder } from '../../workspace/layout.js';
+import { forgetResults, lateTasks, type Result, type Results, readResults } from '../../workspace/upkeep-record.js';
 import { readDescriptor } from '../given-secrets.js';
 import { report } from '../report.js';
 import { type Context, type Given, pathOf } from './command.js';

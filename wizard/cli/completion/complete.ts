@@ -1,8 +1,8 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { kitsFolder, membersFolder } from '../../dir/layout.js';
 import { keyTypes } from '../../plan/values.js';
 import { shells } from '../../shell-completion.js';
+import { kitsFolder, membersFolder } from '../../workspace/layout.js';
 import { commands, groups } from '../commands/catalogue.js';
 import { defaultDir, globalOptions, type ParsedCommand, type Texts } from '../commands/command.js';
 

@@ -1,7 +1,7 @@
 import type { Finding } from '../../finding.js';
 import { passwordFinding } from '../../passwords.js';
 import { defaultPlan, root } from '../../plan/plan.js';
-import { freePorts, portFinding } from '../../run/ports.js';
+import { freePorts, portFinding } from '../../runtime/local/ports.js';
 import { quoted } from '../../shown.js';
 import { answeredUsers, answerFinding, memberCount, noUser, rootExists } from './answers.js';
 import { parseMemberLine, printMemberLine } from './member-line.js';

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
-import { findInPath } from '../../run/engine.js';
-import type { PortProbe } from '../../run/ports.js';
+import { findInPath } from '../../runtime/local/launch.js';
+import type { PortProbe } from '../../runtime/local/ports.js';
 
 /** What the defaults depend on. */
 export interface Observation {

@@ -1,4 +1,4 @@
-import type { Release } from '../../run/engine.js';
+import type { Release } from '../../runtime/local/launch.js';
 import { type DoctorFinding, note } from '../finding.js';
 import { namedFileFindings } from './named-files.js';
 import { podRule } from './pods.js';

@@ -3,7 +3,7 @@
 import { fieldsOf } from '../../input.js';
 import { hostOfUrl } from '../../plan/address.js';
 import { readYaml } from '../../plan/yaml-text.js';
-import type { Release } from '../../run/engine.js';
+import type { Release } from '../../runtime/local/launch.js';
 import type { DoctorFinding } from '../finding.js';
 
 /** Values by the name of etcd's flag: `advertise-client-urls`. */

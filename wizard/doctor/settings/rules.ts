@@ -1,5 +1,5 @@
 import { isLoopback, isUnspecified } from '../../plan/address.js';
-import type { Release } from '../../run/engine.js';
+import type { Release } from '../../runtime/local/launch.js';
 import { type DoctorFinding, error, note, warning } from '../finding.js';
 import { hostOf, isFrom, isOn, prefixes, type Rule, urlsOf } from './read.js';
 

@@ -1,10 +1,10 @@
 import { ClusterError } from '#cluster';
 import { skeleton } from '../../plan/look-alikes.js';
 import { root } from '../../plan/plan.js';
-import type { IssuedCertificate } from '../../portal-records/invitations.js';
-import { accountOf, findPerson, type Person, recordPerson } from '../../portal-records/people.js';
-import { type SealedClient, timeout } from '../../portal-records/sealed.js';
 import { quoted } from '../../shown.js';
+import type { IssuedCertificate } from '../records/invitations.js';
+import { accountOf, findPerson, type Person, recordPerson } from '../records/people.js';
+import { type SealedClient, timeout } from '../records/sealed.js';
 import { noAccess } from './account.js';
 
 /**

@@ -1,12 +1,12 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { PortalFile } from '../../artifacts/portal.js';
 import type { SignInSettings } from '../../plan/plan.js';
-import { PortalRecords } from '../../portal-records/invitations.js';
-import { accountOf, findPerson, type Person, recordPerson, rolesOfGroups } from '../../portal-records/people.js';
-import { timeAfterRemoval } from '../../portal-records/revocations.js';
-import type { SealedClient } from '../../portal-records/sealed.js';
 import { hashCode, newCode, newId } from '../codes.js';
 import type { PortalFiles } from '../files.js';
+import { PortalRecords } from '../records/invitations.js';
+import { accountOf, findPerson, type Person, recordPerson, rolesOfGroups } from '../records/people.js';
+import { timeAfterRemoval } from '../records/revocations.js';
+import type { SealedClient } from '../records/sealed.js';
 import type { Register } from '../register.js';
 import { type Account, callbackPath, groupsOf, nameOf, noAccess, signedOut, withoutRoles } from './account.js';
 import { type Checks, Provider } from './provider.js';

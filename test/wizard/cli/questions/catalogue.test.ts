@@ -14,7 +14,7 @@ import {
 import { WizardError } from '../../../../wizard/errors.js';
 import { defaultPlan } from '../../../../wizard/plan/plan.js';
 import { runModes } from '../../../../wizard/plan/values.js';
-import { type PortProbe, withFreePorts } from '../../../../wizard/run/ports.js';
+import { type PortProbe, withFreePorts } from '../../../../wizard/runtime/local/ports.js';
 
 const allFree: PortProbe = async () => undefined;
 const observed: Observation = { address: undefined, hasSystemd: false, hasKubelet: false, hasEtcd: false };

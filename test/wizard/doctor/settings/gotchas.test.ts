@@ -5,7 +5,7 @@ import type { ExecutionContext } from 'ava';
 import type { DoctorCode } from '../../../../wizard/doctor/finding.js';
 import { whyOf } from '../../../../wizard/doctor/finding.js';
 import { writtenFindings } from '../../../../wizard/doctor/settings/findings.js';
-import type { Release } from '../../../../wizard/run/engine.js';
+import type { Release } from '../../../../wizard/runtime/local/launch.js';
 import { judge } from '../../../judges.js';
 import { temporaryFolder } from '../../apply/folder.js';
 

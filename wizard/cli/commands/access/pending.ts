@@ -1,6 +1,6 @@
+import { driftOf, liveAccess } from '../../../access/drift.js';
 import type { AccessChange } from '../../../access/plan-access.js';
 import type { Plan } from '../../../plan/plan.js';
-import { driftOf, liveAccess } from '../../../run/access-drift.js';
 import { printable } from '../../../shown.js';
 import type { Context } from '../command.js';
 

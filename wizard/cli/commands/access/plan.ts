@@ -1,13 +1,13 @@
 import type { EtcdClient } from '#cluster';
 import { type PkiError, readText } from '#pki';
 import { shellArgument } from '#templates';
-import { bringAccess, compareAccess } from '../../../access/bring.js';
+import { bringAccess, compareAccess } from '../../../access/declared.js';
 import { parseDeclared } from '../../../access/export.js';
 import { recordAccess } from '../../../access/history.js';
 import { stepsOf } from '../../../access/steps.js';
 import type { Declared } from '../../../access/users-and-roles.js';
 import { type ExitCode, exitCodes, WizardError } from '../../../errors.js';
-import { knownApiServer, servesKubernetes } from '../../../run/cluster-client.js';
+import { knownApiServer, servesKubernetes } from '../../../store/client.js';
 import { usage } from '../../../usage.js';
 import { sayFinding } from '../../report.js';
 import { type Context, type Given, pathOf } from '../command.js';

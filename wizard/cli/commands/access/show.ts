@@ -1,5 +1,5 @@
+import { type Drift, isDrifted } from '../../../access/drift.js';
 import type { AccessChange } from '../../../access/plan-access.js';
-import { type Drift, isDrifted } from '../../../run/access-drift.js';
 import { printable } from '../../../shown.js';
 import type { Terminal } from '../../terminal.js';
 

@@ -3,10 +3,10 @@
 import { join, resolve } from 'node:path';
 import { authorityFiles, type Certificate, isTokenUri, openAuthorityKey, readBytes, readCertificates } from '#pki';
 import { changeCaPassphrase, importCa, installCa, requestCa } from '../../../certificates/ca.js';
-import { openAuthorityOf } from '../../../dir/authority.js';
-import { pkiFolder } from '../../../dir/layout.js';
 import { WizardError } from '../../../errors.js';
 import { usage } from '../../../usage.js';
+import { openAuthorityOf } from '../../../workspace/authority.js';
+import { pkiFolder } from '../../../workspace/layout.js';
 import { newPassphraseVariable } from '../../given-secrets.js';
 import { askNew, newPassphraseOf } from '../../passphrases.js';
 import { type Context, type Given, pathOf, textOf } from '../command.js';

@@ -2,9 +2,9 @@ import { join } from 'node:path';
 import { profileName } from '#pki';
 import { issueOne } from '../../../certificates/issue-one.js';
 import { parseSingleRequest } from '../../../certificates/single-request.js';
-import { openAuthorityOf } from '../../../dir/authority.js';
-import { issuedFolder } from '../../../dir/layout.js';
-import { forOwner } from '../../../dir/ownership.js';
+import { openAuthorityOf } from '../../../workspace/authority.js';
+import { issuedFolder } from '../../../workspace/layout.js';
+import { forOwner } from '../../../workspace/ownership.js';
 import { type Context, type Given, listOf, pathOf, textOf } from '../command.js';
 import { readPlan } from '../plan-file.js';
 

@@ -10,11 +10,11 @@ import {
   stateOf,
 } from '#pki';
 import { certificateIn, findEntries, nameOf, selectIn } from '../../../certificates/find.js';
-import { withLedgersOf } from '../../../dir/authority.js';
 import type { Finding } from '../../../finding.js';
-import { matchPortalOf } from '../../../portal-records/administration.js';
+import { matchPortalOf } from '../../../portal/records/administration.js';
 import { counted } from '../../../shown.js';
 import { noSuch, usageOf } from '../../../usage.js';
+import { withLedgersOf } from '../../../workspace/authority.js';
 import type { Cell, Terminal } from '../../terminal.js';
 import { type Context, type Given, listOf, textOf } from '../command.js';
 

@@ -1,12 +1,12 @@
 import { daysLeft, renewalTime, replaceFile } from '#pki';
 import { choose, dueOf, type Held, listCertificates, readCertificates } from '../../../certificates/renew/held.js';
 import { renew as renewAll } from '../../../certificates/renew/renew.js';
-import { membersFolder } from '../../../dir/layout.js';
 import { type ExitCode, exitCodes } from '../../../errors.js';
 import type { Plan } from '../../../plan/plan.js';
 import { certificateDaysRule } from '../../../plan/rules.js';
 import { counted } from '../../../shown.js';
 import { usage } from '../../../usage.js';
+import { membersFolder } from '../../../workspace/layout.js';
 import { type Context, type Given, listOf, pathOf } from '../command.js';
 import { readPlan } from '../plan-file.js';
 
@@ -72,7 +72,7 @@ async function check(
   const at = now();
   const metricsFile = pathOf(given.metricsFile);
   if (metricsFile !== undefined) {
-    const { certificateMetrics, upkeepMetrics } = await import('../../../upkeep/metrics.js');
+    const { certificateMetrics, upkeepMetrics } = await import('../../../operations/upkeep/metrics.js');
     const metrics = [await certificateMetrics(held, dir, at), await upkeepMetrics(plan, dir, at)];
     await replaceFile(metricsFile, metrics.join(''), 0o644);
   }

@@ -17,12 +17,12 @@ import {
   type RevocationCopy,
   withList,
 } from '../../../certificates/revoking.js';
-import { withLedgersOf } from '../../../dir/authority.js';
-import { hostRevocations, kitFiles, memberFiles, memberFolder } from '../../../dir/layout.js';
 import { type Plan, usersOf } from '../../../plan/plan.js';
-import { matchPortal } from '../../../portal-records/administration.js';
+import { matchPortal } from '../../../portal/records/administration.js';
 import { counted } from '../../../shown.js';
 import { noSuch, numberFinding, usage, usageOf } from '../../../usage.js';
+import { withLedgersOf } from '../../../workspace/authority.js';
+import { hostRevocations, kitFiles, memberFiles, memberFolder } from '../../../workspace/layout.js';
 import { type Context, type Given, listOf } from '../command.js';
 import { confirmed } from '../confirm.js';
 import { readPlan } from '../plan-file.js';

@@ -1,10 +1,10 @@
-import { isDeployed } from '../../../deploy/deployed.js';
-import { pkiFolder } from '../../../dir/layout.js';
-import { replacesKeys, type Stage, serverAuthorityOf, stageOf } from '../../../dir/rotation-stage.js';
 import { type ExitCode, exitCodes, WizardError } from '../../../errors.js';
+import { rotate } from '../../../operations/rotation/rotate.js';
 import type { Plan } from '../../../plan/plan.js';
-import { matchPortal } from '../../../portal-records/administration.js';
-import { rotate } from '../../../rotation/rotate.js';
+import { matchPortal } from '../../../portal/records/administration.js';
+import { isDeployed } from '../../../runtime/hosts/deployed.js';
+import { pkiFolder } from '../../../workspace/layout.js';
+import { replacesKeys, type Stage, serverAuthorityOf, stageOf } from '../../../workspace/rotation-stage.js';
 import { confirmChange } from '../../questions/ask.js';
 import type { Context, Given } from '../command.js';
 import { readPlan } from '../plan-file.js';

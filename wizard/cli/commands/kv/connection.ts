@@ -2,7 +2,7 @@ import { ClusterError, type EtcdClient } from '#cluster';
 import { shellArgument } from '#templates';
 import { WizardError } from '../../../errors.js';
 import { type Plan, usersOf } from '../../../plan/plan.js';
-import { connectAs } from '../../../run/cluster-client.js';
+import { connectAs } from '../../../store/client.js';
 import { usage } from '../../../usage.js';
 import { passwordVariable } from '../../given-secrets.js';
 import { type Context, type Given, textOf } from '../command.js';

@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import { operator } from '#pki';
-import { portalFolder } from '../../../dir/layout.js';
+import { allPermissions } from '../../../operations/users/add.js';
 import { contactOf, linkTo } from '../../../portal/contact.js';
 import { addPortal, checkInvited, invite as inviteUser, linkLife } from '../../../portal/invite.js';
 import { curlOptions } from '../../../portal/script.js';
-import { allPermissions } from '../../../users/add.js';
+import { portalFolder } from '../../../workspace/layout.js';
 import { type Context, type Given, listOf, textOf } from '../command.js';
 import { checkPlanIsThere } from '../plan-file.js';
 import { addingJob } from '../user/add.js';

@@ -1,10 +1,10 @@
 import { join as joinPath, resolve } from 'node:path';
+import { findKit, settleKit } from '../../../operations/users/kit-folder.js';
 import { partsOfLink, type Target, targetOf } from '../../../portal/contact.js';
 import { enter, joinCluster } from '../../../portal/join.js';
 import { signIn } from '../../../portal/sign-in/terminal.js';
 import { printable, quoted } from '../../../shown.js';
 import { usage } from '../../../usage.js';
-import { findKit, settleKit } from '../../../users/kit-folder.js';
 import { readSecret } from '../../secret-input.js';
 import { type Context, type Given, textOf } from '../command.js';
 

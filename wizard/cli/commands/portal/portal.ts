@@ -3,8 +3,8 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { setFlagsFromString } from 'node:v8';
-import { portalFolder } from '../../../dir/layout.js';
 import { exitCodes } from '../../../errors.js';
+import { portalFolder } from '../../../workspace/layout.js';
 import { type Context, type Given, pathOf, textOf } from '../command.js';
 import { endSignal, untilAborted } from '../end-signal.js';
 
@@ -32,7 +32,7 @@ export async function portal(context: Context, given: Given): Promise<void> {
   const [{ Portal }, { servePortal }, { journalFolderIn }] = await Promise.all([
     import('../../../portal/portal.js'),
     import('../../../portal/server.js'),
-    import('../../../portal-records/journal.js'),
+    import('../../../portal/records/journal.js'),
   ]);
   const signal = endSignal('SIGTERM', 'SIGINT');
   // A line of JSON for each event, for the journal.

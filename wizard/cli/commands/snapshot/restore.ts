@@ -1,11 +1,11 @@
 import { resolve } from 'node:path';
 import { idText } from '#cluster';
 import { type Restored, readMemberDataConfig } from '#cluster/snapshots';
-import { isDeployed } from '../../../deploy/deployed.js';
 import { type ExitCode, exitCodes } from '../../../errors.js';
+import { type RestoreLayout, type RestoreResult, restoreMember, restorePlan } from '../../../operations/restore.js';
 import type { Engine } from '../../../plan/plan.js';
 import { engines } from '../../../plan/values.js';
-import { type RestoreLayout, type RestoreResult, restoreMember, restorePlan } from '../../../run/restore.js';
+import { isDeployed } from '../../../runtime/hosts/deployed.js';
 import { counted } from '../../../shown.js';
 import { usage } from '../../../usage.js';
 import type { Terminal } from '../../terminal.js';

@@ -1,8 +1,8 @@
 import { resolve } from 'node:path';
 import { type SnapshotStatus, snapshotStatus as statusOf } from '#cluster/snapshots';
-import { asRoot } from '../../../run/cluster-client.js';
-import { saveSnapshot, snapshotName, snapshotSource } from '../../../run/snapshot-save.js';
 import { counted, inMegabytes } from '../../../shown.js';
+import { asRoot } from '../../../store/client.js';
+import { saveSnapshot, snapshotName, snapshotSource } from '../../../store/snapshot-save.js';
 import { usage } from '../../../usage.js';
 import type { Context, Given } from '../command.js';
 import { readPlan } from '../plan-file.js';

@@ -2,16 +2,21 @@ import { createPublicKey } from 'node:crypto';
 import { basename, join, resolve } from 'node:path';
 import { isTaken, PkiError, spokenFingerprint } from '#pki';
 import { shellArgument } from '#templates';
-import { kitFolder } from '../../../dir/layout.js';
 import { WizardError } from '../../../errors.js';
+import { type AddedUser, addUsers, allPermissions, toStore, userOf } from '../../../operations/users/add.js';
+import {
+  approve as approveRequest,
+  checkFingerprint,
+  readRequest,
+  requestWords,
+} from '../../../operations/users/approve.js';
+import { otherLines } from '../../../operations/users/certificates.js';
+import type { RevokedUsers } from '../../../operations/users/revoke.js';
 import type { Plan, User } from '../../../plan/plan.js';
-import { approveKey, waitingKey } from '../../../portal-records/administration.js';
+import { approveKey, waitingKey } from '../../../portal/records/administration.js';
 import { quoted } from '../../../shown.js';
 import { usage } from '../../../usage.js';
-import { type AddedUser, addUsers, allPermissions, toStore, userOf } from '../../../users/add.js';
-import { approve as approveRequest, checkFingerprint, readRequest, requestWords } from '../../../users/approve.js';
-import { otherLines } from '../../../users/certificates.js';
-import type { RevokedUsers } from '../../../users/revoke.js';
+import { kitFolder } from '../../../workspace/layout.js';
 import { confirm } from '../../questions/ask.js';
 import { jobOf } from '../apply.js';
 import { type Context, type Given, listOf } from '../command.js';
@@ -43,7 +48,9 @@ export async function add(context: Context, given: Given): Promise<void> {
   const added = await addUsers(addingJob(context), [first, ...more]);
   for (const each of added) warnOfAuth(context, each);
   const passphrases =
-    packs.size === 0 ? [] : await (await import('../../../users/kit-archive.js')).writePackedKits(dir, packs);
+    packs.size === 0
+      ? []
+      : await (await import('../../../operations/users/kit-archive.js')).writePackedKits(dir, packs);
   const isAlone = more.length === 0;
   if (given.json === true) {
     const users = added.map((each) => ({ ...addedJson(context, each), packed: packs.get(each.user.name) }));

@@ -2,12 +2,12 @@ import { basename, join, resolve } from 'node:path';
 import { isFolder, isTaken, keyTypes, makeFolder, privateMode, publicMode, readBytes, writeNew } from '#pki';
 import { shellArgument } from '#templates';
 import { tryKit } from '../../../access/try-kit.js';
-import { kitFolder } from '../../../dir/layout.js';
 import { type ExitCode, exitCodes } from '../../../errors.js';
+import { findKit, settleKit } from '../../../operations/users/kit-folder.js';
+import { requestAccess } from '../../../operations/users/request.js';
 import { quoted } from '../../../shown.js';
 import { usage } from '../../../usage.js';
-import { findKit, settleKit } from '../../../users/kit-folder.js';
-import { requestAccess } from '../../../users/request.js';
+import { kitFolder } from '../../../workspace/layout.js';
 import { readSecret } from '../../secret-input.js';
 import { type Context, type Given, pathOf, textOf } from '../command.js';
 import { openStore } from '../store-connection.js';
@@ -52,7 +52,7 @@ async function unpacked({ terminal }: Context, file: string, given: Given): Prom
     },
     terminal,
   );
-  const { unpackKit } = await import('../../../users/kit-archive.js');
+  const { unpackKit } = await import('../../../operations/users/kit-archive.js');
   const { name, files } = await unpackKit(bytes, passphrase, file);
   const folder = pathOf(given.out) ?? resolve(name);
   await makeFolder(folder);

@@ -1,14 +1,14 @@
 import { dayMs, daysLeft, stateOf } from '#pki';
+import { liveAccess } from '../../../access/drift.js';
 import { accessOf, userRights } from '../../../access/users-and-roles.js';
 import { rightsLines } from '../../../access/words.js';
-import { withLedgerOf } from '../../../dir/authority.js';
+import { userOf } from '../../../operations/users/add.js';
 import { type Plan, usersOf } from '../../../plan/plan.js';
-import { matchPortal, signedInPeople } from '../../../portal-records/administration.js';
-import type { KnownInvitation } from '../../../portal-records/invitations.js';
-import { liveAccess } from '../../../run/access-drift.js';
+import { matchPortal, signedInPeople } from '../../../portal/records/administration.js';
+import type { KnownInvitation } from '../../../portal/records/invitations.js';
 import { counted, printable } from '../../../shown.js';
 import { usage } from '../../../usage.js';
-import { userOf } from '../../../users/add.js';
+import { withLedgerOf } from '../../../workspace/authority.js';
 import type { Context, Given } from '../command.js';
 import { readPlan } from '../plan-file.js';
 

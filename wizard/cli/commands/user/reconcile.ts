@@ -1,7 +1,7 @@
+import { type Reconciled, reconcileUsers } from '../../../operations/users/reconcile.js';
+import { type RevokedUsers, readmitUsers, revokeDeleted, revokeUsers } from '../../../operations/users/revoke.js';
 import { type Plan, usersOf } from '../../../plan/plan.js';
 import { counted, printable } from '../../../shown.js';
-import { type Reconciled, reconcileUsers } from '../../../users/reconcile.js';
-import { type RevokedUsers, readmitUsers, revokeDeleted, revokeUsers } from '../../../users/revoke.js';
 import { deliveryLines } from '../cert/revoke.js';
 import type { Context } from '../command.js';
 import { bringToHosts } from '../hosts.js';

@@ -1,12 +1,12 @@
 import { join, resolve } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { kitFiles } from '../../../dir/layout.js';
 import { type ExitCode, exitCodes, WizardError } from '../../../errors.js';
+import { userOf } from '../../../operations/users/add.js';
+import { proveKey } from '../../../operations/users/approve.js';
 import type { Target } from '../../../portal/contact.js';
 import { datesOf, portalOf, renewKit } from '../../../portal/renew.js';
 import { usage } from '../../../usage.js';
-import { userOf } from '../../../users/add.js';
-import { proveKey } from '../../../users/approve.js';
+import { kitFiles } from '../../../workspace/layout.js';
 import { type Context, type Given, pathOf } from '../command.js';
 import { readPlan } from '../plan-file.js';
 

@@ -1,0 +1,49 @@
+import { join } from 'node:path';
+import type { EtcdClient } from '#cluster';
+import { isTaken } from '#pki';
+import { mapAtOnce } from '../at-once.js';
+import { type Plan, root } from '../plan/plan.js';
+import type { UpOptions } from '../runtime/local/checks.js';
+import { apiServer, servesKubernetes } from '../store/client.js';
+import { isAdopted } from '../workspace/adoption.js';
+import { kitFiles } from '../workspace/layout.js';
+import { hasRestoredAccess } from '../workspace/restore-record.js';
+import { bootstrap } from './bootstrap.js';
+
+/** Applies the plan's users and roles to members that were just started. */
+export async function accessAtStart(client: EtcdClient, options: UpOptions): Promise<void> {
+  const { plan, dir, signal, progress, say } = options;
+  const enablesAuth = await shouldEnableAuth(client, options);
+  const isRestored = await hasRestoredAccess(dir);
+  if (options.appliesAccess !== true && !enablesAuth && !isRestored) return;
+  progress(`applying users and roles${enablesAuth ? ', enabling auth' : ''}`);
+  // Creating all users and roles of a new cluster is not worth a line for each.
+  const isQuiet = say === undefined || (enablesAuth && options.begins === true && !isRestored);
+  const applicable = await withoutMissingPasswords(plan, dir, client, signal);
+  await bootstrap(client, applicable, dir, signal, { enablesAuth, announce: isQuiet ? () => {} : say });
+}
+
+/**
+ * etcd starts with auth disabled; the included store enables it itself. Where this could lock out existing clients, it is left to
+ * `quorate bootstrap`, which checks first.
+ */
+async function shouldEnableAuth(client: EtcdClient, { plan, dir, signal }: UpOptions): Promise<boolean> {
+  if (plan.cluster.engine !== 'etcd' || (await client.auth.status({ signal })).enabled) return false;
+  if (await isAdopted(dir)) return false;
+  const hasApiServer = plan.access.users.some(({ name, roles }) => name === apiServer && roles.includes(root));
+  return hasApiServer || !(await servesKubernetes(client, signal));
+}
+
+/** A new user whose password `quorate apply` has not generated yet must not keep the members from starting. */
+async function withoutMissingPasswords(
+  plan: Plan,
+  dir: string,
+  client: EtcdClient,
+  signal: AbortSignal,
+): Promise<Plan> {
+  const known = new Set(await client.auth.userList({ signal }));
+  const users = await mapAtOnce(plan.access.users, async (user) =>
+    !user.password || known.has(user.name) || (await isTaken(join(dir, kitFiles(user.name).password))) ? [user] : [],
+  );
+  return { ...plan, access: { ...plan.access, users: users.flat() } };
+}

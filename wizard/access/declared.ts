@@ -1,0 +1,128 @@
+import { join } from 'node:path';
+import type { EtcdClient } from '#cluster';
+import { PkiError, privateMode, readTextIfPresent, replaceFile, writeNew } from '#pki';
+import { WizardError } from '../errors.js';
+import { generatePassword, readPassword } from '../passwords.js';
+import { counted } from '../shown.js';
+import { kitFiles } from '../workspace/layout.js';
+import { applyAccess, endedEarly } from './apply-access.js';
+import { readAccess } from './live.js';
+import { bringPasswords, differingPasswords, type PasswordDifference, withPasswords } from './passwords.js';
+import type { AccessChange } from './plan-access.js';
+import { planAccess } from './plan-access.js';
+import { leaveToPlan } from './signed-in.js';
+import { type AccessStep, type Phase, stepsOf } from './steps.js';
+import type { Declared } from './users-and-roles.js';
+
+interface CompareOptions {
+  readonly client: EtcdClient;
+  readonly declared: Declared;
+  /** Also deletes what is not declared. */
+  readonly prune: boolean;
+  /** The user that we are signed in as; undefined while auth is disabled. */
+  readonly operator: string | undefined;
+  /** Absolute. */
+  readonly dir: string;
+  /** Whether the plan in DIR is declared, whose passwords are in the client kits. */
+  readonly isOfDir: boolean;
+  readonly signal: AbortSignal;
+}
+
+interface Compared {
+  readonly changes: readonly AccessChange[];
+  readonly phases: readonly Phase[];
+  readonly passwords: readonly PasswordDifference[];
+}
+
+/** How users, roles, permissions and passwords of a cluster differ from what is declared. @throws WizardError `locked-out` · ClusterError */
+export async function compareAccess(options: CompareOptions): Promise<Compared> {
+  const { client, declared, prune, operator, signal } = options;
+  const { changes, phases } = planAccess(await readAccess(client, signal), declared, prune, operator);
+  const passwords = await passwordsOf(options);
+  return { changes: withPasswords(changes, passwords), phases, passwords };
+}
+
+const passwordsOf = ({ client, declared, dir, isOfDir, signal }: CompareOptions) =>
+  differingPasswords(client.auth, isOfDir ? declared.users : [], dir, signal);
+
+interface BringOptions extends CompareOptions {
+  /** Whether the passwords of new users are in the client kits. */
+  readonly hasKits: boolean;
+  /** Where to write generated passwords, instead of saying them. */
+  readonly passwordsFile: string | undefined;
+  readonly say: (text: string) => void;
+  readonly progress: (text: string) => void;
+}
+
+/**
+ * Brings what is declared to the cluster, and verifies it.
+ * @returns the number of steps
+ * @throws WizardError `plan-differs` if somebody else changes it at the same time, and like `applyAccess`
+ */
+export async function bringAccess(options: BringOptions, { phases }: Compared): Promise<number> {
+  const { client, declared, prune, operator, dir, signal } = options;
+  const { auth } = client;
+  const steps = stepsOf(phases);
+  const passwords = await newPasswords(options, steps);
+  const progress = (taken: number, whole: number): void => options.progress(`${taken} of ${whole} steps`);
+  await leaveToPlan(client, declared.users);
+  await applyAccess({ auth, phases, passwordOf: async (user) => passwords.get(user), progress, signal });
+  // Asked again, because users were added.
+  const changed = await bringPasswords(auth, await passwordsOf(options), dir, signal);
+  const after = await readAccess(client, signal).catch((error: unknown) => {
+    throw endedEarly(error, 'all changes were made, but not verified', signal);
+  });
+  const { length: left } = stepsOf(planAccess(after, declared, prune, operator).phases);
+  if (left === 0) return steps.length + changed.length;
+  const what = `${counted(left, 'difference')} left: somebody else is changing users or roles at the same time`;
+  throw new WizardError('plan-differs', what, { hint: 'run the same command again' });
+}
+
+/**
+ * The passwords of users that will be added. Those of DIR are in the client kits. Others are generated, and written or said before the
+ * first step, so that none is lost.
+ */
+async function newPasswords(options: BringOptions, steps: readonly AccessStep[]): Promise<ReadonlyMap<string, string>> {
+  const { declared, dir, hasKits } = options;
+  const added = new Set(steps.flatMap((step) => (step.does === 'add-user' ? [step.user] : [])));
+  const passwords = new Map<string, string>();
+  const missing: string[] = [];
+  for (const { name, password } of declared.users) {
+    if (!password || !added.has(name)) continue;
+    const known = hasKits ? await readPassword(join(dir, kitFiles(name).password)) : undefined;
+    if (known === undefined) missing.push(name);
+    else passwords.set(name, known);
+  }
+  return missing.length === 0 ? passwords : new Map([...passwords, ...(await makePasswords(options, missing))]);
+}
+
+/** Generates passwords and writes them to a file or says them once. Reuses those that an interrupted run has written. */
+async function makePasswords(
+  { passwordsFile: file, say }: BringOptions,
+  names: readonly string[],
+): Promise<ReadonlyMap<string, string>> {
+  const before = file === undefined ? undefined : await writtenBefore(file);
+  const made = new Map(names.map((name) => [name, before?.get(name) ?? generatePassword()]));
+  if (file === undefined) {
+    for (const [name, password] of made) say(`password, shown only once: ${name}\t${password}`);
+    return made;
+  }
+  const all = [...new Map([...(before ?? []), ...made])].map(([name, password]) => `${name}\t${password}\n`).join('');
+  await (before === undefined ? writeNew(file, all, privateMode) : replaceFile(file, all, privateMode));
+  say(`wrote ${counted(made.size, 'new password')} to ${file}`);
+  return made;
+}
+
+/**
+ * Reads the passwords that an interrupted run has written.
+ * @returns undefined if there is no file. @throws PkiError `file-exists` if it has another content
+ */
+async function writtenBefore(file: string): Promise<ReadonlyMap<string, string> | undefined> {
+  const text = await readTextIfPresent(file);
+  if (text === undefined) return undefined;
+  const lines = text.split('\n').filter((line) => line !== '');
+  if (lines.every((line) => /^\S+\t\S+$/.test(line)))
+    return new Map(lines.map((line) => line.split('\t') as [string, string]));
+  const hint = 'use another file name with --passwords';
+  throw new PkiError('file-exists', `${file} already exists, and is not a password file`, { file, hint });
+}

@@ -1,0 +1,106 @@
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { ClusterError, EtcdClient } from '#cluster';
+import { authorityFiles, isTaken, readCertificates } from '#pki';
+import { WizardError } from '../errors.js';
+import { type Plan, root, type User } from '../plan/plan.js';
+import { clientUrl } from '../runtime/member-settings.js';
+import { printable } from '../shown.js';
+import { connectAs } from '../store/client.js';
+import { withLedgerOf } from '../workspace/authority.js';
+import { kitFiles, pkiFolder } from '../workspace/layout.js';
+import { readAccess } from './live.js';
+import { planAccess } from './plan-access.js';
+import { rightsOfRoles } from './rights.js';
+import { tryRefused } from './try-kit.js';
+import { accessOf, withPeople } from './users-and-roles.js';
+
+const patienceMs = 5_000;
+
+/**
+ * Verifies that access control works: reads users and roles back, and makes two requests that must be rejected.
+ * @returns lines for a person
+ * @throws WizardError `unverified`
+ */
+export async function verifyAccess(
+  client: EtcdClient,
+  plan: Plan,
+  dir: string,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  const [live, { enabled }] = await Promise.all([readAccess(client, signal), client.auth.status({ signal })]);
+  if (!enabled)
+    throw unverified('auth is disabled again', 'quorate bootstrap enables it; was it disabled by someone else?');
+  const { changes } = planAccess(live, plan.access, false, undefined);
+  const differing = (sign: '+' | '-') =>
+    changes.filter(({ action, diff }) => action === 'change' && diff.some((line) => line.startsWith(sign)));
+  const lacking = [...changes.filter(({ action }) => action === 'create'), ...differing('+')];
+  if (lacking.length > 0) {
+    const names = lacking.map(({ kind, name }) => `${kind} ${printable(name)}`).join(', ');
+    throw unverified(`the store lacks something that the plan grants to ${names}`, 'quorate access plan shows it');
+  }
+  await checkWithoutCertificate(plan, dir, signal);
+  // A cluster that does not respond at all has rejected nothing.
+  await client.auth.status({ signal });
+  const tried = await checkWithoutPermission(plan, dir, signal);
+  const beyond = differing('-').map(({ kind, name }) => `${kind} ${printable(name)}`);
+  const declared = withPeople(accessOf(plan.access), live);
+  const strangers = [...live.users.keys()].filter((user) => !declared.users.has(user));
+  return [
+    `verified: requests without a certificate are rejected${tried === undefined ? '' : `, and those of ${printable(tried)} without permission`}`,
+    ...(beyond.length === 0
+      ? []
+      : [
+          `the store grants more than the plan to ${beyond.join(', ')}: quorate access plan shows it, quorate access apply revokes it`,
+        ]),
+    ...(strangers.length === 0
+      ? []
+      : [
+          `the store has users that are not in the plan: ${strangers.map(printable).join(', ')}; quorate access apply --prune removes them`,
+        ]),
+  ];
+}
+
+const unverified = (what: string, hint: string): WizardError => new WizardError('unverified', what, { hint });
+
+/** A client that connects without a certificate could still sign in with a password. */
+async function checkWithoutCertificate(plan: Plan, dir: string, signal: AbortSignal): Promise<void> {
+  const ca = await readFile(join(dir, kitFiles(root).ca), 'utf8');
+  const client = EtcdClient.connect({ endpoints: plan.members.map(clientUrl), tls: { ca } });
+  try {
+    await client.get('quorate', { signal, timeoutMs: patienceMs });
+  } catch (error) {
+    // A member that did not respond has rejected nothing.
+    if (error instanceof ClusterError && error.code !== 'timeout' && error.code !== 'cancelled') return;
+    throw error;
+  } finally {
+    client.close();
+  }
+  throw unverified('a request without a certificate was answered', 'quorate doctor shows the setting that allows it');
+}
+
+async function userToTry(plan: Plan, dir: string): Promise<User | undefined> {
+  const hasLedger = await isTaken(join(dir, pkiFolder, authorityFiles.certificate));
+  for (const user of plan.access.users.filter(({ roles, key }) => !roles.includes(root) && key === undefined)) {
+    const path = join(dir, kitFiles(user.name).certificate);
+    if (!(await isTaken(path))) continue;
+    const [{ serial, notAfter }] = await readCertificates(path);
+    const isRevoked = hasLedger && (await withLedgerOf({ dir }, (ledger) => ledger.revocationOf(serial))) !== undefined;
+    if (!isRevoked && notAfter > new Date()) return user;
+  }
+  return undefined;
+}
+
+/** @returns the user it was tried as; undefined when no user with limited permissions has a valid certificate and its key here */
+async function checkWithoutPermission(plan: Plan, dir: string, signal: AbortSignal): Promise<string | undefined> {
+  const user = await userToTry(plan, dir);
+  if (user === undefined) return undefined;
+  const client = await connectAs(user.name, plan, dir);
+  try {
+    const { outcome, said } = await tryRefused(client, await rightsOfRoles(client, user.roles, signal), signal);
+    if (outcome === 'failed') throw unverified(`as ${user.name}: ${said}`, 'quorate doctor looks for the reason');
+    return outcome === 'ok' ? user.name : undefined;
+  } finally {
+    client.close();
+  }
+}

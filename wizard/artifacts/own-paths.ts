@@ -1,0 +1,44 @@
+import { join } from 'node:path';
+import { readTextIfPresent, replaceFile } from '#pki';
+import { mapAtOnce } from '../at-once.js';
+import { type Plan, root } from '../plan/plan.js';
+import { kitFiles } from '../workspace/layout.js';
+import { desiredArtifacts } from './desired.js';
+
+/** Files that differ from the plan only because DIR was moved: they name the folder that it was before. */
+interface OfBefore {
+  /** Absolute. */
+  readonly dir: string;
+  /** In DIR. */
+  readonly paths: ReadonlySet<string>;
+}
+
+/** Undefined if DIR was not moved, or its paths were updated since. */
+export async function filesOfBefore(plan: Plan, dir: string): Promise<OfBefore | undefined> {
+  const { environment, ca } = kitFiles(root);
+  const text = (await readTextIfPresent(join(dir, environment))) ?? '';
+  const quoted = text.split("export ETCDCTL_CACERT='")[1]?.split(`/${ca}'\n`)[0];
+  const before = quoted?.replaceAll("'\\''", "'");
+  if (before === undefined || before === dir) return undefined;
+  const paths = await mapAtOnce(desiredArtifacts(plan, before), async (artifact) =>
+    artifact.kind === 'file' && (await readTextIfPresent(join(dir, artifact.path))) === artifact.content
+      ? [artifact.path]
+      : [],
+  );
+  return { dir: before, paths: new Set(paths.flat()) };
+}
+
+/**
+ * Rewrites the settings in DIR that name its absolute path, after DIR was moved. Root's are looked at first: whether all others
+ * are up to date follows from them. Missing files are left to `quorate apply`.
+ */
+export async function updateOwnPaths(plan: Plan, dir: string): Promise<void> {
+  const files = desiredArtifacts(plan, dir).filter((artifact) => artifact.kind === 'file');
+  const outdated = async ({ path, content }: { readonly path: string; readonly content: string }): Promise<boolean> =>
+    ![undefined, content].includes(await readTextIfPresent(join(dir, path)));
+  const first = files.find(({ path }) => path === kitFiles(root).environment);
+  if (first === undefined || !(await outdated(first))) return;
+  await mapAtOnce(files, async (file) => {
+    if (await outdated(file)) await replaceFile(join(dir, file.path), file.content, file.mode);
+  });
+}

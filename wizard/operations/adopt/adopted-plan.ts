@@ -1,0 +1,107 @@
+// The plan of a cluster that runs already, from what its members say. Pure.
+
+import { X509Certificate } from 'node:crypto';
+import type { MemberInfo } from '#cluster';
+import { type Certificate, keyTypeOf } from '#pki';
+import { declarationOf } from '../../access/export.js';
+import type { UsersAndRoles } from '../../access/users-and-roles.js';
+import { WizardError } from '../../errors.js';
+import { hostOfUrl, httpsPortOf, isLoopback, isUnspecified } from '../../plan/address.js';
+import { rangeFinding } from '../../plan/permissions.js';
+import { type Engine, type Member, type Plan, type Role, root } from '../../plan/plan.js';
+import { hostRule, roleNameRule, userNameRule } from '../../plan/rules.js';
+import { defaultPki, planVersion } from '../../plan/values.js';
+import { quoted } from '../../shown.js';
+
+/** A member as it is now. */
+export interface RunningMember extends Omit<MemberInfo, 'id' | 'learner'> {
+  /** The certificate that it presents to clients. */
+  readonly served: Certificate | undefined;
+}
+
+export interface Running {
+  readonly name: string;
+  readonly engine: Engine;
+  readonly members: readonly RunningMember[];
+  readonly access: UsersAndRoles;
+}
+
+interface AdoptedPlan {
+  readonly plan: Plan;
+  /** Roles and users that a plan can't express. They stay in the cluster as they are. */
+  readonly leftOut: readonly string[];
+  /** Names in the members' certificates that new ones can't have: `*.example.org`. */
+  readonly lostNames: readonly string[];
+}
+
+/** @throws WizardError `host-unfit` if a plan can't describe a member */
+export function adoptedPlan({ name, engine, members, access }: Running): AdoptedPlan {
+  const all = members.map(memberOf);
+  const hosts = all.map(({ host }) => host);
+  // Members may share one certificate, with the addresses of all.
+  const found = all.map((member) => ({
+    ...member,
+    addresses: member.addresses.filter((each) => !hosts.includes(each)),
+  }));
+  const allHere = found.length > 1 && found.every(({ host }) => isLoopback(host));
+  const { declared } = declarationOf(access);
+  const roles = declared.roles.filter((role) => isWhole(role, access));
+  const known = new Set([root, ...roles.map((role) => role.name)]);
+  // Without one of their roles, `access apply` would take it from them.
+  const users = declared.users.filter(
+    (user) => userNameRule(user.name) === undefined && user.roles.every((role) => known.has(role)),
+  );
+  const without = (kind: string, all: readonly { name: string }[], kept: readonly object[]): string[] =>
+    all.filter((each) => !kept.includes(each)).map((each) => `${kind} ${quoted(each.name)}`);
+  return {
+    plan: {
+      version: planVersion,
+      cluster: { name, engine, run: allHere ? 'local' : 'systemd' },
+      members: found,
+      pki: { ...defaultPki, keyType: keyTypeIn(members) ?? defaultPki.keyType },
+      access: { roles, users },
+    },
+    leftOut: [...without('role', declared.roles, roles), ...without('user', declared.users, users)],
+    lostNames: [...new Set(members.flatMap(certifiedNames))].filter((each) => hostRule(each) !== undefined),
+  };
+}
+
+/** Whether the plan can say all that the role grants. */
+const isWhole = ({ name, permissions }: Role, { roles }: UsersAndRoles): boolean =>
+  roleNameRule(name) === undefined &&
+  permissions.length === roles.get(name)?.length &&
+  permissions.every((permission) => rangeFinding(permission) === undefined);
+
+function memberOf({ name, clientUrls, peerUrls, served }: RunningMember): Member {
+  const [client, ...more] = clientUrls.map((url) => new URL(url)).filter(isReachable);
+  const [peer] = peerUrls.map((url) => new URL(url));
+  if (client === undefined || peer === undefined || client.protocol !== 'https:') throw withoutTls(name, clientUrls);
+  const host = hostOfUrl(client);
+  const others = [...more, peer].map(hostOfUrl);
+  const addresses = new Set([...others, ...certifiedNames({ served })].filter((each) => hostRule(each) === undefined));
+  for (const each of [host, name, 'localhost', '127.0.0.1', '::1']) addresses.delete(each);
+  return {
+    ...{ name, host, clientPort: httpsPortOf(client), peerPort: httpsPortOf(peer) },
+    addresses: [...addresses],
+    // It never begins a cluster: its data may be in another folder than a new member's.
+    joins: true,
+  };
+}
+
+const certifiedNames = ({ served }: Pick<RunningMember, 'served'>): readonly string[] =>
+  served === undefined ? [] : [...served.names.map(({ value }) => value), ...served.otherNames];
+
+const isReachable = (url: URL): boolean => !isUnspecified(hostOfUrl(url));
+
+function withoutTls(member: string, urls: readonly string[]): WizardError {
+  const what = `clients connect to ${member} without TLS, at ${urls.join(', ')}: a plan can't describe that`;
+  const hint =
+    'move the data, users and roles to a new cluster: etcdctl snapshot save, quorate init, quorate snapshot restore';
+  return new WizardError('host-unfit', what, { member, hint });
+}
+
+/** Clients may be set up for one kind of key only. */
+function keyTypeIn(members: readonly RunningMember[]): Plan['pki']['keyType'] | undefined {
+  const [first] = members.flatMap(({ served }) => served ?? []);
+  return first === undefined ? undefined : keyTypeOf(new X509Certificate(first.pem).publicKey);
+}

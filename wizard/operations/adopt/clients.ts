@@ -1,0 +1,90 @@
+// Finds the clients of a cluster from their certificates. With auth enabled, the common name is the user name.
+
+import { X509Certificate } from 'node:crypto';
+import { readdir, readFile, stat } from 'node:fs/promises';
+import { dirname, join, resolve } from 'node:path';
+import { parseCertificate } from '#pki';
+import type { UsersAndRoles } from '../../access/users-and-roles.js';
+import { usage } from '../../usage.js';
+import type { KnownClient } from '../../workspace/adoption.js';
+
+const maxFileBytes = 1 << 20;
+const maxFilesPerFolder = 10_000;
+
+function certificatesIn(text: string): readonly X509Certificate[] {
+  return (text.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? []).flatMap((pem) => {
+    try {
+      return [new X509Certificate(pem)];
+    } catch {
+      return [];
+    }
+  });
+}
+
+const isSignedBy = (certificate: X509Certificate, issuers: readonly X509Certificate[]): boolean =>
+  issuers.some((issuer) => certificate.checkIssued(issuer) && certificate.verify(issuer.publicKey));
+
+/** Undefined unless the file has a client certificate of this CA. Expired ones count: their clients may have renewed them. */
+async function clientIn(file: string, ca: readonly X509Certificate[]): Promise<KnownClient | undefined> {
+  try {
+    const found = await stat(file);
+    if (!found.isFile() || found.size > maxFileBytes) return undefined;
+    const [leaf, ...chain] = certificatesIn(await readFile(file, 'utf8'));
+    if (leaf === undefined || !isSignedBy(leaf, [...ca, ...chain.filter((each) => isSignedBy(each, ca))]))
+      return undefined;
+    const { commonName, extendedUsages, isAuthority } = parseCertificate(leaf.toString(), file);
+    const isClient = !isAuthority && (extendedUsages.length === 0 || extendedUsages.includes('clientAuth'));
+    return isClient ? { name: commonName, file } : undefined;
+  } catch {
+    // These folders also hold files that this user can't read, and files that are not certificates.
+    return undefined;
+  }
+}
+
+async function clientsIn(folder: string, ca: readonly X509Certificate[]): Promise<readonly KnownClient[]> {
+  const names = (await readdir(folder).catch(() => [])).filter((name) => /\.(crt|cer|cert|pem)$/.test(name));
+  const clients: KnownClient[] = [];
+  for (const name of names.filter((each) => !/[-.]key\.pem$/.test(each)).slice(0, maxFilesPerFolder)) {
+    const client = await clientIn(join(folder, name), ca);
+    if (client !== undefined) clients.push(client);
+  }
+  return clients;
+}
+
+/** The first entry for each name. */
+export const distinctClients = (clients: readonly KnownClient[]): readonly KnownClient[] =>
+  [...new Map(clients.toReversed().map((client) => [client.name, client])).values()].reverse();
+
+/**
+ * Searches the folders of the files that a cluster was adopted with, and their parents: kubeadm keeps the API server's
+ * certificate above pki/etcd. @param ca in PEM
+ */
+export async function clientsNear(files: readonly string[], ca: string): Promise<readonly KnownClient[]> {
+  const issuers = certificatesIn(ca);
+  const paths = files.map((file) => resolve(file));
+  const folders = new Set(paths.flatMap((path) => [dirname(path), dirname(dirname(path))]));
+  const given = await Promise.all(paths.map((path) => clientIn(path, issuers)));
+  const near = await Promise.all([...folders].map((folder) => clientsIn(folder, issuers)));
+  return distinctClients([...given.filter((client) => client !== undefined), ...near.flat()]);
+}
+
+/** @param paths files and folders. @throws WizardError `usage` for one without a client certificate of this CA */
+export async function clientsAt(paths: readonly string[], ca: string): Promise<readonly KnownClient[]> {
+  const issuers = certificatesIn(ca);
+  const clients: KnownClient[] = [];
+  for (const path of paths.map((each) => resolve(each))) {
+    const single = await clientIn(path, issuers);
+    const found = single === undefined ? await clientsIn(path, issuers) : [single];
+    if (found.length === 0)
+      throw usage(
+        `no readable client certificate of this cluster's CA in ${path}`,
+        'name a PEM certificate, or a folder that contains one',
+      );
+    clients.push(...found);
+  }
+  return clients;
+}
+
+/** The roles that a client has once the plan is applied; none if it is locked out. */
+export const rolesOf = ({ name }: KnownClient, live: UsersAndRoles, declared: UsersAndRoles): readonly string[] =>
+  declared.users.get(name) ?? live.users.get(name) ?? [];

@@ -1,0 +1,53 @@
+import type { EtcdClient } from '#cluster';
+import { parseServed } from '#pki';
+import { readAccess } from '../../access/live.js';
+import { mapAtOnce } from '../../at-once.js';
+import { parseEndpoints } from '../../certificates/verify/endpoints.js';
+import { endpointText } from '../../certificates/verify/live.js';
+import { type DoctorFinding, error } from '../../doctor/finding.js';
+import { scrape, type Tls } from '../../doctor/metrics.js';
+import type { Engine } from '../../plan/plan.js';
+import { ask, type Endpoint, type HealthResponse, shake } from '../../store/handshake.js';
+import type { Running, RunningMember } from './adopted-plan.js';
+
+// Looks at a cluster that runs already. Changes nothing there.
+
+export async function lookAt(client: EtcdClient, tls: Tls, signal: AbortSignal): Promise<Omit<Running, 'name'>> {
+  const [members, access, engine] = await Promise.all([
+    client.memberList({ signal }),
+    readAccess(client, signal),
+    engineOf(client, tls, signal),
+  ]);
+  // One that never started has no name yet, and no client URLs.
+  const started = members.filter(({ name }) => name !== '');
+  const found = await mapAtOnce(started, async (member): Promise<RunningMember> => {
+    const [endpoint] = secured(member.clientUrls);
+    if (endpoint === undefined) return { ...member, served: undefined };
+    const { chain } = await shake({ endpoint, signal });
+    const ders = chain.map(({ raw }) => raw);
+    return { ...member, served: ders.length === 0 ? undefined : parseServed(ders, endpointText(endpoint))[0] };
+  });
+  return { engine, members: found, access };
+}
+
+const secured = (urls: readonly string[]): readonly Endpoint[] =>
+  urls.filter((url) => url.startsWith('https:')).flatMap(parseEndpoints);
+
+/** Only the included store has figures of its own. */
+async function engineOf({ endpoints }: EtcdClient, tls: Tls, signal: AbortSignal): Promise<Engine> {
+  const [endpoint = ''] = endpoints;
+  const figures = await scrape(endpoint, tls, signal);
+  return [...(figures?.keys() ?? [])].some((name) => name.startsWith('quorate_')) ? 'included' : 'etcd';
+}
+
+/** Members that take anyone for a member who reaches their peer port. */
+export async function openPeerPorts(members: readonly RunningMember[], signal: AbortSignal): Promise<DoctorFinding[]> {
+  const found = await mapAtOnce(members, async ({ peerUrls }) => {
+    const [endpoint] = secured(peerUrls);
+    const answer: HealthResponse | undefined = endpoint === undefined ? undefined : await ask({ endpoint, signal });
+    if (endpoint === undefined || answer?.error !== undefined) return [];
+    const hint = 'start it with --peer-client-cert-auth and --peer-trusted-ca-file';
+    return [error('peers-bare', endpointText(endpoint), 'accepts members without a certificate', hint)];
+  });
+  return found.flat();
+}

@@ -1,0 +1,120 @@
+// Continues from an older copy of DIR, or from a new one, after the copy that deployed the hosts was lost.
+
+import { join } from 'node:path';
+import { readCertificate } from '#pki';
+import { withList } from '../../certificates/revoking.js';
+import { WizardError } from '../../errors.js';
+import { usersOf } from '../../plan/plan.js';
+import { listOn, throwConflicts } from '../../runtime/hosts/conflicts.js';
+import { rememberDeployed } from '../../runtime/hosts/deployed.js';
+import {
+  type InspectOptions,
+  type ReachedHost,
+  recordGeneration,
+  withInspection,
+} from '../../runtime/hosts/inspect.js';
+import { inheritGenerations } from '../../runtime/hosts/lineage.js';
+import type { PassphraseSource } from '../../workspace/authority.js';
+import { knownAuthorities, missingSerials, type RevocationList, readList } from '../../workspace/authority-history.js';
+import { kitFiles, memberFiles, memberFolder } from '../../workspace/layout.js';
+
+interface RecoverOptions extends InspectOptions {
+  readonly now: Date;
+  readonly passphrases: PassphraseSource;
+}
+
+export interface Recovery {
+  /** The serials that were revoked in DIR. */
+  readonly imported: readonly string[];
+  /** Hosts that were left out. */
+  readonly failures: readonly WizardError[];
+}
+
+/** Revokes in DIR what the lists have, and signs a list with a higher number than theirs. */
+async function importLists(lists: readonly RevocationList[], options: RecoverOptions): Promise<readonly string[]> {
+  const { dir, now } = options;
+  const known = await knownAuthorities(dir);
+  const serials = [...new Set((await Promise.all(lists.map((list) => missingSerials(dir, known, list)))).flat())];
+  const related = lists.filter(({ issuer }) => known.some(({ list }) => list?.issuer === issuer));
+  const highest = Math.max(0, ...related.map(({ number }) => number));
+  const isBehind = known.every(({ list }) => (list?.number ?? 0) < highest);
+  if (serials.length === 0 && !isBehind) return [];
+  await withList(
+    options,
+    async ({ ledger, certificate }) => {
+      await ledger.revoke(serials, 'unspecified', now);
+      while (ledger.listState().number < highest) await ledger.beginList({ now, authorityEnds: certificate.notAfter });
+    },
+    true,
+  );
+  return serials;
+}
+
+/** The generations come last: if this is interrupted, DIR is still refused. */
+async function importHosts(hosts: readonly ReachedHost[], options: RecoverOptions): Promise<readonly string[]> {
+  const found = hosts.flatMap(({ installation }) => installation ?? []);
+  const lists = (await Promise.all(found.map(listOn))).filter((list) => list !== undefined);
+  const imported = await importLists(lists, options);
+  await inheritGenerations(
+    options.dir,
+    found.flatMap(({ record }) => record?.generation ?? []),
+  );
+  return imported;
+}
+
+/** Before `deploy --replace-ca`: DIR may get an old CA back, so it keeps all that the hosts have revoked. Needs DIR's lock. */
+export const importFromOtherCa = (options: RecoverOptions): Promise<readonly string[]> =>
+  withInspection(options, ({ hosts }) =>
+    importHosts(
+      hosts.filter(({ conflict }) => conflict?.kind === 'other-ca'),
+      options,
+    ),
+  );
+
+/**
+ * Makes DIR the newest copy. On the hosts only their records change. Needs DIR's lock.
+ * @throws WizardError `host-failed` if no host can be reached, `host-unfit` if they trust another CA
+ */
+export const recoverFromHosts = (options: RecoverOptions): Promise<Recovery> =>
+  withInspection(options, async ({ hosts, unreachable }) => {
+    const [failure] = unreachable;
+    if (hosts.length === 0 && failure !== undefined) throw failure;
+    const own = hosts.filter(
+      ({ installation, conflict }) => installation !== undefined && (conflict?.kind ?? 'stale') === 'stale',
+    );
+    if (own.length === 0) {
+      throwConflicts(hosts, ['other-ca', 'other-member', 'other-engine'], options);
+      throw new WizardError('host-unfit', 'the hosts have no members to recover from', { hint: 'quorate deploy' });
+    }
+    const imported = await importHosts(own, options);
+    const running = own.filter(({ installation }) => installation?.state === 'installed');
+    await rememberDeployed(
+      options.dir,
+      running.map(({ member }) => member.name),
+    );
+    return { imported, failures: [...unreachable, ...(await recordGeneration(own, options))] };
+  });
+
+/** The same for hosts without ssh, from the revocation list of one. @throws PkiError if it can't be read */
+export const recoverFromList = async (path: string, options: RecoverOptions): Promise<Recovery> => ({
+  imported: await importLists([await readList(path)], options),
+  failures: [],
+});
+
+/** The users and members of the plan whose certificates in DIR are revoked. */
+export async function revokedInPlan({ plan, dir }: Pick<InspectOptions, 'plan' | 'dir'>) {
+  const known = await knownAuthorities(dir);
+  const isRevoked = async (path: string): Promise<boolean> => {
+    const certificate = await readCertificate(join(dir, path)).catch(() => undefined);
+    return certificate !== undefined && known.some(({ list }) => list?.serials.has(certificate.serial));
+  };
+  const [users, members]: [string[], string[]] = [[], []];
+  for (const { name } of usersOf(plan)) if (await isRevoked(kitFiles(name).certificate)) users.push(name);
+  for (const { name } of plan.members) {
+    const paths = [memberFiles.serverCertificate, memberFiles.peerCertificate].map((file) =>
+      join(memberFolder(name), file),
+    );
+    if ((await Promise.all(paths.map(isRevoked))).includes(true)) members.push(name);
+  }
+  return { users, members };
+}

@@ -1,0 +1,132 @@
+import type { MemberInfo } from '#cluster';
+import { type Ledger, type LedgerEntry, stateOf } from '#pki';
+import { revokeEverywhere } from '../../certificates/revoking.js';
+import { WizardError } from '../../errors.js';
+import { withoutMember } from '../../plan/edit-text.js';
+import type { Member, Plan } from '../../plan/plan.js';
+import { forget } from '../../runtime/local/known-members.js';
+import { stopMember } from '../../runtime/local/member-process.js';
+import { asRoot } from '../../store/client.js';
+import { checkQuorumWithout, liveMember, patiently } from '../../store/membership.js';
+import { forgetAdopted } from '../../workspace/adopted-record.js';
+import type { PassphraseSource } from '../../workspace/authority.js';
+import { memberData } from '../../workspace/layout.js';
+import { aloneIn } from '../../workspace/lock.js';
+import { editPlan, type PlanEdit, tryEdit } from '../../workspace/plan-store.js';
+import { setAside } from '../../workspace/set-aside.js';
+import { ensureQuorum, type QuorumOptions } from './survivor.js';
+
+export interface ChangeOptions extends QuorumOptions {
+  readonly passphrases: PassphraseSource;
+  /** Makes DIR match the plan. */
+  readonly match: (plan: Plan) => Promise<unknown>;
+  readonly say: (text: string) => void;
+  /** Uninstalls a member that has left the cluster from its host. */
+  readonly clearHost?: (member: Member) => Promise<void>;
+}
+
+/** The result of taking a member out of the cluster. */
+export interface Eviction {
+  readonly wasLive: boolean;
+  readonly revoked: readonly string[];
+  /** Where its data was moved, if it was on this machine. */
+  readonly data: string | undefined;
+}
+
+export interface MemberRemoval extends Eviction {
+  readonly plan: Plan;
+}
+
+const profiles: readonly string[] = ['server', 'peer'];
+
+/** The valid certificates of the member. */
+const certificatesOf = (ledger: Ledger, name: string, now: Date): readonly LedgerEntry[] =>
+  [...ledger.select({ now, subject: name })].filter(
+    (entry) => profiles.includes(entry.profile) && stateOf(entry, now) === 'issued',
+  );
+
+/** Finds a member that never started by its address, because the cluster doesn't know its name yet. */
+function unstarted(members: readonly MemberInfo[], { members: planned }: Plan, name: string): MemberInfo | undefined {
+  const member = planned.find((each) => each.name === name);
+  const live = member === undefined ? undefined : liveMember(members, member);
+  return live?.name === '' ? live : undefined;
+}
+
+/** Removes a member from cluster, plan and DIR. @throws like `ensureQuorum`, `retire` */
+export const removeMember = (options: ChangeOptions, name: string, plan: Plan): Promise<MemberRemoval> =>
+  aloneIn(options.dir, options, async () => {
+    await startNeeded(options, name, plan);
+    const removal = await retire(options, name, plan);
+    await options.match(removal.plan);
+    return removal;
+  });
+
+export const removalLines = (name: string, { wasLive, revoked, data }: Eviction): readonly string[] => [
+  wasLive ? `removed ${name} from the cluster` : `${name} was not in the cluster`,
+  ...(revoked.length === 0 ? [] : [`revoked ${revoked.join(', ')}`]),
+  ...(data === undefined ? [] : [`moved its data to ${data}; you can delete it`]),
+];
+
+/** Starts stopped members if the change needs them for a quorum. */
+export async function startNeeded(options: ChangeOptions, leaving: string, plan: Plan): Promise<void> {
+  const started = await ensureQuorum(plan, leaving, options);
+  if (started.length > 0)
+    options.say(`started ${started.join(', ')}, because the cluster needs a quorum for this change`);
+}
+
+/** Evicts a member, and removes it from its host and, last, from the plan: a repeated call completes an interrupted one. */
+export async function retire(options: ChangeOptions, name: string, plan: Plan): Promise<MemberRemoval> {
+  const edit: PlanEdit = (text) => withoutMember(text, name);
+  // A plan without members is invalid, but checkQuorumWithout has the better message for the last one.
+  if (plan.members.length > 1) {
+    refusePortalHost(plan, name);
+    await tryEdit(options.dir, edit);
+  }
+  const eviction = await evict(options, name, plan);
+  const member = plan.members.find((each) => each.name === name);
+  if (member !== undefined) await options.clearHost?.(member);
+  return { ...eviction, plan: await editPlan(options.dir, edit) };
+}
+
+/** @throws WizardError `answer-refused` if the portal runs on this member's host, which is about to be given up */
+export function refusePortalHost({ portal }: Plan, name: string): void {
+  if (portal?.member !== name) return;
+  const hint =
+    'move it first: set portal.member and portal.host in the plan to another member, and run quorate deploy; then every invited user needs a new invitation';
+  throw new WizardError('answer-refused', `the portal runs on the host of ${name}; nothing was changed`, { hint });
+}
+
+/**
+ * Removes a member from the cluster, then revokes its certificates and moves its data away. Safe to repeat.
+ * @throws WizardError `unhealthy` if the cluster would lose quorum, `busy` · ClusterError · PkiError
+ */
+export async function evict(options: ChangeOptions, name: string, plan: Plan): Promise<Eviction> {
+  const { dir, now, passphrases, signal, progress } = options;
+  let wasLive = false;
+  await asRoot(plan, dir, async (client) => {
+    const has = async (): Promise<MemberInfo | undefined> => {
+      const members = await client.memberList({ signal });
+      return members.find((each) => each.name === name) ?? unstarted(members, plan, name);
+    };
+    await patiently(
+      async () => (await has()) === undefined,
+      async () => {
+        const live = await has();
+        if (live === undefined) return;
+        await checkQuorumWithout(client, await client.memberList({ signal }), live, signal);
+        progress(`removing ${name} from the cluster`);
+        // Before the request, whose answer may get lost.
+        wasLive = true;
+        await client.memberRemove(live.id, { signal });
+      },
+      options,
+    );
+  });
+  if (plan.cluster.run === 'local') await stopMember(dir, name);
+  const job = { dir, passphrases, plan, now };
+  const { result: revoked } = await revokeEverywhere(job, (ledger) => certificatesOf(ledger, name, now));
+  const data = await setAside(dir, memberData(name), now);
+  await forget(dir, name);
+  await forgetAdopted(dir, name);
+  return { wasLive, revoked, data };
+}

@@ -1,0 +1,58 @@
+import { X509Certificate } from 'node:crypto';
+import { join } from 'node:path';
+import { authorityFiles, dayMs, type Ledger, type LedgerEntry, readCertificate, signedBy } from '#pki';
+import { kitUsersOf, type Plan } from '../../plan/plan.js';
+import { withLedgerOf } from '../../workspace/authority.js';
+import { outgoingFoldersOf, replacesKeys } from '../../workspace/rotation-stage.js';
+
+/** Certificates with a shorter validity are ignored, such as those of probe.ts. */
+const shortLivedMs = 2 * dayMs;
+
+/**
+ * Finds valid certificates of the old CA that have no successor from the new one, such as those of `cert issue`. Omits the certificates
+ * of members, which `--finish` replaces, and those that the portal has issued.
+ * @throws PkiError `authority-absent`, `ledger-damaged`
+ */
+export async function withoutSuccessor(plan: Plan, dir: string, now: Date): Promise<readonly LedgerEntry[]> {
+  const keysChange = await replacesKeys(dir);
+  const found: LedgerEntry[] = [];
+  for (const folder of await outgoingFoldersOf(dir)) {
+    const authority = await readCertificate(join(dir, folder, authorityFiles.certificate));
+    const search = (old: Ledger, current: Ledger): LedgerEntry[] =>
+      [...old.select({ now, states: ['issued'] })].filter((entry) => {
+        if (isAuthority(entry) || isServer(plan, entry) || isShortLived(entry)) return false;
+        if (current.revocationOf(entry.serial) !== undefined) return false;
+        const pem = old.certificateOf(entry.serial);
+        if (pem !== undefined && !signedBy({ pem }, authority)) return false;
+        // A user may have further certificates, for keys that are not in the client kit.
+        const needsSameKey = !keysChange && kitUsersOf(plan).some(({ name }) => name === entry.subject);
+        return !successorsOf(entry, current, now).some(
+          ({ serial }) => !needsSameKey || haveSameKey(pem, current.certificateOf(serial)),
+        );
+      });
+    found.push(
+      ...(await withLedgerOf({ dir }, (current) => withLedgerOf({ dir }, (old) => search(old, current), folder))),
+    );
+  }
+  return found;
+}
+
+const successorsOf = ({ subject, profile, names }: LedgerEntry, ledger: Ledger, now: Date): readonly LedgerEntry[] =>
+  [...ledger.select({ now, subject, profiles: [profile], states: ['issued'] })].filter(
+    (entry) => !isShortLived(entry) && names.every((name) => entry.names.includes(name)),
+  );
+
+/** Early versions kept no copy of a certificate; its key is then taken to be the same. */
+const haveSameKey = (one: string | undefined, other: string | undefined): boolean =>
+  one === undefined ||
+  other === undefined ||
+  new X509Certificate(one).publicKey.equals(new X509Certificate(other).publicKey);
+
+const isAuthority = ({ profile }: LedgerEntry): boolean => profile === 'root' || profile === 'intermediate';
+
+const isServer = ({ members, portal }: Plan, { profile, subject }: LedgerEntry): boolean =>
+  (profile === 'server' || profile === 'peer') &&
+  (subject === portal?.host || members.some(({ name }) => name === subject));
+
+const isShortLived = ({ notBefore, notAfter }: LedgerEntry): boolean =>
+  Date.parse(notAfter) - Date.parse(notBefore) < shortLivedMs;

@@ -1,0 +1,42 @@
+import { signedBy } from '#pki';
+import type { Member } from '../../plan/plan.js';
+import { ask, type Credentials, shake } from '../../store/handshake.js';
+import { type Opener, withAuthorityOf } from '../../workspace/authority.js';
+
+// Checks with temporary certificates whether a running member has loaded new CA certificates.
+
+const probe = {
+  profile: 'healthcheck-client',
+  commonName: 'kube-etcd-healthcheck-client',
+  names: [],
+  days: 1,
+} as const;
+
+/** Issues a client certificate that is valid for a day and kept in memory only. @param folder of the CA, in DIR */
+export const probeOf = (opener: Opener, folder: string, now: Date): Promise<Credentials> =>
+  withAuthorityOf(opener, folder, async (authority) => {
+    const { chainPem, keyPem } = await authority.issue({ ...probe, keyType: 'ecdsa-p256', now });
+    return { cert: chainPem, key: keyPem };
+  });
+
+/** Whether the member accepts this client certificate. */
+export async function admits(
+  { host, clientPort }: Member,
+  credentials: Credentials,
+  signal: AbortSignal,
+): Promise<boolean> {
+  return (await ask({ endpoint: { host, port: clientPort }, credentials, signal })).error === undefined;
+}
+
+/** Whether this CA signed the certificates that the member presents at its client and peer port. */
+export async function presents(
+  { host, clientPort, peerPort }: Member,
+  authority: string,
+  credentials: Credentials,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const shakes = [clientPort, peerPort].map((port) => shake({ endpoint: { host, port }, credentials, signal }));
+  return (await Promise.all(shakes)).every(
+    ({ chain: [leaf] }) => leaf !== undefined && signedBy({ pem: leaf.toString() }, { pem: authority }),
+  );
+}

@@ -1,0 +1,247 @@
+import { join } from 'node:path';
+import { authorityFiles, authorityState, isTaken, readCertificate } from '#pki';
+import { apply, type Step } from '../../apply/apply.js';
+import { choose, listCertificates, readCertificates } from '../../certificates/renew/held.js';
+import { shareRevocations } from '../../certificates/revoking.js';
+import { WizardError } from '../../errors.js';
+import type { PassphraseSource } from '../../workspace/authority.js';
+import {
+  droppedPkiFolder,
+  interimPkiFolder,
+  nextPkiFolder,
+  oldPkiFolder,
+  pkiFolder,
+  retiredFolder,
+} from '../../workspace/layout.js';
+import { aloneIn } from '../../workspace/lock.js';
+import {
+  exchange,
+  isMarked,
+  mark,
+  move,
+  outgoingFoldersOf,
+  releaseServers,
+  replacesKeys,
+  serverAuthorityOf,
+  settleExchange,
+  stageOf,
+  trustedFoldersOf,
+} from '../../workspace/rotation-stage.js';
+import { updateKubeadmFiles } from './kubeadm-files.js';
+import { type Following, isDown, resumeRestart, untilFollowed } from './members.js';
+import { createNextAuthority, replaceableAuthority } from './new-authority.js';
+import { reissueOthers, replacePasswordFiles, setPasswords } from './new-keys.js';
+import { admits, presents, probeOf } from './probe.js';
+
+interface RotateOptions extends Following {
+  readonly now: () => Date;
+  readonly passphrases: PassphraseSource;
+  /** Stop trusting the old CA. Ignored in the run that creates the new client kits, which users don't have yet. */
+  readonly finish: boolean;
+  /** Replace every key and password in DIR. Applies until the rotation is finished. */
+  readonly newKeys: boolean;
+  /** Called before the first change that locks out clients with old kits. Rejects to stop. */
+  readonly confirmFinish: () => Promise<void>;
+  /** Records in the ledgers what the portal has issued, and updates its records after its keys have changed. */
+  readonly syncPortal: () => Promise<unknown>;
+  readonly say: (text: string) => void;
+}
+
+/**
+ * Replaces the CA. The first run makes members and client kits trust both CAs, and gives the kits certificates of the new one; members
+ * keep theirs, so old kits still work. With `finish`, members switch to the new CA, and the old one is no longer trusted. Each stage is
+ * verified on the running members before the next one begins. If the run is killed, the next one continues.
+ *
+ * @returns whether the rotation is complete
+ * @throws WizardError `rotation` if members did not load new files, `busy`, `cancelled` · PkiError
+ */
+export const rotate = (options: RotateOptions): Promise<boolean> =>
+  aloneIn(options.dir, options, () => takeStages(options));
+
+async function takeStages(options: RotateOptions): Promise<boolean> {
+  const { dir, finish, say } = options;
+  await settleExchange(dir);
+  await resumeRestart(options);
+  const found = await stageOf(dir);
+  if (found === 'none' && finish && !(await replacesKeys(dir))) {
+    say('the CA is not being replaced; quorate cert rotate-ca starts that');
+    return true;
+  }
+  if (options.newKeys && !(await replacesKeys(dir))) await recordLeak(options);
+  const hasLeaked = await isMarked(dir, pkiFolder, 'leaked');
+  if (found === 'old-dropped') {
+    await dropOld(options);
+    if (!hasLeaked) return true;
+  }
+  // Members cannot wait for --finish with certificates that no client accepts.
+  if ((await invalidity(options, await serverAuthorityOf(dir))) !== undefined) await releaseServers(dir);
+  const stage = await stageOf(dir);
+  const kitsExist = stage === 'leaves-replaced' && !hasLeaked;
+  if (!kitsExist) {
+    if (stage !== 'both-trusted') say(`created the new CA ${await createNextAuthority(options)}`);
+    await activateNext(options);
+  }
+  const isOldValid = (await validOf(options, await outgoingFoldersOf(dir))).length > 0;
+  await replaceKits(options, isOldValid);
+  if (isOldValid && !(finish && kitsExist)) return false;
+  if (isOldValid) await switchMembers(options);
+  // A higher list number lets deploy recognize a copy of DIR from before this step.
+  await shareRevocations({ ...options, now: options.now() }, true);
+  await move(dir, oldPkiFolder, droppedPkiFolder);
+  await dropOld(options);
+  return true;
+}
+
+/** Marks the signing CA as leaked. A new CA that already exists may be in the leaked copy of DIR, so it is replaced as well. */
+async function recordLeak(options: RotateOptions): Promise<void> {
+  const { dir } = options;
+  await replaceableAuthority(options);
+  if ((await stageOf(dir)) === 'both-trusted') await retire(dir, nextPkiFolder);
+  await mark(dir, pkiFolder, 'leaked');
+}
+
+/**
+ * Why all certificates of a CA are rejected now: it or one above it has expired, or was created while the clock was ahead.
+ * Undefined if they are not.
+ */
+async function invalidity({ dir, now }: RotateOptions, folder: string): Promise<string | undefined> {
+  const found = await authorityState(join(dir, folder));
+  if (found.state !== 'whole') return undefined;
+  const all = [found.certificate, ...found.issuers];
+  if (all.some(({ notAfter }) => notAfter <= now())) return 'has expired';
+  return all.some(({ notBefore }) => notBefore > now()) ? 'is not valid yet' : undefined;
+}
+
+async function validOf(options: RotateOptions, folders: readonly string[]): Promise<readonly string[]> {
+  const reasons = await Promise.all(folders.map((folder) => invalidity(options, folder)));
+  return folders.filter((_, position) => reasons[position] === undefined);
+}
+
+/** Makes the new CA the signing one, once all members trust it. An invalid CA is replaced at once, because no connection works. */
+async function activateNext(options: RotateOptions): Promise<void> {
+  const { plan, dir, say } = options;
+  const why = await invalidity(options, pkiFolder);
+  if (why === undefined) {
+    await updateFiles(options);
+    await untilAllTrusted(options);
+    say('both CAs are trusted');
+    await mark(dir, await serverAuthorityOf(dir), 'signs-servers');
+  } else if (plan.cluster.run === 'local' && !(await isDown(plan, dir))) {
+    const what = `the CA ${why}: it can only be replaced while all members are stopped`;
+    throw new WizardError('rotation', what, { hint: 'quorate down, then run the same command again' });
+  } else say(`the old CA ${why}: replacing it in one step`);
+  await options.syncPortal();
+  await shareRevocations({ ...options, now: options.now() }, true);
+  // Before the exchange, so that a repeated command does not change passwords that users have received.
+  if (await replacesKeys(dir)) await replacePasswordFiles(plan, dir);
+  await exchange(dir);
+}
+
+/** Gives clients certificates of the new CA. @param reachable false if the old CA is invalid, so that members cannot be asked */
+async function replaceKits(options: RotateOptions, reachable: boolean): Promise<void> {
+  const { plan, dir, signal, say } = options;
+  const newKeys = await replacesKeys(dir);
+  await shareRevocations({ ...options, now: options.now() }, false);
+  const steps = await updateFiles(options);
+  if (newKeys) await reissueOthers(plan, options);
+  if (reachable && !(await isDown(plan, dir))) {
+    await untilAllTrusted(options);
+    if (newKeys) for (const line of await setPasswords(plan, dir, signal)) say(line);
+  }
+  await options.syncPortal();
+  const whose =
+    (await serverAuthorityOf(dir)) === pkiFolder
+      ? 'all certificates of the plan'
+      : 'the client certificates of the plan';
+  say(`the new CA has signed ${whose}${replacedText(steps)}`);
+}
+
+/** Gives members certificates of the new CA. From then on, clients that do not trust it cannot connect. */
+async function switchMembers(options: RotateOptions): Promise<void> {
+  const { plan, dir, now, signal, say } = options;
+  const isRunning = !(await isDown(plan, dir));
+  if (isRunning) await refuseRevokedMembers(options);
+  await options.confirmFinish();
+  await releaseServers(dir);
+  const steps = await updateFiles(options);
+  if (isRunning) {
+    const { pem } = await readCertificate(join(dir, pkiFolder, authorityFiles.certificate));
+    const probe = await probeOf(options, pkiFolder, now());
+    await untilFollowed(options, false, (member) => presents(member, pem, probe, signal));
+  }
+  say(`the members have certificates of the new CA${replacedText(steps)}`);
+}
+
+/** A rotation does not replace revoked certificates, so such a member would never switch. */
+async function refuseRevokedMembers({ plan, dir, now }: RotateOptions): Promise<void> {
+  const names = plan.members.flatMap(({ name }) => [`${name}/server`, `${name}/peer`]);
+  const held = await readCertificates(choose(await listCertificates(plan, dir), names), dir, now());
+  const revoked = held.filter(({ standing }) => standing === 'revoked').map(({ name }) => name);
+  if (revoked.length === 0) return;
+  const hint = `quorate cert renew ${revoked.join(' ')} --new-key, then run the same command again`;
+  throw new WizardError('rotation', `these certificates of members are revoked: ${revoked.join(', ')}`, { hint });
+}
+
+async function dropOld(options: RotateOptions): Promise<void> {
+  const { plan, dir, now, signal, say } = options;
+  const interim = (await isTaken(join(dir, interimPkiFolder))) ? [interimPkiFolder] : [];
+  await updateFiles(options);
+  const dropped = await validOf(options, [droppedPkiFolder, ...interim]);
+  if (dropped.length > 0 && !(await isDown(plan, dir))) {
+    const [current, ...old] = await probesOf(options, [pkiFolder, ...dropped], now());
+    await untilFollowed(options, true, async (member) => {
+      const accepted = await Promise.all(old.map((probe) => admits(member, probe, signal)));
+      return !accepted.includes(true) && current !== undefined && admits(member, current, signal);
+    });
+    // Until now, the holder of the leaked keys could have changed them.
+    if (await replacesKeys(dir)) for (const line of await setPasswords(plan, dir, signal)) say(line);
+  }
+  for (const folder of interim) await retire(dir, folder);
+  const retired = await retire(dir, droppedPkiFolder);
+  say(`the old CA is no longer trusted; it was moved to ${retired}, where you can delete its key`);
+}
+
+/** @returns its new folder */
+async function retire(dir: string, folder: string): Promise<string> {
+  const found = await authorityState(join(dir, folder));
+  const retired = retiredFolder(found.state === 'whole' ? found.certificate.serial : 'unknown');
+  await move(dir, folder, retired);
+  return retired;
+}
+
+async function updateFiles({
+  plan,
+  dir,
+  now,
+  passphrases,
+  signal,
+  say,
+  progress,
+}: RotateOptions): Promise<readonly Step[]> {
+  const report = (done: number, all: number): void => progress(`[${done}/${all}] files`);
+  const steps = await apply({ plan, dir, now, passphrases, signal, say, progress: report });
+  await updateKubeadmFiles(dir);
+  return steps;
+}
+
+function replacedText(steps: readonly Step[]): string {
+  const { length } = steps.filter(({ artifact: { kind } }) => kind === 'key-pair' || kind === 'certificate');
+  return length > 0 ? ` (${length} replaced)` : '';
+}
+
+/** One after the other, so that the passphrase is asked for once. */
+async function probesOf(options: RotateOptions, folders: readonly string[], now: Date) {
+  const probes = [];
+  for (const folder of folders) probes.push(await probeOf(options, folder, now));
+  return probes;
+}
+
+/** Waits until every member accepts client certificates of every trusted CA. */
+async function untilAllTrusted(options: RotateOptions): Promise<void> {
+  const { plan, dir, now, signal } = options;
+  if (await isDown(plan, dir)) return;
+  const probes = await probesOf(options, await validOf(options, await trustedFoldersOf(dir)), now());
+  await untilFollowed(options, true, async (member) =>
+    (await Promise.all(probes.map((probe) => admits(member, probe, signal)))).every(Boolean),
+  );
+}

@@ -1,0 +1,168 @@
+import { join } from 'node:path';
+import { type EtcdClient, idText, type MemberStatus } from '#cluster';
+import { authorityFiles, daysLeft, inspectKeyPair, PkiError, readCertificate, renewalTime } from '#pki';
+import { serialsOn } from '../artifacts/reference.js';
+import { mapAtOnce } from '../at-once.js';
+import { plannedCertificates } from '../certificates/planned.js';
+import type { Member, Plan } from '../plan/plan.js';
+import { type Ending, endingOf, endingTexts, faultsOfSilent, upLine } from '../runtime/local/member-faults.js';
+import { pidOf } from '../runtime/local/pid-files.js';
+import { clientUrl } from '../runtime/member-settings.js';
+import { asRoot } from '../store/client.js';
+import { pkiFolder } from '../workspace/layout.js';
+import { trustFileOf } from '../workspace/rotation-stage.js';
+
+export interface MemberReport {
+  readonly name: string;
+  readonly endpoint: string;
+  /** Of a member that `up` started on this machine. */
+  readonly pid: number | undefined;
+  readonly state: 'leader' | 'follower' | 'learner' | 'no leader' | 'unreachable';
+  /** Why it is unreachable. */
+  readonly reason?: string;
+  /** How its process ended, where it runs on this machine. */
+  readonly ended?: Ending;
+  /** The command that helps, where it is known. */
+  readonly next?: string;
+  readonly id?: string;
+  readonly version?: string;
+  readonly term?: number;
+  readonly index?: number;
+  readonly appliedIndex?: number;
+  /** Of the store's file, in bytes. */
+  readonly dbSize?: number;
+  readonly revision?: number;
+}
+
+export interface CertificateReport {
+  readonly name: string;
+  readonly path: string;
+  /** Whole days, negative when it has expired; undefined when it can't be read. */
+  readonly daysLeft: number | undefined;
+  /** ISO 8601; absent when it can't be read. */
+  readonly notBefore?: string;
+  readonly notAfter?: string;
+  /** What else is wrong with it. */
+  readonly reason?: string;
+}
+
+/** Due for renewal, or past its end. */
+export const isDue = ({ notBefore, notAfter }: CertificateReport, now: Date): boolean =>
+  notBefore !== undefined &&
+  notAfter !== undefined &&
+  now >= renewalTime({ notBefore: new Date(notBefore), notAfter: new Date(notAfter) });
+
+export interface StatusReport {
+  readonly cluster: string;
+  readonly engine: string;
+  readonly healthy: boolean;
+  readonly members: readonly MemberReport[];
+  readonly certificates: readonly CertificateReport[];
+}
+
+function stateOf(status: MemberStatus): MemberReport['state'] {
+  if (status.learner) return 'learner';
+  if (status.leader === 0n) return 'no leader';
+  return status.leader === status.header.memberId ? 'leader' : 'follower';
+}
+
+async function reportMember(client: EtcdClient, member: Member, dir: string): Promise<MemberReport> {
+  const pid = await pidOf(dir, member.name);
+  const endpoint = clientUrl(member);
+  try {
+    const status = await client.status(endpoint, { timeoutMs: 3000 });
+    const { version, term, index, appliedIndex, dbSize, header } = status;
+    const { memberId, revision } = header;
+    const figures = { id: idText(memberId), version, term, index, appliedIndex, dbSize, revision };
+    return { name: member.name, endpoint, pid, state: stateOf(status), ...figures };
+  } catch (error) {
+    const what = error instanceof Error ? error.message : String(error);
+    const waits = pid !== undefined && what.endsWith('connection refused');
+    const reason = waits ? 'running, but not serving: that takes a majority of the members' : what;
+    return { name: member.name, endpoint, pid, state: 'unreachable', reason };
+  }
+}
+
+/** Where a certificate is, and its key; that of the CA is not looked at. */
+interface CertificateFiles {
+  readonly name: string;
+  /** In DIR. */
+  readonly path: string;
+  readonly key?: string | undefined;
+}
+
+const authorityPath = join(pkiFolder, authorityFiles.certificate);
+
+const certificateFilesOf = (plan: Plan): readonly CertificateFiles[] => [
+  { name: 'authority', path: authorityPath },
+  ...plannedCertificates(plan, '').map(({ use, commonName, certificate: path, key }) => ({
+    ...{ name: use === 'client' ? `user ${commonName}` : `${commonName} ${use}`, path, key },
+  })),
+];
+
+/** Finds faults besides expiry. The CA may be kept elsewhere: its absence is no fault of the certificate. */
+async function faultOf({ path, key }: CertificateFiles, dir: string, now: Date): Promise<string | undefined> {
+  if (key === undefined) return undefined;
+  const at = (file: string): string => join(dir, file);
+  const findings = await inspectKeyPair({ certificate: at(path), key: at(key), ca: await trustFileOf(dir), now });
+  return findings.find(
+    ({ code, severity }) => severity === 'error' && code !== 'expired' && !code.startsWith('authority'),
+  )?.message;
+}
+
+async function reportCertificate(
+  files: CertificateFiles,
+  dir: string,
+  now: Date,
+  revoked: ReadonlySet<string>,
+): Promise<CertificateReport> {
+  const { name, path } = files;
+  try {
+    const certificate = await readCertificate(join(dir, path));
+    const reason = revoked.has(certificate.serial) ? 'revoked' : await faultOf(files, dir, now);
+    return {
+      ...{ name, path, daysLeft: daysLeft(certificate, now) },
+      ...{ notBefore: certificate.notBefore.toISOString(), notAfter: certificate.notAfter.toISOString() },
+      ...(reason === undefined ? {} : { reason }),
+    };
+  } catch (error) {
+    if (!(error instanceof PkiError)) throw error;
+    return { name, path, daysLeft: undefined, reason: error.message };
+  }
+}
+
+/** Explains members that are not healthy by their data, logs and pid files. */
+async function withFaults(plan: Plan, dir: string, members: readonly MemberReport[]): Promise<MemberReport[]> {
+  const ill = plan.members.filter(({ name }) => members.some((each) => each.name === name && !isWell(each)));
+  const faults = new Map((await faultsOfSilent(plan, dir, ill)).map((fault) => [fault.name, fault]));
+  const explained = members.map(async (member): Promise<MemberReport> => {
+    const fault = faults.get(member.name);
+    if (fault !== undefined) return { ...member, reason: fault.why, next: fault.next };
+    if (plan.cluster.run !== 'local' || member.state !== 'unreachable' || member.pid !== undefined) return member;
+    const ended = await endingOf(dir, member.name);
+    return { ...member, ended, reason: endingTexts[ended], next: upLine(dir) };
+  });
+  return Promise.all(explained);
+}
+
+const isWell = ({ state }: MemberReport): boolean => state !== 'unreachable' && state !== 'no leader';
+
+/** Asks every member, and reads the certificates in DIR. Healthy: a leader, and every member reachable. */
+export async function statusOf(plan: Plan, dir: string, now: Date): Promise<StatusReport> {
+  const revoked = await serialsOn(join(dir, pkiFolder, authorityFiles.crlPem));
+  return asRoot(plan, dir, async (client) => {
+    const [answered, reported] = await Promise.all([
+      Promise.all(plan.members.map((member) => reportMember(client, member, dir))),
+      mapAtOnce(certificateFilesOf(plan), (files) => reportCertificate(files, dir, now, revoked)),
+    ]);
+    const members = await withFaults(plan, dir, answered);
+    const healthy = members.every(isWell);
+    return { cluster: plan.cluster.name, engine: plan.cluster.engine, healthy, members, certificates: reported };
+  });
+}
+
+export function leftWords({ daysLeft }: Pick<CertificateReport, 'daysLeft'>): string {
+  if (daysLeft === undefined) return 'unreadable';
+  if (daysLeft === -1) return 'expired today';
+  return daysLeft < 0 ? `expired ${-daysLeft} days ago` : `${daysLeft} days left`;
+}

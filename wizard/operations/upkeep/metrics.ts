@@ -1,0 +1,51 @@
+import { Gauge, Registry } from 'prom-client';
+import { renewalTime } from '#pki';
+import type { Held } from '../../certificates/renew/held.js';
+import type { Plan } from '../../plan/plan.js';
+import { savedBackups } from '../../store/backup-files.js';
+import { lateTasks } from '../../workspace/upkeep-record.js';
+
+/** Metrics for the textfile collector of Prometheus' node exporter, beside those of certificates. */
+export async function upkeepMetrics(plan: Plan, dir: string, now: Date): Promise<string> {
+  const registry = new Registry();
+  const gauge = (name: string, help: string) =>
+    new Gauge({ name: `quorate_${name}`, help, labelNames: ['dir'], registers: [registry] });
+  const [latest] = await savedBackups(plan, dir, now);
+  gauge('backup_timestamp_seconds', 'Time of the latest backup, 0 without one.').set(
+    { dir },
+    (latest?.savedAt ?? 0) / 1000,
+  );
+  const late = await lateTasks(plan, dir, now);
+  gauge('upkeep_late_tasks', 'Tasks of quorate upkeep that fail again and again, or no longer run.').set(
+    { dir },
+    late.length,
+  );
+  return registry.metrics();
+}
+
+/** Metrics for the textfile collector of Prometheus' node exporter. */
+export async function certificateMetrics(held: readonly Held[], dir: string, now: Date): Promise<string> {
+  const registry = new Registry();
+  const gauge = (name: string, help: string, labelNames: readonly string[]) =>
+    new Gauge({ name: `quorate_certificate${name}`, help, labelNames, registers: [registry] });
+  const labels = ['dir', 'name', 'serial'];
+  const [from, until, due] = [
+    gauge('_not_before_timestamp_seconds', 'Start of the validity of a certificate.', labels),
+    gauge('_not_after_timestamp_seconds', 'Expiry time of a certificate.', labels),
+    gauge('_renewal_timestamp_seconds', 'Time from which a certificate is due for renewal.', labels),
+  ];
+  const missing = gauge('_missing', '1 if a certificate of the plan is missing.', ['dir', 'name']);
+  const revoked = gauge('_revoked', '1 if a certificate of the plan is revoked.', ['dir', 'name']);
+  const seconds = (time: Date): number => time.getTime() / 1000;
+  for (const { name, certificate, standing } of held) {
+    revoked.set({ dir, name }, standing === 'revoked' ? 1 : 0);
+    missing.set({ dir, name }, certificate === undefined ? 1 : 0);
+    if (certificate === undefined) continue;
+    const at = { dir, name, serial: certificate.serial };
+    from?.set(at, seconds(certificate.notBefore));
+    until?.set(at, seconds(certificate.notAfter));
+    due?.set(at, seconds(renewalTime(certificate)));
+  }
+  gauge('_check_timestamp_seconds', 'Time of this check.', ['dir']).set({ dir }, seconds(now));
+  return registry.metrics();
+}

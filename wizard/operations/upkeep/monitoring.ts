@@ -1,0 +1,141 @@
+import { hostname } from 'node:os';
+import { join } from 'node:path';
+import { type Certificate, listFolder, readText, readTextIfPresent } from '#pki';
+import {
+  alertRules,
+  dashboard,
+  type Monitored,
+  monitoringFiles,
+  monitoringMark,
+  prometheusConfiguration,
+  shellArgument,
+} from '#templates';
+import type { ExportedFile } from '../../certificates/export/formats.js';
+import { writeExport } from '../../certificates/export/write.js';
+import { issueOne } from '../../certificates/issue-one.js';
+import { type Held, heldCertificates } from '../../certificates/renew/held.js';
+import { renew } from '../../certificates/renew/renew.js';
+import { parseSingleRequest } from '../../certificates/single-request.js';
+import { WizardError } from '../../errors.js';
+import { urlHost } from '../../plan/address.js';
+import { backupsOf, type Plan, root } from '../../plan/plan.js';
+import { upLine } from '../../runtime/local/member-faults.js';
+import { clientUrl, unitName } from '../../runtime/member-settings.js';
+import type { Session } from '../../session.js';
+import { openAuthorityOf } from '../../workspace/authority.js';
+import { issuedFolder, kitFiles } from '../../workspace/layout.js';
+import { forOwner } from '../../workspace/ownership.js';
+
+// Files for Prometheus and Grafana.
+
+const profile = 'metrics-client';
+/** Without `.crt` and `.key`. */
+const certificateName = join(issuedFolder(profile), 'metrics');
+
+/** The port of Prometheus' node exporter. */
+const nodePort = 9100;
+
+interface MonitoringOptions extends Pick<Session, 'dir' | 'passphrases' | 'now' | 'signal'> {
+  /** Absolute, outside DIR. */
+  readonly folder: string;
+}
+
+/**
+ * Writes what Prometheus and Grafana need, with a client certificate, which is renewed by each run.
+ * @returns the paths, and when the certificate expires
+ * @throws WizardError `files-refused` if there are other files with these names · PkiError
+ */
+export async function writeMonitoring(
+  plan: Plan,
+  options: MonitoringOptions,
+): Promise<{ readonly files: readonly string[]; readonly notAfter: Date }> {
+  const { dir, folder } = options;
+  await refuseOthers(folder, plan);
+  const { notAfter } = await freshCertificate(options, plan);
+  const files = await filesFor(monitoredOf(plan, dir, notAfter), dir);
+  const write = () => writeExport(files, { out: folder, single: false, force: true, dir });
+  return { files: await forOwner(folder, write), notAfter };
+}
+
+/**
+ * Files are replaced only beside a configuration that an earlier run wrote.
+ * @throws WizardError `files-refused` if there are others with these names
+ */
+async function refuseOthers(folder: string, { cluster }: Plan): Promise<void> {
+  const configuration = await readTextIfPresent(join(folder, monitoringFiles.configuration));
+  if (configuration?.startsWith(monitoringMark) === true) return;
+  const names = await listFolder(folder);
+  const others = Object.values(monitoringFiles).filter((name) => names.includes(name));
+  if (others.length === 0) return;
+  const hint = `choose a folder of its own: quorate monitoring ${shellArgument(join(folder, cluster.name))}`;
+  const what = `${folder} has other files with the names ${others.join(', ')}`;
+  throw new WizardError('files-refused', what, { folder, others, hint });
+}
+
+/**
+ * The certificate with which Prometheus reads metrics. Each run renews it for the same key, so that the same command helps when it is
+ * about to expire and when the CA was replaced.
+ */
+async function freshCertificate(options: MonitoringOptions, plan: Plan): Promise<Certificate> {
+  const { dir, now } = options;
+  const find = async (): Promise<Held | undefined> =>
+    (await heldCertificates(plan, dir, now())).find(({ artifact }) => artifact.path === `${certificateName}.crt`);
+  const held = await find();
+  if (held === undefined) await issue(options, plan);
+  else await renew({ ...options, held: [held], days: undefined, newKey: false, progress: () => {} });
+  const { certificate } = (await find()) ?? {};
+  if (certificate !== undefined) return certificate;
+  throw new WizardError('files-refused', `${join(dir, certificateName)}.crt can't be read`, {});
+}
+
+async function issue(options: MonitoringOptions, plan: Plan): Promise<void> {
+  const { dir, now } = options;
+  const request = parseSingleRequest({ profile }, plan);
+  const authority = await openAuthorityOf(options);
+  await forOwner(dir, () =>
+    issueOne({ authority, request, folder: join(dir, issuedFolder(profile)), now: now() }).finally(() =>
+      authority.close(),
+    ),
+  );
+}
+
+/** What a person types to start members that are down. */
+function startLine({ cluster }: Plan, dir: string): string {
+  switch (cluster.run) {
+    case 'local':
+      return upLine(dir);
+    case 'systemd':
+      return `on its host: systemctl restart ${unitName(cluster.engine)}; journalctl -eu ${unitName(cluster.engine)}`;
+    case 'static-pod':
+      return 'on its host: systemctl restart kubelet; journalctl -eu kubelet';
+  }
+}
+
+function monitoredOf(plan: Plan, dir: string, accessEnds: Date): Monitored {
+  const { cluster, members } = plan;
+  // The metrics of certificates and backups are on this machine.
+  const hosts = cluster.run === 'local' ? ['localhost'] : [...members.map(({ host }) => host), hostname()];
+  return {
+    cluster: cluster.name,
+    members: members.map((member) => ({ name: member.name, target: clientUrl(member).replace('https://', '') })),
+    nodes: [...new Set(hosts)].map((host) => `${urlHost(host)}:${nodePort}`),
+    dir,
+    start: startLine(plan, dir),
+    backupEveryHours: backupsOf(plan).everyHours,
+    accessEnds,
+  };
+}
+
+async function filesFor(monitored: Monitored, dir: string): Promise<readonly ExportedFile[]> {
+  const { configuration, rules, dashboard: page, ca, certificate, key } = monitoringFiles;
+  const copy = (path: string): Promise<string> => readText(join(dir, path));
+  const contents = {
+    [configuration]: prometheusConfiguration(monitored),
+    [rules]: alertRules(monitored),
+    [page]: dashboard(monitored),
+    [ca]: await copy(kitFiles(root).ca),
+    [certificate]: await copy(`${certificateName}.crt`),
+    [key]: await copy(`${certificateName}.key`),
+  };
+  return Object.entries(contents).map(([name, content]) => ({ name, content, secret: name === key }));
+}

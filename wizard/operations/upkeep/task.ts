@@ -1,0 +1,23 @@
+import type { ExitCode } from '../../errors.js';
+import type { Plan } from '../../plan/plan.js';
+import type { Session } from '../../session.js';
+
+export interface TaskContext extends Pick<Session, 'dir' | 'signal' | 'now' | 'passphrases'> {
+  /** Runs a command on the same DIR. */
+  readonly run: (words: readonly string[]) => Promise<ExitCode>;
+}
+
+/** What a task gets. */
+export interface Job {
+  readonly context: TaskContext;
+  readonly plan: Plan;
+  /** Whether this task failed the last time. */
+  readonly hasFailed: boolean;
+  /** Says what was done. */
+  did(text: string): void;
+  /** Reports a failure after which the task continues; an error that it throws ends it. */
+  failed(error: unknown): void;
+}
+
+/** Does what is due; says nothing if nothing is. */
+export type Task = (job: Job) => Promise<void>;

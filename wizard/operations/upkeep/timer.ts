@@ -1,0 +1,148 @@
+import { execFile } from 'node:child_process';
+import { existsSync, realpathSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
+import { homedir, userInfo } from 'node:os';
+import { dirname, join } from 'node:path';
+import { promisify } from 'node:util';
+import { makeFolder, publicMode, readTextIfPresent, replaceFile } from '#pki';
+import { shellArgument, upkeepUnits } from '#templates';
+import { WizardError } from '../../errors.js';
+import { programLink } from '../../packaging/archive.js';
+import { root } from '../../packaging/contents.js';
+import { backupsOf, type Plan } from '../../plan/plan.js';
+import { program } from '../../version.js';
+import { planFile } from '../../workspace/layout.js';
+import { foreignOwner } from '../../workspace/ownership.js';
+
+// The timer that runs `quorate upkeep`: of the system for root, else of the user.
+
+const systemctlMs = 30_000;
+
+/** Whether systemd manages this machine: sd_booted(3). */
+export const hasSystemd = (): boolean => existsSync('/run/systemd/system');
+
+const isRoot = (): boolean => process.geteuid?.() === 0;
+
+interface TimerOptions {
+  readonly plan: Plan;
+  /** Absolute. */
+  readonly dir: string;
+  /** A file with the passphrase of the CA key, absolute. It is read through a file descriptor. */
+  readonly passphraseFile: string | undefined;
+}
+
+/** `quorate-upkeep-demo`, without characters that systemd gives a meaning. */
+const unitOf = ({ cluster }: Plan): string => `quorate-upkeep-${cluster.name.replace(/[^A-Za-z0-9._-]/g, '_')}`;
+
+export const timerOf = (plan: Plan): string => `${unitOf(plan)}.timer`;
+
+function unitPaths(plan: Plan): { readonly service: string; readonly timer: string; readonly folder: string } {
+  const own = join(process.env.XDG_CONFIG_HOME || join(homedir(), '.config'), 'systemd/user');
+  const folder = isRoot() ? '/etc/systemd/system' : own;
+  const at = (kind: string): string => join(folder, `${unitOf(plan)}.${kind}`);
+  return { folder, service: at('service'), timer: at('timer') };
+}
+
+/** The installed command, if it is this program: it stays when a new version gets another folder. Else the files that run now. */
+function ownCommand(): [string, ...string[]] {
+  const isInstalled = existsSync(programLink) && realpathSync(programLink).startsWith(`${root}/`);
+  return isInstalled ? [programLink] : [process.execPath, program];
+}
+
+const commandOf = ({ dir, passphraseFile }: TimerOptions): [string, ...string[]] => [
+  ...ownCommand(),
+  ...['upkeep', '--dir', dir],
+  ...(passphraseFile === undefined ? [] : ['--ca-passphrase-fd', '0']),
+];
+
+async function unitsOf(options: TimerOptions): Promise<ReturnType<typeof upkeepUnits>> {
+  const { plan, dir, passphraseFile } = options;
+  // In the DIR of another user it runs as that user. Only with a user does systemd set HOME, which the plan's command may need.
+  const user = isRoot() ? { user: String((await foreignOwner(dir))?.uid ?? 0) } : {};
+  return upkeepUnits({
+    ...{ cluster: plan.cluster.name, plan: join(dir, planFile), command: commandOf(options) },
+    everyHours: backupsOf(plan).everyHours,
+    ...(passphraseFile === undefined ? {} : { input: passphraseFile }),
+    ...user,
+  });
+}
+
+/** A line of crontab(5) that does the same, for machines without systemd. cron mails only what failed. */
+export function cronLine(options: TimerOptions): string {
+  const { everyHours } = backupsOf(options.plan);
+  const input = options.passphraseFile === undefined ? '' : ` < ${shellArgument(options.passphraseFile)}`;
+  const line = `${commandOf(options).map(shellArgument).join(' ')}${input} > /dev/null`;
+  // There % begins the input of the command.
+  return `17 ${everyHours === 24 ? '3' : `*/${everyHours}`} * * * ${line.replaceAll('%', '\\%')}`;
+}
+
+/** The DIR that the timer with this name is for: clusters may have the same name. Undefined if there is none. */
+async function dirOfTimer(plan: Plan): Promise<string | undefined> {
+  const text = (await readTextIfPresent(unitPaths(plan).service)) ?? '';
+  const [, path] = /^ConditionPathExists=(.*)$/m.exec(text) ?? [];
+  return path === undefined ? undefined : dirname(path.replaceAll('%%', '%'));
+}
+
+export const hasTimer = async (plan: Plan, dir: string): Promise<boolean> => (await dirOfTimer(plan)) === dir;
+
+/** @throws WizardError `files-refused` if another cluster has a timer with this name */
+export async function installTimer(options: TimerOptions): Promise<void> {
+  const paths = unitPaths(options.plan);
+  const other = await dirOfTimer(options.plan);
+  if (other !== undefined && other !== options.dir) {
+    const hint = `remove it first: quorate upkeep --uninstall --dir ${shellArgument(other)}`;
+    throw new WizardError('files-refused', `${timerOf(options.plan)} is for the cluster in ${other}`, { hint });
+  }
+  const units = await unitsOf(options);
+  await makeFolder(paths.folder);
+  await replaceFile(paths.service, units.service, publicMode);
+  await replaceFile(paths.timer, units.timer, publicMode);
+  await systemctl('daemon-reload');
+  await systemctl('enable', timerOf(options.plan));
+  // Also starts it. One that runs already would go by its old times.
+  await systemctl('restart', timerOf(options.plan));
+}
+
+/** @returns false if there was none */
+export async function removeTimer(plan: Plan, dir: string): Promise<boolean> {
+  if (!(await hasTimer(plan, dir))) return false;
+  const { service, timer } = unitPaths(plan);
+  await systemctl('disable', '--now', timerOf(plan));
+  for (const path of [timer, service]) await rm(path, { force: true });
+  await systemctl('daemon-reload');
+  return true;
+}
+
+/** When the timer starts the next run; undefined if there is no timer. */
+export async function nextRun(plan: Plan, dir: string): Promise<Date | undefined> {
+  if (!hasSystemd() || !(await hasTimer(plan, dir))) return undefined;
+  const shown = await systemctl('show', timerOf(plan), '--property=NextElapseUSecRealtime', '--value');
+  // `Wed 2026-12-23 03:41:12 UTC`
+  const [, day, time] = /(\d{4}-\d\d-\d\d) (\d\d:\d\d:\d\d) UTC/.exec(shown) ?? [];
+  return day === undefined ? undefined : new Date(`${day}T${time}Z`);
+}
+
+/** Whether the timers of this user stop when the user signs out. */
+export const stopsAtSignOut = (): boolean =>
+  !isRoot() && !existsSync(join('/var/lib/systemd/linger', userInfo().username));
+
+const systemctlWords = (): string[] => (isRoot() ? [] : ['--user']);
+const systemctlLine = (): string => ['systemctl', ...systemctlWords()].join(' ');
+
+async function systemctl(...words: readonly string[]): Promise<string> {
+  // Where this user's systemd listens. su leaves the folder of another user in the environment, and cron none.
+  const XDG_RUNTIME_DIR = `/run/user/${process.geteuid?.()}`;
+  const options = { timeout: systemctlMs, env: { ...process.env, XDG_RUNTIME_DIR, TZ: 'UTC', LC_ALL: 'C' } };
+  try {
+    return (await promisify(execFile)('systemctl', [...systemctlWords(), ...words], options)).stdout;
+  } catch (cause) {
+    const { stderr = '', message } = cause as Error & { stderr?: string };
+    const hint = isRoot()
+      ? 'systemctl status shows the state of systemd'
+      : 'sign in as this user by ssh or at the machine, or type as root: loginctl enable-linger USER';
+    throw new WizardError('files-refused', `${systemctlLine()} ${words.join(' ')}: ${stderr.trim() || message}`, {
+      cause,
+      hint,
+    });
+  }
+}

@@ -1,0 +1,165 @@
+import { ClusterError, within } from '#cluster';
+import type { LedgerEntry } from '#pki';
+import { bringUser } from '../../access/bootstrap.js';
+import { WizardError } from '../../errors.js';
+import { withUser } from '../../plan/edit-text.js';
+import { type Plan, root, type User, usersOf } from '../../plan/plan.js';
+import { userNameRule } from '../../plan/rules.js';
+import { readRoster } from '../../portal/records/roster.js';
+import { asRoot } from '../../store/client.js';
+import type { Opener } from '../../workspace/authority.js';
+import { aloneIn } from '../../workspace/lock.js';
+import { editPlan, type PlanEdit, tryEdit } from '../../workspace/plan-store.js';
+import { otherCertificates } from './certificates.js';
+import { dropInherited } from './inherited.js';
+import { type RevokedUsers, revokeFormerHolders } from './revoke.js';
+
+export interface AddOptions extends Opener {
+  readonly now: Date;
+  readonly signal: AbortSignal;
+  /** Makes DIR match the plan, of which only these users changed. */
+  readonly match: (plan: Plan, users: readonly string[]) => Promise<unknown>;
+  /** Reports that certificates of earlier users with the same names were revoked. */
+  readonly onFormerHolders?: (plan: Plan, revoked: RevokedUsers) => void;
+}
+
+type NonEmpty<T> = readonly [T, ...T[]];
+
+/** A user who is in the plan and has a certificate. */
+export interface AddedUser {
+  readonly user: User;
+  readonly plan: Plan;
+  readonly store: StoreUser;
+  /** Valid certificates of the user that are not in the client kit. */
+  readonly others: readonly LedgerEntry[];
+}
+
+/**
+ * Adds users to the plan, creates their client kits, and adds them to the store if the cluster runs. Safe to repeat.
+ * @throws WizardError `answer-refused` if the plan has one of them with other roles, `busy`, `plan-refused` · PkiError · ClusterError
+ */
+export async function addUsers(options: AddOptions, users: NonEmpty<User>): Promise<NonEmpty<AddedUser>> {
+  const { dir, signal, match } = options;
+  for (const { name } of users) {
+    const finding = userNameRule(name);
+    if (finding !== undefined) throw refusedAnswer(finding.what, finding.hint ?? 'choose another name');
+    if (name === root) throw refusedAnswer('the user root always exists', 'choose another name');
+  }
+  return aloneIn(dir, { signal }, async () => {
+    await freeNames(options, planWithAll(users), users, 'portal');
+    const plan = await editPlan(dir, planWithAll(users), refusedUser);
+    await match(
+      plan,
+      users.map(({ name }) => name),
+    );
+    const [first, ...others] = users;
+    const added: [AddedUser, ...AddedUser[]] = [await bringToStore(plan, first, options)];
+    for (const user of others) added.push(await bringToStore(plan, user, options));
+    return added;
+  });
+}
+
+/** Before users are added to the plan by `edit`: makes sure that earlier users with their names don't get their access. */
+export async function freeNames(
+  options: AddOptions,
+  edit: PlanEdit,
+  users: readonly Pick<User, 'name'>[],
+  issuedBy: 'portal' | 'any',
+): Promise<void> {
+  let before: Plan | undefined;
+  const noting: PlanEdit = (text, plan) => {
+    before = plan;
+    return edit(text, plan);
+  };
+  await tryEdit(options.dir, noting, refusedUser);
+  if (before === undefined) return;
+  const names = users.map(({ name }) => name);
+  for (const revoked of await revokeFormerHolders({ ...options, plan: before }, names, issuedBy))
+    options.onFormerHolders?.(before, revoked);
+}
+
+const planWithAll =
+  (users: readonly User[]): PlanEdit =>
+  (before, plan) =>
+    users.reduce((text, user) => planWith(text, plan, user), before);
+
+/** Adds a user who is in the plan and in DIR. */
+export async function bringToStore(plan: Plan, user: User, { dir, now, signal }: AddOptions): Promise<AddedUser> {
+  const store = await storeUser(plan, user, dir, signal);
+  return { user, plan, store, others: await otherCertificates({ name: user.name, plan }, dir, now) };
+}
+
+/** @throws WizardError `answer-refused` */
+export function userOf(plan: Plan, name: string): User {
+  const user = usersOf(plan).find((each) => each.name === name);
+  if (user !== undefined) return user;
+  const names = usersOf(plan).map((each) => each.name);
+  throw refusedAnswer(`the plan has no user ${JSON.stringify(name)}`, `users: ${names.join(', ')}`);
+}
+
+export const refusedAnswer = (what: string, hint: string): WizardError =>
+  new WizardError('answer-refused', what, { hint });
+
+/** Adds a user to the text of a plan; returns it unchanged if the user exists with the same roles. @throws WizardError `answer-refused` */
+export function planWith(text: string, plan: Plan, user: User): string {
+  const known = plan.access.users.find(({ name }) => name === user.name);
+  if (known !== undefined) {
+    if (user.password && !known.password) {
+      const hint = 'add "password: true" to the entry in the plan, then run quorate apply';
+      throw refusedAnswer(`the plan already has the user ${user.name}, without a password`, hint);
+    }
+    if (known.roles.toSorted().join('\n') === user.roles.toSorted().join('\n')) return text;
+    const has = `the plan already has the user ${user.name}, with the roles ${known.roles.join(', ') || 'none'}`;
+    throw refusedAnswer(has, 'change the roles in the plan, or use the same ones');
+  }
+  return withUser(text, user);
+}
+
+/** Why a user can't be added: the mistakes that the plan would have. */
+export function refusedUser(error: unknown): unknown {
+  if (!(error instanceof WizardError) || error.code !== 'plan-refused') return error;
+  const errors = error.findings.filter(({ severity }) => severity === 'error');
+  const hints = new Set(errors.flatMap(({ hint }) => (hint === undefined ? [] : [hint])));
+  return refusedAnswer(errors.map(({ what }) => what).join('; '), [...hints].join('; ') || 'nothing was changed');
+}
+
+const timeoutMs = 15_000;
+
+export const isUnreachable = (error: unknown): error is ClusterError =>
+  error instanceof ClusterError && ['connection-failed', 'timeout', 'no-leader', 'cancelled'].includes(error.code);
+
+export type StoreUser =
+  | { readonly reached: true; readonly done: readonly string[]; readonly authIsOn: boolean }
+  | { readonly reached: false; readonly reason: string };
+
+/** What a user who is not in the store yet needs. */
+export function toStore(name: string, { cluster }: Plan, flag: string, reason: string): string {
+  const next =
+    cluster.run === 'local'
+      ? `quorate up --detach${flag} && quorate bootstrap${flag}`
+      : `start the cluster, then run quorate bootstrap${flag} (${reason})`;
+  return `${name} is not in the store yet: ${next}`;
+}
+
+/** The warning for a user whose roles have no effect. */
+export const allPermissions = (name: string, flag: string): string =>
+  `auth is disabled, so ${name} has all permissions and can read, change and delete every key, whatever the roles say; to enable auth: quorate bootstrap${flag}`;
+
+/** Creates the user with their roles in the store, if the cluster runs. @throws ClusterError if a running cluster rejects it */
+export async function storeUser(plan: Plan, user: User, dir: string, signal: AbortSignal): Promise<StoreUser> {
+  try {
+    const former = (await readRoster(plan, dir, new Date())).removed.find(({ name }) => name === user.name);
+    return await asRoot(plan, dir, (client) =>
+      within(timeoutMs, signal, async (late) => {
+        const done = await bringUser(client, plan, user, dir, late);
+        const taken = former === undefined ? [] : await dropInherited(client, user, former, dir, late);
+        const { enabled } = await client.auth.status({ signal: late });
+        const lines = taken.map((role) => `took away role ${role}, which an earlier user ${user.name} had`);
+        return { reached: true, done: [...done, ...lines], authIsOn: enabled };
+      }),
+    );
+  } catch (error) {
+    if (signal.aborted || !isUnreachable(error)) throw error;
+    return { reached: false, reason: error.message };
+  }
+}

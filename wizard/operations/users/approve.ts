@@ -1,0 +1,164 @@
+import { X509Certificate } from 'node:crypto';
+import { join } from 'node:path';
+import {
+  assertCertifiable,
+  authorityState,
+  type CertificateRequest,
+  csrNotes,
+  keyFingerprint,
+  makeFolder,
+  PkiError,
+  parseCertificateRequest,
+  profiles,
+  publicMode,
+  readBytes,
+  readText,
+  readTextIfPresent,
+  requestSizeMax,
+  spokenFingerprint,
+  subjectValues,
+  writeNew,
+} from '#pki';
+import { shellArgument } from '#templates';
+import { type Plan, type User, usersOf } from '../../plan/plan.js';
+import { userNameRule } from '../../plan/rules.js';
+import { printable, quoted } from '../../shown.js';
+import { kitFiles, kitFolder, pkiFolder } from '../../workspace/layout.js';
+import { aloneIn } from '../../workspace/lock.js';
+import { editPlan, type PlanEdit, tryEdit } from '../../workspace/plan-store.js';
+import {
+  type AddedUser,
+  type AddOptions,
+  bringToStore,
+  freeNames,
+  planWith,
+  refusedAnswer,
+  refusedUser,
+} from './add.js';
+
+interface ApproveOptions extends AddOptions {
+  /** The parsed request. It is not read again, so exactly what was shown is approved. */
+  readonly csr: CertificateRequest;
+  readonly roles: readonly string[];
+}
+
+interface Approved extends AddedUser {
+  readonly fingerprint: string;
+  readonly spoken: string;
+}
+
+/** @throws PkiError `request-unreadable`, or a file system error */
+export const readRequest = async (file: string): Promise<CertificateRequest> =>
+  parseCertificateRequest(await readBytes(file, requestSizeMax), file);
+
+/**
+ * Issues a certificate for the request, and adds the user to the plan and the store. All checks run before anything is written. Safe to
+ * repeat.
+ *
+ * @throws WizardError `plan-missing`, `plan-refused`, `answer-refused`, `busy` · PkiError `request-unreadable`,
+ * `request-refused` with all reasons, `file-exists`, or a file system error
+ */
+export async function approve(options: ApproveOptions): Promise<Approved> {
+  const { dir, csr, now } = options;
+  const userOf = (plan: Plan): User => ({
+    ...{ name: nameOf(csr, plan), roles: options.roles, password: false, key: 'elsewhere' },
+  });
+  const edit: PlanEdit = (text, plan) => planWith(text, plan, userOf(plan));
+  return aloneIn(dir, { signal: options.signal }, async () => {
+    const next = await tryEdit(dir, edit, refusedUser);
+    const user = userOf(next);
+    await check(csr, next, user, dir, now);
+    await freeNames(options, edit, [user], 'portal');
+    await placeRequest(dir, user.name, csr);
+    const plan = await editPlan(dir, edit, refusedUser);
+    await options.match(plan, [user.name]);
+    return { ...(await bringToStore(plan, user, options)), ...fingerprintsOf(csr) };
+  });
+}
+
+const fingerprintsOf = ({ publicKey }: Pick<CertificateRequest, 'publicKey'>) => ({
+  fingerprint: keyFingerprint(publicKey),
+  spoken: spokenFingerprint(publicKey),
+});
+
+const normalized = (fingerprint: string): string => fingerprint.replace(/\s/g, '').toLowerCase();
+
+/** Compares the key with the fingerprint that the user told. @param told short, or complete as `SHA256:…` @throws WizardError `answer-refused` */
+export function checkFingerprint(csr: Pick<CertificateRequest, 'publicKey' | 'where'>, told: string): void {
+  const { fingerprint, spoken } = fingerprintsOf(csr);
+  if (told.trim() === fingerprint || normalized(told) === normalized(spoken)) return;
+  throw refusedAnswer(
+    `${csr.where} has a key with the fingerprint ${spoken}, not ${quoted(told)}`,
+    'the request may come from somebody else: ask the user by phone',
+  );
+}
+
+/** Describes a request before it is approved. */
+export const requestWords = (csr: CertificateRequest): readonly string[] => [
+  `user:        ${subjectValues(csr, 'CN').map(printable).join(', ') || 'missing'}`,
+  `fingerprint: ${fingerprintsOf(csr).spoken} (ask the user by phone whether it is the same)`,
+  ...csrNotes(csr, profiles.client, undefined),
+];
+
+/** The user name in the request. @throws WizardError `answer-refused` */
+function nameOf(csr: CertificateRequest, plan: Plan): string {
+  const [name, ...more] = subjectValues(csr, 'CN');
+  const again = 'ask the user to create a new request: quorate user request NAME';
+  if (name === undefined) throw refusedAnswer(`${csr.where} has no common name, which has to be the user name`, again);
+  if (more.length > 0) throw refusedAnswer(`${csr.where} has ${more.length + 1} common names instead of one`, again);
+  const finding = userNameRule(name);
+  if (finding !== undefined) throw refusedAnswer(`${csr.where}: ${finding.what}`, finding.hint ?? again);
+  const known = usersOf(plan).find((user) => user.name === name);
+  if (known === undefined || known.key === 'elsewhere') return name;
+  const hint = `if ${name} will keep the key from now on, add "key: elsewhere" to the plan and move ${kitFolder(name)} away`;
+  throw refusedAnswer(
+    `${csr.where} is for ${name}, who already has a key and a certificate in ${kitFolder(name)}`,
+    hint,
+  );
+}
+
+/** Checks the request against the CA's policy before anything is written. Needs only the CA certificate, not the key. */
+async function check(csr: CertificateRequest, plan: Plan, { name }: User, dir: string, now: Date): Promise<void> {
+  const authority = await authorityState(join(dir, pkiFolder));
+  if (authority.state === 'broken' || authority.state === 'waiting') throw authority.error;
+  if (authority.state === 'absent') {
+    const hint = `quorate apply --dir ${shellArgument(dir)} creates one`;
+    throw new PkiError('authority-absent', `there is no CA in ${join(dir, pkiFolder)}`, { dir, hint });
+  }
+  const request = { profile: 'client', commonName: name, names: [], days: plan.pki.certDays, csr, now } as const;
+  assertCertifiable(request, authority.certificate);
+}
+
+/** Refuses to overwrite an approved request: the new one may come from somebody else. */
+async function placeRequest(dir: string, name: string, csr: CertificateRequest): Promise<void> {
+  const path = join(dir, kitFiles(name).csr);
+  const existing = await readTextIfPresent(path);
+  if (existing === csr.pem) return;
+  if (existing === undefined) {
+    await makeFolder(join(dir, kitFolder(name)));
+    await writeNew(path, csr.pem, publicMode);
+    return;
+  }
+  const hint = `if ${name} has a new key, move ${path} away and approve again; revoke the old certificate`;
+  throw new PkiError('file-exists', `another request of ${name} was approved before: ${path}`, { path, hint });
+}
+
+/**
+ * Checks that a request was signed with the key of the user's certificate.
+ * @throws WizardError `answer-refused` · PkiError `request-unreadable`, or a file system error
+ */
+export async function proveKey(dir: string, name: string, requestFile: string): Promise<void> {
+  const csr = await readRequest(requestFile);
+  const names = subjectValues(csr, 'CN');
+  if (names.length !== 1 || names[0] !== name)
+    throw refusedAnswer(
+      `${csr.where} is not a request of ${name}`,
+      `ask the user to run quorate user request ${name} --key ${name}.key`,
+    );
+  const { publicKey } = new X509Certificate(await readText(join(dir, kitFiles(name).certificate)));
+  if (keyFingerprint(csr.publicKey) === keyFingerprint(publicKey)) return;
+  throw refusedAnswer(
+    `${csr.where} has the key ${spokenFingerprint(csr.publicKey)}, but the certificate of ${name} has the key ${spokenFingerprint(publicKey)}`,
+    `to accept a new key, move ${join(dir, kitFiles(name).csr)} away, run quorate user approve, and revoke the old certificate`,
+  );
+}

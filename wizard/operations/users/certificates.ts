@@ -1,0 +1,50 @@
+import { join } from 'node:path';
+import { type Ledger, type LedgerEntry, profileOf, readCertificates, stateOf } from '#pki';
+import type { Plan } from '../../plan/plan.js';
+import { findProfile } from '../../plan/profiles.js';
+import { withLedgerOf } from '../../workspace/authority.js';
+import { kitFiles } from '../../workspace/layout.js';
+
+// Finds the certificates that sign in as a user: those with the user's name as common name, of any profile.
+
+/** A user, and the plan with the certificate profiles. */
+export interface Named {
+  readonly name: string;
+  readonly plan: Plan;
+}
+
+function signsIn(plan: Plan, { subject, profile }: LedgerEntry): boolean {
+  if (profile === 'root' || profile === 'intermediate') return false;
+  // The certificates of a member with this name belong to the member.
+  if (plan.members.some(({ name }) => name === subject)) return profile === 'client';
+  const found = findProfile(plan, profile);
+  // The profile may have been removed from the plan.
+  return found === undefined || profileOf(found.choice).extendedUsages.includes('clientAuth');
+}
+
+/** All certificates of the user, including revoked and expired ones. */
+export const issuedTo = (ledger: Ledger, { name, plan }: Named, now: Date): readonly LedgerEntry[] =>
+  [...ledger.select({ now, subject: name })].filter((entry) => signsIn(plan, entry));
+
+export const validOf = (ledger: Ledger, user: Named, now: Date): readonly LedgerEntry[] =>
+  issuedTo(ledger, user, now).filter((entry) => stateOf(entry, now) === 'issued');
+
+/** Valid certificates of the user that are not in the client kit. */
+export async function otherCertificates(user: Named, dir: string, now: Date): Promise<readonly LedgerEntry[]> {
+  const [own] = await readCertificates(join(dir, kitFiles(user.name).certificate));
+  const valid = await withLedgerOf({ dir }, (ledger) => validOf(ledger, user, now));
+  return valid.filter(({ serial }) => serial !== own.serial);
+}
+
+/** Limits the output. */
+const shownMax = 10;
+
+export function otherLines(name: string, others: readonly LedgerEntry[]): readonly string[] {
+  if (others.length === 0) return [];
+  const shown = others.slice(0, shownMax);
+  return [
+    `older certificates of ${name} are still valid; quorate cert revoke SERIAL revokes one:`,
+    ...shown.map(({ serial, profile, notAfter }) => `  ${serial} ${profile}, expires ${notAfter}`),
+    ...(others.length > shownMax ? [`  and more: quorate cert list --subject ${name}`] : []),
+  ];
+}

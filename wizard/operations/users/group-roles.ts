@@ -1,0 +1,61 @@
+import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import { ClusterError } from '#cluster';
+import { readPortalFile } from '../../artifacts/portal.js';
+import { type Plan, root } from '../../plan/plan.js';
+import { changeRoles, type Person, rolesOfGroups } from '../../portal/records/people.js';
+import { type SealedClient, timeout } from '../../portal/records/sealed.js';
+import { withRecords } from '../../portal/records/synchronize.js';
+import { portalFolder } from '../../workspace/layout.js';
+
+export interface GroupRoles {
+  /** Signed-in users whose roles were changed. */
+  readonly changed: readonly { readonly name: string; readonly roles: readonly string[] }[];
+  /** Signed-in users whose groups are not recorded: they lose only roles that no group gives. */
+  readonly uncertain: readonly string[];
+  /** Whether the plan has changes to `portal.signIn` that were not applied. */
+  readonly unapplied: boolean;
+}
+
+export const noGroupRoles: GroupRoles = { changed: [], uncertain: [], unapplied: false };
+
+/** Gives signed-in users the roles that their groups have in the applied `portal.signIn.roles`, without waiting for a renewal. */
+export async function applyGroupRoles(plan: Plan, dir: string, people: readonly Person[]): Promise<GroupRoles> {
+  if (people.length === 0) return noGroupRoles;
+  const { signIn } = await readPortalFile(join(dir, portalFolder(plan.portal?.member)));
+  const settings = signIn ?? { roles: {} };
+  const offered = new Set(Object.values(settings.roles).flat());
+  const rolesOf = ({ groups, roles }: Person): string[] =>
+    groups === undefined ? roles.filter((role) => offered.has(role)) : rolesOfGroups(groups, settings);
+  const outdated = people.filter((person) => !isDeepStrictEqual(person.roles, rolesOf(person)));
+  const changed: GroupRoles['changed'][number][] = [];
+  if (outdated.length > 0)
+    await withRecords(plan, dir, async (_records, store) => {
+      for (const person of outdated) {
+        const roles = await setRoles(store, person.name, rolesOf(person));
+        if (!isDeepStrictEqual(roles, person.roles)) changed.push({ name: person.name, roles });
+      }
+    });
+  return {
+    changed,
+    uncertain: people.filter(({ groups }) => groups === undefined).map(({ name }) => name),
+    unapplied: !isDeepStrictEqual(signIn?.roles, plan.portal?.signIn?.roles),
+  };
+}
+
+/** A role that the store lacks is granted by a later call, after `quorate access apply`. @returns the roles that the user has now */
+async function setRoles(store: SealedClient, name: string, wanted: readonly string[]): Promise<readonly string[]> {
+  const { auth } = store.client;
+  const held = await auth.userGet(name, timeout).catch((error: unknown) => {
+    if (error instanceof ClusterError && error.code === 'user-not-found') return undefined;
+    throw error;
+  });
+  const existing = new Set([root, ...(await auth.roleList(timeout))]);
+  const roles = wanted.filter((role) => existing.has(role));
+  if (held !== undefined) {
+    for (const role of held) if (!roles.includes(role)) await auth.userRevokeRole(name, role, timeout);
+    for (const role of roles) if (!held.includes(role)) await auth.userGrantRole(name, role, timeout);
+  }
+  await changeRoles(store, name, roles);
+  return roles;
+}

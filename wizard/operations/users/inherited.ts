@@ -1,0 +1,30 @@
+import type { EtcdClient } from '#cluster';
+import { bringPasswords, differingPasswords } from '../../access/passwords.js';
+import type { User } from '../../plan/plan.js';
+import type { RemovedUser } from '../../portal/records/roster.js';
+
+/**
+ * Takes from a user of the store what belonged to a removed user of the same name: roles that the plan does not give, and the
+ * password. The store has them after a restore, or if it was never pruned.
+ * @returns the roles that were taken
+ */
+export async function dropInherited(
+  client: EtcdClient,
+  user: User,
+  former: RemovedUser,
+  dir: string,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  const { auth } = client;
+  const held = await auth.userGet(user.name, { signal });
+  const inherited = held.filter((role) => former.roles.includes(role) && !user.roles.includes(role));
+  for (const role of inherited) await auth.userRevokeRole(user.name, role, { signal });
+  if (former.password) {
+    // The store does not reveal whether a user has a password, so an unwanted one is overwritten unseen.
+    const differences = user.password
+      ? await differingPasswords(auth, [user], dir, signal)
+      : [{ user: user.name, password: undefined }];
+    await bringPasswords(auth, differences, dir, signal);
+  }
+  return inherited;
+}

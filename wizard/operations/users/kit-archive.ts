@@ -1,0 +1,99 @@
+import { mkdir, rm } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
+import { Decrypter, Encrypter } from 'age-encryption';
+import * as z from 'zod';
+import { privateMode, readTextIfPresent, writeNew } from '#pki';
+import { WizardError } from '../../errors.js';
+import { generatePassword } from '../../passwords.js';
+import { userNameRule } from '../../plan/rules.js';
+import { kitFiles } from '../../workspace/layout.js';
+
+// Packs a client kit into one encrypted file: JSON with the contents of its files, encrypted with age. `age -d` opens it as well.
+
+/** Low, because the generated passphrase is long enough to resist guessing. */
+const workFactor = 14;
+const bytesMax = 1024 * 1024;
+
+const textBytesMax = 64 * 1024;
+
+/** Allows only the file names of a client kit, because they become paths on the user's machine. */
+const shape = z
+  .strictObject({
+    kit: z.literal(1),
+    name: z.string().refine((name) => userNameRule(name) === undefined),
+    files: z.record(z.string(), z.string().max(textBytesMax)),
+  })
+  .refine(({ name, files }) => {
+    const known = ['ca.crt', 'README.md', ...['crt', 'key', 'env', 'password'].map((end) => `${name}.${end}`)];
+    return Object.keys(files).every((file) => known.includes(file));
+  });
+
+type KitArchive = z.infer<typeof shape>;
+
+/** Writes the client kit as one encrypted file. @returns the generated passphrase. @throws PkiError `file-exists` */
+export async function writePackedKit(dir: string, name: string, file: string): Promise<string> {
+  const { ca, certificate, key, environment, readme, password } = kitFiles(name);
+  const paths = [ca, certificate, key, environment, readme, password];
+  const texts = await Promise.all(paths.map((path) => readTextIfPresent(join(dir, path))));
+  const files = Object.fromEntries(
+    paths.flatMap((path, position) => {
+      const text = texts[position];
+      return text === undefined ? [] : [[basename(path), text] as const];
+    }),
+  );
+  const passphrase = generatePassword();
+  await writeNew(file, await packKit({ kit: 1, name, files }, passphrase), privateMode);
+  return passphrase;
+}
+
+/**
+ * Writes the kits of several users, or none. @param files by user
+ * @returns the passphrases by user. @throws PkiError `file-exists`
+ */
+export async function writePackedKits(
+  dir: string,
+  files: ReadonlyMap<string, string>,
+): Promise<ReadonlyMap<string, string>> {
+  const passphrases = new Map<string, string>();
+  try {
+    for (const [name, file] of files) {
+      if (files.size > 1) await mkdir(dirname(file), { recursive: true });
+      passphrases.set(name, await writePackedKit(dir, name, file));
+    }
+  } catch (error) {
+    // Nobody has seen their passphrases.
+    for (const name of passphrases.keys()) await rm(files.get(name) ?? '', { force: true });
+    throw error;
+  }
+  return passphrases;
+}
+
+export async function packKit(archive: KitArchive, passphrase: string): Promise<Uint8Array> {
+  const encrypter = new Encrypter();
+  encrypter.setScryptWorkFactor(workFactor);
+  encrypter.setPassphrase(passphrase);
+  return encrypter.encrypt(JSON.stringify(shape.parse(archive)));
+}
+
+/** @throws WizardError `answer-refused` for a wrong passphrase, `files-refused` if it is not a packed kit */
+export async function unpackKit(bytes: Uint8Array, passphrase: string, where: string): Promise<KitArchive> {
+  if (bytes.length > bytesMax || !Buffer.from(bytes.subarray(0, 21)).equals(Buffer.from('age-encryption.org/v1')))
+    throw noArchive(where);
+  const decrypter = new Decrypter();
+  decrypter.addPassphrase(passphrase);
+  let text: string;
+  try {
+    text = await decrypter.decrypt(bytes, 'text');
+  } catch (cause) {
+    const hint = 'the passphrase was shown when the kit was created; if it is lost, ask for a new kit';
+    throw new WizardError('answer-refused', `wrong passphrase for ${where}, or the file is damaged`, { hint, cause });
+  }
+  try {
+    return shape.parse(JSON.parse(text));
+  } catch (cause) {
+    throw noArchive(where, cause);
+  }
+}
+
+const noArchive = (where: string, cause?: unknown): WizardError =>
+  new WizardError('files-refused', `${where} is not a client kit packed by quorate user add --pack`, { cause });

@@ -1,0 +1,111 @@
+import { readdir } from 'node:fs/promises';
+import { basename, join } from 'node:path';
+import { observeKeyPair, privateMode, readText, readTextIfPresent, replaceFile, writeNew } from '#pki';
+import { shellArgument, shellWord } from '#templates';
+import { WizardError } from '../../errors.js';
+import { userNameRule } from '../../plan/rules.js';
+import { quoted } from '../../shown.js';
+
+/** A client kit on the user's machine. Paths are absolute. */
+export interface KitFolder {
+  readonly name: string;
+  readonly folder: string;
+  readonly endpoints: readonly string[];
+  readonly ca: string;
+  readonly certificate: string;
+  readonly key: string;
+}
+
+const pathsIn = (folder: string, name: string) => ({
+  ca: join(folder, 'ca.crt'),
+  certificate: join(folder, `${name}.crt`),
+  key: join(folder, `${name}.key`),
+  environment: join(folder, `${name}.env`),
+});
+
+/** Reads a client kit. @throws WizardError `files-refused` if it is none · PkiError for file system errors */
+export async function findKit(folder: string): Promise<KitFolder> {
+  const names = await readdir(folder).catch((cause: Error) => {
+    throw noKit(`${folder} can't be read: ${cause.message}`, cause);
+  });
+  const [environment, ...more] = names.filter((name) => name.endsWith('.env'));
+  if (environment === undefined || more.length > 0)
+    throw noKit(`${folder} is not a client kit: it contains ${more.length > 0 ? 'several files' : 'no file'} NAME.env`);
+  const name = basename(environment, '.env');
+  if (userNameRule(name) !== undefined)
+    throw noKit(`${folder} is not a client kit: ${quoted(name)} is not a valid user name`);
+  const settings = await readText(join(folder, environment));
+  if (settings.includes('\r')) throw windowsLines(join(folder, environment));
+  const unexpected = settings.split('\n').find((line) => !settingLine.test(line));
+  if (unexpected !== undefined)
+    throw tampered(`${join(folder, environment)} has an unexpected line: ${quoted(unexpected)}`);
+  const [, endpoints = ''] = /^export ETCDCTL_ENDPOINTS='?([^'\n]*)'?$/m.exec(settings) ?? [];
+  const { ca, certificate, key } = pathsIn(folder, name);
+  return { name, folder, endpoints: endpoints.split(',').filter((each) => each !== ''), ca, certificate, key };
+}
+
+/** Allows only comments and quoted settings, because a shell will source the file. */
+const settingLine = /^(?:#.*|export ETCDCTL_[A-Z_]+=(?:"\$PWD"\/)?(?:'[^']*'|\\'|[\w@%+=:,./-])*|)$/;
+
+function windowsLines(path: string): WizardError {
+  const what = `${path} was saved with the line ends of Windows, which a shell takes for a part of each path`;
+  return new WizardError('files-refused', what, { hint: `sed -i 's/\\r$//' ${shellArgument(path)}` });
+}
+
+/** For a kit that was changed after it was created. */
+const tampered = (what: string): WizardError =>
+  new WizardError('files-refused', what, { hint: "don't use this kit; ask for a new one, sent by another way" });
+
+const noKit = (what: string, cause?: unknown): WizardError =>
+  new WizardError('files-refused', what, { hint: 'use the folder that contains NAME.crt, ca.crt and NAME.env', cause });
+
+/**
+ * Copies the user's key into the kit, and changes the paths in the settings to this folder. Never overwrites another key. Safe to repeat.
+ * @throws PkiError `file-exists`, `key-unreadable` · WizardError `files-refused` if the key is missing or doesn't match
+ */
+export async function settleKit(
+  { name, folder, key, certificate }: KitFolder,
+  keyFile: string | undefined,
+): Promise<void> {
+  const given = keyFile === undefined ? undefined : await readText(keyFile);
+  const { key: state, certificate: found } = await observeKeyPair({ certificate, key: keyFile ?? key });
+  if (state === 'absent') {
+    const hint = `quorate user kit ${folder} --key ${name}.key, the file created by quorate user request`;
+    throw new WizardError('files-refused', `the private key is missing in ${folder}`, { hint });
+  }
+  if (state !== 'matches') {
+    const hint = 'use the key that was created together with the request';
+    throw new WizardError('files-refused', `${keyFile ?? key} is not the key of ${certificate}`, { hint });
+  }
+  if (found !== undefined && found.commonName !== name)
+    throw tampered(`${certificate} is for ${quoted(found.commonName)}, not for ${name}`);
+  if (given !== undefined && (await readTextIfPresent(key)) !== given) await writeNew(key, given, privateMode);
+  const { ca, environment } = pathsIn(folder, name);
+  const settings = await readText(environment);
+  const paths = { CACERT: ca, CERT: certificate, KEY: key };
+  const own = Object.entries(paths).reduce(
+    (text, [variable, path]) =>
+      text.replace(
+        new RegExp(`^export ETCDCTL_${variable}=.*$`, 'm'),
+        () => `export ETCDCTL_${variable}=${shellWord(path)}`,
+      ),
+    settings,
+  );
+  if (own === settings) return;
+  // The README first, because the settings still contain the old path.
+  await updateReadme(folder, settings);
+  await replaceFile(environment, own, privateMode);
+}
+
+/** Changes the paths in the README's commands. */
+async function updateReadme(folder: string, settings: string): Promise<void> {
+  const [, before] = /^export ETCDCTL_CACERT='?(.*)\/ca\.crt'?$/m.exec(settings) ?? [];
+  const path = join(folder, 'README.md');
+  const readme = await readTextIfPresent(path);
+  if (readme === undefined || before === undefined || before === '') return;
+  await replaceFile(
+    path,
+    readme.replaceAll(`${before}/`, () => `${folder}/`),
+    privateMode,
+  );
+}

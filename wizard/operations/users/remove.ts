@@ -1,0 +1,128 @@
+import { ClusterError, type EtcdClient, type LeaseInfo, within } from '#cluster';
+import { rightsOfRoles } from '../../access/rights.js';
+import { forgetPerson } from '../../access/signed-in.js';
+import type { Revoked } from '../../certificates/revoking.js';
+import { withoutUser } from '../../plan/edit-text.js';
+import { type Plan, usersOf } from '../../plan/plan.js';
+import { matchPortal } from '../../portal/records/administration.js';
+import { readRoster } from '../../portal/records/roster.js';
+import { asRoot } from '../../store/client.js';
+import type { PassphraseSource } from '../../workspace/authority.js';
+import { kitFolder } from '../../workspace/layout.js';
+import { aloneIn } from '../../workspace/lock.js';
+import { editPlan, type PlanEdit, tryEdit } from '../../workspace/plan-store.js';
+import { setAside } from '../../workspace/set-aside.js';
+import { restartAll } from '../rotation/members.js';
+import { type AddOptions, isUnreachable } from './add.js';
+import { type FoundLeases, leasesWithin } from './leases.js';
+import { forgetRemoval, revokeUsers } from './revoke.js';
+import { membersAdmitting } from './still-admitted.js';
+
+export interface RemoveOptions extends AddOptions {
+  readonly name: string;
+  readonly passphrases: PassphraseSource;
+  readonly progress: (text: string) => void;
+}
+
+const timeoutMs = 10_000;
+
+/** The result of removing a user. */
+export interface Removal extends Omit<Revoked, 'result'> {
+  readonly revoked: readonly string[];
+  readonly store: 'removed' | 'not-there' | { readonly unreachable: string };
+  /** Whether the user has signed in with the company's account, and may do so again. */
+  readonly signedIn: boolean;
+  /** False if the portal may have issued certificates that DIR does not know yet. */
+  readonly complete: boolean;
+  /** With auth disabled, only the revocation list ends access. */
+  readonly authIsOn: boolean;
+  /** While auth is disabled: the members that still accept the user's certificates. */
+  readonly admittedBy: readonly string[];
+  /** Whether open watches were closed: etcd checks permissions only when a watch starts. */
+  readonly watchesEnded: boolean;
+  /** Leases on keys that the user could write. */
+  readonly leases: readonly LeaseInfo[];
+  /** The number of leases that were not checked. */
+  readonly leasesUnseen: number;
+  /** Where the client kit was moved. */
+  readonly kit: string | undefined;
+  readonly plan: Plan;
+}
+
+/**
+ * Revokes the user's certificates, then removes the user from the store and the plan. A repeated call completes an interrupted one.
+ * @throws WizardError `answer-refused` before anything is revoked, `busy`, `rotation` · PkiError · ClusterError if a running store rejects it
+ */
+export const removeUser = (options: RemoveOptions, plan: Plan): Promise<Removal> =>
+  aloneIn(options.dir, { signal: options.signal }, () => remove(options, plan));
+
+async function remove(options: RemoveOptions, plan: Plan): Promise<Removal> {
+  const { dir, name, now, passphrases, match } = options;
+  const edit: PlanEdit = (text) => withoutUser(text, name);
+  await tryEdit(dir, edit);
+  const isDeclared = usersOf(plan).some((user) => user.name === name);
+  const job = { dir, passphrases, plan, now };
+  const { users, removed } = await readRoster(plan, dir, now);
+  const wasKnown = isDeclared || [...users, ...removed].some((user) => user.name === name);
+  const { result: revoked, later, listed, delivered, complete } = await revokeUsers(job, [name], true);
+  const { store, signedIn = false, authIsOn = true, leases, unseen } = await removeFromStore(options, plan);
+  if (store === 'not-there' && !wasKnown && revoked.length === 0) await forgetRemoval(job, name);
+  // After an interrupted removal the user may be gone from the store, but still have open watches.
+  const mayWatch = store === 'removed' || (store === 'not-there' && isDeclared);
+  const watchesEnded = plan.cluster.engine === 'included' || (mayWatch && (await restartAll({ ...options, plan })));
+  const admittedBy = authIsOn ? [] : await membersAdmitting(name, plan, dir, options.signal);
+  const next = await editPlan(dir, edit);
+  const kit = await setAside(dir, kitFolder(name), now);
+  await match(next, [name]);
+  await matchPortal(next, dir, now);
+  return {
+    revoked,
+    later,
+    listed,
+    delivered,
+    complete,
+    authIsOn,
+    admittedBy,
+    store,
+    signedIn,
+    watchesEnded,
+    leases,
+    leasesUnseen: unseen,
+    kit,
+    plan: next,
+  };
+}
+
+const noLeases: FoundLeases = { leases: [], unseen: 0 };
+
+function ignoreClusterError(error: unknown): FoundLeases {
+  if (error instanceof ClusterError) return noLeases;
+  throw error;
+}
+
+type FromStore = Pick<Removal, 'store'> & Partial<Pick<Removal, 'signedIn' | 'authIsOn'>> & FoundLeases;
+
+/** Removes the user from the store, which invalidates their tokens. */
+async function removeFromStore({ dir, name, signal }: RemoveOptions, plan: Plan): Promise<FromStore> {
+  const work = async (client: EtcdClient, late: AbortSignal): Promise<FromStore> => {
+    const { enabled: authIsOn } = await client.auth.status({ signal: late });
+    // First: the portal takes a user without this record for one of the plan, and gives no access.
+    const signedIn = await forgetPerson(client, name);
+    if (!(await client.auth.userList({ signal: late })).includes(name))
+      return { store: 'not-there', authIsOn, ...noLeases };
+    const roles = await client.auth.userGet(name, { signal: late });
+    const rights = await rightsOfRoles(client, roles, late);
+    await client.auth.userDelete(name, { signal: late });
+    // The user is removed even if the leases can't be listed.
+    const found = await leasesWithin(client, rights, late).catch(ignoreClusterError);
+    return { store: 'removed', signedIn, authIsOn, ...found };
+  };
+  try {
+    return await asRoot(plan, dir, (client) => within(timeoutMs, signal, (late) => work(client, late)));
+  } catch (error) {
+    if (signal.aborted) throw error;
+    if (error instanceof ClusterError && error.code === 'user-not-found') return { store: 'not-there', ...noLeases };
+    if (isUnreachable(error)) return { store: { unreachable: error.message }, ...noLeases };
+    throw error;
+  }
+}

@@ -1,0 +1,57 @@
+import { join } from 'node:path';
+import {
+  generateKey,
+  isTaken,
+  type KeyType,
+  keyFingerprint,
+  keyToPem,
+  makeCertificateRequest,
+  PkiError,
+  publicMode,
+  readPrivateKey,
+  spokenFingerprint,
+  writeNew,
+  writeRequest,
+} from '#pki';
+import { WizardError } from '../../errors.js';
+import { userNameRule } from '../../plan/rules.js';
+
+export interface RequestOptions {
+  readonly name: string;
+  /** Absolute. */
+  readonly folder: string;
+  readonly keyType: KeyType;
+  /** An existing key to use instead of a new one. It is not copied. */
+  readonly keyFile?: string | undefined;
+}
+
+interface Requested {
+  readonly keyPath: string;
+  readonly csrPath: string;
+  /** The complete fingerprint of the key, and a short one to compare by phone. */
+  readonly fingerprint: string;
+  readonly spoken: string;
+}
+
+/**
+ * Creates a key and a certificate signing request on the user's machine, without DIR.
+ * @throws WizardError `usage` · PkiError `file-exists`, `key-unreadable`, or a file system error
+ */
+export async function requestAccess({ name, folder, keyType, keyFile }: RequestOptions): Promise<Requested> {
+  const finding = userNameRule(name);
+  if (finding !== undefined) {
+    const hint = finding.hint ?? 'ask the administrator of the cluster for your user name';
+    throw new WizardError('usage', finding.what, { hint });
+  }
+  const [keyPath, csrPath] = [keyFile ?? join(folder, `${name}.key`), join(folder, `${name}.csr`)];
+  for (const path of keyFile === undefined ? [keyPath, csrPath] : [csrPath]) {
+    if (!(await isTaken(path))) continue;
+    const hint = `to start again, move ${name}.key and ${name}.csr away, or choose another folder with --out`;
+    throw new PkiError('file-exists', `${path} already exists`, { path, hint });
+  }
+  const key = keyFile === undefined ? await generateKey(keyType) : await readPrivateKey(keyFile);
+  const csr = await makeCertificateRequest({ key, commonName: name });
+  if (keyFile === undefined) await writeRequest({ key: keyPath, csr: csrPath }, keyToPem(key), csr);
+  else await writeNew(csrPath, csr, publicMode);
+  return { keyPath, csrPath, fingerprint: keyFingerprint(key), spoken: spokenFingerprint(key) };
+}

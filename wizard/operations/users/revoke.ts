@@ -1,0 +1,178 @@
+import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import { authorityState, type Ledger, type LedgerEntry, stateOf } from '#pki';
+import { type Revoked, revokeEverywhere } from '../../certificates/revoking.js';
+import { type Plan, usersOf } from '../../plan/plan.js';
+import { enrolmentTime, predatesRemoval } from '../../portal/records/revocations.js';
+import {
+  plannedUsers,
+  type RemovedUser,
+  type Roster,
+  readRoster,
+  recordedRoster,
+  writeRoster,
+} from '../../portal/records/roster.js';
+import { type PortalView, synchronizePortal } from '../../portal/records/synchronize.js';
+import { type Opener, withLedgerOf } from '../../workspace/authority.js';
+import { pkiFolder } from '../../workspace/layout.js';
+import { aloneIn } from '../../workspace/lock.js';
+import { tryEdit } from '../../workspace/plan-store.js';
+import { companionOf } from '../../workspace/rotation-stage.js';
+import { issuedTo, validOf } from './certificates.js';
+
+// Every way of removing a user ends here: the removal is recorded in DIR, sent to the portal, and the certificates are revoked.
+
+export interface UserJob extends Opener {
+  readonly plan: Plan;
+  readonly now: Date;
+}
+
+export interface RevokedUsers extends Revoked {
+  readonly names: readonly string[];
+  /** False if the portal may have issued certificates that DIR does not know yet. */
+  readonly complete: boolean;
+}
+
+const nothingRevoked: Revoked = { result: [], later: [], listed: undefined, delivered: [] };
+
+/** Valid certificates that the portal issued to users who were removed afterwards. */
+const outlivingRemoval = (ledger: Ledger, { issued, revocations }: PortalView, now: Date): readonly LedgerEntry[] =>
+  issued
+    .filter((each) => predatesRemoval(each, revocations))
+    .flatMap(({ serial }) => ledger.find(serial) ?? [])
+    .filter((entry) => stateOf(entry, now) === 'issued');
+
+async function revokeChosen(job: UserJob, choose: (ledger: Ledger) => readonly LedgerEntry[]): Promise<Revoked> {
+  const revoked = await revokeEverywhere(job, choose);
+  await synchronizePortal(job.plan, job.dir, job.now);
+  return { ...revoked, result: [...new Set(revoked.result)] };
+}
+
+/** Revokes the certificates of removed users that DIR has learned of only now. */
+export async function revokeLateCertificates(job: UserJob, view: PortalView): Promise<Revoked> {
+  const choose = (ledger: Ledger) => outlivingRemoval(ledger, view, job.now);
+  if (view.revocations.users.length === 0 || (await withLedgerOf(job, choose)).length === 0) return nothingRevoked;
+  return revokeChosen(job, choose);
+}
+
+/** Records that users are removed, at a time after all their known enrolments: the portal's clock may be ahead. */
+async function recordRemovals(job: UserJob, names: readonly string[], fromStore: boolean): Promise<void> {
+  const { plan, dir, now } = job;
+  const { issued, store } = await synchronizePortal(plan, dir, now);
+  const roster = await readRoster(plan, dir, now);
+  const enrolments = [...issued, ...(store?.invitations ?? []), ...(store?.people ?? []), ...roster.removed];
+  const removed = names.map((name) => {
+    const times = enrolments.filter((each) => each.name === name).map((each) => Date.parse(enrolmentTime(each)));
+    const former = [...roster.users, ...roster.removed, ...(store?.people ?? [])].filter((each) => each.name === name);
+    return {
+      name,
+      at: new Date(Math.max(now.getTime(), ...times)).toISOString(),
+      roles: [...new Set(former.flatMap(({ roles }) => roles))],
+      password: former.some((each) => 'password' in each && each.password),
+      fromStore,
+    };
+  });
+  await writeRoster(dir, { ...roster, removed: [...without(roster.removed, names), ...removed] });
+}
+
+const without = <Named extends { readonly name: string }>(all: readonly Named[], names: readonly string[]): Named[] =>
+  all.filter(({ name }) => !names.includes(name));
+
+async function changeRoster({ plan, dir, now }: UserJob, change: (roster: Roster) => Roster): Promise<void> {
+  await writeRoster(dir, change(await readRoster(plan, dir, now)));
+}
+
+/**
+ * Revokes all certificates of users, for good. Safe to repeat.
+ * @param fromStore whether they are deleted from the store too, now and after any restore
+ * @throws WizardError `busy` · PkiError
+ */
+export function revokeUsers(job: UserJob, names: readonly string[], fromStore: boolean): Promise<RevokedUsers> {
+  const { plan, dir, now } = job;
+  return aloneIn(dir, {}, async () => {
+    await recordRemovals(job, names, fromStore);
+    const view = await synchronizePortal(plan, dir, now);
+    const choose = (ledger: Ledger) => [
+      ...names.flatMap((name) => validOf(ledger, { name, plan }, now)),
+      ...outlivingRemoval(ledger, view, now),
+    ];
+    const revoked = (await hadCertificates(job, names)) ? await revokeChosen(job, choose) : nothingRevoked;
+    await changeRoster(job, (roster) => ({ ...roster, users: without(roster.users, names) }));
+    return { ...revoked, names, complete: view.journalRead };
+  });
+}
+
+/** Users who never had a certificate are removed without the CA key. */
+async function hadCertificates(job: UserJob, names: readonly string[]): Promise<boolean> {
+  const { plan, dir, now } = job;
+  if ((await companionOf(dir)) !== undefined) return true;
+  return withLedgerOf(job, (ledger) => names.some((name) => issuedTo(ledger, { name, plan }, now).length > 0));
+}
+
+/** Lets removed users stay in the store, because they were declared again outside the plan. Their certificates stay revoked. */
+export async function readmitUsers(job: UserJob, names: readonly string[]): Promise<void> {
+  const isReadmitted = ({ name, fromStore }: RemovedUser): boolean => fromStore && names.includes(name);
+  if (!(await readRoster(job.plan, job.dir, job.now)).removed.some(isReadmitted)) return;
+  await aloneIn(job.dir, {}, () =>
+    changeRoster(job, ({ users, removed }) => ({
+      users,
+      removed: removed.map((each) => (isReadmitted(each) ? { ...each, fromStore: false } : each)),
+    })),
+  );
+}
+
+/** For a name that turned out to belong to no user. */
+export const forgetRemoval = (job: UserJob, name: string): Promise<void> =>
+  changeRoster(job, (roster) => ({ ...roster, removed: without(roster.removed, [name]) }));
+
+/**
+ * Revokes the users whose lines were deleted from the plan since it was last applied, and records the present ones.
+ * @returns undefined if there are none
+ */
+export async function revokeDeleted(job: UserJob): Promise<RevokedUsers | undefined> {
+  const { dir, now } = job;
+  if (isDeepStrictEqual((await recordedRoster(dir))?.users, plannedUsers(job.plan))) return undefined;
+  return aloneIn(dir, {}, async () => {
+    const { users } = await readRoster(job.plan, dir, now);
+    const deletedFrom = (plan: Plan): string[] => {
+      const planned = new Set(plannedUsers(plan).map(({ name }) => name));
+      return users.map(({ name }) => name).filter((name) => !planned.has(name));
+    };
+    // Read again under the lock: another command may have added a user since.
+    const plan = deletedFrom(job.plan).length === 0 ? job.plan : await tryEdit(dir, (text) => text);
+    const names = deletedFrom(plan);
+    const revoked = names.length === 0 ? undefined : await revokeUsers({ ...job, plan }, names, false);
+    await changeRoster(job, (roster) => ({ ...roster, users: plannedUsers(plan) }));
+    return revoked;
+  });
+}
+
+/**
+ * Before names are given to new users: revokes the valid certificates that others still hold for them. Names in the plan, and of
+ * users who have signed in, are not new.
+ * @param issuedBy `portal` keeps those of `quorate cert issue`, which may have been issued for the new user
+ */
+export async function revokeFormerHolders(
+  job: UserJob,
+  names: readonly string[],
+  issuedBy: 'portal' | 'any',
+): Promise<RevokedUsers[]> {
+  const { plan, dir, now } = job;
+  const fresh = without(
+    names.map((name) => ({ name })),
+    usersOf(plan).map(({ name }) => name),
+  );
+  if (fresh.length === 0 || (await authorityState(join(dir, pkiFolder))).state !== 'whole') return [];
+  // A line may have been deleted from the plan without `quorate apply`.
+  const deleted = await revokeDeleted(job);
+  const view = await synchronizePortal(plan, dir, now);
+  const people = (view.store?.people ?? []).filter((each) => !predatesRemoval(each, view.revocations));
+  const ofPortal = new Set(view.issued.map(({ serial }) => serial));
+  const isHeld = (ledger: Ledger, name: string): boolean =>
+    validOf(ledger, { name, plan }, now).some(({ serial }) => issuedBy === 'any' || ofPortal.has(serial));
+  const held = await withLedgerOf(job, (ledger) =>
+    fresh.map(({ name }) => name).filter((name) => !people.some((each) => each.name === name) && isHeld(ledger, name)),
+  );
+  const revoked = held.length === 0 ? undefined : await revokeUsers(job, held, false);
+  return [deleted, revoked].filter((each) => each !== undefined);
+}

@@ -1,0 +1,195 @@
+import { isDeepStrictEqual } from 'node:util';
+import * as z from 'zod';
+import { keysWithPrefix } from '#cluster';
+import { WizardError } from '../../errors.js';
+import { mergeRevocations, noRevocations, type Revocations, revocationsShape } from './revocations.js';
+import { type SealedClient, timeout } from './sealed.js';
+
+// Invitations and the certificates that the portal issued, as keys of the store: an administrator and any number of portals share
+// them. sealed.ts keeps them from others.
+
+const folder = '/quorate/portal/';
+const invitationKey = (id: string): string => `${folder}invitations/${id}`;
+const certificatesFolder = `${folder}certificates/`;
+const certificateKey = ({ name, serial }: Named): string => `${certificatesFolder}${name}/${serial}`;
+const revocationsKey = `${folder}revocations`;
+/** Only the serial numbers, which portals of earlier releases read. */
+const revokedKey = `${folder}revoked`;
+
+const invitationShape = z.object({
+  name: z.string(),
+  /** A hash. */
+  code: z.string(),
+  by: z.string(),
+  at: z.string(),
+  ends: z.string(),
+  /** Whether an administrator has to approve the key. */
+  approve: z.boolean(),
+  /** How often a code was typed since the last right one. */
+  tries: z.number(),
+  state: z.enum(['open', 'waiting', 'approved', 'joined']),
+  /** The hash of the ticket that was given for the code. */
+  ticket: z.string().optional(),
+  /** The public key in PEM that the certificate is for. */
+  key: z.string().optional(),
+  /** The certificate in PEM, with its CA's. */
+  certificate: z.string().optional(),
+  /** For a user who signed in: `accountOf`. */
+  account: z.string().optional(),
+});
+
+export type Invitation = z.infer<typeof invitationShape>;
+export type KnownInvitation = Invitation & { readonly id: string };
+
+export const certificateShape = z.object({
+  name: z.string(),
+  serial: z.string(),
+  at: z.string(),
+  ends: z.string(),
+  /** In PEM, without its CA's. */
+  certificate: z.string(),
+  // The following fields are missing in records of earlier releases.
+  /** For the first certificate of a key: the id of its invitation. */
+  invitation: z.string().optional(),
+  /** The time of the invitation from which it derives, through any number of renewals. */
+  enrolledAt: z.string().optional(),
+  account: z.string().optional(),
+  /** `sealIdOf` the key that signed it. */
+  sealId: z.string().optional(),
+  /** The common name of the CA above the portal's, in the chain that its holder has fetched. */
+  chainedTo: z.string().optional(),
+  /** The fingerprints of the CA bundle that its holder has fetched last. */
+  trusts: z.array(z.string()).optional(),
+});
+
+export type IssuedCertificate = z.infer<typeof certificateShape>;
+type Named = Pick<IssuedCertificate, 'name' | 'serial'>;
+
+/** Two changes of one invitation at once are rare. */
+const triesMax = 10;
+
+export class PortalRecords {
+  readonly #store: SealedClient;
+
+  constructor(store: SealedClient) {
+    this.#store = store;
+  }
+
+  invite(id: string, invitation: Invitation): Promise<void> {
+    return this.#store.put(invitationKey(id), invitation);
+  }
+
+  async find(id: string): Promise<Invitation | undefined> {
+    return (await this.#store.get(invitationKey(id), invitationShape))?.value;
+  }
+
+  /**
+   * Changes an invitation, and records a certificate with it, in one transaction.
+   * @param change may be called again with a newer state, and throws to leave it as it is
+   */
+  async change(
+    id: string,
+    change: (invitation: Invitation | undefined) => Promise<{ next: Invitation; issued?: IssuedCertificate }>,
+  ): Promise<Invitation> {
+    const store = this.#store;
+    const key = invitationKey(id);
+    for (let tries = 0; tries < triesMax; tries += 1) {
+      const found = await store.get(key, invitationShape);
+      const { next, issued } = await change(found?.value);
+      const against = { target: 'mod', number: found?.modRevision ?? 0 } as const;
+      const { succeeded } = await store.client.txn(
+        {
+          compare: [{ key: Buffer.from(key), result: 'equal', against }],
+          success: [store.putting(key, next), ...(issued ? [store.putting(certificateKey(issued), issued)] : [])],
+        },
+        timeout,
+      );
+      if (succeeded) return next;
+    }
+    throw new WizardError('busy', 'the invitation is being used by others at the same time', { hint: 'try again' });
+  }
+
+  /** Approves exactly this key. @throws WizardError `answer-refused` if another one waits now, or none */
+  async approve(id: string, key: string | undefined): Promise<void> {
+    await this.change(id, async (known) => {
+      if (known?.state === 'waiting' && known.key === key) return { next: { ...known, state: 'approved' } };
+      const hint = 'look again at who waits for approval';
+      throw new WizardError('answer-refused', 'the invitation was changed meanwhile', { hint });
+    });
+  }
+
+  record(issued: IssuedCertificate): Promise<void> {
+    return this.#store.put(certificateKey(issued), issued);
+  }
+
+  /** All invitations, the last one first. */
+  async invitations(): Promise<readonly KnownInvitation[]> {
+    const prefix = invitationKey('');
+    const all = await this.#store.list(prefix, invitationShape);
+    return all
+      .map(({ key, value }) => ({ ...value, id: key.slice(prefix.length) }))
+      .sort((a, b) => b.at.localeCompare(a.at));
+  }
+
+  /** What the portal issued, to everybody or to one user. */
+  async certificates(name?: string): Promise<readonly IssuedCertificate[]> {
+    const prefix = name === undefined ? certificatesFolder : certificateKey({ name, serial: '' });
+    return (await this.#store.list(prefix, certificateShape)).map(({ value }) => value);
+  }
+
+  /** The serial numbers of all recorded certificates, without reading them. */
+  async serials(): Promise<ReadonlySet<string>> {
+    const { kvs } = await this.#store.client.range({ ...keysWithPrefix(certificatesFolder), keysOnly: true }, timeout);
+    return new Set(kvs.map(({ key }) => Buffer.from(key).toString().replace(/^.*\//s, '')));
+  }
+
+  async findCertificate(named: Named): Promise<IssuedCertificate | undefined> {
+    return (await this.#store.get(certificateKey(named), certificateShape))?.value;
+  }
+
+  /** Deletes the records of expired or revoked certificates. */
+  async forget(certificates: readonly Named[]): Promise<void> {
+    for (const each of certificates) await this.#store.client.delete(certificateKey(each), timeout);
+  }
+
+  async revocations(): Promise<Revocations> {
+    return (await this.#store.get(revocationsKey, revocationsShape))?.value ?? noRevocations;
+  }
+
+  /** The serial numbers alone, which an earlier release may have written. */
+  async revoked(): Promise<readonly string[]> {
+    return (await this.#store.get(revokedKey, z.array(z.string())))?.value ?? [];
+  }
+
+  /** Writes only if something is new. @returns all revocations */
+  async addRevocations(added: Revocations, now: Date): Promise<Revocations> {
+    const store = this.#store;
+    for (let tries = 0; tries < triesMax; tries += 1) {
+      const found = await store.get(revocationsKey, revocationsShape);
+      const known = found?.value ?? noRevocations;
+      const merged = mergeRevocations([known, added], now);
+      if (isDeepStrictEqual(known, merged)) return merged;
+      // A value that can't be opened is overwritten, so its revision counts.
+      const number = found?.modRevision ?? (await this.#unreadableRevision(revocationsKey));
+      const serials = merged.certificates.map(({ serial }) => serial);
+      const { succeeded } = await store.client.txn(
+        {
+          compare: [{ key: Buffer.from(revocationsKey), result: 'equal', against: { target: 'mod', number } }],
+          success: [store.putting(revocationsKey, merged), store.putting(revokedKey, serials)],
+        },
+        timeout,
+      );
+      if (succeeded) return merged;
+    }
+    throw new WizardError('busy', "others are changing the portal's revocations", { hint: 'try again' });
+  }
+
+  async #unreadableRevision(key: string): Promise<number> {
+    const raw = await this.#store.client.get(key, timeout);
+    return raw !== undefined && (await this.#store.get(key, z.unknown())) === undefined ? raw.modRevision : 0;
+  }
+
+  async withdraw(id: string): Promise<void> {
+    await this.#store.client.delete(invitationKey(id), timeout);
+  }
+}

@@ -1,0 +1,74 @@
+import { rm } from 'node:fs/promises';
+import { join, resolve } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import { listFolder, makeFolder, privateMode, replaceFile } from '#pki';
+import { mapAtOnce } from '../../at-once.js';
+import { portalFolder } from '../../workspace/layout.js';
+import { readStateFile } from '../../workspace/state-file.js';
+import { certificateShape, type IssuedCertificate } from './invitations.js';
+import { mergeRevocations, noRevocations, type Revocations, revocationsShape } from './revocations.js';
+
+/** Beside the portal's folder, which may be replaced by a new copy. */
+export const journalFolderFor = (folder: string): string => `${resolve(folder)}-state`;
+
+/** The journal of a portal that runs from DIR. */
+export const journalFolderIn = (dir: string): string => journalFolderFor(join(dir, portalFolder()));
+
+const remedy = 'restore it from a backup; or delete it, and run quorate user list while portal and cluster run';
+
+/** What a portal has issued and must refuse, on its own disk, where a restore of the store does not roll it back. */
+export class Journal {
+  readonly #issued: string;
+  readonly #revocations: string;
+  #writing: Promise<unknown> = Promise.resolve();
+
+  constructor(folder: string) {
+    this.#issued = join(folder, 'issued');
+    this.#revocations = join(folder, 'revocations.json');
+  }
+
+  /** @throws PkiError if the folder can't be created */
+  async create(): Promise<void> {
+    await makeFolder(this.#issued);
+  }
+
+  async record(issued: IssuedCertificate): Promise<void> {
+    await this.create();
+    await replaceFile(this.#pathOf(issued.serial), JSON.stringify(issued), privateMode);
+  }
+
+  find(serial: string): Promise<IssuedCertificate | undefined> {
+    return readStateFile(this.#pathOf(serial), certificateShape, remedy);
+  }
+
+  async certificates(): Promise<readonly IssuedCertificate[]> {
+    const serials = (await listFolder(this.#issued)).flatMap((file) => /^([\da-f]+)\.json$/.exec(file)?.[1] ?? []);
+    return (await mapAtOnce(serials, (serial) => this.find(serial))).filter((each) => each !== undefined);
+  }
+
+  async forget(serial: string): Promise<void> {
+    await rm(this.#pathOf(serial), { force: true });
+  }
+
+  async revocations(): Promise<Revocations> {
+    return (await readStateFile(this.#revocations, revocationsShape, remedy)) ?? noRevocations;
+  }
+
+  /** Adds revocations. @returns all of them, once they are on disk */
+  revoke(added: Revocations, now: Date): Promise<Revocations> {
+    const written = this.#writing.then(async () => {
+      const known = await this.revocations();
+      const merged = mergeRevocations([known, added], now);
+      if (isDeepStrictEqual(known, merged)) return known;
+      await this.create();
+      await replaceFile(this.#revocations, JSON.stringify(merged), privateMode);
+      return merged;
+    });
+    this.#writing = written.catch(() => {});
+    return written;
+  }
+
+  #pathOf(serial: string): string {
+    return join(this.#issued, `${serial}.json`);
+  }
+}

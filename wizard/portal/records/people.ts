@@ -1,0 +1,56 @@
+import * as z from 'zod';
+import { peoplePrefix } from '../../access/signed-in.js';
+import type { SignInSettings } from '../../plan/plan.js';
+import { type SealedClient, timeout } from './sealed.js';
+
+// Who signed in with the company's account, in keys of the store. Their names are the keys; the rest is sealed. The portal manages the
+// roles of these users, as their groups say; those of all others follow from the plan.
+
+const personShape = z.object({
+  name: z.string(),
+  /** The provider and its id of the account, which stays when its owner is renamed. */
+  issuer: z.string(),
+  subject: z.string(),
+  /** Those that the groups gave the last time. */
+  roles: z.array(z.string()),
+  /** What the provider reported the last time. Missing in records of earlier releases. */
+  groups: z.array(z.string()).optional(),
+  /** The time of the last sign-in. */
+  at: z.string(),
+  /** With which the portal asks the provider again, at each renewal. */
+  refreshToken: z.string().optional(),
+});
+
+export type Person = z.infer<typeof personShape>;
+
+/** Identifies an account across providers. */
+export const accountOf = ({ issuer, subject }: Pick<Person, 'issuer' | 'subject'>): string => `${issuer} ${subject}`;
+
+/** The roles that groups give. */
+export function rolesOfGroups(groups: readonly string[], { roles }: Pick<SignInSettings, 'roles'>): string[] {
+  const given = new Map(Object.entries(roles));
+  return [...new Set(groups.flatMap((group) => given.get(group) ?? []))].sort();
+}
+
+export const findPerson = async (store: SealedClient, name: string): Promise<Person | undefined> =>
+  (await store.get(`${peoplePrefix}${name}`, personShape))?.value;
+
+export const allPeople = async (store: SealedClient): Promise<readonly Person[]> =>
+  (await store.list(peoplePrefix, personShape)).map(({ value }) => value);
+
+export const recordPerson = (store: SealedClient, person: Person): Promise<void> =>
+  store.put(`${peoplePrefix}${person.name}`, person);
+
+/** Records other roles, unless the portal changes the record at the same time: its refresh token must not be overwritten. */
+export async function changeRoles(store: SealedClient, name: string, roles: readonly string[]): Promise<void> {
+  const key = `${peoplePrefix}${name}`;
+  const found = await store.get(key, personShape);
+  if (found === undefined) return;
+  await store.client.txn(
+    {
+      compare: [{ key: Buffer.from(key), result: 'equal', against: { target: 'mod', number: found.modRevision } }],
+      success: [store.putting(key, { ...found.value, roles })],
+    },
+    timeout,
+  );
+}

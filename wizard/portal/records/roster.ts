@@ -1,0 +1,70 @@
+import { join } from 'node:path';
+import * as z from 'zod';
+import { authorityState, isTaken, type Ledger, listFolder, privateMode, replaceFile, stateOf } from '#pki';
+import { type Plan, root, usersOf } from '../../plan/plan.js';
+import { withLedgerOf } from '../../workspace/authority.js';
+import { kitFiles, kitsFolder, pkiFolder, runFolder } from '../../workspace/layout.js';
+import { readStateFile } from '../../workspace/state-file.js';
+
+// Which users DIR has had. The plan alone can't tell a user who was removed from one whom it never knew.
+
+const userShape = z.object({ name: z.string(), roles: z.array(z.string()), password: z.boolean() });
+
+const rosterShape = z.object({
+  /** The users of the plan when it was last applied. */
+  users: z.array(userShape),
+  removed: z.array(
+    userShape.extend({
+      at: z.string(),
+      /** False while only the line in the plan is gone: the store keeps the user until it is pruned. */
+      fromStore: z.boolean(),
+    }),
+  ),
+});
+
+export type Roster = z.infer<typeof rosterShape>;
+export type RemovedUser = Roster['removed'][number];
+
+const rosterFile = (dir: string): string => join(dir, runFolder, 'users.json');
+
+export const plannedUsers = (plan: Plan): Roster['users'] =>
+  usersOf(plan)
+    .filter(({ name }) => name !== root)
+    .map(({ name, roles, password }) => ({ name, roles: [...roles], password }));
+
+/** @throws WizardError `files-refused` if the file is damaged */
+export function recordedRoster(dir: string): Promise<Roster | undefined> {
+  const hint = 'restore it from a backup of DIR; or delete it, and it is rebuilt from the ledger as far as possible';
+  return readStateFile(rosterFile(dir), rosterShape, hint);
+}
+
+/** The recorded roster, or else what client kits and ledger reveal. @throws like `recordedRoster` */
+export async function readRoster(plan: Plan, dir: string, now: Date): Promise<Roster> {
+  const recorded = await recordedRoster(dir);
+  if (recorded !== undefined) return recorded;
+  const users = plannedUsers(plan);
+  if ((await authorityState(join(dir, pkiFolder))).state !== 'whole') return { users, removed: [] };
+  const planned = new Set(usersOf(plan).map(({ name }) => name));
+  for (const name of await listFolder(join(dir, kitsFolder))) {
+    const files = kitFiles(name);
+    if (!planned.has(name) && (await isTaken(join(dir, files.certificate))))
+      users.push({ name, roles: [], password: await isTaken(join(dir, files.password)) });
+  }
+  const removed = await withLedgerOf({ dir }, (ledger) => removedInLedger(ledger, now));
+  return { users, removed: removed.filter(({ name }) => !planned.has(name)) };
+}
+
+/** `quorate user remove` revokes all certificates of a name, with this reason. */
+function removedInLedger(ledger: Ledger, now: Date): RemovedUser[] {
+  const times = new Map<string, string>();
+  for (const { subject, revocation } of ledger.select({ now, states: ['revoked'], profiles: ['client'] }))
+    if (revocation?.reason === 'cessation-of-operation' && revocation.at > (times.get(subject) ?? ''))
+      times.set(subject, revocation.at);
+  return [...times]
+    .filter(([subject]) => [...ledger.select({ now, subject })].every((entry) => stateOf(entry, now) !== 'issued'))
+    .map(([name, at]) => ({ name, at, roles: [], password: false, fromStore: true }));
+}
+
+/** Needs DIR's lock. */
+export const writeRoster = (dir: string, roster: Roster): Promise<void> =>
+  replaceFile(rosterFile(dir), `${JSON.stringify(roster)}\n`, privateMode);

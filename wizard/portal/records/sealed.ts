@@ -1,0 +1,79 @@
+import { createCipheriv, createDecipheriv, createPrivateKey, hash, hkdfSync, randomBytes } from 'node:crypto';
+import { join } from 'node:path';
+import type * as z from 'zod';
+import { type EtcdClient, type KeyValue, keysWithPrefix, type Operation, putOperation } from '#cluster';
+import { readText } from '#pki';
+import { portalFiles } from '../../workspace/layout.js';
+
+// What the portal records in the store is encrypted, and bound to its key. Otherwise users who may write every key could invite
+// themselves as root, and those who may read every key could take the tokens of others.
+
+/** For each request of the portal to the store. */
+export const timeout = { timeoutMs: 5_000 } as const;
+
+const algorithm = 'aes-256-gcm';
+const [ivLength, tagLength] = [12, 16];
+
+/** From the key of the portal's CA, which only the portal and DIR have. @throws PkiError `file-missing` */
+export async function sealOf(folder: string): Promise<Uint8Array> {
+  const key = createPrivateKey(await readText(join(folder, portalFiles.authorityKey)));
+  const secret = key.export({ type: 'pkcs8', format: 'der' });
+  return new Uint8Array(hkdfSync('sha256', secret, '', 'records of the quorate portal', 32));
+}
+
+/** Identifies a seal, and with it a key of the portal's CA, without revealing it. */
+export const sealIdOf = (seal: Uint8Array): string => hash('sha256', seal).slice(0, 16);
+
+interface Opened<Value> extends Pick<KeyValue, 'modRevision'> {
+  readonly key: string;
+  readonly value: Value;
+}
+
+/** Reads and writes such values, in JSON. One that somebody else wrote is as if it was not there. */
+export class SealedClient {
+  /** For everything else. */
+  readonly client: EtcdClient;
+  readonly #seal: Uint8Array;
+
+  constructor(client: EtcdClient, seal: Uint8Array) {
+    this.client = client;
+    this.#seal = seal;
+  }
+
+  async get<Value>(key: string, shape: z.ZodType<Value>): Promise<Opened<Value> | undefined> {
+    const found = await this.client.get(key, timeout);
+    return found && this.#opened(found, shape)[0];
+  }
+
+  async list<Value>(prefix: string, shape: z.ZodType<Value>): Promise<readonly Opened<Value>[]> {
+    const { kvs } = await this.client.range(keysWithPrefix(prefix), timeout);
+    return kvs.flatMap((kv) => this.#opened(kv, shape));
+  }
+
+  async put(key: string, value: object): Promise<void> {
+    await this.client.txn({ success: [this.putting(key, value)] }, timeout);
+  }
+
+  /** The same as a part of a transaction. */
+  putting(key: string, value: object): Operation {
+    const iv = randomBytes(ivLength);
+    const cipher = createCipheriv(algorithm, this.#seal, iv).setAAD(Buffer.from(key));
+    const text = Buffer.concat([cipher.update(JSON.stringify(value)), cipher.final()]);
+    return putOperation(key, Buffer.concat([iv, cipher.getAuthTag(), text]));
+  }
+
+  #opened<Value>({ key, value, modRevision }: KeyValue, shape: z.ZodType<Value>): Opened<Value>[] {
+    const bytes = Buffer.from(value);
+    const [iv, tag] = [bytes.subarray(0, ivLength), bytes.subarray(ivLength, ivLength + tagLength)];
+    if (tag.length < tagLength) return [];
+    const decipher = createDecipheriv(algorithm, this.#seal, iv).setAAD(key).setAuthTag(tag);
+    let text: string;
+    try {
+      text = Buffer.concat([decipher.update(bytes.subarray(ivLength + tagLength)), decipher.final()]).toString();
+    } catch {
+      return [];
+    }
+    // Throws: a list of revoked certificates that is not understood must not count as empty.
+    return [{ key: Buffer.from(key).toString(), value: shape.parse(JSON.parse(text)), modRevision }];
+  }
+}

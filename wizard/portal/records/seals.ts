@@ -1,0 +1,34 @@
+import { join } from 'node:path';
+import * as z from 'zod';
+import { privateMode, replaceFile } from '#pki';
+import { peopleNames } from '../../access/signed-in.js';
+import { type Plan, usersOf } from '../../plan/plan.js';
+import { runFolder } from '../../workspace/layout.js';
+import { readStateFile } from '../../workspace/state-file.js';
+import { allPeople, recordPerson } from './people.js';
+import { SealedClient } from './sealed.js';
+
+// When the key of the portal's CA is replaced, the portal can't read its earlier records. Invitations and certificates are meant to
+// be lost, because a leaked key could have forged them. The accounts of signed-in users are kept, or they could not sign in again.
+
+/** Saves the present seal. @returns the earlier ones, which a restored snapshot may need at any time */
+export async function rememberSeal(dir: string, seal: Uint8Array): Promise<readonly Uint8Array[]> {
+  const path = join(dir, runFolder, 'portal-seals.json');
+  const hint = 'restore it from a backup of DIR, or delete it';
+  const known = (await readStateFile(path, z.array(z.base64()), hint)) ?? [];
+  const present = Buffer.from(seal).toString('base64');
+  if (!known.includes(present)) await replaceFile(path, `${JSON.stringify([...known, present])}\n`, privateMode);
+  return known.filter((each) => each !== present).map((each) => Buffer.from(each, 'base64'));
+}
+
+/** Seals the accounts of signed-in users with the present key, without their refresh tokens. */
+export async function resealPeople(store: SealedClient, earlier: readonly Uint8Array[], plan: Plan): Promise<void> {
+  if (earlier.length === 0) return;
+  const unreadable = new Set(await peopleNames(store.client));
+  for (const { name } of [...(await allPeople(store)), ...usersOf(plan)]) unreadable.delete(name);
+  for (const seal of earlier.toReversed()) {
+    if (unreadable.size === 0) return;
+    for (const { refreshToken: _, ...person } of await allPeople(new SealedClient(store.client, seal)))
+      if (unreadable.delete(person.name)) await recordPerson(store, person);
+  }
+}

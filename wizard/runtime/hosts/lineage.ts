@@ -1,0 +1,81 @@
+// DIR/deployment.json: the generations that this copy of DIR has gone through. Hosts record the last one that reached them, so a copy
+// that lacks a host's generation is older than the one that deployed it, or has diverged from it.
+
+import { hash } from 'node:crypto';
+import { join } from 'node:path';
+import * as z from 'zod';
+import { isTaken, publicMode, readTextIfPresent, replaceFile } from '#pki';
+import { shellArgument } from '#templates';
+import { mapAtOnce } from '../../at-once.js';
+import { WizardError } from '../../errors.js';
+import { parseJson } from '../../input.js';
+import { type Plan, usersOf } from '../../plan/plan.js';
+import { kitFiles, memberTree } from '../../workspace/layout.js';
+import { aloneIn } from '../../workspace/lock.js';
+import { treeDigests } from './tree.js';
+
+export const generationPattern = /^[0-9a-f]{16}$/;
+
+const shape = z.object({
+  version: z.literal(1),
+  /** The members that `quorate deploy` has started over ssh. */
+  members: z.array(z.string()),
+  /** Of the contents of DIR in its last generation. */
+  digest: z.string(),
+  /** The oldest first. */
+  generations: z.array(z.string().regex(generationPattern)),
+});
+
+export type Lineage = z.infer<typeof shape>;
+
+const pathOf = (dir: string): string => join(dir, 'deployment.json');
+
+/** @throws WizardError `files-refused` if the file is damaged */
+export async function readLineage(dir: string): Promise<Lineage> {
+  const path = pathOf(dir);
+  const text = await readTextIfPresent(path);
+  if (text === undefined) return { version: 1, members: [], digest: '', generations: [] };
+  const lineage = parseJson(shape, text);
+  if (lineage !== undefined) return lineage;
+  const hint = `restore it from a backup; or delete it, and run quorate deploy --recover --dir ${shellArgument(dir)}`;
+  throw new WizardError('files-refused', `${path} is damaged, or was written by a newer release`, { path, hint });
+}
+
+/** Needs DIR's lock. */
+export const writeLineage = (dir: string, lineage: Lineage): Promise<void> =>
+  replaceFile(pathOf(dir), `${JSON.stringify(lineage, undefined, 2)}\n`, publicMode);
+
+/** Covers the plan, the members' files and the users' certificates. Not where DIR is, nor how its owner logs in to the hosts. */
+async function digestOf(plan: Plan, dir: string): Promise<string> {
+  const trees = await mapAtOnce(plan.members, async ({ name }) =>
+    (await isTaken(join(dir, memberTree(name), 'etc'))) ? [...(await treeDigests(dir, name))].sort() : [],
+  );
+  const kits = await mapAtOnce(usersOf(plan), ({ name }) => readTextIfPresent(join(dir, kitFiles(name).certificate)));
+  return hash('sha256', JSON.stringify([{ ...plan, cluster: { ...plan.cluster, ssh: undefined } }, trees, kits]));
+}
+
+/**
+ * The lineage with the present contents of DIR as its last generation. The id follows from the previous one and the contents, so commands
+ * that change nothing make no other copy outdated, and two copies that make the same change still agree.
+ */
+export async function currentLineage(plan: Plan, dir: string): Promise<Lineage> {
+  const [lineage, digest] = await Promise.all([readLineage(dir), digestOf(plan, dir)]);
+  if (digest === lineage.digest) return lineage;
+  const id = hash('sha256', `${lineage.generations.at(-1) ?? ''} ${digest}`).slice(0, 16);
+  return { ...lineage, digest, generations: [...lineage.generations, id] };
+}
+
+/** Saves the current lineage. Call it before a host gets the generation. */
+export const advanceLineage = (plan: Plan, dir: string): Promise<Lineage> =>
+  aloneIn(dir, {}, async () => {
+    const lineage = await currentLineage(plan, dir);
+    if (lineage.digest !== (await readLineage(dir)).digest) await writeLineage(dir, lineage);
+    return lineage;
+  });
+
+/** Makes generations of another copy ancestors of this one. Needs DIR's lock. */
+export async function inheritGenerations(dir: string, ids: readonly string[]): Promise<void> {
+  const lineage = await readLineage(dir);
+  const generations = [...new Set([...lineage.generations, ...ids])];
+  if (generations.length > lineage.generations.length) await writeLineage(dir, { ...lineage, digest: '', generations });
+}

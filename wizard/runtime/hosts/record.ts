@@ -1,0 +1,41 @@
+import { hash } from 'node:crypto';
+import { hostname } from 'node:os';
+import { operator } from '#pki';
+import type { Member, Plan } from '../../plan/plan.js';
+import { knownAuthorities } from '../../workspace/authority-history.js';
+import type { HostRunner } from './host-runner.js';
+import type { Lineage } from './lineage.js';
+
+interface RecordOptions {
+  readonly plan: Plan;
+  /** Absolute. */
+  readonly dir: string;
+  /** As it is saved in DIR. */
+  readonly lineage: Lineage;
+}
+
+/** The input of `record` in owner-script.ts: what a host records of DIR, and the generations that it may have now. */
+export async function recordText(member: Member, { plan: { cluster }, dir, lineage }: RecordOptions): Promise<string> {
+  const [authority] = await knownAuthorities(dir);
+  const lines = [
+    `cluster ${cluster.name}`,
+    `member ${member.name}`,
+    `engine ${cluster.engine}`,
+    `run ${cluster.run}`,
+    `ca ${hash('sha256', Buffer.from(authority?.root ?? '', 'base64'))}`,
+    `generation ${lineage.generations.at(-1)}`,
+    `by ${operator()}@${hostname()}`,
+    `at ${new Date().toISOString().replace(/\.\d+/, '')}`,
+    ...lineage.generations.map((id) => `known ${id}`),
+    'end',
+  ];
+  return `${lines.join('\n')}\n`;
+}
+
+/** @throws WizardError `host-failed`, also if another copy of DIR has changed the host since it was inspected */
+export async function recordOn(
+  { member, runner }: { readonly member: Member; readonly runner: HostRunner },
+  options: RecordOptions,
+): Promise<void> {
+  await runner.run('record', [], [Buffer.from(await recordText(member, options))]);
+}

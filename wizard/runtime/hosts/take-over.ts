@@ -1,0 +1,98 @@
+import { join } from 'node:path';
+import type { EtcdClient, MemberInfo } from '#cluster';
+import { readCertificates, readText, signedBy } from '#pki';
+import { mapAtOnce } from '../../at-once.js';
+import { WizardError } from '../../errors.js';
+import { type Member, type Plan, root } from '../../plan/plan.js';
+import { ask, type Credentials, shake } from '../../store/handshake.js';
+import { adoptedMembers } from '../../workspace/adopted-record.js';
+import { kitFiles } from '../../workspace/layout.js';
+import { clientUrl, peerUrl } from '../member-settings.js';
+import type { Target } from './survey.js';
+import { treeArchive } from './tree.js';
+
+// Takes over members that were set up by other means: the same data and addresses, with this plan's unit, settings and certificates.
+
+interface TakeOverOptions {
+  readonly plan: Plan;
+  readonly client: EtcdClient;
+  readonly dir: string;
+  readonly signal: AbortSignal;
+  readonly say: (text: string) => void;
+}
+
+/**
+ * Checks that members with this plan's certificates and those that are not taken over yet accept each other.
+ * @throws WizardError `host-unfit`
+ */
+export async function checkTakeOver(
+  all: readonly Target[],
+  { plan, client, dir, signal, say }: TakeOverOptions,
+): Promise<void> {
+  // Without a version it is stopped: its take-over was interrupted after these checks.
+  const foreign = all.filter(({ isAdopted, facts }) => isAdopted && facts.foreign?.version !== undefined);
+  const adopted = (await adoptedMembers(dir)) ?? new Set();
+  const others = plan.members
+    .map(({ name }) => name)
+    .filter((name) => adopted.has(name) && all.every(({ member }) => member.name !== name));
+  if (others.length > 0) {
+    const hint = 'quorate deploy';
+    const what = `members that were set up by other means are taken over together, also ${others.join(', ')}`;
+    throw new WizardError('usage', what, { hint });
+  }
+  if (foreign.length === 0) return;
+  const live = await client.memberList({ signal });
+  const found = await mapAtOnce(foreign, async ({ member }) => {
+    const finding = await peerFinding(live, member, dir, signal);
+    return finding === undefined ? [] : [`  ${member.name}: ${finding}`];
+  });
+  if (found.flat().length > 0) {
+    const what = `members can't be taken over while they serve; nothing was changed:\n${found.flat().join('\n')}`;
+    const hint =
+      'change that first; or move the data to a new cluster: quorate snapshot save, quorate snapshot restore';
+    throw new WizardError('host-unfit', what, { hint });
+  }
+  for (const { member } of foreign) {
+    const urls = live.find(({ name }) => name === member.name)?.clientUrls ?? [];
+    const others = urls.filter((url) => url !== clientUrl(member));
+    if (others.length > 0)
+      say(
+        `warning: ${member.name} will be reached at ${clientUrl(member)}, and maybe no longer at ${others.join(', ')}`,
+      );
+    const { error } = await ask({ endpoint: { host: member.host, port: member.clientPort }, signal });
+    if (error === undefined)
+      say(`warning: ${member.name} will reject clients without a certificate, which it accepts now`);
+  }
+}
+
+async function peerFinding(
+  live: readonly MemberInfo[],
+  member: Member,
+  dir: string,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const known = live.find(({ name }) => name === member.name);
+  const [url] = known?.peerUrls ?? [];
+  if (url === undefined) return 'the cluster has no member with this name';
+  if (url.startsWith('http:')) return `the other members connect to it without TLS, at ${url}`;
+  if (url !== peerUrl(member)) return `the other members know it as ${url}, the plan as ${peerUrl(member)}`;
+  const endpoint = { host: member.host, port: member.peerPort };
+  const files = kitFiles(root);
+  const cas = await readCertificates(join(dir, files.ca));
+  const { chain } = await shake({ endpoint, signal });
+  if (!chain.some((each) => cas.some((ca) => signedBy({ pem: each.toString() }, ca))))
+    return `its peer certificate is not of the CA in ${dir}`;
+  // etcd accepts a member's certificate from that member's addresses only. This one has none.
+  const credentials: Credentials = {
+    cert: await readText(join(dir, files.certificate)),
+    key: await readText(join(dir, files.key)),
+  };
+  const { error } = await ask({ endpoint, credentials, signal });
+  return error === undefined ? undefined : `it rejects certificates of the CA in ${dir}: ${error.message}`;
+}
+
+/** Restarts one member as the plan's, with its present data. */
+export async function takeOver({ member, runner }: Target, dir: string): Promise<void> {
+  const { bytes, sha256 } = await treeArchive(dir, member.name);
+  await runner.run('take_over', [sha256], [bytes]);
+}

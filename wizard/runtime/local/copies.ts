@@ -1,0 +1,87 @@
+// A copy of DIR with `run: local` has the same ports, pid files and root certificate as the original, but its own plan, CA and data.
+
+import { readdir, realpath, stat } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { isTaken, readTextIfPresent } from '#pki';
+import { shellArgument } from '#templates';
+import { WizardError } from '../../errors.js';
+import { httpsUrl } from '../../plan/address.js';
+import { type Plan, root } from '../../plan/plan.js';
+import { type KnownAuthority, knownAuthorities, missingSerials } from '../../workspace/authority-history.js';
+import { dataFolder, kitFiles, planFile } from '../../workspace/layout.js';
+import { processesWith, variableOf } from '../../workspace/process-identity.js';
+import { pidOf, recordedNames } from './pid-files.js';
+
+/** DIR of a member's process, which keeps its data in DIR/data/NAME. */
+function folderOf(pid: number): string[] {
+  const data = variableOf(pid, 'ETCD_DATA_DIR');
+  return data === undefined ? [] : [dirname(dirname(data))];
+}
+
+/** The folders that members run from: those in the pid files of DIR, or else those at the plan's addresses. */
+async function runningFrom({ members }: Plan, dir: string): Promise<readonly string[]> {
+  const recorded = await Promise.all((await recordedNames(dir)).map((name) => pidOf(dir, name)));
+  const folders = recorded.flatMap((pid) => (pid === undefined ? [] : folderOf(pid)));
+  if (folders.length > 0) return folders;
+  const urls = members.map(({ host, clientPort }) => httpsUrl(host, clientPort));
+  return (await processesWith('ETCD_ADVERTISE_CLIENT_URLS', urls)).flatMap(folderOf);
+}
+
+/** Where DIR was when root's kit was last written. */
+async function previousPath(dir: string): Promise<string | undefined> {
+  const { environment, ca } = kitFiles(root);
+  const text = (await readTextIfPresent(join(dir, environment))) ?? '';
+  return text.split("export ETCDCTL_CACERT='")[1]?.split(`/${ca}'\n`)[0]?.replaceAll("'\\''", "'");
+}
+
+/** The CAs of `other` if it is another copy of DIR. A folder that was moved has left nothing at its old path. */
+async function authoritiesOfCopy(other: string, dir: string): Promise<readonly KnownAuthority[] | undefined> {
+  if (other === dir || !(await isTaken(join(other, planFile)).catch(() => false))) return undefined;
+  if ((await realpath(other)) === (await realpath(dir))) return undefined;
+  const [theirs, ours] = await Promise.all([knownAuthorities(other).catch(() => []), knownAuthorities(dir)]);
+  return theirs.some((their) => ours.some((our) => our.root === their.root)) ? theirs : undefined;
+}
+
+/** When the members of a folder last wrote their data; 0 without data. */
+async function lastWrite(dir: string): Promise<number> {
+  const found = await readdir(join(dir, dataFolder), { recursive: true, withFileTypes: true }).catch(() => []);
+  const files = found.filter((entry) => entry.isFile()).map(({ parentPath, name }) => join(parentPath, name));
+  const times = await Promise.all(
+    files.map((path) =>
+      stat(path).then(
+        ({ mtimeMs }) => mtimeMs,
+        () => 0,
+      ),
+    ),
+  );
+  return Math.max(0, ...times);
+}
+
+/** Archives keep whole seconds only. */
+const timePrecisionMs = 1000;
+
+/** Whether the original has data, CAs or revocations that DIR lacks. */
+async function isBehind(dir: string, original: string, theirs: readonly KnownAuthority[]): Promise<boolean> {
+  if ((await lastWrite(original)) > (await lastWrite(dir)) + timePrecisionMs) return true;
+  const ours = await knownAuthorities(dir);
+  for (const { root: certificate, list } of theirs) {
+    if (!ours.some((our) => our.root === certificate)) return true;
+    if (list !== undefined && (await missingSerials(dir, ours, list)).length > 0) return true;
+  }
+  return false;
+}
+
+/** @throws WizardError `stale-dir` if the members run from another copy of DIR, or the original has changed since it was copied */
+export async function refuseLocalCopy(plan: Plan, dir: string): Promise<void> {
+  for (const other of new Set(await runningFrom(plan, dir))) {
+    if ((await authoritiesOfCopy(other, dir)) === undefined) continue;
+    const what = `the members of ${plan.cluster.name} run from ${other}, and ${dir} is another copy of it; nothing was changed`;
+    throw new WizardError('stale-dir', what, { other, hint: `run the command with --dir ${shellArgument(other)}` });
+  }
+  const original = await previousPath(dir);
+  const theirs = original === undefined ? undefined : await authoritiesOfCopy(original, dir);
+  if (original === undefined || theirs === undefined || !(await isBehind(dir, original, theirs))) return;
+  const what = `${dir} is an outdated copy of ${original}, which has newer data or certificates; nothing was changed`;
+  const hint = `run the command with --dir ${shellArgument(original)}; to give up its changes, rename or delete that folder`;
+  throw new WizardError('stale-dir', what, { other: original, hint });
+}

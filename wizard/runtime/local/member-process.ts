@@ -1,0 +1,156 @@
+import { type ChildProcess, spawn } from 'node:child_process';
+import { open } from 'node:fs/promises';
+import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
+import { makeFolder, privateMode } from '#pki';
+import { WizardError } from '../../errors.js';
+import { runFolder } from '../../workspace/layout.js';
+import { foreignOwner, giveTo, type Owner } from '../../workspace/ownership.js';
+import type { Launch } from './launch.js';
+import { lastWords, logPath } from './member-log.js';
+import { forgetPid, pidsToActOn, pidToActOn, recordedNames, recordPid, recordStarting } from './pid-files.js';
+
+/** A member's process that this one started, and which outlives it unless it is stopped. */
+export interface StartedMember {
+  readonly name: string;
+  /** Resolves when its process has ended, with how and why; `details.code` is 0 when it was told to. */
+  readonly ended: Promise<WizardError>;
+}
+
+/** @throws WizardError `files-refused` when its log can't be written, `member-failed` when its program can't be run */
+export async function startMember(dir: string, name: string, command: Launch): Promise<StartedMember> {
+  await makeFolder(join(dir, runFolder));
+  const owner = await foreignOwner(dir);
+  const path = logPath(dir, name);
+  const log = await open(path, 'a', privateMode).catch((cause: Error) => {
+    throw new WizardError('files-refused', `the log of ${name} can't be written: ${cause.message}`, { path, cause });
+  });
+  try {
+    const { size: logFrom } = await log.stat();
+    // It runs as the owner of DIR, whose files it reads and writes.
+    if (owner !== undefined) await giveTo(owner);
+    await recordStarting(dir, name);
+    const child = await spawned(command, dir, log.fd, owner).catch(async (error: unknown) => {
+      await forgetPid(dir, name);
+      throw error;
+    });
+    const ended = whenEnded(child, dir, name, logFrom);
+    await recordPid(dir, name, child.pid ?? 0, logFrom).catch((error: unknown) => {
+      // Other machines, and scripts, would not find the process.
+      child.kill('SIGKILL');
+      throw error;
+    });
+    child.unref();
+    return { name, ended };
+  } finally {
+    await log.close();
+  }
+}
+
+/** Detached: in a session of its own, which neither Ctrl-C nor the end of the terminal reaches. */
+async function spawned(
+  { file, args, environment }: Launch,
+  dir: string,
+  log: number,
+  owner: Owner | undefined,
+): Promise<ChildProcess> {
+  const user = owner === undefined ? {} : { uid: owner.uid, gid: owner.gid };
+  const child = spawn(file, args, { ...user, cwd: dir, env: environment, detached: true, stdio: ['ignore', log, log] });
+  await new Promise<void>((resolve, reject) => {
+    child.once('spawn', resolve);
+    child.once('error', (cause) => reject(notRunnable(file, cause, owner)));
+  });
+  return child;
+}
+
+function notRunnable(file: string, cause: Error, owner: Owner | undefined): WizardError {
+  const as = owner === undefined ? '' : ` as user ${owner.uid}, who owns ${owner.top}`;
+  return new WizardError('member-failed', `${file} can't be run${as}: ${cause.message}`, { file, cause });
+}
+
+function whenEnded(child: ChildProcess, dir: string, name: string, logFrom: number): Promise<WizardError> {
+  return new Promise((resolve) => {
+    child.once('exit', async (code, signal) => {
+      const details = { name, code, signal };
+      if (code === 0) {
+        resolve(new WizardError('member-failed', `member ${name} was stopped by another command`, details));
+        return;
+      }
+      const how = signal === null ? `ended with code ${code}` : `was killed by ${signal}`;
+      const { text, hint, isTail } = await lastWords(dir, name, logFrom);
+      const whole = `the whole log is ${logPath(dir, name)}`;
+      resolve(
+        new WizardError('member-failed', `member ${name} ${how}: ${text}`, {
+          ...details,
+          text: isTail === true ? `${how}; ${text}` : text,
+          memberHint: hint,
+          hint: hint === undefined ? whole : `${hint}; ${whole}`,
+        }),
+      );
+    });
+  });
+}
+
+const askedMs = 10_000;
+const killedMs = 5_000;
+const pollMs = 20;
+
+/** False when the process has ended already. */
+function sendSignal(name: string, pid: number, signal: NodeJS.Signals): boolean {
+  try {
+    process.kill(pid, signal);
+    return true;
+  } catch (cause) {
+    const { code } = cause as NodeJS.ErrnoException;
+    if (code === 'ESRCH') return false;
+    const hint = 'run this as the user who started it';
+    throw new WizardError('member-failed', `member ${name}, process ${pid}, can't be stopped: ${code}`, {
+      name,
+      pid,
+      cause,
+      hint,
+    });
+  }
+}
+
+async function hasEnded(dir: string, name: string, withinMs: number): Promise<boolean> {
+  const deadline = performance.now() + withinMs;
+  while ((await pidToActOn(dir, name)) !== undefined) {
+    if (performance.now() > deadline) return false;
+    await delay(pollMs);
+  }
+  return true;
+}
+
+/**
+ * Stops the member with SIGTERM, and after 10 s with SIGKILL. False when it was not running.
+ * @throws WizardError `busy`, `member-failed`
+ */
+export async function stopMember(dir: string, name: string): Promise<boolean> {
+  const pid = await pidToActOn(dir, name);
+  if (pid !== undefined && sendSignal(name, pid, 'SIGTERM') && !(await hasEnded(dir, name, askedMs))) {
+    sendSignal(name, pid, 'SIGKILL');
+    if (!(await hasEnded(dir, name, killedMs)))
+      throw new WizardError('member-failed', `member ${name}, process ${pid}, does not end although it was killed`, {
+        name,
+        pid,
+      });
+  }
+  await forgetPid(dir, name);
+  return pid !== undefined;
+}
+
+/** Stops all at once. @returns the names of those that ran. @throws the first failure, once all have been tried */
+export async function stopMembers(dir: string, names: readonly string[]): Promise<readonly string[]> {
+  const outcomes = await Promise.allSettled(names.map((name) => stopMember(dir, name)));
+  // Names all that run on another machine, not only the first.
+  await pidsToActOn(dir, names);
+  for (const outcome of outcomes) if (outcome.status === 'rejected') throw outcome.reason;
+  return names.filter((_, position) => (outcomes[position] as PromiseFulfilledResult<boolean>).value);
+}
+
+/**
+ * Stops every member that was started from DIR, also those that its plan no longer names.
+ * @returns the names of those that ran
+ */
+export const down = async (dir: string): Promise<readonly string[]> => stopMembers(dir, await recordedNames(dir));

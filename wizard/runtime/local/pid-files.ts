@@ -1,0 +1,122 @@
+// DIR/run/NAME.pid: the process of a member that was started here.
+
+import { realpath, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { isTaken, listFolder, privateMode, readTextIfPresent, replaceFile } from '#pki';
+import { shellArgument } from '#templates';
+import { WizardError } from '../../errors.js';
+import { memberData, runFolder } from '../../workspace/layout.js';
+import { explained } from '../../workspace/ownership.js';
+import {
+  identityOf,
+  isHere,
+  isOfEarlierBoot,
+  mayBeAlive,
+  type ProcessIdentity,
+  processesWith,
+  variableOf,
+} from '../../workspace/process-identity.js';
+
+const pidPath = (dir: string, name: string): string => join(dir, runFolder, `${name}.pid`);
+
+/** Exists until the pid is recorded. If the command is killed before that, the process is found by its data folder. */
+const startingPath = (dir: string, name: string): string => join(dir, runFolder, `${name}.starting`);
+
+/** The pid on a line of its own, for scripts; then what identifies the process, with the start of its log in between. */
+const pidText = ({ pid, host, started, machine = '' }: ProcessIdentity, logFrom: number): string =>
+  `${[pid, host, started, logFrom, machine].join('\n')}\n`;
+
+function parse(text: string): ProcessIdentity | undefined {
+  const [pid, host = '', started = '', , machine = ''] = text.split('\n');
+  if (!/^[1-9]\d*$/.test(pid ?? '')) return undefined;
+  return { pid: Number(pid), host, started, ...(machine === '' ? {} : { machine }) };
+}
+
+/** Undefined when there is no pid file, or none that can be parsed. */
+async function recorded(dir: string, name: string): Promise<ProcessIdentity | undefined> {
+  const text = await readTextIfPresent(pidPath(dir, name));
+  if (await isTaken(startingPath(dir, name))) {
+    const [pid] = await processesWith('ETCD_DATA_DIR', [join(dir, memberData(name))]);
+    if (pid !== undefined) return identityOf(pid);
+  }
+  return text === undefined ? undefined : parse(text);
+}
+
+/** The pid of a member that was started on this machine and still runs. */
+export async function pidOf(dir: string, name: string): Promise<number | undefined> {
+  const identity = await recorded(dir, name);
+  return identity !== undefined && mayBeAlive(identity) && isHere(identity) ? identity.pid : undefined;
+}
+
+/** Whether a running member still uses the path that DIR had before it was moved. */
+export async function isLeftBehind(dir: string, name: string): Promise<boolean> {
+  const pid = await pidOf(dir, name);
+  const used = pid === undefined ? undefined : variableOf(pid, 'ETCD_DATA_DIR');
+  if (used === undefined) return false;
+  const [now, before] = await Promise.all(
+    [join(dir, memberData(name)), used].map((path) => realpath(path).catch(() => '')),
+  );
+  return now !== before;
+}
+
+/** How a member's process ended that nobody stopped: `quorate down` removes the pid file. */
+export async function endOf(dir: string, name: string): Promise<'machine-restarted' | 'killed' | undefined> {
+  const identity = await recorded(dir, name);
+  if (identity === undefined || mayBeAlive(identity)) return undefined;
+  return isOfEarlierBoot(identity) ? 'machine-restarted' : 'killed';
+}
+
+/**
+ * The pids of members that run, to start or stop them.
+ * @throws WizardError `busy` naming all that were started on another machine, which a shared or copied DIR may record
+ */
+export async function pidsToActOn(dir: string, names: readonly string[]): Promise<ReadonlyMap<string, number>> {
+  const pids = new Map<string, number>();
+  const elsewhere: (readonly [name: string, identity: ProcessIdentity])[] = [];
+  for (const name of names) {
+    const identity = await recorded(dir, name);
+    if (identity === undefined || !mayBeAlive(identity)) continue;
+    if (isHere(identity)) pids.set(name, identity.pid);
+    else elsewhere.push([name, identity]);
+  }
+  if (elsewhere.length > 0) throw startedElsewhere(dir, elsewhere);
+  return pids;
+}
+
+function startedElsewhere(dir: string, found: readonly (readonly [string, ProcessIdentity])[]): WizardError {
+  const each = found.map(([name, { host, pid }]) => `member ${name} was started on ${host}, as process ${pid}`);
+  const paths = found.map(([name]) => shellArgument(pidPath(dir, name))).join(' ');
+  const hint =
+    found.length === 1
+      ? `stop it there; if it no longer runs: rm ${paths}`
+      : `stop them there; if none of them runs: rm ${paths}`;
+  return new WizardError('busy', each.join('; '), { members: found.map(([name]) => name), hint });
+}
+
+export const pidToActOn = async (dir: string, name: string): Promise<number | undefined> =>
+  (await pidsToActOn(dir, [name])).get(name);
+
+export const recordStarting = (dir: string, name: string): Promise<void> =>
+  replaceFile(startingPath(dir, name), '', privateMode);
+
+/** @param logFrom how long its log was before, in bytes */
+export async function recordPid(dir: string, name: string, pid: number, logFrom: number): Promise<void> {
+  await replaceFile(pidPath(dir, name), pidText(identityOf(pid), logFrom), privateMode);
+  await rm(startingPath(dir, name), { force: true });
+}
+
+/** Undefined for a member that an earlier version started. */
+export async function logStartOf(dir: string, name: string): Promise<number | undefined> {
+  const line = (await readTextIfPresent(pidPath(dir, name)))?.split('\n')[3];
+  return line === undefined || line === '' ? undefined : Number(line);
+}
+
+export async function forgetPid(dir: string, name: string): Promise<void> {
+  for (const path of [pidPath(dir, name), startingPath(dir, name)]) await rm(path, { force: true });
+}
+
+/** The members that have a pid file, whatever the plan says by now. */
+export async function recordedNames(dir: string): Promise<readonly string[]> {
+  const files = await listFolder(join(dir, runFolder)).catch((error) => explained(dir, error));
+  return [...new Set(files.flatMap((file) => /^(.*)\.(?:pid|starting)$/.exec(file)?.[1] ?? []))].sort();
+}

@@ -1,0 +1,177 @@
+import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
+import { ClusterError, type EtcdClient } from '#cluster';
+import { accessAtStart } from '../../access/at-start.js';
+import { WizardError } from '../../errors.js';
+import type { Member } from '../../plan/plan.js';
+import { asRoot } from '../../store/client.js';
+import { attemptMs, healthyWithinMs, obstacleOf } from '../../store/health.js';
+import { runFolder } from '../../workspace/layout.js';
+import { updatePeerUrls } from './addresses.js';
+import type { UpOptions } from './checks.js';
+import { faultOfError, faultsOf, type MemberFault, majorityOf, tooFew, upLine } from './member-faults.js';
+import type { StartedMember } from './member-process.js';
+import { pidOf } from './pid-files.js';
+
+/**
+ * Waits until started members respond, and applies users and roles where that is still to be done.
+ * @param faults of members that were not started
+ * @returns these, and those of members that turn out to be unavailable
+ */
+export async function becomeReady(
+  options: UpOptions,
+  started: readonly StartedMember[],
+  faults: readonly MemberFault[],
+): Promise<readonly MemberFault[]> {
+  const { plan, dir, progress } = options;
+  return asRoot(plan, dir, async (client) => {
+    progress('waiting for a leader');
+    const found = await new Settling(client, options, started, faults).done();
+    await accessAtStart(client, options).catch(async (error: unknown) => {
+      throw await explained(error, started, found);
+    });
+    return found;
+  });
+}
+
+const exitNoticedWithinMs = 1_000;
+
+/** A member that has just exited explains a failed request better than the request's own error. */
+async function explained(
+  error: unknown,
+  started: readonly StartedMember[],
+  known: readonly MemberFault[],
+): Promise<unknown> {
+  const isLost = error instanceof ClusterError || (error instanceof WizardError && error.code === 'not-running');
+  if (!isLost) return error;
+  const running = started.filter(({ name }) => !known.some((fault) => fault.name === name));
+  return Promise.race([...running.map(({ ended }) => ended), delay(exitNoticedWithinMs, error)]);
+}
+
+/** How long to wait for the others once a majority responds. */
+const restWithinMs = 20_000;
+/** How often data and logs are searched for reasons. */
+const examineMs = 2_000;
+
+/** Waits for starting members: for all of them, or for a majority and the reasons of the others. */
+export class Settling {
+  readonly #client: EtcdClient;
+  readonly #options: UpOptions;
+  readonly #faults: Map<string, MemberFault>;
+  /** Of members that ended, or reject root. */
+  readonly #errors: Error[] = [];
+  #waiting: Map<string, string>;
+
+  constructor(
+    client: EtcdClient,
+    options: UpOptions,
+    started: readonly StartedMember[],
+    faults: readonly MemberFault[],
+  ) {
+    this.#client = client;
+    this.#options = options;
+    this.#faults = new Map(faults.map((fault) => [fault.name, fault]));
+    const { members } = options.plan;
+    this.#waiting = new Map(members.flatMap(({ name }) => (this.#faults.has(name) ? [] : [[name, 'not checked yet']])));
+    for (const { name, ended } of started) void ended.then((error) => this.#fail(name, error));
+  }
+
+  /**
+   * @returns unavailable members, once a majority responds
+   * @throws WizardError `member-failed`, `unhealthy` when no majority is left or in time · ClusterError · the signal's reason
+   */
+  async done(): Promise<readonly MemberFault[]> {
+    const { signal } = this.#options;
+    let deadline = performance.now() + healthyWithinMs;
+    let examineAt = performance.now() + examineMs;
+    for (let serves = false; ; ) {
+      signal.throwIfAborted();
+      await this.#ask();
+      this.#checkMajority();
+      if (!serves && this.#serving() >= this.#needed()) {
+        serves = true;
+        // A member that was started at another address is not reachable before.
+        await updatePeerUrls(this.#client, this.#options.plan.members, this.#options);
+        deadline = Math.min(deadline, performance.now() + restWithinMs);
+      }
+      if (this.#waiting.size === 0) return [...this.#faults.values()];
+      if (performance.now() > examineAt || performance.now() > deadline) {
+        await this.#examine();
+        examineAt = performance.now() + examineMs;
+      }
+      if (performance.now() > deadline) await this.#giveUp(serves);
+      else await delay(attemptMs, undefined, { signal });
+    }
+  }
+
+  #fail(name: string, error: Error): void {
+    if (this.#faults.has(name)) return;
+    this.#waiting.delete(name);
+    this.#errors.push(error);
+    this.#faults.set(
+      name,
+      error instanceof WizardError
+        ? faultOfError(this.#options.dir, name, error)
+        : { name, why: error.message, next: 'quorate doctor' },
+    );
+  }
+
+  async #ask(): Promise<void> {
+    const asked = this.#members().map(async (member) => {
+      try {
+        const obstacle = await obstacleOf(this.#client, member, this.#options.signal);
+        if (obstacle === undefined) this.#waiting.delete(member.name);
+        else if (this.#waiting.has(member.name)) this.#waiting.set(member.name, obstacle);
+      } catch (error) {
+        if (!(error instanceof ClusterError) || error.code === 'cancelled') throw error;
+        this.#fail(member.name, error);
+      }
+    });
+    await Promise.all(asked);
+  }
+
+  #members = (): readonly Member[] => this.#options.plan.members.filter(({ name }) => this.#waiting.has(name));
+  #needed(): number {
+    const { plan, begins } = this.#options;
+    return begins === true ? plan.members.length : majorityOf(plan.members.length);
+  }
+
+  #serving = (): number => this.#options.plan.members.length - this.#waiting.size - this.#faults.size;
+
+  /** Stops waiting for members whose log or data tells why they are unavailable. */
+  async #examine(): Promise<void> {
+    const { plan, dir, progress } = this.#options;
+    for (const fault of await faultsOf(plan, dir, this.#members())) {
+      this.#waiting.delete(fault.name);
+      this.#faults.set(fault.name, fault);
+    }
+    this.#checkMajority();
+    if (this.#waiting.size > 0) progress(`waiting for ${this.#obstacles()}`);
+  }
+
+  #checkMajority(): void {
+    const { plan } = this.#options;
+    if (plan.members.length - this.#faults.size >= this.#needed()) return;
+    const [error] = this.#errors;
+    if (this.#faults.size === 1 && error !== undefined) throw error;
+    throw tooFew([...this.#faults.values()], plan.members.length, this.#needed());
+  }
+
+  #obstacles = (): string => [...this.#waiting].map(([name, reason]) => `${name} (${reason})`).join(', ');
+
+  async #giveUp(serves: boolean): Promise<void> {
+    const { dir } = this.#options;
+    if (!serves) {
+      const logs = [...this.#waiting.keys()].map((name) => join(dir, runFolder, `${name}.log`)).join(' ');
+      const what = `not healthy after ${healthyWithinMs / 1000} s: ${this.#obstacles()}`;
+      throw new WizardError('unhealthy', what, { hint: `their logs are ${logs}` });
+    }
+    for (const [name, obstacle] of this.#waiting) {
+      const pid = await pidOf(dir, name);
+      const restart = pid === undefined ? '' : `kill -KILL ${pid}; `;
+      const why = `not ready ${restWithinMs / 1000} s after the others: ${obstacle}`;
+      this.#faults.set(name, { name, why, next: `${restart}${upLine(dir)}` });
+    }
+    this.#waiting = new Map();
+  }
+}

@@ -1,0 +1,53 @@
+import { join } from 'node:path';
+import { EtcdClient } from '#cluster';
+import { readClientFiles } from '#pki';
+import { shellArgument } from '#templates';
+import { WizardError } from '../errors.js';
+import { type Plan, root } from '../plan/plan.js';
+import { clientUrl } from '../runtime/member-settings.js';
+import { kitFiles } from '../workspace/layout.js';
+import { ownerHint } from '../workspace/ownership.js';
+
+/** Connects to the plan's cluster with a user's client kit in DIR. @throws PkiError */
+export async function connectAs(user: string, plan: Plan, dir: string): Promise<EtcdClient> {
+  const files = kitFiles(user);
+  const [ca, certificate, key] = [files.ca, files.certificate, files.key].map((path) => join(dir, path));
+  const tls = await readClientFiles({ ca, certificate, key });
+  return EtcdClient.connect({ endpoints: plan.members.map(clientUrl), tls });
+}
+
+/**
+ * Connects to the plan's cluster with root's certificate.
+ * @throws WizardError files-refused when root's client kit is missing or incomplete
+ */
+export async function connectAsRoot(plan: Plan, dir: string): Promise<EtcdClient> {
+  return connectAs(root, plan, dir).catch(async (cause: Error) => {
+    const hint =
+      (await ownerHint(dir)) ??
+      `quorate apply --dir ${shellArgument(dir)} creates missing files; move unreadable ones away first`;
+    throw new WizardError('files-refused', `root's client kit can't be used: ${cause.message}`, { cause, hint });
+  });
+}
+
+/** Does something on the plan's cluster as root. @throws like `connectAsRoot`, and what `work` throws */
+export async function asRoot<Result>(
+  plan: Plan,
+  dir: string,
+  work: (client: EtcdClient) => Promise<Result>,
+): Promise<Result> {
+  const client = await connectAsRoot(plan, dir);
+  return work(client).finally(() => client.close());
+}
+
+/** The user that kubeadm's API server signs in as. It needs the role root. */
+export const apiServer = 'kube-apiserver-etcd-client';
+
+/** The advice before auth is enabled. */
+export const knownApiServer = `add user ${apiServer} with the role root: Kubernetes stops working otherwise`;
+
+/** Whether an API server of Kubernetes keeps its objects in this store. */
+export async function servesKubernetes(client: EtcdClient, signal: AbortSignal): Promise<boolean> {
+  const range = { key: Buffer.from('/registry/'), end: Buffer.from('/registry0'), limit: 1, keysOnly: true };
+  const { kvs } = await client.range({ ...range, serializable: true }, { signal });
+  return kvs.length > 0;
+}

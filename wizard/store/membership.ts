@@ -1,0 +1,92 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import { ClusterError, type ClusterErrorCode, type EtcdClient, type MemberInfo } from '#cluster';
+import { WizardError } from '../errors.js';
+import type { Member } from '../plan/plan.js';
+import { majorityOf } from '../runtime/local/member-faults.js';
+import { peerUrl } from '../runtime/member-settings.js';
+import { answerMs } from './health.js';
+
+/** The cluster's member at this address, also if it never started. */
+export const liveMember = (members: readonly MemberInfo[], member: Member): MemberInfo | undefined =>
+  members.find(({ peerUrls }) => peerUrls.includes(peerUrl(member)));
+
+/** The endpoint of the leader; undefined if there is none. */
+export async function leaderOf(client: EtcdClient, signal: AbortSignal): Promise<string | undefined> {
+  const asked = client.endpoints.map(async (endpoint) => {
+    const { leader, header } = await client.status(endpoint, { signal, timeoutMs: answerMs });
+    return leader === header.memberId ? endpoint : undefined;
+  });
+  const found = (await Promise.allSettled(asked)).map((each) => (each.status === 'fulfilled' ? each.value : undefined));
+  return found.find((endpoint) => endpoint !== undefined);
+}
+
+/**
+ * Checks that the remaining members have a quorum without one of them.
+ * @throws WizardError `unhealthy` if not
+ */
+export async function checkQuorumWithout(
+  client: EtcdClient,
+  members: readonly MemberInfo[],
+  { id, learner }: MemberInfo,
+  signal: AbortSignal,
+): Promise<void> {
+  const rest = members.filter((each) => !each.learner && each.id !== id);
+  if (rest.length === 0)
+    throw new WizardError('unhealthy', "can't remove the last voter", { hint: 'add another member first' });
+  if (learner) return;
+  const asked = client.endpoints.map((endpoint) => client.status(endpoint, { signal, timeoutMs: answerMs }));
+  const responding = (await Promise.allSettled(asked)).flatMap((each) =>
+    each.status === 'fulfilled' ? [each.value.header.memberId] : [],
+  );
+  const healthy = rest.filter((each) => responding.includes(each.id)).length;
+  const needed = majorityOf(rest.length);
+  if (healthy >= needed) return;
+  const what = `the cluster would lose quorum: ${healthy} of the other ${rest.length} voters respond, ${needed} are needed`;
+  throw new WizardError('unhealthy', what, {
+    hint: 'start the stopped members with quorate up, then run the same command again',
+  });
+}
+
+/** Members refuse changes for five seconds after they connect, and an election takes a moment. */
+const timeoutMs = 30_000;
+const pauseMs = 500;
+
+/** Errors that a retry may overcome. */
+const temporary: ReadonlySet<ClusterErrorCode> = new Set([
+  ...(['unhealthy', 'timeout', 'no-leader', 'leader-changed', 'connection-failed'] as const),
+  ...(['timeout-leader-failure', 'timeout-connection-lost', 'stopped'] as const),
+]);
+
+export interface Patience {
+  readonly signal: AbortSignal;
+  readonly progress: (text: string) => void;
+}
+
+/**
+ * Makes a change to the cluster, with retries for up to 30 s. Checks `isDone` before each attempt, because a request that timed out may
+ * have succeeded.
+ * @throws ClusterError
+ */
+export async function patiently(
+  isDone: () => Promise<boolean>,
+  change: () => Promise<unknown>,
+  { signal, progress }: Patience,
+): Promise<void> {
+  const deadline = Date.now() + timeoutMs;
+  let wasReached = false;
+  for (;;) {
+    try {
+      if (await isDone()) return;
+      wasReached = true;
+      await change();
+      return;
+    } catch (error) {
+      const isTemporary = error instanceof ClusterError && temporary.has(error.code) && !signal.aborted;
+      // A cluster that never answered is stopped.
+      const isStopped = !wasReached && error instanceof ClusterError && error.code === 'connection-failed';
+      if (!isTemporary || isStopped || Date.now() > deadline) throw error;
+      progress(`waiting: ${error.message}`);
+      await delay(pauseMs, undefined, { signal });
+    }
+  }
+}

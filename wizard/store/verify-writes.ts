@@ -1,0 +1,37 @@
+import { randomUUID } from 'node:crypto';
+import type { EtcdClient } from '#cluster';
+import { WizardError } from '../errors.js';
+import type { Plan } from '../plan/plan.js';
+import { connectAsRoot } from './client.js';
+import { patiently } from './membership.js';
+
+export interface VerifyOptions {
+  /** Absolute. */
+  readonly dir: string;
+  readonly signal: AbortSignal;
+  readonly progress: (text: string) => void;
+}
+
+/**
+ * Writes a key and reads it back. The key is outside of what applications use, which may watch their keys, and is deleted again.
+ * @throws WizardError `unverified` · ClusterError why the cluster refuses it
+ */
+export async function verifyWrites(plan: Plan, options: VerifyOptions): Promise<void> {
+  const client = await connectAsRoot(plan, options.dir);
+  const key = `quorate/deploy/${randomUUID()}`;
+  const isThere = async (): Promise<boolean> => (await textAt(client, key, options.signal)) === key;
+  try {
+    // An election may be going on.
+    await patiently(isThere, () => client.put(key, key, { signal: options.signal }), options);
+    if (await isThere()) return;
+    throw new WizardError('unverified', 'a key that was just written is missing', { hint: 'quorate doctor' });
+  } finally {
+    // Without the signal: also after an interruption.
+    await client.delete(key).finally(() => client.close());
+  }
+}
+
+async function textAt(client: EtcdClient, key: string, signal: AbortSignal): Promise<string | undefined> {
+  const found = await client.get(key, { signal });
+  return found === undefined ? undefined : Buffer.from(found.value).toString();
+}

@@ -1,0 +1,112 @@
+import { join } from 'node:path';
+import type { RunMode } from '../plan/plan.js';
+
+// Paths in DIR, relative to it. Users' scripts rely on them.
+
+export const planFile = 'quorate.yaml';
+export const pkiFolder = 'pki';
+
+/** Exist only while the CA is replaced. Which of them exists tells the stage: wizard/workspace/rotation-stage.ts. */
+export const nextPkiFolder = 'pki-next';
+export const oldPkiFolder = 'pki-old';
+/** The new CA of a rotation that was restarted with `--new-keys`. It is dropped together with the old one. */
+export const interimPkiFolder = 'pki-interim';
+export const droppedPkiFolder = 'pki-dropped';
+/** Where a CA is moved once it is no longer trusted. */
+export const retiredFolder = (serial: string): string => join('retired', `pki-${serial.slice(0, 16)}`);
+
+/** Where a file or folder is moved that the plan no longer needs. */
+export const retired = (path: string, now: Date): string =>
+  join('retired', `${path}-${now.toISOString().replace(/[-:]|\.\d+/g, '')}`);
+
+/** The files for the hosts of a Kubernetes control plane. */
+export const kubeadmFolder = 'kubeadm';
+
+export const runFolder = 'run';
+export const dataFolder = 'data';
+export const restoredFolder = 'restored';
+/** Exists once the hosts' data is being replaced: from then on, every deploy has to finish that. */
+export const replacingMark = join(restoredFolder, '.replacing');
+
+/** The part of a member's tree that holds its certificates, keys and settings; the same path on the member's host. */
+const memberEtc = 'etc/quorate';
+
+export const membersFolder = 'members';
+export const kitsFolder = 'users';
+export const memberTree = (member: string): string => join(membersFolder, member);
+export const memberFolder = (member: string): string => join(memberTree(member), memberEtc);
+export const memberData = (member: string): string => join(dataFolder, member);
+/** What `snapshot restore` makes of a snapshot: the data of members on this machine, or what `deploy --restore` brings to other hosts. */
+export const restoredData = (run: RunMode, member: string): string =>
+  join(run === 'local' ? dataFolder : restoredFolder, member);
+export const kitFolder = (user: string): string => join(kitsFolder, user);
+
+/** Certificates made by `cert issue`, by profile. */
+export const issuedFolder = (profile: string): string => join('issued', profile);
+
+export const hostCertificateFolder = `/${memberEtc}`;
+
+/** Where a member that systemd runs finds copies of its certificates and keys. Only root can read the originals. */
+export const memberCopies = '/run/quorate';
+
+/** The revocation list that a running member reads. In DER, which every etcd reads. */
+export const revocationFile = 'ca.crl.der';
+
+/** The folder of the revocation list, in a member's tree and on its host. A member that systemd runs reads the list itself, without a copy. */
+export const revocationFolder = (run: RunMode): string => (run === 'systemd' ? `${memberEtc}-crl` : memberEtc);
+
+/** Enough for a million entries. */
+export const revocationListSizeMax = 64 * 1024 * 1024;
+
+/** The path of the revocation list on a member's host. */
+export const hostRevocations = (run: RunMode): string => `/${join(revocationFolder(run), revocationFile)}`;
+
+/** The path of a member's copy of it in DIR. */
+export const memberRevocations = (run: RunMode, member: string): string =>
+  join(memberTree(member), revocationFolder(run), revocationFile);
+
+/** What the portal needs, in a folder that can be copied to another machine. */
+export const portalFolder = (member?: string): string =>
+  member === undefined ? 'portal' : join(memberFolder(member), 'portal');
+/** The unit of a portal that runs beside a member. */
+export const portalUnitFile = (member: string): string =>
+  join(memberTree(member), 'etc/systemd/system/quorate-portal.service');
+
+export const portalFiles = {
+  /** The members' CA. */
+  ca: 'members-ca.crt',
+  /** The CA that signs for users. */
+  authority: 'clients-ca.crt',
+  authorityKey: 'clients-ca.key',
+  certificate: 'server.crt',
+  key: 'server.key',
+  settings: 'portal.json',
+  /** With which the portal identifies itself to the company's sign-in. */
+  signInSecret: 'sign-in.secret',
+} as const;
+
+/** File names in a member's folder. */
+export const memberFiles = {
+  ca: 'ca.crt',
+  serverCertificate: 'server.crt',
+  serverKey: 'server.key',
+  peerCertificate: 'peer.crt',
+  peerKey: 'peer.key',
+  environment: 'member.env',
+  access: 'initial-access.json',
+} as const;
+
+/** The files of a user's kit, relative to DIR. */
+export const kitFiles = (user: string) => {
+  const folder = kitFolder(user);
+  const at = (name: string): string => join(folder, name);
+  return {
+    ca: at('ca.crt'),
+    certificate: at(`${user}.crt`),
+    key: at(`${user}.key`),
+    csr: at(`${user}.csr`),
+    environment: at(`${user}.env`),
+    password: at(`${user}.password`),
+    readme: at('README.md'),
+  };
+};
