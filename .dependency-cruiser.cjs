@@ -62,7 +62,7 @@ const houses = {
     ['workspace'],
     ['plan', 'packaging'],
     [
-      'at-once',
+      'concurrent',
       'cached',
       'errors',
       'finding',

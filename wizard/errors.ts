@@ -63,7 +63,7 @@ export class WizardError extends Error {
 }
 
 /** The hint after an interruption: every command that changes something can be repeated. */
-export const goesOn = 'run the same command again to continue';
+export const resumeHint = 'run the same command again to continue';
 
 /** Turns an abort by the user, wherever it was noticed, into the error `cancelled`. */
 export function asCancelled(error: unknown): unknown {
@@ -71,7 +71,7 @@ export function asCancelled(error: unknown): unknown {
   const isEnd =
     error instanceof Error && (error.name === 'AbortError' || ('code' in error && error.code === 'cancelled'));
   if (!isEnd) return error;
-  return new WizardError('cancelled', 'cancelled; no file is left half-written', { hint: goesOn, cause: error });
+  return new WizardError('cancelled', 'cancelled; no file is left half-written', { hint: resumeHint, cause: error });
 }
 
 export const exitCodes = { done: 0, failed: 1, usage: 2, pending: 2, removed: 3, cancelled: 130 } as const;

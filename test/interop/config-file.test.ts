@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { type TestAuthority, temporaryFolder, testAuthority } from '../certificates.js';
 import { judge } from '../judges.js';
 import { freePort } from '../ports.js';
-import { briefly, engines, etcdctl, patiently, startMember, written } from './single-member.js';
+import { briefly, engines, etcdctl, retryUntil, startMember, written } from './single-member.js';
 
 async function configFile(folder: string, authority: TestAuthority, port: number): Promise<string> {
   const peer = `http://127.0.0.1:${await freePort()}`;
@@ -40,7 +40,7 @@ for (const [name, program, args] of engines) {
     const file = await configFile(folder, authority, port);
     startMember(t, folder, program, [...args, '--config-file', file]);
     const ann = await written(folder, 'ann', await authority.client('ann'));
-    await etcdctl(port, ann, 'put', 'a', 'b', ...patiently);
+    await etcdctl(port, ann, 'put', 'a', 'b', ...retryUntil);
     t.is(await etcdctl(port, ann, 'get', 'a'), 'a\nb\n');
     await t.throwsAsync(etcdctl(port, { ca: ann.ca }, 'get', 'a', ...briefly));
   });

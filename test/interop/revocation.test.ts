@@ -9,7 +9,7 @@ import { issue, makeAuthority } from '../cluster/tls/certificates.js';
 import { Revocations } from '../cluster/tls/revocations.js';
 import { judge } from '../judges.js';
 import { freePort } from '../ports.js';
-import { briefly, engines, etcdctl, patiently, startMember } from './single-member.js';
+import { briefly, engines, etcdctl, retryUntil, startMember } from './single-member.js';
 
 const run = promisify(execFile);
 
@@ -60,7 +60,7 @@ for (const [name, program, args] of engines) {
     async (t) => {
       const { port, probes, certificate, revocations, crl } = await start(t, program, args, []);
       const [ann, bob] = [certificate('ann'), certificate('bob')];
-      await etcdctl(port, ann, 'put', 'a', 'b', ...patiently);
+      await etcdctl(port, ann, 'put', 'a', 'b', ...retryUntil);
       t.is(await etcdctl(port, bob, 'get', 'a'), 'a\nb\n');
       t.regex(await health(probes, bob), /"health":"true"/);
 
@@ -82,7 +82,7 @@ for (const [name, program, args] of engines) {
   judge('etcd', 'etcdctl').test(`${name} lets in whose certificate names an allowed host, and no others`, async (t) => {
     const allowed = ['--client-cert-allowed-hostname=ann.example.com'];
     const { port, certificate } = await start(t, program, args, allowed);
-    await etcdctl(port, certificate('ann', 'DNS:ann.example.com'), 'put', 'a', 'b', ...patiently);
+    await etcdctl(port, certificate('ann', 'DNS:ann.example.com'), 'put', 'a', 'b', ...retryUntil);
     t.is(await etcdctl(port, certificate('any', 'DNS:*.example.com'), 'get', 'a'), 'a\nb\n');
     for (const [who, names] of [
       ['bob', 'DNS:bob.example.com'],
@@ -97,7 +97,7 @@ judge('etcd', 'etcdctl').test('an etcdctl that is watching is cut off when its c
   const [, program = '', args = []] = engines[1] ?? [];
   const { port, certificate, revocations, crl } = await start(t, program, args, []);
   const [ann, bob] = [certificate('ann'), certificate('bob')];
-  await etcdctl(port, ann, 'put', 'a', '1', ...patiently);
+  await etcdctl(port, ann, 'put', 'a', '1', ...retryUntil);
   const flags = [
     `--endpoints=https://127.0.0.1:${port}`,
     `--cacert=${bob.ca}`,

@@ -42,6 +42,6 @@ export async function etcdctl(port: number, files: Partial<TlsFiles>, ...words: 
 }
 
 /** For a member that is still starting: etcdctl waits until somebody answers. */
-export const patiently = ['--command-timeout=60s', '--dial-timeout=60s'];
+export const retryUntil = ['--command-timeout=60s', '--dial-timeout=60s'];
 /** For somebody who is not let in. */
 export const briefly = ['--command-timeout=1s', '--dial-timeout=1s'];

@@ -1,7 +1,7 @@
 import { randomInt } from 'node:crypto';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { mapAtOnce } from '../../wizard/at-once.js';
+import { mapConcurrent } from '../../wizard/concurrent.js';
 import { judge } from '../judges.js';
 import { pairsOf } from './generator.js';
 import { runSequence } from './run.js';
@@ -70,7 +70,7 @@ judge('etcd', 'etcdctl', 'curl').test('the invariants hold after every step of r
     trials.push(trial);
     await report(sequence === undefined ? `seed ${firstSeed + position}` : `replay ${position + 1}`, trial, options);
   };
-  await mapAtOnce([...Array(count).keys()], runTrial, Number(setting('JOBS') ?? 1));
+  await mapConcurrent([...Array(count).keys()], runTrial, Number(setting('JOBS') ?? 1));
   for (const line of summary(trials, options)) t.log(line);
   const failed = trials.filter(({ result }) => result.failure !== undefined);
   t.deepEqual(

@@ -118,8 +118,8 @@ etcd.test(
     };
     const own = await setting.write('proxy1', { profile: 'proxy-client', commonName: '', names: ['proxy1.example'] });
     const { address } = await startProxy(own.certificate, own.key);
-    const patiently = ['--command-timeout=30s', '--dial-timeout=30s'];
-    t.is(await ask('etcdctl', `--endpoints=http://${address}`, ...patiently, 'put', 'x', 'through the proxy'), 'OK\n');
+    const retryUntil = ['--command-timeout=30s', '--dial-timeout=30s'];
+    t.is(await ask('etcdctl', `--endpoints=http://${address}`, ...retryUntil, 'put', 'x', 'through the proxy'), 'OK\n');
     const named = await setting.write('app', { profile: 'client', commonName: 'app', names: [] });
     const refused = await startProxy(named.certificate, named.key);
     const said = text(refused.child.stderr);

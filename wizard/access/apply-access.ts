@@ -1,6 +1,6 @@
 import { ClusterError, type ClusterErrorCode, type EtcdClient } from '#cluster';
-import { mapAtOnce } from '../at-once.js';
-import { goesOn, WizardError } from '../errors.js';
+import { mapConcurrent } from '../concurrent.js';
+import { resumeHint, WizardError } from '../errors.js';
 import { toStore } from './rights.js';
 import type { AccessStep, Phase } from './steps.js';
 import { stepsOf } from './steps.js';
@@ -50,7 +50,7 @@ export async function applyAccess(options: ApplyAccess): Promise<void> {
     }
   };
   try {
-    for (const phase of phases) await mapAtOnce(phase, follow);
+    for (const phase of phases) await mapConcurrent(phase, follow);
   } catch (error) {
     throw endedEarly(error, `stopped after ${taken} of ${whole} steps`, signal);
   }
@@ -63,7 +63,7 @@ const lost: readonly ClusterErrorCode[] = [
 
 /** Turns the error that ended a run into one that says how far it got. @param when `stopped after 3 of 9 steps` */
 export function endedEarly(error: unknown, when: string, signal: AbortSignal): unknown {
-  if (signal.aborted) return new WizardError('cancelled', when, { hint: goesOn });
+  if (signal.aborted) return new WizardError('cancelled', when, { hint: resumeHint });
   if (!(error instanceof ClusterError) || !lost.includes(error.code)) return error;
   const hint = 'start the members, then run the same command again to continue';
   return new WizardError('not-running', `${when}: ${error.message}`, { hint, cause: error });

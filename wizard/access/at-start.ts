@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import type { EtcdClient } from '#cluster';
 import { isTaken } from '#pki';
-import { mapAtOnce } from '../at-once.js';
+import { mapConcurrent } from '../concurrent.js';
 import { type Plan, root } from '../plan/plan.js';
 import type { UpOptions } from '../runtime/local/checks.js';
 import { apiServer, servesKubernetes } from '../store/client.js';
@@ -42,7 +42,7 @@ async function withoutMissingPasswords(
   signal: AbortSignal,
 ): Promise<Plan> {
   const known = new Set(await client.auth.userList({ signal }));
-  const users = await mapAtOnce(plan.access.users, async (user) =>
+  const users = await mapConcurrent(plan.access.users, async (user) =>
     !user.password || known.has(user.name) || (await isTaken(join(dir, kitFiles(user.name).password))) ? [user] : [],
   );
   return { ...plan, access: { ...plan.access, users: users.flat() } };

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { ClusterError, type EtcdClient } from '#cluster';
 import { shellArgument } from '#templates';
-import { goesOn, WizardError } from '../errors.js';
+import { resumeHint, WizardError } from '../errors.js';
 import { readPassword } from '../passwords.js';
 import { type Plan, type Role, type User, usersOf } from '../plan/plan.js';
 import { isAdopted } from '../workspace/adoption.js';
@@ -10,7 +10,7 @@ import { hasRestoredAccess, recordAccessReconciled } from '../workspace/restore-
 import { applyAccess } from './apply-access.js';
 import { recordAccess } from './history.js';
 import { readAccess } from './live.js';
-import { bringPasswords, differingPasswords } from './passwords.js';
+import { differingPasswords, updatePasswords } from './passwords.js';
 import { fromStore, permissionOf, toStore } from './rights.js';
 import { leaveToPlan } from './signed-in.js';
 import { restoreLines, stepLines } from './step-lines.js';
@@ -63,7 +63,7 @@ export async function bootstrap(
   if (enablesAuth && !(await auth.status({ signal })).enabled)
     await take({ client, dir, signal, done: last }, 'enabled auth', () => auth.enable({ signal }));
   last.push(
-    ...(await bringPasswords(auth, await differingPasswords(auth, plan.access.users, dir, signal), dir, signal)),
+    ...(await updatePasswords(auth, await differingPasswords(auth, plan.access.users, dir, signal), dir, signal)),
   );
   for (const line of last) announce(line);
   if (isRestored) await recordAccessReconciled(dir);
@@ -135,7 +135,7 @@ async function passwordOf({ name, password }: User, dir: string): Promise<string
 async function take({ signal, done }: Bringing, what: string, step: () => Promise<void>): Promise<void> {
   if (signal.aborted) {
     const how = `interrupted after ${done.length} steps; enabling auth is the last one`;
-    throw new WizardError('cancelled', how, { hint: goesOn });
+    throw new WizardError('cancelled', how, { hint: resumeHint });
   }
   try {
     await step();

@@ -7,7 +7,7 @@ import { counted } from '../shown.js';
 import { kitFiles } from '../workspace/layout.js';
 import { applyAccess, endedEarly } from './apply-access.js';
 import { readAccess } from './live.js';
-import { bringPasswords, differingPasswords, type PasswordDifference, withPasswords } from './passwords.js';
+import { differingPasswords, type PasswordDifference, updatePasswords, withPasswords } from './passwords.js';
 import type { AccessChange } from './plan-access.js';
 import { planAccess } from './plan-access.js';
 import { leaveToPlan } from './signed-in.js';
@@ -68,7 +68,7 @@ export async function bringAccess(options: BringOptions, { phases }: Compared): 
   await leaveToPlan(client, declared.users);
   await applyAccess({ auth, phases, passwordOf: async (user) => passwords.get(user), progress, signal });
   // Asked again, because users were added.
-  const changed = await bringPasswords(auth, await passwordsOf(options), dir, signal);
+  const changed = await updatePasswords(auth, await passwordsOf(options), dir, signal);
   const after = await readAccess(client, signal).catch((error: unknown) => {
     throw endedEarly(error, 'all changes were made, but not verified', signal);
   });

@@ -1,12 +1,12 @@
 import type { EtcdClient } from '#cluster';
-import { mapAtOnce } from '../at-once.js';
+import { mapConcurrent } from '../concurrent.js';
 import { fromStore, type Permission } from './rights.js';
 import { peopleNames } from './signed-in.js';
 import type { UsersAndRoles } from './users-and-roles.js';
 
 /** Looks up each name, several at a time, and returns the results in the order of the names. */
 async function forEach<T>(names: readonly string[], find: (name: string) => Promise<T>): Promise<Map<string, T>> {
-  return new Map(await mapAtOnce(names, async (name) => [name, await find(name)] as const));
+  return new Map(await mapConcurrent(names, async (name) => [name, await find(name)] as const));
 }
 
 /** Reads all users and roles of a cluster. @throws ClusterError: `permission-denied` unless the client is root or auth is disabled */

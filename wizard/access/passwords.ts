@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { ClusterError, type EtcdClient, within } from '#cluster';
-import { mapAtOnce } from '../at-once.js';
+import { mapConcurrent } from '../concurrent.js';
 import { WizardError } from '../errors.js';
 import { generatePassword, readPassword } from '../passwords.js';
 import { root } from '../plan/plan.js';
@@ -54,7 +54,7 @@ export async function differingPasswords(
   if (asked.length === 0) return [];
   const known = new Set(await auth.userList({ signal }));
   const found: PasswordDifference[] = [];
-  await mapAtOnce(
+  await mapConcurrent(
     asked.filter(({ name }) => known.has(name)),
     async ({ name, password, isDeclared }) => {
       const same = await signsIn(auth, name, password, signal);
@@ -86,7 +86,7 @@ export const withPasswords = (
  * @returns a line for each change
  * @throws WizardError `unverified` for root, which can't get a password later · ClusterError
  */
-export async function bringPasswords(
+export async function updatePasswords(
   auth: Auth,
   differences: readonly PasswordDifference[],
   dir: string,

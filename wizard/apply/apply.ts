@@ -6,15 +6,15 @@ import { type Artifact, handlerOf } from '../artifacts/kinds.js';
 import { readReference } from '../artifacts/reference.js';
 import { RunContext, type RunOptions } from '../artifacts/run-context.js';
 import { surplusOf } from '../artifacts/surplus.js';
-import { mapAtOnce } from '../at-once.js';
-import { goesOn, WizardError } from '../errors.js';
+import { mapConcurrent } from '../concurrent.js';
+import { resumeHint, WizardError } from '../errors.js';
 import { type Plan, usersOf } from '../plan/plan.js';
 import { counted } from '../shown.js';
 import { withLedgersOf } from '../workspace/authority.js';
 import { exposureWarning, protectFromGit } from '../workspace/gitignore.js';
 import { kitsFolder } from '../workspace/layout.js';
 import { takeLock } from '../workspace/lock.js';
-import { settleExchange } from '../workspace/rotation-stage.js';
+import { finishCaSwap } from '../workspace/rotation-stage.js';
 
 /** One change that apply makes. */
 export interface Step extends Change {
@@ -69,7 +69,7 @@ async function changedUsers(plan: Plan, dir: string, users: readonly string[]): 
  */
 async function stepsFor(artifacts: readonly Artifact[], dir: string, now: Date): Promise<readonly Step[]> {
   const reference = await readReference(dir, now);
-  const observed = await mapAtOnce(artifacts, async (artifact) => ({
+  const observed = await mapConcurrent(artifacts, async (artifact) => ({
     artifact,
     compare: await handlerOf(artifact).observe(dir),
   }));
@@ -96,7 +96,7 @@ async function sweep(dir: string, artifacts: readonly Artifact[]): Promise<numbe
 }
 
 function cancelled(done: number, all: number): WizardError {
-  return new WizardError('cancelled', `stopped after ${done} of ${all} steps`, { done, all, hint: goesOn });
+  return new WizardError('cancelled', `stopped after ${done} of ${all} steps`, { done, all, hint: resumeHint });
 }
 
 /**
@@ -115,7 +115,7 @@ export async function apply(options: ApplyOptions): Promise<readonly Step[]> {
 
 async function work(options: ApplyOptions, interruptedPid: number | undefined): Promise<readonly Step[]> {
   const { plan, dir, now, signal, say } = options;
-  await settleExchange(dir);
+  await finishCaSwap(dir);
   // What an interrupted run left undone may concern anybody.
   const users = interruptedPid === undefined ? options.users : undefined;
   const artifacts = await artifactsOf(plan, dir, options.keepSurplus, users);
@@ -139,7 +139,7 @@ async function work(options: ApplyOptions, interruptedPid: number | undefined): 
     if (warning !== undefined) say(warning);
     for (const phase of Object.values(phases)) {
       const ofPhase = steps.filter(({ artifact }) => handlerOf(artifact).phase === phase);
-      await mapAtOnce(ofPhase, async (step) => (signal.aborted ? undefined : take(step)), atOnceMax);
+      await mapConcurrent(ofPhase, async (step) => (signal.aborted ? undefined : take(step)), atOnceMax);
       if (done < steps.length && signal.aborted) throw cancelled(done, steps.length);
     }
     return steps;

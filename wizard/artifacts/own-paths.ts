@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { readTextIfPresent, replaceFile } from '#pki';
-import { mapAtOnce } from '../at-once.js';
+import { mapConcurrent } from '../concurrent.js';
 import { type Plan, root } from '../plan/plan.js';
 import { kitFiles } from '../workspace/layout.js';
 import { desiredArtifacts } from './desired.js';
@@ -20,7 +20,7 @@ export async function filesOfBefore(plan: Plan, dir: string): Promise<OfBefore |
   const quoted = text.split("export ETCDCTL_CACERT='")[1]?.split(`/${ca}'\n`)[0];
   const before = quoted?.replaceAll("'\\''", "'");
   if (before === undefined || before === dir) return undefined;
-  const paths = await mapAtOnce(desiredArtifacts(plan, before), async (artifact) =>
+  const paths = await mapConcurrent(desiredArtifacts(plan, before), async (artifact) =>
     artifact.kind === 'file' && (await readTextIfPresent(join(dir, artifact.path))) === artifact.content
       ? [artifact.path]
       : [],
@@ -38,7 +38,7 @@ export async function updateOwnPaths(plan: Plan, dir: string): Promise<void> {
     ![undefined, content].includes(await readTextIfPresent(join(dir, path)));
   const first = files.find(({ path }) => path === kitFiles(root).environment);
   if (first === undefined || !(await outdated(first))) return;
-  await mapAtOnce(files, async (file) => {
+  await mapConcurrent(files, async (file) => {
     if (await outdated(file)) await replaceFile(join(dir, file.path), file.content, file.mode);
   });
 }

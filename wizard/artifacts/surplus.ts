@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { isTaken, listFolder } from '#pki';
-import { mapAtOnce } from '../at-once.js';
+import { mapConcurrent } from '../concurrent.js';
 import { type Member, type Plan, usersOf } from '../plan/plan.js';
 import { engines, runModes } from '../plan/values.js';
 import { pidOf } from '../runtime/local/pid-files.js';
@@ -37,7 +37,7 @@ export async function surplusOf(plan: Plan, dir: string, desired: readonly Artif
     ...portalsElsewhere(plan),
     ...plan.members.flatMap((member) => otherwiseNeeded(plan, member, dir)),
   ].filter(({ path }) => !wanted.has(path));
-  const found = await mapAtOnce(candidates, async ({ mark, ...surplus }): Promise<SurplusArtifact[]> => {
+  const found = await mapConcurrent(candidates, async ({ mark, ...surplus }): Promise<SurplusArtifact[]> => {
     return (await isTaken(join(dir, mark ?? surplus.path))) ? [{ kind: 'surplus', ...surplus }] : [];
   });
   return found.flat();
@@ -55,7 +55,7 @@ async function kitsOfOthers(plan: Plan, dir: string): Promise<Candidate[]> {
 async function treesOfOthers(plan: Plan, dir: string): Promise<Candidate[]> {
   const known = new Set(plan.members.map(({ name }) => name));
   const names = (await listFolder(join(dir, membersFolder))).filter((name) => !known.has(name));
-  const trees = await mapAtOnce(names, async (name) => {
+  const trees = await mapConcurrent(names, async (name) => {
     if ((await pidOf(dir, name)) !== undefined) return [];
     const title = `files of member ${printable(name)}`;
     return [{ path: memberTree(name), mark: memberFolder(name), title, because: 'not in the plan' }];

@@ -15,14 +15,14 @@ import type { Plan } from '../plan/plan.js';
 import type { Session } from '../session.js';
 import { protectFromGit } from '../workspace/gitignore.js';
 import { pkiFolder } from '../workspace/layout.js';
-import { aloneIn } from '../workspace/lock.js';
+import { withLock } from '../workspace/lock.js';
 import { authorityFoldersOf } from '../workspace/rotation-stage.js';
 
 type CaSession = Pick<Session, 'dir' | 'signal' | 'now' | 'passphrases'>;
 type ForeignCa = Omit<Parameters<typeof importAuthority>[0], 'folder' | 'now'>;
 
 const changeCa = <Result>({ dir, signal }: CaSession, change: (folder: string) => Promise<Result>): Promise<Result> =>
-  aloneIn(dir, { signal }, async () => {
+  withLock(dir, { signal }, async () => {
     await protectFromGit(dir);
     return change(join(dir, pkiFolder));
   });

@@ -10,8 +10,8 @@ import type { Finding } from '../finding.js';
 import type { Plan } from '../plan/plan.js';
 import { type Opener, openAuthorityOf } from '../workspace/authority.js';
 import { memberRevocations } from '../workspace/layout.js';
-import { aloneIn } from '../workspace/lock.js';
-import { authorityFoldersOf, settleExchange } from '../workspace/rotation-stage.js';
+import { withLock } from '../workspace/lock.js';
+import { authorityFoldersOf, finishCaSwap } from '../workspace/rotation-stage.js';
 import { certificateIn, findEntries, selectIn } from './find.js';
 
 /** A member's copy of the revocation list. */
@@ -63,13 +63,13 @@ interface ListOutcome<Result> {
  *
  * @throws WizardError `busy` · PkiError
  */
-export async function withList<Result>(
+export async function updateCrl<Result>(
   job: ListJob,
   change: (authority: Authority, ledgers: readonly Ledger[]) => Promise<Result>,
   always: boolean,
 ): Promise<ListOutcome<Result>> {
   const { dir, plan } = job;
-  return aloneIn(dir, {}, async () => {
+  return withLock(dir, {}, async () => {
     const changed = await changeLedgers(job, change, always);
     return { ...changed, delivered: await deliver(plan, dir) };
   });
@@ -81,7 +81,7 @@ export interface Revoked extends ListOutcome<readonly string[]> {
   readonly later: readonly string[];
 }
 
-/** Revokes the certificates that `choose` finds in the ledger of any trusted CA. @throws like `withList` */
+/** Revokes the certificates that `choose` finds in the ledger of any trusted CA. @throws like `updateCrl` */
 export async function revokeEverywhere(
   job: ListJob,
   choose: (ledger: Ledger) => readonly LedgerEntry[],
@@ -90,7 +90,7 @@ export async function revokeEverywhere(
     const serials = new Set(ledgers.flatMap((each) => choose(each)).map(({ serial }) => serial));
     return ledger.revoke([...serials], 'cessation-of-operation', job.now);
   };
-  return { ...(await withList(job, revoke, false)), later: [] };
+  return { ...(await updateCrl(job, revoke, false)), later: [] };
 }
 
 /** Copies revocations between the CAs of a rotation, without updating the members' files. Needs DIR's lock. */
@@ -108,7 +108,7 @@ async function changeLedgers<Result>(
   change: (authority: Authority, ledgers: readonly Ledger[]) => Promise<Result>,
   always: boolean,
 ): Promise<Omit<ListOutcome<Result>, 'delivered'>> {
-  await settleExchange(job.dir);
+  await finishCaSwap(job.dir);
   const opened: Opened[] = [];
   try {
     for (const folder of await authorityFoldersOf(job.dir))

@@ -107,7 +107,7 @@ async function runAlone(command: ParsedCommand, context: Context, given: Given, 
   const changesDir = typeof command.changesDir === 'function' ? command.changesDir(given) : command.changesDir;
   const isGuarded = changesDir === true || changesCluster(command.name, given);
   if (!isGuarded || !existsSync(join(dir, planFile))) return run();
-  const [{ aloneIn }, { fromCurrentDir }] = await Promise.all([
+  const [{ withLock }, { fromCurrentDir }] = await Promise.all([
     import('../workspace/lock.js'),
     import('./current-dir.js'),
   ]);
@@ -120,7 +120,7 @@ async function runAlone(command: ParsedCommand, context: Context, given: Given, 
     }
     return code;
   };
-  return aloneIn(dir, { command: command.name, signal }, () =>
+  return withLock(dir, { command: command.name, signal }, () =>
     fromCurrentDir(command.name, context, given, runAndDeploy),
   );
 }

@@ -5,7 +5,7 @@ import type { UsersAndRoles } from '../access/users-and-roles.js';
 import { type Plan, root, usersOf } from '../plan/plan.js';
 import { userNameRule } from '../plan/rules.js';
 import { printable } from '../shown.js';
-import { knownApiServer } from '../store/client.js';
+import { missingApiServerUserHint } from '../store/client.js';
 import { type DoctorFinding, error, warning } from './finding.js';
 
 // Compares users and roles of the store with the plan and with the issued certificates.
@@ -14,7 +14,7 @@ import { type DoctorFinding, error, warning } from './finding.js';
 export const authFindings = (authIsOn: boolean, plan: Plan | undefined, isKubernetes: boolean): DoctorFinding[] => {
   if (authIsOn) return [];
   // Without a user of its own the API server would be rejected once auth is enabled.
-  const first = isKubernetes ? `${knownApiServer}; then ` : '';
+  const first = isKubernetes ? `${missingApiServerUserHint}; then ` : '';
   const hint =
     plan === undefined
       ? 'etcdctl user add root; etcdctl user grant-role root root; etcdctl auth enable'

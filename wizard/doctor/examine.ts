@@ -11,10 +11,10 @@ import {
   readTextIfPresent,
 } from '#pki';
 import { readAccess } from '../access/live.js';
-import { mapAtOnce } from '../at-once.js';
 import { parseEndpoints, planEndpoints, verifyServed } from '../certificates/verify/endpoints.js';
 import type { Verified } from '../certificates/verify/verify.js';
 import { verifyDir, withRegister } from '../certificates/verify/whole.js';
+import { mapConcurrent } from '../concurrent.js';
 import { WizardError } from '../errors.js';
 import { isDown } from '../operations/rotation/members.js';
 import { type Plan, root } from '../plan/plan.js';
@@ -29,10 +29,10 @@ import {
   authorityFindings,
   backupFindings,
   brokenFindings,
+  checkDiskSpace,
   driftFindings,
   openFindings,
   portFindings,
-  roomFindings,
   unitFindings,
   upkeepFindings,
 } from './files.js';
@@ -66,7 +66,7 @@ export async function examinePlan(plan: Plan, around: Surroundings): Promise<rea
   const host = await Promise.all([
     portFindings(plan, dir),
     openFindings(dir),
-    roomFindings(dir),
+    checkDiskSpace(dir),
     unitFindings(plan, dir),
     authorityFindings(plan, dir),
     upkeepFindings(plan, dir, flag, now()),
@@ -226,7 +226,7 @@ async function examineLive(
   const healthy = seen.flatMap(({ endpoint, status }) => (status.leader === 0n ? [] : [endpoint]));
   const broken = plan === undefined ? [] : await brokenFindings(plan, around.dir, healthy);
   const hashes = await hashFindings(client, seen, around.signal);
-  const figures = await mapAtOnce(seen, async (each) => {
+  const figures = await mapConcurrent(seen, async (each) => {
     const metrics = await scrape(each.endpoint, tls, around.signal);
     return metrics === undefined
       ? [withoutMetrics(each.endpoint)]

@@ -93,7 +93,7 @@ export async function openFindings(dir: string): Promise<DoctorFinding[]> {
 const roomMin = 0.05;
 const roomBytesMin = 512 * 1024 * 1024;
 
-export async function roomFindings(dir: string): Promise<DoctorFinding[]> {
+export async function checkDiskSpace(dir: string): Promise<DoctorFinding[]> {
   const found = await statfs(dir).catch(() => undefined);
   if (found === undefined) return [];
   const left = found.bavail * found.bsize;

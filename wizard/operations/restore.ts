@@ -10,7 +10,7 @@ import { knownAddress, remember } from '../runtime/local/known-members.js';
 import { peerUrl } from '../runtime/member-settings.js';
 import type { Session } from '../session.js';
 import { dataFolder, memberData, restoredData, restoredFolder } from '../workspace/layout.js';
-import { aloneIn } from '../workspace/lock.js';
+import { withLock } from '../workspace/lock.js';
 import { readRestoreRecord, writeRestoreRecord } from '../workspace/restore-record.js';
 
 export interface RestoreOptions extends Pick<RestoreOrder, 'file' | 'skipHashCheck'>, Pick<Session, 'signal'> {
@@ -85,7 +85,7 @@ export async function restorePlan(plan: Plan, options: PlanRestoreOptions): Prom
     members: members.map((member) => ({ name: member.name, peerUrls: [peerUrl(member)] })),
     targets: members.map(({ name }) => ({ name, dataDir: join(dir, restoredData(cluster.run, name)) })),
   };
-  return aloneIn(dir, { signal }, async () => {
+  return withLock(dir, { signal }, async () => {
     const before = (await readRestoreRecord(dir)) ?? { revision: 0, accessPending: false };
     const prepared = await prepare(cluster.engine, layout, options, before.revision);
     // Data that was not uploaded to its hosts, and can be created again.

@@ -2,8 +2,8 @@ import { join } from 'node:path';
 import { type EtcdClient, idText, type MemberStatus } from '#cluster';
 import { authorityFiles, daysLeft, inspectKeyPair, PkiError, readCertificate, renewalTime } from '#pki';
 import { serialsOn } from '../artifacts/reference.js';
-import { mapAtOnce } from '../at-once.js';
 import { plannedCertificates } from '../certificates/planned.js';
+import { mapConcurrent } from '../concurrent.js';
 import type { Member, Plan } from '../plan/plan.js';
 import { type Ending, endingOf, endingTexts, faultsOfSilent, upLine } from '../runtime/local/member-faults.js';
 import { pidOf } from '../runtime/local/pid-files.js';
@@ -153,7 +153,7 @@ export async function statusOf(plan: Plan, dir: string, now: Date): Promise<Stat
   return asRoot(plan, dir, async (client) => {
     const [answered, reported] = await Promise.all([
       Promise.all(plan.members.map((member) => reportMember(client, member, dir))),
-      mapAtOnce(certificateFilesOf(plan), (files) => reportCertificate(files, dir, now, revoked)),
+      mapConcurrent(certificateFilesOf(plan), (files) => reportCertificate(files, dir, now, revoked)),
     ]);
     const members = await withFaults(plan, dir, answered);
     const healthy = members.every(isWell);

@@ -9,7 +9,7 @@ import { launchOf } from '../runtime/local/launch.js';
 import type { MemberFault } from '../runtime/local/member-faults.js';
 import { type StartedMember, startMember, stopMembers } from '../runtime/local/member-process.js';
 import { pidOf, pidsToActOn } from '../runtime/local/pid-files.js';
-import { aloneIn } from '../workspace/lock.js';
+import { withLock } from '../workspace/lock.js';
 
 export interface Up {
   /** The members that this call started, and that run. */
@@ -33,7 +33,7 @@ export async function up(given: UpOptions): Promise<Up> {
   checkLocal(plan, dir);
   await checkFiles(plan, dir, now);
   // Two runs would both find the members idle and start them twice.
-  return aloneIn(dir, {}, async () => {
+  return withLock(dir, {}, async () => {
     await updateOwnPaths(plan, dir);
     return await startIdle(options, await presentPlan(plan, dir));
   });

@@ -6,7 +6,7 @@ import type { PortalSettings } from '../plan/plan.js';
 import { portalFiles } from '../workspace/layout.js';
 
 /** How a caller recognizes the portal. */
-export interface Contact {
+export interface PortalEndpoint {
   /** `https://HOST:PORT` */
   readonly url: string;
   /**
@@ -24,7 +24,7 @@ export const pinOf = ({ publicKey }: X509Certificate): string =>
     .digest('base64url');
 
 /** @throws PkiError if the portal's certificate is missing */
-export async function contactOf(folder: string, settings: PortalSettings): Promise<Contact> {
+export async function contactOf(folder: string, settings: PortalSettings): Promise<PortalEndpoint> {
   const certificate = new X509Certificate(await readText(join(folder, portalFiles.certificate)));
   const pin = settings.certificate === undefined ? pinOf(certificate) : undefined;
   return { url: httpsUrl(settings.host, settings.port), pin, fingerprint: certificate.fingerprint256 };
@@ -34,7 +34,7 @@ export async function contactOf(folder: string, settings: PortalSettings): Promi
 export const linkTo = ({ url, pin }: Target, path: string): string => url + path + (pin === undefined ? '' : `#${pin}`);
 
 /** Where a portal is, and the public key that it must have. */
-export type Target = Pick<Contact, 'url' | 'pin'>;
+export type Target = Pick<PortalEndpoint, 'url' | 'pin'>;
 
 /** Reads `https://HOST:PORT/#PIN`, the pin being optional; undefined for another text. */
 export function targetOf(text: string): Target | undefined {

@@ -5,13 +5,13 @@ import { ClientAuthority, readCertificates, readRevocationList, readText } from 
 import { type PortalFile, readPortalFile } from '../artifacts/portal.js';
 import { WizardError } from '../errors.js';
 import { portalFiles } from '../workspace/layout.js';
-import { type Contact, contactOf } from './contact.js';
-import { sealOf } from './records/sealed.js';
+import { contactOf, type PortalEndpoint } from './contact.js';
+import { deriveRecordKey } from './records/sealed.js';
 
 /** The content of the portal's folder at one time. */
 export interface PortalFiles {
   readonly settings: PortalFile;
-  readonly contact: Contact;
+  readonly contact: PortalEndpoint;
   readonly authority: ClientAuthority;
   readonly seal: Uint8Array;
   /** The CA bundle of the members, and the fingerprints in it. */
@@ -54,7 +54,7 @@ export async function readPortalFiles(folder: string): Promise<PortalFiles> {
     settings,
     contact: await contactOf(folder, settings),
     authority,
-    seal: await sealOf(folder),
+    seal: await deriveRecordKey(folder),
     trust: await read('ca'),
     trusts: (await readCertificates(join(folder, portalFiles.ca))).map(({ fingerprint }) => fingerprint),
     server: { cert: await read('certificate'), key: await read('key') },

@@ -9,7 +9,7 @@ import { userNameRule } from '../plan/rules.js';
 import { defaultPortal } from '../plan/values.js';
 import { quoted } from '../shown.js';
 import { usage } from '../usage.js';
-import { aloneIn } from '../workspace/lock.js';
+import { withLock } from '../workspace/lock.js';
 import { editPlan, type PlanEdit, tryEdit } from '../workspace/plan-store.js';
 import { hashCode, newCode, newId } from './codes.js';
 import { recordInvitation } from './records/administration.js';
@@ -30,7 +30,7 @@ export function addPortal(options: AddOptions, host?: string): Promise<Plan> {
     plan.portal !== undefined && (host === undefined || host === plan.portal.host)
       ? text
       : withPortal(text, portalFor(plan, host));
-  return aloneIn(dir, { signal }, async () => {
+  return withLock(dir, { signal }, async () => {
     const plan = await editPlan(dir, edit);
     await match(plan, []);
     return plan;
@@ -78,7 +78,7 @@ export interface Invited {
 export async function invite(options: InviteOptions): Promise<Invited> {
   const { name, dir, now, signal, lifeMs, approve, by } = options;
   await checkInvited(options);
-  const { user, plan } = await aloneIn(dir, { signal }, () => addUser(options));
+  const { user, plan } = await withLock(dir, { signal }, () => addUser(options));
   const store = await storeUser(plan, user, dir, signal);
   if (!store.reached) {
     const hint = 'start the cluster, then invite again';

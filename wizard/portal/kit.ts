@@ -3,7 +3,7 @@ import { type Kit, kitEnvironment, kitPowerShell, kitReadme, shellArgument } fro
 import type { Rights } from '../access/rights.js';
 import { rightsLines } from '../access/words.js';
 import type { PortalFile } from '../artifacts/portal.js';
-import { type Contact, linkTo } from './contact.js';
+import { linkTo, type PortalEndpoint } from './contact.js';
 import { renewScript } from './script.js';
 
 /** A user with a new certificate. */
@@ -12,7 +12,7 @@ interface Holder {
   readonly isRoot: boolean;
   readonly rights: Rights;
   /** Where the certificate is renewed. */
-  readonly contact: Contact;
+  readonly contact: PortalEndpoint;
 }
 
 const isPrefix = ({ from, to }: Interval): boolean => to !== `${from}\0`;

@@ -1,7 +1,7 @@
 import { createHash, createPublicKey } from 'node:crypto';
 import { spokenFingerprint } from '#pki';
 import { html, Markup, page } from '../pages/page.js';
-import { type Contact, linkTo } from './contact.js';
+import { linkTo, type PortalEndpoint } from './contact.js';
 import type { IssuedCertificate, KnownInvitation } from './records/invitations.js';
 import type { Entry } from './sign-in/sign-in.js';
 
@@ -124,7 +124,7 @@ ${soonest.map(({ name, ends }) => html`<tr><th scope="row">${name}</th><td>${sho
 }
 
 /** @param contact of a portal where people sign in with the company's account */
-export const startPage = (cluster: string, contact?: Contact): string =>
+export const startPage = (cluster: string, contact?: PortalEndpoint): string =>
   portalPage(
     `Access to ${cluster}`,
     html`<main><h1>Access to ${cluster}</h1>

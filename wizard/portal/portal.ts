@@ -8,7 +8,7 @@ import type { PortalFile } from '../artifacts/portal.js';
 import { WizardError } from '../errors.js';
 import { root } from '../plan/plan.js';
 import { hashTicket, isTicket, newTicket } from './codes.js';
-import type { Contact } from './contact.js';
+import type { PortalEndpoint } from './contact.js';
 import { type PortalFiles, readPortalFiles, stampOfFiles } from './files.js';
 import { accessWords, kitTexts } from './kit.js';
 import { expected, proveCode } from './proof.js';
@@ -132,7 +132,7 @@ export class Portal {
     return this.#files.settings;
   }
 
-  get contact(): Contact {
+  get contact(): PortalEndpoint {
     return this.#files.contact;
   }
 

@@ -1,14 +1,14 @@
 import { shellWord } from '#templates';
-import type { Contact, Target } from './contact.js';
+import type { PortalEndpoint, Target } from './contact.js';
 
 /** The options with which curl accepts this portal, and nobody else. */
-export const curlOptions = ({ pin }: Pick<Contact, 'pin'>): string =>
+export const curlOptions = ({ pin }: Pick<PortalEndpoint, 'pin'>): string =>
   pin === undefined
     ? '-sS'
     : `-sSk --pinnedpubkey ${shellWord(`sha256//${Buffer.from(pin, 'base64url').toString('base64')}`)}`;
 
 /** What does the same as `quorate join`, on machines with openssl, curl and tar. Secrets are in files, not in arguments. */
-export const joinScript = (contact: Contact, id: string): string => `#!/bin/sh
+export const joinScript = (contact: PortalEndpoint, id: string): string => `#!/bin/sh
 # Makes a private key on this machine, and gets a certificate for it.
 set -eu
 umask 077

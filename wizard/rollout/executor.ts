@@ -1,7 +1,7 @@
 import assert from 'node:assert';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { EtcdClient } from '#cluster';
-import { mapAtOnce } from '../at-once.js';
+import { mapConcurrent } from '../concurrent.js';
 import { WizardError } from '../errors.js';
 import { promoted } from '../operations/members/add.js';
 import type { Program } from '../packaging/release.js';
@@ -14,8 +14,8 @@ import { takeOver } from '../runtime/hosts/take-over.js';
 import { placeTree } from '../runtime/hosts/tree.js';
 import { updatePeerUrls } from '../runtime/local/addresses.js';
 import { clientUrl } from '../runtime/member-settings.js';
-import { obstacleOf, untilHealthy } from '../store/health.js';
-import { checkQuorumWithout, leaderOf, liveMember } from '../store/membership.js';
+import { checkHealth, waitUntilHealthy } from '../store/health.js';
+import { checkQuorumWithout, findLeader, liveMember } from '../store/membership.js';
 
 interface RollOutOptions {
   readonly plan: Plan;
@@ -38,7 +38,7 @@ const lookMs = 250;
 /** Copies what is missing to all hosts at once. A running member goes on as it is. */
 export async function bringFiles(targets: readonly Target[], options: RollOutOptions): Promise<void> {
   const { dir, program, progress } = options;
-  await mapAtOnce(targets, async (target) => {
+  await mapConcurrent(targets, async (target) => {
     const { member, runner, tasks, isAdopted } = target;
     // The first release on a host replaces none, and a portal needs it as soon as its unit is there.
     if (!isUpgrade(target) && !isAdopted) await switchRelease(target, program);
@@ -86,12 +86,12 @@ export async function bringMembers(
   // They joined a cluster that is gone.
   const isEmpty = options.isFirst && !hasMajority && targets.every(({ facts }) => facts.data.length === 0);
   const founders = atOnce.filter(({ member }) => isEmpty && member.joins === true);
-  await mapAtOnce(founders, ({ runner }) => runner.run('found'));
+  await mapConcurrent(founders, ({ runner }) => runner.run('found'));
   const running = plan.members.filter(
     (member) => serving.includes(member) || targets.some((each) => each.member === member),
   );
   const healthy: Healthy = (until) =>
-    untilHealthy(
+    waitUntilHealthy(
       client,
       running.filter((member) => !isMoved(member)),
       { ...options, signal: until, timeoutMs: healthyWithinMs(plan) },
@@ -145,7 +145,7 @@ async function takeTurn(
   const upgrades = starting.filter(isUpgrade);
   try {
     const switching = starting.filter((target) => isUpgrade(target) || target.isAdopted);
-    await mapAtOnce(switching, (target) => switchRelease(target, program));
+    await mapConcurrent(switching, (target) => switchRelease(target, program));
     await start();
     await unlessCrashing(upgrades, signal, healthy);
   } catch (error) {
@@ -161,7 +161,7 @@ async function takeTurn(
     if (failed.length === 0) throw await withRemedy(error, options);
     throw await rollBack(failed, error, () => healthy(signal));
   }
-  await mapAtOnce(starting, ({ runner }) => runner.run('confirm'));
+  await mapConcurrent(starting, ({ runner }) => runner.run('confirm'));
 }
 
 /** While a majority serves, a member that does not start can be replaced. */
@@ -175,7 +175,7 @@ async function withRemedy(error: WizardError, { plan, client, signal }: RollOutO
 
 /** systemd and the kubelet restart a member that crashes, after which it looks healthy. */
 async function reportRestarts(kept: readonly Target[], { say }: RollOutOptions): Promise<void> {
-  await mapAtOnce(kept, async ({ member, runner, facts }) => {
+  await mapConcurrent(kept, async ({ member, runner, facts }) => {
     // The deployment that started it was interrupted.
     if (!facts.wasStarted) await runner.run('confirm');
     const now = /^invocation (.*)$/m.exec(await runner.run('process'))?.[1] ?? '';
@@ -186,7 +186,7 @@ async function reportRestarts(kept: readonly Target[], { say }: RollOutOptions):
 }
 
 const startTogether = (targets: readonly Target[], added: readonly Member[], { dir, progress }: RollOutOptions) =>
-  mapAtOnce(targets, async (target) => {
+  mapConcurrent(targets, async (target) => {
     const { member, runner, facts, isAdopted } = target;
     progress(`starting ${member.name}`);
     if (isAdopted) return takeOver(target, dir);
@@ -260,7 +260,7 @@ async function servingOf(
   members: readonly Member[],
   signal: AbortSignal,
 ): Promise<readonly Member[]> {
-  const obstacles = await Promise.all(members.map((member) => obstacleOf(client, member, signal).catch(String)));
+  const obstacles = await Promise.all(members.map((member) => checkHealth(client, member, signal).catch(String)));
   return members.filter((_, at) => obstacles[at] === undefined);
 }
 
@@ -276,7 +276,7 @@ async function addedTo(
 
 /** The next one to restart: the leader if it is the last. */
 async function withoutLeadership(client: EtcdClient, left: readonly Target[], signal: AbortSignal): Promise<Target> {
-  const leader = await leaderOf(client, signal);
+  const leader = await findLeader(client, signal);
   const next = left.find(({ present }) => clientUrl(present) !== leader) ?? left[0];
   assert(next);
   return next;

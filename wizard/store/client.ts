@@ -43,7 +43,7 @@ export async function asRoot<Result>(
 export const apiServer = 'kube-apiserver-etcd-client';
 
 /** The advice before auth is enabled. */
-export const knownApiServer = `add user ${apiServer} with the role root: Kubernetes stops working otherwise`;
+export const missingApiServerUserHint = `add user ${apiServer} with the role root: Kubernetes stops working otherwise`;
 
 /** Whether an API server of Kubernetes keeps its objects in this store. */
 export async function servesKubernetes(client: EtcdClient, signal: AbortSignal): Promise<boolean> {

@@ -47,7 +47,7 @@ const optionsOf = ({ endpoint, credentials, version }: Attempt): ConnectionOptio
 });
 
 /** Performs a TLS handshake and disconnects. */
-export const shake = (attempt: Attempt): Promise<Handshake> =>
+export const tlsHandshake = (attempt: Attempt): Promise<Handshake> =>
   within(timeoutMs, attempt.signal, (late) => shakeUntil(attempt, late));
 
 function shakeUntil(attempt: Attempt, late: AbortSignal): Promise<Handshake> {

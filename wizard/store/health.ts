@@ -40,7 +40,11 @@ const passing = new Set<ClusterError['code']>([
  * Why the member is not healthy yet; undefined when it is.
  * @throws ClusterError errors that waiting does not help against
  */
-export async function obstacleOf(client: EtcdClient, member: Member, signal: AbortSignal): Promise<string | undefined> {
+export async function checkHealth(
+  client: EtcdClient,
+  member: Member,
+  signal: AbortSignal,
+): Promise<string | undefined> {
   const endpoint = clientUrl(member);
   if (!(await accepts(member))) return `no response from ${endpoint} yet`;
   try {
@@ -56,7 +60,7 @@ export async function obstacleOf(client: EtcdClient, member: Member, signal: Abo
  * Resolves once every member serves its clients and knows the leader.
  * @throws WizardError unhealthy naming those that are not healthy in time, and why; the signal's reason; ClusterError when a member refuses root
  */
-export async function untilHealthy(
+export async function waitUntilHealthy(
   client: EtcdClient,
   members: readonly Member[],
   { dir, timeoutMs, signal }: Pick<Session, 'dir' | 'signal'> & { readonly timeoutMs: number },
@@ -65,7 +69,7 @@ export async function untilHealthy(
   let waiting = members;
   for (;;) {
     signal.throwIfAborted();
-    const obstacles = await Promise.all(waiting.map((member) => obstacleOf(client, member, signal)));
+    const obstacles = await Promise.all(waiting.map((member) => checkHealth(client, member, signal)));
     const reasons = new Map(waiting.map(({ name }, position) => [name, obstacles[position]]));
     waiting = waiting.filter(({ name }) => reasons.get(name) !== undefined);
     if (waiting.length === 0) return;

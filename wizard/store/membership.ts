@@ -11,7 +11,7 @@ export const liveMember = (members: readonly MemberInfo[], member: Member): Memb
   members.find(({ peerUrls }) => peerUrls.includes(peerUrl(member)));
 
 /** The endpoint of the leader; undefined if there is none. */
-export async function leaderOf(client: EtcdClient, signal: AbortSignal): Promise<string | undefined> {
+export async function findLeader(client: EtcdClient, signal: AbortSignal): Promise<string | undefined> {
   const asked = client.endpoints.map(async (endpoint) => {
     const { leader, header } = await client.status(endpoint, { signal, timeoutMs: answerMs });
     return leader === header.memberId ? endpoint : undefined;
@@ -57,7 +57,7 @@ const temporary: ReadonlySet<ClusterErrorCode> = new Set([
   ...(['timeout-leader-failure', 'timeout-connection-lost', 'stopped'] as const),
 ]);
 
-export interface Patience {
+export interface RetryOptions {
   readonly signal: AbortSignal;
   readonly progress: (text: string) => void;
 }
@@ -67,10 +67,10 @@ export interface Patience {
  * have succeeded.
  * @throws ClusterError
  */
-export async function patiently(
+export async function retryUntil(
   isDone: () => Promise<boolean>,
   change: () => Promise<unknown>,
-  { signal, progress }: Patience,
+  { signal, progress }: RetryOptions,
 ): Promise<void> {
   const deadline = Date.now() + timeoutMs;
   let wasReached = false;

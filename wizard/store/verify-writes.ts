@@ -3,7 +3,7 @@ import type { EtcdClient } from '#cluster';
 import { WizardError } from '../errors.js';
 import type { Plan } from '../plan/plan.js';
 import { connectAsRoot } from './client.js';
-import { patiently } from './membership.js';
+import { retryUntil } from './membership.js';
 
 export interface VerifyOptions {
   /** Absolute. */
@@ -22,7 +22,7 @@ export async function verifyWrites(plan: Plan, options: VerifyOptions): Promise<
   const isThere = async (): Promise<boolean> => (await textAt(client, key, options.signal)) === key;
   try {
     // An election may be going on.
-    await patiently(isThere, () => client.put(key, key, { signal: options.signal }), options);
+    await retryUntil(isThere, () => client.put(key, key, { signal: options.signal }), options);
     if (await isThere()) return;
     throw new WizardError('unverified', 'a key that was just written is missing', { hint: 'quorate doctor' });
   } finally {

@@ -8,7 +8,7 @@ import { shellArgument } from '#templates';
 import { WizardError } from '../errors.js';
 import { parseJson } from '../input.js';
 import { runFolder } from './layout.js';
-import { explained, foreignOwner, giveTo } from './ownership.js';
+import { chownTree, foreignOwner, rethrowWithOwnerHint } from './ownership.js';
 import { identityOf, mayBeAlive, type ProcessIdentity } from './process-identity.js';
 
 const [waitMs, pollMs] = [10_000, 100];
@@ -94,7 +94,7 @@ export async function takeLock(dir: string, { command, signal }: LockOptions = {
   await makeFolder(folder);
   const deadline = performance.now() + waitMs;
   let interrupted: ProcessIdentity | undefined;
-  while (!(await taken(path, content).catch((error) => explained(dir, error)))) {
+  while (!(await taken(path, content).catch((error) => rethrowWithOwnerHint(dir, error)))) {
     const found = await readTextIfPresent(path);
     if (found === undefined) continue;
     const holder = parseJson(shape, found);
@@ -106,9 +106,9 @@ export async function takeLock(dir: string, { command, signal }: LockOptions = {
     }
   }
   // Also readable for its owner if this process is killed.
-  if (owner !== undefined) await giveTo(owner, folder);
+  if (owner !== undefined) await chownTree(owner, folder);
   const release = async (): Promise<void> => {
-    if (owner !== undefined) await giveTo(owner);
+    if (owner !== undefined) await chownTree(owner);
     await rm(path, { force: true });
   };
   return { interrupted, release };
@@ -118,12 +118,16 @@ export async function takeLock(dir: string, { command, signal }: LockOptions = {
  * Runs a whole operation under the lock of DIR, from reading the plan to writing the last file, so nothing changes in between.
  * @throws WizardError `busy`, and what `work` throws
  */
-export async function aloneIn<Result>(dir: string, options: LockOptions, work: () => Promise<Result>): Promise<Result> {
+export async function withLock<Result>(
+  dir: string,
+  options: LockOptions,
+  work: () => Promise<Result>,
+): Promise<Result> {
   const lock = await takeLock(dir, options);
   try {
     return await heldHere.run(new Map(heldHere.getStore()).set(dir, lock), work);
   } catch (error) {
-    return await explained(dir, error);
+    return await rethrowWithOwnerHint(dir, error);
   } finally {
     await lock.release();
   }

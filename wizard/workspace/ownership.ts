@@ -35,7 +35,8 @@ export async function foreignOwner(dir: string): Promise<Owner | undefined> {
 }
 
 /** Gives the owner all files and folders of root's in DIR, or in a folder of it. */
-export const giveTo = async (owner: Owner, path = owner.top): Promise<void> => giveFolder(owner, await realpath(path));
+export const chownTree = async (owner: Owner, path = owner.top): Promise<void> =>
+  giveFolder(owner, await realpath(path));
 
 /** Has all that `work` makes in DIR belong to its owner. */
 export async function forOwner<Result>(dir: string, work: () => Promise<Result>): Promise<Result> {
@@ -43,7 +44,7 @@ export async function forOwner<Result>(dir: string, work: () => Promise<Result>)
   try {
     return await work();
   } finally {
-    if (owner !== undefined) await giveTo(owner);
+    if (owner !== undefined) await chownTree(owner);
   }
 }
 
@@ -69,7 +70,7 @@ export async function ownerHint(dir: string): Promise<string | undefined> {
 }
 
 /** Rethrows an error of the disk, with that advice where it applies. */
-export async function explained(dir: string, error: unknown): Promise<never> {
+export async function rethrowWithOwnerHint(dir: string, error: unknown): Promise<never> {
   const isDenied = error instanceof PkiError && error.code === 'permission-denied';
   const hint = isDenied ? await ownerHint(dir) : undefined;
   if (!isDenied || hint === undefined) throw error;

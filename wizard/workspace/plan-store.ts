@@ -4,7 +4,7 @@ import { modeOf, publicMode, readTextIfPresent, replaceFile } from '#pki';
 import { parsePlanText } from '../plan/parse.js';
 import type { Plan } from '../plan/plan.js';
 import { planFile } from './layout.js';
-import { aloneIn } from './lock.js';
+import { withLock } from './lock.js';
 
 /** Returns the changed text of a plan, which is then checked. @throws WizardError `answer-refused` */
 export type PlanEdit = (text: string, plan: Plan) => string;
@@ -43,7 +43,7 @@ export const tryEdit = async (dir: string, edit: PlanEdit, explain?: Explain): P
  * @throws WizardError `busy`, `answer-refused`, `plan-refused` · PkiError for file system errors
  */
 export async function editPlan(dir: string, edit: PlanEdit, explain?: Explain): Promise<Plan> {
-  return aloneIn(dir, {}, async () => {
+  return withLock(dir, {}, async () => {
     const { before, text, plan } = await edited(dir, edit, explain);
     const path = join(dir, planFile);
     if (text !== before) await replaceFile(await realpath(path), text, (await modeOf(path)) ?? publicMode);

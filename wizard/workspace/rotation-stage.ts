@@ -26,7 +26,7 @@ async function existing(dir: string, folders: readonly string[]): Promise<readon
   return folders.filter((_, position) => found[position]);
 }
 
-/** Call `settleExchange` first. */
+/** Call `finishCaSwap` first. */
 export async function stageOf(dir: string): Promise<Stage> {
   if (await isThere(dir, nextPkiFolder)) return 'both-trusted';
   if (await isThere(dir, oldPkiFolder)) return 'leaves-replaced';
@@ -34,7 +34,7 @@ export async function stageOf(dir: string): Promise<Stage> {
 }
 
 /** Completes an exchange of the CAs that was interrupted between its two renames. Needs DIR's lock. */
-export async function settleExchange(dir: string): Promise<void> {
+export async function finishCaSwap(dir: string): Promise<void> {
   if (await isThere(dir, pkiFolder)) return;
   const begun = (await isThere(dir, oldPkiFolder)) && (await isThere(dir, nextPkiFolder));
   if (begun) await move(dir, nextPkiFolder, pkiFolder);
@@ -70,7 +70,7 @@ export const trustedFoldersOf = async (dir: string): Promise<readonly string[]> 
 ];
 
 /** The folder of the second trusted CA, if there is one. */
-export const companionOf = async (dir: string): Promise<string | undefined> => (await trustedFoldersOf(dir))[1];
+export const secondTrustedCaDir = async (dir: string): Promise<string | undefined> => (await trustedFoldersOf(dir))[1];
 
 /** The trusted root certificates in PEM, the signing CA's first. @throws PkiError `authority-absent`, `authority-broken` */
 export async function trustOf(dir: string): Promise<string> {

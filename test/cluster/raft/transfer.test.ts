@@ -4,14 +4,14 @@ import { SimulatedCluster } from './simulated-cluster.js';
 
 const [two, three] = [memberId(2n), memberId(3n)];
 const bytes = (text: string) => new TextEncoder().encode(text);
-const leaderOf = (cluster: SimulatedCluster, asSeenBy: number) => cluster.member(asSeenBy).raft.status().leader;
+const findLeader = (cluster: SimulatedCluster, asSeenBy: number) => cluster.member(asSeenBy).raft.status().leader;
 
 test('leadership is transferred to an up-to-date member, although the others hear from the leader', (t) => {
   const cluster = new SimulatedCluster(3);
   cluster.elect(1);
   cluster.member(1).raft.transferLeadership(two);
   cluster.stabilize();
-  for (const id of [1, 2, 3]) t.is(leaderOf(cluster, id), two);
+  for (const id of [1, 2, 3]) t.is(findLeader(cluster, id), two);
   t.is(Number(cluster.member(2).raft.status().term), 2);
 });
 
@@ -20,7 +20,7 @@ test('a follower forwards a transfer request to the leader', (t) => {
   cluster.elect(1);
   cluster.member(3).raft.transferLeadership(two);
   cluster.stabilize();
-  t.is(leaderOf(cluster, 1), two);
+  t.is(findLeader(cluster, 1), two);
 });
 
 test('a member that lags behind is brought up to date first', (t) => {
@@ -35,7 +35,7 @@ test('a member that lags behind is brought up to date first', (t) => {
   t.is(raft.status().transferee, three);
   t.is(raft.propose([bytes('c')]), 'transferring');
   cluster.run(2);
-  t.is(leaderOf(cluster, 1), three);
+  t.is(findLeader(cluster, 1), three);
   t.is(cluster.member(3).state.length, 4);
 });
 
@@ -59,7 +59,7 @@ test('leadership is not transferred to learners, unknown members or the leader i
   for (const id of [1n, 3n, 9n]) {
     cluster.member(1).raft.transferLeadership(memberId(id));
     cluster.stabilize();
-    t.is(leaderOf(cluster, 1), memberId(1n));
+    t.is(findLeader(cluster, 1), memberId(1n));
     t.is(cluster.member(1).raft.status().transferee, noMember);
   }
 });

@@ -10,7 +10,7 @@ import { addMember } from '../../../wizard/operations/members/add.js';
 import { rotate } from '../../../wizard/operations/rotation/rotate.js';
 import { defaultPlan } from '../../../wizard/plan/plan.js';
 import { noPassphrases } from '../../../wizard/workspace/authority.js';
-import { aloneIn, takeLock } from '../../../wizard/workspace/lock.js';
+import { takeLock, withLock } from '../../../wizard/workspace/lock.js';
 import { identityOf } from '../../../wizard/workspace/process-identity.js';
 import { temporaryFolder } from '../apply/folder.js';
 import { appliedCluster } from '../run/cluster.js';
@@ -34,10 +34,10 @@ test('an operation that finds DIR in use waits for it, and the parts of one do n
   const dir = temporaryFolder(t);
   const order: string[] = [];
   const work = (name: string) =>
-    aloneIn(dir, {}, async () => {
+    withLock(dir, {}, async () => {
       order.push(`${name} begins`);
       await (await takeLock(dir)).release();
-      await aloneIn(dir, {}, () => delay(50));
+      await withLock(dir, {}, () => delay(50));
       order.push(`${name} ends`);
     });
   await Promise.all([work('one'), work('one')]);

@@ -1,7 +1,7 @@
 import { generateKeyPairSync } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import test from 'ava';
-import { mapAtOnce } from '../../../wizard/at-once.js';
+import { mapConcurrent } from '../../../wizard/concurrent.js';
 import { hashCode, newId } from '../../../wizard/portal/codes.js';
 import { partsOfLink } from '../../../wizard/portal/contact.js';
 import { call, enter } from '../../../wizard/portal/join.js';
@@ -33,7 +33,7 @@ test('100 people join within a minute, from a portal that takes less than 90 MB'
     }),
   );
   const begin = performance.now();
-  await mapAtOnce(
+  await mapConcurrent(
     invited,
     async ({ name, id }) => {
       const offer = await enter(target, id, code);

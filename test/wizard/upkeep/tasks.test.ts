@@ -7,7 +7,7 @@ import test, { type ExecutionContext } from 'ava';
 import type { ClusterError, Revision } from '#cluster';
 import { openAuthority } from '#pki';
 import { issueOne } from '../../../wizard/certificates/issue-one.js';
-import { withList } from '../../../wizard/certificates/revoking.js';
+import { updateCrl } from '../../../wizard/certificates/revoking.js';
 import { type Asked, parseSingleRequest } from '../../../wizard/certificates/single-request.js';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
 import { judge } from '../../judges.js';
@@ -117,7 +117,7 @@ judge('openssl').test('a revocation list is renewed before it expires, for as lo
   const cluster = await running(t);
   const { plan } = parsePlanText(textOf(cluster, 'quorate.yaml'), 'a plan');
   const list = { plan, dir: cluster.dir, now: daysAgo(9), days: 10 };
-  await withList(list, async () => undefined, true);
+  await updateCrl(list, async () => undefined, true);
   const done = await cluster.run(['upkeep']);
   t.is(done.code, 0, done.stderr);
   t.regex(done.stdout, /^renewed the revocation list$/m);

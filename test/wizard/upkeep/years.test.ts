@@ -2,7 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import test from 'ava';
 import { heldCertificates } from '../../../wizard/certificates/renew/held.js';
-import { withList } from '../../../wizard/certificates/revoking.js';
+import { updateCrl } from '../../../wizard/certificates/revoking.js';
 import type { Context } from '../../../wizard/cli/commands/command.js';
 import { renewCertificates } from '../../../wizard/operations/upkeep/certificates.js';
 import { renewRevocations } from '../../../wizard/operations/upkeep/revocations.js';
@@ -21,7 +21,7 @@ test('for years nothing in DIR expires, and the end of the CA is reported three 
   t.is((await run(['apply'])).code, 0);
   t.is((await run(['cert', 'issue', 'client', 'ci', '--days', '90'])).code, 0);
   const { plan } = parsePlanText(readFileSync(at('quorate.yaml'), 'utf8'), 'a plan');
-  await withList({ plan, dir, now: new Date(), days: 60 }, async () => undefined, true);
+  await updateCrl({ plan, dir, now: new Date(), days: 60 }, async () => undefined, true);
 
   const start = Date.now();
   let now = new Date(start);

@@ -6,8 +6,8 @@ import * as z from 'zod';
 import { changeTimeOf, privateMode, readTextIfPresent, replaceFile } from '#pki';
 import { type Permission, permissionOf, toStore } from '../../access/rights.js';
 import { onePerRange } from '../../access/steps.js';
-import { mapAtOnce } from '../../at-once.js';
 import { cached } from '../../cached.js';
+import { mapConcurrent } from '../../concurrent.js';
 import { parseJson } from '../../input.js';
 import { hashPassword, passwordMatches, readPassword } from '../../passwords.js';
 import { type Plan, usersOf } from '../../plan/plan.js';
@@ -122,7 +122,7 @@ async function staleUsers(
   files: readonly PasswordFile[],
 ): Promise<readonly string[]> {
   const hashes = hashesIn(found);
-  const stale = await mapAtOnce(files, async ({ user, path }) => {
+  const stale = await mapConcurrent(files, async ({ user, path }) => {
     const hash = hashes.get(user) ?? '';
     if (hash !== '' && (await isOlder(join(dir, path), writtenMs))) return [];
     const password = await readPassword(join(dir, path));

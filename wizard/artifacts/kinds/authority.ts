@@ -11,7 +11,7 @@ import {
   requestAuthority,
   type Subtree,
 } from '#pki';
-import { mapAtOnce } from '../../at-once.js';
+import { mapConcurrent } from '../../concurrent.js';
 import { WizardError } from '../../errors.js';
 import { counted } from '../../shown.js';
 import { nextPkiFolder } from '../../workspace/layout.js';
@@ -93,7 +93,7 @@ type KeyStorage =
   | { readonly token: { readonly uri: string; readonly pin: string | undefined } };
 
 async function existing(dir: string, paths: readonly string[]): Promise<readonly string[]> {
-  const found = await mapAtOnce(paths, async (path) => ((await isTaken(join(dir, path))) ? [path] : []));
+  const found = await mapConcurrent(paths, async (path) => ((await isTaken(join(dir, path))) ? [path] : []));
   return found.flat();
 }
 

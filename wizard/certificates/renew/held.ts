@@ -16,7 +16,7 @@ import {
 } from '#pki';
 import { desiredArtifacts } from '../../artifacts/desired.js';
 import type { CertificateArtifact, KeyPairArtifact } from '../../artifacts/kinds/certificate.js';
-import { mapAtOnce } from '../../at-once.js';
+import { mapConcurrent } from '../../concurrent.js';
 import { WizardError } from '../../errors.js';
 import { didYouMean } from '../../nearest.js';
 import type { Plan } from '../../plan/plan.js';
@@ -33,7 +33,7 @@ export interface Listed {
 }
 
 /** The same with the state of its files. */
-export interface Held extends Listed {
+export interface ManagedCertificate extends Listed {
   readonly certificate: Certificate | undefined;
   readonly key: ExistingKeyPair['key'];
   readonly standing: RenewalState;
@@ -53,12 +53,16 @@ export async function listCertificates(plan: Plan, dir: string): Promise<readonl
 }
 
 /** Reads all certificates. @throws PkiError for file system errors */
-export const heldCertificates = async (plan: Plan, dir: string, now: Date): Promise<readonly Held[]> =>
+export const heldCertificates = async (plan: Plan, dir: string, now: Date): Promise<readonly ManagedCertificate[]> =>
   readCertificates(await listCertificates(plan, dir), dir, now);
 
 /** Reads the listed certificates. @throws PkiError for file system errors */
-export async function readCertificates(listed: readonly Listed[], dir: string, now: Date): Promise<readonly Held[]> {
-  const found = await mapAtOnce(listed, async (each) => ({ ...each, ...(await observed(each.artifact, dir)) }));
+export async function readCertificates(
+  listed: readonly Listed[],
+  dir: string,
+  now: Date,
+): Promise<readonly ManagedCertificate[]> {
+  const found = await mapConcurrent(listed, async (each) => ({ ...each, ...(await observed(each.artifact, dir)) }));
   const revocations = await revocationsOf(
     found.map(({ certificate }) => certificate),
     dir,
@@ -73,7 +77,7 @@ export async function readCertificates(listed: readonly Listed[], dir: string, n
 }
 
 function renewalStateWith(
-  { artifact, certificate, key }: Pick<Held, 'artifact' | 'certificate' | 'key'>,
+  { artifact, certificate, key }: Pick<ManagedCertificate, 'artifact' | 'certificate' | 'key'>,
   authority: AuthorityState,
   now: Date,
 ): RenewalState {
@@ -161,7 +165,7 @@ async function certificateOf(certificate: string, key: string) {
 }
 
 /** Those that are renewed without being named. */
-export const dueOf = (held: readonly Held[]): readonly Held[] =>
+export const dueOf = (held: readonly ManagedCertificate[]): readonly ManagedCertificate[] =>
   held.filter(({ standing }) => standing === 'due' || standing === 'expired');
 
 /**

@@ -7,10 +7,10 @@ import { RunContext } from '../../artifacts/run-context.js';
 import { WizardError } from '../../errors.js';
 import type { Session } from '../../session.js';
 import { takeLock } from '../../workspace/lock.js';
-import type { Held } from './held.js';
+import type { ManagedCertificate } from './held.js';
 
 interface RenewOptions extends Pick<Session, 'dir' | 'now' | 'passphrases' | 'signal'> {
-  readonly held: readonly Held[];
+  readonly held: readonly ManagedCertificate[];
   /** Validity; by default the plan's. */
   readonly days: number | undefined;
   /** Creates new keys; otherwise the keys are kept. */
@@ -55,7 +55,7 @@ async function withNewKey(run: RunContext, artifact: KeyPairArtifact): Promise<r
   return issued.notes.map((note) => `${title}: ${note}`);
 }
 
-function refuseElsewhere(held: readonly Held[]): void {
+function refuseElsewhere(held: readonly ManagedCertificate[]): void {
   const elsewhere = held.filter(({ artifact }) => artifact.kind === 'certificate').map(({ name }) => name);
   if (elsewhere.length === 0) return;
   const what = `can't create new keys for ${elsewhere.join(', ')}: these users keep their own`;
@@ -64,7 +64,7 @@ function refuseElsewhere(held: readonly Held[]): void {
 }
 
 /** Refuses to renew a certificate for a compromised key. */
-function refuseCompromised(held: readonly Held[]): void {
+function refuseCompromised(held: readonly ManagedCertificate[]): void {
   const affected = held.filter(({ revocation }) => revocation?.reason === 'key-compromise');
   if (affected.length === 0) return;
   const compromised = affected.map(({ name }) => name);
@@ -76,7 +76,7 @@ function refuseCompromised(held: readonly Held[]): void {
 }
 
 /** Refuses missing certificates and keys that don't match, which are for apply to fix. */
-function refuseMissing(held: readonly Held[]): void {
+function refuseMissing(held: readonly ManagedCertificate[]): void {
   const missing = held
     .filter(({ standing, key }) => standing === 'missing' || key !== 'matches')
     .map(({ name }) => name);

@@ -1,5 +1,5 @@
 import { type Register, readCertificates, readTextIfPresent } from '#pki';
-import { mapAtOnce } from '../../at-once.js';
+import { mapConcurrent } from '../../concurrent.js';
 import { WizardError } from '../../errors.js';
 import { isLoopback } from '../../plan/address.js';
 import type { Member, Plan } from '../../plan/plan.js';
@@ -34,8 +34,8 @@ export async function verifyServed(endpoints: readonly Endpoint[], options: Serv
     readCertificates(caPath),
     verifyLists(lists, ca ?? authority.certificate, { dir, flag, now: now() }),
   ]);
-  const targets = await mapAtOnce(endpoints, (endpoint) => targetOf(endpoint, options));
-  return mapAtOnce(targets, async (target) => {
+  const targets = await mapConcurrent(endpoints, (endpoint) => targetOf(endpoint, options));
+  return mapConcurrent(targets, async (target) => {
     const findings = await inspectEndpoint(target, { trusted, caPath, list, register, now, signal });
     // A cancelled check is no finding.
     signal.throwIfAborted();

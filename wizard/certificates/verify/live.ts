@@ -17,7 +17,7 @@ import {
   type Endpoint,
   type Handshake,
   type HealthResponse,
-  shake,
+  tlsHandshake,
 } from '../../store/handshake.js';
 
 // Checks the TLS server at an endpoint: its certificates, TLS versions and client authentication.
@@ -59,7 +59,7 @@ export async function inspectEndpoint(target: LiveTarget, options: LiveOptions):
   const { endpoint, credentials } = target;
   const { signal } = options;
   const path = endpointText(endpoint);
-  const first = await shake({ endpoint, credentials, signal });
+  const first = await tlsHandshake({ endpoint, credentials, signal });
   if (first.chain.length === 0) return [unreachable(path, first.error)];
   const spoken = await spokenVersions(target, signal);
   const [anonymous, signedIn] = [
@@ -129,7 +129,7 @@ const answersTo = (certificate: X509Certificate, host: string): boolean =>
 async function spokenVersions({ endpoint, credentials }: LiveTarget, signal: AbortSignal): Promise<string[]> {
   const spoken: string[] = [];
   for (const version of versions) {
-    const { chain } = await shake({ endpoint, credentials, version, signal });
+    const { chain } = await tlsHandshake({ endpoint, credentials, version, signal });
     if (chain.length > 0) spoken.push(version);
   }
   return spoken;

@@ -12,7 +12,7 @@ import {
   readCertificates,
 } from '#pki';
 import { memberNames } from '../../artifacts/members.js';
-import { mapAtOnce } from '../../at-once.js';
+import { mapConcurrent } from '../../concurrent.js';
 import type { Plan } from '../../plan/plan.js';
 import { pkiFolder } from '../../workspace/layout.js';
 import { trustFileOf } from '../../workspace/rotation-stage.js';
@@ -113,13 +113,13 @@ export async function collect(
   dir: string,
   others: OtherFiles,
 ): Promise<Collected> {
-  const files = (await mapAtOnce(paths, filesOf)).flat();
+  const files = (await mapConcurrent(paths, filesOf)).flat();
   const lists = files.filter((path) => listFile.test(path));
   const rest = files.filter((path) => !lists.includes(path));
-  const isCa = await mapAtOnce(rest, hasOnlyAuthorities);
+  const isCa = await mapConcurrent(rest, hasOnlyAuthorities);
   const authorities = rest.filter((_, index) => isCa[index]);
   const certificates = rest.filter((path) => !authorities.includes(path));
-  const subjects = await mapAtOnce(
+  const subjects = await mapConcurrent(
     certificates,
     async (path) => known.find((each) => each.certificate === path) ?? subjectAt(path, dir, others),
   );

@@ -11,7 +11,7 @@ import {
   type Register,
   readCertificates,
 } from '#pki';
-import { mapAtOnce } from '../../at-once.js';
+import { mapConcurrent } from '../../concurrent.js';
 import type { Plan } from '../../plan/plan.js';
 import { pkiFolder } from '../../workspace/layout.js';
 import { inspectCopies } from '../revoking.js';
@@ -45,7 +45,7 @@ export const verifySubjects = (
   known: Known,
   { flag, now }: VerifyOptions,
 ): Promise<Verified[]> =>
-  mapAtOnce(subjects, async (subject) => ({
+  mapConcurrent(subjects, async (subject) => ({
     title: subject.title,
     where: subject.certificate,
     findings: withNext(await inspectCertificate({ ...subject, ...known, now }), subject, flag),
@@ -85,7 +85,7 @@ export async function verifyLists(
   { flag, now }: VerifyOptions,
 ): Promise<{ readonly verified: Verified[]; readonly list: ReadList | undefined }> {
   const trusted = await readCertificates(ca).catch(() => []);
-  const read = await mapAtOnce(paths, (path) => inspectList(path, trusted, now));
+  const read = await mapConcurrent(paths, (path) => inspectList(path, trusted, now));
   const verified = read.map(({ findings }, index) => ({
     title: 'revocation list',
     where: paths[index] ?? '',
@@ -99,7 +99,7 @@ export async function verifyTrust(plan: Plan, { dir, flag }: VerifyOptions): Pro
   const ca = authorityPaths(dir).certificate;
   // Only root certificates are trusted; servers present the intermediates.
   const own = (await readCertificates(ca).catch(() => [])).filter(isRoot);
-  const copies = await mapAtOnce(trustPaths(plan, dir), async (path) => ({
+  const copies = await mapConcurrent(trustPaths(plan, dir), async (path) => ({
     path,
     held: await readCertificates(path).catch(() => undefined),
   }));

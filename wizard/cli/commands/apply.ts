@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { driftOf, isDrifted, type Live, liveAccess } from '../../access/drift.js';
 import { recordAccess } from '../../access/history.js';
-import { bringPasswords } from '../../access/passwords.js';
+import { updatePasswords } from '../../access/passwords.js';
 import { type ApplyOptions, apply as applyPlan, type Step } from '../../apply/apply.js';
 import { handlerOf, titleOf } from '../../artifacts/kinds.js';
 import type { Plan } from '../../plan/plan.js';
@@ -9,7 +9,7 @@ import { isDeployed } from '../../runtime/hosts/deployed.js';
 import { counted } from '../../shown.js';
 import { asRoot } from '../../store/client.js';
 import { pkiFolder } from '../../workspace/layout.js';
-import { aloneIn } from '../../workspace/lock.js';
+import { withLock } from '../../workspace/lock.js';
 import type { Context, Given } from './command.js';
 import { readPlan } from './plan-file.js';
 import { reconcileUsersOf, revokeDeletedUsers } from './user/reconcile.js';
@@ -26,10 +26,14 @@ export const makesAuthority = (steps: readonly Step[]): boolean =>
 type MatchOptions = Partial<Pick<ApplyOptions, 'passwords' | 'keepSurplus' | 'users'>>;
 
 /** Makes DIR match the plan, and shows the progress. @returns the steps taken */
-export async function makeMatch(context: Context, plan: Plan, options: MatchOptions = {}): Promise<readonly Step[]> {
+export async function applyPlanFiles(
+  context: Context,
+  plan: Plan,
+  options: MatchOptions = {},
+): Promise<readonly Step[]> {
   const { terminal, dir, signal, now, passphrases } = context;
   try {
-    const steps = await aloneIn(dir, { signal }, async () => {
+    const steps = await withLock(dir, { signal }, async () => {
       await revokeDeletedUsers(context, plan);
       const taken = await applyPlan({
         plan,
@@ -60,14 +64,14 @@ export const jobOf = (context: Context) => ({
   now: context.now(),
   say: context.terminal.say,
   progress: context.terminal.progress,
-  match: (plan: Plan, users?: readonly string[]) => makeMatch(context, plan, { users }),
+  match: (plan: Plan, users?: readonly string[]) => applyPlanFiles(context, plan, { users }),
 });
 
 /** `quorate apply` */
 export async function apply(context: Context, { json }: Given): Promise<void> {
   const { terminal, dir, flag, signal } = context;
   const plan = await readPlan(context);
-  const steps = await makeMatch(context, plan);
+  const steps = await applyPlanFiles(context, plan);
   if (json === true) terminal.json({ dir, steps: steps.map(stepJson) });
   terminal.say(`${dir} is up to date${steps.length === 0 ? '' : ` (${counted(steps.length, 'change')})`}`);
   if (steps.length > 0 && plan.cluster.run !== 'local' && !(await isDeployed(plan, dir)))
@@ -83,7 +87,7 @@ export async function apply(context: Context, { json }: Given): Promise<void> {
 /** Sets passwords in the cluster, if it runs. Leaves roles to `access apply`, which shows the changes first. @returns what was done */
 async function setPasswords(plan: Plan, dir: string, live: Live, signal: AbortSignal): Promise<readonly string[]> {
   if ('unknown' in live || live.passwords.length === 0) return [];
-  return asRoot(plan, dir, ({ auth }) => bringPasswords(auth, live.passwords, dir, signal));
+  return asRoot(plan, dir, ({ auth }) => updatePasswords(auth, live.passwords, dir, signal));
 }
 
 /** A step for --json. */

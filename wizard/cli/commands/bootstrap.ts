@@ -13,11 +13,11 @@ import { reconcileUsersOf } from './user/reconcile.js';
 
 /** `quorate bootstrap` */
 export async function bootstrap(context: Context, given: Given): Promise<void> {
-  await accessInForce(context, await readPlan(context), given);
+  await bootstrapAuth(context, await readPlan(context), given);
 }
 
 /** Applies the plan's users and roles to the running cluster, enables auth, and verifies it. `keepAccess` only reports what differs. */
-export async function accessInForce(context: Context, plan: Plan, given: Given): Promise<void> {
+export async function bootstrapAuth(context: Context, plan: Plan, given: Given): Promise<void> {
   const { terminal, dir, signal } = context;
   if (given.keepAccess === true) return sayPendingAccess(context, plan);
   await asRoot(plan, dir, async (client) => {

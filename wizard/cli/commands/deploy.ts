@@ -18,8 +18,8 @@ import { verifyWrites } from '../../store/verify-writes.js';
 import { usage } from '../../usage.js';
 import { adoptedMembers } from '../../workspace/adopted-record.js';
 import { confirm, confirmChange } from '../questions/ask.js';
-import { jobOf, makeMatch } from './apply.js';
-import { accessInForce } from './bootstrap.js';
+import { applyPlanFiles, jobOf } from './apply.js';
+import { bootstrapAuth } from './bootstrap.js';
 import { type Context, type Given, listOf, pathOf } from './command.js';
 import { confirmed } from './confirm.js';
 import { readPlan } from './plan-file.js';
@@ -36,7 +36,7 @@ export async function deploy(context: Context, given: Given): Promise<void> {
   if (given.recover === true) return recover(context, given, plan);
   if (given.remove === true) return remove(context, given, plan, members);
   const dryRun = given.dryRun === true;
-  if (!dryRun) await makeMatch(context, plan);
+  if (!dryRun) await applyPlanFiles(context, plan);
   else if ((await outstandingSteps(plan, dir, now())).length > 0)
     throw new WizardError('plan-differs', `files in ${dir} differ from the plan`, { hint: applyWrites });
   if (typeof given.script === 'string') return writeScripts(context, given, plan, members);
@@ -56,7 +56,7 @@ export async function deploy(context: Context, given: Given): Promise<void> {
   if (await staysWithoutAuth(context, plan)) {
     await reconcileUsersOf(context, plan);
     terminal.say(authStaysOff);
-  } else await accessInForce(context, plan, { yes: given.yes, keepAccess: given.keepAccess });
+  } else await bootstrapAuth(context, plan, { yes: given.yes, keepAccess: given.keepAccess });
   await verifyWrites(plan, { dir, signal, progress: terminal.progress });
   terminal.say('verified: a key was written, read and deleted');
   if (replaceCa) terminal.say(`the hosts trust only the CA in ${dir}: send every client its new kit from users/`);

@@ -10,7 +10,7 @@ import { installedEtcd, type Release } from '../../runtime/local/launch.js';
 import { counted } from '../../shown.js';
 import { usage } from '../../usage.js';
 import type { Terminal } from '../terminal.js';
-import { makeMatch } from './apply.js';
+import { applyPlanFiles } from './apply.js';
 import { type Context, type Given, listOf } from './command.js';
 import { readPlan } from './plan-file.js';
 import { endpointsOf, type OpenStore, openStore } from './store-connection.js';
@@ -22,7 +22,7 @@ export async function doctor(context: Context, given: Given): Promise<ExitCode> 
   if (given.fix === true && found.some(({ fixedByApply }) => fixedByApply)) {
     terminal.say('running quorate apply');
     // Keeps files of earlier plans: --fix must not remove anything.
-    await makeMatch(context, await readPlan(context), { keepSurplus: true });
+    await applyPlanFiles(context, await readPlan(context), { keepSurplus: true });
     found = await examine(context, given);
   }
   if (given.json === true) terminal.json({ found: found.map(findingJson) });

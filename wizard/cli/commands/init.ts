@@ -9,14 +9,14 @@ import { counted } from '../../shown.js';
 import { usage } from '../../usage.js';
 import type { PassphraseSource } from '../../workspace/authority.js';
 import { planFile } from '../../workspace/layout.js';
-import { aloneIn } from '../../workspace/lock.js';
+import { withLock } from '../../workspace/lock.js';
 import { warnOfNode } from '../node-release.js';
 import { Passphrases } from '../passphrases.js';
 import { confirm } from '../questions/ask.js';
 import { summaryOf } from '../questions/summary.js';
 import { wrapQuestion } from '../wrap.js';
 import { type AnsweredPlan, type AnswerSource, answersFrom, settled } from './answers-source.js';
-import { makeMatch, makesAuthority, stepLines, stepSummary } from './apply.js';
+import { applyPlanFiles, makesAuthority, stepLines, stepSummary } from './apply.js';
 import { type Context, type Given, textOf } from './command.js';
 import { linesToTry, sayUpkeep } from './next-lines.js';
 import { findPlan } from './plan-file.js';
@@ -81,9 +81,9 @@ async function currentPlan({ context, existing }: Session, chosen: Plan): Promis
 async function make(session: Session, { plan, passwords }: AnsweredPlan): Promise<Plan> {
   const { terminal, dir, signal, now } = session.context;
   if (session.existing === undefined) warnOfNode(terminal, now());
-  const made = await aloneIn(dir, { command: 'init', signal }, async () => {
+  const made = await withLock(dir, { command: 'init', signal }, async () => {
     const current = await currentPlan(session, plan);
-    await makeMatch(session.context, current, { passwords });
+    await applyPlanFiles(session.context, current, { passwords });
     return current;
   });
   terminal.say(session.existing === undefined ? `created ${dir}` : `${dir} is up to date`);

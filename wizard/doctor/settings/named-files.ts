@@ -10,7 +10,7 @@ import {
   readBytes,
   readCertificates,
 } from '#pki';
-import { mapAtOnce } from '../../at-once.js';
+import { mapConcurrent } from '../../concurrent.js';
 import { isUnspecified } from '../../plan/address.js';
 import { quoted } from '../../shown.js';
 import { type DoctorFinding, error, fromVerified, warning } from '../finding.js';
@@ -47,7 +47,7 @@ export async function namedFileFindings(written: Written, now: Date): Promise<Do
     ...namedBy(settings, 'peer-', 'peer', ['initial-advertise-peer-urls']),
   ];
   const [found, lists, proxy] = await Promise.all([
-    mapAtOnce(named, (each) => certificateFindings(each, written, now)),
+    mapConcurrent(named, (each) => certificateFindings(each, written, now)),
     listFindings(written),
     proxyFindings(written),
   ]);
@@ -89,7 +89,7 @@ async function listFindings({ settings, where, etcd }: Written): Promise<DoctorF
     const path = settings.get(flag);
     return path === undefined ? [] : [{ flag, path }];
   });
-  const found = await mapAtOnce(named, async ({ flag, path }) => {
+  const found = await mapConcurrent(named, async ({ flag, path }) => {
     const irregular = await irregularFiles([path]);
     if (irregular.length > 0) return irregular;
     const bytes = isAbsolute(path) && (await isTaken(path)) ? await readBytes(path, listBytesMax) : undefined;

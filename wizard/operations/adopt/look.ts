@@ -1,13 +1,13 @@
 import type { EtcdClient } from '#cluster';
 import { parseServed } from '#pki';
 import { readAccess } from '../../access/live.js';
-import { mapAtOnce } from '../../at-once.js';
 import { parseEndpoints } from '../../certificates/verify/endpoints.js';
 import { endpointText } from '../../certificates/verify/live.js';
+import { mapConcurrent } from '../../concurrent.js';
 import { type DoctorFinding, error } from '../../doctor/finding.js';
 import { scrape, type Tls } from '../../doctor/metrics.js';
 import type { Engine } from '../../plan/plan.js';
-import { ask, type Endpoint, type HealthResponse, shake } from '../../store/handshake.js';
+import { ask, type Endpoint, type HealthResponse, tlsHandshake } from '../../store/handshake.js';
 import type { Running, RunningMember } from './adopted-plan.js';
 
 // Looks at a cluster that runs already. Changes nothing there.
@@ -20,10 +20,10 @@ export async function lookAt(client: EtcdClient, tls: Tls, signal: AbortSignal):
   ]);
   // One that never started has no name yet, and no client URLs.
   const started = members.filter(({ name }) => name !== '');
-  const found = await mapAtOnce(started, async (member): Promise<RunningMember> => {
+  const found = await mapConcurrent(started, async (member): Promise<RunningMember> => {
     const [endpoint] = secured(member.clientUrls);
     if (endpoint === undefined) return { ...member, served: undefined };
-    const { chain } = await shake({ endpoint, signal });
+    const { chain } = await tlsHandshake({ endpoint, signal });
     const ders = chain.map(({ raw }) => raw);
     return { ...member, served: ders.length === 0 ? undefined : parseServed(ders, endpointText(endpoint))[0] };
   });
@@ -42,7 +42,7 @@ async function engineOf({ endpoints }: EtcdClient, tls: Tls, signal: AbortSignal
 
 /** Members that take anyone for a member who reaches their peer port. */
 export async function openPeerPorts(members: readonly RunningMember[], signal: AbortSignal): Promise<DoctorFinding[]> {
-  const found = await mapAtOnce(members, async ({ peerUrls }) => {
+  const found = await mapConcurrent(members, async ({ peerUrls }) => {
     const [endpoint] = secured(peerUrls);
     const answer: HealthResponse | undefined = endpoint === undefined ? undefined : await ask({ endpoint, signal });
     if (endpoint === undefined || answer?.error !== undefined) return [];

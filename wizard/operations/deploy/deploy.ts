@@ -1,4 +1,4 @@
-import { mapAtOnce } from '../../at-once.js';
+import { mapConcurrent } from '../../concurrent.js';
 import { WizardError } from '../../errors.js';
 import { etcdProgram } from '../../packaging/etcd.js';
 import { ownImage, ownProgram, type Program } from '../../packaging/release.js';
@@ -15,7 +15,7 @@ import { survey, type Target } from '../../runtime/hosts/survey.js';
 import { checkTakeOver } from '../../runtime/hosts/take-over.js';
 import { asRoot } from '../../store/client.js';
 import { adoptedMembers, recordAdopted } from '../../workspace/adopted-record.js';
-import { aloneIn } from '../../workspace/lock.js';
+import { withLock } from '../../workspace/lock.js';
 
 interface DeployOptions {
   readonly plan: Plan;
@@ -47,7 +47,7 @@ interface DeployOptions {
  * @throws WizardError `host-failed`, `host-unfit`, `stale-dir`, `unhealthy`, and what `agree` throws
  */
 export function deploy(options: DeployOptions): Promise<readonly Target[]> {
-  return options.dryRun ? deployAll(options) : aloneIn(options.dir, options, () => deployAll(options));
+  return options.dryRun ? deployAll(options) : withLock(options.dir, options, () => deployAll(options));
 }
 
 async function deployAll(options: DeployOptions): Promise<readonly Target[]> {
@@ -69,7 +69,7 @@ async function deployAll(options: DeployOptions): Promise<readonly Target[]> {
       await stageRelease(targets, { ...options, program });
       // DIR first, then the hosts, then their files: after an interruption no host is ahead of DIR.
       const lineage = await advanceLineage(plan, dir);
-      await mapAtOnce(targets, (target) => recordOn(target, { plan, dir, lineage }));
+      await mapConcurrent(targets, (target) => recordOn(target, { plan, dir, lineage }));
       await bringFiles(targets, { ...options, client, program });
       await bringRestoredData(targets, options);
       await bringMembers(targets, { ...options, client, program, isFirst: before.size === 0 });

@@ -2,7 +2,7 @@
 
 import { join } from 'node:path';
 import { readCertificate } from '#pki';
-import { withList } from '../../certificates/revoking.js';
+import { updateCrl } from '../../certificates/revoking.js';
 import { WizardError } from '../../errors.js';
 import { usersOf } from '../../plan/plan.js';
 import { listOn, throwConflicts } from '../../runtime/hosts/conflicts.js';
@@ -39,7 +39,7 @@ async function importLists(lists: readonly RevocationList[], options: RecoverOpt
   const highest = Math.max(0, ...related.map(({ number }) => number));
   const isBehind = known.every(({ list }) => (list?.number ?? 0) < highest);
   if (serials.length === 0 && !isBehind) return [];
-  await withList(
+  await updateCrl(
     options,
     async ({ ledger, certificate }) => {
       await ledger.revoke(serials, 'unspecified', now);

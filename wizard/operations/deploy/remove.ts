@@ -1,5 +1,5 @@
 import { rm } from 'node:fs/promises';
-import { mapAtOnce } from '../../at-once.js';
+import { mapConcurrent } from '../../concurrent.js';
 import { WizardError } from '../../errors.js';
 import type { Member, Plan } from '../../plan/plan.js';
 import { refuseConflicts } from '../../runtime/hosts/conflicts.js';
@@ -9,7 +9,7 @@ import { Connections } from '../../runtime/hosts/ssh.js';
 import { connectAll, look } from '../../runtime/hosts/survey.js';
 import { hostDataFolder } from '../../runtime/member-settings.js';
 import { adoptedRecord } from '../../workspace/adopted-record.js';
-import { aloneIn } from '../../workspace/lock.js';
+import { withLock } from '../../workspace/lock.js';
 
 export interface RemoveOptions {
   readonly plan: Plan;
@@ -30,7 +30,7 @@ export interface RemoveOptions {
  * @throws WizardError `host-failed`, `host-unfit` if a host has something that is not this member's, `stale-dir`
  */
 export const removeFromHosts = (options: RemoveOptions): Promise<boolean> =>
-  aloneIn(options.dir, options, () => removeAll(options));
+  withLock(options.dir, options, () => removeAll(options));
 
 async function removeAll(options: RemoveOptions): Promise<boolean> {
   const { plan, dir, members, signal } = options;
@@ -42,12 +42,12 @@ async function removeAll(options: RemoveOptions): Promise<boolean> {
     }));
     const runners = hosts.map(({ runner }) => runner);
     await connectAll(runners, options);
-    const found = await mapAtOnce(hosts, async ({ member, runner }) => ({ member, ...(await look(runner)) }));
+    const found = await mapConcurrent(hosts, async ({ member, runner }) => ({ member, ...(await look(runner)) }));
     await refuseConflicts(found, { plan, dir, isRemoval: true });
     const unowned = found.filter(({ installation, data }) => installation === undefined && data.length > 0);
     if (unowned.length > 0) throw notInstalled(plan, unowned);
     await options.agree();
-    const onAll = (action: 'remove' | 'remove_data') => mapAtOnce(runners, (runner) => runner.run(action));
+    const onAll = (action: 'remove' | 'remove_data') => mapConcurrent(runners, (runner) => runner.run(action));
     await onAll('remove');
     if (members.length === plan.members.length) await forgetDeployed(dir);
     if (!(await options.agreeToLoseData())) return false;

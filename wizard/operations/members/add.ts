@@ -10,9 +10,9 @@ import { startMember } from '../../runtime/local/member-process.js';
 import { pidToActOn } from '../../runtime/local/pid-files.js';
 import { peerUrl } from '../../runtime/member-settings.js';
 import { asRoot } from '../../store/client.js';
-import { healthyWithinMs, untilHealthy } from '../../store/health.js';
-import { leaderOf, liveMember, patiently } from '../../store/membership.js';
-import { aloneIn } from '../../workspace/lock.js';
+import { healthyWithinMs, waitUntilHealthy } from '../../store/health.js';
+import { findLeader, liveMember, retryUntil } from '../../store/membership.js';
+import { withLock } from '../../workspace/lock.js';
 import { editPlan, type PlanEdit, tryEdit } from '../../workspace/plan-store.js';
 
 interface AddMemberOptions {
@@ -37,7 +37,7 @@ const lookMs = 200;
  * @throws WizardError `plan-refused`, `busy`, `unhealthy` · ClusterError if the cluster rejects it
  */
 export const addMember = (options: AddMemberOptions, member: NewMember, plan: Plan): Promise<Added> =>
-  aloneIn(options.dir, options, async () => {
+  withLock(options.dir, options, async () => {
     const added = await join(options, { addresses: [], ...member, joins: true }, plan);
     if (added === 'voter') options.say(joined(member.name));
     return added;
@@ -57,7 +57,7 @@ async function join(options: AddMemberOptions, member: Member, plan: Plan): Prom
   if (isHere && !runs) await checkPorts([member]);
   return asRoot(plan, dir, async (client) => {
     progress(`adding ${member.name} as a learner`);
-    await patiently(
+    await retryUntil(
       async () => liveMember(await client.memberList({ signal }), member) !== undefined,
       () => client.memberAdd([peerUrl(member)], true, { signal }),
       options,
@@ -68,7 +68,7 @@ async function join(options: AddMemberOptions, member: Member, plan: Plan): Prom
       const added = await promoted(client, member, isHere, options);
       // etcd can be promoted seconds before it serves clients.
       if (added === 'voter')
-        await asRoot(next, dir, (all) => untilHealthy(all, [member], { dir, signal, timeoutMs: healthyWithinMs }));
+        await asRoot(next, dir, (all) => waitUntilHealthy(all, [member], { dir, signal, timeoutMs: healthyWithinMs }));
       return added;
     };
     if (!isHere) return await promote();
@@ -126,7 +126,7 @@ export async function promoted(
 
 async function tryToPromote(client: EtcdClient, { id }: MemberInfo, signal: AbortSignal): Promise<boolean> {
   try {
-    const leader = await leaderOf(client, signal);
+    const leader = await findLeader(client, signal);
     if (leader === undefined) return false;
     await client.memberPromote(leader, id, { signal });
     return true;

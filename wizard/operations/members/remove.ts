@@ -7,11 +7,11 @@ import type { Member, Plan } from '../../plan/plan.js';
 import { forget } from '../../runtime/local/known-members.js';
 import { stopMember } from '../../runtime/local/member-process.js';
 import { asRoot } from '../../store/client.js';
-import { checkQuorumWithout, liveMember, patiently } from '../../store/membership.js';
+import { checkQuorumWithout, liveMember, retryUntil } from '../../store/membership.js';
 import { forgetAdopted } from '../../workspace/adopted-record.js';
 import type { PassphraseSource } from '../../workspace/authority.js';
 import { memberData } from '../../workspace/layout.js';
-import { aloneIn } from '../../workspace/lock.js';
+import { withLock } from '../../workspace/lock.js';
 import { editPlan, type PlanEdit, tryEdit } from '../../workspace/plan-store.js';
 import { setAside } from '../../workspace/set-aside.js';
 import { ensureQuorum, type QuorumOptions } from './survivor.js';
@@ -54,7 +54,7 @@ function unstarted(members: readonly MemberInfo[], { members: planned }: Plan, n
 
 /** Removes a member from cluster, plan and DIR. @throws like `ensureQuorum`, `retire` */
 export const removeMember = (options: ChangeOptions, name: string, plan: Plan): Promise<MemberRemoval> =>
-  aloneIn(options.dir, options, async () => {
+  withLock(options.dir, options, async () => {
     await startNeeded(options, name, plan);
     const removal = await retire(options, name, plan);
     await options.match(removal.plan);
@@ -108,7 +108,7 @@ export async function evict(options: ChangeOptions, name: string, plan: Plan): P
       const members = await client.memberList({ signal });
       return members.find((each) => each.name === name) ?? unstarted(members, plan, name);
     };
-    await patiently(
+    await retryUntil(
       async () => (await has()) === undefined,
       async () => {
         const live = await has();

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { withoutMember } from '../../plan/edit-text.js';
 import type { NewMember, Plan } from '../../plan/plan.js';
 import { memberFiles, memberFolder } from '../../workspace/layout.js';
-import { aloneIn } from '../../workspace/lock.js';
+import { withLock } from '../../workspace/lock.js';
 import { editPlan, type PlanEdit, tryEdit } from '../../workspace/plan-store.js';
 import { setAside } from '../../workspace/set-aside.js';
 import { type Added, addition, addMember } from './add.js';
@@ -20,7 +20,7 @@ interface ReplaceOptions extends ChangeOptions {
  * @throws WizardError `member-failed`, `unhealthy`, and what `agree` throws · ClusterError · PkiError
  */
 export const replaceMember = (options: ReplaceOptions, member: NewMember, plan: Plan): Promise<Added> =>
-  aloneIn(options.dir, options, async () => {
+  withLock(options.dir, options, async () => {
     const { dir, say, now } = options;
     const { name } = member;
     const left = plan.members.find((each) => each.name === name && each.host !== member.host);

@@ -10,7 +10,7 @@ import { faultsOf, type MemberFault, majorityOf, replaceLine } from '../../runti
 import { startMember, stopMember, stopMembers } from '../../runtime/local/member-process.js';
 import { pidOf } from '../../runtime/local/pid-files.js';
 import { asRoot } from '../../store/client.js';
-import { healthyWithinMs, untilHealthy } from '../../store/health.js';
+import { healthyWithinMs, waitUntilHealthy } from '../../store/health.js';
 import { up } from '../up.js';
 
 /** The member with the most recent data. */
@@ -59,7 +59,7 @@ export async function startNewCluster(plan: Plan, { member }: Survivor, options:
   const { ended } = await startMember(dir, member.name, { ...command, environment });
   try {
     await asRoot({ ...plan, members: [member] }, dir, (client) => {
-      const healthy = untilHealthy(client, [member], { dir, timeoutMs: healthyWithinMs, signal });
+      const healthy = waitUntilHealthy(client, [member], { dir, timeoutMs: healthyWithinMs, signal });
       return Promise.race([healthy, ended.then((error) => Promise.reject(error))]);
     });
   } catch (error) {

@@ -8,7 +8,7 @@ import { launchOf } from '../../runtime/local/launch.js';
 import { startMember, stopMember } from '../../runtime/local/member-process.js';
 import { pidOf } from '../../runtime/local/pid-files.js';
 import { asRoot } from '../../store/client.js';
-import { healthyWithinMs, untilHealthy } from '../../store/health.js';
+import { healthyWithinMs, waitUntilHealthy } from '../../store/health.js';
 import { runFolder } from '../../workspace/layout.js';
 
 /** Members reload changed files within a second, or later if the machine is busy. */
@@ -102,7 +102,7 @@ const restartRecord = (dir: string): string => join(dir, runFolder, 'restarting'
 /** @param interrupted whether an earlier restart may have stopped it, so that the cluster cannot be healthy first */
 const restart = ({ plan, dir, signal }: Following, member: Member, interrupted = false): Promise<void> =>
   asRoot(plan, dir, async (client) => {
-    const healthy = () => untilHealthy(client, plan.members, { dir, timeoutMs: healthyWithinMs, signal });
+    const healthy = () => waitUntilHealthy(client, plan.members, { dir, timeoutMs: healthyWithinMs, signal });
     if (!interrupted) await healthy();
     await replaceFile(restartRecord(dir), member.name, privateMode);
     await stopMember(dir, member.name);

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { authorityState, isTaken, privateMode, replaceFile, signedBy } from '#pki';
-import { bringPasswords, differingPasswords } from '../../access/passwords.js';
+import { differingPasswords, updatePasswords } from '../../access/passwords.js';
 import { handlerOf } from '../../artifacts/kinds.js';
 import { RunContext, type RunOptions } from '../../artifacts/run-context.js';
 import { listCertificates, readCertificates } from '../../certificates/renew/held.js';
@@ -24,7 +24,7 @@ export async function replacePasswordFiles(plan: Plan, dir: string): Promise<voi
 /** Sets the passwords of the client kits in the store. @returns a line for each change */
 export const setPasswords = (plan: Plan, dir: string, signal: AbortSignal): Promise<readonly string[]> =>
   asRoot(plan, dir, async ({ auth }) =>
-    bringPasswords(auth, await differingPasswords(auth, usersOf(plan), dir, signal), dir, signal),
+    updatePasswords(auth, await differingPasswords(auth, usersOf(plan), dir, signal), dir, signal),
   );
 
 /** Issues the certificates in DIR/issued again, with new keys. Skips revoked ones, and those of the new CA. */

@@ -1,6 +1,6 @@
 import { signedBy } from '#pki';
 import type { Member } from '../../plan/plan.js';
-import { ask, type Credentials, shake } from '../../store/handshake.js';
+import { ask, type Credentials, tlsHandshake } from '../../store/handshake.js';
 import { type Opener, withAuthorityOf } from '../../workspace/authority.js';
 
 // Checks with temporary certificates whether a running member has loaded new CA certificates.
@@ -35,7 +35,7 @@ export async function presents(
   credentials: Credentials,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const shakes = [clientPort, peerPort].map((port) => shake({ endpoint: { host, port }, credentials, signal }));
+  const shakes = [clientPort, peerPort].map((port) => tlsHandshake({ endpoint: { host, port }, credentials, signal }));
   return (await Promise.all(shakes)).every(
     ({ chain: [leaf] }) => leaf !== undefined && signedBy({ pem: leaf.toString() }, { pem: authority }),
   );

@@ -13,9 +13,10 @@ import {
   pkiFolder,
   retiredFolder,
 } from '../../workspace/layout.js';
-import { aloneIn } from '../../workspace/lock.js';
+import { withLock } from '../../workspace/lock.js';
 import {
   exchange,
+  finishCaSwap,
   isMarked,
   mark,
   move,
@@ -23,7 +24,6 @@ import {
   releaseServers,
   replacesKeys,
   serverAuthorityOf,
-  settleExchange,
   stageOf,
   trustedFoldersOf,
 } from '../../workspace/rotation-stage.js';
@@ -56,11 +56,11 @@ interface RotateOptions extends Following {
  * @throws WizardError `rotation` if members did not load new files, `busy`, `cancelled` · PkiError
  */
 export const rotate = (options: RotateOptions): Promise<boolean> =>
-  aloneIn(options.dir, options, () => takeStages(options));
+  withLock(options.dir, options, () => takeStages(options));
 
 async function takeStages(options: RotateOptions): Promise<boolean> {
   const { dir, finish, say } = options;
-  await settleExchange(dir);
+  await finishCaSwap(dir);
   await resumeRestart(options);
   const found = await stageOf(dir);
   if (found === 'none' && finish && !(await replacesKeys(dir))) {

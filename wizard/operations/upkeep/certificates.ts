@@ -11,15 +11,15 @@ import {
 } from '#pki';
 import { issuerFolderOf } from '../../artifacts/issuer.js';
 import { nameOf } from '../../certificates/find.js';
-import { dueOf, type Held, heldCertificates } from '../../certificates/renew/held.js';
+import { dueOf, heldCertificates, type ManagedCertificate } from '../../certificates/renew/held.js';
 import { renew } from '../../certificates/renew/renew.js';
 import { WizardError } from '../../errors.js';
 import type { Plan } from '../../plan/plan.js';
 import { withLedgerOf } from '../../workspace/authority.js';
 import { pkiFolder } from '../../workspace/layout.js';
-import { aloneIn } from '../../workspace/lock.js';
+import { withLock } from '../../workspace/lock.js';
 import { serverAuthorityOf } from '../../workspace/rotation-stage.js';
-import { keepPortal } from './portal.js';
+import { renewPortalCa } from './portal.js';
 import type { Job, Task } from './task.js';
 
 /** Replacing the CA takes time: users need new client kits. */
@@ -33,13 +33,13 @@ export const renewCertificates: Task = async (job) => {
   if (signing === undefined) return;
   const servers = await serverAuthorityOf(dir);
   const outgoing = servers === pkiFolder ? undefined : await firstToExpire(dir, servers);
-  await aloneIn(dir, { command: 'upkeep', signal }, async () => {
+  await withLock(dir, { command: 'upkeep', signal }, async () => {
     for (const each of dueOf(await heldCertificates(job.plan, dir, now()))) {
       const issuer = (await issuerFolderOf(dir, each.artifact)) === pkiFolder ? signing : (outgoing ?? signing);
       // A certificate that ends with the CA gets no more time from it.
       if ((each.certificate?.notAfter ?? 0) < issuer.notAfter) await renewOne(job, each);
     }
-    await keepPortal(job);
+    await renewPortalCa(job);
   });
   const expiresSoon = ({ notAfter }: Certificate): boolean => notAfter.getTime() - now().getTime() < authorityNoticeMs;
   if (expiresSoon(signing)) job.failed(authorityEnds(signing, job.plan));
@@ -62,7 +62,7 @@ function oldAuthorityExpires({ commonName, notAfter }: Certificate): WizardError
 }
 
 /** One after the other: one that can't be renewed keeps no other from it. */
-async function renewOne({ context, did, failed }: Job, held: Held): Promise<void> {
+async function renewOne({ context, did, failed }: Job, held: ManagedCertificate): Promise<void> {
   const { dir, now, passphrases, signal } = context;
   const options = { dir, held: [held], days: undefined, newKey: false, now, passphrases, signal, progress: () => {} };
   try {

@@ -2,8 +2,8 @@ import { type Seen, seeMembers } from '../../doctor/members.js';
 import { isSparse } from '../../doctor/metrics.js';
 import { clientUrl } from '../../runtime/member-settings.js';
 import { asRoot } from '../../store/client.js';
-import { untilHealthy } from '../../store/health.js';
-import { aloneIn } from '../../workspace/lock.js';
+import { waitUntilHealthy } from '../../store/health.js';
+import { withLock } from '../../workspace/lock.js';
 import type { Task } from './task.js';
 
 const healthyWithinMs = 15_000;
@@ -17,9 +17,9 @@ export const defragment: Task = async ({ context, plan, did }) => {
     const { seen } = await seeMembers(client, signal);
     const sparse = seen.filter(({ status }) => isSparse(status)).sort((a, b) => Number(leads(a)) - Number(leads(b)));
     if (sparse.length === 0) return;
-    await aloneIn(dir, { command: 'upkeep', signal }, async () => {
+    await withLock(dir, { command: 'upkeep', signal }, async () => {
       for (const { endpoint, status } of sparse) {
-        await untilHealthy(client, plan.members, { dir, timeoutMs: healthyWithinMs, signal });
+        await waitUntilHealthy(client, plan.members, { dir, timeoutMs: healthyWithinMs, signal });
         await client.defragment(endpoint, { signal, timeoutMs: defragmentedWithinMs });
         const freed = status.dbSize - (await client.status(endpoint, { signal })).dbSize;
         const name = plan.members.find((member) => clientUrl(member) === endpoint)?.name ?? endpoint;

@@ -5,7 +5,7 @@ import { outstandingSteps } from '../../apply/apply.js';
 import { exitCodes, WizardError } from '../../errors.js';
 import type { Member } from '../../plan/plan.js';
 import { awaitingDeploy } from '../../runtime/hosts/deployed.js';
-import { shake } from '../../store/handshake.js';
+import { tlsHandshake } from '../../store/handshake.js';
 import { memberFiles, memberFolder, memberTree } from '../../workspace/layout.js';
 import type { Job, Task } from './task.js';
 
@@ -38,7 +38,7 @@ async function deploy({ context, plan, did }: Job, members: readonly Member[]): 
 async function isOutdated({ context }: Job, { name, host, clientPort }: Member): Promise<boolean> {
   const { dir, signal } = context;
   const filed = await readCertificate(join(dir, memberFolder(name), memberFiles.serverCertificate));
-  const { chain } = await shake({ endpoint: { host, port: clientPort }, signal });
+  const { chain } = await tlsHandshake({ endpoint: { host, port: clientPort }, signal });
   const [served] = chain;
   return served !== undefined && served.toString() !== filed.pem;
 }

@@ -1,6 +1,6 @@
 import { Gauge, Registry } from 'prom-client';
 import { renewalTime } from '#pki';
-import type { Held } from '../../certificates/renew/held.js';
+import type { ManagedCertificate } from '../../certificates/renew/held.js';
 import type { Plan } from '../../plan/plan.js';
 import { savedBackups } from '../../store/backup-files.js';
 import { lateTasks } from '../../workspace/upkeep-record.js';
@@ -24,7 +24,7 @@ export async function upkeepMetrics(plan: Plan, dir: string, now: Date): Promise
 }
 
 /** Metrics for the textfile collector of Prometheus' node exporter. */
-export async function certificateMetrics(held: readonly Held[], dir: string, now: Date): Promise<string> {
+export async function certificateMetrics(held: readonly ManagedCertificate[], dir: string, now: Date): Promise<string> {
   const registry = new Registry();
   const gauge = (name: string, help: string, labelNames: readonly string[]) =>
     new Gauge({ name: `quorate_certificate${name}`, help, labelNames, registers: [registry] });

@@ -13,7 +13,7 @@ import {
 import type { ExportedFile } from '../../certificates/export/formats.js';
 import { writeExport } from '../../certificates/export/write.js';
 import { issueOne } from '../../certificates/issue-one.js';
-import { type Held, heldCertificates } from '../../certificates/renew/held.js';
+import { heldCertificates, type ManagedCertificate } from '../../certificates/renew/held.js';
 import { renew } from '../../certificates/renew/renew.js';
 import { parseSingleRequest } from '../../certificates/single-request.js';
 import { WizardError } from '../../errors.js';
@@ -78,7 +78,7 @@ async function refuseOthers(folder: string, { cluster }: Plan): Promise<void> {
  */
 async function freshCertificate(options: MonitoringOptions, plan: Plan): Promise<Certificate> {
   const { dir, now } = options;
-  const find = async (): Promise<Held | undefined> =>
+  const find = async (): Promise<ManagedCertificate | undefined> =>
     (await heldCertificates(plan, dir, now())).find(({ artifact }) => artifact.path === `${certificateName}.crt`);
   const held = await find();
   if (held === undefined) await issue(options, plan);

@@ -7,7 +7,7 @@ import { revokeLateCertificates } from '../users/revoke.js';
 import type { Job } from './task.js';
 
 /** Renews the CA of the portal, which reads it again by itself, and enters what it has issued into the ledger. */
-export async function keepPortal({ context, plan, did }: Pick<Job, 'context' | 'plan' | 'did'>): Promise<void> {
+export async function renewPortalCa({ context, plan, did }: Pick<Job, 'context' | 'plan' | 'did'>): Promise<void> {
   const { dir, now, passphrases } = context;
   const view = await synchronizePortal(plan, dir, now());
   const { result } = await revokeLateCertificates({ dir, passphrases, plan, now: now() }, view);

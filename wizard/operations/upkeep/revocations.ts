@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { authorityFiles, isTaken, type ListState, readCertificate, renewalTime } from '#pki';
-import { inspectCopies, withList } from '../../certificates/revoking.js';
+import { inspectCopies, updateCrl } from '../../certificates/revoking.js';
 import { isInFuture } from '../../future.js';
 import { withLedgersOf } from '../../workspace/authority.js';
 import { pkiFolder } from '../../workspace/layout.js';
@@ -18,7 +18,7 @@ export const renewRevocations: Task = async ({ context, plan, did }) => {
   const isDue = isPending || expiresSoon(list, (await readCertificate(authority)).notAfter, now());
   if (!isDue && (await inspectCopies(plan, dir)).every(({ state }) => state === 'current')) return;
   const job = { dir, passphrases, plan, now: now() };
-  const { listed } = await withList(job, async () => undefined, isDue);
+  const { listed } = await updateCrl(job, async () => undefined, isDue);
   did(listed === undefined ? 'updated the copies of the revocation list' : 'renewed the revocation list');
 };
 

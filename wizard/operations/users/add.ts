@@ -8,7 +8,7 @@ import { userNameRule } from '../../plan/rules.js';
 import { readRoster } from '../../portal/records/roster.js';
 import { asRoot } from '../../store/client.js';
 import type { Opener } from '../../workspace/authority.js';
-import { aloneIn } from '../../workspace/lock.js';
+import { withLock } from '../../workspace/lock.js';
 import { editPlan, type PlanEdit, tryEdit } from '../../workspace/plan-store.js';
 import { otherCertificates } from './certificates.js';
 import { dropInherited } from './inherited.js';
@@ -45,7 +45,7 @@ export async function addUsers(options: AddOptions, users: NonEmpty<User>): Prom
     if (finding !== undefined) throw refusedAnswer(finding.what, finding.hint ?? 'choose another name');
     if (name === root) throw refusedAnswer('the user root always exists', 'choose another name');
   }
-  return aloneIn(dir, { signal }, async () => {
+  return withLock(dir, { signal }, async () => {
     await freeNames(options, planWithAll(users), users, 'portal');
     const plan = await editPlan(dir, planWithAll(users), refusedUser);
     await match(
@@ -53,8 +53,8 @@ export async function addUsers(options: AddOptions, users: NonEmpty<User>): Prom
       users.map(({ name }) => name),
     );
     const [first, ...others] = users;
-    const added: [AddedUser, ...AddedUser[]] = [await bringToStore(plan, first, options)];
-    for (const user of others) added.push(await bringToStore(plan, user, options));
+    const added: [AddedUser, ...AddedUser[]] = [await addToStore(plan, first, options)];
+    for (const user of others) added.push(await addToStore(plan, user, options));
     return added;
   });
 }
@@ -84,7 +84,7 @@ const planWithAll =
     users.reduce((text, user) => planWith(text, plan, user), before);
 
 /** Adds a user who is in the plan and in DIR. */
-export async function bringToStore(plan: Plan, user: User, { dir, now, signal }: AddOptions): Promise<AddedUser> {
+export async function addToStore(plan: Plan, user: User, { dir, now, signal }: AddOptions): Promise<AddedUser> {
   const store = await storeUser(plan, user, dir, signal);
   return { user, plan, store, others: await otherCertificates({ name: user.name, plan }, dir, now) };
 }

@@ -24,17 +24,9 @@ import { type Plan, type User, usersOf } from '../../plan/plan.js';
 import { userNameRule } from '../../plan/rules.js';
 import { printable, quoted } from '../../shown.js';
 import { kitFiles, kitFolder, pkiFolder } from '../../workspace/layout.js';
-import { aloneIn } from '../../workspace/lock.js';
+import { withLock } from '../../workspace/lock.js';
 import { editPlan, type PlanEdit, tryEdit } from '../../workspace/plan-store.js';
-import {
-  type AddedUser,
-  type AddOptions,
-  bringToStore,
-  freeNames,
-  planWith,
-  refusedAnswer,
-  refusedUser,
-} from './add.js';
+import { type AddedUser, type AddOptions, addToStore, freeNames, planWith, refusedAnswer, refusedUser } from './add.js';
 
 interface ApproveOptions extends AddOptions {
   /** The parsed request. It is not read again, so exactly what was shown is approved. */
@@ -64,7 +56,7 @@ export async function approve(options: ApproveOptions): Promise<Approved> {
     ...{ name: nameOf(csr, plan), roles: options.roles, password: false, key: 'elsewhere' },
   });
   const edit: PlanEdit = (text, plan) => planWith(text, plan, userOf(plan));
-  return aloneIn(dir, { signal: options.signal }, async () => {
+  return withLock(dir, { signal: options.signal }, async () => {
     const next = await tryEdit(dir, edit, refusedUser);
     const user = userOf(next);
     await check(csr, next, user, dir, now);
@@ -72,7 +64,7 @@ export async function approve(options: ApproveOptions): Promise<Approved> {
     await placeRequest(dir, user.name, csr);
     const plan = await editPlan(dir, edit, refusedUser);
     await options.match(plan, [user.name]);
-    return { ...(await bringToStore(plan, user, options)), ...fingerprintsOf(csr) };
+    return { ...(await addToStore(plan, user, options)), ...fingerprintsOf(csr) };
   });
 }
 

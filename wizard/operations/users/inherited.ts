@@ -1,5 +1,5 @@
 import type { EtcdClient } from '#cluster';
-import { bringPasswords, differingPasswords } from '../../access/passwords.js';
+import { differingPasswords, updatePasswords } from '../../access/passwords.js';
 import type { User } from '../../plan/plan.js';
 import type { RemovedUser } from '../../portal/records/roster.js';
 
@@ -24,7 +24,7 @@ export async function dropInherited(
     const differences = user.password
       ? await differingPasswords(auth, [user], dir, signal)
       : [{ user: user.name, password: undefined }];
-    await bringPasswords(auth, differences, dir, signal);
+    await updatePasswords(auth, differences, dir, signal);
   }
   return inherited;
 }

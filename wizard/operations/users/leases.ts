@@ -1,7 +1,7 @@
 import { covers, type EtcdClient, idText, keyText, type LeaseInfo } from '#cluster';
 import type { Rights } from '../../access/rights.js';
 import { keyWords } from '../../access/words.js';
-import { mapAtOnce } from '../../at-once.js';
+import { mapConcurrent } from '../../concurrent.js';
 
 /** Limits the number of requests. */
 const leasesMax = 1_000;
@@ -15,7 +15,7 @@ export interface FoundLeases {
 /** Finds leases with keys that a user with these permissions can write. The store does not record who created a lease. */
 export async function leasesWithin(client: EtcdClient, { write }: Rights, signal: AbortSignal): Promise<FoundLeases> {
   const ids = await client.leases({ signal });
-  const looked = await mapAtOnce(ids.slice(0, leasesMax), (id) => client.lease(id, { signal }));
+  const looked = await mapConcurrent(ids.slice(0, leasesMax), (id) => client.lease(id, { signal }));
   const leases = looked
     .filter((lease) => lease !== undefined)
     .filter(({ keys }) => keys.some((key) => isWithin(key, write)));

@@ -4,12 +4,12 @@ import { forgetPerson } from '../../access/signed-in.js';
 import type { Revoked } from '../../certificates/revoking.js';
 import { withoutUser } from '../../plan/edit-text.js';
 import { type Plan, usersOf } from '../../plan/plan.js';
-import { matchPortal } from '../../portal/records/administration.js';
+import { syncPortalRecords } from '../../portal/records/administration.js';
 import { readRoster } from '../../portal/records/roster.js';
 import { asRoot } from '../../store/client.js';
 import type { PassphraseSource } from '../../workspace/authority.js';
 import { kitFolder } from '../../workspace/layout.js';
-import { aloneIn } from '../../workspace/lock.js';
+import { withLock } from '../../workspace/lock.js';
 import { editPlan, type PlanEdit, tryEdit } from '../../workspace/plan-store.js';
 import { setAside } from '../../workspace/set-aside.js';
 import { restartAll } from '../rotation/members.js';
@@ -54,7 +54,7 @@ export interface Removal extends Omit<Revoked, 'result'> {
  * @throws WizardError `answer-refused` before anything is revoked, `busy`, `rotation` · PkiError · ClusterError if a running store rejects it
  */
 export const removeUser = (options: RemoveOptions, plan: Plan): Promise<Removal> =>
-  aloneIn(options.dir, { signal: options.signal }, () => remove(options, plan));
+  withLock(options.dir, { signal: options.signal }, () => remove(options, plan));
 
 async function remove(options: RemoveOptions, plan: Plan): Promise<Removal> {
   const { dir, name, now, passphrases, match } = options;
@@ -74,7 +74,7 @@ async function remove(options: RemoveOptions, plan: Plan): Promise<Removal> {
   const next = await editPlan(dir, edit);
   const kit = await setAside(dir, kitFolder(name), now);
   await match(next, [name]);
-  await matchPortal(next, dir, now);
+  await syncPortalRecords(next, dir, now);
   return {
     revoked,
     later,

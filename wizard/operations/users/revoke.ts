@@ -15,9 +15,9 @@ import {
 import { type PortalView, synchronizePortal } from '../../portal/records/synchronize.js';
 import { type Opener, withLedgerOf } from '../../workspace/authority.js';
 import { pkiFolder } from '../../workspace/layout.js';
-import { aloneIn } from '../../workspace/lock.js';
+import { withLock } from '../../workspace/lock.js';
 import { tryEdit } from '../../workspace/plan-store.js';
-import { companionOf } from '../../workspace/rotation-stage.js';
+import { secondTrustedCaDir } from '../../workspace/rotation-stage.js';
 import { issuedTo, validOf } from './certificates.js';
 
 // Every way of removing a user ends here: the removal is recorded in DIR, sent to the portal, and the certificates are revoked.
@@ -89,7 +89,7 @@ async function changeRoster({ plan, dir, now }: UserJob, change: (roster: Roster
  */
 export function revokeUsers(job: UserJob, names: readonly string[], fromStore: boolean): Promise<RevokedUsers> {
   const { plan, dir, now } = job;
-  return aloneIn(dir, {}, async () => {
+  return withLock(dir, {}, async () => {
     await recordRemovals(job, names, fromStore);
     const view = await synchronizePortal(plan, dir, now);
     const choose = (ledger: Ledger) => [
@@ -105,7 +105,7 @@ export function revokeUsers(job: UserJob, names: readonly string[], fromStore: b
 /** Users who never had a certificate are removed without the CA key. */
 async function hadCertificates(job: UserJob, names: readonly string[]): Promise<boolean> {
   const { plan, dir, now } = job;
-  if ((await companionOf(dir)) !== undefined) return true;
+  if ((await secondTrustedCaDir(dir)) !== undefined) return true;
   return withLedgerOf(job, (ledger) => names.some((name) => issuedTo(ledger, { name, plan }, now).length > 0));
 }
 
@@ -113,7 +113,7 @@ async function hadCertificates(job: UserJob, names: readonly string[]): Promise<
 export async function readmitUsers(job: UserJob, names: readonly string[]): Promise<void> {
   const isReadmitted = ({ name, fromStore }: RemovedUser): boolean => fromStore && names.includes(name);
   if (!(await readRoster(job.plan, job.dir, job.now)).removed.some(isReadmitted)) return;
-  await aloneIn(job.dir, {}, () =>
+  await withLock(job.dir, {}, () =>
     changeRoster(job, ({ users, removed }) => ({
       users,
       removed: removed.map((each) => (isReadmitted(each) ? { ...each, fromStore: false } : each)),
@@ -132,7 +132,7 @@ export const forgetRemoval = (job: UserJob, name: string): Promise<void> =>
 export async function revokeDeleted(job: UserJob): Promise<RevokedUsers | undefined> {
   const { dir, now } = job;
   if (isDeepStrictEqual((await recordedRoster(dir))?.users, plannedUsers(job.plan))) return undefined;
-  return aloneIn(dir, {}, async () => {
+  return withLock(dir, {}, async () => {
     const { users } = await readRoster(job.plan, dir, now);
     const deletedFrom = (plan: Plan): string[] => {
       const planned = new Set(plannedUsers(plan).map(({ name }) => name));

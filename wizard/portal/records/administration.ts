@@ -14,7 +14,7 @@ import { hasPortal, synchronizePortal, withRecords } from './synchronize.js';
  * Like `synchronizePortal`.
  * @returns the invitations; none without a portal, undefined if the cluster does not answer
  */
-export const matchPortal = async (
+export const syncPortalRecords = async (
   plan: Plan,
   dir: string,
   now: Date,
@@ -23,7 +23,7 @@ export const matchPortal = async (
 /** The same for the plan in DIR. It is parsed only if it may have a portal: a large one takes a second. */
 export async function matchPortalOf(dir: string, now: Date): Promise<void> {
   const text = (await readTextIfPresent(join(dir, planFile))) ?? '';
-  if (text.includes('portal')) await matchPortal(parsePlanText(text, planFile).plan, dir, now);
+  if (text.includes('portal')) await syncPortalRecords(parsePlanText(text, planFile).plan, dir, now);
 }
 
 /** Who signed in with the company's account; nobody if the cluster does not answer. */

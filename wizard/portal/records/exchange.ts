@@ -11,7 +11,7 @@ import type { PortalSettings } from '../../plan/plan.js';
 import { portalFiles } from '../../workspace/layout.js';
 import { certificateShape } from './invitations.js';
 import { type Revocations, revocationsShape } from './revocations.js';
-import { sealOf } from './sealed.js';
+import { deriveRecordKey } from './sealed.js';
 
 // DIR sends its revocations to the running portal, and receives the portal's journal. This also works while the store is down.
 
@@ -48,7 +48,7 @@ export async function exchangeRecords(
   const { publicKey } = new X509Certificate(await readText(join(folder, portalFiles.certificate)));
   const headers = {
     'content-type': 'application/json',
-    authorization: `Bearer ${exchangeToken(await sealOf(folder))}`,
+    authorization: `Bearer ${exchangeToken(await deriveRecordKey(folder))}`,
   };
   return new Promise((resolve) => {
     const signal = AbortSignal.timeout(timeoutMs);

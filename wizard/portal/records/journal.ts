@@ -2,7 +2,7 @@ import { rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { listFolder, makeFolder, privateMode, replaceFile } from '#pki';
-import { mapAtOnce } from '../../at-once.js';
+import { mapConcurrent } from '../../concurrent.js';
 import { portalFolder } from '../../workspace/layout.js';
 import { readStateFile } from '../../workspace/state-file.js';
 import { certificateShape, type IssuedCertificate } from './invitations.js';
@@ -43,7 +43,7 @@ export class Journal {
 
   async certificates(): Promise<readonly IssuedCertificate[]> {
     const serials = (await listFolder(this.#issued)).flatMap((file) => /^([\da-f]+)\.json$/.exec(file)?.[1] ?? []);
-    return (await mapAtOnce(serials, (serial) => this.find(serial))).filter((each) => each !== undefined);
+    return (await mapConcurrent(serials, (serial) => this.find(serial))).filter((each) => each !== undefined);
   }
 
   async forget(serial: string): Promise<void> {

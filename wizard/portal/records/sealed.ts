@@ -15,7 +15,7 @@ const algorithm = 'aes-256-gcm';
 const [ivLength, tagLength] = [12, 16];
 
 /** From the key of the portal's CA, which only the portal and DIR have. @throws PkiError `file-missing` */
-export async function sealOf(folder: string): Promise<Uint8Array> {
+export async function deriveRecordKey(folder: string): Promise<Uint8Array> {
   const key = createPrivateKey(await readText(join(folder, portalFiles.authorityKey)));
   const secret = key.export({ type: 'pkcs8', format: 'der' });
   return new Uint8Array(hkdfSync('sha256', secret, '', 'records of the quorate portal', 32));

@@ -14,7 +14,7 @@ import { Journal, journalFolderIn } from './journal.js';
 import { allPeople, type Person } from './people.js';
 import { mergeRevocations, noRevocations, predatesRemoval, type Revocations } from './revocations.js';
 import { readRoster } from './roster.js';
-import { SealedClient, sealIdOf, sealOf } from './sealed.js';
+import { deriveRecordKey, SealedClient, sealIdOf } from './sealed.js';
 import { rememberSeal, resealPeople } from './seals.js';
 
 // Makes ledger, store and portal agree on what was issued and what was revoked.
@@ -55,7 +55,7 @@ export async function withRecords<Result>(
   dir: string,
   work: (records: PortalRecords, store: SealedClient) => Promise<Result>,
 ): Promise<Result> {
-  const seal = await sealOf(join(dir, portalFolder(plan.portal?.member)));
+  const seal = await deriveRecordKey(join(dir, portalFolder(plan.portal?.member)));
   return asRoot(plan, dir, (client) => {
     const store = new SealedClient(client, seal);
     return work(new PortalRecords(store), store);
@@ -75,7 +75,7 @@ export async function synchronizePortal(plan: Plan, dir: string, now: Date): Pro
 
 async function synchronize(plan: Plan, portal: PortalSettings, dir: string, now: Date): Promise<PortalView> {
   const folder = join(dir, portalFolder(portal.member));
-  const seal = await sealOf(folder);
+  const seal = await deriveRecordKey(folder);
   const earlierSeals = await rememberSeal(dir, seal);
   // Removals are sent first: once the portal has them, it issues nothing that is missing from what is read here.
   const removals = mergeRevocations([{ certificates: [], users: (await readRoster(plan, dir, now)).removed }], now);

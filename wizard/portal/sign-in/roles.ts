@@ -45,7 +45,7 @@ export async function checkName(
 }
 
 /** Records a person, and gives the user in the store exactly their roles. Safe to repeat after an interruption. */
-export async function bringPerson(store: SealedClient, person: Person): Promise<void> {
+export async function syncOidcUser(store: SealedClient, person: Person): Promise<void> {
   const { name, roles } = person;
   // First, so that the user is not taken for one of the plan when the rest fails.
   await recordPerson(store, person);

@@ -10,7 +10,7 @@ import type { SealedClient } from '../records/sealed.js';
 import type { Register } from '../register.js';
 import { type Account, callbackPath, groupsOf, nameOf, noAccess, signedOut, withoutRoles } from './account.js';
 import { type Checks, Provider } from './provider.js';
-import { bringPerson, checkName } from './roles.js';
+import { checkName, syncOidcUser } from './roles.js';
 import { Sessions } from './sessions.js';
 
 /** How long somebody may take to sign in, and then to make the key. */
@@ -149,7 +149,7 @@ export class SignIn {
     const store = await this.#options.store();
     const roles = rolesOfGroups(groups, this.#options.settings);
     if (roles.length > 0 || (await findPerson(store, person.name)) !== undefined)
-      await bringPerson(store, { ...person, roles, groups: [...groups], refreshToken });
+      await syncOidcUser(store, { ...person, roles, groups: [...groups], refreshToken });
     return roles;
   }
 

@@ -4,7 +4,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { shellArgument } from '#templates';
-import { mapAtOnce } from '../../at-once.js';
+import { mapConcurrent } from '../../concurrent.js';
 import { WizardError } from '../../errors.js';
 import type { Member, Plan } from '../../plan/plan.js';
 import { counted, visible } from '../../shown.js';
@@ -113,7 +113,7 @@ export async function judgeHosts<Host extends InspectedHost>(
     const newer = await newerState(found, dir, known, generations);
     return newer === undefined ? ofOwner : { kind: 'stale', what: newer };
   };
-  return mapAtOnce(hosts, async (host) => ({ ...host, conflict: await conflictOn(host) }));
+  return mapConcurrent(hosts, async (host) => ({ ...host, conflict: await conflictOn(host) }));
 }
 
 function explain(kind: Conflict['kind'], { plan, dir }: ConflictOptions): { what: string; hint: string } {

@@ -1,4 +1,4 @@
-import { mapAtOnce } from '../../at-once.js';
+import { mapConcurrent } from '../../concurrent.js';
 import { WizardError } from '../../errors.js';
 import type { Plan } from '../../plan/plan.js';
 import { type InspectedHost, type Judged, judgeHosts } from './conflicts.js';
@@ -51,7 +51,7 @@ export async function withInspection<Result>(
     const results = [];
     // ssh can ask for one host at a time only.
     if (mayAsk) for (const host of all) results.push(await inspect(host).catch(hostFailure));
-    else results.push(...(await mapAtOnce(all, (host) => inspect(host).catch(hostFailure))));
+    else results.push(...(await mapConcurrent(all, (host) => inspect(host).catch(hostFailure))));
     const reached = results.flatMap((result) => (result instanceof WizardError ? [] : [result]));
     const unreachable = results.filter((result) => result instanceof WizardError);
     return await work({ hosts: await judgeHosts(reached, options), unreachable });
@@ -78,6 +78,6 @@ export async function recordGeneration(
   const behind = installed.filter(
     ({ installation }) => installation?.record?.generation !== lineage.generations.at(-1),
   );
-  const failures = await mapAtOnce(behind, (host) => recordOn(host, { plan, dir, lineage }).catch(hostFailure));
+  const failures = await mapConcurrent(behind, (host) => recordOn(host, { plan, dir, lineage }).catch(hostFailure));
   return failures.filter((failure) => failure !== undefined);
 }

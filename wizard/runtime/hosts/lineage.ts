@@ -6,12 +6,12 @@ import { join } from 'node:path';
 import * as z from 'zod';
 import { isTaken, publicMode, readTextIfPresent, replaceFile } from '#pki';
 import { shellArgument } from '#templates';
-import { mapAtOnce } from '../../at-once.js';
+import { mapConcurrent } from '../../concurrent.js';
 import { WizardError } from '../../errors.js';
 import { parseJson } from '../../input.js';
 import { type Plan, usersOf } from '../../plan/plan.js';
 import { kitFiles, memberTree } from '../../workspace/layout.js';
-import { aloneIn } from '../../workspace/lock.js';
+import { withLock } from '../../workspace/lock.js';
 import { treeDigests } from './tree.js';
 
 export const generationPattern = /^[0-9a-f]{16}$/;
@@ -47,10 +47,12 @@ export const writeLineage = (dir: string, lineage: Lineage): Promise<void> =>
 
 /** Covers the plan, the members' files and the users' certificates. Not where DIR is, nor how its owner logs in to the hosts. */
 async function digestOf(plan: Plan, dir: string): Promise<string> {
-  const trees = await mapAtOnce(plan.members, async ({ name }) =>
+  const trees = await mapConcurrent(plan.members, async ({ name }) =>
     (await isTaken(join(dir, memberTree(name), 'etc'))) ? [...(await treeDigests(dir, name))].sort() : [],
   );
-  const kits = await mapAtOnce(usersOf(plan), ({ name }) => readTextIfPresent(join(dir, kitFiles(name).certificate)));
+  const kits = await mapConcurrent(usersOf(plan), ({ name }) =>
+    readTextIfPresent(join(dir, kitFiles(name).certificate)),
+  );
   return hash('sha256', JSON.stringify([{ ...plan, cluster: { ...plan.cluster, ssh: undefined } }, trees, kits]));
 }
 
@@ -67,7 +69,7 @@ export async function currentLineage(plan: Plan, dir: string): Promise<Lineage> 
 
 /** Saves the current lineage. Call it before a host gets the generation. */
 export const advanceLineage = (plan: Plan, dir: string): Promise<Lineage> =>
-  aloneIn(dir, {}, async () => {
+  withLock(dir, {}, async () => {
     const lineage = await currentLineage(plan, dir);
     if (lineage.digest !== (await readLineage(dir)).digest) await writeLineage(dir, lineage);
     return lineage;

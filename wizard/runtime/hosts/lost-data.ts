@@ -1,7 +1,7 @@
 import type { EtcdClient, MemberInfo } from '#cluster';
 import { WizardError } from '../../errors.js';
 import type { Member, Plan } from '../../plan/plan.js';
-import { liveMember, type Patience, patiently } from '../../store/membership.js';
+import { liveMember, type RetryOptions, retryUntil } from '../../store/membership.js';
 import { majorityOf } from '../local/member-faults.js';
 import { hostDataFolder } from '../member-settings.js';
 import type { Target } from './survey.js';
@@ -22,7 +22,7 @@ export async function refuseLost(
   targets: readonly Target[],
   before: ReadonlySet<string>,
   client: EtcdClient,
-  patience: Patience,
+  patience: RetryOptions,
 ): Promise<void> {
   const empty = targets.filter(
     // During a take-over the data is still in its old folder.
@@ -36,7 +36,7 @@ export async function refuseLost(
     return true;
   };
   // Without an answer, none of them can have been added.
-  await patiently(isListed, async () => undefined, patience).catch(() => patience.signal.throwIfAborted());
+  await retryUntil(isListed, async () => undefined, patience).catch(() => patience.signal.throwIfAborted());
   const lost = empty.flatMap(({ member }) => (isNew(live, member) ? [] : [member.name]));
   if (lost.length === 0) return;
   const others = members.flatMap(({ name }) => (lost.includes(name) ? [] : [name]));

@@ -1,7 +1,7 @@
 // A new release is uploaded and run on every host first. Each member switches to it at its turn, and goes back if it fails.
 
 import { setTimeout as delay } from 'node:timers/promises';
-import { mapAtOnce } from '../../at-once.js';
+import { mapConcurrent } from '../../concurrent.js';
 import { WizardError } from '../../errors.js';
 import type { Program } from '../../packaging/release.js';
 import type { Target } from './survey.js';
@@ -23,7 +23,7 @@ export async function stageRelease(
 ): Promise<void> {
   if (program === undefined) return;
   const needing = targets.filter(({ tasks }) => tasks.program);
-  const failures = await mapAtOnce(needing, async ({ member, runner, facts }) => {
+  const failures = await mapConcurrent(needing, async ({ member, runner, facts }) => {
     if (!facts.installed.includes(program.home)) {
       progress(`${member.name}: copying the program`);
       const { sha256, bytes } = await program.archive();
@@ -77,7 +77,7 @@ export async function rollBack(
   healthy: () => Promise<void>,
 ): Promise<WizardError> {
   const names = targets.map(({ member }) => member.name).join(', ');
-  const outcome = await mapAtOnce(targets, ({ runner }) => runner.run('roll_back'))
+  const outcome = await mapConcurrent(targets, ({ runner }) => runner.run('roll_back'))
     .then(healthy)
     .then(
       () => 'rolled back to the previous release; the cluster is healthy',

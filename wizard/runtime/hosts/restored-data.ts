@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { mapAtOnce } from '../../at-once.js';
+import { mapConcurrent } from '../../concurrent.js';
 import { WizardError } from '../../errors.js';
 import type { Plan } from '../../plan/plan.js';
 import { replacingMark, restoredFolder, runFolder } from '../../workspace/layout.js';
@@ -28,7 +28,7 @@ export async function bringRestoredData(
 ): Promise<void> {
   const restored = targets.filter(({ tasks }) => tasks.data);
   if (restored.length === 0) return;
-  await mapAtOnce(restored, async ({ member, runner }) => {
+  await mapConcurrent(restored, async ({ member, runner }) => {
     progress(`${member.name}: copying the restored data`);
     const tar = spawn('tar', ['-czf', '-', '-C', join(dir, restoredFolder, member.name), '.'], {
       stdio: ['ignore', 'pipe', 'ignore'],
@@ -40,8 +40,8 @@ export async function bringRestoredData(
   });
   // Half of the members with old data, and half with restored data, must never be started together.
   await writeFile(join(dir, replacingMark), '');
-  await mapAtOnce(restored, ({ runner }) => runner.run('stop'));
-  await mapAtOnce(restored, ({ runner }) => runner.run('use_data'));
+  await mapConcurrent(restored, ({ runner }) => runner.run('stop'));
+  await mapConcurrent(restored, ({ runner }) => runner.run('use_data'));
   // In one step: a part of the data must not be taken for all of it.
   const done = join(dir, runFolder, 'restored-data');
   await rm(done, { recursive: true, force: true });

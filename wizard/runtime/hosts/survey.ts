@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { mapAtOnce } from '../../at-once.js';
+import { mapConcurrent } from '../../concurrent.js';
 import { WizardError } from '../../errors.js';
 import type { Program } from '../../packaging/release.js';
 import { hostOfUrl, httpsPortOf } from '../../plan/address.js';
@@ -60,7 +60,7 @@ export async function survey(options: SurveyOptions): Promise<readonly Target[]>
     runners.map(({ runner }) => runner),
     options,
   );
-  const targets = await mapAtOnce(runners, async ({ member, runner }): Promise<Target> => {
+  const targets = await mapConcurrent(runners, async ({ member, runner }): Promise<Target> => {
     const facts = await look(runner);
     const tasks = hostTasks(await wantedOn(member, options), facts);
     // One that was taken over just before an interruption has the plan's settings.
@@ -82,7 +82,7 @@ export async function connectAll(
   { mayAsk, signal }: Pick<SurveyOptions, 'mayAsk' | 'signal'>,
 ): Promise<void> {
   const failed: { readonly runner: HostRunner; readonly error: WizardError }[] = [];
-  await mapAtOnce(runners, async (runner) => {
+  await mapConcurrent(runners, async (runner) => {
     await runner.host.connect(signal).catch((error: unknown) => {
       if (!(error instanceof WizardError)) throw error;
       failed.push({ runner, error });

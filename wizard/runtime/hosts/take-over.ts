@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import type { EtcdClient, MemberInfo } from '#cluster';
 import { readCertificates, readText, signedBy } from '#pki';
-import { mapAtOnce } from '../../at-once.js';
+import { mapConcurrent } from '../../concurrent.js';
 import { WizardError } from '../../errors.js';
 import { type Member, type Plan, root } from '../../plan/plan.js';
-import { ask, type Credentials, shake } from '../../store/handshake.js';
+import { ask, type Credentials, tlsHandshake } from '../../store/handshake.js';
 import { adoptedMembers } from '../../workspace/adopted-record.js';
 import { kitFiles } from '../../workspace/layout.js';
 import { clientUrl, peerUrl } from '../member-settings.js';
@@ -42,7 +42,7 @@ export async function checkTakeOver(
   }
   if (foreign.length === 0) return;
   const live = await client.memberList({ signal });
-  const found = await mapAtOnce(foreign, async ({ member }) => {
+  const found = await mapConcurrent(foreign, async ({ member }) => {
     const finding = await peerFinding(live, member, dir, signal);
     return finding === undefined ? [] : [`  ${member.name}: ${finding}`];
   });
@@ -79,7 +79,7 @@ async function peerFinding(
   const endpoint = { host: member.host, port: member.peerPort };
   const files = kitFiles(root);
   const cas = await readCertificates(join(dir, files.ca));
-  const { chain } = await shake({ endpoint, signal });
+  const { chain } = await tlsHandshake({ endpoint, signal });
   if (!chain.some((each) => cas.some((ca) => signedBy({ pem: each.toString() }, ca))))
     return `its peer certificate is not of the CA in ${dir}`;
   // etcd accepts a member's certificate from that member's addresses only. This one has none.

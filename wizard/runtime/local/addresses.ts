@@ -2,8 +2,8 @@ import type { EtcdClient } from '#cluster';
 import { WizardError } from '../../errors.js';
 import type { Member, Plan } from '../../plan/plan.js';
 import { asRoot } from '../../store/client.js';
-import { healthyWithinMs, untilHealthy } from '../../store/health.js';
-import { patiently } from '../../store/membership.js';
+import { healthyWithinMs, waitUntilHealthy } from '../../store/health.js';
+import { retryUntil } from '../../store/membership.js';
 import { peerUrl } from '../member-settings.js';
 import type { UpOptions } from './checks.js';
 import { knownAddress, remember } from './known-members.js';
@@ -59,7 +59,7 @@ export async function updatePeerUrls(
       await client.memberUpdate(id, [url], { signal });
     }
   };
-  await patiently(async () => (await outdated()).length === 0, update, options);
+  await retryUntil(async () => (await outdated()).length === 0, update, options);
 }
 
 /**
@@ -84,7 +84,7 @@ export async function moveMembers(options: UpOptions, present: Plan): Promise<re
     await remember(dir, member);
     now = { ...now, members: now.members.map((each) => (each.name === member.name ? member : each)) };
     const limits = { dir, timeoutMs: healthyWithinMs, signal };
-    await asRoot(now, dir, (client) => untilHealthy(client, [member], limits));
+    await asRoot(now, dir, (client) => waitUntilHealthy(client, [member], limits));
   }
   return moved;
 }

@@ -4,7 +4,7 @@ import type { Member, Plan } from '../../plan/plan.js';
 import { startTimeOf } from '../../workspace/process-identity.js';
 import { wasMember } from './known-members.js';
 import { clusterOf, dataState } from './member-data.js';
-import { type LastWords, lastError, loggedFaultOf, logPath } from './member-log.js';
+import { type ExitReason, lastError, loggedFaultOf, logPath } from './member-log.js';
 import { endOf, logStartOf, pidOf } from './pid-files.js';
 
 /** Why a member is unavailable. */
@@ -109,7 +109,7 @@ const lostData =
 const withCommand = (hint: string | undefined, dir: string): string | undefined =>
   hint?.includes('start the member again') === true ? `${hint}: ${upLine(dir)}` : hint;
 
-function faultOfWords(dir: string, name: string, { text, hint }: LastWords): MemberFault {
+function faultOfWords(dir: string, name: string, { text, hint }: ExitReason): MemberFault {
   const isLost = lostData.test(text) || hint?.includes('member replace') === true;
   const next = isLost ? replaceLine(name, dir) : (withCommand(hint, dir) ?? `look at its log: ${logPath(dir, name)}`);
   return { name, why: text.replace(/\s*\n\s*/g, ' '), next };

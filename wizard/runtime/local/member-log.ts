@@ -9,7 +9,7 @@ export const logPath = (dir: string, name: string): string => join(dir, runFolde
 const tailBytes = 64 << 10;
 const tailLines = 5;
 
-export interface LastWords {
+export interface ExitReason {
   readonly text: string;
   /** Not an error, but the end of the log. */
   readonly isTail?: true;
@@ -55,7 +55,7 @@ const ordinary = /^\{"level":"(debug|info|warn|error)"|^\d{4}-\d\d-\d\d [\d:.]+ 
 const fatal = /^\{"level":"(fatal|panic|dpanic)"|^\d{4}-\d\d-\d\d [\d:.]+ C \| |^panic: /;
 
 /** The error that a member ended with: what `quorate serve` prints as `error: …`, `hint: …`, or etcd's last fatal line. */
-function finalError(lines: readonly string[]): LastWords | undefined {
+function finalError(lines: readonly string[]): ExitReason | undefined {
   const said = lines.slice(lines.findLastIndex((line) => ordinary.test(line)) + 1);
   const from = said.findIndex((line) => line.startsWith(errorStart));
   if (from === -1) {
@@ -87,7 +87,7 @@ async function linesSince(dir: string, name: string, from: number): Promise<read
 }
 
 /** The error that the member ended with, or else the end of its log. */
-export async function lastWords(dir: string, name: string, from: number): Promise<LastWords> {
+export async function readExitReason(dir: string, name: string, from: number): Promise<ExitReason> {
   const lines = await linesSince(dir, name, from);
   const error = finalError(lines);
   if (error !== undefined) return error;
@@ -102,7 +102,7 @@ export async function lastWords(dir: string, name: string, from: number): Promis
 }
 
 /** The error that its last run ended with; undefined when that was stopped, or killed, or the member runs. */
-export const lastError = async (dir: string, name: string): Promise<LastWords | undefined> =>
+export const lastError = async (dir: string, name: string): Promise<ExitReason | undefined> =>
   finalError(await linesSince(dir, name, 0));
 
 /** Why a running member is cut off, in the words of both engines and their releases. */

@@ -5,9 +5,9 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { makeFolder, privateMode } from '#pki';
 import { WizardError } from '../../errors.js';
 import { runFolder } from '../../workspace/layout.js';
-import { foreignOwner, giveTo, type Owner } from '../../workspace/ownership.js';
+import { chownTree, foreignOwner, type Owner } from '../../workspace/ownership.js';
 import type { Launch } from './launch.js';
-import { lastWords, logPath } from './member-log.js';
+import { logPath, readExitReason } from './member-log.js';
 import { forgetPid, pidsToActOn, pidToActOn, recordedNames, recordPid, recordStarting } from './pid-files.js';
 
 /** A member's process that this one started, and which outlives it unless it is stopped. */
@@ -28,7 +28,7 @@ export async function startMember(dir: string, name: string, command: Launch): P
   try {
     const { size: logFrom } = await log.stat();
     // It runs as the owner of DIR, whose files it reads and writes.
-    if (owner !== undefined) await giveTo(owner);
+    if (owner !== undefined) await chownTree(owner);
     await recordStarting(dir, name);
     const child = await spawned(command, dir, log.fd, owner).catch(async (error: unknown) => {
       await forgetPid(dir, name);
@@ -77,7 +77,7 @@ function whenEnded(child: ChildProcess, dir: string, name: string, logFrom: numb
         return;
       }
       const how = signal === null ? `ended with code ${code}` : `was killed by ${signal}`;
-      const { text, hint, isTail } = await lastWords(dir, name, logFrom);
+      const { text, hint, isTail } = await readExitReason(dir, name, logFrom);
       const whole = `the whole log is ${logPath(dir, name)}`;
       resolve(
         new WizardError('member-failed', `member ${name} ${how}: ${text}`, {

@@ -6,7 +6,7 @@ import { isTaken, listFolder, privateMode, readTextIfPresent, replaceFile } from
 import { shellArgument } from '#templates';
 import { WizardError } from '../../errors.js';
 import { memberData, runFolder } from '../../workspace/layout.js';
-import { explained } from '../../workspace/ownership.js';
+import { rethrowWithOwnerHint } from '../../workspace/ownership.js';
 import {
   identityOf,
   isHere,
@@ -117,6 +117,6 @@ export async function forgetPid(dir: string, name: string): Promise<void> {
 
 /** The members that have a pid file, whatever the plan says by now. */
 export async function recordedNames(dir: string): Promise<readonly string[]> {
-  const files = await listFolder(join(dir, runFolder)).catch((error) => explained(dir, error));
+  const files = await listFolder(join(dir, runFolder)).catch((error) => rethrowWithOwnerHint(dir, error));
   return [...new Set(files.flatMap((file) => /^(.*)\.(?:pid|starting)$/.exec(file)?.[1] ?? []))].sort();
 }

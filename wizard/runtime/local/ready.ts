@@ -5,7 +5,7 @@ import { accessAtStart } from '../../access/at-start.js';
 import { WizardError } from '../../errors.js';
 import type { Member } from '../../plan/plan.js';
 import { asRoot } from '../../store/client.js';
-import { attemptMs, healthyWithinMs, obstacleOf } from '../../store/health.js';
+import { attemptMs, checkHealth, healthyWithinMs } from '../../store/health.js';
 import { runFolder } from '../../workspace/layout.js';
 import { updatePeerUrls } from './addresses.js';
 import type { UpOptions } from './checks.js';
@@ -119,7 +119,7 @@ export class Settling {
   async #ask(): Promise<void> {
     const asked = this.#members().map(async (member) => {
       try {
-        const obstacle = await obstacleOf(this.#client, member, this.#options.signal);
+        const obstacle = await checkHealth(this.#client, member, this.#options.signal);
         if (obstacle === undefined) this.#waiting.delete(member.name);
         else if (this.#waiting.has(member.name)) this.#waiting.set(member.name, obstacle);
       } catch (error) {

@@ -7,7 +7,7 @@ import { recordAccess } from '../../../access/history.js';
 import { stepsOf } from '../../../access/steps.js';
 import type { Declared } from '../../../access/users-and-roles.js';
 import { type ExitCode, exitCodes, WizardError } from '../../../errors.js';
-import { knownApiServer, servesKubernetes } from '../../../store/client.js';
+import { missingApiServerUserHint, servesKubernetes } from '../../../store/client.js';
 import { usage } from '../../../usage.js';
 import { sayFinding } from '../../report.js';
 import { type Context, type Given, pathOf } from '../command.js';
@@ -92,7 +92,7 @@ async function authOff(client: EtcdClient, given: Given, signal: AbortSignal): P
   const flags = Object.entries({ endpoints, cacert, cert, key }).flatMap(([flag, value]) =>
     typeof value === 'string' ? [`--${flag} ${shellArgument(value)}`] : [],
   );
-  const first = (await servesKubernetes(client, signal)) ? `${knownApiServer}; then ` : '';
+  const first = (await servesKubernetes(client, signal)) ? `${missingApiServerUserHint}; then ` : '';
   const foreign = `create the user root with the role root, then etcdctl ${flags.join(' ')} auth enable`;
   return `auth is disabled, so permissions have no effect; to enable it: ${first}${endpoints === '' ? 'quorate bootstrap' : foreign}`;
 }

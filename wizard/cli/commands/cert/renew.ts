@@ -1,5 +1,11 @@
 import { daysLeft, renewalTime, replaceFile } from '#pki';
-import { choose, dueOf, type Held, listCertificates, readCertificates } from '../../../certificates/renew/held.js';
+import {
+  choose,
+  dueOf,
+  listCertificates,
+  type ManagedCertificate,
+  readCertificates,
+} from '../../../certificates/renew/held.js';
 import { renew as renewAll } from '../../../certificates/renew/renew.js';
 import { type ExitCode, exitCodes } from '../../../errors.js';
 import type { Plan } from '../../../plan/plan.js';
@@ -36,7 +42,7 @@ export async function renew(context: Context, given: Given): Promise<ExitCode> {
 }
 
 /** A new certificate would undo the revocation, so that needs a name. */
-function withoutRevoked({ terminal }: Context, held: readonly Held[]): readonly Held[] {
+function withoutRevoked({ terminal }: Context, held: readonly ManagedCertificate[]): readonly ManagedCertificate[] {
   const revoked = held.filter(({ standing }) => standing === 'revoked').map(({ name }) => name);
   if (revoked.length > 0) terminal.say(`note: skipping revoked certificates: ${revoked.join(', ')}`);
   return held.filter(({ standing }) => standing !== 'revoked');
@@ -44,7 +50,7 @@ function withoutRevoked({ terminal }: Context, held: readonly Held[]): readonly 
 
 const expiryText = (end: Date | undefined): string => (end === undefined ? '' : `expires ${end.toISOString()}`);
 
-function summary(chosen: readonly Held[], { cluster }: Plan, dryRun: boolean, onlyDue: boolean): string {
+function summary(chosen: readonly ManagedCertificate[], { cluster }: Plan, dryRun: boolean, onlyDue: boolean): string {
   const what = counted(chosen.length, 'certificate');
   if (chosen.length === 0)
     return onlyDue ? 'no certificate is due for renewal; --all renews all' : 'there are no certificates';
@@ -67,7 +73,7 @@ async function check(
   { terminal, dir, now }: Context,
   given: Given,
   plan: Plan,
-  held: readonly Held[],
+  held: readonly ManagedCertificate[],
 ): Promise<ExitCode> {
   const at = now();
   const metricsFile = pathOf(given.metricsFile);
@@ -78,16 +84,16 @@ async function check(
   }
   if (given.json === true) terminal.json({ certificates: held.map((each) => heldJson(each, at)) });
   else terminal.table(held.map(({ name, standing, certificate }) => [name, standing, daysText(certificate, at)]));
-  const count = (...standings: readonly Held['standing'][]): number =>
+  const count = (...standings: readonly ManagedCertificate['standing'][]): number =>
     held.filter(({ standing }) => standings.includes(standing)).length;
   if (count('expired', 'missing', 'not-yet-valid', 'revoked', 'key-differs') > 0) return exitCodes.failed;
   return count('due') > 0 ? exitCodes.pending : exitCodes.done;
 }
 
-const daysText = (certificate: Held['certificate'], now: Date): string =>
+const daysText = (certificate: ManagedCertificate['certificate'], now: Date): string =>
   certificate === undefined ? '' : `${counted(daysLeft(certificate, now), 'day')} left`;
 
-const heldJson = ({ name, standing, certificate, artifact }: Held, now: Date): object => ({
+const heldJson = ({ name, standing, certificate, artifact }: ManagedCertificate, now: Date): object => ({
   name,
   standing,
   path: artifact.path,

@@ -15,10 +15,10 @@ import {
   counterpartsOf,
   inspectCopies,
   type RevocationCopy,
-  withList,
+  updateCrl,
 } from '../../../certificates/revoking.js';
 import { type Plan, usersOf } from '../../../plan/plan.js';
-import { matchPortal } from '../../../portal/records/administration.js';
+import { syncPortalRecords } from '../../../portal/records/administration.js';
 import { counted } from '../../../shown.js';
 import { noSuch, numberFinding, usage, usageOf } from '../../../usage.js';
 import { withLedgersOf } from '../../../workspace/authority.js';
@@ -91,7 +91,7 @@ export async function revoke(context: Context, given: Given): Promise<void> {
   const now = context.now();
   const reason = parseReason(given);
   const plan = await readPlan(context);
-  await matchPortal(plan, dir, now);
+  await syncPortalRecords(plan, dir, now);
   const { chosen, spared } = await withLedgersOf(context, (ledgers) =>
     choose(ledgers, listOf(given.certificates), reason, now),
   );
@@ -105,12 +105,12 @@ export async function revoke(context: Context, given: Given): Promise<void> {
   const what = valid.length === 1 ? 'this certificate' : `these ${valid.length} certificates`;
   if (valid.length > 0) await confirmed(context, given, `Revoke ${what}? This can't be undone.`, 'nothing was revoked');
   const serials = valid.map(({ serial }) => serial);
-  const { result, listed, delivered } = await withList(
+  const { result, listed, delivered } = await updateCrl(
     { dir, passphrases, plan, now },
     ({ ledger }) => ledger.revoke(serials, reason, now),
     false,
   );
-  await matchPortal(plan, dir, now);
+  await syncPortalRecords(plan, dir, now);
   if (given.json === true)
     return terminal.json({ reason, revoked: result, listed, delivered: delivered.map(({ path }) => path) });
   for (const serial of result) terminal.result(serial);
@@ -155,7 +155,7 @@ export async function crl(context: Context, given: Given): Promise<void> {
   const plan = await readPlan(context);
   if (given.renew === true) {
     const job = { ...context, plan, now: context.now(), days };
-    const { listed, delivered } = await withList(job, async () => undefined, true);
+    const { listed, delivered } = await updateCrl(job, async () => undefined, true);
     for (const line of deliveryLines(plan, listed, delivered)) terminal.say(line);
   }
   const shown = await withLedgersOf(context, async (ledgers) => ({

@@ -1,7 +1,7 @@
 import { type ExitCode, exitCodes, WizardError } from '../../../errors.js';
 import { rotate } from '../../../operations/rotation/rotate.js';
 import type { Plan } from '../../../plan/plan.js';
-import { matchPortal } from '../../../portal/records/administration.js';
+import { syncPortalRecords } from '../../../portal/records/administration.js';
 import { isDeployed } from '../../../runtime/hosts/deployed.js';
 import { pkiFolder } from '../../../workspace/layout.js';
 import { replacesKeys, type Stage, serverAuthorityOf, stageOf } from '../../../workspace/rotation-stage.js';
@@ -36,7 +36,7 @@ export async function rotateCa(context: Context, given: Given): Promise<ExitCode
     confirmFinish: async () => {
       lockedOut = await confirmFinish(context, given, plan);
     },
-    syncPortal: () => matchPortal(plan, dir, now()),
+    syncPortal: () => syncPortalRecords(plan, dir, now()),
     say: terminal.say,
     progress: terminal.progress,
   });

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { isFolder } from '#pki';
 import { shellArgument } from '#templates';
 import { nameOf } from '../../../certificates/find.js';
-import { type Held, heldCertificates } from '../../../certificates/renew/held.js';
+import { heldCertificates, type ManagedCertificate } from '../../../certificates/renew/held.js';
 import { usersWithPasswords } from '../../../operations/rotation/new-keys.js';
 import { withoutSuccessor } from '../../../operations/rotation/old-certificates.js';
 import { hostFolder } from '../../../operations/users/control-plane.js';
@@ -56,7 +56,7 @@ export async function clientSteps(plan: Plan, place: Place): Promise<string[]> {
   ];
 }
 
-function newKeyLines(plan: Plan, held: readonly Held[]): string[] {
+function newKeyLines(plan: Plan, held: readonly ManagedCertificate[]): string[] {
   const issued = held.filter(({ name, standing }) => name.startsWith(issuedFolder('')) && standing !== 'revoked');
   return [
     ...lineFor('these users have new passwords, and the old ones no longer work', namesOf(usersWithPasswords(plan))),

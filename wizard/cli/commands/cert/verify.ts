@@ -1,6 +1,5 @@
 import { resolve } from 'node:path';
 import { findingReasons, type Register, readText } from '#pki';
-import { mapAtOnce } from '../../../at-once.js';
 import { parseEndpoints, planEndpoints, verifyServed } from '../../../certificates/verify/endpoints.js';
 import {
   authorityPaths,
@@ -17,6 +16,7 @@ import {
   verifySubjects,
 } from '../../../certificates/verify/verify.js';
 import { verifyDir, withRegister } from '../../../certificates/verify/whole.js';
+import { mapConcurrent } from '../../../concurrent.js';
 import type { ExitCode } from '../../../errors.js';
 import type { Plan } from '../../../plan/plan.js';
 import { usage } from '../../../usage.js';
@@ -58,7 +58,7 @@ async function verifyPaths(
   const { verified, list } = await verifyLists(asked === undefined ? lists : [asked, ...lists], ca, options);
   const own = list ?? (await verifyLists(authority.lists, authority.certificate, options)).list;
   return [
-    ...(await mapAtOnce(authorities, (path) => verifyAuthority(path, options))),
+    ...(await mapConcurrent(authorities, (path) => verifyAuthority(path, options))),
     ...verified,
     ...(await verifySubjects(subjects, { list: own, register }, options)),
   ];

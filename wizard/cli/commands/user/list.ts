@@ -4,7 +4,7 @@ import { accessOf, userRights } from '../../../access/users-and-roles.js';
 import { rightsLines } from '../../../access/words.js';
 import { userOf } from '../../../operations/users/add.js';
 import { type Plan, usersOf } from '../../../plan/plan.js';
-import { matchPortal, signedInPeople } from '../../../portal/records/administration.js';
+import { signedInPeople, syncPortalRecords } from '../../../portal/records/administration.js';
 import type { KnownInvitation } from '../../../portal/records/invitations.js';
 import { counted, printable } from '../../../shown.js';
 import { usage } from '../../../usage.js';
@@ -20,7 +20,7 @@ export async function list(context: Context, given: Given): Promise<void> {
   const { terminal } = context;
   const now = context.now();
   const plan = await readPlan(context);
-  const invitations = (await matchPortal(plan, context.dir, now)) ?? notSeen(context);
+  const invitations = (await syncPortalRecords(plan, context.dir, now)) ?? notSeen(context);
   const people = await signedIn(plan, context);
   const users = await withLedgerOf(context, (ledger) =>
     [...usersOf(plan), ...people].map(({ name, roles, key = 'here', password }) => {
@@ -104,7 +104,7 @@ export async function show(context: Context, given: Given): Promise<void> {
   const plan = await readPlan(context);
   const person = (await signedIn(plan, context)).find((each) => each.name === given.name);
   const { name, roles, key = 'here', password } = person ?? userOf(plan, String(given.name));
-  await matchPortal(plan, dir, now);
+  await syncPortalRecords(plan, dir, now);
   const certificates = await withLedgerOf({ dir }, (ledger) =>
     [...ledger.select({ now, subject: name, profiles: ['client'] })].map((entry) => ({
       ...{ serial: entry.serial, state: stateOf(entry, now), validUntil: entry.notAfter },

@@ -6,7 +6,7 @@ import { leaseText, leaseWords } from '../../../operations/users/leases.js';
 import { type Removal, removeUser } from '../../../operations/users/remove.js';
 import { root, usersOf } from '../../../plan/plan.js';
 import { userNameRule } from '../../../plan/rules.js';
-import { matchPortal } from '../../../portal/records/administration.js';
+import { syncPortalRecords } from '../../../portal/records/administration.js';
 import { counted } from '../../../shown.js';
 import { usage } from '../../../usage.js';
 import { withLedgerOf } from '../../../workspace/authority.js';
@@ -32,7 +32,7 @@ export async function remove(context: Context, given: Given): Promise<void> {
   const finding = userNameRule(name);
   if (finding !== undefined) throw usage(finding.what);
   const user = { name, plan };
-  await matchPortal(plan, dir, now);
+  await syncPortalRecords(plan, dir, now);
   const { length: certificates } = await withLedgerOf({ dir }, (ledger) => validOf(ledger, user, now));
   const isDeclared = usersOf(plan).some((user) => user.name === name);
   if (!isDeclared && certificates === 0)

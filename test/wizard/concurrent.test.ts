@@ -1,11 +1,11 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import test from 'ava';
-import { mapAtOnce } from '../../wizard/at-once.js';
+import { mapConcurrent } from '../../wizard/concurrent.js';
 
 test('everything is done, a few at a time, and comes back in its order', async (t) => {
   let [underWay, most] = [0, 0];
   const items = Array.from({ length: 200 }, (_, index) => index);
-  const results = await mapAtOnce(items, async (item) => {
+  const results = await mapConcurrent(items, async (item) => {
     underWay += 1;
     most = Math.max(most, underWay);
     for (let turns = item % 5; turns >= 0; turns -= 1) await nextTurn();
@@ -17,9 +17,9 @@ test('everything is done, a few at a time, and comes back in its order', async (
     items.map((item) => item * 2),
   );
   t.true(most > 1 && most <= 64, `${most} at once`);
-  t.deepEqual(await mapAtOnce([], async () => 1), []);
+  t.deepEqual(await mapConcurrent([], async () => 1), []);
   await t.throwsAsync(
-    mapAtOnce(items, async (item) => {
+    mapConcurrent(items, async (item) => {
       if (item === 7) throw new Error('seven');
     }),
     { message: 'seven' },

@@ -2,7 +2,7 @@
  * Like Promise.all, with a limited number of items in progress. After a failure it starts no more, and waits for those in progress.
  * @param atOnceMax by default more than a plan has hosts
  */
-export async function mapAtOnce<Item, Result>(
+export async function mapConcurrent<Item, Result>(
   items: readonly Item[],
   work: (item: Item, at: number) => Promise<Result>,
   atOnceMax = 64,
