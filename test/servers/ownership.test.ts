@@ -7,6 +7,7 @@ import { unitName } from '../../wizard/runtime/member-settings.js';
 import { releasedMain } from '../interop/released.js';
 import { until } from '../interop/until.js';
 import { judge } from '../judges.js';
+import { readState, writeState } from '../wizard/state.js';
 import { type Admin, adminAt, programOf } from './quorate.js';
 import { bootServers, onServers, type Server, type Servers } from './servers.js';
 import { clientOf, copyInstaller, copyOf, folderWithPlan, refused, stateOf } from './site.js';
@@ -156,12 +157,11 @@ async function dataIsNeitherReplacedNorDeletedByMistake({ t, engine, network, ho
   t.regex(await refused(t, admin, 'member', 'replace', 'm1', '10.78.0.1', '--yes'), /port 22/);
 
   await host.run(`systemctl stop ${unit}; mv /var/lib/${unit} /root/data`);
-  await writeFile(join(admin.dir, 'run/deployed.json'), '{');
-  t.regex(await refused(t, admin, 'deploy', '--yes'), /deployed\.json is damaged\nhint: rm /);
-  await rm(join(admin.dir, 'run'), { recursive: true });
-  // As in a folder of an earlier release, which has no other record.
-  const lineage = join(admin.dir, 'deployment.json');
-  await writeFile(lineage, JSON.stringify({ ...JSON.parse(await readFile(lineage, 'utf8')), members: [] }));
+  writeState(admin.dir, 'hosts', '{');
+  t.regex(await refused(t, admin, 'deploy', '--yes'), /state\.json is damaged in "hosts"\nhint: /);
+  // As in a folder of an earlier release whose run/ was deleted.
+  writeState(admin.dir, 'hosts', undefined);
+  writeState(admin.dir, 'lineage', { ...readState(admin.dir, 'lineage'), members: [] });
   t.regex(await refused(t, admin, 'deploy', '--yes'), /the data of m1 is gone/);
   await copyInstaller(admin, host, 'fresh.sh');
   await t.throwsAsync(host.run('sh fresh.sh'), { message: /the data of m1 is gone/ });

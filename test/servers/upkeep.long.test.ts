@@ -1,11 +1,12 @@
 import { execFile } from 'node:child_process';
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
 import { temporaryFolder } from '../wizard/apply/folder.js';
 import { main } from '../wizard/cli/commands/quorate.js';
 import { eventually } from '../wizard/run/cluster.js';
+import { writeState } from '../wizard/state.js';
 import { bootServers, onServers, type Server } from './servers.js';
 
 const execute = promisify(execFile);
@@ -51,7 +52,7 @@ onServers.test('renewed certificates reach hosts or are reported, and a timer sa
   writeFileSync(path, text);
 
   // Brought there by other means than `quorate deploy`.
-  for (const record of ['run/deployed.json', 'deployment.json']) rmSync(join(dir, record));
+  for (const section of ['hosts', 'lineage']) writeState(dir, section, undefined);
   const other = await quorate('upkeep');
   t.is(other.code, 1);
   t.regex(other.stderr, /^error: hosts: m1 does not use its renewed certificate yet\nhint: quorate deploy m1$/m);

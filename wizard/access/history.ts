@@ -1,9 +1,6 @@
-import { join } from 'node:path';
-import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import { accesses } from '../plan/values.js';
-import { forOwner } from '../workspace/ownership.js';
-import { readStateFile, writeStateFile } from '../workspace/state-file.js';
+import { StateSection } from '../workspace/state.js';
 import { onePerRange } from './steps.js';
 import { accessOf, type Declared, type UsersAndRoles } from './users-and-roles.js';
 
@@ -17,22 +14,29 @@ const shape = z.object({
   users: z.array(z.object({ name: z.string(), roles: z.array(z.string()) })),
 });
 
-const historyPath = (dir: string): string => join(dir, 'access-history.json');
+type SavedAccess = z.infer<typeof shape>;
 
-const remedy = 'delete it, then apply the users and roles of the plan: quorate access apply';
+const history = new StateSection('accessHistory', shape);
+
+const toSaved = ({ roles, users }: UsersAndRoles): SavedAccess => ({
+  roles: [...roles].map(([name, permissions]) => ({ name, permissions: [...permissions] })),
+  users: [...users].map(([name, held]) => ({ name, roles: [...held] })),
+});
+
+const fromSaved = (saved: SavedAccess | undefined): UsersAndRoles => ({
+  roles: new Map(saved?.roles.map(({ name, permissions }) => [name, permissions])),
+  users: new Map(saved?.users.map(({ name, roles }) => [name, roles])),
+});
+
+function merge(before: UsersAndRoles, added: UsersAndRoles): UsersAndRoles {
+  const [roles, users] = [new Map(before.roles), new Map(before.users)];
+  for (const [name, granted] of added.roles) roles.set(name, onePerRange([...(roles.get(name) ?? []), ...granted]));
+  for (const [name, held] of added.users) users.set(name, [...new Set([...(users.get(name) ?? []), ...held])]);
+  return { roles, users };
+}
 
 /** Adds what the plan declares to the history. @returns the whole history @throws WizardError `files-refused` */
 export async function recordAccess(dir: string, declared: Declared): Promise<UsersAndRoles> {
-  const before = await readStateFile(historyPath(dir), shape, remedy);
-  const roles = new Map(before?.roles.map(({ name, permissions }) => [name, permissions]));
-  const users = new Map(before?.users.map((user) => [user.name, user.roles]));
-  const now = accessOf(declared);
-  for (const [name, granted] of now.roles) roles.set(name, onePerRange([...(roles.get(name) ?? []), ...granted]));
-  for (const [name, held] of now.users) users.set(name, [...new Set([...(users.get(name) ?? []), ...held])]);
-  const after = {
-    roles: [...roles].map(([name, permissions]) => ({ name, permissions })),
-    users: [...users].map(([name, held]) => ({ name, roles: held })),
-  };
-  if (!isDeepStrictEqual(before, after)) await forOwner(dir, () => writeStateFile(historyPath(dir), after));
-  return { roles, users };
+  await history.update(dir, (saved) => toSaved(merge(fromSaved(saved), accessOf(declared))));
+  return fromSaved(await history.read(dir));
 }

@@ -8,6 +8,7 @@ import { parsePlanText } from '../plan/parse.js';
 import type { Plan } from '../plan/plan.js';
 import { refuseLocalCopy } from '../runtime/local/copies.js';
 import { planFile } from '../workspace/layout.js';
+import { migrateState } from '../workspace/state.js';
 import type { Context, Given } from './commands/command.js';
 
 /** Set while a checked command runs, which may run others. */
@@ -36,6 +37,7 @@ export async function fromCurrentDir(
   const { dir } = context;
   const plan = checked.getStore() ? undefined : await validPlan(dir);
   if (plan === undefined) return run();
+  if (given.dryRun !== true) await migrateState(dir);
   if (plan.cluster.run === 'local') {
     await refuseLocalCopy(plan, dir);
     return run();

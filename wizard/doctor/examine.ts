@@ -21,7 +21,7 @@ import { type Plan, root } from '../plan/plan.js';
 import type { Session } from '../session.js';
 import { asRoot, servesKubernetes } from '../store/client.js';
 import { hintOf, isOfAccess } from '../store-hints.js';
-import { adoptedMembers } from '../workspace/adopted-record.js';
+import { adoptedMembers } from '../workspace/adoption.js';
 import { withLedgerOf } from '../workspace/authority.js';
 import { kitFiles, pkiFolder } from '../workspace/layout.js';
 import { authFindings, certificateFindings, planFindings } from './access.js';

@@ -6,7 +6,7 @@ import { shellArgument } from '#templates';
 import { restoreWithEtcd } from '../engine/etcd-restore.js';
 import { WizardError } from '../errors.js';
 import type { Engine, Plan } from '../plan/plan.js';
-import { knownAddress, remember } from '../runtime/local/known-members.js';
+import { knownAddress, rememberMembers } from '../runtime/local/known-members.js';
 import { peerUrl } from '../runtime/member-settings.js';
 import type { Session } from '../session.js';
 import { dataFolder, memberData, restoredData, restoredFolder } from '../workspace/layout.js';
@@ -97,7 +97,7 @@ export async function restorePlan(plan: Plan, options: PlanRestoreOptions): Prom
       throw error;
     });
     // The restored cluster has the plan's addresses, whatever the previous one had.
-    for (const member of members) if (await knownAddress(dir, member.name)) await remember(dir, member);
+    for (const member of members) if (await knownAddress(dir, member.name)) await rememberMembers(dir, [member]);
     return result;
   });
 }

@@ -4,7 +4,7 @@ import { WizardError } from '../errors.js';
 import type { Member, Plan } from '../plan/plan.js';
 import { moveMembers, presentPlan } from '../runtime/local/addresses.js';
 import { checkFiles, checkLocal, startFaults, type UpOptions } from '../runtime/local/checks.js';
-import { rememberAll, wasMember } from '../runtime/local/known-members.js';
+import { rememberMembers, wasMember } from '../runtime/local/known-members.js';
 import { launchOf } from '../runtime/local/launch.js';
 import type { MemberFault } from '../runtime/local/member-faults.js';
 import { type StartedMember, startMember, stopMembers } from '../runtime/local/member-process.js';
@@ -61,7 +61,11 @@ async function startIdle(target: UpOptions, plan: Plan): Promise<Up> {
     // Loads the client while the members start.
     const { becomeReady } = await import('../runtime/local/ready.js');
     const found = await becomeReady(options, started, faults);
-    await rememberAll(dir, plan.members, found);
+    // The cluster has not accepted the new address of an unavailable member.
+    await rememberMembers(
+      dir,
+      plan.members.filter(({ name }) => !found.some((fault) => fault.name === name)),
+    );
     const moved = await moveMembers(target, plan);
     return { started: await thoseThatRun(dir, latest(started, moved)), faults: found, moved: moved.map(nameOf) };
   } catch (error) {

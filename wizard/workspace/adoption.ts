@@ -1,30 +1,42 @@
+// An adopted cluster has members that Quorate did not set up, and clients and permissions that the plan does not know.
+
 import { join } from 'node:path';
 import * as z from 'zod';
-import { isTaken, readTextIfPresent } from '#pki';
-import { adoptedRecord } from './adopted-record.js';
+import { readTextIfPresent } from '#pki';
 import { planFile } from './layout.js';
-import { readStateFile, writeStateFile } from './state-file.js';
-
-// An adopted cluster has clients and permissions that the plan does not know.
+import { StateSection } from './state.js';
 
 /** How `quorate adopt` starts the plan. For members on this machine, earlier versions left no other trace. */
 export const adoptedHeader = '# Written by quorate adopt';
 
-const shape = z.array(z.object({ name: z.string(), file: z.string() }));
+const clientSchema = z.object({ name: z.string(), file: z.string() });
 
 /** The common name of a client certificate, and where the certificate was found. */
-export type KnownClient = z.infer<typeof shape>[number];
+export type KnownClient = z.infer<typeof clientSchema>;
 
-const clientsPath = (dir: string): string => join(dir, 'adopted-clients.json');
+const clients = new StateSection('adoptedClients', z.array(clientSchema));
+const members = new StateSection('adoptedMembers', z.array(z.string()));
 
-export const recordClients = (dir: string, clients: readonly KnownClient[]): Promise<void> =>
-  writeStateFile(clientsPath(dir), clients);
+export const recordClients = (dir: string, found: readonly KnownClient[]): Promise<void> =>
+  clients.write(dir, [...found]);
 
-export const recordedClients = async (dir: string): Promise<readonly KnownClient[]> =>
-  (await readStateFile(clientsPath(dir), shape, 'replace its content with [], and use quorate bootstrap --clients')) ??
-  [];
+export const recordedClients = async (dir: string): Promise<readonly KnownClient[]> => (await clients.read(dir)) ?? [];
+
+/** @param names undefined once the adopted cluster is gone */
+export const recordAdopted = (dir: string, names: readonly string[] | undefined): Promise<void> =>
+  members.write(dir, names && [...names]);
+
+/** Call when a member was removed from the plan. */
+export const forgetAdopted = (dir: string, name: string): Promise<void> =>
+  members.update(dir, (names) => names?.filter((each) => each !== name));
+
+/** The members that `quorate deploy` has not taken over yet; undefined if Quorate set up the cluster. */
+export async function adoptedMembers(dir: string): Promise<ReadonlySet<string> | undefined> {
+  const names = await members.read(dir);
+  return names && new Set(names);
+}
 
 export const isAdopted = async (dir: string): Promise<boolean> =>
-  (await isTaken(clientsPath(dir))) ||
-  (await isTaken(adoptedRecord(dir))) ||
+  (await clients.read(dir)) !== undefined ||
+  (await members.read(dir)) !== undefined ||
   ((await readTextIfPresent(join(dir, planFile))) ?? '').includes(adoptedHeader);

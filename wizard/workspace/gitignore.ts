@@ -27,9 +27,7 @@ const ownPaths: readonly string[] = [
   'issued',
   'retired',
   'backups',
-  'access-history.json',
-  'adopted-clients.json',
-  'last-restore.json',
+  layout.stateFile,
 ];
 
 const isTemporary = (name: string): boolean => /^\..+\.tmp$/.test(name);

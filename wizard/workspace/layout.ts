@@ -4,6 +4,7 @@ import type { RunMode } from '../plan/plan.js';
 // Paths in DIR, relative to it. Users' scripts rely on them.
 
 export const planFile = 'quorate.yaml';
+export const stateFile = 'state.json';
 export const pkiFolder = 'pki';
 
 /** Exist only while the CA is replaced. Which of them exists tells the stage: wizard/workspace/rotation-stage.ts. */
@@ -22,6 +23,7 @@ export const retired = (path: string, now: Date): string =>
 /** The files for the hosts of a Kubernetes control plane. */
 export const kubeadmFolder = 'kubeadm';
 
+/** Process ids, logs and locks. Lasting state is in `stateFile`. */
 export const runFolder = 'run';
 export const dataFolder = 'data';
 export const restoredFolder = 'restored';

@@ -8,13 +8,16 @@ import { shellArgument } from '#templates';
 import { WizardError } from '../errors.js';
 import { parseJson } from '../input.js';
 import { runFolder } from './layout.js';
-import { chownTree, foreignOwner, rethrowWithOwnerHint } from './ownership.js';
+import { chownTree, foreignOwner, forOwner, rethrowWithOwnerHint } from './ownership.js';
 import { identityOf, mayBeAlive, type ProcessIdentity } from './process-identity.js';
 
 const [waitMs, pollMs] = [10_000, 100];
 const shape = z.object({
-  ...{ pid: z.int(), host: z.string(), started: z.string() },
-  ...{ machine: z.string().exactOptional(), command: z.string().exactOptional() },
+  pid: z.int(),
+  host: z.string(),
+  started: z.string(),
+  machine: z.string().exactOptional(),
+  command: z.string().exactOptional(),
 });
 
 /** The content of the lock file: a process, and its command if known. */
@@ -84,11 +87,28 @@ async function untilReleased(dir: string, path: string, content: string, deadlin
  *
  * @throws WizardError `busy`
  */
-export async function takeLock(dir: string, { command, signal }: LockOptions = {}): Promise<Lock> {
+export async function takeLock(dir: string, options: LockOptions = {}): Promise<Lock> {
   const held = heldHere.getStore()?.get(dir);
   if (held !== undefined) return { interrupted: held.interrupted, release: async () => {} };
+  const owner = await foreignOwner(dir);
+  const lock = await lockFile(dir, 'apply.lock', options);
+  const release = async (): Promise<void> => {
+    if (owner !== undefined) await chownTree(owner);
+    await lock.release();
+  };
+  return { interrupted: lock.interrupted, release };
+}
+
+/** Runs one update of state.json. @throws WizardError `busy` */
+export const withStateLock = (dir: string, update: () => Promise<void>): Promise<void> =>
+  forOwner(dir, async () => {
+    const lock = await lockFile(dir, 'state.lock', {});
+    await update().finally(lock.release);
+  });
+
+async function lockFile(dir: string, name: string, { command, signal }: LockOptions): Promise<Lock> {
   const folder = join(dir, runFolder);
-  const path = join(folder, 'apply.lock');
+  const path = join(folder, name);
   const content = `${JSON.stringify({ ...identityOf(process.pid), ...(command === undefined ? {} : { command }) })}\n`;
   const owner = await foreignOwner(dir);
   await makeFolder(folder);
@@ -107,11 +127,7 @@ export async function takeLock(dir: string, { command, signal }: LockOptions = {
   }
   // Also readable for its owner if this process is killed.
   if (owner !== undefined) await chownTree(owner, folder);
-  const release = async (): Promise<void> => {
-    if (owner !== undefined) await chownTree(owner);
-    await rm(path, { force: true });
-  };
-  return { interrupted, release };
+  return { interrupted, release: () => rm(path, { force: true }) };
 }
 
 /**

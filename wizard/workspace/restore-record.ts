@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import * as z from 'zod';
 import { isTaken } from '#pki';
 import { restoredFolder } from './layout.js';
-import { readStateFile, writeStateFile } from './state-file.js';
+import { StateSection } from './state.js';
 
 // What later commands need to know about `quorate snapshot restore`.
 
@@ -15,21 +15,15 @@ const shape = z.object({
 
 type RestoreRecord = z.infer<typeof shape>;
 
-const recordPath = (dir: string): string => join(dir, 'last-restore.json');
+const section = new StateSection('lastRestore', shape);
 
-const remedy = 'delete it, then compare users and roles with the plan: quorate access plan --prune';
+export const readRestoreRecord = (dir: string): Promise<RestoreRecord | undefined> => section.read(dir);
 
-export const readRestoreRecord = (dir: string): Promise<RestoreRecord | undefined> =>
-  readStateFile(recordPath(dir), shape, remedy);
-
-export const writeRestoreRecord = (dir: string, record: RestoreRecord): Promise<void> =>
-  writeStateFile(recordPath(dir), record);
+export const writeRestoreRecord = (dir: string, record: RestoreRecord): Promise<void> => section.write(dir, record);
 
 /** Whether members run on restored data whose access was not reconciled yet. Data that awaits `deploy --restore` does not count. */
 export const hasRestoredAccess = async (dir: string): Promise<boolean> =>
   (await readRestoreRecord(dir))?.accessPending === true && !(await isTaken(join(dir, restoredFolder)));
 
-export async function recordAccessReconciled(dir: string): Promise<void> {
-  const record = await readRestoreRecord(dir);
-  if (record !== undefined) await writeRestoreRecord(dir, { ...record, accessPending: false });
-}
+export const recordAccessReconciled = (dir: string): Promise<void> =>
+  section.update(dir, (record) => record && { ...record, accessPending: false });

@@ -1,14 +1,9 @@
-import { rm } from 'node:fs/promises';
-import { join } from 'node:path';
 import * as z from 'zod';
-import { makeFolder, privateMode, readTextIfPresent, replaceFile } from '#pki';
 import { isInFuture } from '../future.js';
-import { parseJson } from '../input.js';
 import { backupsOf, type Plan } from '../plan/plan.js';
-import { runFolder } from './layout.js';
-import { forOwner } from './ownership.js';
+import { StateSection } from './state.js';
 
-// What became of each task the last time, in DIR/run/upkeep.json.
+// The result of each task's last run.
 
 /** In the order in which they run: a backup is saved before anything changes. */
 export const taskNames = ['backups', 'certificates', 'revocations', 'hosts', 'compaction', 'defragmentation'] as const;
@@ -28,22 +23,15 @@ const resultShape = z.object({
 export type Result = z.infer<typeof resultShape>;
 export type Results = Readonly<Partial<Record<TaskName, Result>>>;
 
-const resultsShape = z.partialRecord(z.enum(taskNames), resultShape);
+const section = new StateSection<Results>('upkeep', z.partialRecord(z.enum(taskNames), resultShape));
 
-const recordPath = (dir: string): string => join(dir, runFolder, 'upkeep.json');
+/** Empty before the first run. */
+export const readResults = async (dir: string): Promise<Results> => (await section.read(dir)) ?? {};
 
-/** Empty before the first run, and when the file can't be understood. */
-export const readResults = async (dir: string): Promise<Results> =>
-  parseJson(resultsShape, await readTextIfPresent(recordPath(dir))) ?? {};
-
-export const writeResults = (dir: string, results: Results): Promise<void> =>
-  forOwner(dir, async () => {
-    await makeFolder(join(dir, runFolder));
-    await replaceFile(recordPath(dir), `${JSON.stringify(results, undefined, 2)}\n`, privateMode);
-  });
+export const writeResults = (dir: string, results: Results): Promise<void> => section.write(dir, results);
 
 /** For a cluster without a timer, whose tasks would otherwise be reported as late. */
-export const forgetResults = (dir: string): Promise<void> => rm(recordPath(dir), { force: true });
+export const forgetResults = (dir: string): Promise<void> => section.write(dir, undefined);
 
 /** Tasks that have failed more than once in a row or were not run for twice the usual time; none before the first run. */
 export async function lateTasks(plan: Plan, dir: string, now: Date): Promise<readonly string[]> {

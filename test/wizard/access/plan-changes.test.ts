@@ -1,8 +1,8 @@
-import { rmSync, writeFileSync } from 'node:fs';
 import test from 'ava';
 import { judge } from '../../judges.js';
 import { discardData, engines, etcdctlAs, succeed } from '../restore/clusters.js';
 import { appliedCluster } from '../run/cluster.js';
+import { writeState } from '../state.js';
 
 const judges = judge('etcd', 'etcdctl');
 const denied = /permission denied/;
@@ -79,13 +79,13 @@ for (const engine of engines) {
 test('without a history, a narrowed role is reported as pending; a damaged history is an error', async (t) => {
   const cluster = await appliedCluster(t);
   await succeed(t, cluster.run(['up', '-d']));
-  rmSync(cluster.at('access-history.json'));
+  writeState(cluster.dir, 'accessHistory', undefined);
   cluster.writePlan((plan) => plan.replace('access: readwrite', 'access: read'));
   t.regex(await succeed(t, cluster.run(['up', '-d'])), /access changes are pending: quorate access apply/);
-  writeFileSync(cluster.at('access-history.json'), '{');
+  writeState(cluster.dir, 'accessHistory', '{');
   const { code, stderr } = await cluster.run(['bootstrap']);
   t.is(code, 1);
-  t.regex(stderr, /access-history\.json is damaged\nhint: delete it/);
+  t.regex(stderr, /state\.json is damaged in "accessHistory"\nhint: .*delete "accessHistory"/);
 });
 
 test('the self-check does not sign in with a revoked certificate', async (t) => {

@@ -1,8 +1,9 @@
-import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { keysWithPrefix } from '#cluster';
 import { judge } from '../../judges.js';
 import { eventually, rootClient, type TestCluster } from '../run/cluster.js';
+import { writeState } from '../state.js';
 import { done, isRejected, joined, renews, snapshotOf, statusOf, writes } from './kits.js';
 import { runningPortal } from './portal.js';
 
@@ -80,7 +81,7 @@ judge('curl').serial('the portal refuses a removed user after the store and DIR 
   const client = rootClient(t, cluster);
   const records = keysWithPrefix('/quorate/portal/');
   const { kvs } = await client.range(records);
-  const rolledBack = ['quorate.yaml', 'pki', 'members', 'run/users.json'];
+  const rolledBack = ['quorate.yaml', 'pki', 'members', 'state.json'];
   for (const path of rolledBack) cpSync(cluster.at(path), join(home, 'copy', path), { recursive: true });
   await done(t, cluster, 'user', 'remove', 'dan', '--yes');
 
@@ -94,10 +95,10 @@ judge('curl').serial('the portal refuses a removed user after the store and DIR 
   t.is(await statusOf(dan, `${portal.url}/people`), '403');
   t.is(await statusOf(dan, `${portal.url}/records`, 'POST'), '403');
 
-  writeFileSync(cluster.at('run/users.json'), '{');
+  writeState(cluster.dir, 'users', '{');
   const damaged = await cluster.run(['apply']);
   t.is(damaged.code, 1);
-  t.regex(damaged.stderr, /users\.json is damaged\nhint: .*delete it/);
-  rmSync(cluster.at('run/users.json'));
+  t.regex(damaged.stderr, /state\.json is damaged in "users"\nhint: .*delete "users"/);
+  writeState(cluster.dir, 'users', undefined);
   await done(t, cluster, 'apply');
 });

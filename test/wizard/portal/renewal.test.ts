@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
 import { portalLockouts } from '../../../wizard/portal/lockouts.js';
@@ -9,6 +9,7 @@ import { freePort } from '../../ports.js';
 import { shell } from '../../shell.js';
 import { quorate, runHere } from '../cli/commands/quorate.js';
 import { eventually, rootClient, type TestCluster } from '../run/cluster.js';
+import { writeState } from '../state.js';
 import { done, fileOf, isRejected, joined, type Kit, renews, snapshotOf, writes } from './kits.js';
 import { runningPortal } from './portal.js';
 
@@ -113,7 +114,7 @@ judge('etcdctl', 'curl').serial('portals, records and kits of the previous relea
   const restore = await snapshotOf(t, cluster);
   t.is((await quorate(['user', 'remove', 'dan', '--yes', '--dir', cluster.dir], '', {}, released)).code, 0);
   // That release has no such record.
-  rmSync(cluster.at('run/users.json'));
+  writeState(cluster.dir, 'users', undefined);
 
   await restore();
   await portal.restart();

@@ -3,6 +3,7 @@ import test from 'ava';
 import { snapshotName } from '../../../wizard/store/snapshot-save.js';
 import { succeed } from '../restore/clusters.js';
 import { appliedCluster } from '../run/cluster.js';
+import { readState, writeState } from '../state.js';
 
 const inDays = (days: number): Date => new Date(Date.now() + days * 86_400_000);
 
@@ -30,10 +31,10 @@ test('records of upkeep that are dated in the future neither delay compaction no
   const cluster = await appliedCluster(t);
   await succeed(t, cluster.run(['up', '-d']));
   const at = inDays(90).toISOString();
-  writeFileSync(cluster.at('run/revision.json'), JSON.stringify({ at, revision: 1 }));
-  writeFileSync(cluster.at('run/upkeep.json'), JSON.stringify({ backups: { ranAt: at, errors: [] } }));
+  writeState(cluster.dir, 'compaction', { at, revision: 1 });
+  writeState(cluster.dir, 'upkeep', { backups: { ranAt: at, errors: [] } });
   t.regex(await succeed(t, cluster.run(['status'])), /backups: last run .*, which is in the future/);
   await succeed(t, cluster.run(['upkeep']));
-  t.not(JSON.parse(readFileSync(cluster.at('run/revision.json'), 'utf8')).at, at);
+  t.not(readState(cluster.dir, 'compaction').at, at);
   t.notRegex(await succeed(t, cluster.run(['status'])), /in the future/);
 });

@@ -12,6 +12,7 @@ import { type Asked, parseSingleRequest } from '../../../wizard/certificates/sin
 import { parsePlanText } from '../../../wizard/plan/parse.js';
 import { judge } from '../../judges.js';
 import { appliedCluster, eventually, isAlive, rootClient, type TestCluster } from '../run/cluster.js';
+import { readState, writeState } from '../state.js';
 
 const run = promisify(execFile);
 const daysAgo = (days: number): Date => new Date(Date.now() - days * 86_400_000);
@@ -193,9 +194,8 @@ const compacts = (engine: 'included' | 'etcd') => async (t: ExecutionContext) =>
   const at = (revision: Revision) => client.range({ key: Buffer.from('key'), revision });
   t.is((await at(first.header.revision)).kvs.length, 1);
   // A day later.
-  const path = cluster.at('run/revision.json');
-  const mark = JSON.parse(readFileSync(path, 'utf8'));
-  writeFileSync(path, JSON.stringify({ ...mark, at: daysAgo(1).toISOString() }));
+  const mark = readState(cluster.dir, 'compaction');
+  writeState(cluster.dir, 'compaction', { ...mark, at: daysAgo(1).toISOString() });
   t.regex((await cluster.run(['upkeep'])).stdout, /^deleted the history of keys before /m);
   t.is(((await t.throwsAsync(at(first.header.revision))) as ClusterError).code, 'compacted');
   t.is((await at(mark.revision)).kvs[0]?.value.toString(), 'second');
@@ -214,13 +214,11 @@ test('status and doctor warn of tasks that fail or are not run any more', async 
     t.is(code, 0, stdout);
     t.notRegex(stdout + stderr, /upkeep/);
   }
-  const path = cluster.at('run/upkeep.json');
-  const text = readFileSync(path, 'utf8');
   const [longAgo, yesterday] = [daysAgo(3).toISOString(), daysAgo(1).toISOString()];
-  const results = JSON.parse(text);
+  const results = readState(cluster.dir, 'upkeep');
   results.certificates.ranAt = longAgo;
   Object.assign(results.backups, { errors: ['no space'], failingSince: yesterday });
-  writeFileSync(path, JSON.stringify(results));
+  writeState(cluster.dir, 'upkeep', results);
   const { stderr } = await cluster.run(['status']);
   t.true(stderr.includes(`warning: quorate upkeep: backups: failing since ${yesterday}: no space\n`), stderr);
   t.true(stderr.includes(`warning: quorate upkeep: certificates: last run ${longAgo}\n`), stderr);

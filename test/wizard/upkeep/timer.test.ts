@@ -9,6 +9,7 @@ import { parsePlanText } from '../../../wizard/plan/parse.js';
 import { judge } from '../../judges.js';
 import { temporaryFolder } from '../apply/folder.js';
 import { plannedCluster } from '../run/cluster.js';
+import { readState } from '../state.js';
 
 const run = promisify(execFile);
 
@@ -57,7 +58,7 @@ test('the line for cron runs as it stands in a folder with special characters, a
   const ended = await run('/bin/sh', ['-c', command.replaceAll('\\%', '%')]).catch((error) => error);
   t.is(ended.code, 1);
   t.notRegex(ended.stderr, /passphrase/);
-  const { backups, certificates } = JSON.parse(readFileSync(cluster.at('run/upkeep.json'), 'utf8'));
+  const { backups, certificates } = readState(cluster.dir, 'upkeep');
   t.is(backups.errors.length, 1);
   t.deepEqual(certificates.errors, []);
 });

@@ -16,7 +16,7 @@ import { counted } from '../../shown.js';
 import { asRoot } from '../../store/client.js';
 import { verifyWrites } from '../../store/verify-writes.js';
 import { usage } from '../../usage.js';
-import { adoptedMembers } from '../../workspace/adopted-record.js';
+import { adoptedMembers } from '../../workspace/adoption.js';
 import { confirm, confirmChange } from '../questions/ask.js';
 import { applyPlanFiles, jobOf } from './apply.js';
 import { bootstrapAuth } from './bootstrap.js';

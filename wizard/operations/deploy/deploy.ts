@@ -14,7 +14,7 @@ import { Connections } from '../../runtime/hosts/ssh.js';
 import { survey, type Target } from '../../runtime/hosts/survey.js';
 import { checkTakeOver } from '../../runtime/hosts/take-over.js';
 import { asRoot } from '../../store/client.js';
-import { adoptedMembers, recordAdopted } from '../../workspace/adopted-record.js';
+import { adoptedMembers, recordAdopted } from '../../workspace/adoption.js';
 import { withLock } from '../../workspace/lock.js';
 
 interface DeployOptions {

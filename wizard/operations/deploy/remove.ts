@@ -1,4 +1,3 @@
-import { rm } from 'node:fs/promises';
 import { mapConcurrent } from '../../concurrent.js';
 import { WizardError } from '../../errors.js';
 import type { Member, Plan } from '../../plan/plan.js';
@@ -8,7 +7,7 @@ import { HostRunner } from '../../runtime/hosts/host-runner.js';
 import { Connections } from '../../runtime/hosts/ssh.js';
 import { connectAll, look } from '../../runtime/hosts/survey.js';
 import { hostDataFolder } from '../../runtime/member-settings.js';
-import { adoptedRecord } from '../../workspace/adopted-record.js';
+import { recordAdopted } from '../../workspace/adoption.js';
 import { withLock } from '../../workspace/lock.js';
 
 export interface RemoveOptions {
@@ -53,7 +52,7 @@ async function removeAll(options: RemoveOptions): Promise<boolean> {
     if (!(await options.agreeToLoseData())) return false;
     await onAll('remove_data');
     // A new cluster is set up by Quorate.
-    if (members.length === plan.members.length) await rm(adoptedRecord(dir), { force: true });
+    if (members.length === plan.members.length) await recordAdopted(dir, undefined);
     return true;
   } finally {
     await connections.close();

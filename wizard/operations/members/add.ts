@@ -4,7 +4,7 @@ import { WizardError } from '../../errors.js';
 import { withMember } from '../../plan/edit-text.js';
 import type { Member, NewMember, Plan } from '../../plan/plan.js';
 import { checkPorts } from '../../runtime/local/checks.js';
-import { remember } from '../../runtime/local/known-members.js';
+import { rememberMembers } from '../../runtime/local/known-members.js';
 import { launchOf } from '../../runtime/local/launch.js';
 import { startMember } from '../../runtime/local/member-process.js';
 import { pidToActOn } from '../../runtime/local/pid-files.js';
@@ -79,7 +79,7 @@ async function join(options: AddMemberOptions, member: Member, plan: Plan): Prom
       exits.push(ended.then((error) => Promise.reject(error)));
     }
     const added = await Promise.race([...exits, promote()]);
-    await remember(dir, member);
+    await rememberMembers(dir, [member]);
     return added;
   });
 }

@@ -4,11 +4,11 @@ import { revokeEverywhere } from '../../certificates/revoking.js';
 import { WizardError } from '../../errors.js';
 import { withoutMember } from '../../plan/edit-text.js';
 import type { Member, Plan } from '../../plan/plan.js';
-import { forget } from '../../runtime/local/known-members.js';
+import { forgetMember } from '../../runtime/local/known-members.js';
 import { stopMember } from '../../runtime/local/member-process.js';
 import { asRoot } from '../../store/client.js';
 import { checkQuorumWithout, liveMember, retryUntil } from '../../store/membership.js';
-import { forgetAdopted } from '../../workspace/adopted-record.js';
+import { forgetAdopted } from '../../workspace/adoption.js';
 import type { PassphraseSource } from '../../workspace/authority.js';
 import { memberData } from '../../workspace/layout.js';
 import { withLock } from '../../workspace/lock.js';
@@ -126,7 +126,7 @@ export async function evict(options: ChangeOptions, name: string, plan: Plan): P
   const job = { dir, passphrases, plan, now };
   const { result: revoked } = await revokeEverywhere(job, (ledger) => certificatesOf(ledger, name, now));
   const data = await setAside(dir, memberData(name), now);
-  await forget(dir, name);
+  await forgetMember(dir, name);
   await forgetAdopted(dir, name);
   return { wasLive, revoked, data };
 }

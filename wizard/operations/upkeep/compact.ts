@@ -1,13 +1,11 @@
 // A store keeps every version of every key until it is compacted. At its quota it refuses all writes.
 
-import { join } from 'node:path';
 import * as z from 'zod';
 import { ClusterError, type EtcdClient, revision } from '#cluster';
-import { dayMs, privateMode, readTextIfPresent, replaceFile } from '#pki';
+import { dayMs } from '#pki';
 import { isInFuture } from '../../future.js';
-import { parseJson } from '../../input.js';
 import { asRoot } from '../../store/client.js';
-import { runFolder } from '../../workspace/layout.js';
+import { StateSection } from '../../workspace/state.js';
 import type { Task } from './task.js';
 
 const compactedWithinMs = 600_000;
@@ -17,13 +15,13 @@ const markShape = z.object({ at: z.iso.datetime(), revision: z.int() });
 /** A revision, and when it was the latest. */
 type Mark = z.infer<typeof markShape>;
 
-const markPath = (dir: string): string => join(dir, runFolder, 'revision.json');
+const lastMark = new StateSection('compaction', markShape);
 
 /** Deletes the history that is older than a day: before the revision that an earlier run noted. */
 export const compact: Task = async ({ context, plan, did }) => {
   const { dir, now, signal } = context;
   if (plan.upkeep?.keepHistory === true) return;
-  const noted = parseJson(markShape, await readTextIfPresent(markPath(dir)));
+  const noted = await lastMark.read(dir);
   // A mark of unknown age is replaced.
   const mark = noted === undefined || isInFuture(Date.parse(noted.at), now()) ? undefined : noted;
   if (mark !== undefined && now().getTime() - Date.parse(mark.at) < dayMs) return;
@@ -32,7 +30,7 @@ export const compact: Task = async ({ context, plan, did }) => {
     if (mark !== undefined && (await compactTo(client, mark, signal)))
       did(`deleted the history of keys before ${mark.at}`);
     const next: Mark = { at: now().toISOString(), revision: header.revision };
-    await replaceFile(markPath(dir), `${JSON.stringify(next)}\n`, privateMode);
+    await lastMark.write(dir, next);
   });
 };
 

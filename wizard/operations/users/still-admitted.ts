@@ -5,8 +5,7 @@ import { pidOf } from '../../runtime/local/pid-files.js';
 import { clientUrl } from '../../runtime/member-settings.js';
 import { connectAs } from '../../store/client.js';
 import { answerMs } from '../../store/health.js';
-import { adoptedMembers } from '../../workspace/adopted-record.js';
-import { isAdopted } from '../../workspace/adoption.js';
+import { adoptedMembers, isAdopted } from '../../workspace/adoption.js';
 
 /**
  * The members that accept the revoked certificates of a user, because they do not read the revocation list. Tries the user's client

@@ -4,8 +4,8 @@ import { isDeepStrictEqual } from 'node:util';
 import { listFolder, makeFolder, privateMode, replaceFile } from '#pki';
 import { mapConcurrent } from '../../concurrent.js';
 import { portalFolder } from '../../workspace/layout.js';
-import { readStateFile } from '../../workspace/state-file.js';
 import { certificateShape, type IssuedCertificate } from './invitations.js';
+import { readJsonFile } from './json-file.js';
 import { mergeRevocations, noRevocations, type Revocations, revocationsShape } from './revocations.js';
 
 /** Beside the portal's folder, which may be replaced by a new copy. */
@@ -38,7 +38,7 @@ export class Journal {
   }
 
   find(serial: string): Promise<IssuedCertificate | undefined> {
-    return readStateFile(this.#pathOf(serial), certificateShape, remedy);
+    return readJsonFile(this.#pathOf(serial), certificateShape, remedy);
   }
 
   async certificates(): Promise<readonly IssuedCertificate[]> {
@@ -51,7 +51,7 @@ export class Journal {
   }
 
   async revocations(): Promise<Revocations> {
-    return (await readStateFile(this.#revocations, revocationsShape, remedy)) ?? noRevocations;
+    return (await readJsonFile(this.#revocations, revocationsShape, remedy)) ?? noRevocations;
   }
 
   /** Adds revocations. @returns all of them, once they are on disk */

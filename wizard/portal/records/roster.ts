@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import * as z from 'zod';
-import { authorityState, isTaken, type Ledger, listFolder, privateMode, replaceFile, stateOf } from '#pki';
+import { authorityState, isTaken, type Ledger, listFolder, stateOf } from '#pki';
 import { type Plan, root, usersOf } from '../../plan/plan.js';
 import { withLedgerOf } from '../../workspace/authority.js';
-import { kitFiles, kitsFolder, pkiFolder, runFolder } from '../../workspace/layout.js';
-import { readStateFile } from '../../workspace/state-file.js';
+import { kitFiles, kitsFolder, pkiFolder } from '../../workspace/layout.js';
+import { StateSection } from '../../workspace/state.js';
 
 // Which users DIR has had. The plan alone can't tell a user who was removed from one whom it never knew.
 
@@ -25,7 +25,7 @@ const rosterShape = z.object({
 export type Roster = z.infer<typeof rosterShape>;
 export type RemovedUser = Roster['removed'][number];
 
-const rosterFile = (dir: string): string => join(dir, runFolder, 'users.json');
+const section = new StateSection('users', rosterShape);
 
 export const plannedUsers = (plan: Plan): Roster['users'] =>
   usersOf(plan)
@@ -33,10 +33,7 @@ export const plannedUsers = (plan: Plan): Roster['users'] =>
     .map(({ name, roles, password }) => ({ name, roles: [...roles], password }));
 
 /** @throws WizardError `files-refused` if the file is damaged */
-export function recordedRoster(dir: string): Promise<Roster | undefined> {
-  const hint = 'restore it from a backup of DIR; or delete it, and it is rebuilt from the ledger as far as possible';
-  return readStateFile(rosterFile(dir), rosterShape, hint);
-}
+export const recordedRoster = (dir: string): Promise<Roster | undefined> => section.read(dir);
 
 /** The recorded roster, or else what client kits and ledger reveal. @throws like `recordedRoster` */
 export async function readRoster(plan: Plan, dir: string, now: Date): Promise<Roster> {
@@ -66,5 +63,4 @@ function removedInLedger(ledger: Ledger, now: Date): RemovedUser[] {
 }
 
 /** Needs DIR's lock. */
-export const writeRoster = (dir: string, roster: Roster): Promise<void> =>
-  replaceFile(rosterFile(dir), `${JSON.stringify(roster)}\n`, privateMode);
+export const writeRoster = (dir: string, roster: Roster): Promise<void> => section.write(dir, roster);

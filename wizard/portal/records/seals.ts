@@ -1,23 +1,20 @@
-import { join } from 'node:path';
 import * as z from 'zod';
-import { privateMode, replaceFile } from '#pki';
 import { peopleNames } from '../../access/signed-in.js';
 import { type Plan, usersOf } from '../../plan/plan.js';
-import { runFolder } from '../../workspace/layout.js';
-import { readStateFile } from '../../workspace/state-file.js';
+import { StateSection } from '../../workspace/state.js';
 import { allPeople, recordPerson } from './people.js';
 import { SealedClient } from './sealed.js';
 
 // When the key of the portal's CA is replaced, the portal can't read its earlier records. Invitations and certificates are meant to
 // be lost, because a leaked key could have forged them. The accounts of signed-in users are kept, or they could not sign in again.
 
+const section = new StateSection('portalKeys', z.array(z.base64()));
+
 /** Saves the present seal. @returns the earlier ones, which a restored snapshot may need at any time */
 export async function rememberSeal(dir: string, seal: Uint8Array): Promise<readonly Uint8Array[]> {
-  const path = join(dir, runFolder, 'portal-seals.json');
-  const hint = 'restore it from a backup of DIR, or delete it';
-  const known = (await readStateFile(path, z.array(z.base64()), hint)) ?? [];
+  const known = (await section.read(dir)) ?? [];
   const present = Buffer.from(seal).toString('base64');
-  if (!known.includes(present)) await replaceFile(path, `${JSON.stringify([...known, present])}\n`, privateMode);
+  if (!known.includes(present)) await section.update(dir, (saved = []) => [...new Set([...saved, present])]);
   return known.filter((each) => each !== present).map((each) => Buffer.from(each, 'base64'));
 }
 

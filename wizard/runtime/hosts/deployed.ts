@@ -1,31 +1,20 @@
 // What `quorate deploy` brought to which host, so that later changes can be told from what is there already.
 
 import { createHash } from 'node:crypto';
-import { readFile, rm } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import * as z from 'zod';
-import { publicMode, readTextIfPresent, replaceFile } from '#pki';
-import { shellArgument } from '#templates';
-import { WizardError } from '../../errors.js';
-import { parseJson } from '../../input.js';
 import type { Member, Plan } from '../../plan/plan.js';
-import { memberFiles, memberTree, runFolder } from '../../workspace/layout.js';
+import { memberFiles, memberTree } from '../../workspace/layout.js';
+import { StateSection } from '../../workspace/state.js';
 import { readLineage, writeLineage } from './lineage.js';
 import { treeDigests } from './tree.js';
 
 const shape = z.record(z.string(), z.string());
 
-const deployedRecord = (dir: string): string => join(dir, runFolder, 'deployed.json');
+const section = new StateSection('hosts', shape);
 
-/** @throws WizardError `files-refused` if the file is damaged */
-async function read(dir: string): Promise<Readonly<Record<string, string>>> {
-  const path = deployedRecord(dir);
-  const text = await readTextIfPresent(path);
-  const record = text === undefined ? {} : parseJson(shape, text);
-  if (record !== undefined) return record;
-  const hint = `rm ${shellArgument(path)}; then quorate deploy --dir ${shellArgument(dir)} inspects the hosts and writes it again`;
-  throw new WizardError('files-refused', `${path} is damaged`, { path, hint });
-}
+const read = async (dir: string) => (await section.read(dir)) ?? {};
 
 /** One hash of all that matters to a member that has run before. */
 async function stateOf(dir: string, { name }: Member): Promise<string> {
@@ -44,7 +33,7 @@ async function stateOf(dir: string, { name }: Member): Promise<string> {
 export async function recordDeployed(dir: string, members: readonly Member[]): Promise<void> {
   const states = await Promise.all(members.map(async (member) => [member.name, await stateOf(dir, member)] as const));
   const record = { ...(await read(dir)), ...Object.fromEntries(states) };
-  await replaceFile(deployedRecord(dir), `${JSON.stringify(record, undefined, 2)}\n`, publicMode);
+  await section.write(dir, record);
   await rememberDeployed(dir, Object.keys(record));
 }
 
@@ -57,7 +46,7 @@ export async function rememberDeployed(dir: string, names: readonly string[]): P
 
 /** After all members were removed from their hosts. */
 export async function forgetDeployed(dir: string): Promise<void> {
-  await rm(deployedRecord(dir), { force: true });
+  await section.write(dir, undefined);
   await writeLineage(dir, { ...(await readLineage(dir)), members: [] });
 }
 

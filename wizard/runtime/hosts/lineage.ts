@@ -1,23 +1,20 @@
-// DIR/deployment.json: the generations that this copy of DIR has gone through. Hosts record the last one that reached them, so a copy
+// The generations that this copy of DIR has gone through. Hosts record the last one that reached them, so a copy
 // that lacks a host's generation is older than the one that deployed it, or has diverged from it.
 
 import { hash } from 'node:crypto';
 import { join } from 'node:path';
 import * as z from 'zod';
-import { isTaken, publicMode, readTextIfPresent, replaceFile } from '#pki';
-import { shellArgument } from '#templates';
+import { isTaken, readTextIfPresent } from '#pki';
 import { mapConcurrent } from '../../concurrent.js';
-import { WizardError } from '../../errors.js';
-import { parseJson } from '../../input.js';
 import { type Plan, usersOf } from '../../plan/plan.js';
 import { kitFiles, memberTree } from '../../workspace/layout.js';
 import { withLock } from '../../workspace/lock.js';
+import { StateSection } from '../../workspace/state.js';
 import { treeDigests } from './tree.js';
 
 export const generationPattern = /^[0-9a-f]{16}$/;
 
 const shape = z.object({
-  version: z.literal(1),
   /** The members that `quorate deploy` has started over ssh. */
   members: z.array(z.string()),
   /** Of the contents of DIR in its last generation. */
@@ -28,22 +25,14 @@ const shape = z.object({
 
 export type Lineage = z.infer<typeof shape>;
 
-const pathOf = (dir: string): string => join(dir, 'deployment.json');
+const section = new StateSection('lineage', shape);
 
-/** @throws WizardError `files-refused` if the file is damaged */
-export async function readLineage(dir: string): Promise<Lineage> {
-  const path = pathOf(dir);
-  const text = await readTextIfPresent(path);
-  if (text === undefined) return { version: 1, members: [], digest: '', generations: [] };
-  const lineage = parseJson(shape, text);
-  if (lineage !== undefined) return lineage;
-  const hint = `restore it from a backup; or delete it, and run quorate deploy --recover --dir ${shellArgument(dir)}`;
-  throw new WizardError('files-refused', `${path} is damaged, or was written by a newer release`, { path, hint });
-}
+/** @throws WizardError `files-refused` if the state is damaged */
+export const readLineage = async (dir: string): Promise<Lineage> =>
+  (await section.read(dir)) ?? { members: [], digest: '', generations: [] };
 
 /** Needs DIR's lock. */
-export const writeLineage = (dir: string, lineage: Lineage): Promise<void> =>
-  replaceFile(pathOf(dir), `${JSON.stringify(lineage, undefined, 2)}\n`, publicMode);
+export const writeLineage = (dir: string, lineage: Lineage): Promise<void> => section.write(dir, lineage);
 
 /** Covers the plan, the members' files and the users' certificates. Not where DIR is, nor how its owner logs in to the hosts. */
 async function digestOf(plan: Plan, dir: string): Promise<string> {

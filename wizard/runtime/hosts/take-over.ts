@@ -5,7 +5,7 @@ import { mapConcurrent } from '../../concurrent.js';
 import { WizardError } from '../../errors.js';
 import { type Member, type Plan, root } from '../../plan/plan.js';
 import { ask, type Credentials, tlsHandshake } from '../../store/handshake.js';
-import { adoptedMembers } from '../../workspace/adopted-record.js';
+import { adoptedMembers } from '../../workspace/adoption.js';
 import { kitFiles } from '../../workspace/layout.js';
 import { clientUrl, peerUrl } from '../member-settings.js';
 import type { Target } from './survey.js';

@@ -6,7 +6,7 @@ import { healthyWithinMs, waitUntilHealthy } from '../../store/health.js';
 import { retryUntil } from '../../store/membership.js';
 import { peerUrl } from '../member-settings.js';
 import type { UpOptions } from './checks.js';
-import { knownAddress, remember } from './known-members.js';
+import { knownAddress, rememberMembers } from './known-members.js';
 import { launchOf } from './launch.js';
 import { majorityOf } from './member-faults.js';
 import { type StartedMember, startMember, stopMember } from './member-process.js';
@@ -81,7 +81,7 @@ export async function moveMembers(options: UpOptions, present: Plan): Promise<re
     await asRoot(now, dir, (client) => updatePeerUrls(client, [member], options));
     await stopMember(dir, member.name);
     moved.push(await startMember(dir, member.name, await launchOf(plan, member, dir)));
-    await remember(dir, member);
+    await rememberMembers(dir, [member]);
     now = { ...now, members: now.members.map((each) => (each.name === member.name ? member : each)) };
     const limits = { dir, timeoutMs: healthyWithinMs, signal };
     await asRoot(now, dir, (client) => waitUntilHealthy(client, [member], limits));

@@ -1,10 +1,10 @@
 import type * as z from 'zod';
-import { privateMode, readTextIfPresent, replaceFile } from '#pki';
-import { WizardError } from '../errors.js';
-import { parseJson } from '../input.js';
+import { readTextIfPresent } from '#pki';
+import { WizardError } from '../../errors.js';
+import { parseJson } from '../../input.js';
 
 /** @returns undefined if there is no file. @throws WizardError `files-refused`, with `remedy` as its hint, if it is damaged */
-export async function readStateFile<Value>(
+export async function readJsonFile<Value>(
   path: string,
   shape: z.ZodType<Value>,
   remedy: string,
@@ -15,6 +15,3 @@ export async function readStateFile<Value>(
   if (value === undefined) throw new WizardError('files-refused', `${path} is damaged`, { path, hint: remedy });
   return value;
 }
-
-export const writeStateFile = (path: string, value: unknown): Promise<void> =>
-  replaceFile(path, `${JSON.stringify(value, undefined, 2)}\n`, privateMode);

@@ -1,0 +1,97 @@
+// DIR/state.json: all lasting state besides the plan and the ledger, in sections. Each section's module owns its schema.
+
+import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import pLimit from 'p-limit';
+import * as z from 'zod';
+import { privateMode, readTextIfPresent, replaceFile } from '#pki';
+import { cached } from '../cached.js';
+import { WizardError } from '../errors.js';
+import { parseJson } from '../input.js';
+import { stateFile } from './layout.js';
+import { deleteLegacyFiles, findLegacyFiles, importLegacyFiles } from './legacy-state.js';
+import { withStateLock } from './lock.js';
+
+const formatVersion = 1;
+const documentSchema = z.looseObject({ version: z.int().positive() });
+type Sections = Readonly<Record<string, unknown>>;
+
+const parseDocument = cached((text: string) => parseJson(documentSchema, text));
+
+function damaged(dir: string, what: string, hint: string): WizardError {
+  const path = join(dir, stateFile);
+  return new WizardError('files-refused', `${path} ${what}`, { path, hint });
+}
+
+async function readSaved(dir: string): Promise<Sections> {
+  const text = await readTextIfPresent(join(dir, stateFile));
+  if (text === undefined) return {};
+  const document = parseDocument(text);
+  if (document === undefined)
+    throw damaged(
+      dir,
+      'is damaged',
+      'restore it from a backup of this folder; docs/plan-file.md says what deleting it loses',
+    );
+  if (document.version > formatVersion)
+    throw damaged(dir, `has format ${document.version}, and this release reads ${formatVersion}`, 'update quorate');
+  return document;
+}
+
+/** The lock file serializes processes; this keeps updates of one process from polling it. */
+const oneAtATime = pLimit(1);
+
+/** Changes the state atomically. It does not need the lock of DIR, which `quorate upkeep` does not hold. */
+function updateState(dir: string, change: (sections: Sections) => Sections): Promise<void> {
+  const update = async (): Promise<void> => {
+    const legacy = await findLegacyFiles(dir);
+    const saved = await readSaved(dir);
+    const next = { version: formatVersion, ...change(await importLegacyFiles(dir, legacy, saved)) };
+    await replaceFile(join(dir, stateFile), `${JSON.stringify(next, undefined, 2)}\n`, privateMode);
+    await deleteLegacyFiles(dir, legacy);
+  };
+  return oneAtATime(() => withStateLock(dir, update));
+}
+
+/** Moves the records of earlier releases into state.json, if there are any. */
+export async function migrateState(dir: string): Promise<void> {
+  if ((await findLegacyFiles(dir)).length > 0) await updateState(dir, (sections) => sections);
+}
+
+/** One section of the state. All methods throw WizardError `files-refused` if the file or the section is damaged. */
+export class StateSection<Value> {
+  readonly #name: string;
+  readonly #schema: z.ZodType<Value>;
+
+  constructor(name: string, schema: z.ZodType<Value>) {
+    this.#name = name;
+    this.#schema = schema;
+  }
+
+  /** Writes nothing, even if DIR has not been migrated. */
+  async read(dir: string): Promise<Value | undefined> {
+    // In this order: a concurrent migration writes state.json before it deletes the other files.
+    const imported = await importLegacyFiles(dir, await findLegacyFiles(dir), {});
+    return this.#parse(dir, { ...imported, ...(await readSaved(dir)) });
+  }
+
+  /** @param change is pure, and returns undefined to delete the section. Nothing is written if it changes nothing. */
+  async update(dir: string, change: (value: Value | undefined) => Value | undefined): Promise<void> {
+    const before = await this.read(dir);
+    if (isDeepStrictEqual(before, change(before))) return;
+    await updateState(dir, (sections) => ({ ...sections, [this.#name]: change(this.#parse(dir, sections)) }));
+  }
+
+  write(dir: string, value: Value | undefined): Promise<void> {
+    return this.update(dir, () => value);
+  }
+
+  #parse(dir: string, sections: Sections): Value | undefined {
+    const value = sections[this.#name];
+    if (value === undefined) return undefined;
+    const { success, data } = this.#schema.safeParse(value);
+    if (success) return data;
+    const hint = `restore it from a backup of this folder, or delete "${this.#name}" from it; docs/plan-file.md says what that loses`;
+    throw damaged(dir, `is damaged in "${this.#name}"`, hint);
+  }
+}
