@@ -37,8 +37,9 @@ const optionsFor = (endpoint: Endpoint): ChannelOptions => ({
   'grpc.max_receive_message_length': -1,
   'grpc.max_send_message_length': -1,
   'grpc.use_local_subchannel_pool': 1,
-  // grpc-js would use a proxy even for members on this machine.
-  'grpc.enable_http_proxy': proxyBefore(endpoint, process.env) === undefined ? 0 : 1,
+  // grpc-js reads other variables than etcdctl, and would use a proxy even for members on this machine.
+  'grpc.enable_http_proxy': 0,
+  'grpc.default_authority': target(endpoint),
   'grpc.initial_reconnect_backoff_ms': 100,
   'grpc.max_reconnect_backoff_ms': 1000,
   // A watch would wait for ever on a host that is gone. etcd closes connections that ask more often than every 5 s.
@@ -49,14 +50,36 @@ const optionsFor = (endpoint: Endpoint): ChannelOptions => ({
 
 const target = ({ host, port }: Endpoint): string => (isIP(host) === 6 ? `[${host}]:${port}` : `${host}:${port}`);
 
+function createClient(endpoint: Endpoint, tls: ClientTls, socket: string | undefined): Client {
+  const create = (address: string, options: ChannelOptions = {}): Client =>
+    new Client(address, credentialsFor(endpoint, tls), { ...optionsFor(endpoint), ...options });
+  if (socket !== undefined) return create(`unix:${socket}`);
+  const proxy = proxyBefore(endpoint, process.env);
+  if (proxy === undefined) return create(target(endpoint));
+  return create(`dns:${proxy.address}`, {
+    'grpc.http_connect_target': `dns:${target(endpoint)}`,
+    ...(proxy.credentials !== undefined && { 'grpc.http_connect_creds': proxy.credentials }),
+  });
+}
+
+/** How a client reaches its endpoints, and who observes it. */
+export interface Transport {
+  /** By endpoint: a Unix socket that leads there, such as the end of an SSH tunnel. TLS still verifies the endpoint's host. */
+  readonly sockets?: ReadonlyMap<string, string>;
+  /** Called before each call, with the path of its gRPC method. */
+  readonly onCall?: (endpoint: string, method: string) => void;
+}
+
 /** Calls to one endpoint. Connects on the first call, and again after the connection is lost. */
 export class Channel {
   readonly endpoint: Endpoint;
   readonly #client: Client;
+  readonly #onCall: Transport['onCall'];
 
-  constructor(endpoint: Endpoint, tls: ClientTls) {
+  constructor(endpoint: Endpoint, tls: ClientTls, { sockets, onCall }: Transport = {}) {
+    this.#onCall = onCall;
     this.endpoint = endpoint;
-    this.#client = new Client(target(endpoint), credentialsFor(endpoint, tls), optionsFor(endpoint));
+    this.#client = createClient(endpoint, tls, sockets?.get(endpoint.text));
   }
 
   /** @throws ClusterError */
@@ -67,6 +90,7 @@ export class Channel {
   ): Promise<Response> {
     return new Promise((resolve, reject) => {
       if (signal?.aborted) return reject(brokenOff(this.endpoint, signal));
+      this.#onCall?.(this.endpoint.text, method.path);
       const metadata = new Metadata();
       if (token !== undefined) metadata.set('token', token);
       const abort = (): void => call.cancel();
@@ -99,6 +123,7 @@ export class Channel {
     { timeoutMs, token, signal }: Attempt,
   ): AsyncGenerator<Response> {
     if (signal?.aborted) throw brokenOff(this.endpoint, signal);
+    this.#onCall?.(this.endpoint.text, method.path);
     const metadata = new Metadata();
     if (token !== undefined) metadata.set('token', token);
     const call = method.requestStream

@@ -23,11 +23,11 @@ import { deleteRangeMessage, putMessage, rangeMessage, txnMessage } from '../wir
 import { deleteRangeResultOf, headerOf, putResultOf, rangeResultOf, txnResultOf } from '../wire/responses.js';
 import { clusterMethods, healthMethods, kvMethods, leaseMethods, maintenanceMethods } from '../wire/services.js';
 import { AuthCalls } from './auth-calls.js';
-import type { CallOptions, ClientTls } from './channel.js';
+import type { CallOptions, ClientTls, Transport } from './channel.js';
 import { ClusterCalls } from './cluster-calls.js';
 import { watch } from './watch.js';
 
-export interface ConnectOptions {
+export interface ConnectOptions extends Transport {
   /** `https://host:port`, `http://host:port` (unencrypted), or `host:port`, which is encrypted if `tls` is given. */
   readonly endpoints: readonly string[];
   readonly tls?: ClientTls;
@@ -104,8 +104,8 @@ export class EtcdClient implements AsyncDisposable {
    * Creates a client, which connects on the first call.
    * @throws ClusterError invalid-argument for an invalid endpoint
    */
-  static connect({ endpoints, tls, token }: ConnectOptions): EtcdClient {
-    return new EtcdClient(new ClusterCalls(endpoints, tls, token));
+  static connect({ endpoints, tls, token, ...transport }: ConnectOptions): EtcdClient {
+    return new EtcdClient(new ClusterCalls(endpoints, tls, token, transport));
   }
 
   get endpoints(): readonly string[] {

@@ -1,6 +1,6 @@
 import { ClusterError, type ClusterErrorCode } from '../errors.js';
 import type { Method } from '../wire/method.js';
-import { type CallOptions, Channel, type ClientTls } from './channel.js';
+import { type CallOptions, Channel, type ClientTls, type Transport } from './channel.js';
 import { parseEndpoint } from './endpoint.js';
 
 /** Whether the request may be sent twice. */
@@ -45,10 +45,15 @@ export class ClusterCalls {
   #preferred = 0;
 
   /** @throws ClusterError invalid-argument for an invalid endpoint, or when there is none */
-  constructor(endpoints: readonly string[], tls: ClientTls | undefined, token: string | undefined) {
+  constructor(
+    endpoints: readonly string[],
+    tls: ClientTls | undefined,
+    token: string | undefined,
+    transport?: Transport,
+  ) {
     if (endpoints.length === 0) throw new ClusterError('invalid-argument', 'no endpoints specified');
     this.token = token;
-    this.#channels = endpoints.map((text) => new Channel(parseEndpoint(text, tls !== undefined), tls ?? {}));
+    this.#channels = endpoints.map((text) => new Channel(parseEndpoint(text, tls !== undefined), tls ?? {}, transport));
   }
 
   get endpoints(): readonly string[] {

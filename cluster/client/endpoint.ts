@@ -1,4 +1,5 @@
 import { BlockList, isIP, isIPv6 } from 'node:net';
+import { unescape as unescapeUrl } from 'node:querystring';
 import { ClusterError } from '../errors.js';
 
 /** The address of a server's client port. */
@@ -47,8 +48,8 @@ function portOf(full: string, port: string): number {
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-/** The variables from which grpc-js takes a proxy, in its order. */
-const variables = ['grpc_proxy', 'https_proxy', 'http_proxy'] as const;
+/** Those of etcdctl, whose gRPC library asks Go for the proxy of https URLs; and the one of other gRPC libraries. */
+const variables = ['grpc_proxy', 'HTTPS_PROXY', 'https_proxy'] as const;
 
 /** This machine and private networks (RFC 1918, 3927, 4193), for which etcdctl does not use a proxy either. */
 const near = new BlockList();
@@ -88,18 +89,28 @@ function isExempt({ host, port }: Endpoint, part: string): boolean {
   return part === '*' || (name !== '' && (host.toLowerCase() === name || host.toLowerCase().endsWith(`.${name}`)));
 }
 
-/** The proxy for this endpoint, with the environment variable that sets it; undefined without a proxy. */
-export function proxyBefore(
-  endpoint: Endpoint,
-  environment: Environment,
-): { readonly variable: string; readonly url: string } | undefined {
+interface HttpProxy {
+  readonly variable: string;
+  /** Without user name and password. */
+  readonly url: string;
+  /** `HOST:PORT` */
+  readonly address: string;
+  /** `USER:PASSWORD` */
+  readonly credentials: string | undefined;
+}
+
+/** Undefined without a proxy, or if its variable is not an http URL. */
+export function proxyBefore(endpoint: Endpoint, environment: Environment): HttpProxy | undefined {
   const variable = variables.find((name) => environment[name]);
   if (variable === undefined) return undefined;
   const host = endpoint.host.toLowerCase();
   if (host === 'localhost' || host.endsWith('.localhost') || isWithin(near, host)) return undefined;
-  const exempt = environment.no_grpc_proxy || environment.no_proxy || environment.NO_PROXY || '';
+  const exempt = environment.no_grpc_proxy || environment.NO_PROXY || environment.no_proxy || '';
   if (exempt.split(',').some((part) => isExempt(endpoint, part.trim()))) return undefined;
-  // Removes user name and password.
-  const url = (environment[variable] ?? '').replace(/\/\/[^/@]*@/, '//');
-  return { variable, url };
+  const value = environment[variable] ?? '';
+  const text = value.includes('://') ? value : `http://${value}`;
+  if (!URL.canParse(text) || !text.startsWith('http://')) return undefined;
+  const { origin, hostname, port, username, password } = new URL(text);
+  const credentials = username === '' ? undefined : unescapeUrl(`${username}:${password}`);
+  return { variable, url: origin, address: `${hostname}:${port || 80}`, credentials };
 }

@@ -65,7 +65,10 @@ function connectionFailed(endpoint: Endpoint, details: string, sent: boolean, ca
   const said = known?.reason ?? (lastError.exec(details)?.[1] ?? details).trim();
   const proxy = proxyBefore(endpoint, process.env);
   const reason = proxy === undefined ? said : `by the proxy ${proxy.url} (${proxy.variable}): ${said}`;
-  const hint = proxy === undefined ? known?.hint : `to reach it directly: export no_proxy=${endpoint.host}`;
+  const hint =
+    proxy === undefined
+      ? known?.hint
+      : `to reach it directly: export ${process.env.NO_PROXY ? 'NO_PROXY' : 'no_proxy'}=${endpoint.host}`;
   return new ClusterError('connection-failed', `${endpoint.text}: ${reason}`, {
     endpoint: endpoint.text,
     reason,

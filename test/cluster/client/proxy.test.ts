@@ -22,13 +22,17 @@ const byProxy: readonly (readonly [host: string, noProxy: string])[] = [
   ['203.0.113.7', '203.0.114.0/24,10.0.0.0/8'],
 ];
 
-for (const variable of ['https_proxy', 'http_proxy', 'grpc_proxy']) {
+for (const variable of ['https_proxy', 'HTTPS_PROXY', 'grpc_proxy']) {
   test(`${variable} is used for remote endpoints, and not for local or excluded ones`, (t) => {
     const before = (host: string, exempt: string) =>
       proxyBefore(parseEndpoint(`https://${host}:2379`, true), { [variable]: proxy, no_proxy: exempt });
     for (const [host, exempt] of directly) t.is(before(host, exempt), undefined, `${host} with ${exempt}`);
     for (const [host, exempt] of byProxy)
-      t.deepEqual(before(host, exempt), { variable, url: 'http://proxy.example:3128' }, `${host} with ${exempt}`);
+      t.like(
+        before(host, exempt),
+        { variable, url: 'http://proxy.example:3128', credentials: 'ann:secret' },
+        `${host} with ${exempt}`,
+      );
   });
 }
 
@@ -47,4 +51,25 @@ test.serial('a proxy that does not respond is reported, with a way to bypass it'
     message: `http://db1.invalid:2379: by the proxy http://127.0.0.1:${port} (https_proxy): no connection`,
   });
   t.like(error, { hint: 'to reach it directly: export no_proxy=db1.invalid' });
+});
+
+test('http_proxy is ignored, as by etcdctl', (t) => {
+  t.is(proxyBefore(parseEndpoint('https://db1.example:2379', true), { http_proxy: proxy }), undefined);
+});
+
+test.serial('the proxy in HTTPS_PROXY is asked for the endpoint, with its credentials', async (t) => {
+  const server = createServer().listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  process.env.HTTPS_PROXY = `http://ann:p%40ss@127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const client = EtcdClient.connect({ endpoints: ['https://db1.invalid:2379'] });
+  delete process.env.HTTPS_PROXY;
+  const failed = t.throwsAsync(client.get('x'));
+  const [socket] = await once(server, 'connection');
+  const request = String((await once(socket, 'data'))[0]);
+  socket.destroy();
+  server.close();
+  await failed;
+  client.close();
+  t.regex(request, /^CONNECT db1\.invalid:2379 /);
+  t.true(request.includes(`Basic ${btoa('ann:p@ss')}`), request);
 });
