@@ -11,7 +11,7 @@ const only = (name, from, allowed, comment) => ({
 /** What is in a folder, the top floor first. Each may import what is below it; on the lowest floor, also what is beside it. */
 const houses = {
   cluster: [
-    ['server', 'snapshots'],
+    ['server', 'settings', 'snapshots'],
     ['member'],
     ['api', 'driver', 'config'],
     ['proposals'],
@@ -58,13 +58,25 @@ const houses = {
   ],
   wizard: [
     ['cli', 'index'],
-    ['(operations|portal|doctor|pages|rollout|certificates|apply|artifacts|access|runtime|engine|store|session)'],
-    ['workspace'],
+    ['portal(?!/records)'],
+    ['pages'],
+    ['operations'],
+    ['doctor', 'rollout'],
+    ['certificates'],
+    ['apply'],
+    ['artifacts', 'portal/records'],
+    ['access'],
+    ['workspace/workspace'],
+    ['runtime'],
+    ['engine', 'store'],
+    ['session'],
+    ['workspace(?!/workspace)'],
     ['plan', 'packaging'],
     [
       'concurrent',
       'cached',
       'errors',
+      'find-in-path',
       'finding',
       'future',
       'input',
@@ -106,7 +118,7 @@ module.exports = {
     only(
       'wizard-through-doors',
       '^wizard/',
-      '^(wizard/|((pki|cluster|templates)/index|cluster/(server|snapshots))\\.ts$)',
+      '^(wizard/|((pki|cluster|templates)/index|cluster/(server|settings|snapshots))\\.ts$)',
       'a wing is entered through its index.ts',
     ),
     only(

@@ -6,7 +6,7 @@ import { build, transform } from 'esbuild';
 
 const outdir = resolve('dist/bundle');
 const bin = join(outdir, 'main.js');
-const { version, engines } = JSON.parse(readFileSync('package.json', 'utf8'));
+const { version, engines, dependencies } = JSON.parse(readFileSync('package.json', 'utf8'));
 const folders = ['pki', 'cluster', 'wizard', 'templates', 'test', 'bench'];
 const sources = folders.flatMap((folder) => readdirSync(folder, { recursive: true }).map((path) => join(folder, path)));
 
@@ -33,7 +33,7 @@ const { outputFiles: pageScripts } = await build({
   target: 'es2022',
 });
 
-const { outputFiles: parts } = await build({
+const { outputFiles: parts, metafile } = await build({
   entryPoints: {
     process: 'dist/wizard/cli/process.js',
     // What `import 'quorate'` gives.
@@ -43,10 +43,14 @@ const { outputFiles: parts } = await build({
   write: false,
   bundle: true,
   splitting: true,
+  metafile: true,
   format: 'esm',
   platform: 'node',
   target: 'node20',
+  // Names are kept, for stack traces and profiles.
   minifySyntax: true,
+  minifyWhitespace: true,
+  lineLimit: 200,
   // Native, loaded only where the program waits for a person, or not at all.
   external: ['lmdb', 'bcrypt', '@node-rs/crc32-*', '*.node', '@inquirer/prompts', '@grpc/proto-loader'],
   // Bundled CommonJS packages ask for Node's own modules with require().
@@ -63,21 +67,34 @@ const { code: main } = await transform(readFileSync('dist/wizard/cli/main.js', '
   },
 });
 
+const hostScripts = readdirSync('templates/host')
+  .filter((name) => name.endsWith('.sh'))
+  .map((name) => ({ path: join(outdir, 'host', name), contents: readFileSync(join('templates/host', name)) }));
+
+// The packages that a release has to contain. Bundled ones also require() others, for features that are not used.
+const imported = Object.values(metafile.outputs).flatMap(({ imports }) => imports.map(({ path }) => path));
+const isNeeded = (name) => Object.hasOwn(dependencies, name) || name.startsWith('@node-rs/crc32-');
+const externals = {
+  path: join(outdir, 'externals.json'),
+  contents: JSON.stringify([...new Set(imported.filter(isNeeded))].sort()),
+};
+
 // After the modules are compiled.
 const { manualPage } = await import('./dist/wizard/cli/manual-page.js');
 mkdirSync('dist/man', { recursive: true });
 writeFileSync('dist/man/quorate.1', manualPage(version));
 
 // Members may run from the last build while this one is written: each file appears whole, the bin last.
-const files = [...parts, ...pageScripts, { path: bin, contents: main, mode: 0o755 }];
+const files = [...parts, ...pageScripts, ...hostScripts, externals, { path: bin, contents: main, mode: 0o755 }];
 for (const { path, contents, mode = 0o644 } of files) {
   mkdirSync(dirname(path), { recursive: true });
   writeFileSync(`${path}.new`, contents, { mode });
   renameSync(`${path}.new`, path);
 }
 
-/** Whether a program runs from here: it loads some of its files when it first needs them. */
+/** Whether a program may run from here: it loads some of its files when it first needs them. Only /proc can tell that none does. */
 function isInUse() {
+  if (!existsSync('/proc/self')) return true;
   const { ino } = statSync(bin);
   return readdirSync('/proc').some((pid) => {
     const commandLine = join('/proc', pid, 'cmdline');

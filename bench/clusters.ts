@@ -5,12 +5,12 @@ import type { Access } from './client.js';
 import type { LoadOptions } from './load.js';
 import { run, secondsOf } from './processes.js';
 
-export type Engine = 'included' | 'etcd';
+export type EngineName = 'included' | 'etcd';
 export const engines = ['included', 'etcd'] as const;
 
 /** Three running members. Measurements of a single member use the first one. */
 export interface Cluster {
-  readonly engine: Engine;
+  readonly engine: EngineName;
   readonly dir: string;
   readonly access: Access;
   /** The current processes: a restarted member has another one. */
@@ -22,7 +22,7 @@ export const project = join(here, '..', '..');
 export const quorate = join(project, 'dist', 'bundle', 'main.js');
 const names = ['m1', 'm2', 'm3'];
 
-const plan = (engine: Engine, basePort: number): string => `version: 1
+const plan = (engine: EngineName, basePort: number): string => `version: 1
 cluster: { name: bench, engine: ${engine}, run: local }
 members:
 ${names.map((name, n) => `  - { name: ${name}, host: 127.0.0.1, clientPort: ${basePort + n * 10}, peerPort: ${basePort + n * 10 + 1} }`).join('\n')}
@@ -35,7 +35,7 @@ access:
 `;
 
 /** Creates a healthy cluster with auth from an empty folder, with one command. Returns the seconds it took. */
-export function init(engine: Engine, dir: string, basePort: number): Promise<number> {
+export function init(engine: EngineName, dir: string, basePort: number): Promise<number> {
   const answers = `${dir}.yaml`;
   writeFileSync(answers, plan(engine, basePort));
   return secondsOf(() => run(process.execPath, [quorate, 'init', '--yes', '--answers', answers, '--dir', dir]));
@@ -43,7 +43,7 @@ export function init(engine: Engine, dir: string, basePort: number): Promise<num
 
 export const down = (dir: string): Promise<string> => run(process.execPath, [quorate, 'down', '--dir', dir]);
 
-export async function begin(engine: Engine, dir: string, basePort: number): Promise<Cluster> {
+export async function begin(engine: EngineName, dir: string, basePort: number): Promise<Cluster> {
   await init(engine, dir, basePort);
   const kit = join(dir, 'users', 'root');
   const access = {

@@ -1,4 +1,4 @@
-import type { Engine } from './clusters.js';
+import type { EngineName } from './clusters.js';
 import { median, shown, table } from './figures.js';
 import { say } from './processes.js';
 
@@ -12,13 +12,13 @@ export interface Section {
 export type Round = Readonly<Record<string, number>>;
 
 /** The rounds of each load. */
-export type Measured = Readonly<Record<string, Record<Engine, Round[]>>>;
+export type Measured = Readonly<Record<string, Record<EngineName, Round[]>>>;
 
 /**
  * Measures each load on each engine in turn, round by round.
  * @param subjects the clusters, or a function that begins new ones for each round
  */
-export async function measure<Subject extends { readonly engine: Engine }>(
+export async function measure<Subject extends { readonly engine: EngineName }>(
   subjects: readonly Subject[] | ((round: number) => Promise<readonly Subject[]>),
   rounds: number,
   loads: Readonly<Record<string, (subject: Subject, round: number) => Promise<Round>>>,

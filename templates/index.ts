@@ -1,5 +1,6 @@
 // The public API of templates/: functions that write files for other programs, with each value quoted for the file's format.
 
+export { type HostScript, hostScript } from './host-scripts.js';
 export { type Kit, kitEnvironment, kitPowerShell, kitReadme } from './kit.js';
 export {
   type ExternalEtcd,

@@ -11,6 +11,8 @@ export interface StaticPod {
   /** The same path on the host and in the container. Static pods can't use Secrets, so the certificates are files. */
   readonly certificateFolder: string;
   readonly dataFolder: string;
+  /** A folder of the host for log files, if the member writes any. */
+  readonly logFolder?: string;
   /** The port of /livez and /readyz on the host's loopback address, without TLS. */
   readonly metricsPort: number;
 }
@@ -37,6 +39,7 @@ const probes = (port: number): object => ({
 
 /** The manifest for the kubelet's staticPodPath. */
 export function staticPod(pod: StaticPod): string {
+  const logFolders = pod.logFolder === undefined ? [] : [pod.logFolder];
   const manifest = {
     apiVersion: 'v1',
     kind: 'Pod',
@@ -68,12 +71,14 @@ export function staticPod(pod: StaticPod): string {
           volumeMounts: [
             { name: 'certificates', mountPath: pod.certificateFolder, readOnly: true },
             { name: 'data', mountPath: pod.dataFolder },
+            ...logFolders.map((mountPath) => ({ name: 'logs', mountPath })),
           ],
         },
       ],
       volumes: [
         { name: 'certificates', hostPath: { path: pod.certificateFolder, type: 'Directory' } },
         { name: 'data', hostPath: { path: pod.dataFolder, type: 'DirectoryOrCreate' } },
+        ...logFolders.map((path) => ({ name: 'logs', hostPath: { path, type: 'DirectoryOrCreate' } })),
       ],
     },
   };

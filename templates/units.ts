@@ -14,6 +14,26 @@ export interface MemberUnit {
   readonly environmentFile: string;
   /** The system user that runs the member. Its folder in /var/lib has the same name. */
   readonly user: string;
+  /** Another data folder than the one in /var/lib. */
+  readonly dataFolder?: string;
+  /** Whether the member writes log files, to the folder with its user's name in /var/log. */
+  readonly writesLogs?: boolean;
+  /** The first part of the names of its `certificateUnits`. Default: `quorate`. */
+  readonly prefix?: string;
+}
+
+function folderLines({ user, dataFolder, writesLogs }: MemberUnit): string {
+  const logs = writesLogs === true ? [`LogsDirectory=${unitText(user)}`, 'LogsDirectoryMode=0750'] : [];
+  if (dataFolder === undefined) {
+    const name = unitText(user);
+    return [`StateDirectory=${name}`, 'StateDirectoryMode=0700', `WorkingDirectory=/var/lib/${name}`, ...logs].join(
+      '\n',
+    );
+  }
+  // `+` runs it as root outside the sandbox; `-` lets it start although the folder does not exist yet.
+  const create = ['install', '-d', '-m', '0700', '-o', user, '-g', user, dataFolder].map(execWord).join(' ');
+  const folder = unitText(dataFolder);
+  return [`ExecStartPre=+${create}`, `ReadWritePaths=-${folder}`, `WorkingDirectory=-${folder}`, ...logs].join('\n');
 }
 
 // Without MemoryDenyWriteExecute=yes, which V8's JIT compiler can't run with.
@@ -42,20 +62,21 @@ SystemCallErrorNumber=EPERM
 UMask=0077`;
 
 /**
- * The systemd unit of a member. It is the same on every host; the differences are in the environment file.
+ * The systemd unit of a member. Its name, addresses and settings are in the environment file.
  * The member runs as an unprivileged user. `certificateUnits` create this user and give it the keys, which only root can read on the host.
  * The member wants them and does not require them: if copying fails, older copies are better than no member.
  */
 export function memberUnit(unit: MemberUnit): string {
   const final = unit.finalExitCode === undefined ? '' : `RestartPreventExitStatus=${unit.finalExitCode}\n`;
   const capabilities = unit.lowPort === true ? 'CAP_NET_BIND_SERVICE' : '';
-  const user = unitText(unit.user);
+  const certificates = `${unitText(unit.prefix ?? 'quorate')}-certificates`;
+  const mounts = unit.dataFolder === undefined ? '' : `RequiresMountsFor=${unitText(unit.dataFolder)}\n`;
   return `[Unit]
 Description=${unitText(unit.description)}
 Documentation=${unitText(unit.documentation)}
-Wants=network-online.target quorate-certificates.service quorate-certificates.path
-After=network-online.target quorate-certificates.service
-StartLimitIntervalSec=0
+Wants=network-online.target ${certificates}.service ${certificates}.path
+After=network-online.target ${certificates}.service
+${mounts}StartLimitIntervalSec=0
 
 [Service]
 Type=exec
@@ -66,10 +87,8 @@ ${final}RestartSec=2
 LimitNOFILE=65536
 OOMScoreAdjust=-900
 
-User=${user}
-StateDirectory=${user}
-StateDirectoryMode=0700
-WorkingDirectory=/var/lib/${user}
+User=${unitText(unit.user)}
+${folderLines(unit)}
 
 CapabilityBoundingSet=${capabilities}
 AmbientCapabilities=${capabilities}
@@ -90,27 +109,39 @@ export interface CertificateUnits {
   readonly to: string;
   /** Names of the files. */
   readonly files: readonly string[];
+  /** The first part of the units' names. Default: `quorate`. */
+  readonly prefix?: string;
 }
 
-const copyingUnit = 'quorate-certificates.service';
+/** For short commands that run as root. They keep access to the file system, where they create the user and its copies. */
+const rootSandbox = (capabilities: string): string => `CapabilityBoundingSet=${capabilities}
+NoNewPrivileges=yes
+ProtectHome=yes
+PrivateDevices=yes
+ProtectClock=yes
+ProtectKernelLogs=yes
+ProtectKernelModules=yes
+ProtectKernelTunables=yes
+ProtectControlGroups=yes
+IPAddressDeny=any
+RestrictAddressFamilies=AF_UNIX
+RestrictNamespaces=yes
+RestrictRealtime=yes
+RestrictSUIDSGID=yes
+LockPersonality=yes
+MemoryDenyWriteExecute=yes
+SystemCallArchitectures=native
+SystemCallFilter=@system-service
+SystemCallErrorNumber=EPERM`;
 
-/**
- * Copies the files. `mv` replaces each of them in one step, because etcd reads certificate and key at every handshake.
- * Without a sandbox: it would add half a second to each start of the member, and these commands need root anyway.
- */
+/** Copies the files. `mv` replaces each of them in one step, because etcd reads certificate and key at every handshake. */
 function copying({ user, from, to, files }: CertificateUnits): string {
   const staging = join(to, 'new');
   const commands = [
     ['systemd-sysusers', '--inline', `u ${user} -`],
-    ['install', '--directory', `--group=${user}`, '--mode=0750', to, staging],
-    [
-      'install',
-      `--group=${user}`,
-      '--mode=0640',
-      `--target-directory=${staging}`,
-      ...files.map((file) => join(from, file)),
-    ],
-    ['mv', '--force', `--target-directory=${to}`, ...files.map((file) => join(staging, file))],
+    ['install', '-d', '-g', user, '-m', '0750', to, staging],
+    ['install', '-g', user, '-m', '0640', ...files.map((file) => join(from, file)), staging],
+    ['mv', '-f', ...files.map((file) => join(staging, file)), to],
   ];
   return `[Unit]
 Description=Copy the certificates in ${unitText(from)} for the user ${unitText(user)}
@@ -119,37 +150,42 @@ StartLimitIntervalSec=0
 [Service]
 Type=oneshot
 ${commands.map((words) => `ExecStart=${words.map(execWord).join(' ')}`).join('\n')}
+${rootSandbox('CAP_CHOWN CAP_DAC_OVERRIDE CAP_FOWNER')}
 `;
 }
 
-const watching = ({ from }: CertificateUnits): string => `[Unit]
+const watching = ({ from }: CertificateUnits, name: string): string => `[Unit]
 Description=Watch for new certificates in ${unitText(from)}
 StopWhenUnneeded=yes
 
 [Path]
 PathChanged=${unitText(from)}
-Unit=quorate-certificates-changed.service
+Unit=${unitText(name)}-changed.service
 `;
 
 // Changes are only noticed while the unit that they start does not run. So this one ends before the files are read.
-const settling = ({ from }: CertificateUnits): string => `[Unit]
+const settling = ({ from }: CertificateUnits, name: string): string => `[Unit]
 Description=Wait until the new certificates in ${unitText(from)} are complete
 StartLimitIntervalSec=0
 
 [Service]
 Type=oneshot
 ExecStart=sleep 1
-ExecStart=systemctl restart --no-block ${copyingUnit}
+ExecStart=systemctl restart --no-block ${execWord(`${name}.service`)}
+${rootSandbox('')}
 `;
 
 /**
  * The systemd units, by file name, that give a member's user copies of certificates and keys, also each time that these have changed.
  */
-export const certificateUnits = (options: CertificateUnits): Readonly<Record<string, string>> => ({
-  [copyingUnit]: copying(options),
-  'quorate-certificates.path': watching(options),
-  'quorate-certificates-changed.service': settling(options),
-});
+export function certificateUnits(options: CertificateUnits): Readonly<Record<string, string>> {
+  const name = `${options.prefix ?? 'quorate'}-certificates`;
+  return {
+    [`${name}.service`]: copying(options),
+    [`${name}.path`]: watching(options, name),
+    [`${name}-changed.service`]: settling(options, name),
+  };
+}
 
 /** A command that systemd repeats on the machine with the CA. */
 export interface UpkeepUnits {
@@ -204,6 +240,8 @@ WantedBy=timers.target
 }
 
 interface PortalUnit {
+  /** Of the unit, and of its folder in /var/lib. */
+  readonly name: string;
   readonly cluster: string;
   readonly command: readonly [program: string, ...args: string[]];
   /** Where the portal's files are; only root can read them. */
@@ -214,7 +252,7 @@ interface PortalUnit {
 }
 
 /** The systemd unit of the portal. It runs as a user that exists only while it runs, to which systemd shows the files. */
-export function portalUnit({ cluster, command, folder, files, lowPort }: PortalUnit): string {
+export function portalUnit({ name, cluster, command, folder, files, lowPort }: PortalUnit): string {
   const capabilities = lowPort ? 'CAP_NET_BIND_SERVICE' : '';
   return `[Unit]
 Description=Portal of the cluster ${unitText(cluster)}, for invited users
@@ -228,7 +266,7 @@ ${files.map((file) => `LoadCredential=${unitText(`${file}:${folder}/${file}`)}\n
 Restart=on-failure
 RestartSec=2
 DynamicUser=yes
-StateDirectory=quorate-portal
+StateDirectory=${unitText(name)}
 StateDirectoryMode=0700
 
 CapabilityBoundingSet=${capabilities}

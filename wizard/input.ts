@@ -4,11 +4,11 @@ import type { z } from 'zod';
 
 /** All bytes of a stream. @throws what `tooLarge` returns, without reading the rest */
 export async function readAtMost(
-  stream: AsyncIterable<Buffer>,
+  stream: AsyncIterable<Uint8Array>,
   bytesMax: number,
   tooLarge: () => Error,
 ): Promise<Buffer> {
-  const chunks: Buffer[] = [];
+  const chunks: Uint8Array[] = [];
   let length = 0;
   for await (const chunk of stream) {
     length += chunk.length;

@@ -8,6 +8,8 @@ export interface Session {
   readonly signal: AbortSignal;
   readonly now: () => Date;
   readonly passphrases: PassphraseSource;
+  /** Asks whether to go on. Without a terminal, only `--yes` agrees. */
+  readonly confirm: (question: string) => Promise<boolean>;
   /** Prints a line for the person. */
   readonly say: (text: string) => void;
   /** Shows the person what is being done, until the next call. */

@@ -13,4 +13,4 @@ export function version(): string {
 export const program = fileURLToPath(new URL('../bundle/main.js', import.meta.url));
 
 /** The container image of a version, in manifests of static pods. */
-export const imageName = (of: string): string => `localhost/quorate:${of}`;
+export const imageName = (of: string, repository = 'quorate'): string => `localhost/${repository}:${of}`;

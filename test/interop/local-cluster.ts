@@ -7,13 +7,13 @@ import { text } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
 import { type ClientTls, connect, type EtcdClient } from '#cluster';
 import { parsePlan } from '../../wizard/plan/parse.js';
-import type { Engine, Plan } from '../../wizard/plan/plan.js';
+import type { EngineName, Plan } from '../../wizard/plan/plan.js';
+import { clientUrl } from '../../wizard/plan/plan.js';
 import { printPlan } from '../../wizard/plan/print.js';
 import { launchOf } from '../../wizard/runtime/local/launch.js';
 import { logPath } from '../../wizard/runtime/local/member-log.js';
 import { startMember } from '../../wizard/runtime/local/member-process.js';
 import { pidOf } from '../../wizard/runtime/local/pid-files.js';
-import { clientUrl } from '../../wizard/runtime/member-settings.js';
 import { kitFiles } from '../../wizard/workspace/layout.js';
 import { freePorts } from '../ports.js';
 import { type Ended, main, quorate } from '../wizard/cli/commands/quorate.js';
@@ -37,7 +37,7 @@ const access = {
   ],
 };
 
-async function localPlan(engine: Engine, count: number): Promise<Plan> {
+async function localPlan(engine: EngineName, count: number): Promise<Plan> {
   // In order: what is sorted by port is sorted by name.
   const ports = [...(await freePorts(2 * count))].sort((a, b) => a - b);
   const members = Array.from({ length: count }, (_, place) => ({
@@ -71,7 +71,7 @@ export class LocalCluster {
   }
 
   /** `program`: the bin that makes it. */
-  static async start(engine: Engine, count: number, program = main): Promise<LocalCluster> {
+  static async start(engine: EngineName, count: number, program = main): Promise<LocalCluster> {
     const plan = await localPlan(engine, count);
     const cluster = new LocalCluster(plan, mkdtempSync(join(tmpdir(), 'quorate-interop-')));
     const { code, stderr } = await quorate(

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
-import { findInPath } from '../../wizard/runtime/local/launch.js';
+import { findInPath } from '../../wizard/find-in-path.js';
 import { temporaryFolder } from '../certificates.js';
 import { opensslFiles } from '../hand-made-etcd.js';
 import { main } from '../wizard/cli/commands/quorate.js';
@@ -86,7 +86,7 @@ onServers.test('an etcd that was set up by hand is taken over under load, with i
   t.not(checked.code, 1, checked.stdout);
   await servers[1]?.run('mkdir -p /var/lib/etcd/member; echo old >/var/lib/etcd/member/other');
   await underLoad(t, booted, dir, async () => {
-    t.regex(await done('deploy', '--yes'), /h1 \(10\.78\.0\.11\): take over the etcd that runs there\n/);
+    t.regex(await done('deploy', '--yes'), /\d\. h1: take over the etcd that runs there, wait until healthy\n/);
   });
   t.is(await etcdctl('get', '/kept'), '/kept\nyes\n');
   t.regex(await done('deploy'), /h3 \(10\.78\.0\.13\): up to date\n/);

@@ -24,10 +24,9 @@ for (const engine of engines) {
 
     if (engine === 'etcd') {
       const { stderr } = await quorate('member', 'add', 'm4', h4.address, '--yes');
-      t.regex(stderr, /m4: it has no etcd\nhint: quorate deploy --etcd FILE brings it/);
-      await done('deploy', '--yes', ...program);
+      t.regex(stderr, /m4: it has no etcd\nhint: .*--etcd FILE/);
     }
-    t.regex(await done('member', 'add', 'm4', h4.address, '--yes'), /m4 has joined the cluster as a voter/);
+    t.regex(await done('member', 'add', 'm4', h4.address, '--yes', ...program), /m4 has joined the cluster as a voter/);
     await done('member', 'remove', 'm1', '--yes');
     t.notRegex((await quorate('member', 'list')).stdout, /^m1 /m);
     const plan = join(dir, 'quorate.yaml');

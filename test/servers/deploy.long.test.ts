@@ -3,8 +3,8 @@ import { once } from 'node:events';
 import { copyFile, mkdir, rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
+import { serviceName } from '../../wizard/plan/plan.js';
 import { engines } from '../../wizard/plan/values.js';
-import { unitName } from '../../wizard/runtime/member-settings.js';
 import { main } from '../wizard/cli/commands/quorate.js';
 import { adminOf, programOf } from './quorate.js';
 import { bootServers, onServers } from './servers.js';
@@ -32,7 +32,7 @@ for (const engine of engines) {
     t.timeout(300_000);
     const servers = await bootServers(t, 3);
     const { dir, quorate } = await adminOf(t, servers, engine);
-    const [unit, program] = [unitName(engine), programOf(engine)];
+    const [unit, program] = [serviceName({ engine }), programOf(engine)];
     const [h1, h2, h3] = servers.servers;
     await h1.run(
       `nohup python3 -m http.server 2379 >/dev/null 2>&1 & mkdir /var/lib/${unit} && touch /var/lib/${unit}/something`,

@@ -22,7 +22,7 @@ onServers.test('deploy brings a cluster to three servers, and later changes, and
   const { dir, quorate, done } = await adminOf(t, servers, 'included');
   const [h1] = servers.servers;
   const first = await done('deploy', '--yes');
-  t.regex(first, /m3 \(10\.78\.0\.13\): copy the program and \d+ files, start the member\n/);
+  t.regex(first, /m3 \(10\.78\.0\.13\): needs changes\n1\. m1, m2, m3: upload and test release .*\n2\. .*, start, /);
   t.regex(first, /demo is healthy: m1, m2, m3\n[\s\S]*verified: requests without a certificate are rejected/);
   t.regex(first, /\nverified: a key was written, read and deleted\n$/);
   t.like(await quorate('kv', 'get', '--prefix', '', '--as', 'root'), { code: 0, stdout: '' });
@@ -37,7 +37,7 @@ onServers.test('deploy brings a cluster to three servers, and later changes, and
   const snapshot = join(dir, 'backup.db');
   await done('snapshot', 'save', snapshot);
   await done('kv', 'put', '/app/hello', 'later');
-  t.regex(await done('snapshot', 'restore', snapshot, '--yes'), /replace its data by the restored snapshot/);
+  t.regex(await done('snapshot', 'restore', snapshot, '--yes'), /move its data aside, and use the restored snapshot/);
   t.regex((await quorate('kv', 'get', '/app/hello')).stdout, /world\n$/);
 
   await done('deploy', '--remove', '--data', '--yes');

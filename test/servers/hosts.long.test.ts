@@ -1,7 +1,7 @@
 import { copyFile, readFile, writeFile } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
+import { serviceName } from '../../wizard/plan/plan.js';
 import { engines } from '../../wizard/plan/values.js';
-import { unitName } from '../../wizard/runtime/member-settings.js';
 import { temporaryFolder } from '../certificates.js';
 import { adminOf, programOf } from './quorate.js';
 import { bootServers, onServers, type Servers } from './servers.js';
@@ -20,7 +20,7 @@ exec ssh "$@"
 `;
 
 for (const engine of engines) {
-  const [unit, program] = [unitName(engine), programOf(engine)];
+  const [unit, program] = [serviceName({ engine }), programOf(engine)];
 
   onServers.test(
     `a connection that is lost in any step is reported, and the next command goes on: ${engine}`,
@@ -43,7 +43,19 @@ for (const engine of engines) {
         await done('deploy', '--yes', ...words);
       };
 
-      await deployLosing(['look', 'program', 'try_program', 'record', 'link', 'place', 'start'], ...program);
+      await deployLosing(
+        [
+          'inspect',
+          'probe_host',
+          'upload_release',
+          'test_release',
+          'record',
+          'switch_release',
+          'upload_files',
+          'start',
+        ],
+        ...program,
+      );
       await done('kv', 'put', '/app/x', 'saved');
       await deployLosing(['restart'], '--restart');
       const snapshot = join(dir, 'backup.db');
@@ -86,6 +98,8 @@ for (const engine of engines) {
     t.log(`healthy after ${seconds.toFixed(1)} s, exposure ${exposure}`);
     t.true(seconds < 60);
     t.true(exposure <= 2);
+    const report = await h1.run('systemd-analyze security quorate-certificates.service');
+    t.true(Number(/exposure level for \S+: ([\d.]+)/.exec(report)?.[1]) <= 5, report);
 
     const other = await adminOf(t, booted, engine);
     const plan = join(other.dir, 'quorate.yaml');

@@ -6,10 +6,11 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import test, { type ExecutionContext } from 'ava';
+import { findInPath } from '../../wizard/find-in-path.js';
 import { switchTo, writeProgram } from '../../wizard/packaging/archive.js';
-import type { Engine } from '../../wizard/plan/plan.js';
+import { ownPlatform } from '../../wizard/packaging/own-platform.js';
+import type { EngineName } from '../../wizard/plan/plan.js';
 import { engines } from '../../wizard/plan/values.js';
-import { findInPath } from '../../wizard/runtime/local/launch.js';
 import { version } from '../../wizard/version.js';
 import { temporaryFolder } from '../certificates.js';
 import { main } from '../wizard/cli/commands/quorate.js';
@@ -17,7 +18,7 @@ import { bootServers, onServers, type Server } from './servers.js';
 
 const execute = promisify(execFile);
 
-const unitOf = (engine: Engine): string => (engine === 'etcd' ? 'etcd' : 'quorate');
+const unitOf = (engine: EngineName): string => (engine === 'etcd' ? 'etcd' : 'quorate');
 
 /** The included store's program, made by the first test that needs it. */
 let unpacked: string | undefined;
@@ -27,13 +28,13 @@ async function programFolder(): Promise<string> {
   if (unpacked !== undefined) return unpacked;
   unpacked = mkdtempSync(join(tmpdir(), 'quorate-program-'));
   const archive = join(unpacked, 'program.tar.gz');
-  await writeProgram(archive);
+  await writeProgram(archive, ownPlatform());
   await execute('tar', ['-xzf', archive, '-C', unpacked]);
   return unpacked;
 }
 
 /** Copies the engine's program to the servers. */
-async function installProgram(engine: Engine, servers: readonly Server[]): Promise<void> {
+async function installProgram(engine: EngineName, servers: readonly Server[]): Promise<void> {
   if (engine === 'etcd') {
     const program = await findInPath('etcd');
     for (const { disk } of servers) copyFileSync(program ?? '', join(disk, 'usr/local/bin/etcd'));
@@ -45,7 +46,7 @@ async function installProgram(engine: Engine, servers: readonly Server[]): Promi
 }
 
 /** Makes the files of a cluster. @returns DIR */
-async function apply(t: ExecutionContext, engine: Engine, members: readonly string[]): Promise<string> {
+async function apply(t: ExecutionContext, engine: EngineName, members: readonly string[]): Promise<string> {
   const dir = await temporaryFolder(t);
   const plan = `version: 1
 cluster: { name: demo, engine: ${engine}, run: systemd }

@@ -1,9 +1,9 @@
 import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import type { Engine } from '../../wizard/plan/plan.js';
+import type { EngineName } from '../../wizard/plan/plan.js';
+import { serviceName } from '../../wizard/plan/plan.js';
 import { engines } from '../../wizard/plan/values.js';
-import { unitName } from '../../wizard/runtime/member-settings.js';
 import { releasedMain } from '../interop/released.js';
 import { until } from '../interop/until.js';
 import { judge } from '../judges.js';
@@ -16,7 +16,7 @@ import { clientOf, copyInstaller, copyOf, folderWithPlan, refused, stateOf } fro
 
 interface Site {
   readonly t: ExecutionContext;
-  readonly engine: Engine;
+  readonly engine: EngineName;
   readonly network: Servers<1>;
   readonly host: Server;
   /** The newest copy of DIR. */
@@ -83,7 +83,7 @@ async function filesAreRenamedIntoPlace({ t, host, admin }: Site): Promise<void>
 }
 
 async function unexpectedRestartIsReported({ t, engine, host, admin }: Site): Promise<void> {
-  const crash = `#!/bin/sh\nrm /usr/local/bin/tar\nsystemctl restart ${unitName(engine)}\nexec /bin/tar "$@"\n`;
+  const crash = `#!/bin/sh\nrm /usr/local/bin/tar\nsystemctl restart ${serviceName({ engine })}\nexec /bin/tar "$@"\n`;
   await writeFile(join(host.disk, 'usr/local/bin/tar'), crash, { mode: 0o755 });
   t.regex(await admin.done('cert', 'crl', '--renew', '--yes'), /warning: m1 restarted unexpectedly/);
 }
@@ -153,7 +153,7 @@ async function newCaIsInstalledOnRequest(site: Site): Promise<void> {
 }
 
 async function dataIsNeitherReplacedNorDeletedByMistake({ t, engine, network, host, admin }: Site): Promise<void> {
-  const unit = unitName(engine);
+  const unit = serviceName({ engine });
   t.regex(await refused(t, admin, 'member', 'replace', 'm1', '10.78.0.1', '--yes'), /port 22/);
 
   await host.run(`systemctl stop ${unit}; mv /var/lib/${unit} /root/data`);

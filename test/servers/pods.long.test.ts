@@ -46,7 +46,7 @@ for (const cluster of ['engine: included', 'engine: etcd, image: localhost/etcd:
     await writeFile(join(dir, 'quorate.yaml'), plan);
     const released = adminAt(t, servers, dir, await releasedMain('c15eedb'));
     const first = cluster.includes('included') ? released.done : done;
-    t.regex(await first('deploy', '--yes'), /M1 \(10\.78\.0\.1\): copy .*\d+ files, start the member\n/);
+    t.regex(await first('deploy', '--yes'), /\d\. M1: .*upload \d+ files \(settings\), start, wait until healthy\n/);
     await done('deploy', '--yes');
     const other = await adminIn(t, servers);
     await writeFile(join(other.dir, 'quorate.yaml'), plan);
@@ -58,7 +58,7 @@ for (const cluster of ['engine: included', 'engine: etcd, image: localhost/etcd:
     // Otherwise the kubelet would end the member after four minutes.
     const probes = ['livez', 'readyz'].map((path) => `http://127.0.0.1:2381/${path}`);
     await execute(...servers.admin('curl', '--fail', '--fail-early', ...probes));
-    t.regex(await done('deploy', '--restart', '--yes'), /: restart the member\n/);
+    t.regex(await done('deploy', '--restart', '--yes'), /: restart, wait until healthy\n/);
     const snapshot = join(dir, 'backup.db');
     await done('snapshot', 'save', snapshot);
     await done('kv', 'put', 'hello', 'later');

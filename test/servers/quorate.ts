@@ -3,7 +3,7 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
-import type { Engine } from '../../wizard/plan/plan.js';
+import type { EngineName } from '../../wizard/plan/plan.js';
 import { temporaryFolder } from '../certificates.js';
 import { main } from '../wizard/cli/commands/quorate.js';
 import type { Servers } from './servers.js';
@@ -23,7 +23,8 @@ export interface Admin {
 }
 
 /** What brings the engine to servers, which have no etcd. */
-export const programOf = (engine: Engine): readonly string[] => (engine === 'etcd' ? ['--etcd', '/usr/bin/etcd'] : []);
+export const programOf = (engine: EngineName): readonly string[] =>
+  engine === 'etcd' ? ['--etcd', '/usr/bin/etcd'] : [];
 
 /** A plan with a member on each server, in a folder of the admin's machine. */
 export async function adminOf(t: ExecutionContext, booted: Servers<3>, engine: string): Promise<Admin> {

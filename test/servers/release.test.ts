@@ -1,7 +1,7 @@
 import { mkdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { serviceName } from '../../wizard/plan/plan.js';
 import { engines } from '../../wizard/plan/values.js';
-import { unitName } from '../../wizard/runtime/member-settings.js';
 import { temporaryFolder } from '../certificates.js';
 import { releasedMain } from '../interop/released.js';
 import { adminAt, programOf } from './quorate.js';
@@ -14,7 +14,7 @@ const crashesAsMember = '[ "$1" = --version ] || { echo "cannot serve" >&2; exit
 for (const engine of engines) {
   onServers.test(`a release that fails on a host is not switched to, or is rolled back: ${engine}`, async (t) => {
     t.timeout(600_000);
-    const unit = unitName(engine);
+    const unit = serviceName({ engine });
     // The order of members does not depend on the engine, and etcd is quicker to upload.
     const network = await (engine === 'etcd' ? bootServers(t, 3) : bootServers(t, 1));
     const [h1] = network.servers;
@@ -26,7 +26,7 @@ for (const engine of engines) {
     await writeFile(otherEtcd, Buffer.concat([await readFile('/usr/bin/etcd'), Buffer.from('another build')]));
     const next = engine === 'etcd' ? ['--etcd', otherEtcd] : [];
     await copyInstaller(admin, h1, 'install.sh', ...next);
-    const home = (await h1.run(`sed -n "s/^host try_program '\\([^']*\\).*/\\1/p" install.sh`)).trim();
+    const home = (await h1.run(`grep -a -m1 '^release /opt/' install.sh | cut -d' ' -f2`)).trim();
     /** Deploy uploads no release that is there already, so this is how it behaves on that host. */
     const behave = async ({ disk }: Server, script: string): Promise<void> => {
       await rm(join(disk, home), { recursive: true, force: true });

@@ -3,7 +3,7 @@ import { copyFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
-import type { Engine } from '../../wizard/plan/plan.js';
+import type { EngineName } from '../../wizard/plan/plan.js';
 import { temporaryFolder } from '../certificates.js';
 import { type Admin, adminAt, adminIn } from './quorate.js';
 import type { Server, Servers } from './servers.js';
@@ -13,7 +13,7 @@ const execute = promisify(execFile);
 type Network = Pick<Servers<0>, 'admin' | 'sshConfig'> & { readonly servers: readonly Server[] };
 
 export interface PlanOptions {
-  readonly engine: Engine;
+  readonly engine: EngineName;
   readonly name?: string;
   readonly run?: string;
   /** More fields of each member. */

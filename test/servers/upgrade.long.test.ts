@@ -3,8 +3,9 @@ import { cp, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
+import { findInPath } from '../../wizard/find-in-path.js';
 import { programHome, writeProgram } from '../../wizard/packaging/archive.js';
-import { findInPath } from '../../wizard/runtime/local/launch.js';
+import { ownPlatform } from '../../wizard/packaging/own-platform.js';
 import { version } from '../../wizard/version.js';
 import { temporaryFolder } from '../certificates.js';
 import { judge } from '../judges.js';
@@ -20,7 +21,7 @@ const newerVersion = '99.0.0';
 async function twoVersions(t: ExecutionContext): Promise<readonly [older: string, newer: string]> {
   const folder = await temporaryFolder(t);
   const archive = join(folder, 'program.tar.gz');
-  await writeProgram(archive);
+  await writeProgram(archive, ownPlatform());
   await execute('tar', ['-xzf', archive, '-C', folder]);
   const [older, newer] = [join(folder, programHome(version())), join(folder, 'newer')];
   await cp(older, newer, { recursive: true, verbatimSymlinks: true });
@@ -58,8 +59,10 @@ onServers.test('Quorate is upgraded under load, and goes back, one member at a t
   const { servers, admin } = booted;
   const { dir, quorate } = await adminOf(t, booted, 'included');
   const [older, newer] = await twoVersions(t);
-  const deployFrom = (home: string) =>
-    execute(...admin(join(home, 'bin/node'), join(home, 'dist/bundle/main.js'), 'deploy', '--yes', '--dir', dir));
+  const deployFrom = (home: string, ...options: readonly string[]) =>
+    execute(
+      ...admin(join(home, 'bin/node'), join(home, 'dist/bundle/main.js'), 'deploy', '--yes', '--dir', dir, ...options),
+    );
   const leader = async (): Promise<string | undefined> => {
     const members: readonly { name: string; state: string }[] = JSON.parse(
       (await quorate('status', '--json')).stdout,
@@ -74,7 +77,8 @@ onServers.test('Quorate is upgraded under load, and goes back, one member at a t
       [older, version()],
     ] as const) {
       const leaderBefore = await leader();
-      await deployFrom(home);
+      if (home === older) await t.throwsAsync(deployFrom(home), { message: /this is a downgrade \(99\.0\.0 -> / });
+      await deployFrom(home, '--allow-downgrade');
       const restarts = await lastRestarts(servers);
       for (const [at, { stopped }] of restarts.entries()) t.true(stopped > (restarts[at - 1]?.started ?? 0));
       t.is(restarts.at(-1)?.name, leaderBefore);

@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
@@ -38,24 +38,28 @@ onServers.test('renewed certificates reach hosts or are reported, and a timer sa
   t.is(await isServed(), undefined);
   const done = await quorate('upkeep');
   t.is(done.code, 0, done.stderr);
-  t.regex(done.stdout, /^brought renewed files to the hosts of m1$/m);
+  t.regex(done.stdout, /^uploaded certificates to the hosts of m1$/m);
   await eventually('the renewed certificate is served', isServed);
   t.is((await quorate('upkeep')).stdout, 'nothing is due\n');
 
-  // A plan that somebody is editing is not brought to hosts at night.
+  // A plan that somebody is editing does not hold up certificates, and is not applied at night.
   const text = readFileSync(path, 'utf8');
   t.is((await quorate('cert', 'renew', '--all')).code, 0);
   writeFileSync(path, `${text}access: { users: [{ name: app }] }\n`);
   const edited = await quorate('upkeep');
-  t.is(edited.code, 1);
-  t.regex(edited.stderr, /^error: hosts: hosts need renewed files, but the plan has changes$/m);
+  t.regex(edited.stdout, /^uploaded certificates to the hosts of m1$/m);
+  t.false(existsSync(join(dir, 'users/app')));
   writeFileSync(path, text);
 
-  // Brought there by other means than `quorate deploy`.
+  // Installed by other means than `quorate deploy`.
+  t.is((await quorate('cert', 'renew', '--all')).code, 0);
   for (const section of ['hosts', 'lineage']) writeState(dir, section, undefined);
   const other = await quorate('upkeep');
   t.is(other.code, 1);
-  t.regex(other.stderr, /^error: hosts: m1 does not use its renewed certificate yet\nhint: quorate deploy m1$/m);
+  t.regex(
+    other.stderr,
+    /^error: hosts: m1 does not use its renewed certificate yet\nhint: quorate deploy m1, or copy /m,
+  );
 
   // The host has the program now.
   await runsByTimer(t, server);

@@ -35,7 +35,7 @@ const tmux = judge('tmux');
       /Passphrase/,
       /Passphrase[\s\S]*\n\? /,
       /hosts now\?/,
-      /Do this\?/,
+      /Take these steps over SSH, as root\?/,
     );
     const screen = await pane.shows(/ended with/);
     const seconds = (performance.now() - from) / 1000;

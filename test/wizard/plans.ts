@@ -1,9 +1,9 @@
 import { parsePlan } from '../../wizard/plan/parse.js';
-import type { Engine, Plan, RunMode } from '../../wizard/plan/plan.js';
+import type { EngineName, Plan, RunMode } from '../../wizard/plan/plan.js';
 import { localPorts } from '../../wizard/plan/plan.js';
 
 /** Plans of every kind, with users and permissions of every kind. */
-export function samplePlan(engine: Engine, run: RunMode, count: number): Plan {
+export function samplePlan(engine: EngineName, run: RunMode, count: number): Plan {
   const members = Array.from({ length: count }, (_, index) =>
     run === 'local'
       ? { name: `m${index + 1}`, host: count === 1 ? '::1' : '127.0.0.1', ...localPorts(index) }

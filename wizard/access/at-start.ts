@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import type { EtcdClient } from '#cluster';
 import { isTaken } from '#pki';
 import { mapConcurrent } from '../concurrent.js';
+import { engineFor } from '../engine/engines.js';
 import { type Plan, root } from '../plan/plan.js';
 import type { UpOptions } from '../runtime/local/checks.js';
 import { apiServer, servesKubernetes } from '../store/client.js';
@@ -28,7 +29,7 @@ export async function accessAtStart(client: EtcdClient, options: UpOptions): Pro
  * `quorate bootstrap`, which checks first.
  */
 async function shouldEnableAuth(client: EtcdClient, { plan, dir, signal }: UpOptions): Promise<boolean> {
-  if (plan.cluster.engine !== 'etcd' || (await client.auth.status({ signal })).enabled) return false;
+  if (engineFor(plan).readsInitialAccess || (await client.auth.status({ signal })).enabled) return false;
   if (await isAdopted(dir)) return false;
   const hasApiServer = plan.access.users.some(({ name, roles }) => name === apiServer && roles.includes(root));
   return hasApiServer || !(await servesKubernetes(client, signal));

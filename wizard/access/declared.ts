@@ -5,11 +5,11 @@ import { WizardError } from '../errors.js';
 import { generatePassword, readPassword } from '../passwords.js';
 import { counted } from '../shown.js';
 import { kitFiles } from '../workspace/layout.js';
-import { applyAccess, endedEarly } from './apply-access.js';
 import { readAccess } from './live.js';
 import { differingPasswords, type PasswordDifference, updatePasswords, withPasswords } from './passwords.js';
 import type { AccessChange } from './plan-access.js';
 import { planAccess } from './plan-access.js';
+import { applyAccess, endedEarly } from './reconcile.js';
 import { leaveToPlan } from './signed-in.js';
 import { type AccessStep, type Phase, stepsOf } from './steps.js';
 import type { Declared } from './users-and-roles.js';
@@ -45,7 +45,7 @@ export async function compareAccess(options: CompareOptions): Promise<Compared> 
 const passwordsOf = ({ client, declared, dir, isOfDir, signal }: CompareOptions) =>
   differingPasswords(client.auth, isOfDir ? declared.users : [], dir, signal);
 
-interface BringOptions extends CompareOptions {
+interface ApplyOptions extends CompareOptions {
   /** Whether the passwords of new users are in the client kits. */
   readonly hasKits: boolean;
   /** Where to write generated passwords, instead of saying them. */
@@ -55,11 +55,11 @@ interface BringOptions extends CompareOptions {
 }
 
 /**
- * Brings what is declared to the cluster, and verifies it.
+ * Applies what is declared to the cluster, and verifies it.
  * @returns the number of steps
  * @throws WizardError `plan-differs` if somebody else changes it at the same time, and like `applyAccess`
  */
-export async function bringAccess(options: BringOptions, { phases }: Compared): Promise<number> {
+export async function applyDeclared(options: ApplyOptions, { phases }: Compared): Promise<number> {
   const { client, declared, prune, operator, dir, signal } = options;
   const { auth } = client;
   const steps = stepsOf(phases);
@@ -82,7 +82,7 @@ export async function bringAccess(options: BringOptions, { phases }: Compared): 
  * The passwords of users that will be added. Those of DIR are in the client kits. Others are generated, and written or said before the
  * first step, so that none is lost.
  */
-async function newPasswords(options: BringOptions, steps: readonly AccessStep[]): Promise<ReadonlyMap<string, string>> {
+async function newPasswords(options: ApplyOptions, steps: readonly AccessStep[]): Promise<ReadonlyMap<string, string>> {
   const { declared, dir, hasKits } = options;
   const added = new Set(steps.flatMap((step) => (step.does === 'add-user' ? [step.user] : [])));
   const passwords = new Map<string, string>();
@@ -98,7 +98,7 @@ async function newPasswords(options: BringOptions, steps: readonly AccessStep[])
 
 /** Generates passwords and writes them to a file or says them once. Reuses those that an interrupted run has written. */
 async function makePasswords(
-  { passwordsFile: file, say }: BringOptions,
+  { passwordsFile: file, say }: ApplyOptions,
   names: readonly string[],
 ): Promise<ReadonlyMap<string, string>> {
   const before = file === undefined ? undefined : await writtenBefore(file);

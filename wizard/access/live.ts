@@ -9,6 +9,24 @@ async function forEach<T>(names: readonly string[], find: (name: string) => Prom
   return new Map(await mapConcurrent(names, async (name) => [name, await find(name)] as const));
 }
 
+/** Reads one user and some roles, if they exist. It is fast also where the store has thousands. */
+export async function readUserAccess(
+  { auth }: EtcdClient,
+  user: string,
+  roles: readonly string[],
+  signal: AbortSignal,
+): Promise<UsersAndRoles> {
+  const options = { signal };
+  const [knownRoles, knownUsers] = await Promise.all([auth.roleList(options), auth.userList(options)]);
+  return {
+    roles: await forEach(
+      roles.filter((role) => knownRoles.includes(role)),
+      async (role) => (await auth.roleGet(role, options)).map(fromStore),
+    ),
+    users: await forEach(knownUsers.includes(user) ? [user] : [], (name) => auth.userGet(name, options)),
+  };
+}
+
 /** Reads all users and roles of a cluster. @throws ClusterError: `permission-denied` unless the client is root or auth is disabled */
 export async function readAccess(client: EtcdClient, signal: AbortSignal): Promise<UsersAndRoles> {
   const { auth } = client;

@@ -126,6 +126,17 @@ export function roleChange(role: string, has: readonly Permission[], wanted: rea
   ];
 }
 
+/** Returns the steps that change a user's roles. Revoking comes first, so the user never has both sets. @param held undefined for a new user */
+export function userChange(user: string, held: readonly string[] | undefined, wanted: readonly string[]): AccessStep[] {
+  return [
+    ...(held === undefined ? [{ does: 'add-user', user } as const] : []),
+    ...(held ?? [])
+      .filter((role) => !wanted.includes(role))
+      .map((role) => ({ does: 'take-role', user, role }) as const),
+    ...wanted.filter((role) => !held?.includes(role)).map((role) => ({ does: 'give-role', user, role }) as const),
+  ];
+}
+
 const kindAtRange = (permissions: readonly Permission[]): ReadonlyMap<string, Kind> =>
   new Map(permissions.map((permission) => [rangeOf(permission), permission.access]));
 

@@ -40,3 +40,11 @@ export function restoredTarget(live: UsersAndRoles, declared: UsersAndRoles, his
     history.users.has(name) && !declared.users.has(name) && !live.people?.has(name);
   return { roles, users: new Map([...users].filter(([name]) => !hasLeft(name))) };
 }
+
+/** Adds what is declared, and revokes nothing. */
+export function addedTarget(live: UsersAndRoles, declared: UsersAndRoles): UsersAndRoles {
+  const [roles, users] = [new Map(live.roles), new Map(live.users)];
+  for (const [name, permissions] of declared.roles) roles.set(name, [...(roles.get(name) ?? []), ...permissions]);
+  for (const [name, held] of declared.users) users.set(name, [...new Set([...(users.get(name) ?? []), ...held])]);
+  return { roles, users };
+}

@@ -1,12 +1,11 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { ClusterError, EtcdClient } from '#cluster';
+import { ClusterError, type EtcdClient } from '#cluster';
 import { authorityFiles, isTaken, readCertificates } from '#pki';
 import { WizardError } from '../errors.js';
 import { type Plan, root, type User } from '../plan/plan.js';
-import { clientUrl } from '../runtime/member-settings.js';
 import { printable } from '../shown.js';
-import { connectAs } from '../store/client.js';
+import { connectAs, connectTo } from '../store/client.js';
 import { withLedgerOf } from '../workspace/authority.js';
 import { kitFiles, pkiFolder } from '../workspace/layout.js';
 import { readAccess } from './live.js';
@@ -66,7 +65,7 @@ const unverified = (what: string, hint: string): WizardError => new WizardError(
 /** A client that connects without a certificate could still sign in with a password. */
 async function checkWithoutCertificate(plan: Plan, dir: string, signal: AbortSignal): Promise<void> {
   const ca = await readFile(join(dir, kitFiles(root).ca), 'utf8');
-  const client = EtcdClient.connect({ endpoints: plan.members.map(clientUrl), tls: { ca } });
+  const client = await connectTo(plan.members, { ca });
   try {
     await client.get('quorate', { signal, timeoutMs: patienceMs });
   } catch (error) {

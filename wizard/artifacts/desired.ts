@@ -1,6 +1,7 @@
 import { parseSubtree, type Subtree } from '#pki';
 import { defaultIntermediateDays, kitUsersOf, type Plan } from '../plan/plan.js';
-import { dataFolder, kitFiles, kitsFolder, membersFolder, pkiFolder, runFolder } from '../workspace/layout.js';
+import { runtimeFor } from '../runtime/runtimes.js';
+import { kitFiles, kitsFolder, membersFolder, pkiFolder, runFolder } from '../workspace/layout.js';
 import { privateFolder, publicFolder } from './artifact.js';
 import type { AuthorityArtifact } from './kinds/authority.js';
 import { type Artifact, handlerOf } from './kinds.js';
@@ -49,10 +50,11 @@ export function authorityOf(plan: Plan, issues: readonly string[] = []): Authori
  * @param changed the users whose client kits are included; all if absent
  */
 export function desiredArtifacts(plan: Plan, dir: string, changed?: ReadonlySet<string>): readonly Artifact[] {
-  const { cluster } = plan;
   const folders: Artifact[] = [
     { kind: 'folder', path: runFolder, mode: privateFolder },
-    ...(cluster.run === 'local' ? [{ kind: 'folder', path: dataFolder, mode: privateFolder } as const] : []),
+    ...runtimeFor(plan)
+      .dataFolders()
+      .map((path) => ({ kind: 'folder', path, mode: privateFolder }) as const),
     { kind: 'folder', path: kitsFolder, mode: privateFolder },
     { kind: 'folder', path: membersFolder, mode: publicFolder },
   ];

@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { authorityFiles, isRoot, PkiError, pemOf, readBytes, readCertificates } from '#pki';
-import type { Engine } from '../plan/plan.js';
+import { enginesByName } from '../engine/engines.js';
+import type { EngineName } from '../plan/plan.js';
 import { pkiFolder, revocationListSizeMax } from '../workspace/layout.js';
 import { outgoingFoldersOf, trustedFoldersOf } from '../workspace/rotation-stage.js';
 
@@ -9,10 +10,11 @@ import { outgoingFoldersOf, trustedFoldersOf } from '../workspace/rotation-stage
 // of the CA that signed it, so it needs every list, in PEM, and the certificates to verify them.
 
 /** The content of a member's revocation file. @throws PkiError `file-missing`, or another file system error */
-export async function readMemberCrl(dir: string, engine: Engine): Promise<Buffer> {
+export async function readMemberCrl(dir: string, engine: EngineName): Promise<Buffer> {
   const outgoing = await outgoingFoldersOf(dir);
   const [oldest] = outgoing;
-  if (oldest === undefined || engine === 'etcd') return readList(join(dir, oldest ?? pkiFolder, authorityFiles.crlDer));
+  if (oldest === undefined || !enginesByName[engine].verifiesCrls)
+    return readList(join(dir, oldest ?? pkiFolder, authorityFiles.crlDer));
   const lists = [...outgoing, pkiFolder].map((folder) => readList(join(dir, folder, authorityFiles.crlPem)));
   return Buffer.concat(await Promise.all(lists));
 }

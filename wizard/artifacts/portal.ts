@@ -2,19 +2,13 @@ import { join, relative } from 'node:path';
 import { privateMode, publicMode, readText } from '#pki';
 import { portalUnit } from '#templates';
 import type { Plan, PortalSettings } from '../plan/plan.js';
+import { clientUrl } from '../plan/plan.js';
 import { listenAddressOf } from '../plan/portal-listen.js';
-import { clientUrl } from '../runtime/member-settings.js';
-import {
-  hostCertificateFolder,
-  hostRevocations,
-  memberRevocations,
-  portalFiles,
-  portalFolder,
-  portalUnitFile,
-} from '../workspace/layout.js';
+import { commonLayout, hostCrlPath, unprivilegedPortMin } from '../runtime/hosts/layout.js';
+import { runtimeFor } from '../runtime/runtimes.js';
+import { memberTree, portalFiles, portalFolder } from '../workspace/layout.js';
 import { privateFolder } from './artifact.js';
 import type { Artifact } from './kinds.js';
-import { unprivilegedPortMin } from './members.js';
 
 /** What the portal knows of the plan: portal.json. */
 export interface PortalFile extends PortalSettings {
@@ -83,22 +77,37 @@ export function portalArtifacts(plan: Plan): Artifact[] {
   ];
 }
 
-function revocationListOf({ cluster, members }: Plan, { member }: PortalSettings): string {
-  if (member !== undefined) return hostRevocations(cluster.run);
-  return relative(portalFolder(), memberRevocations(cluster.run, members[0]?.name ?? ''));
+function revocationListOf(plan: Plan, { member }: PortalSettings): string {
+  const runtime = runtimeFor(plan);
+  if (member !== undefined) return hostCrlPath(runtime.hostLayout());
+  return relative(portalFolder(), runtime.crlPath(plan.members[0]?.name ?? ''));
 }
 
+/** The unit of a portal that runs beside a member, relative to DIR. */
+export const portalUnitFile = (plan: Plan, member: string): string =>
+  join(memberTree(member), commonLayout(plan).portalUnit);
+
 /** The unit, where `quorate deploy` runs the portal. */
-function unitOf({ cluster }: Plan, portal: PortalSettings): Artifact[] {
+function unitOf(plan: Plan, portal: PortalSettings): Artifact[] {
   const { member, signIn } = portal;
   if (member === undefined) return [];
   const { signInSecret, ...files } = portalFiles;
+  const { prefix, etc, executable } = runtimeFor(plan).hostLayout();
   const content = portalUnit({
-    ...{ cluster: cluster.name, command: ['quorate', 'portal'], folder: `${hostCertificateFolder}/portal` },
+    name: `${prefix}-portal`,
+    cluster: plan.cluster.name,
+    command: [executable('quorate'), 'portal'],
+    folder: `${etc}/portal`,
     files: [...Object.values(files), ...(signIn?.secretFile === undefined ? [] : [signInSecret])],
     lowPort: listenAddressOf(portal).port < unprivilegedPortMin,
   });
   return [
-    { kind: 'file', path: portalUnitFile(member), mode: publicMode, title: 'systemd unit of the portal', content },
+    {
+      kind: 'file',
+      path: portalUnitFile(plan, member),
+      mode: publicMode,
+      title: 'systemd unit of the portal',
+      content,
+    },
   ];
 }

@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto';
 import { join } from 'node:path';
 import { type AuthorityState, authorityState, modeOf, PkiError, readBytes, readRevocationList } from '#pki';
-import type { Engine } from '../plan/plan.js';
+import type { EngineName } from '../plan/plan.js';
 import { pkiFolder, revocationFile, revocationListSizeMax } from '../workspace/layout.js';
 import { outgoingFoldersOf, replacesKeys, serverAuthorityOf, trustOf } from '../workspace/rotation-stage.js';
 import { listSignersOf, readMemberCrl } from './member-trust.js';
@@ -19,7 +19,7 @@ export interface Reference {
   /** What members of the included store trust in addition, in PEM. */
   readonly listSigners: string;
   /** SHA-256 of the members' revocation file; undefined if there is no list. */
-  readonly crl: Readonly<Record<Engine, string | undefined>>;
+  readonly crl: Readonly<Record<EngineName, string | undefined>>;
   /** Serial numbers on the revocation lists. */
   readonly revokedSerials: ReadonlySet<string>;
 }
@@ -43,7 +43,7 @@ export async function readReference(dir: string, now: Date): Promise<Reference> 
   };
 }
 
-const crlDigest = (dir: string, engine: Engine): Promise<string | undefined> =>
+const crlDigest = (dir: string, engine: EngineName): Promise<string | undefined> =>
   readMemberCrl(dir, engine).then(digestOf, (error: unknown) => {
     if (error instanceof PkiError && error.code === 'file-missing') return undefined;
     throw error;

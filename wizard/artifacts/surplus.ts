@@ -13,11 +13,11 @@ import {
   membersFolder,
   memberTree,
   portalFolder,
-  portalUnitFile,
 } from '../workspace/layout.js';
 import type { SurplusArtifact } from './kinds/surplus.js';
 import type { Artifact } from './kinds.js';
 import { memberArtifacts } from './members.js';
+import { portalUnitFile } from './portal.js';
 
 /** A file or folder that an earlier plan may have needed. */
 interface Candidate extends Omit<SurplusArtifact, 'kind'> {
@@ -64,15 +64,18 @@ async function treesOfOthers(plan: Plan, dir: string): Promise<Candidate[]> {
 }
 
 /** The files of a portal that was elsewhere, or that the plan has no more. */
-const portalsElsewhere = ({ members }: Plan): Candidate[] =>
-  [portalFolder(undefined), ...members.flatMap(({ name }) => [portalFolder(name), portalUnitFile(name)])].map(
-    (path) => ({ path, title: 'files of the portal', because: 'the plan has no portal there' }),
-  );
+const portalsElsewhere = (plan: Plan): Candidate[] =>
+  [
+    portalFolder(undefined),
+    ...plan.members.flatMap(({ name }) => [portalFolder(name), portalUnitFile(plan, name)]),
+  ].map((path) => ({ path, title: 'files of the portal', because: 'the plan has no portal there' }));
 
 /** The files that a member would need with another engine or run mode. */
 function otherwiseNeeded(plan: Plan, member: Member, dir: string): Candidate[] {
+  const { instance, ...withoutInstance } = plan.cluster;
+  const clusters = instance === undefined ? [plan.cluster] : [plan.cluster, withoutInstance];
   const variants = engines.flatMap((engine) =>
-    runModes.map((run) => ({ ...plan, cluster: { ...plan.cluster, engine, run } })),
+    runModes.flatMap((run) => clusters.map((cluster) => ({ ...plan, cluster: { ...cluster, engine, run } }))),
   );
   const files = variants
     .flatMap((variant) => memberArtifacts(variant, member, dir))

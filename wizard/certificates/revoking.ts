@@ -8,8 +8,8 @@ import { digestIfPresent, digestOf } from '../artifacts/reference.js';
 import { WizardError } from '../errors.js';
 import type { Finding } from '../finding.js';
 import type { Plan } from '../plan/plan.js';
+import { runtimeFor } from '../runtime/runtimes.js';
 import { type Opener, openAuthorityOf } from '../workspace/authority.js';
-import { memberRevocations } from '../workspace/layout.js';
 import { withLock } from '../workspace/lock.js';
 import { authorityFoldersOf, finishCaSwap } from '../workspace/rotation-stage.js';
 import { certificateIn, findEntries, selectIn } from './find.js';
@@ -26,7 +26,7 @@ export async function inspectCopies(plan: Plan, dir: string): Promise<readonly R
   const current = digestOf(await readMemberCrl(dir, plan.cluster.engine));
   return Promise.all(
     plan.members.map(async ({ name }) => {
-      const path = memberRevocations(plan.cluster.run, name);
+      const path = runtimeFor(plan).crlPath(name);
       const digest = await digestIfPresent(join(dir, path)).catch(() => 'unreadable');
       if (digest === undefined) return { member: name, path, state: 'missing' };
       return { member: name, path, state: digest === current ? 'current' : 'outdated' };

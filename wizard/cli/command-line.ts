@@ -1,21 +1,19 @@
-import { existsSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { resolve } from 'node:path';
 import { CommanderError, Option, Command as Parser } from 'commander';
 import { type ExitCode, exitCodes, WizardError } from '../errors.js';
 import { nearest } from '../nearest.js';
 import { version } from '../version.js';
-import { planFile } from '../workspace/layout.js';
 import { commands, groups, otherNames, otherSecondNames } from './commands/catalogue.js';
 import {
   type CliCommand,
   type Context,
   defaultDir,
-  type Given,
   globalOptions,
   type Operands,
   type ParsedCommand,
-  textOf,
 } from './commands/command.js';
+import type { Options } from './commands/options.js';
+import { optionEntries } from './commands/options.js';
 import { examplesText, helpFormat } from './help.js';
 import { warnOfNode } from './node-release.js';
 import { Passphrases } from './passphrases.js';
@@ -31,20 +29,23 @@ export interface Invocation {
   readonly now: () => Date;
 }
 
-async function contextOf(invocation: Invocation, given: Given): Promise<Context> {
+async function contextOf(invocation: Invocation, given: Options): Promise<Context> {
   const { environment, terminal, signal, now } = invocation;
-  const dir = textOf(given.dir) || undefined;
+  const dir = given.dir || undefined;
   const passphrases = new Passphrases({
     terminal,
     environment,
-    descriptor: textOf(given.caPassphraseFd),
+    descriptor: given.caPassphraseFd,
     askForNew: given.yes !== true,
   });
   const folder = resolve(dir ?? (environment.QUORATE_DIR || defaultDir));
   const run = (words: readonly string[]): Promise<ExitCode> =>
     runParsed({ ...invocation, args: [...words, ...(dir === undefined ? [] : ['--dir', dir])] });
   const flag = dir === undefined ? '' : ` --dir ${(await import('#templates')).shellArgument(dir)}`;
-  return { terminal, dir: folder, flag, signal, now, passphrases, environment, run };
+  const confirm = async (question: string): Promise<boolean> =>
+    given.yes === true || (terminal.interactive && (await import('./questions/ask.js')).confirm(question));
+  const { say, progress } = terminal;
+  return { terminal, dir: folder, flag, signal, now, passphrases, confirm, say, progress, environment, run };
 }
 
 /** The parser for `cert` in `cert list`, made when it is first needed. */
@@ -70,12 +71,12 @@ function addCommand(
   });
   addExamples(parser.summary(command.summary).description(command.summary), command, invocation);
   for (const [name, description] of Object.entries(command.arguments ?? {})) parser.argument(name, description);
-  for (const [flags, description] of Object.entries(command.options ?? {})) parser.option(flags, description);
+  for (const [flags, description] of optionEntries(command.options)) parser.option(flags, description);
   // Scripts give it to every command. Where it is not listed there is nothing to confirm.
   const hasYes = parser.options.some(({ long }) => long === '--yes');
   if (!hasYes) parser.addOption(new Option('-y, --yes').hideHelp());
   parser.action(async () => {
-    const given = parser.optsWithGlobals<Given>();
+    const given = parser.optsWithGlobals<Options>();
     const options = new Set(parser.options.map((option) => option.attributeName()));
     const named = parser.registeredArguments
       .map((argument, index) => [argument.name(), parser.processedArgs[index]] as const)
@@ -83,7 +84,7 @@ function addCommand(
     const context = await contextOf(invocation, given);
     const all = { ...given, ...Object.fromEntries(named) };
     try {
-      finish(await runAlone(command, context, all, parser.processedArgs));
+      finish(await runCommand(command, context, all, parser.processedArgs));
     } catch (error) {
       const { explainedByMembers } = await import('./commands/not-running.js');
       throw await explainedByMembers(error, context, all);
@@ -91,46 +92,19 @@ function addCommand(
   });
 }
 
-/**
- * A command that changes DIR has it to itself, and an outdated copy of DIR changes nothing. Without a plan there is nothing to protect,
- * and the command says so.
- */
-async function runAlone(command: ParsedCommand, context: Context, given: Given, operands: Operands): Promise<ExitCode> {
-  const work = await command.load();
-  const run = async (): Promise<ExitCode> => {
+async function runCommand(
+  command: ParsedCommand,
+  context: Context,
+  given: Options,
+  operands: Operands,
+): Promise<ExitCode> {
+  const [work, { runGuarded }] = await Promise.all([command.load(), import('./guard.js')]);
+  if (command.copiesNode) warnOfNode(context.terminal, context.now());
+  return runGuarded(command, context, given, async () => {
     const code = await work(context, given, operands);
-    terminal.endProgress();
+    context.terminal.endProgress();
     return typeof code === 'number' ? code : exitCodes.done;
-  };
-  const { dir, signal, terminal, now } = context;
-  if (command.copiesNode) warnOfNode(terminal, now());
-  const changesDir = typeof command.changesDir === 'function' ? command.changesDir(given) : command.changesDir;
-  const isGuarded = changesDir === true || changesCluster(command.name, given);
-  if (!isGuarded || !existsSync(join(dir, planFile))) return run();
-  const [{ withLock }, { fromCurrentDir }] = await Promise.all([
-    import('../workspace/lock.js'),
-    import('./current-dir.js'),
-  ]);
-  if (changesDir !== true) return fromCurrentDir(command.name, context, given, run);
-  const runAndDeploy = async (): Promise<ExitCode> => {
-    const code = await run();
-    if (code === exitCodes.done && given.recover !== true) {
-      const { bringToHosts } = await import('./commands/hosts.js');
-      await bringToHosts(context, given);
-    }
-    return code;
-  };
-  return withLock(dir, { command: command.name, signal }, () =>
-    fromCurrentDir(command.name, context, given, runAndDeploy),
-  );
-}
-
-/** Whether a command that does not hold DIR's lock throughout can change the cluster of DIR. */
-function changesCluster(name: string, given: Given): boolean {
-  if (name === 'upkeep') return given.status !== true && given.uninstall !== true;
-  if (name === 'access apply') return given.endpoints === undefined;
-  if (name === 'init') return given.dryRun !== true;
-  return ['up', 'down', 'deploy', 'bootstrap', 'invite'].includes(name);
+  });
 }
 
 function newProgram({ terminal }: Invocation): Parser {
@@ -146,7 +120,7 @@ function newProgram({ terminal }: Invocation): Parser {
       getErrHelpWidth: () => terminal.columns,
     })
     .exitOverride();
-  for (const [flags, description] of Object.entries(globalOptions)) program.option(flags, description);
+  for (const [flags, description] of optionEntries(globalOptions)) program.option(flags, description);
   return program;
 }
 

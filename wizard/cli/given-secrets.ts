@@ -9,7 +9,15 @@ export const newPassphraseVariable = 'QUORATE_CA_NEW_PASSPHRASE';
 /** The password of the user given by `--user`. */
 export const passwordVariable = 'QUORATE_PASSWORD';
 
-export const secretVariables: readonly string[] = [passphraseVariable, newPassphraseVariable, passwordVariable];
+/** The password for sudo on the members' hosts. */
+export const sudoPasswordVariable = 'QUORATE_SUDO_PASSWORD';
+
+export const secretVariables: readonly string[] = [
+  passphraseVariable,
+  newPassphraseVariable,
+  passwordVariable,
+  sudoPasswordVariable,
+];
 
 const bytesMax = 4096;
 

@@ -1,5 +1,6 @@
 import { commands } from './commands/catalogue.js';
 import { type CliCommand, globalOptions, type ParsedCommand, type Texts } from './commands/command.js';
+import { optionEntries } from './commands/options.js';
 
 // quorate(1), from the catalogue of commands; esbuild.config.mjs writes it.
 
@@ -28,7 +29,7 @@ function section(command: CliCommand): string {
     `.SS ${text(usage)}`,
     text(`${summary.charAt(0).toUpperCase()}${summary.slice(1)}.`),
     ...items(operands),
-    ...items(options),
+    ...items(Object.fromEntries(optionEntries(options))),
     ...Object.entries(examples).map((each) => `.PP\n${example(each)}`),
   ].join('\n');
 }
@@ -62,7 +63,7 @@ export const manualPage = (version: string): string =>
     `${bold('quorate')} asks questions and sets up a cluster.`,
     '.SH OPTIONS',
     'For all commands:',
-    ...items(globalOptions),
+    ...items(Object.fromEntries(optionEntries(globalOptions))),
     item('-h, --help', 'describe the command'),
     item('-V, --version', 'print the version'),
     '.SH COMMANDS',

@@ -15,9 +15,10 @@ import { parseEndpoints, planEndpoints, verifyServed } from '../certificates/ver
 import type { Verified } from '../certificates/verify/verify.js';
 import { verifyDir, withRegister } from '../certificates/verify/whole.js';
 import { mapConcurrent } from '../concurrent.js';
+import { engineFor } from '../engine/engines.js';
 import { WizardError } from '../errors.js';
-import { isDown } from '../operations/rotation/members.js';
 import { type Plan, root } from '../plan/plan.js';
+import { isStopped, runtimeFor } from '../runtime/runtimes.js';
 import type { Session } from '../session.js';
 import { asRoot, servesKubernetes } from '../store/client.js';
 import { hintOf, isOfAccess } from '../store-hints.js';
@@ -32,11 +33,13 @@ import {
   checkDiskSpace,
   driftFindings,
   openFindings,
+  pendingFindings,
   portFindings,
   unitFindings,
   upkeepFindings,
 } from './files.js';
 import { type DoctorFinding, error, fromVerified, note, sorted, warning } from './finding.js';
+import type { Seen } from './members.js';
 import { hashFindings, membershipFindings, seeMembers, statusFindings } from './members.js';
 import { diskFindings, quotaFindings, scrape, type Tls } from './metrics.js';
 
@@ -72,6 +75,7 @@ export async function examinePlan(plan: Plan, around: Surroundings): Promise<rea
     upkeepFindings(plan, dir, flag, now()),
     backupFindings(plan, dir, now()),
     adoptedFindings(dir),
+    pendingFindings(plan, dir, flag),
   ]);
   const all = withoutEchoes([...drift, ...found, ...host.flat()], join(dir, pkiFolder, authorityFiles.certificate));
   return sorted(all).map((each) => onDir(each, flag));
@@ -95,7 +99,7 @@ function inspectOwn(plan: Plan, around: Surroundings): Promise<DoctorFinding[]> 
   const { dir, flag, now } = around;
   return withRegister(dir, around.note, async (register) => {
     const files = verifyDir(plan, register, { dir, flag, now: now() });
-    const down = (await isDown(plan, dir)) || !(await isTaken(join(dir, kitFiles(root).certificate)));
+    const down = (await isStopped(plan, dir)) || !(await isTaken(join(dir, kitFiles(root).certificate)));
     const served = down ? [] : servedOf(plan, around, register);
     const live = down ? examineStopped(plan, around) : examineOwn(plan, around);
     const [ofFiles, ofServed, ofLive] = await Promise.all([files, served, live]);
@@ -210,7 +214,11 @@ async function examineLive(
     const { seen, silent } = await seeMembers(client, late);
     around.signal.throwIfAborted();
     // For members of a plan the TLS checks report this.
-    const found = [...(plan === undefined ? silent : []), ...statusFindings(seen)];
+    const found = [
+      ...(plan === undefined ? silent : []),
+      ...statusFindings(seen),
+      ...(plan === undefined ? [] : versionFindings(plan, seen)),
+    ];
     const members = asFarAsAllowed(around.signal, late, async () => {
       const usesTls = tls.ca !== undefined || tls.cert !== undefined;
       const listed = await client.memberList({ signal: late });
@@ -232,8 +240,18 @@ async function examineLive(
       ? [withoutMetrics(each.endpoint)]
       : [...diskFindings(each.endpoint, metrics), ...quotaFindings(each, metrics)];
   });
-  return [...found, ...broken, ...hashes, ...figures.flat()];
+  return [...found, ...broken, ...hashes, ...figures.flat()].map((each) =>
+    plan === undefined ? each : withStartHint(each, plan),
+  );
 }
+
+const versionFindings = (plan: Plan, seen: readonly Seen[]): DoctorFinding[] =>
+  [...new Set(seen.map(({ status }) => status.version))]
+    .flatMap((version) => engineFor(plan).versionWarnings(version))
+    .map(({ what, hint }) => note('version-flawed', 'the cluster', what, hint));
+
+const withStartHint = (found: DoctorFinding, plan: Plan): DoctorFinding =>
+  found.code === 'no-quorum' ? { ...found, hint: `start the others: ${runtimeFor(plan).texts.start}` } : found;
 
 const withoutMetrics = (endpoint: string): DoctorFinding =>
   note('figures-unread', endpoint, 'metrics are not available', `check ${endpoint}/metrics`);

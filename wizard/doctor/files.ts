@@ -5,13 +5,14 @@ import { join } from 'node:path';
 import { authorityFiles, dayMs, readCertificate } from '#pki';
 import { shellArgument } from '#templates';
 import { outstanding, type Step } from '../apply/apply.js';
-import { memberArtifacts } from '../artifacts/members.js';
 import { filesOfBefore } from '../artifacts/own-paths.js';
+import { engineFor } from '../engine/engines.js';
 import type { Plan } from '../plan/plan.js';
-import { faultsOfSilent } from '../runtime/local/member-faults.js';
+import { clientUrl, serviceName } from '../plan/plan.js';
+import { unitFolder } from '../runtime/hosts/layout.js';
 import { pidOf } from '../runtime/local/pid-files.js';
 import { portFinding, probePort } from '../runtime/local/ports.js';
-import { clientUrl, memberSettings, unitName } from '../runtime/member-settings.js';
+import { runtimeFor } from '../runtime/runtimes.js';
 import { futureBackupHint, futureBackups } from '../store/backup-files.js';
 import { pkiFolder, planFile } from '../workspace/layout.js';
 import { startTimeOf } from '../workspace/process-identity.js';
@@ -41,16 +42,30 @@ export async function driftFindings(plan: Plan, dir: string, flag: string, now: 
     });
   if (before === undefined || !steps.some(isMoved)) return drift;
   const what = `moved from ${before.dir}, and its files still refer to that folder`;
-  // Members on this machine use the old path until up restarts them.
-  if (plan.cluster.run === 'local') return [warning('folder-moved', dir, what, `quorate up --detach${flag}`), ...drift];
-  return [{ ...warning('folder-moved', dir, what, `quorate apply${flag}`), fixedByApply: true }, ...drift];
+  const command = runtimeFor(plan).texts.afterMove;
+  const moved = warning('folder-moved', dir, what, `${command}${flag}`);
+  return [command === 'quorate apply' ? { ...moved, fixedByApply: true } : moved, ...drift];
+}
+
+/** Finds hosts that lack changes. Until a host has the revocation list, its member accepts revoked certificates. */
+export async function pendingFindings(plan: Plan, dir: string, flag: string): Promise<DoctorFinding[]> {
+  return (await runtimeFor(plan).pendingChanges(dir)).map(({ member, scope }) =>
+    scope === 'certificates'
+      ? error(
+          'host-outdated',
+          member,
+          'its host lacks certificates or the revocation list',
+          `quorate deploy --certificates${flag}`,
+        )
+      : warning('host-outdated', member, 'its host lacks changed settings', `quorate deploy${flag}`),
+  );
 }
 
 /** Checks that the ports of stopped members are free. */
 export async function portFindings(plan: Plan, dir: string): Promise<DoctorFinding[]> {
-  if (plan.cluster.run !== 'local') return [];
+  const stopped = await runtimeFor(plan).stoppedMembers(dir);
   const looked = plan.members.map(async (member) => {
-    if ((await pidOf(dir, member.name)) !== undefined) return [];
+    if (!stopped.includes(member.name)) return [];
     const finding = await portFinding(member, probePort);
     return finding === undefined ? [] : [error('port-taken', member.name, finding.what, finding.hint)];
   });
@@ -67,7 +82,7 @@ export async function brokenFindings(
   healthy: readonly string[] = [],
 ): Promise<DoctorFinding[]> {
   const silent = plan.members.filter((member) => !healthy.includes(clientUrl(member)));
-  return (await faultsOfSilent(plan, dir, silent)).map(({ name, why, next }) =>
+  return (await runtimeFor(plan).diagnose(dir, silent)).map(({ name, why, next }) =>
     error('member-broken', name, why, next),
   );
 }
@@ -103,15 +118,12 @@ export async function checkDiskSpace(dir: string): Promise<DoctorFinding[]> {
 
 /** Compares the member's systemd unit on this host with the plan. */
 export async function unitFindings(plan: Plan, dir: string): Promise<DoctorFinding[]> {
-  if (plan.cluster.run !== 'systemd') return [];
-  const installed = `/etc/systemd/system/${unitName(plan.cluster.engine)}.service`;
+  const installed = `${unitFolder}/${serviceName(plan.cluster)}.service`;
   const text = await readFile(installed, 'utf8').catch(() => undefined);
   if (text === undefined) return [];
-  const units = plan.members.flatMap((member) =>
-    memberArtifacts(plan, member, dir).flatMap((artifact) =>
-      artifact.kind === 'file' && artifact.path.endsWith(installed) ? [artifact] : [],
-    ),
-  );
+  const units = plan.members
+    .flatMap((member) => runtimeFor(plan).files(member, dir))
+    .filter(({ path }) => path.endsWith(installed));
   const [unit] = units;
   if (unit === undefined || units.some(({ content }) => content === text)) return [];
   const hint = `copy ${join(dir, unit.path)} there, then systemctl daemon-reload`;
@@ -120,14 +132,14 @@ export async function unitFindings(plan: Plan, dir: string): Promise<DoctorFindi
 
 /** Finds etcd members started before their CA file changed: etcd reads it only at startup (etcd#11555). */
 export async function authorityFindings(plan: Plan, dir: string): Promise<DoctorFinding[]> {
-  if (plan.cluster.engine !== 'etcd') return [];
+  if (engineFor(plan).reloadsCa) return [];
   const looked = plan.members.map(async (member) => {
     const pid = await pidOf(dir, member.name);
     const started = pid === undefined ? undefined : startTimeOf(pid);
-    const path = memberSettings(plan, member, dir).ETCD_TRUSTED_CA_FILE ?? '';
+    const path = runtimeFor(plan).settings(member, dir).ETCD_TRUSTED_CA_FILE ?? '';
     const changed = (await stat(path).catch(() => undefined))?.mtime;
     if (started === undefined || changed === undefined || changed <= started) return [];
-    const hint = 'quorate down, then quorate up; or restart one member after the other';
+    const hint = 'quorate up restarts one member at a time';
     return [warning('authority-unread', member.name, `started before ${path} changed`, hint)];
   });
   return (await Promise.all(looked)).flat();

@@ -54,6 +54,8 @@ const ownReasons = {
   'not-let-in': 'only root can read users, roles and hashes: these were not checked',
   'no-leader': 'without a leader, writes and linearizable reads fail',
   'member-broken': 'until it is fixed, the cluster tolerates one failure less',
+  'host-outdated': 'the member keeps what it has, and accepts certificates that were revoked since',
+  'version-flawed': 'users can read more than their roles allow',
   'no-quorum': 'every write needs a majority of the voters',
   'member-unstarted': 'it counts for the quorum but has no vote yet, so the cluster tolerates one failure less',
   'learner-unstarted': 'no other member can be added until this one is started or removed',

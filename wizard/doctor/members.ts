@@ -1,7 +1,7 @@
 import { ClusterError, type EtcdClient, idText, type MemberInfo, type MemberStatus } from '#cluster';
 import { isLoopback, isUnspecified } from '../plan/address.js';
 import type { Plan } from '../plan/plan.js';
-import { majorityOf } from '../runtime/local/member-faults.js';
+import { majorityOf } from '../plan/plan.js';
 import { quoted } from '../shown.js';
 import { hintOf, isOfAccess } from '../store-hints.js';
 import { type DoctorFinding, error, note, warning } from './finding.js';

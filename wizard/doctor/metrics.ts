@@ -2,6 +2,8 @@ import { request as requestPlain } from 'node:http';
 import { request as requestTls } from 'node:https';
 import { within } from '#cluster';
 import { readAtMost } from '../input.js';
+import { hostOfUrl, httpsPortOf } from '../plan/address.js';
+import { tunnelOption } from '../store/transport.js';
 import { type DoctorFinding, error, warning } from './finding.js';
 import type { Seen } from './members.js';
 
@@ -26,10 +28,11 @@ export async function scrape(endpoint: string, tls: Tls, signal: AbortSignal): P
   return text === undefined ? undefined : parseFigures(text);
 }
 
-function fetchText(url: string, tls: Tls, signal: AbortSignal): Promise<string> {
+async function fetchText(url: string, tls: Tls, signal: AbortSignal): Promise<string> {
+  const tunnel = await tunnelOption(hostOfUrl(new URL(url)), httpsPortOf(new URL(url)));
   return new Promise((resolve, reject) => {
     const request = url.startsWith('https:') ? requestTls : requestPlain;
-    const asked = request(url, { ...tls, agent: false, signal }, (response) => {
+    const asked = request(url, { ...tls, ...tunnel, agent: false, signal }, (response) => {
       resolve(readAtMost(response, bytesMax, () => new Error('response too large')).then(String));
     });
     asked.once('error', reject);

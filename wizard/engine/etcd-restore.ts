@@ -13,7 +13,7 @@ import {
   writeBumpedSnapshot,
 } from '#cluster/snapshots';
 import { WizardError } from '../errors.js';
-import { findInPath } from '../runtime/local/launch.js';
+import { findInPath } from '../find-in-path.js';
 
 const run = promisify(execFile);
 

@@ -1,5 +1,6 @@
 import { open, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { LastEntry } from '#cluster/snapshots';
 import { listFolder } from '#pki';
 
 // What a stopped member of etcd has in its write-ahead log, data/NAME/member/wal. A file holds frames: the length in 8 bytes,
@@ -7,11 +8,6 @@ import { listFolder } from '#pki';
 
 const recordTypes = { metadata: 1, entry: 2, state: 3 } as const;
 const headBytes = 4096;
-
-export interface LastEntry {
-  readonly term: number;
-  readonly index: number;
-}
 
 /** In order; none where the folder is not there. */
 export async function walFiles(data: string): Promise<string[]> {

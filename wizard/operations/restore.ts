@@ -1,15 +1,12 @@
-import { rm, stat } from 'node:fs/promises';
-import { join } from 'node:path';
-import { type Restored, type RestoreOrder, restoreSnapshot, summarizeSnapshot } from '#cluster/snapshots';
-import { listFolder } from '#pki';
-import { shellArgument } from '#templates';
-import { restoreWithEtcd } from '../engine/etcd-restore.js';
+import { type Restored, type RestoreOrder, summarizeSnapshot } from '#cluster/snapshots';
+import { enginesByName } from '../engine/engines.js';
 import { WizardError } from '../errors.js';
-import type { Engine, Plan } from '../plan/plan.js';
+import type { EngineName, Plan } from '../plan/plan.js';
+import { peerUrl } from '../plan/plan.js';
 import { knownAddress, rememberMembers } from '../runtime/local/known-members.js';
-import { peerUrl } from '../runtime/member-settings.js';
+import { dataStateAt } from '../runtime/local/member-data.js';
+import { runtimeFor } from '../runtime/runtimes.js';
 import type { Session } from '../session.js';
-import { dataFolder, memberData, restoredData, restoredFolder } from '../workspace/layout.js';
 import { withLock } from '../workspace/lock.js';
 import { readRestoreRecord, writeRestoreRecord } from '../workspace/restore-record.js';
 
@@ -23,7 +20,7 @@ export interface RestoreOptions extends Pick<RestoreOrder, 'file' | 'skipHashChe
 export type RestoreLayout = Pick<RestoreOrder, 'members' | 'token' | 'targets'>;
 
 export interface RestoreResult {
-  readonly engine: Engine;
+  readonly engine: EngineName;
   readonly targets: RestoreOrder['targets'];
   /** The contents of the snapshot; for etcd, the tool that restored it. */
   readonly restored: Restored | string;
@@ -42,7 +39,7 @@ interface Prepared extends Omit<RestoreResult, 'restored'> {
 
 /** @param usedRevision where an earlier restore started; clients may have cached the revisions after it */
 async function prepare(
-  engine: Engine,
+  engine: EngineName,
   layout: RestoreLayout,
   options: RestoreOptions,
   usedRevision: number,
@@ -53,7 +50,7 @@ async function prepare(
   const bump = options.bump ?? (isKubernetes ? kubernetesBump + Math.max(0, usedRevision - summary.revision) : 0);
   const order = { ...layout, file, skipHashCheck, bump };
   const result = { engine, targets: layout.targets, revision: summary.revision + bump, bump, isKubernetes };
-  const restore = () => (engine === 'etcd' ? restoreWithEtcd(order, summary, signal) : restoreSnapshot(order, options));
+  const restore = () => enginesByName[engine].restoreSnapshot(order, summary, options);
   return { ...result, run: async () => ({ ...result, restored: await restore() }) };
 }
 
@@ -62,7 +59,7 @@ async function prepare(
  * @throws like `restoreSnapshot` and `restoreWithEtcd`
  */
 export const restoreMember = async (
-  engine: Engine,
+  engine: EngineName,
   layout: RestoreLayout,
   options: RestoreOptions,
 ): Promise<RestoreResult> => (await prepare(engine, layout, options, 0)).run();
@@ -79,17 +76,16 @@ interface PlanRestoreOptions extends RestoreOptions, Pick<Session, 'dir'> {
 export async function restorePlan(plan: Plan, options: PlanRestoreOptions): Promise<RestoreResult> {
   const { cluster, members } = plan;
   const { dir, signal } = options;
-  await checkNoData(plan, options);
+  const runtime = runtimeFor(plan);
   const layout = {
     token: cluster.name,
     members: members.map((member) => ({ name: member.name, peerUrls: [peerUrl(member)] })),
-    targets: members.map(({ name }) => ({ name, dataDir: join(dir, restoredData(cluster.run, name)) })),
+    targets: members.map((member) => ({ name: member.name, dataDir: runtime.restoreTarget(member, dir) })),
   };
   return withLock(dir, { signal }, async () => {
     const before = (await readRestoreRecord(dir)) ?? { revision: 0, accessPending: false };
     const prepared = await prepare(cluster.engine, layout, options, before.revision);
-    // Data that was not uploaded to its hosts, and can be created again.
-    if (cluster.run !== 'local') await rm(join(dir, restoredFolder), { recursive: true, force: true });
+    await runtime.prepareRestore(dir, options.flag);
     // First, so that restored data never exists without the record, even if this process is killed.
     await writeRestoreRecord(dir, { revision: Math.max(before.revision, prepared.revision), accessPending: true });
     const result = await prepared.run().catch(async (error: unknown) => {
@@ -102,17 +98,12 @@ export async function restorePlan(plan: Plan, options: PlanRestoreOptions): Prom
   });
 }
 
-/** Refuses existing data of members on this machine, with what moves all of it away. */
-async function checkNoData({ cluster, members }: Plan, { dir, flag }: PlanRestoreOptions): Promise<void> {
-  if (cluster.run !== 'local') return;
-  const data = join(dir, dataFolder);
-  for (const { name } of members) {
-    const folder = join(dir, memberData(name));
-    if ((await listFolder(folder)).length === 0) continue;
-    // A mount point can't be moved: its own hint follows.
-    if ((await stat(folder)).dev !== (await stat(data)).dev) continue;
-    const [from, to] = [data, `${data}.before`].map(shellArgument);
-    const hint = `stop the members and move their data away: quorate down${flag}; mv ${from} ${to}`;
-    throw new WizardError('files-refused', `cannot restore into ${folder}: it is not empty`, { folder, hint });
+/** The engine may have been changed between `snapshot restore` and `deploy --restore`. @throws WizardError `files-refused` */
+export async function checkRestoredEngine(plan: Plan, dir: string): Promise<void> {
+  for (const member of plan.members) {
+    const data = runtimeFor(plan).restoreTarget(member, dir);
+    if ((await dataStateAt(plan, data)) !== "another engine's") continue;
+    const what = `${data} was restored for the other engine: the plan says engine: ${plan.cluster.engine}`;
+    throw new WizardError('files-refused', what, { hint: 'restore it again: quorate snapshot restore FILE' });
   }
 }

@@ -4,10 +4,12 @@ import { authorityFiles, daysLeft, inspectKeyPair, PkiError, readCertificate, re
 import { serialsOn } from '../artifacts/reference.js';
 import { plannedCertificates } from '../certificates/planned.js';
 import { mapConcurrent } from '../concurrent.js';
-import type { Member, Plan } from '../plan/plan.js';
-import { type Ending, endingOf, endingTexts, faultsOfSilent, upLine } from '../runtime/local/member-faults.js';
+import type { EngineName, Member, Plan } from '../plan/plan.js';
+import { clientUrl } from '../plan/plan.js';
+import { deployedReleases } from '../runtime/hosts/deployed.js';
+import { type Ending, endingOf, endingTexts, upLine } from '../runtime/local/member-faults.js';
 import { pidOf } from '../runtime/local/pid-files.js';
-import { clientUrl } from '../runtime/member-settings.js';
+import { runtimeFor } from '../runtime/runtimes.js';
 import { asRoot } from '../store/client.js';
 import { pkiFolder } from '../workspace/layout.js';
 import { trustFileOf } from '../workspace/rotation-stage.js';
@@ -26,6 +28,8 @@ export interface MemberReport {
   readonly next?: string;
   readonly id?: string;
   readonly version?: string;
+  /** The version that `quorate deploy` last saw on its host. */
+  readonly release?: string;
   readonly term?: number;
   readonly index?: number;
   readonly appliedIndex?: number;
@@ -54,7 +58,7 @@ export const isDue = ({ notBefore, notAfter }: CertificateReport, now: Date): bo
 
 export interface StatusReport {
   readonly cluster: string;
-  readonly engine: string;
+  readonly engine: EngineName;
   readonly healthy: boolean;
   readonly members: readonly MemberReport[];
   readonly certificates: readonly CertificateReport[];
@@ -133,12 +137,14 @@ async function reportCertificate(
 
 /** Explains members that are not healthy by their data, logs and pid files. */
 async function withFaults(plan: Plan, dir: string, members: readonly MemberReport[]): Promise<MemberReport[]> {
+  const runtime = runtimeFor(plan);
+  const stopped = await runtime.stoppedMembers(dir);
   const ill = plan.members.filter(({ name }) => members.some((each) => each.name === name && !isWell(each)));
-  const faults = new Map((await faultsOfSilent(plan, dir, ill)).map((fault) => [fault.name, fault]));
+  const faults = new Map((await runtime.diagnose(dir, ill)).map((fault) => [fault.name, fault]));
   const explained = members.map(async (member): Promise<MemberReport> => {
     const fault = faults.get(member.name);
     if (fault !== undefined) return { ...member, reason: fault.why, next: fault.next };
-    if (plan.cluster.run !== 'local' || member.state !== 'unreachable' || member.pid !== undefined) return member;
+    if (member.state !== 'unreachable' || !stopped.includes(member.name)) return member;
     const ended = await endingOf(dir, member.name);
     return { ...member, ended, reason: endingTexts[ended], next: upLine(dir) };
   });
@@ -155,7 +161,11 @@ export async function statusOf(plan: Plan, dir: string, now: Date): Promise<Stat
       Promise.all(plan.members.map((member) => reportMember(client, member, dir))),
       mapConcurrent(certificateFilesOf(plan), (files) => reportCertificate(files, dir, now, revoked)),
     ]);
-    const members = await withFaults(plan, dir, answered);
+    const releases = await deployedReleases(dir);
+    const members = (await withFaults(plan, dir, answered)).map((member) => {
+      const release = releases.get(member.name);
+      return release === undefined ? member : { ...member, release };
+    });
     const healthy = members.every(isWell);
     return { cluster: plan.cluster.name, engine: plan.cluster.engine, healthy, members, certificates: reported };
   });

@@ -2,22 +2,31 @@ import { shellArgument } from '#templates';
 import { updateOwnPaths } from '../artifacts/own-paths.js';
 import { WizardError } from '../errors.js';
 import type { Member, Plan } from '../plan/plan.js';
-import { moveMembers, presentPlan } from '../runtime/local/addresses.js';
-import { checkFiles, checkLocal, startFaults, type UpOptions } from '../runtime/local/checks.js';
+import { deferredLines } from '../rollout/describe.js';
+import type { RolloutRequest } from '../runtime/driver.js';
+import { presentPlan } from '../runtime/local/addresses.js';
+import { startFaults, type UpOptions } from '../runtime/local/checks.js';
+import { LocalDriver } from '../runtime/local/driver.js';
 import { rememberMembers, wasMember } from '../runtime/local/known-members.js';
 import { launchOf } from '../runtime/local/launch.js';
-import type { MemberFault } from '../runtime/local/member-faults.js';
 import { type StartedMember, startMember, stopMembers } from '../runtime/local/member-process.js';
 import { pidOf, pidsToActOn } from '../runtime/local/pid-files.js';
+import type { MemberFault } from '../runtime/runtime.js';
+import { runtimeFor } from '../runtime/runtimes.js';
+import type { Session } from '../session.js';
 import { withLock } from '../workspace/lock.js';
+import { openWorkspace } from '../workspace/workspace.js';
+import { checkFiles } from './start-files.js';
 
 export interface Up {
   /** The members that this call started, and that run. */
   readonly started: readonly StartedMember[];
   /** Unavailable members; the others are a majority. */
   readonly faults: readonly MemberFault[];
-  /** The members that were restarted at another address. */
-  readonly moved: readonly string[];
+  /** The members that were restarted for changed settings, addresses or CA certificates. */
+  readonly restarted: readonly string[];
+  /** A line for each member whose restart has to wait. */
+  readonly pending: readonly string[];
 }
 
 const nameOf = ({ name }: StartedMember): string => name;
@@ -27,11 +36,11 @@ const nameOf = ({ name }: StartedMember): string => name;
  * are reported and do not stop the others. Without a majority, or if cancelled, the members that this call started are stopped again; their data is kept.
  * @throws WizardError not-local, files-refused, port-in-use, engine-missing, busy, member-failed, unhealthy, cancelled · ClusterError
  */
-export async function up(given: UpOptions): Promise<Up> {
+export async function up(given: UpOptions & Session): Promise<Up> {
   const options = given.newCluster === true ? { ...given, plan: asFounded(given.plan) } : given;
   const { plan, dir, now } = options;
-  checkLocal(plan, dir);
-  await checkFiles(plan, dir, now);
+  runtimeFor(plan).requireLocal(dir);
+  await checkFiles(plan, dir, now());
   // Two runs would both find the members idle and start them twice.
   return withLock(dir, {}, async () => {
     await updateOwnPaths(plan, dir);
@@ -43,7 +52,7 @@ export async function up(given: UpOptions): Promise<Up> {
 const asFounded = (plan: Plan): Plan => ({ ...plan, members: plan.members.map(({ joins, ...member }) => member) });
 
 /** @param plan with the present addresses of members that will be moved */
-async function startIdle(target: UpOptions, plan: Plan): Promise<Up> {
+async function startIdle(target: UpOptions & Session, plan: Plan): Promise<Up> {
   const options = { ...target, plan, begins: target.newCluster === true || !(await hasBegun(target)) };
   const { dir, signal, progress } = options;
   const idle = await idleMembers(plan, dir);
@@ -60,14 +69,20 @@ async function startIdle(target: UpOptions, plan: Plan): Promise<Up> {
     for (const outcome of outcomes) if (outcome.status === 'rejected') throw outcome.reason;
     // Loads the client while the members start.
     const { becomeReady } = await import('../runtime/local/ready.js');
-    const found = await becomeReady(options, started, faults);
+    const { accessAtStart } = await import('../access/at-start.js');
+    const found = await becomeReady(options, started, faults, (client) => accessAtStart(client, options));
     // The cluster has not accepted the new address of an unavailable member.
     await rememberMembers(
       dir,
       plan.members.filter(({ name }) => !found.some((fault) => fault.name === name)),
     );
-    const moved = await moveMembers(target, plan);
-    return { started: await thoseThatRun(dir, latest(started, moved)), faults: found, moved: moved.map(nameOf) };
+    const { restarted, pending } = await restartChanged(target, found);
+    return {
+      started: await thoseThatRun(dir, latest(started, restarted)),
+      faults: found,
+      restarted: restarted.map(nameOf),
+      pending,
+    };
   } catch (error) {
     await stopMembers(
       dir,
@@ -77,7 +92,21 @@ async function startIdle(target: UpOptions, plan: Plan): Promise<Up> {
   }
 }
 
-/** With the new processes of members that were restarted at another address. */
+/** The rolling restart of the members that run with other settings than the plan's. */
+async function restartChanged(options: UpOptions & Session, faults: readonly MemberFault[]) {
+  const { plan, leaving } = options;
+  // A membership change needs only a quorum.
+  const members =
+    leaving === undefined ? plan.members.filter(({ name }) => !faults.some((fault) => fault.name === name)) : [];
+  const request: RolloutRequest = { members, scopes: new Set(['certificates', 'settings']) };
+  const driver = new LocalDriver(options, plan, request);
+  const { deferred } = await (await import('../rollout/rollout.js')).rollOut(openWorkspace(options, plan), request, {
+    driver,
+  });
+  return { restarted: [...driver.started.values()], pending: deferredLines(deferred) };
+}
+
+/** With the new processes of members that were restarted. */
 const latest = (started: readonly StartedMember[], moved: readonly StartedMember[]): readonly StartedMember[] =>
   started.map((each) => moved.find(({ name }) => name === each.name) ?? each);
 

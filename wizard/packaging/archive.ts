@@ -1,9 +1,9 @@
 import { hash } from 'node:crypto';
-import { machine } from 'node:os';
 import { publicMode, replaceFile } from '#pki';
 import { version } from '../version.js';
-import { foldersOf, programFiles } from './contents.js';
-import { compressedTar } from './tar.js';
+import type { Platform } from './contents.js';
+import { installedAt, releaseFiles } from './contents.js';
+import { compressedTar, foldersOf } from './tar.js';
 
 /** Where an archive puts a version. Older ones stay beside it. */
 export const programHome = (of: string): string => `/opt/quorate/${of}`;
@@ -15,8 +15,8 @@ export const programLink = '/usr/local/bin/quorate';
 export const switchTo = (of: string): string => `ln -sfn ${programHome(of)}/bin/quorate ${programLink}`;
 
 /** The program as a .tar.gz to unpack in /, where it makes only `programHome(version())`. `switchTo` then makes it the one that runs. */
-export async function programArchive(): Promise<Uint8Array> {
-  const entries = programFiles(programHome(version()));
+export async function programArchive(platform: Platform): Promise<Uint8Array> {
+  const entries = installedAt(programHome(version()), releaseFiles(platform));
   const folders = foldersOf(entries.map((entry) => entry.path)).filter((folder) => folder.path !== 'opt');
   return compressedTar([...folders, ...entries]);
 }
@@ -30,13 +30,14 @@ interface WrittenProgram {
   readonly size: number;
 }
 
-/**
- * Writes this installation with its Node.js; by default as `programArchive`. The same installation gives the same bytes.
- * @throws WizardError `engine-missing` if this Node.js can't be copied
- */
-export async function writeProgram(path: string, make = programArchive): Promise<WrittenProgram> {
-  const content = await make();
+/** Writes this installation with a Node.js; by default as `programArchive`. The same installation gives the same bytes. */
+export async function writeProgram(path: string, platform: Platform, pack = programArchive): Promise<WrittenProgram> {
+  const content = await pack(platform);
   await replaceFile(path, content, publicMode);
-  const sha256 = hash('sha256', content);
-  return { version: version(), architecture: machine(), sha256, size: content.length };
+  return {
+    version: version(),
+    architecture: platform.architecture,
+    sha256: hash('sha256', content),
+    size: content.length,
+  };
 }

@@ -1,38 +1,44 @@
 import { hash } from 'node:crypto';
-import { arch } from 'node:os';
 import { buffer } from 'node:stream/consumers';
+import { WizardError } from '../errors.js';
 import { imageName, version } from '../version.js';
 import { programHome, programLink } from './archive.js';
-import { foldersOf, libraries, programFiles } from './contents.js';
-import { compressed, type Entry, tar } from './tar.js';
+import { installedAt, type Platform, releaseFiles } from './contents.js';
+import { compressed, type Entry, foldersOf, tar } from './tar.js';
 
-/** Node.js's names of architectures that have another one in images. */
-const architectures: Readonly<Record<string, string>> = { x64: 'amd64', ia32: '386', ppc64: 'ppc64le' };
+/** The names in images of the architectures that `uname -m` calls otherwise. */
+export const imageArchitectures: Readonly<Record<string, string>> = { x86_64: 'amd64', aarch64: 'arm64', i686: '386' };
 
 /** Without privileges, as long as a manifest does not name another user. */
 const user = '65532:65532';
 
-/** A container image has nothing but the program and its libraries: no shell, no package manager. */
-function layerEntries(): Entry[] {
+/** The C libraries of an image come from this machine. @throws WizardError `engine-missing` */
+export function librariesOf({ libraries, architecture }: Platform): Entry[] {
+  if (libraries !== undefined) return libraries();
+  const what = `a container image can only be built on Linux for ${architecture}, by an official Node.js`;
+  const hint =
+    'run quorate program FILE.image.tar there, then quorate deploy --program FILE.image.tar; or set cluster.image';
+  throw new WizardError('engine-missing', what, { hint });
+}
+
+/** A container image has nothing but the release and its libraries: no shell, no package manager. */
+function layerEntries(platform: Platform): Entry[] {
   const home = programHome(version());
   const files: Entry[] = [
-    ...libraries(),
-    ...programFiles(home),
+    ...librariesOf(platform),
+    ...installedAt(home, releaseFiles(platform)),
     { path: programLink.slice(1), mode: 0o777, target: `${home}/bin/quorate` },
   ];
   return [...foldersOf(files.map(({ path }) => path)), { path: 'tmp', mode: 0o1777 }, ...files];
 }
 
-const digest = (content: Uint8Array): string => hash('sha256', content);
+const digest = (content: string | Uint8Array): string => hash('sha256', content);
 
-/**
- * A container image in the format of `docker save`, which podman, Docker and containerd load. Its one layer is made of files
- * of this machine; no base image is needed.
- */
-export async function containerImage(): Promise<Uint8Array> {
-  const layer = await buffer(tar(layerEntries()));
+/** A container image in the format of `docker save`, which podman, Docker and containerd load. It has one layer, and no base image. */
+export async function containerImage(platform: Platform, name = imageName(version())): Promise<Uint8Array> {
+  const layer = await buffer(tar(layerEntries(platform)));
   const config = JSON.stringify({
-    architecture: architectures[arch()] ?? arch(),
+    architecture: imageArchitectures[platform.architecture] ?? platform.architecture,
     os: 'linux',
     config: {
       User: user,
@@ -42,12 +48,16 @@ export async function containerImage(): Promise<Uint8Array> {
     },
     rootfs: { type: 'layers', diff_ids: [`sha256:${digest(layer)}`] },
   });
-  const configName = `${digest(Buffer.from(config))}.json`;
-  const manifest = [{ Config: configName, RepoTags: [imageName(version())], Layers: ['layer.tar'] }];
+  return packImage(name, config, await compressed(layer));
+}
+
+export function packImage(name: string, config: string, layer: Uint8Array): Promise<Uint8Array> {
+  const configName = `${digest(config)}.json`;
+  const manifest = [{ Config: configName, RepoTags: [name], Layers: ['layer.tar'] }];
   const files: readonly Entry[] = [
     { path: 'manifest.json', mode: 0o644, content: JSON.stringify(manifest) },
     { path: configName, mode: 0o644, content: config },
-    { path: 'layer.tar', mode: 0o644, content: await compressed(layer) },
+    { path: 'layer.tar', mode: 0o644, content: layer },
   ];
   return buffer(tar(files));
 }

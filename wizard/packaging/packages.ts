@@ -1,6 +1,6 @@
 import { existsSync, readdirSync, readFileSync, realpathSync } from 'node:fs';
-import { createRequire } from 'node:module';
-import { dirname, join } from 'node:path';
+import { dirname, join, relative } from 'node:path';
+import type { Entry } from './tar.js';
 
 /** A package of the installation. */
 export interface Package {
@@ -11,38 +11,21 @@ export interface Package {
 }
 
 interface Manifest {
+  readonly name: string;
+  readonly version: string;
+  /** Only of a package with the native part of another one, for one platform. */
+  readonly cpu?: readonly string[];
   readonly dependencies?: Readonly<Record<string, string>>;
   readonly optionalDependencies?: Readonly<Record<string, string>>;
 }
 
-const readManifest = (folder: string): Manifest => JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
+export const readManifest = (folder: string): Manifest =>
+  JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
 
-const namesIn = (code: string, pattern: RegExp): Set<string> =>
-  new Set([...code.matchAll(pattern)].map(([, name = '']) => name));
-
-/**
- * The names of the packages that the bundle in `root` loads: those it imports, optional ones, and native parts of packages that are
- * in the bundle themselves. Other calls of require() are for features of bundled packages that the program does not use.
- */
+/** The names of the packages that the bundle in `root` loads, as the build has recorded them, and the optional ones. */
 export function loadedPackages(root: string): readonly string[] {
-  const bundle = join(root, 'dist/bundle');
-  const scripts = readdirSync(bundle).filter((file) => file.endsWith('.js'));
-  const code = scripts.map((file) => readFileSync(join(bundle, file), 'utf8')).join('\n');
-  const imported = namesIn(code, /\b(?:from|import)\s*\(?\s*"([^"\s]+)"/g);
-  const { dependencies = {}, optionalDependencies = {} } = readManifest(root);
-  const require = createRequire(join(bundle, 'main.js'));
-  const isNative = (name: string): boolean => {
-    try {
-      return !name.startsWith('.') && require.resolve(name).endsWith('.node');
-    } catch {
-      return false;
-    }
-  };
-  return [
-    ...Object.keys(dependencies).filter((name) => imported.has(name)),
-    ...Object.keys(optionalDependencies),
-    ...[...namesIn(code, /require\("([^"\s]+)"\)/g)].filter(isNative),
-  ];
+  const externals: readonly string[] = JSON.parse(readFileSync(join(root, 'dist/bundle/externals.json'), 'utf8'));
+  return [...externals, ...Object.keys(readManifest(root).optionalDependencies ?? {})];
 }
 
 /** Finds a package as Node.js does for code in `folder`. */
@@ -62,9 +45,9 @@ function placedFor(name: string, destination: string, placed: ReadonlyMap<string
  * The packages that the program loads, with all that they need, in the layout of npm: on top, or, in another version than the one there,
  * inside of what needs it. What is not installed is for another platform.
  */
-export function packagesOf(root: string): readonly Package[] {
+export function packagesOf(root: string, wanted = loadedPackages(root)): readonly Package[] {
   const placed = new Map<string, string>();
-  const waiting = [{ folder: root, destination: '.', names: loadedPackages(root) }];
+  const waiting = [{ folder: root, destination: '.', names: wanted }];
   for (const { folder, destination, names } of waiting) {
     for (const name of names) {
       const found = findPackage(name, folder);
@@ -82,3 +65,17 @@ export function packagesOf(root: string): readonly Package[] {
   }
   return [...placed].map(([destination, folder]) => ({ destination, folder }));
 }
+
+/** Sources, types, manuals, and native parts, which are chosen by platform. Licenses stay. */
+export const isForDevelopers = (path: string): boolean =>
+  /(?:^|\/)\.|\.(?:map|[cm]?ts|c|cc|cpp|h|o|gypi?|md|node)$|^node_modules\//.test(path);
+
+/** The files below a folder, with paths relative to it. */
+export function filesIn(folder: string): Entry[] {
+  const found = readdirSync(folder, { recursive: true, withFileTypes: true });
+  const paths = found.filter((file) => file.isFile()).map((file) => join(file.parentPath, file.name));
+  return paths.map((source) => ({ path: relative(folder, source), mode: 0o644, source }));
+}
+
+export const movedTo = (folder: string, entries: readonly Entry[]): Entry[] =>
+  entries.map((entry) => ({ ...entry, path: join(folder, entry.path) }));

@@ -1,21 +1,40 @@
-import { createHash, hash } from 'node:crypto';
-import { machine } from 'node:os';
-import { join } from 'node:path';
-import { imageName, version } from '../version.js';
-import { foldersOf, programFiles } from './contents.js';
-import { containerImage } from './image.js';
-import { compressedTar, type Entry, tar } from './tar.js';
+import { hash } from 'node:crypto';
+import type { Requirements } from './elf.js';
 
-/** A program as hosts get it: a folder of its own, named by version and content, so that another one goes beside the one that runs. */
-export interface Program {
+/** Which build of an engine a host has, or gets. */
+export interface ReleaseName {
+  /** Its folder on hosts, named by version and content so that another one fits beside it; or the name of its image. */
+  readonly id: string;
+  /** Empty if it is unknown. */
   readonly version: string;
-  /** As `uname -m` prints it. */
-  readonly architecture: string;
-  readonly home: string;
-  /** The file behind its command. */
-  readonly file: string;
-  /** Made when it is first needed: a .tar.gz to unpack in /, or an image. */
-  archive(): Promise<Archive>;
+}
+
+export interface Release extends ReleaseName {
+  /** As `uname -m` prints it. Absent for an image that the kubelet pulls. */
+  readonly architecture?: string;
+  readonly requirements?: Requirements;
+  /** A .tar.gz to unpack in /, or an image. Absent for an image that the kubelet pulls. */
+  readonly archive?: () => Promise<Archive>;
+}
+
+/** What the administrator says about the release for hosts. */
+export interface ReleaseOptions {
+  /** The path of etcd, or of an archive with it. */
+  readonly etcd?: string | undefined;
+  /** The path of a file that `quorate program` wrote. */
+  readonly program?: string | undefined;
+  /** The path of an official Node.js archive, or a version to download. */
+  readonly node?: string | undefined;
+}
+
+export interface ReleaseRequest extends ReleaseOptions {
+  /** Of the host; absent if it can't be asked. */
+  readonly architecture: string | undefined;
+  /** The name of the folder in /opt, or of the image. */
+  readonly service: string;
+  readonly signal: AbortSignal;
+  readonly say: (text: string) => void;
+  readonly progress: (text: string) => void;
 }
 
 export interface Archive {
@@ -23,39 +42,19 @@ export interface Archive {
   readonly sha256: string;
 }
 
-export const archiveOf = async (bytes: Uint8Array | Promise<Uint8Array>): Promise<Archive> => ({
-  bytes: await bytes,
-  sha256: hash('sha256', await bytes),
-});
+export const archiveOf = (bytes: Uint8Array): Archive => ({ bytes, sha256: hash('sha256', bytes) });
 
-/** Packs once, however many hosts ask for it. */
-export function packedOnce(pack: () => Promise<Uint8Array>): Program['archive'] {
+/** Packs when it is first needed, and only once, however many hosts ask for it. */
+export function packedOnce(pack: () => Promise<Uint8Array>): () => Promise<Archive> {
   let packed: Promise<Archive> | undefined;
   return () => {
-    packed ??= archiveOf(pack());
+    packed ??= pack().then(archiveOf);
     return packed;
   };
 }
 
-/** An archive to unpack in /. */
-export const archiveIn = (files: readonly Entry[]): Promise<Uint8Array> =>
-  compressedTar([...foldersOf(files.map(({ path }) => path)), ...files]);
-
-/** This installation. */
-export async function ownProgram(): Promise<Program> {
-  const whole = createHash('sha256');
-  for await (const part of tar(programFiles('/'))) whole.update(part);
-  const home = `/opt/quorate/${version()}-${whole.digest('hex').slice(0, 8)}`;
-  return {
-    ...{ version: version(), architecture: machine(), home },
-    file: join(home, 'dist/bundle/main.js'),
-    archive: packedOnce(() => archiveIn(programFiles(home))),
-  };
-}
-
-/** This installation as an image for static pods. The kubelet finds it by the name before the @. */
-export async function ownImage(): Promise<Program> {
-  const { architecture, home } = await ownProgram();
-  const name = `${imageName(version())}@${home.slice(-8)}`;
-  return { ...{ version: version(), architecture, home: name, file: name }, archive: packedOnce(containerImage) };
+/** `0.1.0 (ab12cd34)`: builds of one version differ in their hash. */
+export function releaseText({ id, version }: ReleaseName): string {
+  const [, build] = /[-@]([0-9a-f]{8})$/.exec(id) ?? [];
+  return version === '' ? id : `${version} (${build ?? id})`;
 }

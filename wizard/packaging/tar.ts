@@ -1,8 +1,12 @@
-import assert from 'node:assert';
-import { readFile } from 'node:fs/promises';
+import { createReadStream } from 'node:fs';
+import { readdir, readFile, stat } from 'node:fs/promises';
+import { dirname, join, relative } from 'node:path';
+import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
+import { pipeline } from 'node:stream/promises';
 import { promisify } from 'node:util';
-import { gzip } from 'node:zlib';
+import { createGunzip, createGzip, gzip } from 'node:zlib';
+import { extract, type Pack, pack } from 'tar-stream';
 
 /** A file, folder or link of an archive. */
 export interface Entry {
@@ -17,68 +21,46 @@ export interface Entry {
   readonly target?: string;
 }
 
-const blockSize = 512;
-const nameSizeMax = 100;
-const prefixSizeMax = 155;
-
 /** The date of all files in packages from npm. With the true one, two archives of the same files would differ. */
-const modifiedAt = 499_162_500;
-
-const octal = (value: number, width: number): string => `${value.toString(8).padStart(width - 1, '0')}\0`;
-
-/** A longer path is cut at a slash: the end goes to the field `name`, the beginning to `prefix`. */
-function namesOf(path: string): { name: string; prefix: string } {
-  if (path.length <= nameSizeMax) return { name: path, prefix: '' };
-  const cut = path.indexOf('/', path.length - nameSizeMax - 1);
-  assert(cut > 0 && cut <= prefixSizeMax, `${path} is too long for an archive`);
-  return { name: path.slice(cut + 1), prefix: path.slice(0, cut) };
-}
-
-/** The header of POSIX.1-1988 (ustar), which every tar, dpkg and container runtime reads. */
-function header({ path, mode, target = '' }: Entry, type: string, size: number): Buffer {
-  const block = Buffer.alloc(blockSize);
-  const { name, prefix } = namesOf(type === '5' ? `${path}/` : path);
-  const fields: readonly (readonly [at: number, value: string])[] = [
-    [0, name],
-    [100, octal(mode, 8)],
-    [108, octal(0, 8)],
-    [116, octal(0, 8)],
-    [124, octal(size, 12)],
-    [136, octal(modifiedAt, 12)],
-    [148, ' '.repeat(8)],
-    [156, type],
-    [157, target],
-    [257, 'ustar\x0000root'],
-    [297, 'root'],
-    [345, prefix],
-  ];
-  for (const [at, value] of fields) block.write(value, at);
-  const sum = block.reduce((total, byte) => total + byte, 0);
-  block.write(`${octal(sum, 7)} `, 148);
-  return block;
-}
+const mtime = new Date(499_162_500_000);
 
 /** The content of a file; undefined for folders and links. */
 export async function contentOf({ content, source }: Entry): Promise<Uint8Array | undefined> {
   if (source !== undefined) return readFile(source);
-  return content === undefined ? undefined : Buffer.from(content);
+  return typeof content === 'string' ? Buffer.from(content) : content;
 }
 
-const padding = (size: number): Buffer => Buffer.alloc((blockSize - (size % blockSize)) % blockSize);
-
-/** Writes a tar archive. All files belong to root. */
-export async function* tar(entries: Iterable<Entry>): AsyncGenerator<Uint8Array> {
-  for (const entry of entries) {
-    const content = await contentOf(entry);
-    if (content === undefined) {
-      yield header(entry, entry.target === undefined ? '5' : '2', 0);
-    } else {
-      yield header(entry, '0', content.length);
-      yield content;
-      yield padding(content.length);
-    }
+async function addEntry(archive: Pack, { path, mode, content, source, target }: Entry): Promise<void> {
+  const header = { name: path, mode, mtime, uname: 'root', gname: 'root' };
+  if (source !== undefined) {
+    const { size } = await stat(source);
+    return pipeline(createReadStream(source), archive.entry({ ...header, size }));
   }
-  yield Buffer.alloc(2 * blockSize);
+  return new Promise((resolve, reject) => {
+    const done = (error?: Error | null): void => (error ? reject(error) : resolve());
+    if (content !== undefined) archive.entry(header, Buffer.from(content), done);
+    else if (target !== undefined) archive.entry({ ...header, type: 'symlink', linkname: target }, done);
+    else archive.entry({ ...header, type: 'directory', name: `${path}/` }, done);
+  });
+}
+
+/** Writes a tar archive, in which all files belong to root. Files of this machine are streamed. */
+export function tar(entries: Iterable<Entry>): AsyncIterable<Uint8Array> {
+  const archive = pack();
+  const write = async (): Promise<void> => {
+    for (const entry of entries) await addEntry(archive, entry);
+    archive.finalize();
+  };
+  write().catch((error: Error) => archive.destroy(error));
+  return archive as AsyncIterable<Uint8Array>;
+}
+
+/** A .tar.gz as a stream. If a file can't be read, the stream fails. */
+export function streamCompressedTar(entries: Iterable<Entry>): AsyncIterable<Uint8Array> {
+  const compressor = createGzip({ level: 1 });
+  // A failure destroys the compressor, and so reaches its reader.
+  pipeline(tar(entries), compressor).catch(() => undefined);
+  return compressor;
 }
 
 /** Compresses fast rather than well: deployments wait for it, and a better compression takes longer than the network. */
@@ -87,3 +69,46 @@ export const compressed = (content: string | Uint8Array): Promise<Buffer> => pro
 /** A .tar.gz */
 export const compressedTar = async (entries: Iterable<Entry>): Promise<Buffer> =>
   compressed(await buffer(tar(entries)));
+
+/** The folders above these paths, each once. */
+export function foldersOf(paths: readonly string[]): Entry[] {
+  const above = (path: string): string[] => (dirname(path) === '.' ? [] : [...above(dirname(path)), dirname(path)]);
+  return [...new Set(paths.flatMap(above))].map((path) => ({ path, mode: 0o755 }));
+}
+
+/** The files and folders below a folder, for its owner only. */
+export async function privateEntries(folder: string): Promise<Entry[]> {
+  const found = await readdir(folder, { recursive: true, withFileTypes: true });
+  const entries = found.map((entry): Entry => {
+    const source = join(entry.parentPath, entry.name);
+    const path = relative(folder, source);
+    return entry.isDirectory() ? { path, mode: 0o700 } : { path, mode: 0o600, source };
+  });
+  return entries.sort((a, b) => (a.path < b.path ? -1 : 1));
+}
+
+const maxUnpackedBytes = 1024 ** 3;
+
+/** Reads the files and links of a tar archive, which may be compressed with gzip. @throws Error if it is damaged or unsafe */
+export async function readArchive(bytes: Uint8Array, isWanted = (_path: string): boolean => true): Promise<Entry[]> {
+  const archive = extract();
+  const isCompressed = bytes[0] === 0x1f && bytes[1] === 0x8b;
+  const source = Readable.from([bytes]);
+  // A failure also ends the iteration below.
+  (isCompressed ? pipeline(source, createGunzip(), archive) : pipeline(source, archive)).catch(() => undefined);
+  const entries: Entry[] = [];
+  let total = 0;
+  for await (const stream of archive) {
+    const { name, type, mode = 0o644, size = 0, linkname } = stream.header;
+    const path = name.replace(/^\.\//, '');
+    if (path.startsWith('/') || path.split('/').includes('..')) throw new Error(`the path ${name} leads out of it`);
+    total += size;
+    if (total > maxUnpackedBytes) throw new Error('it unpacks to more than 1 GB');
+    if (type === 'file' && isWanted(path)) entries.push({ path, mode: mode & 0o777, content: await buffer(stream) });
+    else {
+      if (type === 'symlink' && isWanted(path)) entries.push({ path, mode: 0o777, target: linkname ?? '' });
+      stream.resume();
+    }
+  }
+  return entries;
+}

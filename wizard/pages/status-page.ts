@@ -1,6 +1,7 @@
 import { dayMs } from '#pki';
 import type { Extent, Matrix, MatrixRow } from '../access/matrix.js';
 import { intervalWords } from '../access/words.js';
+import { enginesByName } from '../engine/engines.js';
 import {
   type CertificateReport,
   isDue,
@@ -47,7 +48,7 @@ export function statusPage(report: StatusReport, { matrix, source }: StatusAcces
   return page(
     `${cluster}: ${word}`,
     html`<h1>${cluster} <span class="badge ${healthy ? 'good' : 'bad'}">${word}</span></h1>
-<p class="quiet">${engine === 'etcd' ? 'etcd' : 'the included store'}, as of ${now.toISOString()}</p>
+<p class="quiet">${enginesByName[engine].title}, as of ${now.toISOString()}</p>
 <h2>Members</h2>
 <div class="cards">
 ${members.map(memberCard)}</div>

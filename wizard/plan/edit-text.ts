@@ -32,15 +32,9 @@ export function withUser(text: string, { name, roles, key, password }: NewUser):
 
 /** @throws WizardError `answer-refused` */
 export function withMember(text: string, member: NewMember): string {
-  const { name, host, addresses = [], clientPort, peerPort, keyType, ssh, joins } = member;
-  return withItem(text, ['members'], {
-    ...{ name, host },
-    ...(addresses.length === 0 ? {} : { addresses }),
-    ...{ clientPort, peerPort },
-    ...(keyType === undefined ? {} : { keyType }),
-    ...(ssh === undefined ? {} : { ssh }),
-    ...(joins === undefined ? {} : { joins }),
-  });
+  const { name, host, addresses = [], clientPort, peerPort, ...optional } = member;
+  const own = addresses.length === 0 ? {} : { addresses };
+  return withItem(text, ['members'], { name, host, ...own, clientPort, peerPort, ...optional });
 }
 
 /** Adds the section `portal`; of an existing one changes the host only. @throws WizardError `answer-refused` */
@@ -55,7 +49,7 @@ export function withPortal(text: string, portal: PortalSettings): string {
 export const withoutUser = (text: string, name: string): string => withoutItem(text, ['access', 'users'], name);
 export const withoutMember = (text: string, name: string): string => withoutItem(text, ['members'], name);
 
-function withItem(text: string, path: Path, item: { readonly name: string }): string {
+function withItem<Item extends { readonly name: string }>(text: string, path: Path, item: Item): string {
   const entry = itemText(text, item);
   const ways = [
     ...blockListEnds(text, path.at(-1) ?? '').map(

@@ -6,6 +6,7 @@ import { duplicateNames, memberChecks } from './member-checks.js';
 import { type Check, partsOf } from './parts.js';
 import type { Plan } from './plan.js';
 import { portalChecks } from './portal-check.js';
+import { settingsChecks } from './settings-checks.js';
 import { planShape } from './shape.js';
 import { checked, type PlanSource, planRefused, readSource, valueSource } from './source.js';
 import { planVersion } from './values.js';
@@ -17,9 +18,14 @@ export interface ReadPlan {
 }
 
 const checks: readonly Check[] = [
-  ...[...memberChecks, ...authorityChecks, cipherPairs],
+  ...memberChecks,
+  ...settingsChecks,
+  ...authorityChecks,
+  cipherPairs,
   ({ profiles }) => duplicateNames(profiles, false),
-  ...[...accessChecks, ...userChecks, ...portalChecks],
+  ...accessChecks,
+  ...userChecks,
+  ...portalChecks,
 ];
 
 function versionFinding(value: unknown): PlanFinding | undefined {

@@ -4,7 +4,7 @@ import type * as z from 'zod';
 import type { PlanFinding, PlanPath } from '../finding.js';
 import { valueAt } from '../input.js';
 import { groupRolesShape } from './operation-shape.js';
-import type { CipherSuite, Engine, Member, Plan, Role, RunMode, User } from './plan.js';
+import type { CipherSuite, EngineName, Member, Plan, Role, RunMode, User } from './plan.js';
 import { clusterShape, memberShape, type PlanProfile, pkiShape, profileShape, roleShape, userShape } from './shape.js';
 
 /** A value with its position in the plan. */
@@ -16,9 +16,12 @@ interface AtPath<T> {
 /** The valid parts of a plan. Checks run on them even if other parts are invalid, so that one run reports all mistakes. */
 export interface PlanParts {
   readonly clusterName: string | undefined;
-  readonly engine: Engine | undefined;
+  readonly engine: EngineName | undefined;
   readonly run: RunMode | undefined;
   readonly image: string | undefined;
+  readonly instance: string | undefined;
+  readonly dataDir: string | undefined;
+  readonly settings: Plan['cluster']['settings'];
   readonly suites: readonly CipherSuite[] | undefined;
   readonly members: readonly AtPath<Member>[];
   /** The number of members, including invalid ones. */
@@ -51,12 +54,15 @@ export function readable<T>(shape: z.ZodType<T>, items: unknown, path: PlanPath)
 export function partsOf(plan: unknown): PlanParts {
   const access = valueAt(plan, 'access');
   const cluster = valueAt(plan, 'cluster');
-  const { name, engine, run, image, cipherSuites } = clusterShape.shape;
+  const { name, engine, run, image, cipherSuites, instance, dataDir, settings } = clusterShape.shape;
   return {
     clusterName: name.safeParse(valueAt(cluster, 'name')).data,
     engine: engine.safeParse(valueAt(cluster, 'engine')).data,
     run: run.safeParse(valueAt(cluster, 'run')).data,
     image: image.safeParse(valueAt(cluster, 'image')).data,
+    instance: instance.safeParse(valueAt(cluster, 'instance')).data,
+    dataDir: dataDir.safeParse(valueAt(cluster, 'dataDir')).data,
+    settings: settings.safeParse(valueAt(cluster, 'settings')).data,
     suites: cipherSuites.safeParse(valueAt(cluster, 'cipherSuites')).data,
     members: readable(memberShape, valueAt(plan, 'members'), ['members']),
     memberCount: list(valueAt(plan, 'members')).length,

@@ -1,6 +1,7 @@
 // The plan as plain values, with all defaults. shape.ts says what is in it and reads it, print.ts writes it.
 
 import type * as z from 'zod';
+import { httpsUrl, isAddress } from './address.js';
 import type { planShape, Read } from './shape.js';
 import { defaultPki, planVersion } from './values.js';
 
@@ -8,7 +9,8 @@ export type Plan = Read<z.output<typeof planShape>>;
 export type Member = Plan['members'][number];
 export type Role = Plan['access']['roles'][number];
 export type User = Plan['access']['users'][number];
-export type Engine = Plan['cluster']['engine'];
+export type EngineName = Plan['cluster']['engine'];
+export type Settings = NonNullable<Plan['cluster']['settings']>;
 export type RunMode = Plan['cluster']['run'];
 export type CipherSuite = NonNullable<Plan['cluster']['cipherSuites']>[number];
 export type KeyType = Plan['pki']['keyType'];
@@ -63,3 +65,26 @@ export const defaultPlan: Plan = {
 
 /** The port for metrics and probes, without TLS, on the host's loopback address: client port + 2, as in kubeadm. */
 export const metricsPort = (member: Member): number => member.clientPort + 2;
+
+export const clientUrl = ({ host, clientPort }: Member): string => httpsUrl(host, clientPort);
+export const peerUrl = ({ host, peerPort }: Member): string => httpsUrl(host, peerPort);
+
+/** etcd listens on IP addresses only, so a member with a host name listens on all addresses. */
+export const listenAddress = ({ host, listen }: Pick<Member, 'host' | 'listen'>): string =>
+  listen ?? (isAddress(host) || host === 'localhost' ? host : '0.0.0.0');
+
+export const settingsOf = ({ cluster }: Plan, member: Member): Settings => ({
+  ...cluster.settings,
+  ...member.settings,
+});
+
+export const majorityOf = (members: number): number => Math.floor(members / 2) + 1;
+
+/** On hosts: the name of a member's unit and user, and of its folders in /opt, /var/lib and /var/log. */
+export const serviceName = ({
+  engine,
+  instance,
+}: {
+  readonly engine: EngineName;
+  readonly instance?: string | undefined;
+}): string => `${engine === 'etcd' ? 'etcd' : 'quorate'}${instance === undefined ? '' : `-${instance}`}`;

@@ -19,10 +19,19 @@ import {
   userNameRule,
   wholeNumber,
 } from './rules.js';
+import { dataDirRule, instanceRule, listenAddressRule } from './settings-rules.js';
 import { accesses, authorities, cipherSuites, defaultPki, engines, keyTypes, planVersion, runModes } from './values.js';
 
 /** What a schema reads, which nobody changes. */
 export type Read<T> = { readonly [Name in keyof T]: Read<T[Name]> };
+
+/** Values by the names of etcd's flags. settings-checks.ts checks them for the engine. */
+export const settingsShape = z.record(
+  z.string(),
+  z.custom<string | number | boolean>((value) => ['string', 'number', 'boolean'].includes(typeof value), {
+    error: 'must be text, a number, true or false',
+  }),
+);
 
 export const memberShape = z.strictObject({
   name: text(memberNameRule),
@@ -36,6 +45,12 @@ export const memberShape = z.strictObject({
   keyType: z.enum(keyTypes).exactOptional(),
   /** What ssh is given to reach its host: `admin@store1`; by default `host`. */
   ssh: sshWord.exactOptional(),
+  /** The address to listen on, if the host does not have `host` itself, as behind NAT. */
+  listen: text(listenAddressRule).exactOptional(),
+  /** Overrides the cluster's. */
+  dataDir: text(dataDirRule).exactOptional(),
+  /** Override the cluster's, one by one. */
+  settings: settingsShape.exactOptional(),
   /** Set for a member that was added to an existing cluster, from which it copies the data. */
   joins: z.literal(true).exactOptional(),
 });
@@ -94,6 +109,11 @@ export const clusterShape = z.strictObject({
   image: text(imageRule).exactOptional(),
   /** TLS 1.2 cipher suites; by default the engine's. */
   cipherSuites: z.array(z.enum(cipherSuites)).min(1).exactOptional(),
+  /** Gives units and paths on hosts names of their own, so that clusters can share hosts. */
+  instance: text(instanceRule).exactOptional(),
+  /** The data folder on each host; with run: local, the folder that has one for each member. */
+  dataDir: text(dataDirRule).exactOptional(),
+  settings: settingsShape.exactOptional(),
   ssh: sshShape.exactOptional(),
 });
 

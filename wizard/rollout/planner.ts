@@ -1,60 +1,350 @@
-import type { Engine } from '../plan/plan.js';
-import type { Facts } from '../runtime/hosts/facts.js';
-import { unitName } from '../runtime/member-settings.js';
+// Decides the steps of a rollout from what is desired and what was observed. Pure.
 
-// What is to be done on a host, from what is there and what should be. Pure.
+import type { ReleaseName } from '../packaging/release.js';
+import { majorityOf } from '../plan/plan.js';
+import type { Action, FileChange, HostState, Scope, Step } from '../runtime/driver.js';
 
-export interface HostTasks {
-  /** Paths on the host that are missing, differ, or are not needed any more. */
-  readonly files: readonly string[];
-  /** Whether the program is missing, or another version. */
-  readonly program: boolean;
-  /** Whether data that was restored from a snapshot replaces the present one. */
-  readonly data: boolean;
-  /** `restart`: for changes that a running member does not notice. */
-  readonly member: 'start' | 'restart' | 'keep';
+export interface DesiredMember {
+  readonly name: string;
+  /** Undefined if it keeps the release that it has. */
+  readonly release: ReleaseName | undefined;
+  /** Whether a restored snapshot replaces its data. */
+  readonly restoresData: boolean;
+  /** Whether its settings say that it joins a cluster. */
+  readonly joins: boolean;
 }
 
-export interface Wanted {
-  readonly engine: Engine;
-  /** Whether the kubelet runs the member. It notices changes of the manifest only. */
-  readonly isPod: boolean;
-  /** SHA-256 by path on the host. */
-  readonly files: ReadonlyMap<string, string>;
-  readonly settings: ReadonlyMap<string, string>;
-  readonly data: boolean;
-  /** Whether a running member is restarted in any case. */
-  readonly restart: boolean;
-  /** Where the program will be; undefined if it is not ours to bring. */
-  readonly program: string | undefined;
+export interface Desired {
+  /** The members that may be changed. */
+  readonly members: readonly DesiredMember[];
+  /** Restarts members that have no other reason, as a change of this scope. */
+  readonly restart: Scope | undefined;
+  /** Whether Quorate has never started a member of this cluster. */
+  readonly isNewCluster: boolean;
+  /** Whether members that are not changed have to be healthy too. */
+  readonly verifiesAll: boolean;
 }
 
-export function hostTasks(wanted: Wanted, facts: Facts): HostTasks {
-  const differ = [...wanted.files].filter(([path, digest]) => facts.files.get(path) !== digest).map(([path]) => path);
-  const files = [...differ, ...surplusPortal(wanted, facts)];
-  const program = wanted.program !== undefined && (facts.program !== wanted.program || facts.isUpgrading);
-  const restart =
-    wanted.restart || facts.restartDue || program || files.some((path) => needsRestart(path, wanted, facts));
-  return { files, program, data: wanted.data, member: !facts.runs ? 'start' : restart ? 'restart' : 'keep' };
+export interface ObservedMember {
+  readonly name: string;
+  /** `joining`: it was added as a learner, and has never run. */
+  readonly role: 'voter' | 'learner' | 'joining';
+  /** Whether it answers and knows the leader. */
+  readonly isServing: boolean;
+  readonly isLeader: boolean;
+  /** Whether the cluster knows it by another peer URL than the plan's. */
+  readonly hasOtherPeerUrl: boolean;
+  /** Undefined if its host was not asked, or did not answer. */
+  readonly host: HostState | undefined;
 }
 
-/** The unit of a portal that the plan has elsewhere now, or not at all: placing the files ends it. */
-const surplusPortal = (wanted: Wanted, facts: Facts): readonly string[] =>
-  [...facts.files.keys()].filter((path) => path.endsWith('/quorate-portal.service') && !wanted.files.has(path));
+/** All members of the plan and of the cluster. */
+export type Observed = readonly ObservedMember[];
 
-/** Certificates and revocation lists are read again while a member runs; of etcd, the CA certificates are not. */
-function needsRestart(path: string, { engine, isPod, settings }: Wanted, facts: Facts): boolean {
-  if (isPod && path.startsWith('/etc/kubernetes/')) return true;
-  if (path.endsWith(`/${unitName(engine)}.service`)) return true;
-  if (path.endsWith('/member.env')) return settingsDiffer(settings, facts.settings);
-  return engine === 'etcd' && path.endsWith('/ca.crt');
+export interface DeferredStep {
+  readonly step: Step;
+  /** `scope`: the command may not do it. `quorum`: the cluster would lose its quorum. `host`: it needs a host that did not answer. */
+  readonly reason: 'scope' | 'quorum' | 'host';
 }
 
-/** The members that a cluster began with matter at a member's first start only. */
-function settingsDiffer(wanted: ReadonlyMap<string, string>, found: ReadonlyMap<string, string>): boolean {
-  const names = new Set([...wanted.keys(), ...found.keys()]);
-  return [...names].some((name) => !name.startsWith('ETCD_INITIAL_') && wanted.get(name) !== found.get(name));
+export interface Rollout {
+  /** Phases run in order. The steps of a phase are of one kind, for different members, and run concurrently. */
+  readonly phases: readonly (readonly Step[])[];
+  readonly deferred: readonly DeferredStep[];
 }
 
-export const isNothing = ({ files, program, data, member }: HostTasks): boolean =>
-  files.length === 0 && !program && !data && member === 'keep';
+type Candidate = DesiredMember & ObservedMember & { readonly host: HostState };
+
+/** The steps of one member, before they are ordered. */
+interface Work {
+  readonly member: Candidate;
+  /** Those that disturb no running member. */
+  readonly early: readonly Step[];
+  /** Those that start or restart it, and belong together. */
+  readonly turn: readonly Step[];
+  readonly deferred: readonly DeferredStep[];
+}
+
+/** Within the early steps and within a turn, phases have this order. */
+const kindOrder: readonly Step['kind'][] = [
+  'stage-release',
+  'switch-release',
+  'upload',
+  'upload-data',
+  'stop',
+  'replace-data',
+  'archive-data',
+  'set-new-cluster',
+  'update-peer-url',
+  'start',
+  'restart',
+  'take-over',
+  'verify',
+  'promote',
+];
+
+const toPhases = (steps: readonly Step[]): Step[][] =>
+  kindOrder.map((kind) => steps.filter((step) => step.kind === kind)).filter((phase) => phase.length > 0);
+
+const stepOf = ({ name }: { readonly name: string }, scope: Scope, action: Action): Step => ({
+  ...action,
+  member: name,
+  scope,
+});
+
+const defer = (steps: readonly Step[], reason: DeferredStep['reason']): DeferredStep[] =>
+  steps.filter(({ kind }) => kind !== 'verify').map((step) => ({ step, reason }));
+
+const when = <Item>(condition: boolean, item: Item): Item[] => (condition ? [item] : []);
+
+const scopesOf = (changes: readonly FileChange[]): Scope[] => [...new Set(changes.map(({ scope }) => scope))];
+
+/** Files that the member reads only when it starts are recorded on its host, so that an interrupted rollout restarts it. */
+function upload(member: Candidate, scope: Scope, changes: readonly FileChange[]): Step[] {
+  const unread = member.host.isRunning ? changes.filter(({ effect }) => effect === 'restart' || effect === 'turn') : [];
+  const action = { kind: 'upload', paths: changes.map(({ path }) => path), restartFor: scopesOf(unread) } as const;
+  return when(changes.length > 0, stepOf(member, scope, action));
+}
+
+/** The steps that stage the member's release, and that switch to it. None if it has that release. */
+function releaseSteps(member: Candidate, scope: Scope): { readonly stage: Step[]; readonly switchTo: Step[] } {
+  const { release: to, host } = member;
+  if (to === undefined || (to.id === host.release?.id && !host.isUpgrading)) return { stage: [], switchTo: [] };
+  const canRollBack = host.isInstalled && !host.isForeign && host.release !== undefined;
+  return {
+    stage: [stepOf(member, scope, { kind: 'stage-release', to })],
+    switchTo: [stepOf(member, scope, { kind: 'switch-release', from: host.release, to, canRollBack })],
+  };
+}
+
+/** Installs a member that has never run there. All its files and its first release are part of that one change. */
+function planInstallation(member: Candidate, allowed: ReadonlySet<Scope>, foundsCluster: boolean): Work {
+  const { host, role, joins, restoresData } = member;
+  const scope = role === 'joining' ? 'membership' : 'settings';
+  const keepsRelease = host.isInstalled && host.release !== undefined && !allowed.has('version');
+  const { stage, switchTo } = keepsRelease ? { stage: [], switchTo: [] } : releaseSteps(member, scope);
+  const step = (kind: 'archive-data' | 'set-new-cluster' | 'start' | 'take-over' | 'verify'): Step =>
+    stepOf(member, scope, { kind });
+  // The etcd that others set up keeps its release and its files until its turn.
+  const early = host.isForeign ? stage : [...stage, ...switchTo, ...upload(member, scope, host.changes)];
+  const turn = host.isForeign
+    ? [...switchTo, step('take-over'), step('verify')]
+    : [
+        // With the data of the member that it replaces, it would not be let in.
+        ...when(role === 'joining' && host.hasData && !restoresData, step('archive-data')),
+        ...when(foundsCluster && joins, step('set-new-cluster')),
+        step('start'),
+        step('verify'),
+      ];
+  if (allowed.has(scope)) return { member, early, turn, deferred: [] };
+  // A revocation still reaches a member that waits to be started.
+  const certificates =
+    host.isInstalled && allowed.has('certificates')
+      ? host.changes.filter((change) => change.scope === 'certificates')
+      : [];
+  return {
+    member,
+    early: upload(member, 'certificates', certificates),
+    turn: [],
+    deferred: defer([...early, ...turn], 'scope'),
+  };
+}
+
+/** Updates a member that is installed. */
+function planUpdate(
+  member: Candidate,
+  { restart }: Desired,
+  allowed: ReadonlySet<Scope>,
+  foundsCluster: boolean,
+): Work {
+  const { host, restoresData, joins } = member;
+  const isAllowed = ({ scope }: { readonly scope: Scope }): boolean => allowed.has(scope);
+  const waitsForTurn = ({ effect }: FileChange): boolean => effect === 'turn' && host.isRunning && !restoresData;
+  const uploads = (changes: readonly FileChange[]): Step[] =>
+    scopesOf(changes).flatMap((scope) =>
+      upload(
+        member,
+        scope,
+        changes.filter((change) => change.scope === scope),
+      ),
+    );
+  const { stage, switchTo } = releaseSteps(member, 'version');
+  // Its next start applies these, whatever the reason for it is.
+  const implied = [...host.pendingRestart, ...when<Scope>(host.isUpgrading, 'version')];
+  const reasons = [
+    ...when<Scope>(restoresData, 'data'),
+    ...when<Scope>(host.isMoved || (!host.isRunning && implied.length === 0), 'settings'),
+    ...scopesOf(host.changes.filter(({ effect }) => host.isRunning && (effect === 'restart' || effect === 'turn'))),
+    ...implied,
+    ...when<Scope>(switchTo.length > 0, 'version'),
+    ...(restart !== undefined && host.isRunning ? [restart] : []),
+  ];
+  const blocker = [...implied, ...when<Scope>(host.isMoved, 'settings')].find((scope) => !allowed.has(scope));
+  const reason = blocker === undefined ? reasons.find((scope) => allowed.has(scope)) : undefined;
+  const launch = (scope: Scope): Step =>
+    stepOf(member, scope, { kind: host.isRunning && !restoresData ? 'restart' : 'start' });
+  const turn =
+    reason === undefined
+      ? []
+      : [
+          ...switchTo.filter(isAllowed),
+          ...uploads(host.changes.filter(waitsForTurn).filter(isAllowed)),
+          ...when(foundsCluster && joins, stepOf(member, reason, { kind: 'set-new-cluster' })),
+          ...when(host.isMoved && !restoresData, stepOf(member, 'settings', { kind: 'update-peer-url' })),
+          launch(reason),
+          stepOf(member, reason, { kind: 'verify' }),
+        ];
+  const isDone = (change: FileChange): boolean => isAllowed(change) && (reason !== undefined || !waitsForTurn(change));
+  const left = [
+    ...uploads(host.changes.filter((change) => !isDone(change) && change.effect !== 'optional')),
+    ...switchTo.filter((step) => !turn.includes(step)),
+    ...[...new Set(reasons)].filter((scope) => reason === undefined || !allowed.has(scope)).map(launch),
+  ];
+  const early = [
+    ...when(
+      turn.some(({ kind }) => kind === 'switch-release'),
+      stage,
+    ).flat(),
+    ...uploads(host.changes.filter((change) => isAllowed(change) && !waitsForTurn(change))),
+  ];
+  return { member, early, turn, deferred: defer(left, 'scope') };
+}
+
+/** Tracks who serves, as the steps will change it. */
+class Quorum {
+  readonly #voters: readonly string[];
+  readonly #serving: Set<string>;
+
+  constructor(observed: Observed) {
+    this.#voters = observed.filter(({ role }) => role === 'voter').map(({ name }) => name);
+    this.#serving = new Set(observed.filter(({ isServing }) => isServing).map(({ name }) => name));
+  }
+
+  #count(without?: string): number {
+    return this.#voters.filter((name) => name !== without && this.#serving.has(name)).length;
+  }
+
+  get exists(): boolean {
+    return this.#count() >= majorityOf(this.#voters.length);
+  }
+
+  add(name: string): void {
+    this.#serving.add(name);
+  }
+
+  /** With one or two voters every restart interrupts the service, so that is no reason to wait. */
+  canSpare(name: string): boolean {
+    const { length } = this.#voters;
+    return !this.#voters.includes(name) || this.#count(name) >= majorityOf(length) || (length <= 2 && this.exists);
+  }
+}
+
+/** Whether the quorum survives if a member that serves is restarted now. The executor asks again before each restart. */
+export function canRestart(observed: Observed, name: string): boolean {
+  const quorum = new Quorum(observed);
+  return !quorum.exists || !observed.some((each) => each.name === name && each.isServing) || quorum.canSpare(name);
+}
+
+/** A restore replaces the data of all members at once, or of none. Until then no member is started: it may have either data. */
+function planRestore(works: readonly Work[], observed: Observed, allowed: ReadonlySet<Scope>): Rollout {
+  const kinds = ['upload-data', 'stop', 'replace-data'] as const;
+  const restore = works.flatMap(({ member }) => kinds.map((kind) => stepOf(member, 'data', { kind })));
+  const [early, turns] = [works.flatMap((work) => work.early), works.flatMap((work) => work.turn)];
+  const deferred = works.flatMap((work) => work.deferred);
+  const isComplete = works.length === observed.length && works.every(({ member }) => member.restoresData);
+  if (isComplete && allowed.has('data') && works.every(({ turn }) => turn.length > 0))
+    return { phases: [...toPhases(early), ...toPhases(restore), ...toPhases(turns)], deferred };
+  const isCertificates = ({ scope }: Step): boolean => scope === 'certificates';
+  const left = [...early.filter((step) => !isCertificates(step)), ...restore, ...turns];
+  return {
+    phases: toPhases(early.filter(isCertificates)),
+    deferred: [...deferred, ...defer(left, isComplete ? 'scope' : 'host')],
+  };
+}
+
+/**
+ * Orders the work: releases are staged on all hosts first, then files are uploaded, then members that do not serve are started together,
+ * and then the others are restarted one at a time, the leader last. What the scopes or the quorum do not allow is deferred.
+ */
+export function planRollout(desired: Desired, observed: Observed, allowed: ReadonlySet<Scope>): Rollout {
+  const candidates = desired.members.flatMap((wanted): Candidate[] => {
+    const found = observed.find(({ name }) => name === wanted.name);
+    return found?.host === undefined ? [] : [{ ...wanted, ...found, host: found.host }];
+  });
+  const quorum = new Quorum(observed);
+  const hadQuorum = quorum.exists;
+  // They had joined a cluster that is gone.
+  const foundsCluster =
+    desired.isNewCluster && !hadQuorum && candidates.every(({ host, restoresData }) => !host.hasData && !restoresData);
+  // A release has to run on every host before any member switches to it.
+  const isComplete = candidates.length === desired.members.length;
+  const scopes = isComplete ? allowed : new Set([...allowed].filter((scope) => scope !== 'version'));
+  const works = candidates.map((member) =>
+    !member.host.isInstalled || member.host.isForeign || member.role === 'joining'
+      ? planInstallation(member, scopes, foundsCluster)
+      : planUpdate(member, desired, scopes, foundsCluster),
+  );
+  if (candidates.some(({ restoresData }) => restoresData)) return planRestore(works, observed, allowed);
+
+  const deferred = works
+    .flatMap((work) => work.deferred)
+    .map(
+      (each): DeferredStep =>
+        each.step.scope === 'version' && allowed.has('version') ? { ...each, reason: 'host' } : each,
+    );
+  const phases = toPhases(works.flatMap(({ early }) => early));
+  const readdress = (members: readonly Candidate[]): Step[] =>
+    members.map((member) => stepOf(member, 'settings', { kind: 'update-peer-url' }));
+  const unreachable = allowed.has('settings')
+    ? candidates.filter(({ hasOtherPeerUrl, host }) => hasOtherPeerUrl && !host.isMoved)
+    : [];
+  if (hadQuorum) phases.push(...toPhases(readdress(unreachable)));
+
+  // Where no quorum serves, no client is disturbed, and only a majority can become healthy. An etcd of others is never stopped blindly.
+  const turns = works.filter(({ turn }) => turn.length > 0);
+  const together = turns.filter(({ member: { isServing, host } }) =>
+    host.isForeign ? !host.isRunning : !hadQuorum || !isServing,
+  );
+  const canBeReached = (step: Step): boolean => hadQuorum || step.kind !== 'update-peer-url';
+  phases.push(...toPhases(together.flatMap(({ turn }) => turn).filter(canBeReached)));
+  for (const { member } of together) quorum.add(member.name);
+  // Once those are healthy, the members that ran without a quorum serve again.
+  if (!hadQuorum && together.length > 0) for (const { name, host } of candidates) if (host.isRunning) quorum.add(name);
+
+  const restartInTurn = (queue: readonly Pick<Work, 'member' | 'turn'>[]): void => {
+    for (const { member, turn } of queue.toSorted((a, b) => Number(a.member.isLeader) - Number(b.member.isLeader))) {
+      if (quorum.canSpare(member.name)) phases.push(...toPhases(turn));
+      else deferred.push(...defer(turn, 'quorum'));
+    }
+  };
+  const rolling = turns.filter((work) => !together.includes(work));
+  restartInTurn(rolling.filter(({ member }) => member.host.isForeign));
+  // Until all are taken over, members accept the certificates that the others had. A second restart ends that.
+  const restartAgain = ({ member }: Work) => ({
+    member,
+    turn: (['restart', 'verify'] as const).map((kind) => stepOf(member, 'settings', { kind })),
+  });
+  const last = [
+    ...rolling.filter(({ member }) => !member.host.isForeign),
+    ...turns.filter(({ member }) => member.host.isForeign).map(restartAgain),
+  ];
+  if (deferred.some(({ step }) => step.kind === 'take-over'))
+    deferred.push(...last.flatMap(({ turn }) => defer(turn, 'quorum')));
+  else restartInTurn(last);
+
+  const launched = new Set(phases.flat().flatMap(({ kind, member }) => (kind === 'verify' ? [member] : [])));
+  const isUp = ({ name, host }: Candidate): boolean => launched.has(name) || host.isRunning;
+  const learners = allowed.has('membership')
+    ? candidates.filter((member) => member.role !== 'voter' && isUp(member))
+    : [];
+  const unchanged = desired.verifiesAll
+    ? candidates.filter((member) => !launched.has(member.name) && isUp(member))
+    : [];
+  phases.push(
+    ...toPhases([
+      ...unchanged.map((member) => stepOf(member, 'settings', { kind: 'verify' })),
+      ...learners.map((member) => stepOf(member, 'membership', { kind: 'promote' })),
+    ]),
+  );
+  return { phases, deferred };
+}

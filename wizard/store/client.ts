@@ -1,19 +1,38 @@
 import { join } from 'node:path';
-import { EtcdClient } from '#cluster';
+import { type ClientTls, EtcdClient } from '#cluster';
 import { readClientFiles } from '#pki';
 import { shellArgument } from '#templates';
+import { mapConcurrent } from '../concurrent.js';
 import { WizardError } from '../errors.js';
-import { type Plan, root } from '../plan/plan.js';
-import { clientUrl } from '../runtime/member-settings.js';
+import type { Member } from '../plan/plan.js';
+import { clientUrl, type Plan, root } from '../plan/plan.js';
 import { kitFiles } from '../workspace/layout.js';
 import { ownerHint } from '../workspace/ownership.js';
+import { currentTransport } from './transport.js';
 
 /** Connects to the plan's cluster with a user's client kit in DIR. @throws PkiError */
 export async function connectAs(user: string, plan: Plan, dir: string): Promise<EtcdClient> {
   const files = kitFiles(user);
   const [ca, certificate, key] = [files.ca, files.certificate, files.key].map((path) => join(dir, path));
   const tls = await readClientFiles({ ca, certificate, key });
-  return EtcdClient.connect({ endpoints: plan.members.map(clientUrl), tls });
+  return connectTo(plan.members, tls);
+}
+
+/** Connects by the transport of the running command. */
+export async function connectTo(members: readonly Member[], tls: ClientTls): Promise<EtcdClient> {
+  const { socketFor, debug } = currentTransport();
+  const sockets = new Map<string, string>();
+  await mapConcurrent(members, async (member) => {
+    const socket = await socketFor(member.host, member.clientPort);
+    if (socket !== undefined) sockets.set(clientUrl(member), socket);
+  });
+  const endpoints = [...new Set(members.map(clientUrl))];
+  return EtcdClient.connect({
+    endpoints,
+    tls,
+    sockets,
+    ...(debug && { onCall: (endpoint, method) => debug(`${endpoint}${method}`) }),
+  });
 }
 
 /**

@@ -2,6 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import { request } from 'node:https';
 import { type ConnectionOptions, connect, type SecureVersion, type TLSSocket } from 'node:tls';
 import { within } from '#cluster';
+import { currentTransport, tunnelOption } from './transport.js';
 
 // Opens single TLS connections to an endpoint to see how it behaves. Accepts any certificate; live.ts checks them.
 
@@ -47,10 +48,12 @@ const optionsOf = ({ endpoint, credentials, version }: Attempt): ConnectionOptio
 });
 
 /** Performs a TLS handshake and disconnects. */
-export const tlsHandshake = (attempt: Attempt): Promise<Handshake> =>
-  within(timeoutMs, attempt.signal, (late) => shakeUntil(attempt, late));
+export async function tlsHandshake(attempt: Attempt): Promise<Handshake> {
+  const path = await currentTransport().socketFor(attempt.endpoint.host, attempt.endpoint.port);
+  return within(timeoutMs, attempt.signal, (late) => handshakeUntil(attempt, path, late));
+}
 
-function shakeUntil(attempt: Attempt, late: AbortSignal): Promise<Handshake> {
+function handshakeUntil(attempt: Attempt, path: string | undefined, late: AbortSignal): Promise<Handshake> {
   return new Promise((resolve) => {
     let socket: TLSSocket;
     const end = (error?: NodeJS.ErrnoException): void => {
@@ -58,7 +61,7 @@ function shakeUntil(attempt: Attempt, late: AbortSignal): Promise<Handshake> {
       socket.destroy();
     };
     try {
-      socket = connect(optionsOf(attempt));
+      socket = connect({ ...optionsOf(attempt), ...(path !== undefined && { path }) });
     } catch (error) {
       // This version of Node.js does not support the TLS version.
       resolve({ chain: [], error: error as NodeJS.ErrnoException });
@@ -87,16 +90,25 @@ export interface HealthResponse {
 }
 
 /** Requests /health. */
-export const ask = (attempt: Attempt): Promise<HealthResponse> =>
-  within(timeoutMs, attempt.signal, (late) => askUntil(attempt, late));
+export async function ask(attempt: Attempt): Promise<HealthResponse> {
+  const tunnel = await tunnelOption(attempt.endpoint.host, attempt.endpoint.port);
+  return within(timeoutMs, attempt.signal, (late) => askUntil(attempt, tunnel, late));
+}
 
-function askUntil(attempt: Attempt, signal: AbortSignal): Promise<HealthResponse> {
+function askUntil(
+  attempt: Attempt,
+  tunnel: { readonly socketPath?: string },
+  signal: AbortSignal,
+): Promise<HealthResponse> {
   return new Promise((resolve) => {
-    const asked = request({ ...optionsOf(attempt), path: '/health', agent: false, signal }, ({ headers }) => {
-      const theirs = Date.parse(headers.date ?? '');
-      resolve({ error: undefined, ...(Number.isNaN(theirs) ? {} : { clock: { theirs, ours: Date.now() } }) });
-      asked.destroy();
-    });
+    const asked = request(
+      { ...optionsOf(attempt), ...tunnel, path: '/health', agent: false, signal },
+      ({ headers }) => {
+        const theirs = Date.parse(headers.date ?? '');
+        resolve({ error: undefined, ...(Number.isNaN(theirs) ? {} : { clock: { theirs, ours: Date.now() } }) });
+        asked.destroy();
+      },
+    );
     asked.once('error', (error) => resolve({ error }));
     asked.end();
   });

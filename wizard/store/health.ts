@@ -1,30 +1,23 @@
 import { existsSync } from 'node:fs';
-import { connect } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { ClusterError, type EtcdClient } from '#cluster';
 import { WizardError } from '../errors.js';
 import type { Member } from '../plan/plan.js';
-import { clientUrl } from '../runtime/member-settings.js';
+import { clientUrl } from '../plan/plan.js';
 import type { Session } from '../session.js';
 import { runFolder } from '../workspace/layout.js';
+import { currentTransport, tryConnect } from './transport.js';
 
 export const attemptMs = 15;
 export const healthyWithinMs = 60_000;
 export const answerMs = 2_000;
 
 /** Tries a bare connection first: it costs a starting member nothing, and is refused at once. */
-export const accepts = ({ host, clientPort }: Member, timeoutMs = answerMs): Promise<boolean> =>
-  new Promise((resolve) => {
-    const socket = connect({ host, port: clientPort });
-    const end = (result: boolean) => {
-      socket.destroy();
-      resolve(result);
-    };
-    socket.setTimeout(timeoutMs, () => end(false));
-    socket.once('connect', () => end(true));
-    socket.once('error', () => end(false));
-  });
+export async function accepts({ host, clientPort: port }: Member, timeoutMs = answerMs): Promise<boolean> {
+  const path = await currentTransport().socketFor(host, port);
+  return (await tryConnect(path === undefined ? { host, port } : { path }, timeoutMs)) === 'open';
+}
 
 /** Errors that a starting member may answer with. */
 const passing = new Set<ClusterError['code']>([
@@ -57,31 +50,44 @@ export async function checkHealth(
 }
 
 /**
- * Resolves once every member serves its clients and knows the leader.
- * @throws WizardError unhealthy naming those that are not healthy in time, and why; the signal's reason; ClusterError when a member refuses root
+ * Waits until every member serves its clients and knows the leader.
+ * @returns those that don't in time, with the reason @throws the signal's reason; ClusterError when a member refuses root
  */
+export async function pollHealth(
+  client: EtcdClient,
+  members: readonly Member[],
+  { timeoutMs, signal }: Pick<Session, 'signal'> & { readonly timeoutMs: number },
+): Promise<ReadonlyMap<string, string>> {
+  const deadline = performance.now() + timeoutMs;
+  for (let waiting = members; ; ) {
+    signal.throwIfAborted();
+    const reasons = new Map<string, string>();
+    const results = await Promise.all(waiting.map((member) => checkHealth(client, member, signal)));
+    for (const [at, { name }] of waiting.entries()) if (results[at] !== undefined) reasons.set(name, results[at]);
+    if (reasons.size === 0 || performance.now() > deadline) return reasons;
+    waiting = waiting.filter(({ name }) => reasons.has(name));
+    await delay(attemptMs, undefined, { signal });
+  }
+}
+
+export function notHealthy(reasons: ReadonlyMap<string, string>, dir: string, timeoutMs: number): WizardError {
+  const what = [...reasons].map(([name, reason]) => `${name} (${reason})`).join(', ');
+  const logs = [...reasons.keys()]
+    .map((name) => join(dir, runFolder, `${name}.log`))
+    .filter((path) => existsSync(path));
+  const hint =
+    logs.length === 0
+      ? 'their logs show why: journalctl on their hosts, or /var/log/pods for static pods'
+      : `their logs are ${logs.join(' ')}`;
+  return new WizardError('unhealthy', `not healthy after ${timeoutMs / 1000} s: ${what}`, { hint });
+}
+
+/** @throws WizardError `unhealthy` naming the members that are not healthy in time, and why · like `pollHealth` */
 export async function waitUntilHealthy(
   client: EtcdClient,
   members: readonly Member[],
-  { dir, timeoutMs, signal }: Pick<Session, 'dir' | 'signal'> & { readonly timeoutMs: number },
+  options: Pick<Session, 'dir' | 'signal'> & { readonly timeoutMs: number },
 ): Promise<void> {
-  const deadline = performance.now() + timeoutMs;
-  let waiting = members;
-  for (;;) {
-    signal.throwIfAborted();
-    const obstacles = await Promise.all(waiting.map((member) => checkHealth(client, member, signal)));
-    const reasons = new Map(waiting.map(({ name }, position) => [name, obstacles[position]]));
-    waiting = waiting.filter(({ name }) => reasons.get(name) !== undefined);
-    if (waiting.length === 0) return;
-    if (performance.now() > deadline) {
-      const what = waiting.map(({ name }) => `${name} (${reasons.get(name)})`).join(', ');
-      const logs = waiting.map(({ name }) => join(dir, runFolder, `${name}.log`)).filter((path) => existsSync(path));
-      const hint =
-        logs.length === 0
-          ? 'their logs show why: journalctl on their hosts, or /var/log/pods for static pods'
-          : `their logs are ${logs.join(' ')}`;
-      throw new WizardError('unhealthy', `not healthy after ${timeoutMs / 1000} s: ${what}`, { hint });
-    }
-    await delay(attemptMs, undefined, { signal });
-  }
+  const reasons = await pollHealth(client, members, options);
+  if (reasons.size > 0) throw notHealthy(reasons, options.dir, options.timeoutMs);
 }

@@ -2,8 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { ClusterError, type ClusterErrorCode, type EtcdClient, type MemberInfo } from '#cluster';
 import { WizardError } from '../errors.js';
 import type { Member } from '../plan/plan.js';
-import { majorityOf } from '../runtime/local/member-faults.js';
-import { peerUrl } from '../runtime/member-settings.js';
+import { majorityOf, peerUrl } from '../plan/plan.js';
 import { answerMs } from './health.js';
 
 /** The cluster's member at this address, also if it never started. */
@@ -28,7 +27,7 @@ export async function checkQuorumWithout(
   client: EtcdClient,
   members: readonly MemberInfo[],
   { id, learner }: MemberInfo,
-  signal: AbortSignal,
+  { signal, startCommand }: { readonly signal: AbortSignal; readonly startCommand: string },
 ): Promise<void> {
   const rest = members.filter((each) => !each.learner && each.id !== id);
   if (rest.length === 0)
@@ -43,7 +42,7 @@ export async function checkQuorumWithout(
   if (healthy >= needed) return;
   const what = `the cluster would lose quorum: ${healthy} of the other ${rest.length} voters respond, ${needed} are needed`;
   throw new WizardError('unhealthy', what, {
-    hint: 'start the stopped members with quorate up, then run the same command again',
+    hint: `start the stopped members with ${startCommand}, then run the same command again`,
   });
 }
 
@@ -88,5 +87,70 @@ export async function retryUntil(
       progress(`waiting: ${error.message}`);
       await delay(pauseMs, undefined, { signal });
     }
+  }
+}
+
+/** Updates the members' peer URLs in the cluster. @throws ClusterError */
+export async function updatePeerUrls(
+  client: EtcdClient,
+  members: readonly Member[],
+  options: RetryOptions,
+): Promise<void> {
+  const { signal, progress } = options;
+  const urls = new Map(members.map((member) => [member.name, peerUrl(member)]));
+  const outdated = async () =>
+    (await client.memberList({ signal })).flatMap(({ id, name, peerUrls }) => {
+      const url = urls.get(name);
+      return url === undefined || peerUrls.includes(url) ? [] : [{ id, name, url }];
+    });
+  const update = async (): Promise<void> => {
+    for (const { id, name, url } of await outdated()) {
+      progress(`updating the peer URL of ${name} to ${url}`);
+      await client.memberUpdate(id, [url], { signal });
+    }
+  };
+  await retryUntil(async () => (await outdated()).length === 0, update, options);
+}
+
+/** Whether the member was added to the cluster and never ran. Founders may have voted before the others know their names. */
+export function isJoining(live: readonly MemberInfo[], member: Member): boolean {
+  const found = liveMember(live, member);
+  return found?.name === '' && found.learner;
+}
+
+const promotionTimeoutMs = 120_000;
+const promotionPollMs = 200;
+
+/** Promotes a learner to a voter if it is up to date. @returns whether it is a voter now @throws WizardError `unhealthy` · ClusterError */
+export async function tryPromote(client: EtcdClient, member: Member, signal: AbortSignal): Promise<boolean> {
+  try {
+    const live = liveMember(await client.memberList({ signal }), member);
+    if (live === undefined) throw new WizardError('unhealthy', `${member.name} is no longer a member of the cluster`);
+    if (!live.learner) return true;
+    const leader = await findLeader(client, signal);
+    if (leader !== undefined) await client.memberPromote(leader, live.id, { signal });
+    return leader !== undefined;
+  } catch (error) {
+    if (!(error instanceof ClusterError)) throw error;
+    if (error.code === 'not-learner') return true;
+    if (['learner-not-ready', 'unhealthy', 'timeout', 'no-leader', 'not-leader'].includes(error.code)) return false;
+    throw error;
+  }
+}
+
+/** Waits until a learner has copied the data, and promotes it. @throws like `tryPromote` */
+export async function promoteLearner(
+  client: EtcdClient,
+  member: Member,
+  { signal, progress }: RetryOptions,
+): Promise<void> {
+  const deadline = performance.now() + promotionTimeoutMs;
+  while (!(await tryPromote(client, member, signal))) {
+    if (performance.now() > deadline) {
+      const what = `${member.name} is not up to date after ${promotionTimeoutMs / 1000} s`;
+      throw new WizardError('unhealthy', what, { hint: 'check its log, then run the same command again' });
+    }
+    progress(`${member.name} is copying the data`);
+    await delay(promotionPollMs, undefined, { signal });
   }
 }

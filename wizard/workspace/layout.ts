@@ -1,5 +1,4 @@
 import { join } from 'node:path';
-import type { RunMode } from '../plan/plan.js';
 
 // Paths in DIR, relative to it. Users' scripts rely on them.
 
@@ -38,41 +37,20 @@ export const kitsFolder = 'users';
 export const memberTree = (member: string): string => join(membersFolder, member);
 export const memberFolder = (member: string): string => join(memberTree(member), memberEtc);
 export const memberData = (member: string): string => join(dataFolder, member);
-/** What `snapshot restore` makes of a snapshot: the data of members on this machine, or what `deploy --restore` brings to other hosts. */
-export const restoredData = (run: RunMode, member: string): string =>
-  join(run === 'local' ? dataFolder : restoredFolder, member);
 export const kitFolder = (user: string): string => join(kitsFolder, user);
 
 /** Certificates made by `cert issue`, by profile. */
 export const issuedFolder = (profile: string): string => join('issued', profile);
 
-export const hostCertificateFolder = `/${memberEtc}`;
-
-/** Where a member that systemd runs finds copies of its certificates and keys. Only root can read the originals. */
-export const memberCopies = '/run/quorate';
-
 /** The revocation list that a running member reads. In DER, which every etcd reads. */
 export const revocationFile = 'ca.crl.der';
-
-/** The folder of the revocation list, in a member's tree and on its host. A member that systemd runs reads the list itself, without a copy. */
-export const revocationFolder = (run: RunMode): string => (run === 'systemd' ? `${memberEtc}-crl` : memberEtc);
 
 /** Enough for a million entries. */
 export const revocationListSizeMax = 64 * 1024 * 1024;
 
-/** The path of the revocation list on a member's host. */
-export const hostRevocations = (run: RunMode): string => `/${join(revocationFolder(run), revocationFile)}`;
-
-/** The path of a member's copy of it in DIR. */
-export const memberRevocations = (run: RunMode, member: string): string =>
-  join(memberTree(member), revocationFolder(run), revocationFile);
-
 /** What the portal needs, in a folder that can be copied to another machine. */
 export const portalFolder = (member?: string): string =>
   member === undefined ? 'portal' : join(memberFolder(member), 'portal');
-/** The unit of a portal that runs beside a member. */
-export const portalUnitFile = (member: string): string =>
-  join(memberTree(member), 'etc/systemd/system/quorate-portal.service');
 
 export const portalFiles = {
   /** The members' CA. */

@@ -4,14 +4,15 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import test from 'ava';
 import { requestCa } from '../../../wizard/certificates/ca.js';
-import { deploy } from '../../../wizard/operations/deploy/deploy.js';
-import { removeFromHosts } from '../../../wizard/operations/deploy/remove.js';
+import { deploy, removeFromHosts } from '../../../wizard/operations/deploy/deploy.js';
 import { addMember } from '../../../wizard/operations/members/add.js';
 import { rotate } from '../../../wizard/operations/rotation/rotate.js';
+import type { Plan } from '../../../wizard/plan/plan.js';
 import { defaultPlan } from '../../../wizard/plan/plan.js';
 import { noPassphrases } from '../../../wizard/workspace/authority.js';
 import { takeLock, withLock } from '../../../wizard/workspace/lock.js';
 import { identityOf } from '../../../wizard/workspace/process-identity.js';
+import { openWorkspace } from '../../../wizard/workspace/workspace.js';
 import { temporaryFolder } from '../apply/folder.js';
 import { appliedCluster } from '../run/cluster.js';
 
@@ -61,21 +62,15 @@ test('an operation that a program calls waits for DIR as a command does', async 
   t.teardown(() => lock.release());
   const nothing = async (): Promise<void> => {};
   const session = { dir, signal: AbortSignal.timeout(300), now: () => new Date(), passphrases: noPassphrases };
-  const options = { ...session, plan: defaultPlan, say: nothing, progress: nothing, match: nothing, agree: nothing };
-  const hosts = { ...options, members: [], mayAsk: false };
+  const agree = async (): Promise<boolean> => true;
+  const plan: Plan = { ...defaultPlan, cluster: { ...defaultPlan.cluster, run: 'systemd' } };
+  const workspace = openWorkspace({ ...session, say: nothing, progress: nothing, confirm: agree }, plan);
   const operations: readonly Promise<unknown>[] = [
-    addMember(options, { name: 'm4', host: '127.0.0.1', clientPort: 4379, peerPort: 4380 }, defaultPlan),
-    rotate({
-      ...options,
-      newKeys: false,
-      confirmFinish: async () => {},
-      syncPortal: async () => {},
-      finish: false,
-      deliver: undefined,
-    }),
-    requestCa(session, defaultPlan),
-    deploy({ ...hosts, etcd: undefined, restore: false, restart: false, dryRun: false }),
-    removeFromHosts({ ...hosts, agreeToLoseData: async () => false }),
+    addMember(workspace, { name: 'm4', host: '127.0.0.1', clientPort: 4379, peerPort: 4380 }, { applyPlan: nothing }),
+    rotate({ ...workspace, newKeys: false, confirmFinish: nothing, syncPortal: nothing, finish: false }),
+    requestCa(workspace, plan),
+    deploy(workspace, { members: [] }),
+    removeFromHosts(workspace, [], { agree: nothing, agreeToLoseData: agree }),
   ];
   await Promise.all(operations.map((operation) => t.throwsAsync(operation, { name: 'AbortError' })));
 });

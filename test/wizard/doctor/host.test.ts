@@ -14,7 +14,8 @@ const codesOf = (stdout: string): string[] =>
 
 async function look(cluster: TestCluster): Promise<string[]> {
   const { stdout } = await cluster.run(['doctor', '--json']);
-  return codesOf(stdout);
+  // This machine may have any version of etcd.
+  return codesOf(stdout).filter((code) => !code.startsWith('version-flawed '));
 }
 
 test('a port that somebody else has, and a mode that lets others in', async (t) => {
@@ -60,7 +61,8 @@ function lookAfter(t: ExecutionContext, cluster: TestCluster, lines: string): st
   const all = [...namespace, 'sh', '-c', script, cluster.dir, process.execPath, main];
   const { status, stdout, stderr } = spawnSync('unshare', all, { encoding: 'utf8' });
   t.is(status, 0, stderr);
-  return codesOf(stdout);
+  // This machine may have any version of etcd.
+  return codesOf(stdout).filter((code) => !code.startsWith('version-flawed '));
 }
 
 mounting.test('a disk that is almost full', async (t) => {

@@ -19,8 +19,8 @@ const surroundings = (dir: string) => ({
   signal: new AbortController().signal,
 });
 
-/** Other tests may keep the members waiting. */
-const isOfCluster = ({ code }: DoctorFinding): boolean => code !== 'slow-answers';
+/** Other tests may keep the members waiting, and this machine may have any version of etcd. */
+const isOfCluster = ({ code }: DoctorFinding): boolean => code !== 'slow-answers' && code !== 'version-flawed';
 
 async function look(cluster: TestCluster): Promise<readonly DoctorFinding[]> {
   const { plan } = parsePlanText(readFileSync(cluster.at('quorate.yaml'), 'utf8'), 'a plan');

@@ -57,8 +57,10 @@ const comeAndGo = (engine: 'included' | 'etcd') => async (t: ExecutionContext) =
     ['m4', false],
   ]);
   await eventually('nothing is wrong', async () => {
-    const { code, stdout } = await cluster.run(['doctor']);
-    return code === 0 ? stdout === '' || undefined : undefined;
+    const { code, stdout } = await cluster.run(['doctor', '--json']);
+    // This machine may have any version of etcd.
+    const findings: readonly { code: string }[] = JSON.parse(stdout).found;
+    return (code === 0 && findings.every((each) => each.code === 'version-flawed')) || undefined;
   });
 
   await takesOutWhatNeverStarted(t, cluster);

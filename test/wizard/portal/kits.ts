@@ -81,11 +81,15 @@ export async function signInPage({ home, url }: TestPortal, account: string): Pr
   return page;
 }
 
+/** The digest of the portal's key, as its start page shows it. */
+export const shownPin = async ({ url }: TestPortal): Promise<string | undefined> =>
+  /#([\w-]{43})/.exec((await shell(`curl -sk ${url}/`)).stdout.split('<main>')[1] ?? '')?.[1];
+
 export async function signedIn(t: ExecutionContext, portal: TestPortal, name: string): Promise<Kit> {
   const page = await signInPage(portal, name);
   const [, id, code = ''] = /data-id="([^"]+)".*?name="code" value="([^"]+)"/s.exec(page) ?? [];
   t.truthy(id, page.slice(-600));
-  const [, pin] = /#([\w-]{43})/.exec((await shell(`curl -sk ${portal.url}/`)).stdout.split('<main>')[1] ?? '') ?? [];
+  const pin = await shownPin(portal);
   return { name, folder: await joinWith(t, portal, `${portal.url}/join/${id}#${pin}`, code) };
 }
 

@@ -5,6 +5,7 @@ import { machine } from 'node:os';
 import { join } from 'node:path';
 import test from 'ava';
 import { programHome, writeProgram } from '../../../wizard/packaging/archive.js';
+import { checkSelfContained, ownPlatform } from '../../../wizard/packaging/own-platform.js';
 import { version } from '../../../wizard/version.js';
 import { temporaryFolder } from '../../certificates.js';
 import { quorate } from '../cli/commands/quorate.js';
@@ -12,7 +13,7 @@ import { quorate } from '../cli/commands/quorate.js';
 test('the archive brings a program that runs without the Node.js and the packages of this machine', async (t) => {
   const folder = await temporaryFolder(t);
   const path = join(folder, 'program.tar.gz');
-  const written = await writeProgram(path);
+  const written = await writeProgram(path, ownPlatform());
   const content = readFileSync(path);
   t.deepEqual(written, {
     version: version(),
@@ -43,20 +44,12 @@ test('the archive brings a program that runs without the Node.js and the package
   t.is(run('--input-type=module', '--eval', late), 'loaded\n');
 });
 
-test('a Node.js that needs libraries of its own is refused, because its binary does not run elsewhere', async (t) => {
-  const folder = await temporaryFolder(t);
-  const report = process.report.getReport() as { sharedObjects: readonly string[] };
-  const libc = report.sharedObjects.find((path) => /\/libc\.so/.test(path)) ?? '';
-  const own = join(folder, 'libnode.so.115');
-  execFileSync('cp', ['--dereference', libc.replace('libc.so', 'libresolv.so').replace(/\d+$/, '2'), own]);
-  const args = ['program', join(folder, 'quorate.tar.gz')];
-  const { code, stderr } = await quorate(args, '', { LD_PRELOAD: own });
-  t.is(code, 1);
+test('a Node.js that needs libraries of its own is not copied to hosts', (t) => {
+  t.is(checkSelfContained(readFileSync('/bin/true')), undefined);
   t.regex(
-    stderr,
-    /^error: this Node\.js does not run on other machines without \S+libnode\.so\.115\nhint: .*nodejs\.org/m,
+    checkSelfContained(readFileSync('/bin/bash')) ?? '',
+    /^it does not run on other machines without libtinfo\.so/,
   );
-  t.deepEqual(readdirSync(folder), ['libnode.so.115']);
 });
 
 test('the ending of the file says what to write, and an unknown one is a usage error', async (t) => {

@@ -24,7 +24,9 @@ test('tar unpacks what was packed, also at paths that do not fit into one field'
   t.is(readlinkSync(join(folder, 'link')), `${long}/program`.slice(0, 90));
 });
 
-test('a path that no archive of this kind can hold is refused, not cut', async (t) => {
-  await t.throwsAsync(compressedTar([{ path: 'x'.repeat(101), mode: 0o644, content: '' }]), { message: /too long/ });
-  await t.throwsAsync(compressedTar([{ path: `${long}/${long}`, mode: 0o644, content: '' }]), { message: /too long/ });
+test('long names, and names with letters of several bytes, are kept whole', async (t) => {
+  const paths = ['x'.repeat(101), `${long}/${long}`, `${'я'.repeat(60)}.crt`];
+  const input = await compressedTar(paths.map((path) => ({ path, mode: 0o644, content: '' })));
+  const listed = execFileSync('tar', ['--quoting-style=literal', '-tz'], { input, encoding: 'utf8' });
+  t.deepEqual(listed.trimEnd().split('\n'), paths);
 });

@@ -3,7 +3,7 @@ import { readFile, rm } from 'node:fs/promises';
 import test from 'ava';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
 import { stopMember } from '../../../wizard/runtime/local/member-process.js';
-import { memberSettings } from '../../../wizard/runtime/member-settings.js';
+import { runtimeFor } from '../../../wizard/runtime/runtimes.js';
 import { releasedMain } from '../../interop/released.js';
 import { judge } from '../../judges.js';
 import { freePort } from '../../ports.js';
@@ -62,7 +62,7 @@ test('a restored member that has lost its data exits and names the remedy', asyn
 
 async function serveFirst(cluster: TestCluster, environment: NodeJS.ProcessEnv = {}): Promise<Ended> {
   const { plan } = parsePlanText(await readFile(cluster.at('quorate.yaml'), 'utf8'), 'quorate.yaml');
-  const [settings] = plan.members.map((member) => memberSettings(plan, member, cluster.dir));
+  const [settings] = plan.members.map((member) => runtimeFor(plan).settings(member, cluster.dir));
   return quorate(['serve'], '', { ...settings, ...environment });
 }
 

@@ -4,7 +4,7 @@ import test from 'ava';
 import { judge } from '../../judges.js';
 import { appliedCluster, type TestCluster } from './cluster.js';
 
-type Engine = 'included' | 'etcd';
+type EngineName = 'included' | 'etcd';
 
 const gone = 'its data is missing, although it was a member before';
 
@@ -13,7 +13,7 @@ const forgetMembers = ({ at, members }: TestCluster): void => {
   for (const { name } of members) rmSync(at(`run/${name}.member`), { force: true });
 };
 
-const emptied = (engine: Engine) => async (t: ExecutionContext) => {
+const emptied = (engine: EngineName) => async (t: ExecutionContext) => {
   t.timeout(180_000);
   const cluster = await appliedCluster(t, { engine, count: 3 });
   t.is((await cluster.run(['up', '-d'])).code, 0);
@@ -49,7 +49,7 @@ test(
 );
 judge('etcd').test('the others run without a member whose data is gone, and its cure is named: etcd', emptied('etcd'));
 
-const alone = (engine: Engine) => async (t: ExecutionContext) => {
+const alone = (engine: EngineName) => async (t: ExecutionContext) => {
   t.timeout(120_000);
   const cluster = await appliedCluster(t, { engine });
   t.is((await cluster.run(['up', '-d'])).code, 0);

@@ -29,7 +29,7 @@ test('after DIR was moved, up restarts the members in the new folder, and kits n
   );
   const up = await quorate(['up', '-d', '--dir', dir]);
   t.is(up.code, 0, up.stderr);
-  t.regex(up.stderr, /restarted at their present address and folder: m1\n/);
+  t.regex(up.stderr, /restarted with their present settings: m1\n/);
   const pid = Number(readFileSync(`${dir}/run/m1.pid`, 'utf8').split('\n')[0]);
   t.is(variableOf(pid, 'ETCD_DATA_DIR'), `${dir}/data/m1`);
   t.regex(readFileSync(`${dir}/users/app/app.env`, 'utf8'), new RegExp(`ETCDCTL_KEY=.*${dir}/users/app/app.key`));

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { makeFolder, modeOf, privateMode, publicMode, readTextIfPresent, replaceFile, setMode, writeNew } from '#pki';
 import { generatePassword } from '../../passwords.js';
-import type { Engine } from '../../plan/plan.js';
+import type { EngineName } from '../../plan/plan.js';
 import { type Kind, phases } from '../artifact.js';
 import { listSignersOf, readMemberCrl } from '../member-trust.js';
 import { digestIfPresent } from '../reference.js';
@@ -90,7 +90,7 @@ const diffOf = (existing: string, wanted: string | undefined): readonly string[]
   wanted === undefined || existing.startsWith('-----BEGIN CERTIFICATE') ? [] : textDiff(existing, wanted);
 
 /** A copy of the revocation list. */
-export const crl: Kind<At & { readonly kind: 'crl'; readonly engine: Engine }, string> = {
+export const crl: Kind<At & { readonly kind: 'crl'; readonly engine: EngineName }, string> = {
   phase: phases.revocations,
   called: 'file',
   title: () => 'revocation list',
@@ -104,6 +104,6 @@ export const crl: Kind<At & { readonly kind: 'crl'; readonly engine: Engine }, s
 };
 
 /** Copies the revocation list to a member's tree, atomically. @param path relative to DIR */
-export async function copyCrl(dir: string, path: string, engine: Engine): Promise<void> {
+export async function copyCrl(dir: string, path: string, engine: EngineName): Promise<void> {
   await replaceFile(join(dir, path), await readMemberCrl(dir, engine), publicMode);
 }

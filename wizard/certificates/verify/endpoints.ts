@@ -3,6 +3,7 @@ import { mapConcurrent } from '../../concurrent.js';
 import { WizardError } from '../../errors.js';
 import { isLoopback } from '../../plan/address.js';
 import type { Member, Plan } from '../../plan/plan.js';
+import { runtimeFor } from '../../runtime/runtimes.js';
 import type { Session } from '../../session.js';
 import type { Credentials, Endpoint } from '../../store/handshake.js';
 import { trustFileOf } from '../../workspace/rotation-stage.js';
@@ -87,12 +88,12 @@ async function targetOf(
   const subjects = plan === undefined ? [] : planSubjects(plan, dir);
   const root = await credentialsOf(subjects.find(({ use }) => use === 'client'));
   // Members accept a member's certificate from its own addresses only.
-  const isHere = plan?.cluster.run === 'local';
+  const hasAddress = plan !== undefined && runtimeFor(plan).sharesAddresses;
   for (const member of plan?.members ?? []) {
     const use = isOf(member, endpoint);
     const subject = subjects.find((each) => each.use === use && each.commonName === member.name);
     if (use === undefined || subject === undefined) continue;
-    const own = use === 'server' ? root : isHere ? await credentialsOf(subject) : undefined;
+    const own = use === 'server' ? root : hasAddress ? await credentialsOf(subject) : undefined;
     const { title, commonName = '', names = [], forbiddenDomain } = subject;
     return {
       ...{ endpoint, title, use, commonName, names, credentials: credentials ?? own, filed: await filedOf(subject) },

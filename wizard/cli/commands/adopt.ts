@@ -11,18 +11,20 @@ import { lookAt, openPeerPorts } from '../../operations/adopt/look.js';
 import { parsePlanText } from '../../plan/parse.js';
 import { type Plan, root } from '../../plan/plan.js';
 import { printPlan } from '../../plan/print.js';
+import { runtimeFor } from '../../runtime/runtimes.js';
 import { counted } from '../../shown.js';
 import { usage } from '../../usage.js';
 import { adoptedHeader, recordAdopted, recordClients } from '../../workspace/adoption.js';
-import { dataFolder, kitFiles, planFile, runFolder } from '../../workspace/layout.js';
+import { kitFiles, planFile, runFolder } from '../../workspace/layout.js';
 import { sayFinding } from '../report.js';
-import { type Context, type Given, textOf } from './command.js';
+import type { Context } from './command.js';
 import { sayFound, withWholeStore } from './doctor.js';
+import type { Options } from './options.js';
 import { findPlan } from './plan-file.js';
 import { endpointsOf, type OpenStore } from './store-connection.js';
 
 /** `quorate adopt`: writes to DIR only. Exit code 2 if something there is unsafe. */
-export async function adopt(context: Context, given: Given): Promise<ExitCode> {
+export async function adopt(context: Context, given: Options): Promise<ExitCode> {
   const { dir, terminal, signal } = context;
   if (endpointsOf(given).length === 0) throw usage('which cluster?', 'add --endpoints https://HOST:2379');
   if ((await findPlan(context)) !== undefined) {
@@ -30,12 +32,13 @@ export async function adopt(context: Context, given: Given): Promise<ExitCode> {
     throw new WizardError('plan-differs', `${join(dir, planFile)} already exists`, { hint });
   }
   return withWholeStore(context, given, async (store) => {
-    const running = { name: textOf(given.name) ?? 'etcd', ...(await lookAt(store.client, store.tls, signal)) };
+    const running = { name: given.name ?? 'etcd', ...(await lookAt(store.client, store.tls, signal)) };
     const { plan, leftOut, lostNames } = adoptedPlan(running);
     const path = await writePlan(context, plan, store);
     await makeFolder(join(dir, runFolder));
     const names = plan.members.map((member) => member.name);
-    if (plan.cluster.run !== 'local') await recordAdopted(dir, names);
+    const runtime = runtimeFor(plan);
+    if (!(await runtime.isManaged(dir))) await recordAdopted(dir, names);
     await recordAccess(dir, plan.access);
     const files = [given.cert, given.cacert].filter((file) => typeof file === 'string');
     await recordClients(dir, await clientsNear(files, store.tls.ca ?? ''));
@@ -55,10 +58,7 @@ export async function adopt(context: Context, given: Given): Promise<ExitCode> {
         `certificates of a plan have no names like ${lostNames.join(', ')}: add those that clients use to the members' addresses in it`,
       );
     sayNext(context, given, hasKit);
-    if (plan.cluster.run === 'local')
-      terminal.say(
-        `to run the members by quorate up from then on: stop them, and move the folder member of each from its data folder to ${join(dir, dataFolder, 'NAME')}`,
-      );
+    for (const line of runtime.texts.adoption(dir)) terminal.say(line);
     return unsafe.some(({ severity }) => severity !== 'info') ? exitCodes.pending : exitCodes.done;
   });
 }
@@ -96,8 +96,8 @@ function sayWritten({ terminal }: Context, { members, access }: Plan, leftOut: r
     terminal.say(`not in the plan, because it can't express them; the cluster keeps them: ${leftOut.join(', ')}`);
 }
 
-function sayNext({ terminal, flag }: Context, { cacert }: Given, hasKit: boolean): void {
+function sayNext({ terminal, flag }: Context, { cacert }: Options, hasKit: boolean): void {
   const ca = typeof cacert === 'string' ? shellArgument(cacert) : 'CA-CERTIFICATE';
   terminal.say(`next, with the key of its CA: quorate cert ca-import ${ca} CA-KEY${flag} && quorate apply${flag}`);
-  if (hasKit) terminal.say(`without that key, all that issues no certificates works already: quorate status${flag}`);
+  if (hasKit) terminal.say(`commands that issue no certificates work without the CA key: quorate status${flag}`);
 }

@@ -5,12 +5,13 @@ import { updatePasswords } from '../../access/passwords.js';
 import { type ApplyOptions, apply as applyPlan, type Step } from '../../apply/apply.js';
 import { handlerOf, titleOf } from '../../artifacts/kinds.js';
 import type { Plan } from '../../plan/plan.js';
-import { isDeployed } from '../../runtime/hosts/deployed.js';
+import { runtimeFor } from '../../runtime/runtimes.js';
 import { counted } from '../../shown.js';
 import { asRoot } from '../../store/client.js';
 import { pkiFolder } from '../../workspace/layout.js';
 import { withLock } from '../../workspace/lock.js';
-import type { Context, Given } from './command.js';
+import type { Context } from './command.js';
+import type { Options } from './options.js';
 import { readPlan } from './plan-file.js';
 import { reconcileUsersOf, revokeDeletedUsers } from './user/reconcile.js';
 
@@ -62,20 +63,18 @@ export async function applyPlanFiles(
 export const jobOf = (context: Context) => ({
   ...context,
   now: context.now(),
-  say: context.terminal.say,
-  progress: context.terminal.progress,
   match: (plan: Plan, users?: readonly string[]) => applyPlanFiles(context, plan, { users }),
 });
 
 /** `quorate apply` */
-export async function apply(context: Context, { json }: Given): Promise<void> {
+export async function apply(context: Context, { json }: Options): Promise<void> {
   const { terminal, dir, flag, signal } = context;
   const plan = await readPlan(context);
   const steps = await applyPlanFiles(context, plan);
   if (json === true) terminal.json({ dir, steps: steps.map(stepJson) });
   terminal.say(`${dir} is up to date${steps.length === 0 ? '' : ` (${counted(steps.length, 'change')})`}`);
-  if (steps.length > 0 && plan.cluster.run !== 'local' && !(await isDeployed(plan, dir)))
-    terminal.say(`to bring the files to the hosts: quorate deploy${flag}`);
+  if (steps.length > 0 && !(await runtimeFor(plan).isManaged(dir)))
+    terminal.say(`to install the files on the hosts: quorate deploy${flag}`);
   await reconcileUsersOf(context, plan);
   const live = await liveAccess(plan, dir, signal, plan.access.users);
   for (const line of await setPasswords(plan, dir, live, signal)) terminal.say(line);

@@ -1,23 +1,25 @@
 import type { EtcdClient } from '#cluster';
-import { bootstrap as bringAccess } from '../../access/bootstrap.js';
+import { bootstrap as bootstrapAccess } from '../../access/bootstrap.js';
 import { verifyAccess } from '../../access/verify.js';
 import { WizardError } from '../../errors.js';
 import { type Plan, root } from '../../plan/plan.js';
+import { runtimeFor } from '../../runtime/runtimes.js';
 import { apiServer, asRoot, servesKubernetes } from '../../store/client.js';
 import { isAdopted } from '../../workspace/adoption.js';
 import { confirmLockout, undoLine } from './access/lockout.js';
 import { sayPendingAccess } from './access/pending.js';
-import type { Context, Given } from './command.js';
+import type { Context } from './command.js';
+import type { Options } from './options.js';
 import { readPlan } from './plan-file.js';
 import { reconcileUsersOf } from './user/reconcile.js';
 
 /** `quorate bootstrap` */
-export async function bootstrap(context: Context, given: Given): Promise<void> {
+export async function bootstrap(context: Context, given: Options): Promise<void> {
   await bootstrapAuth(context, await readPlan(context), given);
 }
 
 /** Applies the plan's users and roles to the running cluster, enables auth, and verifies it. `keepAccess` only reports what differs. */
-export async function bootstrapAuth(context: Context, plan: Plan, given: Given): Promise<void> {
+export async function bootstrapAuth(context: Context, plan: Plan, given: Options): Promise<void> {
   const { terminal, dir, signal } = context;
   if (given.keepAccess === true) return sayPendingAccess(context, plan);
   await asRoot(plan, dir, async (client) => {
@@ -26,7 +28,7 @@ export async function bootstrapAuth(context: Context, plan: Plan, given: Given):
       await confirmLockout(context, plan, client, given);
       terminal.say(undoLine(plan, dir));
     } else if (given.yes !== true) await checkApiServer(client, plan, context);
-    const done = await bringAccess(client, plan, dir, signal, { announce: terminal.say });
+    const done = await bootstrapAccess(client, plan, dir, signal, { announce: terminal.say });
     await reconcileUsersOf(context, plan);
     const verified = await verifyAccess(client, plan, dir, signal);
     if (given.json === true) terminal.json({ done, verified });
@@ -41,12 +43,12 @@ export async function bootstrapAuth(context: Context, plan: Plan, given: Given):
  */
 export async function checkApiServer(
   client: EtcdClient,
-  { cluster, access }: Plan,
+  plan: Plan,
   { signal }: Pick<Context, 'signal'>,
 ): Promise<void> {
-  const isKnown = access.users.some(({ name, roles }) => name === apiServer && roles.includes(root));
+  const isKnown = plan.access.users.some(({ name, roles }) => name === apiServer && roles.includes(root));
   if (isKnown || (await client.auth.status({ signal })).enabled) return;
-  if (cluster.run !== 'static-pod' && !(await servesKubernetes(client, signal))) return;
+  if (!runtimeFor(plan).servesKubernetes && !(await servesKubernetes(client, signal))) return;
   const what = `the plan has no user ${apiServer} with the role root: with auth enabled, the store would reject the Kubernetes API server`;
   const hint = 'quorate kubeadm adds it; or use --yes if no API server uses this store';
   throw new WizardError('answer-refused', what, { hint });

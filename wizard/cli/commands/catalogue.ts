@@ -1,7 +1,14 @@
 import { version } from '../../version.js';
 import { accessCommands } from './access/catalogue.js';
 import { certCommands } from './cert/catalogue.js';
-import { type Catalogue, type CliCommand, connectionOptions, jsonOption, yesOption } from './command.js';
+import {
+  type Catalogue,
+  type CliCommand,
+  connectionOptions,
+  jsonOption,
+  releaseOptions,
+  yesOption,
+} from './command.js';
 import { kvCommands } from './kv/catalogue.js';
 import { memberCommands } from './member/catalogue.js';
 import { portalCommands } from './portal/catalogue.js';
@@ -24,6 +31,8 @@ const catalogue: Catalogue = {
       'quorate init --yes --dir demo': 'the same without questions, in ./demo',
       'quorate init --answers plan.yaml --dry-run': 'shows what a plan would create',
     },
+    changesCluster: ({ dryRun }) => dryRun !== true,
+    hosts: () => 'none',
     load: async () => (await import('./init.js')).init,
   },
   adopt: {
@@ -66,12 +75,16 @@ const catalogue: Catalogue = {
       'quorate up': 'runs until Ctrl-C, which stops the members',
       'quorate up --detach': 'the members run until quorate down',
     },
+    changesCluster: true,
+    hosts: () => 'none',
     load: async () => (await import('./up.js')).up,
   },
   down: {
     summary: 'stop the members of this machine; their data is kept',
     options: jsonOption,
     examples: { 'quorate down': 'quorate up starts them again' },
+    changesCluster: true,
+    hosts: () => 'none',
     load: async () => (await import('./up.js')).down,
   },
   status: {
@@ -101,16 +114,18 @@ const catalogue: Catalogue = {
   },
   deploy: {
     copiesNode: true,
-    summary: 'bring the cluster to its hosts over ssh, or update them: program, files, members, users and roles',
+    summary: 'install or update the cluster on its hosts over SSH: release, files, members, users and roles',
     arguments: { '[members...]': 'names of members; by default all' },
     options: {
       '-y, --yes': 'do not ask',
-      '--dry-run': 'stop after showing what would be done on each host',
-      '--etcd <file>': 'with engine: etcd, also bring this etcd: an archive of its makers, or the binary',
+      '--dry-run': 'stop after showing the steps in their order, with versions',
+      '--certificates': 'upload certificates and revocation lists, and change nothing else',
+      ...releaseOptions,
+      '--allow-downgrade': 'with --yes: also switch to an older version',
       '--script <folder>': 'for hosts without ssh: write one script for each, to run there as root',
-      '--restart': 'restart all members, one after the other',
+      '--restart': 'rolling restart of all members',
       '--restore': 'replace the data of all members by what quorate snapshot restore made',
-      '--remove': 'stop the members and remove all that was brought, and the data last, if confirmed',
+      '--remove': 'stop the members and remove all that was installed, and the data last, if confirmed',
       '--data': 'with --remove --yes: the data as well',
       '--keep-access': 'do not change users and roles',
       '--replace-ca': 'after DIR was lost: install its new CA on hosts that trust another one; the data is kept',
@@ -119,12 +134,14 @@ const catalogue: Catalogue = {
       ...jsonOption,
     },
     examples: {
-      'quorate deploy': 'looks at all hosts first, and asks before it changes them; safe to repeat',
-      'quorate deploy --etcd etcd-v3.5.21-linux-amd64.tar.gz': 'installs or upgrades etcd on hosts',
+      'quorate deploy': 'checks all hosts first, and asks before it changes them; safe to repeat',
+      'quorate deploy --etcd etcd-v3.5.33-linux-amd64.tar.gz': 'installs or upgrades etcd on hosts',
       'quorate deploy --script /media/usb': 'writes install-m1.sh and so on',
       'quorate deploy m2 --dry-run': 'what is missing on the host of m2',
     },
     changesDir: ({ dryRun }) => dryRun !== true,
+    changesCluster: true,
+    hosts: ({ recover, script }) => (recover === true ? 'none' : script === undefined ? 'deploy' : 'read'),
     load: async () => (await import('./deploy.js')).deploy,
   },
   bootstrap: {
@@ -136,6 +153,7 @@ const catalogue: Catalogue = {
       ...jsonOption,
     },
     examples: { 'quorate bootstrap': 'after the first start of etcd members on other hosts; safe to repeat' },
+    changesCluster: true,
     load: async () => (await import('./bootstrap.js')).bootstrap,
   },
   upkeep: {
@@ -154,6 +172,7 @@ const catalogue: Catalogue = {
       'quorate upkeep --install': 'on the machine with DIR; root installs it for the system, others for themselves',
       'quorate upkeep --status': 'exit code 1 if a task failed or has not run',
     },
+    changesCluster: ({ status, uninstall }) => status !== true && uninstall !== true,
     load: async () => (await import('./upkeep.js')).upkeep,
   },
   monitoring: {
@@ -191,9 +210,14 @@ const catalogue: Catalogue = {
     copiesNode: true,
     summary: 'write this program with its Node.js to one file, for hosts without Node.js or internet',
     arguments: { '<file>': 'ends with .tar.gz, .deb or .image.tar, which says what to write' },
-    options: jsonOption,
+    options: {
+      '--arch <cpu>': 'x64 or arm64; by default that of this machine',
+      '--node <file|version>': 'use this official Node.js archive, or download this version',
+      ...jsonOption,
+    },
     examples: {
       'quorate program quorate.tar.gz': 'for any Linux of the same architecture with glibc 2.34 or later',
+      'quorate program quorate-arm64.tar.gz --arch arm64': 'downloads Node.js and native packages for arm64',
       'quorate program quorate.deb': 'a package for Debian and Ubuntu',
       'quorate program quorate.image.tar': 'the container image that manifests of static pods name',
     },

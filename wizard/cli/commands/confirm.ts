@@ -1,12 +1,13 @@
 import { WizardError } from '../../errors.js';
 import { usage } from '../../usage.js';
 import { confirmChange } from '../questions/ask.js';
-import type { Context, Given } from './command.js';
+import type { Context } from './command.js';
+import type { Options } from './options.js';
 
 /** Asks before what can't be undone, unless `--yes` agreed. @throws WizardError `usage` without a terminal, `cancelled` */
 export async function confirmed(
   { terminal }: Context,
-  { yes }: Given,
+  { yes }: Options,
   question: string,
   unchanged = 'nothing was changed',
 ): Promise<void> {

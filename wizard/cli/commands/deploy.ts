@@ -1,83 +1,109 @@
 import { resolve } from 'node:path';
-import { makeFolder } from '#pki';
 import { outstandingSteps } from '../../apply/apply.js';
 import { WizardError } from '../../errors.js';
-import { deploy as bring, chosenMembers, programFor } from '../../operations/deploy/deploy.js';
+import {
+  chosenMembers,
+  deploy as deployMembers,
+  downgradesIn,
+  removeFromHosts,
+  writeInstallers,
+} from '../../operations/deploy/deploy.js';
 import { importFromOtherCa } from '../../operations/deploy/recover.js';
-import { removeFromHosts } from '../../operations/deploy/remove.js';
 import type { Member, Plan } from '../../plan/plan.js';
-import { type HostTasks, isNothing } from '../../rollout/planner.js';
-import { writeInstaller } from '../../runtime/hosts/installer.js';
-import { advanceLineage } from '../../runtime/hosts/lineage.js';
-import type { Target } from '../../runtime/hosts/survey.js';
-import { checkRestoredEngine } from '../../runtime/local/member-data.js';
-import { hostDataFolder } from '../../runtime/member-settings.js';
+import { deferredLines, rolloutLines } from '../../rollout/describe.js';
+import type { PlannedRollout } from '../../rollout/rollout.js';
 import { counted } from '../../shown.js';
 import { asRoot } from '../../store/client.js';
 import { verifyWrites } from '../../store/verify-writes.js';
 import { usage } from '../../usage.js';
 import { adoptedMembers } from '../../workspace/adoption.js';
-import { confirm, confirmChange } from '../questions/ask.js';
-import { applyPlanFiles, jobOf } from './apply.js';
+import { openWorkspace, type Workspace } from '../../workspace/workspace.js';
+import { confirmChange } from '../questions/ask.js';
+import { sayPendingAccess } from './access/pending.js';
+import { applyPlanFiles } from './apply.js';
 import { bootstrapAuth } from './bootstrap.js';
-import { type Context, type Given, listOf, pathOf } from './command.js';
+import { type Context, releaseOf } from './command.js';
 import { confirmed } from './confirm.js';
+import { sayPendingOnHosts } from './hosts.js';
+import type { Options } from './options.js';
 import { readPlan } from './plan-file.js';
 import { recover } from './recover.js';
+import { rolloutJson } from './rollout-json.js';
 import { reconcileUsersOf } from './user/reconcile.js';
 
 /** `quorate deploy` */
-export async function deploy(context: Context, given: Given): Promise<void> {
-  const { terminal, dir, signal, now } = context;
+export async function deploy(context: Context, given: Options): Promise<void> {
+  const { terminal, dir, now } = context;
   const plan = await readPlan(context);
-  refuseLocal(plan);
-  const members = chosenMembers(plan, listOf(given.members));
+  const workspace = openWorkspace(context, plan);
+  workspace.runtime.hostLayout();
+  const members = chosenMembers(plan, given.members ?? []);
   refuseMixtures(given, members.length === plan.members.length);
   if (given.recover === true) return recover(context, given, plan);
-  if (given.remove === true) return remove(context, given, plan, members);
-  const dryRun = given.dryRun === true;
-  if (!dryRun) await applyPlanFiles(context, plan);
-  else if ((await outstandingSteps(plan, dir, now())).length > 0)
-    throw new WizardError('plan-differs', `files in ${dir} differ from the plan`, { hint: applyWrites });
-  if (typeof given.script === 'string') return writeScripts(context, given, plan, members);
-  if (given.restore === true) await checkRestoredEngine(plan, dir);
-  const replaceCa = given.replaceCa === true;
-  if (replaceCa && !dryRun) await importFromOtherCa({ ...jobOf(context), plan, mayAsk: terminal.interactive });
-  const targets = await bring({
+  if (given.remove === true) return remove(context, given, workspace, members);
+  const [dryRun, replaceCa, onlyCertificates] = [
+    given.dryRun === true,
+    given.replaceCa === true,
+    given.certificates === true,
+  ];
+  if (!dryRun && !onlyCertificates) await applyPlanFiles(context, plan);
+  else if (!onlyCertificates && (await outstandingSteps(plan, dir, now())).length > 0)
+    throw new WizardError('plan-differs', `files in ${dir} differ from the plan`, {
+      hint: 'quorate apply writes them',
+    });
+  if (typeof given.script === 'string') return writeScripts(context, given, workspace, members);
+  if (replaceCa && !dryRun) await importFromOtherCa(workspace);
+  const deployment = await deployMembers(workspace, {
+    members,
+    release: releaseOf(given),
+    restart: given.restart === true,
+    restore: given.restore === true,
     replaceCa,
-    ...{ plan, dir, members, signal, dryRun },
-    ...{ etcd: pathOf(given.etcd), restart: given.restart === true, restore: given.restore === true },
-    ...{ mayAsk: terminal.interactive, say: terminal.say, progress: terminal.progress },
-    agree: (found) => agree(context, given, found),
+    onlyCertificates,
+    dryRun,
+    review: (rollout) => review(context, given, rollout),
   });
-  if (given.json === true) terminal.json({ hosts: targets.map(jsonOf) });
-  if (dryRun) return;
-  terminal.say(`${plan.cluster.name} is healthy: ${members.map(({ name }) => name).join(', ')}`);
+  if (given.json === true) terminal.json(rolloutJson(deployment));
+  const changed = deployment.facts.filter(({ failure }) => failure === undefined).map(({ member }) => member);
+  if (dryRun && !onlyCertificates && (await workspace.runtime.isManaged(dir))) await sayPendingAccess(context, plan);
+  if (!dryRun && !onlyCertificates) {
+    // Without the missing hosts there may be no quorum; their error is the one to report.
+    await conclude(context, given, plan, changed).catch((error: unknown) => Promise.reject(deployment.error ?? error));
+  }
+  if (!dryRun) await sayPendingOnHosts(context, plan);
+  if (deployment.error !== undefined) throw deployment.error;
+}
+
+/** Applies users and roles, and verifies the result. */
+async function conclude(context: Context, given: Options, plan: Plan, members: readonly Member[]): Promise<void> {
+  const { terminal, dir, signal } = context;
+  const names = members.map(({ name }) => name);
+  terminal.say(`${plan.cluster.name} is healthy: ${names.join(', ')}`);
   if (await staysWithoutAuth(context, plan)) {
     await reconcileUsersOf(context, plan);
     terminal.say(authStaysOff);
   } else await bootstrapAuth(context, plan, { yes: given.yes, keepAccess: given.keepAccess });
   await verifyWrites(plan, { dir, signal, progress: terminal.progress });
   terminal.say('verified: a key was written, read and deleted');
-  if (replaceCa) terminal.say(`the hosts trust only the CA in ${dir}: send every client its new kit from users/`);
+  if (given.replaceCa === true)
+    terminal.say(`the hosts trust only the CA in ${dir}: send every client its new kit from users/`);
 }
 
-function refuseMixtures(given: Given, isAll: boolean): void {
-  const isGiven = (name: string): boolean => given[name] !== undefined;
+function refuseMixtures(given: Options, isAll: boolean): void {
+  const isGiven = (name: keyof Options): boolean => given[name] !== undefined;
+  const actions = ['remove', 'script', 'restore', 'restart', 'etcd', 'program', 'node', 'replaceCa'] as const;
   if (isGiven('crl') && !isGiven('recover')) throw usage('--crl needs --recover');
-  if (
-    isGiven('recover') &&
-    (!isAll || ['remove', 'script', 'dryRun', 'restore', 'restart', 'etcd', 'replaceCa'].some(isGiven))
-  )
+  if (isGiven('recover') && (!isAll || ([...actions, 'dryRun', 'certificates'] as const).some(isGiven)))
     throw usage('--recover changes no member, and takes no members or other actions', 'quorate deploy --recover');
+  if (isGiven('certificates') && actions.some(isGiven))
+    throw usage('--certificates changes nothing else, and takes no other actions', 'quorate deploy --certificates');
+  if (isGiven('program') && isGiven('node')) throw usage('the file of --program has its Node.js', 'omit --node');
   if (isGiven('replaceCa') && (!isAll || isGiven('remove')))
     throw usage('--replace-ca deploys to all members at once', 'quorate deploy --replace-ca');
   if (isGiven('replaceCa') && isGiven('script'))
     throw usage('--replace-ca is an option of the scripts themselves', 'on each host: sh install-NAME.sh --replace-ca');
   if (isGiven('remove') && isGiven('dryRun')) throw usage('--remove has no dry run', 'without --yes it asks first');
 }
-
-const applyWrites = 'quorate apply writes them';
 
 const authStaysOff =
   'auth is off, as it was: quorate bootstrap enables it; from then on, only clients whose certificates name a user have access';
@@ -89,11 +115,15 @@ async function staysWithoutAuth({ dir, signal }: Context, plan: Plan): Promise<b
 }
 
 /** `--remove` */
-async function remove(context: Context, given: Given, plan: Plan, members: readonly Member[]): Promise<void> {
-  const { terminal, dir, signal } = context;
+async function remove(
+  context: Context,
+  given: Options,
+  workspace: Workspace,
+  members: readonly Member[],
+): Promise<void> {
+  const { terminal } = context;
   const names = members.map(({ name }) => name).join(', ');
-  const hasGone = await removeFromHosts({
-    ...{ plan, dir, members, signal, mayAsk: terminal.interactive },
+  const hasGone = await removeFromHosts(workspace, members, {
     agree: () => confirmed(context, given, `Stop ${names}, and remove them from their hosts? This can't be undone.`),
     agreeToLoseData: async () =>
       given.yes === true
@@ -101,56 +131,46 @@ async function remove(context: Context, given: Given, plan: Plan, members: reado
         : confirmChange(`Delete the data of ${names} as well? This can't be undone.`),
   });
   terminal.say(`removed ${names} from ${counted(members.length, 'host')}`);
-  if (hasGone) terminal.say('deleted the data');
-  else terminal.say(`the data is still in ${hostDataFolder(plan.cluster.engine)} on each host`);
+  const folders = new Set(members.map(workspace.runtime.hostLayout().dataFolder));
+  terminal.say(hasGone ? 'deleted the data' : `the data is still in ${[...folders].join(', ')} on each host`);
 }
 
 /** `--script` */
-async function writeScripts(context: Context, given: Given, plan: Plan, members: readonly Member[]): Promise<void> {
-  const { terminal, dir } = context;
-  const adopted = await adoptedMembers(dir);
-  if (members.some(({ name }) => adopted?.has(name)))
-    throw usage('an etcd that was set up by other means can only be taken over by ssh', 'quorate deploy');
-  const folder = resolve(String(given.script));
-  await makeFolder(folder);
-  const program = await programFor({ plan, etcd: pathOf(given.etcd), say: terminal.say });
-  const lineage = await advanceLineage(plan, dir);
-  for (const member of members) terminal.result(await writeInstaller(plan, member, { dir, folder, program, lineage }));
+async function writeScripts(
+  { terminal, flag }: Context,
+  given: Options,
+  workspace: Workspace,
+  members: readonly Member[],
+): Promise<void> {
+  for (const path of await writeInstallers(workspace, members, resolve(String(given.script)), releaseOf(given)))
+    terminal.result(path);
   terminal.say('copy each to its host, run it there as root, and delete it: it holds private keys');
-  if (plan.cluster.engine === 'etcd') terminal.say(`when all run: quorate bootstrap${context.flag}`);
+  if (!workspace.engine.readsInitialAccess) terminal.say(`when all run: quorate bootstrap${flag}`);
 }
 
-function refuseLocal({ cluster }: Plan): void {
-  if (cluster.run === 'local')
-    throw usage(`the members of ${cluster.name} run on this machine`, 'quorate up starts them');
-}
-
-async function agree(context: Context, given: Given, targets: readonly Target[]): Promise<void> {
+/** Shows the steps, and asks for consent. */
+async function review(context: Context, given: Options, rollout: PlannedRollout): Promise<void> {
   const { terminal } = context;
-  for (const target of targets) terminal.say(lineOf(target));
+  const changes = rollout.phases.flat().filter(({ kind }) => kind !== 'verify');
+  const affected = new Set([...changes, ...rollout.deferred.map(({ step }) => step)].map(({ member }) => member));
+  for (const { member, destination, failure } of rollout.facts) {
+    const state = failure !== undefined ? "can't be used" : affected.has(member.name) ? 'needs changes' : 'up to date';
+    terminal.say(`${member.name} (${destination}): ${state}`);
+  }
+  if (changes.length > 0) for (const line of rolloutLines(rollout)) terminal.say(line);
+  for (const line of deferredLines(rollout.deferred)) terminal.say(`deferred on ${line}`);
   if (given.replaceCa === true) terminal.say('clients with certificates of another CA will be rejected');
-  if (given.dryRun === true || given.yes === true || targets.every(({ tasks }) => isNothing(tasks))) return;
-  if (!terminal.interactive) throw usage('there is no terminal to ask on, so nothing was changed', 'add --yes');
-  if (!(await confirm('Do this?'))) throw new WizardError('cancelled', 'no host was changed');
+  if (given.dryRun === true || changes.length === 0) return;
+  if (given.yes !== true && !terminal.interactive)
+    throw usage('there is no terminal to ask on, so nothing was changed', 'add --yes');
+  const downgrades = given.allowDowngrade === true ? [] : downgradesIn(rollout);
+  if (downgrades.length > 0 && given.yes === true)
+    throw usage(
+      `this is a downgrade (${downgrades.join(', ')}); nothing was changed`,
+      'add --allow-downgrade, or use the newer version',
+    );
+  const isAgreed =
+    (await context.confirm('Take these steps over SSH, as root?')) &&
+    (downgrades.length === 0 || (await confirmChange(`This is a downgrade (${downgrades.join(', ')}). Go on?`)));
+  if (!isAgreed) throw new WizardError('cancelled', 'no host was changed');
 }
-
-/** `m1 (10.0.0.1): copy the program and 9 files, start the member` */
-function lineOf({ member, runner, tasks, isAdopted }: Target): string {
-  return `${member.name} (${runner.host.destination}): ${isNothing(tasks) ? 'up to date' : isAdopted ? 'take over the etcd that runs there' : tasksText(tasks)}`;
-}
-
-function tasksText({ program, files, data, member }: HostTasks): string {
-  const copies = [...(program ? ['the program'] : []), ...(files.length > 0 ? [counted(files.length, 'file')] : [])];
-  const parts = [
-    ...(copies.length > 0 ? [`copy ${copies.join(' and ')}`] : []),
-    ...(data ? ['replace its data by the restored snapshot'] : []),
-    ...(member === 'keep' ? [] : [`${member} the member`]),
-  ];
-  return parts.join(', ');
-}
-
-const jsonOf = ({ member, runner, facts, tasks }: Target) => {
-  const { architecture, freeBytes, syncMs, aheadMs: clockAheadMs } = facts;
-  const { destination: host } = runner.host;
-  return { name: member.name, host, tasks, facts: { architecture, freeBytes, syncMs, clockAheadMs } };
-};

@@ -5,18 +5,20 @@ import { examineForeign, examinePlan, type Surroundings } from '../../doctor/exa
 import { type DoctorFinding, findingJson, sorted, whyOf } from '../../doctor/finding.js';
 import { otherEndpoints } from '../../doctor/members.js';
 import { writtenFindings } from '../../doctor/settings/findings.js';
+import type { EtcdRelease } from '../../engine/etcd.js';
+import { installedEtcd } from '../../engine/etcd.js';
 import { type ExitCode, exitCodes, WizardError } from '../../errors.js';
-import { installedEtcd, type Release } from '../../runtime/local/launch.js';
 import { counted } from '../../shown.js';
 import { usage } from '../../usage.js';
 import type { Terminal } from '../terminal.js';
 import { applyPlanFiles } from './apply.js';
-import { type Context, type Given, listOf } from './command.js';
+import type { Context } from './command.js';
+import type { Options } from './options.js';
 import { readPlan } from './plan-file.js';
 import { endpointsOf, type OpenStore, openStore } from './store-connection.js';
 
 /** `quorate doctor`: exit code 1 for errors, 2 for warnings only. */
-export async function doctor(context: Context, given: Given): Promise<ExitCode> {
+export async function doctor(context: Context, given: Options): Promise<ExitCode> {
   const { terminal } = context;
   let found = await examine(context, given);
   if (given.fix === true && found.some(({ fixedByApply }) => fixedByApply)) {
@@ -30,8 +32,8 @@ export async function doctor(context: Context, given: Given): Promise<ExitCode> 
   return conclude(terminal, found);
 }
 
-async function examine(context: Context, given: Given): Promise<readonly DoctorFinding[]> {
-  const paths = listOf(given.files);
+async function examine(context: Context, given: Options): Promise<readonly DoctorFinding[]> {
+  const paths = given.files ?? [];
   const { now, terminal } = context;
   refuseMixtures(paths.length > 0, endpointsOf(given).length > 0, given.fix === true);
   if (paths.length > 0) {
@@ -46,7 +48,7 @@ async function examine(context: Context, given: Given): Promise<readonly DoctorF
 /** Opens the cluster that the options name, with the endpoints of all its members. */
 export async function withWholeStore<Result>(
   context: Context,
-  given: Given,
+  given: Options,
   work: (store: OpenStore) => Promise<Result>,
 ): Promise<Result> {
   const { terminal, signal } = context;
@@ -65,7 +67,7 @@ function refuseMixtures(hasFiles: boolean, hasEndpoints: boolean, fixes: boolean
     );
 }
 
-async function withStore<Result>(context: Context, given: Given, work: (store: OpenStore) => Promise<Result>) {
+async function withStore<Result>(context: Context, given: Options, work: (store: OpenStore) => Promise<Result>) {
   const store = await openStore(context, given).catch((error: unknown) => {
     // Doctor has to work for users who can't sign in.
     if (!(error instanceof ClusterError)) throw error;
@@ -77,7 +79,7 @@ async function withStore<Result>(context: Context, given: Given, work: (store: O
 
 const settingsBytesMax = 1024 * 1024;
 
-async function ofSettings(file: string, here: Release | undefined, now: Date): Promise<DoctorFinding[]> {
+async function ofSettings(file: string, here: EtcdRelease | undefined, now: Date): Promise<DoctorFinding[]> {
   const bytes = await readBytes(file, settingsBytesMax);
   const refused = (what: string, hint?: string): WizardError =>
     new WizardError('files-refused', `${file} is ${what}`, { hint });

@@ -3,6 +3,7 @@ import type { ExitCode } from '../../errors.js';
 import type { Plan } from '../../plan/plan.js';
 import { stageOf } from '../../workspace/rotation-stage.js';
 import { prompter } from '../questions/ask.js';
+import { applyLabel } from '../questions/last-steps.js';
 import { type Answer, back, proposing, type Question } from '../questions/question.js';
 import { type Task, tasksOf } from '../questions/tasks.js';
 import type { Context } from './command.js';
@@ -18,7 +19,7 @@ export async function guided(context: Context, plan: Plan): Promise<ExitCode | u
   const tasks = tasksOf({ plan, stage: await stageOf(context.dir) });
   const first = {
     value: applyPlan,
-    label: plan.cluster.run === 'local' ? 'apply the plan and start the members' : 'apply the plan',
+    label: applyLabel(plan),
     description: 'changes only what differs from quorate.yaml',
   };
   const choices = [first, ...tasks.map(({ id, label, description }) => ({ value: id, label, description }))];

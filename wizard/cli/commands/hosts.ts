@@ -1,46 +1,32 @@
-import { exitCodes, WizardError } from '../../errors.js';
-import { removeFromHosts } from '../../operations/deploy/remove.js';
 import type { Plan } from '../../plan/plan.js';
-import { awaitingDeploy, isDeployed } from '../../runtime/hosts/deployed.js';
-import { hostDataFolder } from '../../runtime/member-settings.js';
-import { confirm } from '../questions/ask.js';
-import type { Context, Given } from './command.js';
-import { findPlan } from './plan-file.js';
+import type { PendingChange } from '../../runtime/runtime.js';
+import { runtimeFor } from '../../runtime/runtimes.js';
+import { openWorkspace } from '../../workspace/workspace.js';
+import type { Context } from './command.js';
 
-/**
- * After a command that changed members' files: brings them to hosts that `quorate deploy` has set up. At a terminal it asks first; without
- * one, `--yes` agrees.
- * @returns whether they are there now
- */
-export async function bringToHosts(context: Context, given: Given): Promise<boolean> {
-  const { terminal, dir, flag } = context;
-  const plan = await findPlan(context);
-  const members = plan === undefined ? [] : await awaitingDeploy(plan, dir);
-  if (members.length === 0) return false;
-  const names = members.map(({ name }) => name).join(', ');
-  const question = `Bring the changes to the hosts of ${names} now?`;
-  const wanted = given.yes === true || (terminal.interactive && (await confirm(question)));
-  const ended = wanted
-    ? await context.run(['deploy', '--yes', '--keep-access', ...members.map(({ name }) => name)])
-    : undefined;
-  if (ended === exitCodes.done) return true;
-  terminal.say(`${names}: the changes are not on the hosts yet: quorate deploy${flag}`);
-  return false;
+const membersWith = (pending: readonly PendingChange[], wanted: PendingChange['scope']): readonly string[] =>
+  pending.filter(({ scope }) => scope === wanted).map(({ member }) => member);
+
+/** After a command that changed DIR: uploads certificates and revocation lists, if that is confirmed, and lists what stays pending. */
+export async function uploadCertificates(context: Context, plan: Plan): Promise<void> {
+  const workspace = openWorkspace(context, plan);
+  const names = membersWith(await workspace.runtime.pendingChanges(context.dir), 'certificates');
+  if (names.length > 0 && (await workspace.runtime.confirmChange(workspace, names))) {
+    const { deliverChanges } = await import('../../rollout/deliver.js');
+    const uploads =
+      (await deliverChanges(workspace, ['certificates']))?.phases.flat().filter(({ kind }) => kind === 'upload') ?? [];
+    context.terminal.endProgress();
+    if (uploads.length > 0) context.say(`uploaded certificates to ${uploads.map(({ member }) => member).join(', ')}`);
+  }
+  await sayPendingOnHosts(context, plan);
 }
 
-/** Takes a member that was removed away from its host, if `quorate deploy` brought it there. Its data stays. */
-export async function clearHost({ terminal, dir, signal }: Context, plan: Plan, name: string): Promise<void> {
-  const members = plan.members.filter((member) => member.name === name);
-  if (members.length === 0 || !(await isDeployed(plan, dir))) return;
-  try {
-    await removeFromHosts({
-      ...{ plan, dir, members, signal, mayAsk: false },
-      agree: async () => {},
-      agreeToLoseData: async () => false,
-    });
-    terminal.say(`stopped ${name} on its host; its data is still in ${hostDataFolder(plan.cluster.engine)} there`);
-  } catch (error) {
-    if (!(error instanceof WizardError && ['host-failed', 'host-unfit'].includes(error.code))) throw error;
-    terminal.say(`the host of ${name} can't be cleared: ${error.message}`);
-  }
+export async function sayPendingOnHosts({ terminal, dir, flag }: Context, plan: Plan): Promise<void> {
+  const pending = await runtimeFor(plan).pendingChanges(dir);
+  const [certificates, settings] = [membersWith(pending, 'certificates'), membersWith(pending, 'settings')];
+  if (certificates.length > 0)
+    terminal.warn(
+      `${certificates.join(', ')}: changed certificates or revocations are not on the hosts yet: quorate deploy --certificates${flag}`,
+    );
+  if (settings.length > 0) terminal.sayOnce(`${settings.join(', ')}: changed settings wait for quorate deploy${flag}`);
 }

@@ -13,12 +13,14 @@ import { withLock } from '../../workspace/lock.js';
 import { warnOfNode } from '../node-release.js';
 import { Passphrases } from '../passphrases.js';
 import { confirm } from '../questions/ask.js';
+import { encryptsKey, startsHere } from '../questions/last-steps.js';
 import { summaryOf } from '../questions/summary.js';
 import { wrapQuestion } from '../wrap.js';
 import { type AnsweredPlan, type AnswerSource, answersFrom, settled } from './answers-source.js';
 import { applyPlanFiles, makesAuthority, stepLines, stepSummary } from './apply.js';
-import { type Context, type Given, textOf } from './command.js';
+import type { Context } from './command.js';
 import { linesToTry, sayUpkeep } from './next-lines.js';
+import type { Options } from './options.js';
 import { findPlan } from './plan-file.js';
 
 interface Session {
@@ -55,12 +57,12 @@ async function sourceOf({ context, ask, answersFile, existing }: Session): Promi
  */
 async function onFreePorts({ context, answersFile, existing }: Session, chosen: AnsweredPlan): Promise<AnsweredPlan> {
   const { plan } = chosen;
-  if (plan.cluster.run !== 'local' || existing !== undefined) return chosen;
+  if (!startsHere(plan) || existing !== undefined) return chosen;
   const { probePort, withFreePorts } = await import('../../runtime/local/ports.js');
   if (answersFile === undefined) {
     return { ...chosen, plan: await withFreePorts(plan, probePort, context.terminal.say) };
   }
-  const { checkPorts } = await import('../../runtime/local/checks.js');
+  const { checkPorts } = await import('../../runtime/local/ports.js');
   await checkPorts(plan.members);
   return chosen;
 }
@@ -92,15 +94,15 @@ async function make(session: Session, { plan, passwords }: AnsweredPlan): Promis
 
 async function finish({ context, ask, existing }: Session, plan: Plan): Promise<void> {
   const { terminal, flag } = context;
-  if (plan.cluster.run !== 'local') {
+  if (!startsHere(plan)) {
     if (existing !== undefined) {
       const { sayPendingAccess } = await import('./access/pending.js');
       await sayPendingAccess(context, plan);
     }
-    const question = `Bring it to the ${counted(plan.members.length, 'host')} now?`;
+    const question = `Install on ${counted(plan.members.length, 'host')} over SSH now (as root)?`;
     if (ask && (await confirm(question))) await context.run(['deploy']);
     else {
-      terminal.say('next, to bring it to its hosts:');
+      terminal.say('next, to install it on its hosts:');
       terminal.result(terminal.typed(`quorate deploy${flag}`));
     }
     return;
@@ -112,8 +114,8 @@ async function finish({ context, ask, existing }: Session, plan: Plan): Promise<
   await sayUpkeep(context, plan, started);
 }
 
-function confirmed({ context, existing }: Session, { cluster }: Plan): Promise<boolean> {
-  const start = cluster.run === 'local' ? ' and start it' : '';
+function confirmed({ context, existing }: Session, plan: Plan): Promise<boolean> {
+  const start = startsHere(plan) ? ' and start it' : '';
   return confirm(`${existing === undefined ? 'Create it in' : 'Apply this to'} ${context.dir}${start}?`);
 }
 
@@ -141,12 +143,9 @@ async function agreed(session: Session, source: AnswerSource): Promise<AnsweredP
   }
 }
 
-/** For members on this machine nobody is asked: `quorate cert passphrase` encrypts the CA key at any time. */
-const encryptsKey = ({ cluster, pki }: Plan): boolean => cluster.run !== 'local' && pki.key === undefined;
-
-function passphrasesFor(plan: Plan, { terminal, environment, passphrases }: Context, given: Given): PassphraseSource {
+function passphrasesFor(plan: Plan, { terminal, environment, passphrases }: Context, given: Options): PassphraseSource {
   if (encryptsKey(plan)) return passphrases;
-  return new Passphrases({ terminal, environment, descriptor: textOf(given.caPassphraseFd), askForNew: false });
+  return new Passphrases({ terminal, environment, descriptor: given.caPassphraseFd, askForNew: false });
 }
 
 /** A cron job, say, makes no cluster by accident. */
@@ -157,9 +156,9 @@ function unattended({ dir, flag }: Context, existing: Plan | undefined): WizardE
 }
 
 /** `quorate init`, and `quorate` alone: answers, plan, confirmation, apply, start. */
-export async function init(context: Context, given: Given): Promise<ExitCode> {
+export async function init(context: Context, given: Options): Promise<ExitCode> {
   const { terminal, dir, now } = context;
-  const answersFile = textOf(given.answers);
+  const answersFile = given.answers;
   const [accepted, dryRun] = [given.yes === true, given.dryRun === true];
   const ask = terminal.interactive && !accepted;
   const existing = await findPlan(context);

@@ -1,13 +1,15 @@
 import { kubeadmVersions, shellArgument } from '#templates';
 import { addControlPlane, hostFolder } from '../../operations/users/control-plane.js';
+import { runtimeFor } from '../../runtime/runtimes.js';
 import { apiServer } from '../../store/client.js';
 import { usage } from '../../usage.js';
 import { jobOf } from './apply.js';
-import type { Context, Given } from './command.js';
+import type { Context } from './command.js';
+import type { Options } from './options.js';
 import { checkPlanIsThere } from './plan-file.js';
 
 /** `quorate kubeadm` */
-export async function kubeadm(context: Context, { apiVersion = kubeadmVersions[0], json }: Given): Promise<void> {
+export async function kubeadm(context: Context, { apiVersion = kubeadmVersions[0], json }: Options): Promise<void> {
   const { terminal, flag } = context;
   const version = kubeadmVersions.find((each) => each === apiVersion);
   if (version === undefined)
@@ -19,8 +21,7 @@ export async function kubeadm(context: Context, { apiVersion = kubeadmVersions[0
   const missing = `${apiServer} is not in the store yet: start the cluster, then run this again`;
   for (const line of store.reached ? store.done : [`${missing} (${store.reason})`]) terminal.say(line);
   terminal.bytes(configuration);
-  if (plan.cluster.run === 'local')
-    terminal.say('the members listen on this machine only: the control plane has to run here, too');
+  for (const line of runtimeFor(plan).texts.reachability) terminal.say(line);
   // In this order: kubeadm refuses a store that does not answer.
   const healthy = `quorate status${flag} says healthy`;
   terminal.say(`next, when ${healthy}, and this configuration is in kubeadm.yaml:`);

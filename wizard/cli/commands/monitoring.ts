@@ -1,11 +1,12 @@
 import { join, resolve } from 'node:path';
 import { monitoringFiles, shellArgument } from '#templates';
 import { writeMonitoring } from '../../operations/upkeep/monitoring.js';
-import type { Context, Given } from './command.js';
+import type { Context } from './command.js';
+import type { Options } from './options.js';
 import { readPlan } from './plan-file.js';
 
 /** `quorate monitoring` */
-export async function monitoring(context: Context, given: Given): Promise<void> {
+export async function monitoring(context: Context, given: Options): Promise<void> {
   const { terminal } = context;
   const folder = resolve(String(given.folder));
   const { files, notAfter } = await writeMonitoring(await readPlan(context), { ...context, folder });

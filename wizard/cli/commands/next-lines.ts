@@ -1,10 +1,8 @@
 import { join } from 'node:path';
 import { shellArgument } from '#templates';
-import { urlHost } from '../../plan/address.js';
-import { type Member, type Plan, root, usersOf } from '../../plan/plan.js';
-import { findInPath } from '../../runtime/local/launch.js';
-import { unitName } from '../../runtime/member-settings.js';
-import { kitFiles, memberTree } from '../../workspace/layout.js';
+import { findInPath } from '../../find-in-path.js';
+import { type Plan, root, usersOf } from '../../plan/plan.js';
+import { kitFiles } from '../../workspace/layout.js';
 import { self } from '../typed.js';
 import type { Context } from './command.js';
 
@@ -49,15 +47,4 @@ export async function sayUpkeep(
   ]);
   if (Object.keys(await readResults(dir)).length > 0 || (await hasTimer(plan, dir))) return;
   terminal.say(`for daily backups and renewed certificates: quorate upkeep --install${flag}`);
-}
-
-/** The tree goes onto the host as it is, owned by root there; then the unit is started. */
-export function installLine({ cluster }: Plan, { name, host }: Member, dir: string): string {
-  const tree = shellArgument(join(dir, memberTree(name)));
-  const unpack = 'tar -xC / --no-same-owner';
-  const start =
-    cluster.run === 'systemd'
-      ? ` && systemctl daemon-reload && systemctl enable --now ${unitName(cluster.engine)}`
-      : '';
-  return `tar -cC ${tree} etc | ssh root@${urlHost(host)} '${unpack}${start}'`;
 }

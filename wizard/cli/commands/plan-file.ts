@@ -4,6 +4,7 @@ import { shellArgument } from '#templates';
 import { WizardError } from '../../errors.js';
 import { parsePlanText } from '../../plan/parse.js';
 import type { Plan } from '../../plan/plan.js';
+import { currentSshPool } from '../../runtime/hosts/ssh-pool.js';
 import { planFile } from '../../workspace/layout.js';
 import { sayFinding } from '../report.js';
 import type { Context } from './command.js';
@@ -15,6 +16,7 @@ export async function findPlan({ dir, terminal }: Context): Promise<Plan | undef
   if (text === undefined) return undefined;
   const { plan, warnings } = parsePlanText(text, path);
   for (const warning of warnings) sayFinding(terminal, warning);
+  currentSshPool()?.allowTunnels(plan, dir);
   return plan;
 }
 

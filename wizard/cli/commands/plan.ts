@@ -4,7 +4,8 @@ import { type ExitCode, exitCodes } from '../../errors.js';
 import type { Style, Terminal } from '../terminal.js';
 import { showDrift } from './access/show.js';
 import { changeCount, stepJson, stepLines } from './apply.js';
-import type { Context, Given } from './command.js';
+import type { Context } from './command.js';
+import type { Options } from './options.js';
 import { readPlan } from './plan-file.js';
 
 const diffColors: Readonly<Record<string, Style>> = { '+': 'green', '-': 'red', '@': 'dim' };
@@ -21,7 +22,7 @@ function showSteps(terminal: Terminal, steps: readonly Step[]): void {
 }
 
 /** `quorate plan` */
-export async function plan(context: Context, { json, offline }: Given): Promise<ExitCode> {
+export async function plan(context: Context, { json, offline }: Options): Promise<ExitCode> {
   const { terminal, dir, now, signal } = context;
   const wanted = await readPlan(context);
   const [{ steps, kept }, drift] = await Promise.all([

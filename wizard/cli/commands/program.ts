@@ -1,16 +1,19 @@
 import { basename, resolve } from 'node:path';
 import { shellArgument } from '#templates';
 import { programArchive, switchTo, writeProgram } from '../../packaging/archive.js';
+import type { Platform } from '../../packaging/contents.js';
 import { debianPackage } from '../../packaging/debian.js';
 import { containerImage } from '../../packaging/image.js';
+import { choosePlatform, cpuNames } from '../../packaging/platform.js';
 import { inMegabytes } from '../../shown.js';
 import { usage } from '../../usage.js';
-import type { Context, Given } from './command.js';
+import type { Context } from './command.js';
+import type { Options } from './options.js';
 
 /** A kind of file, told by the end of its name. */
 interface Form {
   readonly ending: string;
-  make(): Promise<Uint8Array>;
+  make(platform: Platform): Promise<Uint8Array>;
   /** What root types on a host to install it. */
   install(file: string, version: string): readonly string[];
 }
@@ -24,7 +27,7 @@ const forms: readonly Form[] = [
   { ending: '.deb', make: debianPackage, install: (file) => [`dpkg -i ${file}`] },
   {
     ending: '.image.tar',
-    make: containerImage,
+    make: (platform) => containerImage(platform),
     install: (file) => [`ctr --namespace k8s.io images import ${file}    # or: podman load --input ${file}`],
   },
 ];
@@ -36,12 +39,28 @@ function formOf(file: string): Form {
   throw usage(`the name ${basename(file)} does not tell what to write`, hint);
 }
 
+/** @returns its name in `uname -m` @throws WizardError `usage` */
+function parseArchitecture(given: string): string {
+  const [found] = Object.entries(cpuNames).find((names) => names.includes(given === 'amd64' ? 'x64' : given)) ?? [];
+  if (found === undefined) throw usage(`--arch ${given}: unknown processor`, 'use x64 or arm64');
+  return found;
+}
+
 /** `quorate program` */
-export async function program({ terminal }: Context, { file, json }: Given): Promise<void> {
+export async function program(
+  { terminal, signal }: Context,
+  { file, json, arch, node: wanted }: Options,
+): Promise<void> {
   const path = resolve(String(file));
   const { make, install } = formOf(path);
-  const written = await writeProgram(path, make);
-  const node = process.version.slice(1);
+  const platform = await choosePlatform({
+    architecture: typeof arch === 'string' ? parseArchitecture(arch) : undefined,
+    node: wanted,
+    signal,
+    progress: terminal.progress,
+  });
+  const written = await writeProgram(path, platform, make);
+  const node = platform.nodeVersion;
   if (json === true) return terminal.json({ file: path, node, ...written });
   const { version, architecture, size } = written;
   terminal.result(path);

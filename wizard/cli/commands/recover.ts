@@ -2,15 +2,16 @@ import { shellArgument } from '#templates';
 import { recoverFromHosts, recoverFromList, revokedInPlan } from '../../operations/deploy/recover.js';
 import { type Plan, root } from '../../plan/plan.js';
 import { counted } from '../../shown.js';
-import { jobOf } from './apply.js';
-import { type Context, type Given, pathOf } from './command.js';
+import { openWorkspace } from '../../workspace/workspace.js';
+import type { Context } from './command.js';
 import { confirmed } from './confirm.js';
+import { type Options, pathOf } from './options.js';
 
 /** `quorate deploy --recover`. It deploys nothing: the plan may have users and members that the lost copy had removed. */
-export async function recover(context: Context, given: Given, plan: Plan): Promise<void> {
+export async function recover(context: Context, given: Options, plan: Plan): Promise<void> {
   const { terminal, dir, flag } = context;
   await confirmed(context, given, `Continue from ${dir}? Other copies of it will be refused from now on.`);
-  const options = { ...jobOf(context), plan, mayAsk: terminal.interactive };
+  const options = openWorkspace(context, plan);
   const list = pathOf(given.crl);
   const { imported, failures } = await (list === undefined
     ? recoverFromHosts(options)

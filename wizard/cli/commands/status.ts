@@ -1,8 +1,8 @@
-import { dirname } from 'node:path';
 import { privateMode } from '#pki';
 import { shellArgument } from '#templates';
 import { accessMatrix } from '../../access/matrix.js';
 import { accessOf } from '../../access/users-and-roles.js';
+import { enginesByName } from '../../engine/engines.js';
 import { type ExitCode, exitCodes } from '../../errors.js';
 import {
   type CertificateReport,
@@ -12,10 +12,10 @@ import {
   type StatusReport,
   statusOf,
 } from '../../operations/status.js';
-import type { Plan } from '../../plan/plan.js';
-import { findInPath } from '../../runtime/local/launch.js';
+import type { EngineName, Plan } from '../../plan/plan.js';
 import { upLine } from '../../runtime/local/member-faults.js';
 import { isLeftBehind } from '../../runtime/local/pid-files.js';
+import { runtimeFor } from '../../runtime/runtimes.js';
 import { inMegabytes } from '../../shown.js';
 import { program } from '../../version.js';
 import { stageOf } from '../../workspace/rotation-stage.js';
@@ -23,7 +23,9 @@ import { lateTasks } from '../../workspace/upkeep-record.js';
 import { writeOutput } from '../output.js';
 import type { Terminal } from '../terminal.js';
 import { pendingAccess, sayPendingAccess } from './access/pending.js';
-import type { Context, Given } from './command.js';
+import type { Context } from './command.js';
+import { sayPendingOnHosts } from './hosts.js';
+import type { Options } from './options.js';
 import { readPlan } from './plan-file.js';
 
 const shown = (value: number | string | undefined): string => (value === undefined ? '-' : String(value));
@@ -37,12 +39,17 @@ const figuresOf = ({ pid, term, appliedIndex, revision, dbSize }: MemberReport):
 
 function memberRows(members: readonly MemberReport[]): readonly (readonly string[])[] {
   const hasFigures = members.some(({ pid, term }) => pid !== undefined || term !== undefined);
+  const hasReleases = members.some(({ release }) => release !== undefined);
   const rows = members.map((member) => [
     ...[member.name, member.ended === undefined ? member.state : 'not running', member.endpoint],
+    ...(hasReleases ? [shown(member.release)] : []),
     ...(hasFigures ? figuresOf(member) : []),
     member.reason ?? '',
   ]);
-  return [['MEMBER', 'STATE', 'ENDPOINT', ...(hasFigures ? figureHeads : []), ''], ...rows];
+  return [
+    ['MEMBER', 'STATE', 'ENDPOINT', ...(hasReleases ? ['RELEASE'] : []), ...(hasFigures ? figureHeads : []), ''],
+    ...rows,
+  ];
 }
 
 /** What to type next; members with the same advice share a line. */
@@ -119,15 +126,20 @@ async function writePage(
 }
 
 /** `quorate status`: exit code 1 when a member is not reachable or there is no leader. */
-export async function status(context: Context, { json, html }: Given): Promise<ExitCode> {
+export async function status(context: Context, { json, html }: Options): Promise<ExitCode> {
   const { terminal, dir, now } = context;
   const plan = await readPlan(context);
   const report = await statusOf(plan, dir, now());
   if (typeof html === 'string') await writePage(context, plan, report, html);
   else if (json === true)
-    terminal.json({ ...report, pendingAccess: report.healthy ? await pendingAccess(context, plan) : [] });
+    terminal.json({
+      ...report,
+      pendingOnHosts: await runtimeFor(plan).pendingChanges(dir),
+      pendingAccess: report.healthy ? await pendingAccess(context, plan) : [],
+    });
   else {
     await sayTables(terminal, report, context);
+    await sayPendingOnHosts(context, plan);
     if (report.healthy) await sayPendingAccess(context, plan);
     for (const late of await lateTasks(plan, dir, now()))
       terminal.say(terminal.paint('yellow', `warning: quorate upkeep: ${late}`));
@@ -138,10 +150,10 @@ export async function status(context: Context, { json, html }: Given): Promise<E
 }
 
 /** A line of crontab(5) that starts the members of DIR when this machine starts. */
-async function bootLine(engine: string, dir: string): Promise<string> {
+async function bootLine(engine: EngineName, dir: string): Promise<string> {
   // cron's PATH is short: programs are named in full.
-  const etcd = engine === 'etcd' ? await findInPath('etcd') : undefined;
-  const path = etcd === undefined ? [] : [`PATH=${shellArgument(dirname(etcd))}:"$PATH"`];
+  const { searchPath = [] } = await enginesByName[engine].executable().catch(() => ({ searchPath: undefined }));
+  const path = searchPath.map((folder) => `PATH=${shellArgument(folder)}:"$PATH"`);
   const words = [process.execPath, program, 'up', '--detach', '--dir', dir].map(shellArgument);
   // There % begins the input of the command.
   return `@reboot ${[...path, ...words].join(' ').replaceAll('%', '\\%')}`;

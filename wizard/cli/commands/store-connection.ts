@@ -5,7 +5,8 @@ import { root } from '../../plan/plan.js';
 import { connectAsRoot } from '../../store/client.js';
 import { usage } from '../../usage.js';
 import { passwordVariable, secretOf } from '../given-secrets.js';
-import { type Context, type Given, listOf, pathOf } from './command.js';
+import type { Context } from './command.js';
+import { type Options, pathOf } from './options.js';
 import { findPlan } from './plan-file.js';
 
 // Connections to any etcd v3 endpoint, with or without a plan.
@@ -23,7 +24,7 @@ export interface Connection {
  */
 export async function withStore<Result>(
   context: Context,
-  given: Given,
+  given: Options,
   work: (store: Connection) => Promise<Result>,
 ): Promise<Result> {
   const { client, user } = await (endpointsOf(given).length === 0 ? ownStore(context) : openStore(context, given));
@@ -44,7 +45,7 @@ async function ownStore(context: Context): Promise<Pick<OpenStore, 'client' | 'u
 
 export interface OpenStore {
   readonly client: EtcdClient;
-  /** Given by `--user`, or by the certificate. */
+  /** Options by `--user`, or by the certificate. */
   readonly user: string | undefined;
   /** In PEM, as the options named them. */
   readonly tls: ClientFiles;
@@ -52,7 +53,7 @@ export interface OpenStore {
 }
 
 /** Opens the store that the options name, and signs in with `--user`, where it is given. @throws WizardError `usage`, `files-refused`; ClusterError */
-export async function openStore(context: Pick<Context, 'environment' | 'signal'>, given: Given): Promise<OpenStore> {
+export async function openStore(context: Pick<Context, 'environment' | 'signal'>, given: Options): Promise<OpenStore> {
   const [ca, certificate, key] = [given.cacert, given.cert, given.key].map(pathOf);
   if ((certificate === undefined) !== (key === undefined)) throw usage('--cert and --key must be given together');
   const paths = { ca, certificate, key };
@@ -67,8 +68,8 @@ export async function openStore(context: Pick<Context, 'environment' | 'signal'>
 }
 
 /** Of a cluster other than DIR's. */
-export const endpointsOf = ({ endpoints }: Given): string[] =>
-  listOf(endpoints)
+export const endpointsOf = ({ endpoints }: Options): string[] =>
+  (endpoints ?? [])
     .flatMap((text) => text.split(','))
     .map((text) => text.trim())
     .filter((text) => text !== '');
@@ -76,7 +77,7 @@ export const endpointsOf = ({ endpoints }: Given): string[] =>
 async function signIn(
   client: EtcdClient,
   { environment, signal }: Pick<Context, 'environment' | 'signal'>,
-  { user }: Given,
+  { user }: Options,
 ): Promise<string | undefined> {
   if (typeof user !== 'string') return undefined;
   const password = secretOf(environment, passwordVariable);

@@ -1,15 +1,16 @@
 import { type ExitCode, exitCodes } from '../../errors.js';
 import { up as startMembers } from '../../operations/up.js';
 import type { Plan } from '../../plan/plan.js';
-import type { MemberFault } from '../../runtime/local/member-faults.js';
 import { type StartedMember, stopMembers, down as takeDown } from '../../runtime/local/member-process.js';
 import { recordedNames } from '../../runtime/local/pid-files.js';
+import type { MemberFault } from '../../runtime/runtime.js';
 import { exposureWarning, protectFromGit } from '../../workspace/gitignore.js';
 import { report } from '../report.js';
 import { sayPendingAccess } from './access/pending.js';
-import type { Context, Given } from './command.js';
+import type { Context } from './command.js';
 import { endSignal, untilAborted } from './end-signal.js';
 import { linesToTry, sayUpkeep } from './next-lines.js';
+import type { Options } from './options.js';
 import { checkPlanIsThere, readPlan } from './plan-file.js';
 import { reconcileUsersOf } from './user/reconcile.js';
 
@@ -18,22 +19,18 @@ import { reconcileUsersOf } from './user/reconcile.js';
  * @returns those that it started, once a majority is healthy
  */
 export async function start(plan: Plan, context: Context, newCluster = false): Promise<readonly StartedMember[]> {
-  const { terminal, dir, signal, now } = context;
-  const { progress, say } = terminal;
-  const { started, faults, moved } = await startMembers({
+  const { terminal, dir, signal, say } = context;
+  const { started, faults, restarted, pending } = await startMembers({
+    ...context,
     plan,
-    dir,
-    now: now(),
-    signal,
-    progress,
-    say,
     newCluster,
     appliesAccess: true,
   });
   terminal.say(summary(plan, started, faults));
   const exposure = (await protectFromGit(dir, plan)) ? await exposureWarning(dir, plan) : undefined;
   if (exposure !== undefined) say(exposure);
-  if (moved.length > 0) terminal.say(`restarted at their present address and folder: ${moved.join(', ')}`);
+  if (restarted.length > 0) terminal.say(`restarted with their present settings: ${restarted.join(', ')}`);
+  for (const line of pending) terminal.warn(`deferred on ${line}`);
   for (const { name, why, next } of faults) {
     terminal.warn(`member ${name} is unavailable: ${why}`);
     terminal.hint(next);
@@ -85,7 +82,7 @@ async function attend(started: readonly StartedMember[], { terminal, dir, signal
 }
 
 /** `quorate up` */
-export async function up(given: Context, { detach, newCluster }: Given): Promise<ExitCode> {
+export async function up(given: Context, { detach, newCluster }: Options): Promise<ExitCode> {
   const signal = AbortSignal.any([given.signal, endSignal('SIGTERM', 'SIGHUP')]);
   const context = { ...given, signal };
   const { terminal, flag } = context;
@@ -105,7 +102,7 @@ export async function up(given: Context, { detach, newCluster }: Given): Promise
 }
 
 /** `quorate down`: also works with an invalid plan, and without one if members run. */
-export async function down(context: Context, { json }: Given): Promise<void> {
+export async function down(context: Context, { json }: Options): Promise<void> {
   const { terminal, dir } = context;
   if ((await recordedNames(dir)).length === 0) await checkPlanIsThere(context);
   const stopped = await takeDown(dir);

@@ -22,11 +22,12 @@ import { pkiFolder } from '../../workspace/layout.js';
 import { forgetResults, lateTasks, type Result, type Results, readResults } from '../../workspace/upkeep-record.js';
 import { readDescriptor } from '../given-secrets.js';
 import { report } from '../report.js';
-import { type Context, type Given, pathOf } from './command.js';
+import type { Context } from './command.js';
+import { type Options, pathOf } from './options.js';
 import { readPlan } from './plan-file.js';
 
 /** `quorate upkeep`: exit code 1 if a task failed. */
-export async function upkeep(context: Context, given: Given): Promise<ExitCode> {
+export async function upkeep(context: Context, given: Options): Promise<ExitCode> {
   refuseMixtures(given);
   const plan = await readPlan(context);
   if (given.install === true) return install(context, given, plan);
@@ -59,14 +60,14 @@ function named(task: string, error: unknown): unknown {
 const codeOf = (results: Results): ExitCode =>
   Object.values(results).some(({ errors }) => errors.length > 0) ? exitCodes.failed : exitCodes.done;
 
-function refuseMixtures(given: Given): void {
-  const chosen = ['install', 'uninstall', 'status'].filter((name) => given[name] === true);
+function refuseMixtures(given: Options): void {
+  const chosen = (['install', 'uninstall', 'status'] as const).filter((name) => given[name] === true);
   if (chosen.length > 1) throw usage(`${chosen.map((name) => `--${name}`).join(' and ')} exclude each other`);
   if (given.caPassphraseFile === undefined || given.install === true) return;
   throw usage('--ca-passphrase-file needs --install', 'quorate upkeep --ca-passphrase-fd 3 3< FILE');
 }
 
-async function install(context: Context, given: Given, plan: Plan): Promise<ExitCode> {
+async function install(context: Context, given: Options, plan: Plan): Promise<ExitCode> {
   const { terminal, dir, flag } = context;
   const passphraseFile = pathOf(given.caPassphraseFile);
   if (passphraseFile !== undefined) await checkPassphraseFile(passphraseFile, dir);
@@ -113,7 +114,7 @@ async function uninstall({ terminal, dir }: Context, plan: Plan): Promise<ExitCo
   return exitCodes.done;
 }
 
-async function showStatus({ terminal, dir, now }: Context, given: Given, plan: Plan): Promise<ExitCode> {
+async function showStatus({ terminal, dir, now }: Context, given: Options, plan: Plan): Promise<ExitCode> {
   const results = await readResults(dir);
   const rows = Object.entries(results).map(([name, result]) => [name, result.ranAt, resultText(result)]);
   if (given.json !== true && rows.length === 0) terminal.result('quorate upkeep has not run yet');

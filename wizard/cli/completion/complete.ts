@@ -5,6 +5,7 @@ import { shells } from '../../shell-completion.js';
 import { kitsFolder, membersFolder } from '../../workspace/layout.js';
 import { commands, groups } from '../commands/catalogue.js';
 import { defaultDir, globalOptions, type ParsedCommand, type Texts } from '../commands/command.js';
+import { optionEntries } from '../commands/options.js';
 
 /** What a shell offers for the word that is being typed; files and folders it looks up itself. */
 export interface Candidate {
@@ -27,7 +28,8 @@ interface Cursor {
 
 const start: Cursor = { path: '', command: undefined, operands: 0, option: undefined };
 
-const optionsAt = ({ command }: Cursor): Texts => ({ ...command?.options, ...globalOptions });
+const optionsAt = ({ command }: Cursor): Texts =>
+  Object.fromEntries(optionEntries({ ...command?.options, ...globalOptions }));
 
 function after(cursor: Cursor, word: string): Cursor {
   const { path, option, operands } = cursor;

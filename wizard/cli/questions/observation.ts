@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
-import { findInPath } from '../../runtime/local/launch.js';
+import { findInPath } from '../../find-in-path.js';
 import type { PortProbe } from '../../runtime/local/ports.js';
 
 /** What the defaults depend on. */

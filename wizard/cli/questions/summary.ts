@@ -1,10 +1,10 @@
 import { permissionOf, rightsOf } from '../../access/rights.js';
 import { rightsLines } from '../../access/words.js';
-import { type Engine, type Plan, type RunMode, root, type User } from '../../plan/plan.js';
+import { type EngineName, type Plan, type RunMode, root, type User } from '../../plan/plan.js';
 import { counted } from '../../shown.js';
 import { printMemberLine } from './member-line.js';
 
-export const engineNames: Readonly<Record<Engine, string>> = { included: 'included store', etcd: 'etcd' };
+export const engineNames: Readonly<Record<EngineName, string>> = { included: 'included store', etcd: 'etcd' };
 
 const runModeNames: Readonly<Record<RunMode, string>> = {
   local: 'on this machine',

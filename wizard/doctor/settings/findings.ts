@@ -1,4 +1,4 @@
-import type { Release } from '../../runtime/local/launch.js';
+import type { EtcdRelease } from '../../engine/etcd.js';
 import { type DoctorFinding, note } from '../finding.js';
 import { namedFileFindings } from './named-files.js';
 import { podRule } from './pods.js';
@@ -10,7 +10,7 @@ import { startFindings } from './start.js';
 const rules: readonly Rule[] = [...addressRules, ...certificateRules, ...flagRules, podRule, unitRule];
 
 /** Checks the settings in a text. @param here version of the installed etcd; undefined if there is none */
-export function settingsFindings(text: string, where: string, here?: Release): DoctorFinding[] {
+export function settingsFindings(text: string, where: string, here?: EtcdRelease): DoctorFinding[] {
   return findingsOf(readWritten(text, where, here));
 }
 
@@ -18,7 +18,7 @@ export function settingsFindings(text: string, where: string, here?: Release): D
 export async function writtenFindings(
   text: string,
   where: string,
-  here: Release | undefined,
+  here: EtcdRelease | undefined,
   now: Date,
 ): Promise<DoctorFinding[]> {
   const written = readWritten(text, where, here);
@@ -30,13 +30,13 @@ export async function writtenFindings(
 
 const findingsOf = (written: Written): DoctorFinding[] => rules.flatMap((rule) => rule(written));
 
-const readWritten = (text: string, where: string, here: Release | undefined): Written => ({
+const readWritten = (text: string, where: string, here: EtcdRelease | undefined): Written => ({
   ...{ settings: settingsIn(text), text, where },
   etcd: imageRelease(text) ?? here,
 });
 
 /** The version of etcd in the image of a manifest. */
-function imageRelease(text: string): Release | undefined {
+function imageRelease(text: string): EtcdRelease | undefined {
   const [, major, minor] =
     /\bimage:[ \t]*["']?[\w.:/@-]{0,200}etcd[\w.-]{0,40}:v?(\d{1,3})\.(\d{1,3})\b/.exec(text) ?? [];
   return major === undefined ? undefined : [Number(major), Number(minor)];

@@ -1,9 +1,9 @@
 // Finds etcd's settings in any text: systemd units, manifests, environment files, configuration files and shell scripts.
 
+import type { EtcdRelease } from '../../engine/etcd.js';
 import { fieldsOf } from '../../input.js';
 import { hostOfUrl } from '../../plan/address.js';
 import { readYaml } from '../../plan/yaml-text.js';
-import type { Release } from '../../runtime/local/launch.js';
 import type { DoctorFinding } from '../finding.js';
 
 /** Values by the name of etcd's flag: `advertise-client-urls`. */
@@ -69,7 +69,7 @@ export interface Written {
   /** The path of the file. */
   readonly where: string;
   /** The version of etcd that it is for; undefined if unknown. */
-  readonly etcd: Release | undefined;
+  readonly etcd: EtcdRelease | undefined;
 }
 
 export type Rule = (written: Written) => readonly DoctorFinding[];
@@ -77,5 +77,5 @@ export type Rule = (written: Written) => readonly DoctorFinding[];
 /** Prefixes of the flags for the client port and the peer port. */
 export const prefixes = ['', 'peer-'] as const;
 
-export const isFrom = ([major, minor]: Release, [sinceMajor, sinceMinor]: Release): boolean =>
+export const isFrom = ([major, minor]: EtcdRelease, [sinceMajor, sinceMinor]: EtcdRelease): boolean =>
   major > sinceMajor || (major === sinceMajor && minor >= sinceMinor);

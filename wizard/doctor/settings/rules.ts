@@ -1,5 +1,5 @@
+import type { EtcdRelease } from '../../engine/etcd.js';
 import { isLoopback, isUnspecified } from '../../plan/address.js';
-import type { Release } from '../../runtime/local/launch.js';
 import { type DoctorFinding, error, note, warning } from '../finding.js';
 import { hostOf, isFrom, isOn, prefixes, type Rule, urlsOf } from './read.js';
 
@@ -107,7 +107,7 @@ export const certificateRules: readonly Rule[] = [clientAuth, peers, allowed, ga
 interface Gone {
   /** As `flag=value`. */
   readonly flag: RegExp;
-  readonly since: Release;
+  readonly since: EtcdRelease;
   /** What to do instead. */
   readonly instead: string;
 }
@@ -131,7 +131,7 @@ const goneFlags: Rule = ({ settings, where, etcd }) =>
     return found === undefined ? [] : [goneFlag(`--${flag}`, found, where, etcd)];
   });
 
-function goneFlag(flag: string, { since, instead }: Gone, where: string, etcd: Release | undefined): DoctorFinding {
+function goneFlag(flag: string, { since, instead }: Gone, where: string, etcd: EtcdRelease | undefined): DoctorFinding {
   const hint = `removed in etcd ${since.join('.')}: ${instead}`;
   if (etcd !== undefined && isFrom(etcd, since))
     return error('flag-gone', where, `${flag} does not exist in etcd ${etcd.join('.')}`, hint);

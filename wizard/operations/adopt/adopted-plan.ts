@@ -8,7 +8,7 @@ import type { UsersAndRoles } from '../../access/users-and-roles.js';
 import { WizardError } from '../../errors.js';
 import { hostOfUrl, httpsPortOf, isLoopback, isUnspecified } from '../../plan/address.js';
 import { rangeFinding } from '../../plan/permissions.js';
-import { type Engine, type Member, type Plan, type Role, root } from '../../plan/plan.js';
+import { type EngineName, type Member, type Plan, type Role, root } from '../../plan/plan.js';
 import { hostRule, roleNameRule, userNameRule } from '../../plan/rules.js';
 import { defaultPki, planVersion } from '../../plan/values.js';
 import { quoted } from '../../shown.js';
@@ -21,7 +21,7 @@ export interface RunningMember extends Omit<MemberInfo, 'id' | 'learner'> {
 
 export interface Running {
   readonly name: string;
-  readonly engine: Engine;
+  readonly engine: EngineName;
   readonly members: readonly RunningMember[];
   readonly access: UsersAndRoles;
 }

@@ -6,7 +6,7 @@ import { endpointText } from '../../certificates/verify/live.js';
 import { mapConcurrent } from '../../concurrent.js';
 import { type DoctorFinding, error } from '../../doctor/finding.js';
 import { scrape, type Tls } from '../../doctor/metrics.js';
-import type { Engine } from '../../plan/plan.js';
+import type { EngineName } from '../../plan/plan.js';
 import { ask, type Endpoint, type HealthResponse, tlsHandshake } from '../../store/handshake.js';
 import type { Running, RunningMember } from './adopted-plan.js';
 
@@ -34,7 +34,7 @@ const secured = (urls: readonly string[]): readonly Endpoint[] =>
   urls.filter((url) => url.startsWith('https:')).flatMap(parseEndpoints);
 
 /** Only the included store has figures of its own. */
-async function engineOf({ endpoints }: EtcdClient, tls: Tls, signal: AbortSignal): Promise<Engine> {
+async function engineOf({ endpoints }: EtcdClient, tls: Tls, signal: AbortSignal): Promise<EngineName> {
   const [endpoint = ''] = endpoints;
   const figures = await scrape(endpoint, tls, signal);
   return [...(figures?.keys() ?? [])].some((name) => name.startsWith('quorate_')) ? 'included' : 'etcd';

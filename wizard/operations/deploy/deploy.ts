@@ -1,102 +1,115 @@
-import { mapConcurrent } from '../../concurrent.js';
+import coerce from 'semver/functions/coerce.js';
+import { makeFolder } from '#pki';
 import { WizardError } from '../../errors.js';
-import { etcdProgram } from '../../packaging/etcd.js';
-import { ownImage, ownProgram, type Program } from '../../packaging/release.js';
+import type { ReleaseOptions } from '../../packaging/release.js';
 import type { Member, Plan } from '../../plan/plan.js';
-import { bringFiles, bringMembers } from '../../rollout/executor.js';
-import { deployedMembers, recordDeployed } from '../../runtime/hosts/deployed.js';
+import { blockedSteps, type PlannedRollout, type RolloutOptions, rollOut, unfinished } from '../../rollout/rollout.js';
+import type { Scope } from '../../runtime/driver.js';
+import { writeInstaller } from '../../runtime/hosts/installer.js';
 import { advanceLineage } from '../../runtime/hosts/lineage.js';
-import { refuseLost } from '../../runtime/hosts/lost-data.js';
-import { recordOn } from '../../runtime/hosts/record.js';
-import { stageRelease } from '../../runtime/hosts/release.js';
-import { bringRestoredData, refusePart } from '../../runtime/hosts/restored-data.js';
-import { Connections } from '../../runtime/hosts/ssh.js';
-import { survey, type Target } from '../../runtime/hosts/survey.js';
-import { checkTakeOver } from '../../runtime/hosts/take-over.js';
-import { asRoot } from '../../store/client.js';
-import { adoptedMembers, recordAdopted } from '../../workspace/adoption.js';
+import { type RemoveConsent, uninstallMembers } from '../../runtime/hosts/remove.js';
+import { withSshPool } from '../../runtime/hosts/ssh-pool.js';
+import { usage } from '../../usage.js';
+import { adoptedMembers } from '../../workspace/adoption.js';
 import { withLock } from '../../workspace/lock.js';
+import type { Workspace } from '../../workspace/workspace.js';
+import { checkRestoredEngine } from '../restore.js';
 
-interface DeployOptions {
-  readonly plan: Plan;
-  /** Absolute. Its files match the plan. */
-  readonly dir: string;
+export interface DeployOptions extends Omit<RolloutOptions, 'driver'> {
   readonly members: readonly Member[];
-  /** The file of an etcd to bring. */
-  readonly etcd: string | undefined;
-  /** Whether data that `snapshot restore` made in DIR replaces the members' own. */
-  readonly restore: boolean;
+  readonly release?: ReleaseOptions;
+  /** Whether data that `snapshot restore` created in DIR replaces the members' own. */
+  readonly restore?: boolean;
   /** Whether members are restarted that have no other reason. */
-  readonly restart: boolean;
+  readonly restart?: boolean;
   /** Whether hosts that trust another CA get the CA of DIR. */
   readonly replaceCa?: boolean;
-  /** Stops after `agree`. */
-  readonly dryRun: boolean;
-  readonly signal: AbortSignal;
-  /** Whether ssh may ask at the terminal. */
-  readonly mayAsk: boolean;
-  readonly say: (text: string) => void;
-  readonly progress: (text: string) => void;
-  /** Called once all hosts were looked at, and before any is changed. Rejects to stop. */
-  readonly agree: (targets: readonly Target[]) => Promise<void>;
+  /** Uploads certificates and revocation lists, and changes nothing else. */
+  readonly onlyCertificates?: boolean;
 }
 
-/**
- * Makes the hosts of members what the plan says, and the members run there. Repeated, it continues where it was interrupted, and does only
- * what differs.
- * @throws WizardError `host-failed`, `host-unfit`, `stale-dir`, `unhealthy`, and what `agree` throws
- */
-export function deploy(options: DeployOptions): Promise<readonly Target[]> {
-  return options.dryRun ? deployAll(options) : withLock(options.dir, options, () => deployAll(options));
+export interface Deployment extends PlannedRollout {
+  /** What is left undone, because a host did not answer or the quorum did not allow it. */
+  readonly error: WizardError | undefined;
 }
 
-async function deployAll(options: DeployOptions): Promise<readonly Target[]> {
-  const { plan, dir, progress } = options;
-  const connections = await Connections.open();
-  try {
-    const program = await programFor(options);
-    progress(`looking at ${options.members.map(({ name }) => name).join(', ')}`);
-    const adopted = (await adoptedMembers(dir)) ?? new Set();
-    const targets = await survey({ ...options, connections, program, adopted });
-    refusePart(plan, targets);
-    const present = targets.filter(({ member, present }) => present !== member).map(({ present }) => present);
-    await asRoot({ ...plan, members: [...plan.members, ...present] }, dir, async (client) => {
-      const before = await deployedMembers(dir);
-      await refuseLost(plan, targets, before, client, options);
-      await checkTakeOver(targets, { ...options, client });
-      await options.agree(targets);
-      if (options.dryRun) return;
-      await stageRelease(targets, { ...options, program });
-      // DIR first, then the hosts, then their files: after an interruption no host is ahead of DIR.
-      const lineage = await advanceLineage(plan, dir);
-      await mapConcurrent(targets, (target) => recordOn(target, { plan, dir, lineage }));
-      await bringFiles(targets, { ...options, client, program });
-      await bringRestoredData(targets, options);
-      await bringMembers(targets, { ...options, client, program, isFirst: before.size === 0 });
-      if (adopted.size > 0) await recordAdopted(dir, []);
-      await recordDeployed(dir, options.members);
-    });
-    return targets;
-  } finally {
-    await connections.close();
-  }
+const allScopes: readonly Scope[] = ['certificates', 'settings', 'version', 'membership', 'data'];
+
+/** Makes the hosts what DIR says, and the members run there. @throws like `rollOut` */
+export async function deploy(workspace: Workspace, options: DeployOptions): Promise<Deployment> {
+  const { plan, dir } = workspace;
+  const { members, release = {}, restore = false, replaceCa = false, onlyCertificates = false } = options;
+  if (restore) await checkRestoredEngine(plan, dir);
+  const scopes = new Set<Scope>(onlyCertificates ? ['certificates'] : allScopes);
+  const restart = options.restart === true ? 'settings' : undefined;
+  const review = async (rollout: PlannedRollout): Promise<void> => {
+    if (!onlyCertificates) rejectPartialRestore(rollout);
+    await options.review?.(rollout);
+  };
+  const request = { members, scopes, release, restore, replaceCa, restart, isDeployment: !onlyCertificates } as const;
+  const rollout = await rollOut(workspace, request, { review, dryRun: options.dryRun === true });
+  const failed = rollout.facts.filter(({ failure }) => failure !== undefined);
+  const again = 'once all members are up, run the same command again';
+  const cause = failed[0]?.failure?.hint;
+  return {
+    ...rollout,
+    error: unfinished(
+      failed,
+      blockedSteps(rollout, scopes),
+      cause === undefined ? again : `${cause} Then run the same command again`,
+    ),
+  };
 }
 
-/** etcd is brought only if it is given: hosts may have it from their distribution. The kubelet pulls an image that the plan names. */
-export async function programFor({
-  plan: { cluster },
-  etcd,
-  say,
-}: Pick<DeployOptions, 'plan' | 'etcd' | 'say'>): Promise<Program | undefined> {
-  if (cluster.run === 'static-pod') {
-    if (etcd !== undefined) throw new WizardError('usage', 'static pods get etcd from the image that the plan names');
-    return cluster.engine === 'included' && cluster.image === undefined ? ownImage() : undefined;
-  }
-  if (cluster.engine === 'included') return ownProgram();
-  if (etcd === undefined) return undefined;
-  const program = await etcdProgram(etcd);
-  say(`etcd ${program.version}, SHA-256 ${program.sha256}`);
-  return program;
+/** Members with old data would be another cluster than those with restored data. */
+function rejectPartialRestore({ deferred, facts }: PlannedRollout): void {
+  if (!deferred.some(({ step }) => step.kind === 'replace-data')) return;
+  const failure = facts.find((each) => each.failure !== undefined)?.failure;
+  const hint = 'quorate deploy, without names; quorate snapshot restore creates data for all members';
+  throw failure ?? usage('a restored snapshot replaces the data of all members at once', hint);
+}
+
+/** `0.2.0 -> 0.1.0`, for each change to an older version. */
+export function downgradesIn({ phases }: PlannedRollout): readonly string[] {
+  const found = phases.flat().flatMap((step) => {
+    if (step.kind !== 'switch-release' || !step.canRollBack) return [];
+    const [from, to] = [coerce(step.from?.version), coerce(step.to.version)];
+    return from !== null && to?.compare(from) === -1 ? [`${from} -> ${to}`] : [];
+  });
+  return [...new Set(found)];
+}
+
+/** @returns whether the data is gone as well @throws like `uninstallMembers` */
+export function removeFromHosts(
+  workspace: Workspace,
+  members: readonly Member[],
+  consent: RemoveConsent,
+): Promise<boolean> {
+  const context = { ...workspace, layout: workspace.runtime.hostLayout() };
+  return withLock(workspace.dir, workspace, () =>
+    withSshPool(workspace, () => uninstallMembers(context, members, consent)),
+  );
+}
+
+/** Writes an installer for each member, for hosts without SSH. @returns their paths */
+export async function writeInstallers(
+  workspace: Workspace,
+  members: readonly Member[],
+  folder: string,
+  options: ReleaseOptions,
+): Promise<readonly string[]> {
+  const { plan, dir, runtime, signal, say, progress } = workspace;
+  const adopted = await adoptedMembers(dir);
+  if (members.some(({ name }) => adopted?.has(name)))
+    throw usage('an etcd that was set up by other means can only be taken over by ssh', 'quorate deploy');
+  const layout = runtime.hostLayout();
+  await makeFolder(folder);
+  const release = await layout.release({ ...options, architecture: undefined, signal, say, progress });
+  const lineage = await advanceLineage(plan, dir);
+  const paths: string[] = [];
+  for (const member of members)
+    paths.push(await writeInstaller(member, { plan, dir, layout, folder, release, lineage }));
+  return paths;
 }
 
 /** The members that are named, or all. @throws WizardError `usage` */

@@ -7,21 +7,16 @@ import { WizardError } from '../../errors.js';
 import { usersOf } from '../../plan/plan.js';
 import { listOn, throwConflicts } from '../../runtime/hosts/conflicts.js';
 import { rememberDeployed } from '../../runtime/hosts/deployed.js';
-import {
-  type InspectOptions,
-  type ReachedHost,
-  recordGeneration,
-  withInspection,
-} from '../../runtime/hosts/inspect.js';
+import type { IdentifiedHost } from '../../runtime/hosts/generations.js';
+import { identifyHosts, recordGeneration } from '../../runtime/hosts/generations.js';
 import { inheritGenerations } from '../../runtime/hosts/lineage.js';
-import type { PassphraseSource } from '../../workspace/authority.js';
+import { withSshPool } from '../../runtime/hosts/ssh-pool.js';
 import { knownAuthorities, missingSerials, type RevocationList, readList } from '../../workspace/authority-history.js';
 import { kitFiles, memberFiles, memberFolder } from '../../workspace/layout.js';
+import type { Workspace } from '../../workspace/workspace.js';
 
-interface RecoverOptions extends InspectOptions {
-  readonly now: Date;
-  readonly passphrases: PassphraseSource;
-}
+const identify = (workspace: Workspace) =>
+  identifyHosts({ ...workspace, layout: workspace.runtime.hostLayout() }, true);
 
 export interface Recovery {
   /** The serials that were revoked in DIR. */
@@ -31,8 +26,9 @@ export interface Recovery {
 }
 
 /** Revokes in DIR what the lists have, and signs a list with a higher number than theirs. */
-async function importLists(lists: readonly RevocationList[], options: RecoverOptions): Promise<readonly string[]> {
-  const { dir, now } = options;
+async function importLists(lists: readonly RevocationList[], options: Workspace): Promise<readonly string[]> {
+  const { dir } = options;
+  const now = options.now();
   const known = await knownAuthorities(dir);
   const serials = [...new Set((await Promise.all(lists.map((list) => missingSerials(dir, known, list)))).flat())];
   const related = lists.filter(({ issuer }) => known.some(({ list }) => list?.issuer === issuer));
@@ -40,7 +36,7 @@ async function importLists(lists: readonly RevocationList[], options: RecoverOpt
   const isBehind = known.every(({ list }) => (list?.number ?? 0) < highest);
   if (serials.length === 0 && !isBehind) return [];
   await updateCrl(
-    options,
+    { ...options, now },
     async ({ ledger, certificate }) => {
       await ledger.revoke(serials, 'unspecified', now);
       while (ledger.listState().number < highest) await ledger.beginList({ now, authorityEnds: certificate.notAfter });
@@ -51,7 +47,7 @@ async function importLists(lists: readonly RevocationList[], options: RecoverOpt
 }
 
 /** The generations come last: if this is interrupted, DIR is still refused. */
-async function importHosts(hosts: readonly ReachedHost[], options: RecoverOptions): Promise<readonly string[]> {
+async function importHosts(hosts: readonly IdentifiedHost[], options: Workspace): Promise<readonly string[]> {
   const found = hosts.flatMap(({ installation }) => installation ?? []);
   const lists = (await Promise.all(found.map(listOn))).filter((list) => list !== undefined);
   const imported = await importLists(lists, options);
@@ -63,10 +59,10 @@ async function importHosts(hosts: readonly ReachedHost[], options: RecoverOption
 }
 
 /** Before `deploy --replace-ca`: DIR may get an old CA back, so it keeps all that the hosts have revoked. Needs DIR's lock. */
-export const importFromOtherCa = (options: RecoverOptions): Promise<readonly string[]> =>
-  withInspection(options, ({ hosts }) =>
+export const importFromOtherCa = (options: Workspace): Promise<readonly string[]> =>
+  withSshPool(options, async () =>
     importHosts(
-      hosts.filter(({ conflict }) => conflict?.kind === 'other-ca'),
+      (await identify(options)).hosts.filter(({ conflict }) => conflict?.kind === 'other-ca'),
       options,
     ),
   );
@@ -75,8 +71,9 @@ export const importFromOtherCa = (options: RecoverOptions): Promise<readonly str
  * Makes DIR the newest copy. On the hosts only their records change. Needs DIR's lock.
  * @throws WizardError `host-failed` if no host can be reached, `host-unfit` if they trust another CA
  */
-export const recoverFromHosts = (options: RecoverOptions): Promise<Recovery> =>
-  withInspection(options, async ({ hosts, unreachable }) => {
+export const recoverFromHosts = (options: Workspace): Promise<Recovery> =>
+  withSshPool(options, async () => {
+    const { hosts, unreachable } = await identify(options);
     const [failure] = unreachable;
     if (hosts.length === 0 && failure !== undefined) throw failure;
     const own = hosts.filter(
@@ -96,13 +93,13 @@ export const recoverFromHosts = (options: RecoverOptions): Promise<Recovery> =>
   });
 
 /** The same for hosts without ssh, from the revocation list of one. @throws PkiError if it can't be read */
-export const recoverFromList = async (path: string, options: RecoverOptions): Promise<Recovery> => ({
+export const recoverFromList = async (path: string, options: Workspace): Promise<Recovery> => ({
   imported: await importLists([await readList(path)], options),
   failures: [],
 });
 
 /** The users and members of the plan whose certificates in DIR are revoked. */
-export async function revokedInPlan({ plan, dir }: Pick<InspectOptions, 'plan' | 'dir'>) {
+export async function revokedInPlan({ plan, dir }: Pick<Workspace, 'plan' | 'dir'>) {
   const known = await knownAuthorities(dir);
   const isRevoked = async (path: string): Promise<boolean> => {
     const certificate = await readCertificate(join(dir, path)).catch(() => undefined);

@@ -1,87 +1,79 @@
-import { setTimeout as delay } from 'node:timers/promises';
-import { ClusterError, type EtcdClient, type MemberInfo } from '#cluster';
 import { WizardError } from '../../errors.js';
+import type { ReleaseOptions } from '../../packaging/release.js';
 import { withMember } from '../../plan/edit-text.js';
-import type { Member, NewMember, Plan } from '../../plan/plan.js';
-import { checkPorts } from '../../runtime/local/checks.js';
-import { rememberMembers } from '../../runtime/local/known-members.js';
-import { launchOf } from '../../runtime/local/launch.js';
-import { startMember } from '../../runtime/local/member-process.js';
-import { pidToActOn } from '../../runtime/local/pid-files.js';
-import { peerUrl } from '../../runtime/member-settings.js';
+import { type Member, type NewMember, type Plan, peerUrl } from '../../plan/plan.js';
+import { deliverChanges } from '../../rollout/deliver.js';
+import { withSshPool } from '../../runtime/hosts/ssh-pool.js';
 import { asRoot } from '../../store/client.js';
-import { healthyWithinMs, waitUntilHealthy } from '../../store/health.js';
-import { findLeader, liveMember, retryUntil } from '../../store/membership.js';
+import { liveMember, retryUntil, tryPromote } from '../../store/membership.js';
 import { withLock } from '../../workspace/lock.js';
 import { editPlan, type PlanEdit, tryEdit } from '../../workspace/plan-store.js';
+import { openWorkspace, type Workspace } from '../../workspace/workspace.js';
 
-interface AddMemberOptions {
-  /** Absolute. */
-  readonly dir: string;
-  readonly signal: AbortSignal;
+export interface MembershipOptions {
   /** Makes DIR match the plan. */
-  readonly match: (plan: Plan) => Promise<unknown>;
-  readonly say: (text: string) => void;
-  readonly progress: (text: string) => void;
+  readonly applyPlan: (plan: Plan) => Promise<unknown>;
+  /** For a host that has none. */
+  readonly release?: ReleaseOptions;
 }
 
 /** `waits-for-start`: the new member is a learner and has to be started on its host. */
 export type Added = 'voter' | 'waits-for-start';
 
-const promotedWithinMs = 120_000;
-const lookMs = 200;
+/** Runs a membership change under DIR's lock. */
+export const changingMembers = <Result>(workspace: Workspace, work: () => Promise<Result>): Promise<Result> =>
+  withLock(workspace.dir, workspace, () => withSshPool(workspace, work));
 
 /**
  * Adds a member to a running cluster: first as a learner, which does not count for the quorum, then as a voter once it is up to date.
  * Each step checks what is left to do, so a repeated call continues.
- * @throws WizardError `plan-refused`, `busy`, `unhealthy` · ClusterError if the cluster rejects it
+ * @throws WizardError `plan-refused`, `busy`, `host-unfit`, `unhealthy` · ClusterError if the cluster rejects it
  */
-export const addMember = (options: AddMemberOptions, member: NewMember, plan: Plan): Promise<Added> =>
-  withLock(options.dir, options, async () => {
-    const added = await join(options, { addresses: [], ...member, joins: true }, plan);
-    if (added === 'voter') options.say(joined(member.name));
-    return added;
+export const addMember = (workspace: Workspace, wanted: NewMember, options: MembershipOptions): Promise<Added> =>
+  changingMembers(workspace, async () => {
+    const { plan, dir, runtime } = workspace;
+    const member: Member = { addresses: [], ...wanted, joins: true };
+    const known = plan.members.find(({ name }) => name === member.name);
+    if (known !== undefined && peerUrl(known) !== peerUrl(member)) throw otherAddress(known);
+    if (known === undefined) {
+      // Refuses an invalid plan and an unfit host before the cluster changes.
+      await tryEdit(dir, addition(member));
+      await runtime.prepareMember(workspace, member, options.release ?? {});
+    }
+    return joinCluster(workspace, member, options);
   });
 
-export const joined = (name: string): string => `${name} has joined the cluster as a voter`;
-
-async function join(options: AddMemberOptions, member: Member, plan: Plan): Promise<Added> {
-  const { dir, signal, match, progress } = options;
-  const known = plan.members.find(({ name }) => name === member.name);
-  if (known !== undefined && peerUrl(known) !== peerUrl(member)) throw otherAddress(known);
-  // Refuses an invalid plan before changing the cluster.
-  const edit = addition(member);
-  if (known === undefined) await tryEdit(dir, edit);
-  const isHere = plan.cluster.run === 'local';
-  const runs = isHere && (await pidToActOn(dir, member.name)) !== undefined;
-  if (isHere && !runs) await checkPorts([member]);
-  return asRoot(plan, dir, async (client) => {
-    progress(`adding ${member.name} as a learner`);
-    await retryUntil(
+/** Adds the member to the cluster, and to the plan if that lacks it. Its place has been checked. */
+export async function joinCluster(workspace: Workspace, member: Member, options: MembershipOptions): Promise<Added> {
+  const { plan, dir, signal, say, progress } = workspace;
+  progress(`adding ${member.name} as a learner`);
+  await asRoot(plan, dir, (client) =>
+    retryUntil(
       async () => liveMember(await client.memberList({ signal }), member) !== undefined,
       () => client.memberAdd([peerUrl(member)], true, { signal }),
-      options,
-    );
-    const next = known === undefined ? await editPlan(dir, edit) : plan;
-    await match(next);
-    const promote = async (): Promise<Added> => {
-      const added = await promoted(client, member, isHere, options);
-      // etcd can be promoted seconds before it serves clients.
-      if (added === 'voter')
-        await asRoot(next, dir, (all) => waitUntilHealthy(all, [member], { dir, signal, timeoutMs: healthyWithinMs }));
-      return added;
-    };
-    if (!isHere) return await promote();
-    const exits: Promise<never>[] = [];
-    if (!runs) {
-      progress(`starting ${member.name}`);
-      const { ended } = await startMember(dir, member.name, await launchOf(next, member, dir));
-      exits.push(ended.then((error) => Promise.reject(error)));
-    }
-    const added = await Promise.race([...exits, promote()]);
-    await rememberMembers(dir, [member]);
-    return added;
-  });
+      workspace,
+    ),
+  );
+  const next = plan.members.some(({ name }) => name === member.name) ? plan : await editPlan(dir, addition(member));
+  await options.applyPlan(next);
+  await deliverMembership(openWorkspace(workspace, next), options);
+  // It may have been started by hand.
+  if (!(await asRoot(plan, dir, (client) => tryPromote(client, member, signal)))) return 'waits-for-start';
+  say(`${member.name} has joined the cluster as a voter`);
+  return 'voter';
+}
+
+/** Starts new members, and gives the others the member list and the revocations. */
+export async function deliverMembership(workspace: Workspace, { release }: MembershipOptions): Promise<void> {
+  const { plan, dir, runtime } = workspace;
+  if (!(await runtime.isManaged(dir))) return;
+  if (
+    await runtime.confirmChange(
+      workspace,
+      plan.members.map(({ name }) => name),
+    )
+  )
+    await deliverChanges(workspace, ['certificates', 'membership'], release);
 }
 
 /** Adds the member to the text of a plan. */
@@ -97,43 +89,4 @@ function otherAddress({ name, host, peerPort }: Member): WizardError {
     `the plan already has a member ${name}, at ${host} with peer port ${peerPort}`,
     { hint },
   );
-}
-
-/** Promotes the learner once it is up to date. @param waits whether it runs here, so that waiting makes sense */
-export async function promoted(
-  client: EtcdClient,
-  member: Member,
-  waits: boolean,
-  { signal, progress }: Pick<AddMemberOptions, 'signal' | 'progress'>,
-): Promise<Added> {
-  const deadline = Date.now() + promotedWithinMs;
-  for (;;) {
-    const live = liveMember(await client.memberList({ signal }), member);
-    if (live === undefined) throw new WizardError('unhealthy', `${member.name} is no longer a member of the cluster`);
-    if (!live.learner) return 'voter';
-    if (await tryToPromote(client, live, signal)) return 'voter';
-    if (!waits) return 'waits-for-start';
-    if (Date.now() > deadline) {
-      const hint = 'check its log in DIR/run, then run the same command again';
-      throw new WizardError('unhealthy', `${member.name} is not up to date after ${promotedWithinMs / 1000} s`, {
-        hint,
-      });
-    }
-    progress(`${member.name} is copying the data`);
-    await delay(lookMs, undefined, { signal });
-  }
-}
-
-async function tryToPromote(client: EtcdClient, { id }: MemberInfo, signal: AbortSignal): Promise<boolean> {
-  try {
-    const leader = await findLeader(client, signal);
-    if (leader === undefined) return false;
-    await client.memberPromote(leader, id, { signal });
-    return true;
-  } catch (error) {
-    if (!(error instanceof ClusterError)) throw error;
-    if (error.code === 'not-learner') return true;
-    if (['learner-not-ready', 'unhealthy', 'timeout', 'no-leader', 'not-leader'].includes(error.code)) return false;
-    throw error;
-  }
 }

@@ -3,27 +3,15 @@ import { type Ledger, type LedgerEntry, stateOf } from '#pki';
 import { revokeEverywhere } from '../../certificates/revoking.js';
 import { WizardError } from '../../errors.js';
 import { withoutMember } from '../../plan/edit-text.js';
-import type { Member, Plan } from '../../plan/plan.js';
-import { forgetMember } from '../../runtime/local/known-members.js';
-import { stopMember } from '../../runtime/local/member-process.js';
+import type { Plan } from '../../plan/plan.js';
 import { asRoot } from '../../store/client.js';
 import { checkQuorumWithout, liveMember, retryUntil } from '../../store/membership.js';
 import { forgetAdopted } from '../../workspace/adoption.js';
-import type { PassphraseSource } from '../../workspace/authority.js';
-import { memberData } from '../../workspace/layout.js';
-import { withLock } from '../../workspace/lock.js';
 import { editPlan, type PlanEdit, tryEdit } from '../../workspace/plan-store.js';
-import { setAside } from '../../workspace/set-aside.js';
-import { ensureQuorum, type QuorumOptions } from './survivor.js';
-
-export interface ChangeOptions extends QuorumOptions {
-  readonly passphrases: PassphraseSource;
-  /** Makes DIR match the plan. */
-  readonly match: (plan: Plan) => Promise<unknown>;
-  readonly say: (text: string) => void;
-  /** Uninstalls a member that has left the cluster from its host. */
-  readonly clearHost?: (member: Member) => Promise<void>;
-}
+import type { Workspace } from '../../workspace/workspace.js';
+import type { MembershipOptions } from './add.js';
+import { changingMembers } from './add.js';
+import { ensureQuorum } from './survivor.js';
 
 /** The result of taking a member out of the cluster. */
 export interface Eviction {
@@ -53,11 +41,11 @@ function unstarted(members: readonly MemberInfo[], { members: planned }: Plan, n
 }
 
 /** Removes a member from cluster, plan and DIR. @throws like `ensureQuorum`, `retire` */
-export const removeMember = (options: ChangeOptions, name: string, plan: Plan): Promise<MemberRemoval> =>
-  withLock(options.dir, options, async () => {
-    await startNeeded(options, name, plan);
-    const removal = await retire(options, name, plan);
-    await options.match(removal.plan);
+export const removeMember = (workspace: Workspace, name: string, options: MembershipOptions): Promise<MemberRemoval> =>
+  changingMembers(workspace, async () => {
+    await ensureQuorum(workspace, name);
+    const removal = await retire(workspace, name);
+    await options.applyPlan(removal.plan);
     return removal;
   });
 
@@ -67,25 +55,19 @@ export const removalLines = (name: string, { wasLive, revoked, data }: Eviction)
   ...(data === undefined ? [] : [`moved its data to ${data}; you can delete it`]),
 ];
 
-/** Starts stopped members if the change needs them for a quorum. */
-export async function startNeeded(options: ChangeOptions, leaving: string, plan: Plan): Promise<void> {
-  const started = await ensureQuorum(plan, leaving, options);
-  if (started.length > 0)
-    options.say(`started ${started.join(', ')}, because the cluster needs a quorum for this change`);
-}
-
 /** Evicts a member, and removes it from its host and, last, from the plan: a repeated call completes an interrupted one. */
-export async function retire(options: ChangeOptions, name: string, plan: Plan): Promise<MemberRemoval> {
+export async function retire(workspace: Workspace, name: string): Promise<MemberRemoval> {
+  const { plan, dir, runtime } = workspace;
   const edit: PlanEdit = (text) => withoutMember(text, name);
   // A plan without members is invalid, but checkQuorumWithout has the better message for the last one.
   if (plan.members.length > 1) {
     refusePortalHost(plan, name);
-    await tryEdit(options.dir, edit);
+    await tryEdit(dir, edit);
   }
-  const eviction = await evict(options, name, plan);
+  const eviction = await evict(workspace, name);
   const member = plan.members.find((each) => each.name === name);
-  if (member !== undefined) await options.clearHost?.(member);
-  return { ...eviction, plan: await editPlan(options.dir, edit) };
+  if (member !== undefined) await runtime.uninstall(workspace, member);
+  return { ...eviction, plan: await editPlan(dir, edit) };
 }
 
 /** @throws WizardError `answer-refused` if the portal runs on this member's host, which is about to be given up */
@@ -100,8 +82,9 @@ export function refusePortalHost({ portal }: Plan, name: string): void {
  * Removes a member from the cluster, then revokes its certificates and moves its data away. Safe to repeat.
  * @throws WizardError `unhealthy` if the cluster would lose quorum, `busy` · ClusterError · PkiError
  */
-export async function evict(options: ChangeOptions, name: string, plan: Plan): Promise<Eviction> {
-  const { dir, now, passphrases, signal, progress } = options;
+export async function evict(workspace: Workspace, name: string): Promise<Eviction> {
+  const { plan, dir, runtime, passphrases, signal, progress } = workspace;
+  const now = workspace.now();
   let wasLive = false;
   await asRoot(plan, dir, async (client) => {
     const has = async (): Promise<MemberInfo | undefined> => {
@@ -113,20 +96,21 @@ export async function evict(options: ChangeOptions, name: string, plan: Plan): P
       async () => {
         const live = await has();
         if (live === undefined) return;
-        await checkQuorumWithout(client, await client.memberList({ signal }), live, signal);
+        await checkQuorumWithout(client, await client.memberList({ signal }), live, {
+          signal,
+          startCommand: runtime.texts.start,
+        });
         progress(`removing ${name} from the cluster`);
         // Before the request, whose answer may get lost.
         wasLive = true;
         await client.memberRemove(live.id, { signal });
       },
-      options,
+      workspace,
     );
   });
-  if (plan.cluster.run === 'local') await stopMember(dir, name);
   const job = { dir, passphrases, plan, now };
   const { result: revoked } = await revokeEverywhere(job, (ledger) => certificatesOf(ledger, name, now));
-  const data = await setAside(dir, memberData(name), now);
-  await forgetMember(dir, name);
+  const data = await runtime.stopRemoved(workspace, name);
   await forgetAdopted(dir, name);
   return { wasLive, revoked, data };
 }

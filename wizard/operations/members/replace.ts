@@ -1,15 +1,18 @@
 import { join } from 'node:path';
 import { withoutMember } from '../../plan/edit-text.js';
-import type { NewMember, Plan } from '../../plan/plan.js';
+import type { Member, NewMember } from '../../plan/plan.js';
+import { peerUrl } from '../../plan/plan.js';
 import { memberFiles, memberFolder } from '../../workspace/layout.js';
-import { withLock } from '../../workspace/lock.js';
 import { editPlan, type PlanEdit, tryEdit } from '../../workspace/plan-store.js';
 import { setAside } from '../../workspace/set-aside.js';
-import { type Added, addition, addMember } from './add.js';
-import { type ChangeOptions, evict, refusePortalHost, removalLines, retire, startNeeded } from './remove.js';
-import { type Survivor, startNewCluster, survivorOf } from './survivor.js';
+import type { Workspace } from '../../workspace/workspace.js';
+import { openWorkspace } from '../../workspace/workspace.js';
+import type { MembershipOptions } from './add.js';
+import { type Added, addition, addMember, changingMembers, joinCluster } from './add.js';
+import { evict, refusePortalHost, removalLines, retire } from './remove.js';
+import { ensureQuorum, type Survivor, startNewCluster, survivorOf } from './survivor.js';
 
-interface ReplaceOptions extends ChangeOptions {
+interface ReplaceOptions extends MembershipOptions {
   /** Asked before a new cluster is made from the data of one member, because a majority has lost its data. */
   readonly agree: (survivor: Survivor) => Promise<void>;
 }
@@ -19,25 +22,29 @@ interface ReplaceOptions extends ChangeOptions {
  * replacement can be repeated.
  * @throws WizardError `member-failed`, `unhealthy`, and what `agree` throws · ClusterError · PkiError
  */
-export const replaceMember = (options: ReplaceOptions, member: NewMember, plan: Plan): Promise<Added> =>
-  withLock(options.dir, options, async () => {
-    const { dir, say, now } = options;
+export const replaceMember = (workspace: Workspace, wanted: NewMember, options: ReplaceOptions): Promise<Added> =>
+  changingMembers(workspace, async () => {
+    const { plan, dir, runtime, say, now } = workspace;
+    const member: Member = { addresses: [], ...wanted, joins: true };
     const { name } = member;
-    const left = plan.members.find((each) => each.name === name && each.host !== member.host);
+    const existing = plan.members.find((each) => each.name === name);
+    const left = existing?.host === member.host ? undefined : existing;
     if (left !== undefined) refusePortalHost(plan, name);
     const edit: PlanEdit = (text, before) => addition(member)(withoutMember(text, name), before);
     await tryEdit(dir, edit);
+    if (existing === undefined || peerUrl(existing) !== peerUrl(member))
+      await runtime.prepareMember(workspace, member, options.release ?? {});
     try {
-      await startNeeded(options, name, plan);
+      await ensureQuorum(workspace, name);
     } catch (error) {
       const survivor = await survivorOf(plan, dir, name);
       if (survivor === undefined) throw error;
-      return recover(options, survivor, member, plan);
+      return recover(workspace, survivor, member, options);
     }
-    for (const line of removalLines(name, await evict(options, name, plan))) say(line);
-    if (left !== undefined) await options.clearHost?.(left);
-    for (const file of keyPairFiles) await setAside(dir, join(memberFolder(name), file), now);
-    return addMember(options, member, await editPlan(dir, edit));
+    for (const line of removalLines(name, await evict(workspace, name))) say(line);
+    if (left !== undefined) await runtime.uninstall(workspace, left);
+    for (const file of keyPairFiles) await setAside(dir, join(memberFolder(name), file), now());
+    return joinCluster(openWorkspace(workspace, await editPlan(dir, edit)), member, options);
   });
 
 /** Certificates first: apply issues one for a key that has none, but refuses a certificate without its key. */
@@ -50,28 +57,28 @@ const keyPairFiles = [
 
 /** Creates a new cluster from the data of one member, which all others join as new members. */
 async function recover(
-  options: ReplaceOptions,
+  workspace: Workspace,
   survivor: Survivor,
   replacement: NewMember,
-  plan: Plan,
+  options: ReplaceOptions,
 ): Promise<Added> {
-  const { dir, say, match, progress } = options;
+  const { plan, dir, say, progress } = workspace;
   const { name } = survivor.member;
   await options.agree(survivor);
-  await startNewCluster(plan, survivor, options);
+  await startNewCluster(workspace, survivor);
   say(`created a new cluster from the data of ${name}`);
   // Removes all others from the plan first, so that after an interruption the plan matches the cluster.
   const others = plan.members.filter((member) => member.name !== name);
   let next = plan;
   for (const other of others) {
-    const removal = await retire(options, other.name, next);
+    const removal = await retire(openWorkspace(workspace, next), other.name);
     next = removal.plan;
     for (const line of removalLines(other.name, removal)) say(line);
   }
-  await match(next);
+  await options.applyPlan(next);
   for (const member of others) {
     progress(`adding ${member.name}`);
-    await addMember(options, member.name === replacement.name ? replacement : member, next);
+    await addMember(openWorkspace(workspace, next), member.name === replacement.name ? replacement : member, options);
     next = await tryEdit(dir, (text) => text);
   }
   return 'voter';

@@ -1,16 +1,18 @@
 // If a majority has lost its data, the others can't elect a leader. A new cluster is then created from the data of one member.
 
-import type { LastEntry } from '../../engine/etcd-wal.js';
+import type { LastEntry } from '#cluster/snapshots';
 import { WizardError } from '../../errors.js';
 import type { Member, Plan } from '../../plan/plan.js';
+import { majorityOf } from '../../plan/plan.js';
 import { nothingLeft } from '../../runtime/local/checks.js';
 import { launchOf } from '../../runtime/local/launch.js';
 import { lastEntryOf } from '../../runtime/local/member-data.js';
-import { faultsOf, type MemberFault, majorityOf, replaceLine } from '../../runtime/local/member-faults.js';
+import { faultsOf, replaceLine } from '../../runtime/local/member-faults.js';
 import { startMember, stopMember, stopMembers } from '../../runtime/local/member-process.js';
-import { pidOf } from '../../runtime/local/pid-files.js';
+import type { MemberFault } from '../../runtime/runtime.js';
 import { asRoot } from '../../store/client.js';
 import { healthyWithinMs, waitUntilHealthy } from '../../store/health.js';
+import type { Workspace } from '../../workspace/workspace.js';
 import { up } from '../up.js';
 
 /** The member with the most recent data. */
@@ -22,13 +24,12 @@ export interface Survivor {
 }
 
 /**
- * Stops all members and compares their data. Returns undefined if a majority still has its data.
+ * For members on this machine, after they have failed to start. Stops all and compares their data. Returns undefined if a majority still has its data.
  * @param replaced the member that will start without data
  * @throws WizardError `member-failed` if no other member has readable data
  */
 export async function survivorOf(plan: Plan, dir: string, replaced: string): Promise<Survivor | undefined> {
   const { members } = plan;
-  if (plan.cluster.run !== 'local') return undefined;
   const faults = await faultsOf(plan, dir, members);
   const lost = faults.filter(({ name, next }) => next === replaceLine(name, dir));
   if (members.length - lost.length >= majorityOf(members.length)) return undefined;
@@ -51,8 +52,7 @@ export async function survivorOf(plan: Plan, dir: string, replaced: string): Pro
  * Starts the survivor as a cluster of one. All others have to be stopped, and join again as new members.
  * @throws WizardError `member-failed`, `unhealthy` · ClusterError
  */
-export async function startNewCluster(plan: Plan, { member }: Survivor, options: QuorumOptions): Promise<void> {
-  const { dir, signal, progress } = options;
+export async function startNewCluster({ plan, dir, signal, progress }: Workspace, { member }: Survivor): Promise<void> {
   const command = await launchOf(plan, member, dir);
   progress(`creating a new cluster from the data of ${member.name}`);
   const environment = { ...command.environment, ETCD_FORCE_NEW_CLUSTER: 'true' };
@@ -68,24 +68,15 @@ export async function startNewCluster(plan: Plan, { member }: Survivor, options:
   }
 }
 
-export interface QuorumOptions {
-  /** Absolute. */
-  readonly dir: string;
-  readonly now: Date;
-  readonly signal: AbortSignal;
-  readonly progress: (text: string) => void;
-}
-
 /**
- * Starts stopped members on this machine if a membership change needs them, and leaves them running.
+ * Starts members that are known to be stopped if a membership change needs them, and leaves them running.
  * @param leaving a member that is started only if there is no majority without it
- * @returns the names of the started members
  * @throws WizardError like `up`
  */
-export async function ensureQuorum(plan: Plan, leaving: string, options: QuorumOptions): Promise<readonly string[]> {
-  if (plan.cluster.run !== 'local') return [];
-  const others = plan.members.filter(({ name }) => name !== leaving);
-  const pids = await Promise.all(others.map(({ name }) => pidOf(options.dir, name)));
-  if (others.length > 0 && !pids.includes(undefined)) return [];
-  return (await up({ ...options, plan, leaving })).started.map(({ name }) => name);
+export async function ensureQuorum(workspace: Workspace, leaving: string): Promise<void> {
+  const { plan, dir, runtime, say } = workspace;
+  const stopped = await runtime.stoppedMembers(dir);
+  if (!stopped.some((name) => name !== leaving || plan.members.length === 1)) return;
+  const started = (await up({ ...workspace, leaving })).started.map(({ name }) => name);
+  if (started.length > 0) say(`started ${started.join(', ')}, because the cluster needs a quorum for this change`);
 }

@@ -4,7 +4,8 @@ import { apply, type Step } from '../../apply/apply.js';
 import { choose, listCertificates, readCertificates } from '../../certificates/renew/held.js';
 import { shareRevocations } from '../../certificates/revoking.js';
 import { WizardError } from '../../errors.js';
-import type { PassphraseSource } from '../../workspace/authority.js';
+import { resumeRestart } from '../../rollout/deliver.js';
+import { isStopped } from '../../runtime/runtimes.js';
 import {
   droppedPkiFolder,
   interimPkiFolder,
@@ -27,15 +28,14 @@ import {
   stageOf,
   trustedFoldersOf,
 } from '../../workspace/rotation-stage.js';
+import type { Workspace } from '../../workspace/workspace.js';
 import { updateKubeadmFiles } from './kubeadm-files.js';
-import { type Following, isDown, resumeRestart, untilFollowed } from './members.js';
+import { waitForReload } from './members.js';
 import { createNextAuthority, replaceableAuthority } from './new-authority.js';
 import { reissueOthers, replacePasswordFiles, setPasswords } from './new-keys.js';
 import { admits, presents, probeOf } from './probe.js';
 
-interface RotateOptions extends Following {
-  readonly now: () => Date;
-  readonly passphrases: PassphraseSource;
+interface RotateOptions extends Workspace {
   /** Stop trusting the old CA. Ignored in the run that creates the new client kits, which users don't have yet. */
   readonly finish: boolean;
   /** Replace every key and password in DIR. Applies until the rotation is finished. */
@@ -44,7 +44,6 @@ interface RotateOptions extends Following {
   readonly confirmFinish: () => Promise<void>;
   /** Records in the ledgers what the portal has issued, and updates its records after its keys have changed. */
   readonly syncPortal: () => Promise<unknown>;
-  readonly say: (text: string) => void;
 }
 
 /**
@@ -126,7 +125,7 @@ async function activateNext(options: RotateOptions): Promise<void> {
     await untilAllTrusted(options);
     say('both CAs are trusted');
     await mark(dir, await serverAuthorityOf(dir), 'signs-servers');
-  } else if (plan.cluster.run === 'local' && !(await isDown(plan, dir))) {
+  } else if (!options.runtime.restartsBlindly && !(await isStopped(plan, dir))) {
     const what = `the CA ${why}: it can only be replaced while all members are stopped`;
     throw new WizardError('rotation', what, { hint: 'quorate down, then run the same command again' });
   } else say(`the old CA ${why}: replacing it in one step`);
@@ -144,7 +143,7 @@ async function replaceKits(options: RotateOptions, reachable: boolean): Promise<
   await shareRevocations({ ...options, now: options.now() }, false);
   const steps = await updateFiles(options);
   if (newKeys) await reissueOthers(plan, options);
-  if (reachable && !(await isDown(plan, dir))) {
+  if (reachable && !(await isStopped(plan, dir))) {
     await untilAllTrusted(options);
     if (newKeys) for (const line of await setPasswords(plan, dir, signal)) say(line);
   }
@@ -159,7 +158,7 @@ async function replaceKits(options: RotateOptions, reachable: boolean): Promise<
 /** Gives members certificates of the new CA. From then on, clients that do not trust it cannot connect. */
 async function switchMembers(options: RotateOptions): Promise<void> {
   const { plan, dir, now, signal, say } = options;
-  const isRunning = !(await isDown(plan, dir));
+  const isRunning = !(await isStopped(plan, dir));
   if (isRunning) await refuseRevokedMembers(options);
   await options.confirmFinish();
   await releaseServers(dir);
@@ -167,7 +166,7 @@ async function switchMembers(options: RotateOptions): Promise<void> {
   if (isRunning) {
     const { pem } = await readCertificate(join(dir, pkiFolder, authorityFiles.certificate));
     const probe = await probeOf(options, pkiFolder, now());
-    await untilFollowed(options, false, (member) => presents(member, pem, probe, signal));
+    await waitForReload(options, (member) => presents(member, pem, probe, signal));
   }
   say(`the members have certificates of the new CA${replacedText(steps)}`);
 }
@@ -187,9 +186,9 @@ async function dropOld(options: RotateOptions): Promise<void> {
   const interim = (await isTaken(join(dir, interimPkiFolder))) ? [interimPkiFolder] : [];
   await updateFiles(options);
   const dropped = await validOf(options, [droppedPkiFolder, ...interim]);
-  if (dropped.length > 0 && !(await isDown(plan, dir))) {
+  if (dropped.length > 0 && !(await isStopped(plan, dir))) {
     const [current, ...old] = await probesOf(options, [pkiFolder, ...dropped], now());
-    await untilFollowed(options, true, async (member) => {
+    await waitForReload(options, async (member) => {
       const accepted = await Promise.all(old.map((probe) => admits(member, probe, signal)));
       return !accepted.includes(true) && current !== undefined && admits(member, current, signal);
     });
@@ -239,9 +238,9 @@ async function probesOf(options: RotateOptions, folders: readonly string[], now:
 /** Waits until every member accepts client certificates of every trusted CA. */
 async function untilAllTrusted(options: RotateOptions): Promise<void> {
   const { plan, dir, now, signal } = options;
-  if (await isDown(plan, dir)) return;
+  if (await isStopped(plan, dir)) return;
   const probes = await probesOf(options, await validOf(options, await trustedFoldersOf(dir)), now());
-  await untilFollowed(options, true, async (member) =>
+  await waitForReload(options, async (member) =>
     (await Promise.all(probes.map((probe) => admits(member, probe, signal)))).every(Boolean),
   );
 }

@@ -1,6 +1,6 @@
 import { type Seen, seeMembers } from '../../doctor/members.js';
 import { isSparse } from '../../doctor/metrics.js';
-import { clientUrl } from '../../runtime/member-settings.js';
+import { clientUrl } from '../../plan/plan.js';
 import { asRoot } from '../../store/client.js';
 import { waitUntilHealthy } from '../../store/health.js';
 import { withLock } from '../../workspace/lock.js';

@@ -1,4 +1,3 @@
-import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { type Certificate, listFolder, readText, readTextIfPresent } from '#pki';
 import {
@@ -18,9 +17,8 @@ import { renew } from '../../certificates/renew/renew.js';
 import { parseSingleRequest } from '../../certificates/single-request.js';
 import { WizardError } from '../../errors.js';
 import { urlHost } from '../../plan/address.js';
-import { backupsOf, type Plan, root } from '../../plan/plan.js';
-import { upLine } from '../../runtime/local/member-faults.js';
-import { clientUrl, unitName } from '../../runtime/member-settings.js';
+import { backupsOf, clientUrl, type Plan, root } from '../../plan/plan.js';
+import { runtimeFor } from '../../runtime/runtimes.js';
 import type { Session } from '../../session.js';
 import { openAuthorityOf } from '../../workspace/authority.js';
 import { issuedFolder, kitFiles } from '../../workspace/layout.js';
@@ -99,28 +97,15 @@ async function issue(options: MonitoringOptions, plan: Plan): Promise<void> {
   );
 }
 
-/** What a person types to start members that are down. */
-function startLine({ cluster }: Plan, dir: string): string {
-  switch (cluster.run) {
-    case 'local':
-      return upLine(dir);
-    case 'systemd':
-      return `on its host: systemctl restart ${unitName(cluster.engine)}; journalctl -eu ${unitName(cluster.engine)}`;
-    case 'static-pod':
-      return 'on its host: systemctl restart kubelet; journalctl -eu kubelet';
-  }
-}
-
 function monitoredOf(plan: Plan, dir: string, accessEnds: Date): Monitored {
   const { cluster, members } = plan;
-  // The metrics of certificates and backups are on this machine.
-  const hosts = cluster.run === 'local' ? ['localhost'] : [...members.map(({ host }) => host), hostname()];
+  const { machines, texts } = runtimeFor(plan);
   return {
     cluster: cluster.name,
     members: members.map((member) => ({ name: member.name, target: clientUrl(member).replace('https://', '') })),
-    nodes: [...new Set(hosts)].map((host) => `${urlHost(host)}:${nodePort}`),
+    nodes: [...new Set(machines)].map((host) => `${urlHost(host)}:${nodePort}`),
     dir,
-    start: startLine(plan, dir),
+    start: texts.restartMember(dir),
     backupEveryHours: backupsOf(plan).everyHours,
     accessEnds,
   };

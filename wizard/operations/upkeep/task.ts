@@ -1,15 +1,9 @@
-import type { ExitCode } from '../../errors.js';
 import type { Plan } from '../../plan/plan.js';
 import type { Session } from '../../session.js';
 
-export interface TaskContext extends Pick<Session, 'dir' | 'signal' | 'now' | 'passphrases'> {
-  /** Runs a command on the same DIR. */
-  readonly run: (words: readonly string[]) => Promise<ExitCode>;
-}
-
 /** What a task gets. */
 export interface Job {
-  readonly context: TaskContext;
+  readonly context: Session;
   readonly plan: Plan;
   /** Whether this task failed the last time. */
   readonly hasFailed: boolean;

@@ -8,7 +8,7 @@ import { makeFolder, publicMode, readTextIfPresent, replaceFile } from '#pki';
 import { shellArgument, upkeepUnits } from '#templates';
 import { WizardError } from '../../errors.js';
 import { programLink } from '../../packaging/archive.js';
-import { root } from '../../packaging/contents.js';
+import { packageRoot } from '../../packaging/contents.js';
 import { backupsOf, type Plan } from '../../plan/plan.js';
 import { program } from '../../version.js';
 import { planFile } from '../../workspace/layout.js';
@@ -45,7 +45,7 @@ function unitPaths(plan: Plan): { readonly service: string; readonly timer: stri
 
 /** The installed command, if it is this program: it stays when a new version gets another folder. Else the files that run now. */
 function ownCommand(): [string, ...string[]] {
-  const isInstalled = existsSync(programLink) && realpathSync(programLink).startsWith(`${root}/`);
+  const isInstalled = existsSync(programLink) && realpathSync(programLink).startsWith(`${packageRoot}/`);
   return isInstalled ? [programLink] : [process.execPath, program];
 }
 

@@ -1,4 +1,5 @@
 import type { Plan } from '../../plan/plan.js';
+import type { Session } from '../../session.js';
 import {
   type Result,
   type Results,
@@ -11,15 +12,15 @@ import { saveBackup } from './backups.js';
 import { renewCertificates } from './certificates.js';
 import { compact } from './compact.js';
 import { defragment } from './defragment.js';
-import { bringToHosts } from './hosts.js';
+import { deliverCertificates } from './hosts.js';
 import { renewRevocations } from './revocations.js';
-import type { Job, Task, TaskContext } from './task.js';
+import type { Job, Task } from './task.js';
 
 const tasks: Readonly<Record<TaskName, Task>> = {
   backups: saveBackup,
   certificates: renewCertificates,
   revocations: renewRevocations,
-  hosts: bringToHosts,
+  hosts: deliverCertificates,
   compaction: compact,
   defragmentation: defragment,
 };
@@ -30,7 +31,7 @@ export interface Listener {
 }
 
 /** Does what is due. A task that fails keeps no other from running. @throws the reason of the signal */
-export async function keepUp(context: TaskContext, plan: Plan, listener: Listener): Promise<Results> {
+export async function keepUp(context: Session, plan: Plan, listener: Listener): Promise<Results> {
   const { dir, now, signal } = context;
   let results = await readResults(dir);
   for (const name of taskNames) {

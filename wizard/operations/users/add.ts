@@ -1,11 +1,12 @@
 import { ClusterError, within } from '#cluster';
 import type { LedgerEntry } from '#pki';
-import { bringUser } from '../../access/bootstrap.js';
+import { addUserAccess } from '../../access/bootstrap.js';
 import { WizardError } from '../../errors.js';
 import { withUser } from '../../plan/edit-text.js';
 import { type Plan, root, type User, usersOf } from '../../plan/plan.js';
 import { userNameRule } from '../../plan/rules.js';
 import { readRoster } from '../../portal/records/roster.js';
+import { runtimeFor } from '../../runtime/runtimes.js';
 import { asRoot } from '../../store/client.js';
 import type { Opener } from '../../workspace/authority.js';
 import { withLock } from '../../workspace/lock.js';
@@ -20,7 +21,7 @@ export interface AddOptions extends Opener {
   /** Makes DIR match the plan, of which only these users changed. */
   readonly match: (plan: Plan, users: readonly string[]) => Promise<unknown>;
   /** Reports that certificates of earlier users with the same names were revoked. */
-  readonly onFormerHolders?: (plan: Plan, revoked: RevokedUsers) => void;
+  readonly onFormerHolders?: (plan: Plan, revoked: RevokedUsers) => Promise<void>;
 }
 
 type NonEmpty<T> = readonly [T, ...T[]];
@@ -75,7 +76,7 @@ export async function freeNames(
   if (before === undefined) return;
   const names = users.map(({ name }) => name);
   for (const revoked of await revokeFormerHolders({ ...options, plan: before }, names, issuedBy))
-    options.onFormerHolders?.(before, revoked);
+    await options.onFormerHolders?.(before, revoked);
 }
 
 const planWithAll =
@@ -133,13 +134,8 @@ export type StoreUser =
   | { readonly reached: false; readonly reason: string };
 
 /** What a user who is not in the store yet needs. */
-export function toStore(name: string, { cluster }: Plan, flag: string, reason: string): string {
-  const next =
-    cluster.run === 'local'
-      ? `quorate up --detach${flag} && quorate bootstrap${flag}`
-      : `start the cluster, then run quorate bootstrap${flag} (${reason})`;
-  return `${name} is not in the store yet: ${next}`;
-}
+export const toStore = (name: string, plan: Plan, flag: string, reason: string): string =>
+  `${name} is not in the store yet: ${runtimeFor(plan).texts.addToStore(flag, reason)}`;
 
 /** The warning for a user whose roles have no effect. */
 export const allPermissions = (name: string, flag: string): string =>
@@ -151,7 +147,7 @@ export async function storeUser(plan: Plan, user: User, dir: string, signal: Abo
     const former = (await readRoster(plan, dir, new Date())).removed.find(({ name }) => name === user.name);
     return await asRoot(plan, dir, (client) =>
       within(timeoutMs, signal, async (late) => {
-        const done = await bringUser(client, plan, user, dir, late);
+        const done = await addUserAccess(client, plan, user, dir, late);
         const taken = former === undefined ? [] : await dropInherited(client, user, former, dir, late);
         const { enabled } = await client.auth.status({ signal: late });
         const lines = taken.map((role) => `took away role ${role}, which an earlier user ${user.name} had`);

@@ -1,8 +1,7 @@
 import { join } from 'node:path';
 import { placeFiles, readText } from '#pki';
 import { type KubeadmVersion, kubeadmConfiguration } from '#templates';
-import { root } from '../../plan/plan.js';
-import { clientUrl } from '../../runtime/member-settings.js';
+import { clientUrl, root } from '../../plan/plan.js';
 import { apiServer } from '../../store/client.js';
 import { kitFiles } from '../../workspace/layout.js';
 import { type AddedUser, type AddOptions, addUsers } from './add.js';

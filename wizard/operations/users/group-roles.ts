@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { ClusterError } from '#cluster';
+import { reconcileRoles } from '../../access/reconcile.js';
 import { readPortalFile } from '../../artifacts/portal.js';
 import { type Plan, root } from '../../plan/plan.js';
 import { changeRoles, type Person, rolesOfGroups } from '../../portal/records/people.js';
@@ -46,16 +46,9 @@ export async function applyGroupRoles(plan: Plan, dir: string, people: readonly 
 /** A role that the store lacks is granted by a later call, after `quorate access apply`. @returns the roles that the user has now */
 async function setRoles(store: SealedClient, name: string, wanted: readonly string[]): Promise<readonly string[]> {
   const { auth } = store.client;
-  const held = await auth.userGet(name, timeout).catch((error: unknown) => {
-    if (error instanceof ClusterError && error.code === 'user-not-found') return undefined;
-    throw error;
-  });
   const existing = new Set([root, ...(await auth.roleList(timeout))]);
   const roles = wanted.filter((role) => existing.has(role));
-  if (held !== undefined) {
-    for (const role of held) if (!roles.includes(role)) await auth.userRevokeRole(name, role, timeout);
-    for (const role of roles) if (!held.includes(role)) await auth.userGrantRole(name, role, timeout);
-  }
+  await reconcileRoles(auth, name, () => roles);
   await changeRoles(store, name, roles);
   return roles;
 }

@@ -1,5 +1,6 @@
 import type { EtcdClient } from '#cluster';
 import { differingPasswords, updatePasswords } from '../../access/passwords.js';
+import { reconcileRoles } from '../../access/reconcile.js';
 import type { User } from '../../plan/plan.js';
 import type { RemovedUser } from '../../portal/records/roster.js';
 
@@ -16,9 +17,8 @@ export async function dropInherited(
   signal: AbortSignal,
 ): Promise<readonly string[]> {
   const { auth } = client;
-  const held = await auth.userGet(user.name, { signal });
-  const inherited = held.filter((role) => former.roles.includes(role) && !user.roles.includes(role));
-  for (const role of inherited) await auth.userRevokeRole(user.name, role, { signal });
+  const isInherited = (role: string): boolean => former.roles.includes(role) && !user.roles.includes(role);
+  const steps = await reconcileRoles(auth, user.name, (held) => held.filter((role) => !isInherited(role)), { signal });
   if (former.password) {
     // The store does not reveal whether a user has a password, so an unwanted one is overwritten unseen.
     const differences = user.password
@@ -26,5 +26,5 @@ export async function dropInherited(
       : [{ user: user.name, password: undefined }];
     await updatePasswords(auth, differences, dir, signal);
   }
-  return inherited;
+  return steps.flatMap((step) => (step.does === 'take-role' ? [step.role] : []));
 }

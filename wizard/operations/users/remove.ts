@@ -6,13 +6,14 @@ import { withoutUser } from '../../plan/edit-text.js';
 import { type Plan, usersOf } from '../../plan/plan.js';
 import { syncPortalRecords } from '../../portal/records/administration.js';
 import { readRoster } from '../../portal/records/roster.js';
+import { restartMembers, resumeRestart } from '../../rollout/deliver.js';
 import { asRoot } from '../../store/client.js';
 import type { PassphraseSource } from '../../workspace/authority.js';
 import { kitFolder } from '../../workspace/layout.js';
 import { withLock } from '../../workspace/lock.js';
 import { editPlan, type PlanEdit, tryEdit } from '../../workspace/plan-store.js';
 import { setAside } from '../../workspace/set-aside.js';
-import { restartAll } from '../rotation/members.js';
+import type { Workspace } from '../../workspace/workspace.js';
 import { type AddOptions, isUnreachable } from './add.js';
 import { type FoundLeases, leasesWithin } from './leases.js';
 import { forgetRemoval, revokeUsers } from './revoke.js';
@@ -21,7 +22,7 @@ import { membersAdmitting } from './still-admitted.js';
 export interface RemoveOptions extends AddOptions {
   readonly name: string;
   readonly passphrases: PassphraseSource;
-  readonly progress: (text: string) => void;
+  readonly workspace: Workspace;
 }
 
 const timeoutMs = 10_000;
@@ -57,7 +58,7 @@ export const removeUser = (options: RemoveOptions, plan: Plan): Promise<Removal>
   withLock(options.dir, { signal: options.signal }, () => remove(options, plan));
 
 async function remove(options: RemoveOptions, plan: Plan): Promise<Removal> {
-  const { dir, name, now, passphrases, match } = options;
+  const { dir, name, now, passphrases, match, workspace } = options;
   const edit: PlanEdit = (text) => withoutUser(text, name);
   await tryEdit(dir, edit);
   const isDeclared = usersOf(plan).some((user) => user.name === name);
@@ -69,7 +70,7 @@ async function remove(options: RemoveOptions, plan: Plan): Promise<Removal> {
   if (store === 'not-there' && !wasKnown && revoked.length === 0) await forgetRemoval(job, name);
   // After an interrupted removal the user may be gone from the store, but still have open watches.
   const mayWatch = store === 'removed' || (store === 'not-there' && isDeclared);
-  const watchesEnded = plan.cluster.engine === 'included' || (mayWatch && (await restartAll({ ...options, plan })));
+  const watchesEnded = workspace.engine.closesRevokedConnections || (mayWatch && (await closeConnections(workspace)));
   const admittedBy = authIsOn ? [] : await membersAdmitting(name, plan, dir, options.signal);
   const next = await editPlan(dir, edit);
   const kit = await setAside(dir, kitFolder(name), now);
@@ -91,6 +92,20 @@ async function remove(options: RemoveOptions, plan: Plan): Promise<Removal> {
     kit,
     plan: next,
   };
+}
+
+/** Restarts the members, where that needs no consent of its own. @returns whether it did */
+async function closeConnections(workspace: Workspace): Promise<boolean> {
+  const { plan, dir, runtime } = workspace;
+  if (
+    !(await runtime.confirmChange(
+      { confirm: async () => false },
+      plan.members.map(({ name }) => name),
+    ))
+  )
+    return false;
+  await resumeRestart(workspace);
+  return (await runtime.stoppedMembers(dir)).length === 0 && restartMembers(workspace);
 }
 
 const noLeases: FoundLeases = { leases: [], unseen: 0 };

@@ -1,11 +1,10 @@
 import { ClusterError } from '#cluster';
 import { PkiError } from '#pki';
 import type { Member, Plan } from '../../plan/plan.js';
-import { pidOf } from '../../runtime/local/pid-files.js';
-import { clientUrl } from '../../runtime/member-settings.js';
+import { clientUrl } from '../../plan/plan.js';
+import { runtimeFor } from '../../runtime/runtimes.js';
 import { connectAs } from '../../store/client.js';
 import { answerMs } from '../../store/health.js';
-import { adoptedMembers, isAdopted } from '../../workspace/adoption.js';
 
 /**
  * The members that accept the revoked certificates of a user, because they do not read the revocation list. Tries the user's client
@@ -16,7 +15,7 @@ export async function membersAdmitting(name: string, plan: Plan, dir: string, si
     if (error instanceof PkiError) return undefined;
     throw error;
   });
-  if (client === undefined) return setUpByOthers(plan, dir);
+  if (client === undefined) return [...(await runtimeFor(plan).foreignMembers(dir))];
   const admits = async (member: Member): Promise<string[]> => {
     try {
       await client.status(clientUrl(member), { signal, timeoutMs: answerMs });
@@ -27,11 +26,4 @@ export async function membersAdmitting(name: string, plan: Plan, dir: string, si
     }
   };
   return (await Promise.all(plan.members.map(admits)).finally(() => client.close())).flat();
-}
-
-async function setUpByOthers({ cluster, members }: Plan, dir: string): Promise<string[]> {
-  if (cluster.run !== 'local') return [...((await adoptedMembers(dir)) ?? [])];
-  if (!(await isAdopted(dir))) return [];
-  const pids = await Promise.all(members.map(({ name }) => pidOf(dir, name)));
-  return members.filter((_, at) => pids[at] === undefined).map(({ name }) => name);
 }

@@ -8,6 +8,7 @@ import { readText } from '#pki';
 import { parseJson } from '../../input.js';
 import { httpsUrl } from '../../plan/address.js';
 import type { PortalSettings } from '../../plan/plan.js';
+import { tunnelOption } from '../../store/transport.js';
 import { portalFiles } from '../../workspace/layout.js';
 import { certificateShape } from './invitations.js';
 import { type Revocations, revocationsShape } from './revocations.js';
@@ -50,10 +51,11 @@ export async function exchangeRecords(
     'content-type': 'application/json',
     authorization: `Bearer ${exchangeToken(await deriveRecordKey(folder))}`,
   };
+  const tunnel = await tunnelOption(host, port);
   return new Promise((resolve) => {
     const signal = AbortSignal.timeout(timeoutMs);
     // The server's key is compared below, before anything is sent.
-    const options = { method: 'POST', headers, signal, agent: false, rejectUnauthorized: false };
+    const options = { ...tunnel, method: 'POST', headers, signal, agent: false, rejectUnauthorized: false };
     const sent = request(httpsUrl(host, port) + exchangePath, options, (response) => {
       text(response).then(
         (body) => resolve(parseJson(reportShape, body)),

@@ -1,4 +1,5 @@
 import { ClusterError } from '#cluster';
+import { reconcileRoles } from '../../access/reconcile.js';
 import { skeleton } from '../../plan/look-alikes.js';
 import { root } from '../../plan/plan.js';
 import { quoted } from '../../shown.js';
@@ -50,20 +51,10 @@ export async function syncOidcUser(store: SealedClient, person: Person): Promise
   // First, so that the user is not taken for one of the plan when the rest fails.
   await recordPerson(store, person);
   const { auth } = store.client;
-  await unless('user-already-exists', () => auth.userAdd(name, undefined, timeout));
-  const held = await auth.userGet(name, timeout);
-  for (const role of held.filter((each) => !roles.includes(each)))
-    await unless('role-not-granted', () => auth.userRevokeRole(name, role, timeout));
-  for (const role of roles.filter((each) => !held.includes(each))) {
-    await auth.userGrantRole(name, role, timeout).catch((error: unknown) => {
-      if (!(error instanceof ClusterError) || error.code !== 'role-not-found') throw error;
-      throw noAccess(`the store lacks the role ${role}: quorate access apply adds it`);
-    });
-  }
-}
-
-async function unless(code: ClusterError['code'], step: () => Promise<void>): Promise<void> {
-  await step().catch((error: unknown) => {
-    if (!(error instanceof ClusterError) || error.code !== code) throw error;
+  await reconcileRoles(auth, name, () => roles, { create: true }).catch(async (error: unknown) => {
+    if (!(error instanceof ClusterError) || error.code !== 'role-not-found') throw error;
+    const existing = [root, ...(await auth.roleList(timeout))];
+    const missing = roles.find((role) => !existing.includes(role));
+    throw noAccess(`the store lacks the role ${missing}: quorate access apply adds it`);
   });
 }

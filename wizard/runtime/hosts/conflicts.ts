@@ -121,8 +121,8 @@ function explain(kind: Conflict['kind'], { plan, dir }: ConflictOptions): { what
   switch (kind) {
     case 'other-member':
       return {
-        what: 'hosts belong to another cluster or member, and a host can run only one',
-        hint: "check the addresses in the plan. To free a host, run quorate deploy --remove in the other cluster's folder; or stop and disable its member there, and move /etc/quorate and its data away",
+        what: 'hosts belong to another cluster or member',
+        hint: 'check the addresses in the plan; clusters that share hosts need cluster.instance and other ports. To free a host, stop and disable its member there, and move /etc/quorate and its data away',
       };
     case 'other-engine':
       return {

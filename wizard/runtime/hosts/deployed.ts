@@ -1,47 +1,79 @@
-// What `quorate deploy` brought to which host, so that later changes can be told from what is there already.
+// What each host had when it was last reached, so that pending changes can be listed without SSH.
 
-import { createHash } from 'node:crypto';
-import { readFile } from 'node:fs/promises';
-import { basename, join } from 'node:path';
+import { basename } from 'node:path';
 import * as z from 'zod';
-import type { Member, Plan } from '../../plan/plan.js';
-import { memberFiles, memberTree } from '../../workspace/layout.js';
+import type { Member } from '../../plan/plan.js';
+import { memberFiles, portalFiles } from '../../workspace/layout.js';
 import { StateSection } from '../../workspace/state.js';
+import type { PendingChange } from '../runtime.js';
+import { isCertificateFile, isInitialAccess, withoutMemberList } from './changes.js';
 import { readLineage, writeLineage } from './lineage.js';
-import { treeDigests } from './tree.js';
+import { hostFiles, readTree, type Site, sha256 } from './tree.js';
 
-const shape = z.record(z.string(), z.string());
+/** For each scope, a digest of DIR's files when the host had all of them; empty if it lacked some. */
+const recordSchema = z.object({
+  certificates: z.string(),
+  settings: z.string(),
+  /** The version of its release. */
+  release: z.string().exactOptional(),
+  /** `-INSTANCE`, or empty. */
+  suffix: z.string(),
+});
 
-const section = new StateSection('hosts', shape);
+type HostRecord = z.infer<typeof recordSchema>;
+type Digests = Pick<HostRecord, PendingChange['scope']>;
 
-const read = async (dir: string) => (await section.read(dir)) ?? {};
+/** A string is the record of an earlier release: see `legacyDigest`. */
+const section = new StateSection('hosts', z.record(z.string(), z.union([z.string(), recordSchema])));
 
-/** One hash of all that matters to a member that has run before. */
-async function stateOf(dir: string, { name }: Member): Promise<string> {
-  const digests = await treeDigests(dir, name);
-  const whole = createHash('sha256');
-  for (const path of [...digests.keys()].sort()) {
-    const file = basename(path);
-    // Only for a member's first start.
-    if (file === memberFiles.access) continue;
-    if (file !== memberFiles.environment) whole.update(`${path} ${digests.get(path)}\n`);
-    else whole.update((await readFile(join(dir, memberTree(name), path), 'utf8')).replace(/^ETCD_INITIAL_.*\n/gm, ''));
+const readRecords = async (dir: string) => new Map(Object.entries((await section.read(dir)) ?? {}));
+
+async function digestsOf(site: Site, member: Member): Promise<Digests> {
+  const files = [...(await hostFiles(site, member))].filter(([path]) => !isInitialAccess(path));
+  const digest = (isCertificate: boolean): string => {
+    const lines = files
+      .filter(([path]) => isCertificateFile(path) === isCertificate)
+      .map(([path, content]) => {
+        const isExact = isCertificate || basename(path) === portalFiles.settings;
+        return `${path} ${sha256(isExact ? content : withoutMemberList(content.toString()))}\n`;
+      });
+    return sha256(lines.join(''));
+  };
+  return { certificates: digest(true), settings: digest(false) };
+}
+
+/** Earlier releases recorded one digest for all files. */
+async function legacyDigest(dir: string, { name }: Member): Promise<string> {
+  const parts = [...(await readTree(dir, name))].map(([path, content]) => {
+    if (isInitialAccess(path)) return '';
+    if (basename(path) === memberFiles.environment) return content.toString().replace(/^ETCD_INITIAL_.*\n/gm, '');
+    return `${path} ${sha256(content)}\n`;
+  });
+  return sha256(parts.join(''));
+}
+
+export interface HostOutcome {
+  readonly member: Member;
+  /** What it still lacks. */
+  readonly pending: readonly PendingChange['scope'][];
+  readonly release: string | undefined;
+}
+
+/** Needs DIR's lock. */
+export async function recordDeployed(site: Site, outcomes: readonly HostOutcome[]): Promise<void> {
+  const records: Record<string, HostRecord> = {};
+  for (const { member, pending, release } of outcomes) {
+    const digests = await digestsOf(site, member);
+    for (const scope of pending) digests[scope] = '';
+    records[member.name] = { ...digests, ...(release ? { release } : {}), suffix: site.layout.suffix };
   }
-  return whole.digest('hex');
+  if (outcomes.length > 0) await section.update(site.dir, (known) => ({ ...known, ...records }));
 }
 
-export async function recordDeployed(dir: string, members: readonly Member[]): Promise<void> {
-  const states = await Promise.all(members.map(async (member) => [member.name, await stateOf(dir, member)] as const));
-  const record = { ...(await read(dir)), ...Object.fromEntries(states) };
-  await section.write(dir, record);
-  await rememberDeployed(dir, Object.keys(record));
-}
-
-/** Unlike the record in run/, this has to last. Needs DIR's lock. */
+/** For hosts that a recovery has found. Needs DIR's lock. */
 export async function rememberDeployed(dir: string, names: readonly string[]): Promise<void> {
   const lineage = await readLineage(dir);
-  const members = [...new Set([...lineage.members, ...names])];
-  if (members.length > lineage.members.length) await writeLineage(dir, { ...lineage, members });
+  await writeLineage(dir, { ...lineage, members: [...new Set([...lineage.members, ...names])] });
 }
 
 /** After all members were removed from their hosts. */
@@ -52,16 +84,41 @@ export async function forgetDeployed(dir: string): Promise<void> {
 
 /** The names of members that `quorate deploy` has started on their hosts. */
 export const deployedMembers = async (dir: string): Promise<ReadonlySet<string>> =>
-  new Set([...(await readLineage(dir)).members, ...Object.keys(await read(dir))]);
+  new Set([...(await readLineage(dir)).members, ...(await readRecords(dir)).keys()]);
 
-/** Whether `quorate deploy` brought the cluster to its hosts. */
-export const isDeployed = async ({ cluster }: Pick<Plan, 'cluster'>, dir: string): Promise<boolean> =>
-  cluster.run !== 'local' && (await deployedMembers(dir)).size > 0;
+export const isDeployed = async (dir: string): Promise<boolean> => (await deployedMembers(dir)).size > 0;
 
-/** The members whose hosts lack a change. None if the cluster was brought to its hosts by other means. */
-export async function awaitingDeploy({ cluster, members }: Plan, dir: string): Promise<readonly Member[]> {
-  if (!(await isDeployed({ cluster }, dir))) return [];
-  const record = await read(dir);
-  const states = await Promise.all(members.map((member) => stateOf(dir, member)));
-  return members.filter(({ name }, at) => record[name] !== states[at]);
+/** The suffix of the instance that was deployed; undefined if none was. */
+export async function deployedSuffix(dir: string): Promise<string | undefined> {
+  const [record] = (await readRecords(dir)).values();
+  return typeof record === 'string' ? '' : record?.suffix;
+}
+
+/** By member: the version of the release that its host had. */
+export async function deployedReleases(dir: string): Promise<ReadonlyMap<string, string>> {
+  const records = [...(await readRecords(dir))];
+  return new Map(
+    records.flatMap(([name, record]) =>
+      typeof record === 'string' || record.release === undefined ? [] : [[name, record.release]],
+    ),
+  );
+}
+
+/** None if the cluster was installed by other means. */
+export async function pendingOnHosts(site: Site): Promise<readonly PendingChange[]> {
+  const { plan, dir } = site;
+  const deployed = await deployedMembers(dir);
+  if (deployed.size === 0) return [];
+  const records = await readRecords(dir);
+  const scopes = ['certificates', 'settings'] as const;
+  const pending = plan.members.map(async (member): Promise<readonly PendingChange[]> => {
+    const record = records.get(member.name);
+    if (!deployed.has(member.name)) return [{ member: member.name, scope: 'settings' }];
+    const isSame = typeof record === 'string' && record === (await legacyDigest(dir, member));
+    const digests = await digestsOf(site, member);
+    return scopes
+      .filter((scope) => (typeof record === 'object' ? record[scope] !== digests[scope] : !isSame))
+      .map((scope) => ({ member: member.name, scope }));
+  });
+  return (await Promise.all(pending)).flat();
 }

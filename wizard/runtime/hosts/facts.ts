@@ -1,4 +1,21 @@
+// Reads what templates/host/facts.sh reports.
+
+import type { ReleaseName } from '../../packaging/release.js';
+import type { Scope } from '../driver.js';
 import { type Installation, parseInstallation } from './installation.js';
+import { imageVersion } from './layout.js';
+
+/** An etcd that others set up, and that runs there, or whose take-over was interrupted. */
+interface ForeignEtcd {
+  /** Its data folder. */
+  readonly data: string;
+  /** Whether that is on another file system than the one where the data belongs. */
+  readonly isElsewhere: boolean;
+  /** Whether its write-ahead log is outside of its data folder (--wal-dir). */
+  readonly hasLogElsewhere: boolean;
+  /** Undefined if it does not run. */
+  readonly version: string | undefined;
+}
 
 export interface Facts {
   /** Whose member is installed there, or has left its data. */
@@ -9,107 +26,140 @@ export interface Facts {
   readonly isUpgrading: boolean;
   /** Changes with each start of the member's process. */
   readonly invocation: string;
-  /** As `uname -m` says it: `x86_64`. */
+  /** How often systemd has restarted it since it was last started on request. */
+  readonly crashes: number;
+  /** Whether it has exited, and systemd does not restart it. */
+  readonly hasFailed: boolean;
+  /** As `uname -m` prints it: `x86_64`. */
   readonly architecture: string;
-  /** How far its clock is ahead of this machine's. */
-  readonly aheadMs: number;
-  /** Absent without systemd. */
-  readonly systemd?: number;
-  /** Whether a kubelet runs. Only told for static pods. */
+  /** Undefined without systemd. */
+  readonly systemd: number | undefined;
+  /** Whether a kubelet runs. Only reported for static pods. */
   readonly kubelet: boolean;
-  readonly freeBytes: number;
-  /** The mean time of a write that waits for the disk. */
-  readonly syncMs?: number;
   /** Whether the member's unit or pod runs, also if it is another one of the same name. */
   readonly runs: boolean;
-  /** What is in its data folder, besides what was moved aside there and what Debian's etcd made before. */
+  /** What is in its data folder, besides what was moved aside there and what Debian's etcd created before. */
   readonly data: readonly string[];
-  /** Whether files were placed for which it has not been restarted yet. */
-  readonly restartDue: boolean;
+  /** The scopes of the changes for which it has not been restarted yet. */
+  readonly pendingRestart: readonly Scope[];
   readonly ports: ReadonlySet<number>;
-  /** The URLs at which it runs. They differ from its settings if it has not been restarted since these were placed. */
-  readonly runsAt?: { readonly client: string; readonly peer: string };
+  /** The URLs at which it runs. They differ from its settings if it has not been restarted since these were uploaded. */
+  readonly runsAt: { readonly client: string; readonly peer: string } | undefined;
   /** Its ETCD_* settings. */
   readonly settings: ReadonlyMap<string, string>;
-  /** SHA-256 of the files that Quorate places, by path. */
+  /** SHA-256 of the files that Quorate uploads, by path. */
   readonly files: ReadonlyMap<string, string>;
-  /** The `quorate` or `etcd` in PATH, without links; for static pods the image that was brought. */
-  readonly program: string;
-  /** The folders of all versions of Quorate that are there. */
-  readonly installed: readonly string[];
-  /** The version of the etcd in PATH. */
-  readonly etcd?: string;
-  /** An etcd that others set up, and that runs there, or whose take-over was interrupted. */
-  readonly foreign?: {
-    /** Its data folder. */
-    readonly data: string;
-    /** Whether that is on another file system than the one where the data belongs. */
-    readonly isElsewhere: boolean;
-    /** Whether its write-ahead log is outside of its data folder (--wal-dir). */
-    readonly hasLogElsewhere: boolean;
-    /** Absent if it does not run. */
-    readonly version?: string;
-  };
+  /** The content of those with settings. */
+  readonly texts: ReadonlyMap<string, string>;
+  /** What the member starts with. */
+  readonly release: ReleaseName | undefined;
+  /** The ids of all releases that are there. */
+  readonly storedReleases: readonly string[];
+  readonly foreign: ForeignEtcd | undefined;
 }
 
-/** @param asked when it was asked and when it had answered, by this machine's clock */
-export function parseFacts(text: string, asked: { readonly from: number; readonly to: number }): Facts {
-  const lines = text.split('\n').map((line) => {
-    const at = line.indexOf(' ');
-    return at === -1 ? ([line, ''] as const) : ([line.slice(0, at), line.slice(at + 1)] as const);
-  });
-  const all = (key: string): readonly string[] => lines.filter(([name]) => name === key).map(([, value]) => value);
-  const one = (key: string): string => all(key)[0] ?? '';
-  const number = (key: string): number | undefined => (one(key) === '' ? undefined : Number(one(key)));
-  const [systemd, sync] = [number('systemd'), number('sync')];
+/** What only preflight needs. */
+export interface Probe {
+  readonly missingTools: readonly string[];
+  /** How far its clock is ahead of this machine's. */
+  readonly aheadMs: number;
+  readonly freeBytes: number;
+  /** The mean time of a write that waits for the disk. */
+  readonly syncMs: number | undefined;
+  /** Where the data folder points to, if it is a symbolic link. */
+  readonly dataLink: string | undefined;
+  /** Folders that can't be written: for files and data, and for a release. */
+  readonly readOnly: readonly string[];
+  readonly readOnlyForRelease: readonly string[];
+  /** 36 for glibc 2.36. This and the following are undefined or empty if the host can't tell. */
+  readonly glibcMinor: number | undefined;
+  readonly libraries: readonly string[];
+  readonly addresses: readonly string[];
+}
+
+/** Reads lines `KEY VALUE`. */
+function reader(text: string) {
+  const lines = text.split('\n');
+  const all = (key: string): string[] =>
+    lines.filter((line) => line.startsWith(`${key} `)).map((line) => line.slice(key.length + 1));
+  const one = (key: string): string | undefined => all(key)[0] || undefined;
+  const number = (key: string): number | undefined => (one(key) === undefined ? undefined : Number(one(key)));
+  return { all, one, number };
+}
+
+function splitAt(separator: string, line: string): readonly [string, string] {
+  const at = line.indexOf(separator);
+  return [line.slice(0, at), line.slice(at + separator.length)];
+}
+
+const scopes: readonly Scope[] = ['certificates', 'settings', 'version', 'membership', 'data'];
+
+export function parseFacts(text: string): Facts {
+  const { all, one, number } = reader(text);
+  const urls = new Map(all('runs-at').map((line) => splitAt(' ', line)));
+  const [client, peer, program, foreign] = [urls.get('CLIENT'), urls.get('PEER'), one('program'), one('foreign')];
   return {
     installation: parseInstallation(text),
     wasStarted: one('started') === 'before',
     isUpgrading: one('upgrade') === 'unconfirmed',
-    invocation: one('invocation'),
-    architecture: one('architecture'),
-    aheadMs: aheadOf(Number(one('clock')), asked),
-    ...(systemd === undefined ? {} : { systemd }),
+    invocation: one('invocation') ?? '',
+    crashes: number('crashes') ?? 0,
+    hasFailed: one('unit-state') === 'failed',
+    architecture: one('architecture') ?? '',
+    systemd: number('systemd'),
     kubelet: one('kubelet') === 'runs',
-    freeBytes: Number(one('free')) * 1024,
-    ...(sync === undefined ? {} : { syncMs: sync / 1000 }),
-    runs: ['active', 'activating', 'reloading'].includes(one('state')),
+    runs: ['active', 'activating', 'reloading'].includes(one('state') ?? ''),
     data: all('data'),
-    restartDue: one('restart') === 'due',
-    ports: new Set(all('port').map(portOf)),
-    ...runsAtOf(new Map(all('runs-at').map((line) => line.split(' ') as [string, string]))),
-    settings: new Map(all('setting').map(settingOf)),
+    pendingRestart: scopes.filter((scope) => all('restart').includes(scope)),
+    // `0100007F:094B`, as /proc/net/tcp has it, is port 2379.
+    ports: new Set(all('port').map((address) => Number.parseInt(splitAt(':', address)[1], 16))),
+    runsAt: client === undefined || peer === undefined ? undefined : { client, peer },
+    settings: new Map(all('setting').map((line) => splitAt('=', line.replace(/="(.*)"$/, '=$1')))),
     files: new Map(all('file').map((line) => [line.slice(66), line.slice(0, 64)])),
-    program: one('program'),
-    installed: all('installed'),
-    ...(one('etcd') === '' ? {} : { etcd: one('etcd') }),
-    ...(one('foreign') === ''
-      ? {}
-      : {
-          foreign: {
-            ...{ data: one('foreign'), isElsewhere: one('foreign-disk') === 'other' },
-            hasLogElsewhere: one('foreign-log') !== '',
-            ...(one('foreign-version') === '' ? {} : { version: one('foreign-version') }),
+    texts: new Map(
+      all('text')
+        .map((line) => splitAt(' ', line))
+        .map(([path, content]) => [path, Buffer.from(content, 'base64').toString()]),
+    ),
+    release:
+      program === undefined
+        ? undefined
+        : {
+            id: /^\/opt\/[^/]+\/[^/]+/.exec(program)?.[0] ?? program,
+            version: one('version') ?? imageVersion(program),
           },
-        }),
+    storedReleases: all('stored'),
+    foreign:
+      foreign === undefined
+        ? undefined
+        : {
+            data: foreign,
+            isElsewhere: one('foreign-disk') === 'other',
+            hasLogElsewhere: one('foreign-log') !== undefined,
+            version: one('foreign-version'),
+          },
   };
 }
 
-function runsAtOf(urls: ReadonlyMap<string, string>): Pick<Facts, 'runsAt'> {
-  const [client, peer] = [urls.get('CLIENT'), urls.get('PEER')];
-  return client === undefined || peer === undefined ? {} : { runsAt: { client, peer } };
+/** @param asked when it was asked and when it had answered, by this machine's clock */
+export function parseProbe(text: string, asked: { readonly from: number; readonly to: number }): Probe {
+  const { all, one, number } = reader(text);
+  const [clock = asked.from, sync] = [number('clock'), number('sync')];
+  const [, glibcMinor] = /^2\.(\d+)/.exec(one('libc') ?? '') ?? [];
+  return {
+    missingTools: all('missing'),
+    // 0 if the difference can be the time that the answer took.
+    aheadMs: clock - Math.min(Math.max(clock, asked.from), asked.to),
+    freeBytes: (number('free') ?? Number.NaN) * 1024,
+    syncMs: sync === undefined ? undefined : sync / 1000,
+    dataLink: one('data-link'),
+    readOnly: all('read-only'),
+    readOnlyForRelease: all('read-only-release'),
+    glibcMinor: glibcMinor === undefined ? undefined : Number(glibcMinor),
+    libraries: all('library'),
+    addresses: all('address'),
+  };
 }
 
-/** 0 if the difference can be the time that the answer took. */
-function aheadOf(clock: number, { from, to }: { readonly from: number; readonly to: number }): number {
-  if (clock > to) return clock - to;
-  return clock < from ? clock - from : 0;
-}
-
-/** `0100007F:094B`, as /proc/net/tcp has it, is port 2379. */
-const portOf = (address: string): number => Number.parseInt(address.slice(address.lastIndexOf(':') + 1), 16);
-
-function settingOf(line: string): readonly [string, string] {
-  const at = line.indexOf('=');
-  return [line.slice(0, at), line.slice(at + 1).replace(/^"(.*)"$/, '$1')];
-}
+/** Whether an etcd runs there that Quorate did not install. */
+export const runsForeignEtcd = ({ runs, settings }: Facts): boolean => runs && !settings.has('ETCD_NAME');

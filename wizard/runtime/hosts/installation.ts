@@ -28,7 +28,7 @@ export interface HostRecord {
   readonly at: string;
 }
 
-/** Reads what `identify` in owner-script.ts prints. Undefined for a host without a member. */
+/** Reads what `identify` in templates/host/owner.sh prints. Undefined for a host without a member. */
 export function parseInstallation(text: string): Installation | undefined {
   const lines = text.split('\n');
   const all = (key: string): string[] =>

@@ -4,13 +4,13 @@
 import { hash } from 'node:crypto';
 import { join } from 'node:path';
 import * as z from 'zod';
-import { isTaken, readTextIfPresent } from '#pki';
+import { readTextIfPresent } from '#pki';
 import { mapConcurrent } from '../../concurrent.js';
 import { type Plan, usersOf } from '../../plan/plan.js';
-import { kitFiles, memberTree } from '../../workspace/layout.js';
+import { kitFiles } from '../../workspace/layout.js';
 import { withLock } from '../../workspace/lock.js';
 import { StateSection } from '../../workspace/state.js';
-import { treeDigests } from './tree.js';
+import { readTree, sha256 } from './tree.js';
 
 export const generationPattern = /^[0-9a-f]{16}$/;
 
@@ -37,7 +37,7 @@ export const writeLineage = (dir: string, lineage: Lineage): Promise<void> => se
 /** Covers the plan, the members' files and the users' certificates. Not where DIR is, nor how its owner logs in to the hosts. */
 async function digestOf(plan: Plan, dir: string): Promise<string> {
   const trees = await mapConcurrent(plan.members, async ({ name }) =>
-    (await isTaken(join(dir, memberTree(name), 'etc'))) ? [...(await treeDigests(dir, name))].sort() : [],
+    [...(await readTree(dir, name))].map(([path, content]) => [path, sha256(content)]).sort(),
   );
   const kits = await mapConcurrent(usersOf(plan), ({ name }) =>
     readTextIfPresent(join(dir, kitFiles(name).certificate)),

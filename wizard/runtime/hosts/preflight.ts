@@ -1,147 +1,107 @@
+// Checks hosts, and the network between them, before anything is changed.
+
+import { mapConcurrent } from '../../concurrent.js';
+import { WizardError } from '../../errors.js';
 import type { Finding } from '../../finding.js';
-import type { Program } from '../../packaging/release.js';
-import type { Member, Plan } from '../../plan/plan.js';
-import { unitName } from '../member-settings.js';
-import type { Facts } from './facts.js';
+import { canonicalHost, isAddress } from '../../plan/address.js';
+import { listenAddress, type Member, majorityOf, type Plan, peerUrl } from '../../plan/plan.js';
+import { type Facts, type Probe, parseProbe } from './facts.js';
+import type { Host } from './host.js';
+import type { HostLayout } from './layout.js';
 
-// Whether a member can run on a host. Pure.
-
-const systemdMin = 247;
-const freeBytesMin = 1024 ** 3;
-const aheadMsMax = 60_000;
-/** etcd's advice for the 99th percentile of a write that waits for the disk. */
-const syncMsGood = 10;
-
-const gibibytes = (bytes: number): string => `${(bytes / 1024 ** 3).toFixed(1)} GB`;
-
-/** What has to be changed on the host before anything is. */
-export function hostFindings(
-  plan: Plan,
-  member: Member,
-  facts: Facts,
-  program: Pick<Program, 'version' | 'architecture'> | undefined,
-  isAdopted = false,
-): readonly Finding[] {
-  const { aheadMs, freeBytes, architecture } = facts;
-  const findings: Finding[] = [];
-  if (program !== undefined && program.architecture !== architecture) {
-    const what = `its processor is ${architecture}, and the program is for ${program.architecture}`;
-    findings.push({ what, hint: `run quorate deploy ${member.name} on a machine with ${architecture}` });
-  }
-  const running = isAdopted ? facts.foreign?.version : undefined;
-  const present = running === undefined ? facts : { ...facts, etcd: running, data: ['member'] };
-  findings.push(...(plan.cluster.run === 'static-pod' ? podFindings(facts) : unitFindings(plan, present, program)));
-  if (Math.abs(aheadMs) > aheadMsMax) {
-    const what = `its clock is ${Math.round(Math.abs(aheadMs) / 1000)} s ${aheadMs > 0 ? 'ahead' : 'behind'}`;
-    findings.push({ what, hint: 'timedatectl set-ntp true sets it; certificates and leases depend on it' });
-  }
-  if (freeBytes < freeBytesMin) findings.push({ what: `only ${gibibytes(freeBytes)} of disk space are free` });
-  if (isAdopted) return [...findings, ...takeOverFindings(facts, program !== undefined)];
-  const stranger = strangersData(plan, member, facts);
-  if (stranger !== undefined) findings.push(stranger);
-  if (!facts.runs) {
-    const used = [member.clientPort, member.peerPort].filter((port) => facts.ports.has(port));
-    for (const port of used) findings.push({ what: `port ${port} is in use by another program` });
-  }
-  return findings;
+export interface MemberFinding extends Finding {
+  readonly member: string;
 }
 
-/** Why a member can't be taken over on its host. */
-function takeOverFindings({ foreign, etcd }: Facts, brings: boolean): readonly Finding[] {
-  if (foreign === undefined) {
-    const hint =
-      'its unit has to be etcd.service, and start etcd itself; the plan can be used without quorate deploy as well';
-    return [{ what: 'no etcd runs there that could be taken over', hint }];
-  }
-  const { data, isElsewhere, hasLogElsewhere, version } = foreign;
-  if (hasLogElsewhere) {
-    const hint = `on that host: stop etcd, move the log to ${data}/member/wal, and start etcd without --wal-dir`;
-    return [{ what: 'its write-ahead log is in a folder of its own (--wal-dir)', hint }];
-  }
-  if (isElsewhere) {
-    const hint = `on that host: mkdir -p /var/lib/etcd; echo '${data} /var/lib/etcd none bind 0 0' >>/etc/fstab; mount /var/lib/etcd`;
-    return [{ what: `its data is on a disk of its own, in ${data}, and belongs to /var/lib/etcd`, hint }];
-  }
-  if (brings || version === undefined || version === etcd) return [];
-  const hint = `quorate deploy --etcd FILE brings it: an archive of etcd ${version}`;
-  return [{ what: `etcd ${version} runs there, but the one in PATH is ${etcd ?? 'missing'}`, hint }];
+export interface ReachedHost {
+  readonly host: Host;
+  readonly facts: Facts;
 }
 
-function podFindings({ kubelet }: Facts): readonly Finding[] {
-  const hint = 'docs/kubernetes.md has a configuration with which it runs without an API server';
-  return kubelet ? [] : [{ what: 'no kubelet runs there', hint }];
+export async function probeHost(host: Host): Promise<Probe> {
+  const from = Date.now();
+  const text = await host.run('probe_host');
+  return parseProbe(text, { from, to: Date.now() });
 }
 
-function unitFindings(
-  { cluster }: Plan,
-  facts: Facts,
-  program: Pick<Program, 'version'> | undefined,
-): readonly Finding[] {
-  const { systemd } = facts;
-  const ofEtcd = cluster.engine === 'etcd' ? etcdFindings(facts, program?.version) : [];
-  if (systemd === undefined)
-    return [...ofEtcd, { what: 'it has no systemd', hint: 'use a host with systemd, or run: static-pod' }];
-  return systemd < systemdMin ? [...ofEtcd, { what: `its systemd ${systemd} is older than ${systemdMin}` }] : ofEtcd;
+function blockedPort(from: Member, to: Member): MemberFinding {
+  const [client, peer] = [to.clientPort, to.peerPort];
+  const hint = `open the firewall of ${to.name}: firewall-cmd --permanent --add-port={${client},${peer}}/tcp && firewall-cmd --reload, or ufw allow ${client},${peer}/tcp; also in a cloud's security group`;
+  return {
+    member: from.name,
+    what: `it can't connect to port ${peer} of ${to.name} (${to.host}): a firewall blocks it, or there is no route`,
+    hint,
+  };
 }
 
-const releaseOf = (version: string): readonly [major: number, minor: number, patch: number] => {
-  const [major = 0, minor = 0, patch = 0] = version.split('.').map((part) => Number.parseInt(part, 10));
-  return [major, minor, patch];
-};
-
-/** etcd 3.3 and earlier take any certificate of the CA for a member's. */
-function etcdFindings({ etcd: present, data }: Facts, next: string | undefined): readonly Finding[] {
-  const version = next ?? present;
-  const hint = 'quorate deploy --etcd FILE brings it: an archive from https://github.com/etcd-io/etcd/releases';
-  if (version === undefined) return [{ what: 'it has no etcd', hint }];
-  const [major, minor] = releaseOf(version);
-  if (major < 3 || (major === 3 && minor < 4)) return [{ what: `etcd ${version} is older than 3.4`, hint }];
-  return present === undefined || next === undefined || data.length === 0 ? [] : upgradeFindings(present, next);
-}
-
-/** The last releases of 3.5 repair what would stop 3.6: https://etcd.io/docs/v3.6/upgrades/upgrade_3_6/ */
-const lastBefore36 = 32;
-
-function upgradeFindings(present: string, next: string): readonly Finding[] {
-  const [[, from, patch], [, to]] = [releaseOf(present), releaseOf(next)];
-  const change = `from etcd ${present} to ${next}`;
-  if (to < from) {
-    const what = `it can't go back ${change}, which does not read the newer data`;
-    return [{ what, hint: 'a snapshot can be restored into a new cluster with the older version' }];
-  }
-  if (to > from + 1) {
-    const what = `it can't be upgraded ${change}: etcd only reads the data of the minor version before`;
-    return [{ what, hint: `first upgrade all members to 3.${from + 1}` }];
-  }
-  if (from === 5 && to === 6 && patch < lastBefore36) {
-    const what = `it can't be upgraded ${change}: that needs 3.5.${lastBefore36} or later, which repairs the list of members`;
-    return [{ what, hint: `first upgrade all members to 3.5.${lastBefore36} or later` }];
-  }
-  return [];
-}
-
-/** A member never takes over data that is not its own. */
-function strangersData({ cluster }: Plan, member: Member, { data, settings }: Facts): Finding | undefined {
-  if (data.length === 0) return undefined;
-  const folder = `/var/lib/${unitName(cluster.engine)}`;
-  const [name, token] = [settings.get('ETCD_NAME'), settings.get('ETCD_INITIAL_CLUSTER_TOKEN')];
-  const hint = `if nobody needs it: move ${folder} away on that host`;
-  if (name === undefined) return { what: `${folder} has data of another installation`, hint };
-  if (name === member.name && token === cluster.name) return undefined;
-  return { what: `${folder} has data of member ${name} of cluster ${token}`, hint };
-}
-
-/** Whether an etcd runs there that Quorate did not install. */
-export const runsForeignEtcd = ({ runs, settings }: Pick<Facts, 'runs' | 'settings'>): boolean =>
-  runs && !settings.has('ETCD_NAME');
-
-/** What should be known before anything is changed. */
-export function doubtsAbout({ syncMs = 0, runs, settings }: Facts, isAdopted: boolean): readonly string[] {
-  const slow = `its disk takes ${syncMs.toFixed(0)} ms for a durable write: each write to the store takes at least that long`;
-  // Debian starts one when its package is installed.
-  const other = 'another etcd runs there: it will be stopped, and its data is kept';
+/** Both engines compare the address from which a peer connects with its certificate. They resolve host names, which is not checked here. */
+function checkSource(from: Member, to: Member, source: string | undefined): MemberFinding[] {
+  const certified = [from.host, listenAddress(from), ...from.addresses];
+  if (!source || !certified.every(isAddress) || certified.map(canonicalHost).includes(canonicalHost(source))) return [];
+  const hint = `add addresses: [${source}] to ${from.name} in the plan`;
   return [
-    ...(syncMs > syncMsGood ? [slow] : []),
-    ...(!isAdopted && runsForeignEtcd({ runs, settings }) ? [other] : []),
+    { member: from.name, what: `it connects to ${to.name} from ${source}, which its certificate does not have`, hint },
   ];
+}
+
+/**
+ * Lets hosts connect to each other's peer ports. A port on which nothing listens yet refuses the connection, which shows that no firewall
+ * drops it.
+ * @param hosts those that answer over SSH, and so are not down @param involved only connections from or to these members are tried
+ */
+export async function checkNetwork(
+  hosts: readonly ReachedHost[],
+  involved: readonly string[],
+): Promise<readonly MemberFinding[]> {
+  const found = await mapConcurrent(hosts, async ({ host }) => {
+    const from = host.member;
+    const peers = hosts.filter(
+      (other) => other.host !== host && [from, other.host.member].some(({ name }) => involved.includes(name)),
+    );
+    if (peers.length === 0) return [];
+    const args = peers.flatMap(({ host: { member } }) => [member.host, String(member.peerPort)]);
+    const lines = (await host.run('probe_peers', args)).split('\n').map((line) => line.split(' '));
+    return peers.flatMap(({ host: { member: to }, facts }): MemberFinding[] => {
+      const [, , , result, source] = lines.find(([, address]) => address === to.host) ?? [];
+      if (result === 'unresolved')
+        return [
+          {
+            member: from.name,
+            what: `it can't resolve ${to.host}`,
+            hint: 'add that name to DNS, or to /etc/hosts on each host',
+          },
+        ];
+      const listens = facts.runs && facts.runsAt?.peer === peerUrl(to) && facts.ports.has(to.peerPort);
+      return result === 'blocked' || (result === 'refused' && listens)
+        ? [blockedPort(from, to)]
+        : checkSource(from, to, source);
+    });
+  });
+  return found.flat();
+}
+
+/** @throws WizardError `host-unfit` if there are any */
+export function throwFindings(findings: readonly MemberFinding[]): void {
+  if (findings.length === 0) return;
+  const lines = findings.map(({ member, what }) => `  ${member}: ${what}`);
+  const hint = findings.find((each) => each.hint !== undefined)?.hint;
+  throw new WizardError('host-unfit', `members can't run on these hosts; nothing was changed:\n${lines.join('\n')}`, {
+    hint,
+  });
+}
+
+/** Without their data, members could begin another cluster that lacks what the others have. */
+export function lostData({ members }: Plan, layout: HostLayout, lost: readonly Member[]): WizardError {
+  const names = lost.map(({ name }) => name);
+  const others = members.flatMap(({ name }) => (names.includes(name) ? [] : [name]));
+  const hint =
+    others.length >= majorityOf(members.length)
+      ? `quorate deploy ${others.join(' ')}; then quorate member replace ${names[0]}`
+      : 'quorate snapshot restore FILE restores a backup; for a new, empty cluster: quorate deploy --remove, then quorate deploy';
+  const folders = [...new Set(lost.map(layout.dataFolder))].join(', ');
+  return new WizardError(
+    'host-unfit',
+    `the data of ${names.join(', ')} is gone: ${folders} is empty there; nothing was changed`,
+    { lost: names, hint },
+  );
 }

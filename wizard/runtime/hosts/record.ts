@@ -3,7 +3,7 @@ import { hostname } from 'node:os';
 import { operator } from '#pki';
 import type { Member, Plan } from '../../plan/plan.js';
 import { knownAuthorities } from '../../workspace/authority-history.js';
-import type { HostRunner } from './host-runner.js';
+import type { Host } from './host.js';
 import type { Lineage } from './lineage.js';
 
 interface RecordOptions {
@@ -14,7 +14,7 @@ interface RecordOptions {
   readonly lineage: Lineage;
 }
 
-/** The input of `record` in owner-script.ts: what a host records of DIR, and the generations that it may have now. */
+/** The input of `record` in templates/host/owner.sh: what a host records of DIR, and the generations that it may have now. */
 export async function recordText(member: Member, { plan: { cluster }, dir, lineage }: RecordOptions): Promise<string> {
   const [authority] = await knownAuthorities(dir);
   const lines = [
@@ -33,9 +33,6 @@ export async function recordText(member: Member, { plan: { cluster }, dir, linea
 }
 
 /** @throws WizardError `host-failed`, also if another copy of DIR has changed the host since it was inspected */
-export async function recordOn(
-  { member, runner }: { readonly member: Member; readonly runner: HostRunner },
-  options: RecordOptions,
-): Promise<void> {
-  await runner.run('record', [], [Buffer.from(await recordText(member, options))]);
+export async function recordOn(host: Host, options: RecordOptions): Promise<void> {
+  await host.run('record', [], [Buffer.from(await recordText(host.member, options))]);
 }

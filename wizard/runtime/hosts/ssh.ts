@@ -1,13 +1,12 @@
-// Hosts are reached by the system's own ssh, which knows people's keys, agents, jump hosts and host keys.
+// A connection to one host, by the system's own ssh, which knows people's keys, agents, jump hosts and host keys.
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { homedir, tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
+import { homedir } from 'node:os';
+import { resolve } from 'node:path';
 import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { setTimeout as delay } from 'node:timers/promises';
+import pRetry from 'p-retry';
 import { shellArgument, shellWord } from '#templates';
 import { WizardError } from '../../errors.js';
 import type { Finding } from '../../finding.js';
@@ -21,140 +20,190 @@ export interface RunOptions {
   readonly signal: AbortSignal;
 }
 
+export interface SshOptions {
+  /** Prints a line for `--debug`. */
+  readonly debug?: ((text: string) => void) | undefined;
+  /** The password for sudo, if there is one. @param mayAsk whether it may be asked for at the terminal */
+  readonly sudoPassword?: (destination: string, mayAsk: boolean) => Promise<string | undefined>;
+}
+
 const connectSeconds = 10;
 /** Longer than a member may take to get healthy. */
 const keptSeconds = 200;
-const attemptsMax = 5;
-const againMs = 1000;
 /** A command may wait 50 s for the host's lock, and as long for a pod to stop. */
 const commandMs = 120_000;
 const outputBytesMax = 16 * 1024 * 1024;
 
+/** Precedes the script on standard input, and its output: a login shell may print something first, and sudo may leave its password unread. */
+const marker = 'quorate:';
+
 /**
- * Runs the script in the first line of standard input. The login shell may be any shell, and tcsh executes each line of a quoted script
+ * Runs the script that is in one line of standard input. The login shell may be any shell, and tcsh executes each line of a quoted script
  * itself, so it sees only this. `read` leaves the rest of the input to the script, and fails if the line is incomplete.
  */
-const loader = 'read -r script && script=$(echo "$script" | base64 -d) && eval "$script"';
-
-/** The connections of one run of a command: one for each host, which its commands share. */
-export class Connections {
-  readonly #folder: string;
-  readonly #hosts: Host[] = [];
-
-  private constructor(folder: string) {
-    this.#folder = folder;
-  }
-
-  static async open(): Promise<Connections> {
-    return new Connections(await mkdtemp(join(tmpdir(), 'quorate-')));
-  }
-
-  /** @param dir what paths in the plan are relative to */
-  to({ cluster: { ssh = {} } }: Plan, member: Member, dir: string): Host {
-    const { user, port, key, jump, config } = ssh;
-    const options = [
-      ...(config === undefined ? [] : ['-F', pathFrom(dir, config)]),
-      ...(user === undefined ? [] : ['-l', user]),
-      ...(port === undefined ? [] : ['-p', String(port)]),
-      ...(key === undefined ? [] : ['-i', pathFrom(dir, key)]),
-      ...(jump === undefined ? [] : ['-J', jump]),
-      ...[
-        'ControlMaster=auto',
-        `ControlPersist=${keptSeconds}`,
-        `ControlPath=${join(this.#folder, String(this.#hosts.length))}`,
-      ].flatMap(option),
-      ...[`ConnectTimeout=${connectSeconds}`, 'ServerAliveInterval=5', 'ServerAliveCountMax=4'].flatMap(option),
-    ];
-    const host = new Host(member.name, member.ssh ?? member.host, options);
-    this.#hosts.push(host);
-    return host;
-  }
-
-  async close(): Promise<void> {
-    await Promise.all(this.#hosts.map((host) => host.close()));
-    await rm(this.#folder, { recursive: true, force: true });
-  }
-}
+const loader = `while IFS= read -r line; do case $line in ${marker}*) echo ${marker}; eval "$(printf %b "\${line#${marker}}")"; exit;; esac; done; exit 1`;
 
 /** `~` is the shell's, which reads no plans. */
 const pathFrom = (dir: string, path: string): string => resolve(dir, path.replace(/^~(?=\/)/, homedir()));
 
 const option = (text: string): readonly string[] => ['-o', text];
 
-export class Host {
+/** The arguments of ssh that the plan asks for. @param dir what its paths are relative to */
+export function sshArguments({ cluster: { ssh = {} } }: Plan, member: Member, dir: string): readonly string[] {
+  const { user, port, key, jump, config } = ssh;
+  const destination = member.ssh ?? member.host;
+  // With -l and -p, ssh would ignore the member's own user and port.
+  const [hasUser, hasPort] = [destination.includes('@'), /^ssh:\/\/.*:\d+$/.test(destination)];
+  return [
+    ...(config === undefined ? [] : ['-F', pathFrom(dir, config)]),
+    ...(user === undefined || hasUser ? [] : ['-l', user]),
+    ...(port === undefined || hasPort ? [] : ['-p', String(port)]),
+    ...(key === undefined ? [] : ['-i', pathFrom(dir, key)]),
+    ...(jump === undefined ? [] : ['-J', jump]),
+  ];
+}
+
+const fixedOptions = [
+  'ControlMaster=auto',
+  `ControlPersist=${keptSeconds}`,
+  `ConnectTimeout=${connectSeconds}`,
+  'ServerAliveInterval=5',
+  'ServerAliveCountMax=4',
+  'RemoteCommand=none',
+  'RequestTTY=no',
+  'StreamLocalBindUnlink=yes',
+].flatMap(option);
+
+export class SshConnection {
   /** The member's name. */
   readonly name: string;
   /** As ssh is given it. */
   readonly destination: string;
-  readonly #options: readonly string[];
-  /** Before each command, where the login is not root's. */
+  readonly #args: readonly string[];
+  readonly #controlPath: string;
+  readonly #options: SshOptions;
+  #login: Promise<string> | undefined;
+  #root: Promise<void> | undefined;
   #sudo = '';
-  #connected = false;
+  #password: string | undefined;
+  #isOpen = false;
 
-  constructor(name: string, destination: string, options: readonly string[]) {
-    this.name = name;
-    this.destination = destination;
+  constructor(member: Member, args: readonly string[], controlPath: string, options: SshOptions) {
+    this.name = member.name;
+    this.destination = member.ssh ?? member.host;
+    this.#args = [...args, ...fixedOptions, ...option(`ControlPath=${controlPath}`)];
+    this.#controlPath = controlPath;
     this.#options = options;
   }
 
-  /** Connects, and finds out how to become root. @throws WizardError `host-failed` */
-  async connect(signal: AbortSignal): Promise<void> {
-    const id = (await this.#firstAnswer(signal)).trim();
-    this.#connected = true;
-    if (id === '0') return;
-    this.#sudo = 'sudo -n ';
-    await this.#run('sudo -n true', { signal }).catch((cause: Error) => {
-      const hint = `allow the user sudo without a password on ${this.destination}, or log in as root: ssh: { user: root } in the plan's cluster`;
-      throw new WizardError(
-        'host-failed',
-        `${this.name}: can't become root there: ${cause.message.replace(`${this.name}: `, '')}`,
-        { hint },
-      );
+  /** Connects once: a host that is down costs a command one timeout. @returns the user id there @throws WizardError `host-failed` */
+  login(signal: AbortSignal): Promise<string> {
+    // A busy sshd, or one that others try to sign in to, closes some new connections (MaxStartups).
+    this.#login ??= pRetry(() => this.#runScript('', 'id -u', [], { signal }), {
+      retries: 4,
+      factor: 1,
+      signal,
+      shouldRetry: ({ error }) => /Connection (closed|reset) by/.test(error.message),
+    }).then((id) => {
+      this.#isOpen = true;
+      return id.trim();
     });
+    return this.#login;
   }
 
-  /** A busy sshd, or one that others try to sign in to, closes some new connections (MaxStartups). */
-  async #firstAnswer(signal: AbortSignal): Promise<string> {
-    for (let left = attemptsMax - 1; ; left -= 1) {
-      try {
-        return await this.#run('id -u', { signal });
-      } catch (error) {
-        const isClosed = error instanceof WizardError && /Connection (closed|reset) by/.test(error.message);
-        if (left === 0 || !isClosed) throw error;
-        await delay(againMs, undefined, { signal });
-      }
-    }
+  /** Connects, and finds out how to become root. @throws WizardError `host-failed`, with `details.mayAsk` if a prompt could help */
+  connect(signal: AbortSignal): Promise<void> {
+    this.#root ??= this.#becomeRoot(signal, false);
+    return this.#root;
   }
 
-  /** Connects with ssh's own questions at the terminal: a password, a passphrase, whether a host key is right. */
+  /** After `connect` has failed: lets ssh ask for a password, a passphrase or a host key, and asks for the password of sudo. */
   async connectAsking(signal: AbortSignal, refused: WizardError): Promise<void> {
-    const child = this.#spawn('true', ['-o', 'BatchMode=no'], 'inherit', signal);
-    const [code] = await once(child, 'exit');
-    if (code === 0) await this.connect(signal);
-    else throw refused;
+    if (!this.#isOpen) {
+      const [code] = await once(this.#spawn(['true'], option('BatchMode=no'), 'inherit', signal), 'exit');
+      if (code !== 0) throw refused;
+      this.#login = undefined;
+    }
+    this.#root = this.#becomeRoot(signal, true);
+    return this.#root;
+  }
+
+  async #becomeRoot(signal: AbortSignal, mayAsk: boolean): Promise<void> {
+    if ((await this.login(signal)) === '0') return;
+    const attempt = (command: string, input: readonly Uint8Array[] = []): Promise<Error | undefined> =>
+      this.#run(command, { signal, input }).then(
+        () => undefined,
+        (error: Error) => error,
+      );
+    this.#sudo = 'sudo -n ';
+    let failure = await attempt('sudo -n true');
+    const needsPassword = /password|authentication/i.test(failure?.message ?? '');
+    this.#password = needsPassword ? await this.#options.sudoPassword?.(this.destination, mayAsk) : undefined;
+    if (this.#password !== undefined) {
+      // -k makes it read the password every time.
+      this.#sudo = 'sudo -S -k -p "" ';
+      failure = await attempt(`${this.#sudo}true`, [Buffer.from(`${this.#password}\n`)]);
+    }
+    if (failure === undefined) return;
+    const hint = needsPassword
+      ? 'run this at a terminal to type the password, set QUORATE_SUDO_PASSWORD, or allow the user sudo without a password'
+      : `install sudo on ${this.destination} and allow it to the user, or log in as root: ssh: { user: root } in the plan's cluster`;
+    const what = `${this.name}: can't become root there: ${failure.message.replace(`${this.name}: `, '')}`;
+    throw new WizardError('host-failed', what, { hint, mayAsk: needsPassword && this.#password === undefined });
   }
 
   /** Runs a script as root. `args` are its $1, $2 … @throws WizardError `host-failed` with what it wrote to stderr */
-  async run(script: string, args: readonly string[], options: RunOptions): Promise<string> {
-    const words = ['sh', '-c', loader, 'quorate', ...args].map(shellWord);
-    async function* input(): AsyncGenerator<Uint8Array> {
-      yield Buffer.from(`${Buffer.from(script).toString('base64')}\n`);
-      yield* options.input ?? [];
-    }
-    return this.#run(`${this.#sudo}${words.join(' ')}`, { ...options, input: input() });
+  run(script: string, args: readonly string[], options: RunOptions): Promise<string> {
+    return this.#runScript(this.#sudo, script, args, options);
+  }
+
+  /** Runs a script as the user who has logged in. */
+  runUnprivileged(script: string, args: readonly string[], options: RunOptions): Promise<string> {
+    return this.#runScript('', script, args, options);
+  }
+
+  /** Forwards a Unix socket of this machine to an address as the host sees it. @returns the socket's path */
+  async forward(address: string, port: number, signal: AbortSignal): Promise<string> {
+    const socket = `${this.#controlPath}-${port}`;
+    // Opens the shared connection again if it has been idle for too long.
+    await this.#run('true', { signal });
+    const [code] = await once(
+      this.#spawn([], ['-O', 'forward', '-L', `${socket}:${address}:${port}`], 'ignore', signal),
+      'exit',
+    );
+    if (code !== 0) throw this.#failed(`port ${port} can't be forwarded`);
+    return socket;
   }
 
   async close(): Promise<void> {
-    if (!this.#connected) return;
-    const child = this.#spawn(undefined, ['-O', 'exit'], 'ignore');
-    await once(child, 'exit').catch(() => undefined);
+    if (this.#isOpen) await once(this.#spawn([], ['-O', 'exit'], 'ignore'), 'exit').catch(() => undefined);
   }
 
-  async #run(command: string, { input = [], signal, timeoutMs = commandMs }: RunOptions): Promise<string> {
+  async #runScript(sudo: string, script: string, args: readonly string[], options: RunOptions): Promise<string> {
+    const password = sudo === '' || this.#password === undefined ? '' : `${this.#password}\n`;
+    async function* input(): AsyncGenerator<Uint8Array> {
+      yield Buffer.from(`${password}${marker}${script.replaceAll('\\', '\\\\').replaceAll('\n', '\\n')}\n`);
+      yield* options.input ?? [];
+    }
+    const words = ['sh', '-c', loader, 'quorate', ...args].map(shellWord);
+    const shown = args.length === 0 ? script : ['SCRIPT', ...args.map(shellArgument)].join(' ');
+    const output = await this.#run(`${sudo}${words.join(' ')}`, { ...options, input: input() }, `${sudo}${shown}`);
+    const start = output.indexOf(`${marker}\n`);
+    return start === -1 ? output : output.slice(start + marker.length + 1);
+  }
+
+  /** @param shown the command for `--debug`. Secrets are only ever in its input */
+  async #run(
+    command: string,
+    { input = [], signal, timeoutMs = commandMs }: RunOptions,
+    shown = command,
+  ): Promise<string> {
+    const { debug } = this.#options;
+    debug?.(`${this.name}: ssh ${this.destination} ${shown}`);
+    const began = performance.now();
     const limit = AbortSignal.timeout(timeoutMs);
-    const child = this.#spawn(command, ['-o', 'BatchMode=yes'], 'pipe', AbortSignal.any([signal, limit]));
-    const output = collect(child.stdout);
-    const errors = collect(child.stderr);
+    const child = this.#spawn([command], option('BatchMode=yes'), 'pipe', AbortSignal.any([signal, limit]));
+    const [output, errors] = [collect(child.stdout), collect(child.stderr)];
     const ended = new Promise<number | null>((resolve, reject) => {
       child.once('exit', resolve);
       child.once('error', reject);
@@ -166,6 +215,7 @@ export class Host {
       if (cause.code !== 'ENOENT') throw cause;
       throw new WizardError('host-failed', 'ssh is not installed on this machine', { hint: 'install OpenSSH' });
     });
+    debug?.(`${this.name}: exit code ${code} after ${Math.round(performance.now() - began)} ms`);
     if (code === 0) return output;
     throw this.#failed(await errors, code);
   }
@@ -173,7 +223,7 @@ export class Host {
   #failed(said: string, code?: number | null): WizardError {
     // 255 is ssh's own failure; others are the command's.
     const problem = code === 255 ? sshProblem(said, this.destination) : undefined;
-    const what = problem?.what ?? (visible(said.trim()) || `ended with ${code}`);
+    const what = problem?.what ?? (visible(said.trim()) || `exited with ${code}`);
     return new WizardError('host-failed', `${this.name}: ${what}`, {
       code,
       mayAsk: code === 255 && /Permission denied|Host key verification failed/.test(said),
@@ -182,13 +232,15 @@ export class Host {
   }
 
   #spawn(
-    command: string | undefined,
+    command: readonly string[],
     more: readonly string[],
     stdio: 'pipe' | 'ignore' | 'inherit',
     signal?: AbortSignal,
   ): ChildProcess {
-    const args = [...this.#options, ...more, '--', this.destination, ...(command === undefined ? [] : [command])];
-    return spawn('ssh', args, { stdio, ...(signal === undefined ? {} : { signal }) });
+    return spawn('ssh', [...this.#args, ...more, '--', this.destination, ...command], {
+      stdio,
+      ...(signal && { signal }),
+    });
   }
 }
 
@@ -203,14 +255,13 @@ async function collect(stream: Readable | null): Promise<string> {
   return Buffer.concat(parts).toString();
 }
 
-/** What ssh's own words mean, and what helps. */
+/** What ssh's own messages mean, and what helps. */
 function sshProblem(said: string, destination: string): Finding {
   const typed = shellArgument(destination);
-  const lines = said.trim().split(/\r?\n/);
   if (said.includes('IDENTIFICATION HAS CHANGED'))
     return {
       what: `the host key of ${destination} has changed`,
-      hint: `if the host was installed again: ssh-keygen -R ${typed}; otherwise somebody may be between you and it`,
+      hint: `if the host was installed again: ssh-keygen -R ${typed}; otherwise the connection may be intercepted`,
     };
   if (said.includes('Host key verification failed'))
     return {
@@ -222,6 +273,10 @@ function sshProblem(said: string, destination: string): Finding {
       what: `${destination} refuses the login`,
       hint: `ssh ${typed} must work without a password: ssh-copy-id ${typed}; user and key can be set in the plan's cluster.ssh`,
     };
-  const last = lines.findLast((line) => line.trim() !== '') ?? 'the connection was lost';
+  const last =
+    said
+      .trim()
+      .split(/\r?\n/)
+      .findLast((line) => line.trim() !== '') ?? 'the connection was lost';
   return { what: visible(last.replace(/^ssh: /, '')), hint: `does ssh ${typed} work?` };
 }

@@ -1,36 +1,25 @@
 import { join } from 'node:path';
-import type { EtcdClient, MemberInfo } from '#cluster';
+import type { MemberInfo } from '#cluster';
 import { readCertificates, readText, signedBy } from '#pki';
 import { mapConcurrent } from '../../concurrent.js';
 import { WizardError } from '../../errors.js';
-import { type Member, type Plan, root } from '../../plan/plan.js';
+import { clientUrl, type Member, peerUrl, root } from '../../plan/plan.js';
+import { asRoot } from '../../store/client.js';
 import { ask, type Credentials, tlsHandshake } from '../../store/handshake.js';
 import { adoptedMembers } from '../../workspace/adoption.js';
 import { kitFiles } from '../../workspace/layout.js';
-import { clientUrl, peerUrl } from '../member-settings.js';
-import type { Target } from './survey.js';
-import { treeArchive } from './tree.js';
+import type { HostContext } from './host.js';
+import type { Target } from './inspection.js';
 
 // Takes over members that were set up by other means: the same data and addresses, with this plan's unit, settings and certificates.
-
-interface TakeOverOptions {
-  readonly plan: Plan;
-  readonly client: EtcdClient;
-  readonly dir: string;
-  readonly signal: AbortSignal;
-  readonly say: (text: string) => void;
-}
 
 /**
  * Checks that members with this plan's certificates and those that are not taken over yet accept each other.
  * @throws WizardError `host-unfit`
  */
-export async function checkTakeOver(
-  all: readonly Target[],
-  { plan, client, dir, signal, say }: TakeOverOptions,
-): Promise<void> {
-  // Without a version it is stopped: its take-over was interrupted after these checks.
-  const foreign = all.filter(({ isAdopted, facts }) => isAdopted && facts.foreign?.version !== undefined);
+export async function checkTakeOver({ plan, dir, signal, say }: HostContext, all: readonly Target[]): Promise<void> {
+  // One that does not run was interrupted in its take-over, after these checks.
+  const foreign = all.filter(({ state }) => state.isForeign && state.isRunning);
   const adopted = (await adoptedMembers(dir)) ?? new Set();
   const others = plan.members
     .map(({ name }) => name)
@@ -41,7 +30,7 @@ export async function checkTakeOver(
     throw new WizardError('usage', what, { hint });
   }
   if (foreign.length === 0) return;
-  const live = await client.memberList({ signal });
+  const live = await asRoot(plan, dir, (client) => client.memberList({ signal }));
   const found = await mapConcurrent(foreign, async ({ member }) => {
     const finding = await peerFinding(live, member, dir, signal);
     return finding === undefined ? [] : [`  ${member.name}: ${finding}`];
@@ -89,10 +78,4 @@ async function peerFinding(
   };
   const { error } = await ask({ endpoint, credentials, signal });
   return error === undefined ? undefined : `it rejects certificates of the CA in ${dir}: ${error.message}`;
-}
-
-/** Restarts one member as the plan's, with its present data. */
-export async function takeOver({ member, runner }: Target, dir: string): Promise<void> {
-  const { bytes, sha256 } = await treeArchive(dir, member.name);
-  await runner.run('take_over', [sha256], [bytes]);
 }

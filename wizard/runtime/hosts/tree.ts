@@ -1,40 +1,44 @@
-import { execFile } from 'node:child_process';
+// A member's tree in DIR, which has the files for its host.
+
 import { hash } from 'node:crypto';
 import { readdir, readFile } from 'node:fs/promises';
 import { join, relative } from 'node:path';
-import { promisify } from 'node:util';
-import { type Archive, archiveOf } from '../../packaging/release.js';
+import { isTaken } from '#pki';
+import type { Member, Plan } from '../../plan/plan.js';
 import { memberTree } from '../../workspace/layout.js';
-import type { HostRunner } from './host-runner.js';
+import type { HostLayout } from './layout.js';
 
-// A member's tree in DIR, which is a copy of what belongs into / on its host.
+export interface Site {
+  readonly plan: Plan;
+  /** Absolute. */
+  readonly dir: string;
+  readonly layout: HostLayout;
+}
 
-const archiveBytesMax = 256 * 1024 * 1024;
+/** Contents by path. */
+export type Files = ReadonlyMap<string, Buffer>;
 
-/** The SHA-256 of each file, by its path on the host. */
-export async function treeDigests(dir: string, member: string): Promise<ReadonlyMap<string, string>> {
+export const sha256 = (content: string | Uint8Array): string => hash('sha256', content);
+
+/** With paths as they are below the tree: `/etc/quorate/ca.crt`. Empty if the plan has not been applied. */
+export async function readTree(dir: string, member: string): Promise<Files> {
   const tree = join(dir, memberTree(member));
+  if (!(await isTaken(join(tree, 'etc')))) return new Map();
   const found = await readdir(join(tree, 'etc'), { recursive: true, withFileTypes: true });
   const paths = found.filter((entry) => entry.isFile()).map((entry) => join(entry.parentPath, entry.name));
-  const digests = paths.map(async (path) => {
-    const content = await readFile(path);
-    return [`/${relative(tree, path)}`, hash('sha256', content)] as const;
-  });
-  return new Map(await Promise.all(digests));
+  return new Map(
+    await Promise.all(paths.sort().map(async (path) => [`/${relative(tree, path)}`, await readFile(path)] as const)),
+  );
 }
 
-export async function treeArchive(dir: string, member: string): Promise<Archive> {
-  const { stdout } = await promisify(execFile)('tar', ['-cf', '-', '-C', join(dir, memberTree(member)), 'etc'], {
-    encoding: 'buffer',
-    maxBuffer: archiveBytesMax,
-    // Otherwise the tar of macOS adds a file of attributes to each one.
-    env: { ...process.env, COPYFILE_DISABLE: '1' },
-  });
-  return archiveOf(stdout);
-}
-
-/** Copies the whole tree. @param restart whether a running member does not notice the change */
-export async function placeTree(host: HostRunner, dir: string, member: string, restart: boolean): Promise<void> {
-  const { bytes, sha256 } = await treeArchive(dir, member);
-  await host.run('place', [sha256, restart ? 'restart' : 'keep'], [bytes]);
+/** With the paths on the host. Units of another engine or instance, which an earlier plan left, may be another cluster's there. */
+export async function hostFiles({ dir, layout }: Site, member: Member): Promise<Files> {
+  const own = [
+    layout.portalUnit,
+    ...layout.files(member).map(({ path }) => `/${relative(memberTree(member.name), path)}`),
+  ];
+  const files = [...(await readTree(dir, member.name))].filter(
+    ([path]) => /^\/etc\/quorate(-crl)?\/(portal\/)?\w[\w.-]*$/.test(path) || own.includes(path),
+  );
+  return new Map(files.map(([path, content]) => [layout.hostPath(path.slice(1)), content]));
 }

@@ -1,22 +1,18 @@
 // Finds what would make members fail, before they are started.
 
-import { access } from 'node:fs/promises';
 import { join } from 'node:path';
-import { authorityFiles, type BundlePaths, type Finding, inspectKeyPair, isTaken } from '#pki';
 import { shellArgument } from '#templates';
-import { plannedCertificates } from '../../certificates/planned.js';
 import { WizardError } from '../../errors.js';
-import { type Member, type Plan, root } from '../../plan/plan.js';
+import { type Member, majorityOf, type Plan } from '../../plan/plan.js';
 import type { Session } from '../../session.js';
-import { dataFolder, memberFiles, memberFolder, membersFolder, pkiFolder } from '../../workspace/layout.js';
-import { ownerHint } from '../../workspace/ownership.js';
+import { dataFolder } from '../../workspace/layout.js';
+import type { MemberFault } from '../runtime.js';
 import { type DataState, dataState } from './member-data.js';
-import { dataFault, type MemberFault, majorityOf, tooFew } from './member-faults.js';
-import { portFinding, probePort } from './ports.js';
+import { dataFault, tooFew } from './member-faults.js';
+import { checkPorts, portFault } from './ports.js';
 
 export interface UpOptions extends Pick<Session, 'dir' | 'signal' | 'progress'> {
   readonly plan: Plan;
-  readonly now: Date;
   /** A member that is not started because it is being removed. */
   readonly leaving?: string;
   /** A new cluster, which needs all of its members. */
@@ -27,90 +23,6 @@ export interface UpOptions extends Pick<Session, 'dir' | 'signal' | 'progress'> 
   readonly appliesAccess?: boolean;
   /** Gets a line for each of those changes. */
   readonly say?: (text: string) => void;
-}
-
-/** @throws WizardError `not-local` */
-export function checkLocal({ cluster }: Plan, dir: string): void {
-  if (cluster.run === 'local') return;
-  const what = `the members run on their own hosts (run: ${cluster.run}), not on this machine`;
-  const hint = `quorate deploy --dir ${shellArgument(dir)} brings them there and starts them`;
-  throw new WizardError('not-local', what, { hint });
-}
-
-function pairsOf(plan: Plan, dir: string): readonly BundlePaths[] {
-  const all = plannedCertificates(plan, dir);
-  const members = all.filter(({ use }) => use !== 'client');
-  const [server] = members;
-  const kit = all.find(({ name }) => name === root);
-  // Root and the members have to trust each other's CA.
-  return server === undefined || kit === undefined
-    ? members
-    : [...members, { ...kit, ca: server.ca }, { ...server, ca: kit.ca }];
-}
-
-const faultsOf = async ({ certificate, key = '', ca }: BundlePaths, now: Date): Promise<readonly Finding[]> =>
-  (await inspectKeyPair({ certificate, key, ca, now })).filter(({ severity }) => severity === 'error');
-
-/** Faults that `apply` doesn't fix have their own advice. */
-const beyondApply = new Set<Finding['code']>(['authority-expired', 'not-yet-valid', 'key-unreadable']);
-
-const faultsShownMax = 5;
-
-function notApplied(dir: string): WizardError {
-  const hint = `quorate apply --dir ${shellArgument(dir)} creates them`;
-  return new WizardError('files-refused', `${dir} has no certificates yet`, { dir, hint });
-}
-
-const faultText = ({ path, message }: Finding): string => (message.includes(path) ? message : `${path}: ${message}`);
-
-/**
- * Checks every certificate that starting and bootstrapping needs: complete, from one CA, and valid now.
- * @throws WizardError `files-refused` with all faults
- */
-export async function checkFiles(plan: Plan, dir: string, now: Date): Promise<void> {
-  const found = (await Promise.all(pairsOf(plan, dir).map((pair) => faultsOf(pair, now)))).flat();
-  const faults = [...new Map(found.map((fault) => [faultText(fault), fault])).values()];
-  if (faults.length > 0) {
-    if (!(await isTaken(join(dir, membersFolder)))) throw notApplied(dir);
-    const more = faults.length - faultsShownMax;
-    const what = [...faults.slice(0, faultsShownMax).map(faultText), ...(more > 0 ? [`and ${more} more`] : [])].join(
-      '\n  ',
-    );
-    const own = faults.find(({ code }) => beyondApply.has(code))?.hint;
-    throw new WizardError(
-      'files-refused',
-      faults.length === 1 ? what : `${faults.length} certificates or keys can't be used:\n  ${what}`,
-      { faults, hint: (await ownerHint(dir)) ?? own ?? applyHint(dir) },
-    );
-  }
-  if (plan.cluster.engine === 'included') await checkAccessFiles(plan, dir);
-}
-
-async function checkAccessFiles({ members }: Plan, dir: string): Promise<void> {
-  for (const { name } of members) {
-    const path = join(dir, memberFolder(name), memberFiles.access);
-    await access(path).catch((cause: Error) => {
-      throw new WizardError('files-refused', `the initial users and roles of ${name} are missing: ${path}`, {
-        path,
-        cause,
-        hint: applyHint(dir),
-      });
-    });
-  }
-}
-
-const applyHint = (dir: string): string => {
-  const authority = join(dir, pkiFolder, authorityFiles.certificate);
-  return `quorate apply --dir ${shellArgument(dir)} creates missing files and renews expired certificates, with the CA ${authority}`;
-};
-
-/** @throws WizardError `port-in-use` with every port that can't be used, and the process that uses it if it is visible */
-export async function checkPorts(members: readonly Member[]): Promise<void> {
-  const faults = await present(members.map(portFault));
-  const [first] = faults;
-  if (first === undefined) return;
-  const what = faults.map(({ name, why }) => `member ${name}: ${why}`).join('; ');
-  throw new WizardError('port-in-use', what, { hint: first.next });
 }
 
 /**
@@ -144,15 +56,9 @@ function withLeaving(faults: readonly MemberFault[], { name }: Member, members: 
   return members - more.length < majorityOf(members) ? faults : more;
 }
 
-async function portFault(member: Member): Promise<MemberFault | undefined> {
-  const finding = await portFinding(member, probePort);
-  if (finding === undefined) return undefined;
-  return { name: member.name, why: finding.what, next: finding.hint ?? 'choose another port' };
-}
-
-function checkAllEmpty({ dir }: UpOptions, states: readonly DataState[]): void {
+function checkAllEmpty({ plan, dir }: UpOptions, states: readonly DataState[]): void {
   if (states.every((state) => state === 'missing')) return;
-  const folder = join(dir, dataFolder);
+  const folder = plan.cluster.dataDir ?? join(dir, dataFolder);
   const hint = `quorate up starts it as it is; to give it up, move ${folder} away first`;
   throw new WizardError('usage', `--new-cluster is for members without data, and there is data in ${folder}`, { hint });
 }

@@ -1,7 +1,7 @@
 // A copy of DIR with `run: local` has the same ports, pid files and root certificate as the original, but its own plan, CA and data.
 
 import { readdir, realpath, stat } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { isTaken, readTextIfPresent } from '#pki';
 import { shellArgument } from '#templates';
 import { WizardError } from '../../errors.js';
@@ -9,22 +9,16 @@ import { httpsUrl } from '../../plan/address.js';
 import { type Plan, root } from '../../plan/plan.js';
 import { type KnownAuthority, knownAuthorities, missingSerials } from '../../workspace/authority-history.js';
 import { dataFolder, kitFiles, planFile } from '../../workspace/layout.js';
-import { processesWith, variableOf } from '../../workspace/process-identity.js';
-import { pidOf, recordedNames } from './pid-files.js';
-
-/** DIR of a member's process, which keeps its data in DIR/data/NAME. */
-function folderOf(pid: number): string[] {
-  const data = variableOf(pid, 'ETCD_DATA_DIR');
-  return data === undefined ? [] : [dirname(dirname(data))];
-}
+import { processesWith } from '../../workspace/process-identity.js';
+import { dirOfProcess, pidOf, recordedNames } from './pid-files.js';
 
 /** The folders that members run from: those in the pid files of DIR, or else those at the plan's addresses. */
 async function runningFrom({ members }: Plan, dir: string): Promise<readonly string[]> {
   const recorded = await Promise.all((await recordedNames(dir)).map((name) => pidOf(dir, name)));
-  const folders = recorded.flatMap((pid) => (pid === undefined ? [] : folderOf(pid)));
+  const folders = recorded.flatMap((pid) => (pid === undefined ? [] : (dirOfProcess(pid) ?? [])));
   if (folders.length > 0) return folders;
   const urls = members.map(({ host, clientPort }) => httpsUrl(host, clientPort));
-  return (await processesWith('ETCD_ADVERTISE_CLIENT_URLS', urls)).flatMap(folderOf);
+  return (await processesWith('ETCD_ADVERTISE_CLIENT_URLS', urls)).flatMap((pid) => dirOfProcess(pid) ?? []);
 }
 
 /** Where DIR was when root's kit was last written. */

@@ -1,20 +1,13 @@
 import { shellArgument } from '#templates';
 import { WizardError } from '../../errors.js';
 import type { Member, Plan } from '../../plan/plan.js';
+import { majorityOf } from '../../plan/plan.js';
 import { startTimeOf } from '../../workspace/process-identity.js';
+import type { MemberFault } from '../runtime.js';
 import { wasMember } from './known-members.js';
 import { clusterOf, dataState } from './member-data.js';
 import { type ExitReason, lastError, loggedFaultOf, logPath } from './member-log.js';
 import { endOf, logStartOf, pidOf } from './pid-files.js';
-
-/** Why a member is unavailable. */
-export interface MemberFault {
-  readonly name: string;
-  /** In one line. */
-  readonly why: string;
-  /** The next step: a command, most of the time. */
-  readonly next: string;
-}
 
 export const replaceLine = (name: string, dir: string): string =>
   `quorate member replace ${name} --dir ${shellArgument(dir)}`;
@@ -38,7 +31,7 @@ export async function dataFault(plan: Plan, dir: string, member: Member): Promis
 
 /** Why unavailable members are so, as far as their data and logs tell. */
 export async function faultsOf(plan: Plan, dir: string, members: readonly Member[]): Promise<readonly MemberFault[]> {
-  if (plan.cluster.run !== 'local' || members.length === 0) return [];
+  if (members.length === 0) return [];
   const clusters = new Map(
     await Promise.all(plan.members.map(async (each) => [each.name, await clusterOf(plan, dir, each)] as const)),
   );
@@ -121,8 +114,6 @@ export const faultOfError = (dir: string, name: string, { message, hint, details
     text: typeof details.text === 'string' ? details.text : message,
     ...(typeof details.memberHint === 'string' ? { hint: details.memberHint } : hint === undefined ? {} : { hint }),
   });
-
-export const majorityOf = (members: number): number => Math.floor(members / 2) + 1;
 
 /** @param members how many the plan has */
 export function tooFew(

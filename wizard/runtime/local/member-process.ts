@@ -9,6 +9,7 @@ import { chownTree, foreignOwner, type Owner } from '../../workspace/ownership.j
 import type { Launch } from './launch.js';
 import { logPath, readExitReason } from './member-log.js';
 import { forgetPid, pidsToActOn, pidToActOn, recordedNames, recordPid, recordStarting } from './pid-files.js';
+import { recordStart } from './start-record.js';
 
 /** A member's process that this one started, and which outlives it unless it is stopped. */
 export interface StartedMember {
@@ -40,6 +41,7 @@ export async function startMember(dir: string, name: string, command: Launch): P
       child.kill('SIGKILL');
       throw error;
     });
+    await recordStart(dir, name, child.pid ?? 0, command.environment);
     child.unref();
     return { name, ended };
   } finally {

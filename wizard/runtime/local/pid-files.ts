@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { isTaken, listFolder, privateMode, readTextIfPresent, replaceFile } from '#pki';
 import { shellArgument } from '#templates';
 import { WizardError } from '../../errors.js';
-import { memberData, runFolder } from '../../workspace/layout.js';
+import { memberFiles, memberFolder, runFolder } from '../../workspace/layout.js';
 import { rethrowWithOwnerHint } from '../../workspace/ownership.js';
 import {
   identityOf,
@@ -19,8 +19,15 @@ import {
 
 const pidPath = (dir: string, name: string): string => join(dir, runFolder, `${name}.pid`);
 
-/** Exists until the pid is recorded. If the command is killed before that, the process is found by its data folder. */
+/** Exists until the pid is recorded. If the command is killed before that, the process is found by the path of its certificate. */
 const startingPath = (dir: string, name: string): string => join(dir, runFolder, `${name}.starting`);
+
+const certificatePath = (dir: string, name: string): string =>
+  join(dir, memberFolder(name), memberFiles.serverCertificate);
+
+/** The DIR from which a member's process was started; undefined for other processes. */
+export const dirOfProcess = (pid: number): string | undefined =>
+  /^(.*)\/members\/[^/]+\/etc\/quorate\/server\.crt$/.exec(variableOf(pid, 'ETCD_CERT_FILE') ?? '')?.[1];
 
 /** The pid on a line of its own, for scripts; then what identifies the process, with the start of its log in between. */
 const pidText = ({ pid, host, started, machine = '' }: ProcessIdentity, logFrom: number): string =>
@@ -36,7 +43,7 @@ function parse(text: string): ProcessIdentity | undefined {
 async function recorded(dir: string, name: string): Promise<ProcessIdentity | undefined> {
   const text = await readTextIfPresent(pidPath(dir, name));
   if (await isTaken(startingPath(dir, name))) {
-    const [pid] = await processesWith('ETCD_DATA_DIR', [join(dir, memberData(name))]);
+    const [pid] = await processesWith('ETCD_CERT_FILE', [certificatePath(dir, name)]);
     if (pid !== undefined) return identityOf(pid);
   }
   return text === undefined ? undefined : parse(text);
@@ -51,10 +58,10 @@ export async function pidOf(dir: string, name: string): Promise<number | undefin
 /** Whether a running member still uses the path that DIR had before it was moved. */
 export async function isLeftBehind(dir: string, name: string): Promise<boolean> {
   const pid = await pidOf(dir, name);
-  const used = pid === undefined ? undefined : variableOf(pid, 'ETCD_DATA_DIR');
+  const used = pid === undefined ? undefined : variableOf(pid, 'ETCD_CERT_FILE');
   if (used === undefined) return false;
   const [now, before] = await Promise.all(
-    [join(dir, memberData(name)), used].map((path) => realpath(path).catch(() => '')),
+    [certificatePath(dir, name), used].map((path) => realpath(path).catch(() => '')),
   );
   return now !== before;
 }

@@ -1,12 +1,14 @@
 import { existsSync } from 'node:fs';
 import { createServer } from 'node:net';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { shellArgument } from '#templates';
+import { WizardError } from '../../errors.js';
 import type { Finding } from '../../finding.js';
 import { isAddress } from '../../plan/address.js';
 import { localPorts, type Member, type Plan } from '../../plan/plan.js';
 import { planFile } from '../../workspace/layout.js';
-import { variableOf } from '../../workspace/process-identity.js';
+import type { MemberFault } from '../runtime.js';
+import { dirOfProcess } from './pid-files.js';
 
 // Whether ports of this machine are free for its members. Checked before anything is written.
 
@@ -29,9 +31,8 @@ const holderOf = async (port: number): Promise<string | undefined> => (await imp
 /** What stops the process, if it is a member of another cluster on this machine. */
 function otherCluster(holder: string | undefined): string | undefined {
   const [, pid] = /\(pid (\d+)\)$/.exec(holder ?? '') ?? [];
-  const data = pid === undefined ? undefined : variableOf(Number(pid), 'ETCD_DATA_DIR');
-  const dir = data === undefined ? '' : dirname(dirname(data));
-  if (!existsSync(join(dir, planFile))) return undefined;
+  const dir = pid === undefined ? undefined : dirOfProcess(Number(pid));
+  if (dir === undefined || !existsSync(join(dir, planFile))) return undefined;
   return `choose another port, or stop the cluster that uses it: quorate down --dir ${shellArgument(dir)}`;
 }
 
@@ -55,10 +56,11 @@ export const probePort: PortProbe = (host, port) =>
 
 /** Why a member can't use its ports; undefined when it can. */
 export async function portFinding(
-  member: Pick<Member, 'host' | 'clientPort' | 'peerPort'>,
+  member: Pick<Member, 'host' | 'listen' | 'clientPort' | 'peerPort'>,
   probe: PortProbe,
 ): Promise<Finding | undefined> {
-  return (await probe(member.host, member.clientPort)) ?? (await probe(member.host, member.peerPort));
+  const host = member.listen ?? member.host;
+  return (await probe(host, member.clientPort)) ?? (await probe(host, member.peerPort));
 }
 
 const attemptsMax = 20;
@@ -95,4 +97,19 @@ export async function withFreePorts(plan: Plan, probe: PortProbe, say: (text: st
     members.push({ ...member, clientPort: ports.clientPort, peerPort: ports.peerPort });
   }
   return { ...plan, members };
+}
+
+/** @throws WizardError `port-in-use` with every port that can't be used, and the process that uses it if it is visible */
+export async function checkPorts(members: readonly Member[]): Promise<void> {
+  const faults = (await Promise.all(members.map(portFault))).filter((fault) => fault !== undefined);
+  const [first] = faults;
+  if (first === undefined) return;
+  const what = faults.map(({ name, why }) => `member ${name}: ${why}`).join('; ');
+  throw new WizardError('port-in-use', what, { hint: first.next });
+}
+
+export async function portFault(member: Member): Promise<MemberFault | undefined> {
+  const finding = await portFinding(member, probePort);
+  if (finding === undefined) return undefined;
+  return { name: member.name, why: finding.what, next: finding.hint ?? 'choose another port' };
 }

@@ -1,15 +1,16 @@
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { ClusterError, type EtcdClient } from '#cluster';
-import { accessAtStart } from '../../access/at-start.js';
 import { WizardError } from '../../errors.js';
 import type { Member } from '../../plan/plan.js';
+import { majorityOf } from '../../plan/plan.js';
 import { asRoot } from '../../store/client.js';
 import { attemptMs, checkHealth, healthyWithinMs } from '../../store/health.js';
+import { updatePeerUrls } from '../../store/membership.js';
 import { runFolder } from '../../workspace/layout.js';
-import { updatePeerUrls } from './addresses.js';
+import type { MemberFault } from '../runtime.js';
 import type { UpOptions } from './checks.js';
-import { faultOfError, faultsOf, type MemberFault, majorityOf, tooFew, upLine } from './member-faults.js';
+import { faultOfError, faultsOf, tooFew, upLine } from './member-faults.js';
 import type { StartedMember } from './member-process.js';
 import { pidOf } from './pid-files.js';
 
@@ -22,12 +23,13 @@ export async function becomeReady(
   options: UpOptions,
   started: readonly StartedMember[],
   faults: readonly MemberFault[],
+  applyAccess: (client: EtcdClient) => Promise<void>,
 ): Promise<readonly MemberFault[]> {
   const { plan, dir, progress } = options;
   return asRoot(plan, dir, async (client) => {
     progress('waiting for a leader');
     const found = await new Settling(client, options, started, faults).done();
-    await accessAtStart(client, options).catch(async (error: unknown) => {
+    await applyAccess(client).catch(async (error: unknown) => {
       throw await explained(error, started, found);
     });
     return found;

@@ -53,7 +53,7 @@ terminal.test('servers with systemd and real etcd: a wrong answer, back, review,
   await pane.shows(/\? Create it in/);
   t.false(existsSync(dir));
   answer(pane, 'y');
-  await pane.shows(/\? Bring it to the 3 hosts now\?/);
+  await pane.shows(/\? Install on 3 hosts over SSH now \(as root\)\?/);
   answer(pane, 'n');
   await take('done', /ended with 0/);
   end();
@@ -87,7 +87,7 @@ terminal.test('static pods, line by line: 3 is three members, and nothing on the
     pane.type(typed);
     pane.press('Enter');
   }
-  await pane.shows(/Bring it to the 3 hosts now\? .*: $/m);
+  await pane.shows(/Install on 3 hosts over SSH now \(as root\)\? .*: $/m);
   answer(pane, 'n');
   await take('all of it', /ended with 0/);
   end();

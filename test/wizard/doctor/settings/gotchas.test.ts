@@ -5,7 +5,7 @@ import type { ExecutionContext } from 'ava';
 import type { DoctorCode } from '../../../../wizard/doctor/finding.js';
 import { whyOf } from '../../../../wizard/doctor/finding.js';
 import { writtenFindings } from '../../../../wizard/doctor/settings/findings.js';
-import type { Release } from '../../../../wizard/runtime/local/launch.js';
+import type { EtcdRelease } from '../../../../wizard/engine/etcd.js';
 import { judge } from '../../../judges.js';
 import { temporaryFolder } from '../../apply/folder.js';
 
@@ -66,7 +66,7 @@ interface Row {
   readonly plant: (shop: Workshop) => string;
   readonly code: DoctorCode;
   readonly now?: number;
-  readonly here?: Release;
+  readonly here?: EtcdRelease;
 }
 
 const plus = (flags: string) => (shop: Workshop) => `${shop.line} ${flags}`;

@@ -4,7 +4,7 @@ import { nameOf } from '../../../../wizard/portal/sign-in/account.js';
 import { judge } from '../../../judges.js';
 import { runHere } from '../../cli/commands/quorate.js';
 import { eventually, rootClient } from '../../run/cluster.js';
-import { done, isRejected, renews, signedIn, signInPage, snapshotOf, statusOf, writes } from '../kits.js';
+import { done, isRejected, renews, shownPin, signedIn, signInPage, snapshotOf, statusOf, writes } from '../kits.js';
 import { runningPortal } from '../portal.js';
 import { runningProvider } from '../provider.js';
 
@@ -55,7 +55,12 @@ judge('etcdctl', 'curl', 'openssl').serial('signed-in users after a restore, and
   t.true(await writes(await signedIn(t, portal, 'vic')));
   t.true(await isRejected(vic));
 
+  const pinBefore = await shownPin(portal);
   t.is((await cluster.run(['cert', 'rotate-ca', '--new-keys'])).code, 2);
+  await eventually(
+    'the portal has loaded its new key',
+    async () => (await shownPin(portal)) !== pinBefore || undefined,
+  );
   t.true(await writes(await signedIn(t, portal, 'vic')));
 });
 

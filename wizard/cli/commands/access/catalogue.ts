@@ -29,6 +29,7 @@ export const accessCommands: Catalogue = {
       'quorate access apply': 'applies what quorate access plan shows; safe to repeat',
       'quorate access apply --prune --passwords new.txt': 'also deletes users and roles that the plan does not contain',
     },
+    changesCluster: ({ endpoints }) => endpoints === undefined,
     load: async () => (await import('./plan.js')).apply,
   },
   'access export': {

@@ -6,14 +6,14 @@ import { readAccess } from '../../../access/live.js';
 import { accessOf } from '../../../access/users-and-roles.js';
 import { WizardError } from '../../../errors.js';
 import { clientsAt, distinctClients, rolesOf } from '../../../operations/adopt/clients.js';
-import { type Plan, root } from '../../../plan/plan.js';
-import { clientUrl } from '../../../runtime/member-settings.js';
+import { clientUrl, type Plan, root } from '../../../plan/plan.js';
 import { printable } from '../../../shown.js';
 import { servesKubernetes } from '../../../store/client.js';
 import { recordClients, recordedClients } from '../../../workspace/adoption.js';
 import { kitFiles } from '../../../workspace/layout.js';
 import { confirmChange } from '../../questions/ask.js';
-import { type Context, type Given, listOf } from '../command.js';
+import type { Context } from '../command.js';
+import type { Options } from '../options.js';
 
 /** The command that disables auth again. */
 export function undoLine({ members }: Plan, dir: string): string {
@@ -28,9 +28,9 @@ export function undoLine({ members }: Plan, dir: string): string {
  * which other clients it has.
  * @throws WizardError `answer-refused` without a terminal and `--yes`, `cancelled`, `usage`
  */
-export async function confirmLockout(context: Context, plan: Plan, client: EtcdClient, given: Given): Promise<void> {
+export async function confirmLockout(context: Context, plan: Plan, client: EtcdClient, given: Options): Promise<void> {
   const { terminal, dir, flag, signal } = context;
-  const named = await clientsAt(listOf(given.clients), await readText(join(dir, kitFiles(root).ca)));
+  const named = await clientsAt(given.clients ?? [], await readText(join(dir, kitFiles(root).ca)));
   const clients = distinctClients([...(await recordedClients(dir)), ...named]);
   if (named.length > 0) await recordClients(dir, clients);
   const [live, declared] = [await readAccess(client, signal), accessOf(plan.access)];

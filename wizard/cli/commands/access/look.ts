@@ -12,11 +12,12 @@ import { usage } from '../../../usage.js';
 import { writeOutput } from '../../output.js';
 import { sayFinding } from '../../report.js';
 import type { Terminal } from '../../terminal.js';
-import type { Context, Given } from '../command.js';
+import type { Context } from '../command.js';
+import type { Options } from '../options.js';
 import { withStore } from '../store-connection.js';
 
 /** `quorate access export`: exit code 1 if a part can't be expressed in the file. */
-export async function exportAccess(context: Context, given: Given): Promise<ExitCode> {
+export async function exportAccess(context: Context, given: Options): Promise<ExitCode> {
   const { terminal, signal } = context;
   const access = await withStore(context, given, ({ client }) => readAccess(client, signal));
   const { declared, leftOut } = declarationOf(access);
@@ -44,7 +45,7 @@ function isReadAgain(terminal: Terminal, text: string): boolean {
 }
 
 /** `quorate access explain` */
-export async function explain(context: Context, given: Given): Promise<ExitCode> {
+export async function explain(context: Context, given: Options): Promise<ExitCode> {
   const { terminal, signal } = context;
   return withStore(context, given, async ({ client, authIsOn }) => {
     const access = await readAccess(client, signal);
@@ -75,7 +76,7 @@ function unknownUser(user: string, known: readonly string[]): WizardError {
 }
 
 /** `quorate access matrix` */
-export async function matrix(context: Context, given: Given): Promise<void> {
+export async function matrix(context: Context, given: Options): Promise<void> {
   const { terminal, signal, now } = context;
   await withStore(context, given, async ({ client, authIsOn }) => {
     const found = accessMatrix(await readAccess(client, signal));

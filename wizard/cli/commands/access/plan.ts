@@ -1,7 +1,7 @@
 import type { EtcdClient } from '#cluster';
 import { type PkiError, readText } from '#pki';
 import { shellArgument } from '#templates';
-import { bringAccess, compareAccess } from '../../../access/declared.js';
+import { applyDeclared, compareAccess } from '../../../access/declared.js';
 import { parseDeclared } from '../../../access/export.js';
 import { recordAccess } from '../../../access/history.js';
 import { stepsOf } from '../../../access/steps.js';
@@ -10,14 +10,15 @@ import { type ExitCode, exitCodes, WizardError } from '../../../errors.js';
 import { missingApiServerUserHint, servesKubernetes } from '../../../store/client.js';
 import { usage } from '../../../usage.js';
 import { sayFinding } from '../../report.js';
-import { type Context, type Given, pathOf } from '../command.js';
+import type { Context } from '../command.js';
+import { type Options, pathOf } from '../options.js';
 import { readPlan } from '../plan-file.js';
 import { type Connection, endpointsOf, withStore } from '../store-connection.js';
 import { reconcileUsersOf, revokePrunedUsers } from '../user/reconcile.js';
 import { changeCounts, showChanges } from './show.js';
 
 /** `quorate access plan` */
-export async function plan(context: Context, given: Given): Promise<ExitCode> {
+export async function plan(context: Context, given: Options): Promise<ExitCode> {
   const { terminal, signal } = context;
   const declared = await readDeclaration(context, given);
   return withStore(context, given, async (store) => {
@@ -32,7 +33,7 @@ export async function plan(context: Context, given: Given): Promise<ExitCode> {
 }
 
 /** `quorate access apply` */
-export async function apply(context: Context, given: Given): Promise<void> {
+export async function apply(context: Context, given: Options): Promise<void> {
   const { terminal, signal } = context;
   const planned = given.file === undefined && given.endpoints === undefined ? await readPlan(context) : undefined;
   const declared = planned?.access ?? (await readDeclaration(context, given));
@@ -51,7 +52,7 @@ export async function apply(context: Context, given: Given): Promise<void> {
     const pruned = changes.filter(({ kind, action }) => kind === 'user' && action === 'remove').map(({ name }) => name);
     const ofFile = given.file === undefined ? [] : declared.users.map(({ name }) => name);
     if (own !== undefined) await revokePrunedUsers(context, own, pruned, ofFile);
-    const steps = await bringAccess(options, compared);
+    const steps = await applyDeclared(options, compared);
     if (own !== undefined) await reconcileUsersOf(context, own);
     if (given.json === true) terminal.json({ changes, steps });
     terminal.say(`${changeCounts(changes, true)}; verified`);
@@ -61,7 +62,7 @@ export async function apply(context: Context, given: Given): Promise<void> {
 
 const comparisonOf = (
   { dir, signal }: Context,
-  given: Given,
+  given: Options,
   declared: Declared,
   { client, operator }: Connection,
 ) => ({
@@ -70,7 +71,7 @@ const comparisonOf = (
 });
 
 /** Reads users and roles from --file, or else from the plan in DIR. @throws WizardError `usage`, `files-refused`, `plan-missing`, `plan-refused` */
-async function readDeclaration(context: Context, { file, endpoints }: Given): Promise<Declared> {
+async function readDeclaration(context: Context, { file, endpoints }: Options): Promise<Declared> {
   if (typeof file === 'string') {
     const text = await readText(file).catch((cause: PkiError) => {
       const { message, hint = 'check the path' } = cause;
@@ -86,7 +87,7 @@ async function readDeclaration(context: Context, { file, endpoints }: Given): Pr
 }
 
 /** Says how to enable auth. For a cluster without a plan in DIR, etcdctl does it. */
-async function authOff(client: EtcdClient, given: Given, signal: AbortSignal): Promise<string> {
+async function authOff(client: EtcdClient, given: Options, signal: AbortSignal): Promise<string> {
   const endpoints = endpointsOf(given).join(',');
   const { cacert, cert, key } = given;
   const flags = Object.entries({ endpoints, cacert, cert, key }).flatMap(([flag, value]) =>

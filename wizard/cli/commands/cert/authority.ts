@@ -9,13 +9,14 @@ import { openAuthorityOf } from '../../../workspace/authority.js';
 import { pkiFolder } from '../../../workspace/layout.js';
 import { newPassphraseVariable } from '../../given-secrets.js';
 import { askNew, newPassphraseOf } from '../../passphrases.js';
-import { type Context, type Given, pathOf, textOf } from '../command.js';
+import type { Context } from '../command.js';
+import { type Options, pathOf } from '../options.js';
 import { checkPlanIsThere, readPlan } from '../plan-file.js';
 
 const keySizeMax = 65_536;
 
 /** `quorate cert ca-import` */
-export async function caImport(context: Context, given: Given): Promise<void> {
+export async function caImport(context: Context, given: Options): Promise<void> {
   const { terminal, dir } = context;
   const folder = join(dir, pkiFolder);
   const certificates = await givenChain(given);
@@ -31,7 +32,7 @@ export async function caImport(context: Context, given: Given): Promise<void> {
 }
 
 /** `quorate cert ca-request` */
-export async function caRequest(context: Context, { json }: Given): Promise<void> {
+export async function caRequest(context: Context, { json }: Options): Promise<void> {
   const { terminal, dir } = context;
   await requestCa(context, await readPlan(context));
   const request = join(dir, pkiFolder, authorityFiles.request);
@@ -41,7 +42,7 @@ export async function caRequest(context: Context, { json }: Given): Promise<void
 }
 
 /** `quorate cert ca-install` */
-export async function caInstall(context: Context, given: Given): Promise<void> {
+export async function caInstall(context: Context, given: Options): Promise<void> {
   const { terminal, dir } = context;
   const folder = join(dir, pkiFolder);
   const certificates = await givenChain(given);
@@ -54,7 +55,7 @@ export async function caInstall(context: Context, given: Given): Promise<void> {
 }
 
 /** The CA certificate with its chain, from its own file and that of the root. */
-async function givenChain({ certificate, root }: Given): Promise<readonly [Certificate, ...Certificate[]]> {
+async function givenChain({ certificate, root }: Options): Promise<readonly [Certificate, ...Certificate[]]> {
   const chain = await readCertificates(resolve(String(certificate)));
   const rest = pathOf(root);
   return rest === undefined ? chain : [...chain, ...(await readCertificates(rest))];
@@ -74,7 +75,7 @@ async function givenKey(text: string, { passphrases }: Context) {
 }
 
 /** `quorate cert passphrase` */
-export async function passphrase(context: Context, given: Given): Promise<void> {
+export async function passphrase(context: Context, given: Options): Promise<void> {
   const { terminal, dir } = context;
   await checkPlanIsThere(context);
   const folder = join(dir, pkiFolder);
@@ -91,9 +92,9 @@ export async function passphrase(context: Context, given: Given): Promise<void> 
 
 async function nextOf(
   { terminal, environment }: Context,
-  { remove, newPassphraseFd }: Given,
+  { remove, newPassphraseFd }: Options,
 ): Promise<string | undefined> {
-  const next = await newPassphraseOf(textOf(newPassphraseFd), environment);
+  const next = await newPassphraseOf(newPassphraseFd, environment);
   if (remove === true && next !== undefined)
     throw usage('--remove and a new passphrase exclude each other', 'use only one of them');
   if (remove === true || next !== undefined) return next;

@@ -67,7 +67,7 @@ export const certCommands: Catalogue = {
   },
   'cert revoke': {
     summary: 'revoke certificates and give members the new revocation list',
-    arguments: { '<certificates...>': 'serial numbers, or users or members whose valid certificates are all revoked' },
+    arguments: { '<names...>': 'serial numbers, or users or members whose valid certificates are all revoked' },
     options: {
       '--reason <reason>':
         'unspecified (the default), key-compromise, affiliation-changed, superseded, cessation-of-operation or privilege-withdrawn',
@@ -99,13 +99,14 @@ export const certCommands: Catalogue = {
     summary: 'renew certificates: those named, or all that are due, 30 days before they expire',
     arguments: { '[names...]': 'users, members, MEMBER/server, MEMBER/peer' },
     options: {
-      '--all': 'renew all certificates whose keys are in DIR, even if they are not due',
+      '--all': 'renew all certificates whose keys are in DIR, even if they are not due; revoked ones are skipped',
       '--days <n>': "validity; by default the plan's certDays",
       '--new-key': 'create new keys; by default the keys are kept',
       '--dry-run': 'only list what would be renewed',
       '--check':
         "renew nothing; exit code 0: none is due, 2: one is due, 1: one is expired, revoked, missing or doesn't match its key",
       '--metrics-file <file>': "with --check: write metrics for the textfile collector of Prometheus' node exporter",
+      '-y, --yes': 'upload to the hosts without asking',
       ...jsonOption,
     },
     examples: {
@@ -193,6 +194,7 @@ export const certCommands: Catalogue = {
         'an intermediate CA; clients and members trust the root',
     },
     changesDir: true,
+    hosts: () => 'none',
     load: async () => (await import('./authority.js')).caImport,
   },
   'cert ca-request': {
@@ -205,6 +207,7 @@ export const certCommands: Catalogue = {
         'signs it with openssl, on the machine of the root CA',
     },
     changesDir: true,
+    hosts: () => 'none',
     load: async () => (await import('./authority.js')).caRequest,
   },
   'cert ca-install': {
@@ -216,6 +219,7 @@ export const certCommands: Catalogue = {
       'quorate cert ca-install renewed.crt --root root.crt': 'renewed for the same key; then run quorate apply',
     },
     changesDir: true,
+    hosts: () => 'none',
     load: async () => (await import('./authority.js')).caInstall,
   },
   'cert verify': {

@@ -20,16 +20,17 @@ import { writeExport } from '../../../certificates/export/write.js';
 import { noSuch, usage, usageOf } from '../../../usage.js';
 import { readSecret } from '../../secret-input.js';
 import type { Terminal } from '../../terminal.js';
-import { type Context, type Given, textOf } from '../command.js';
+import type { Context } from '../command.js';
+import type { Options } from '../options.js';
 import { readPlan } from '../plan-file.js';
 
 /** `quorate cert export` */
-export async function exportCertificate(context: Context, given: Given): Promise<void> {
+export async function exportCertificate(context: Context, given: Options): Promise<void> {
   const { terminal, dir } = context;
   const what = String(given.what);
   const format = formatOf(given, terminal);
   const files = await filesOf(context, what, format, given);
-  const out = textOf(given.out);
+  const out = given.out;
   if (out === '-') {
     for (const { content } of files) terminal.bytes(content);
     return;
@@ -59,11 +60,11 @@ async function filesOf(
   context: Context,
   what: string,
   format: ExportFormat,
-  given: Given,
+  given: Options,
 ): Promise<readonly ExportedFile[]> {
   const { terminal, dir, flag } = context;
   if (format === 'kubeadm') return kubeadmExport(what, await readPlan(context), dir, flag);
-  const others = { key: textOf(given.key), ca: textOf(given.ca) };
+  const others = { key: given.key, ca: given.ca };
   const { name, paths } = isPath(what)
     ? await sourceAt(what, dir, others)
     : sourceOf(what, await readPlan(context), dir, others);
@@ -83,10 +84,10 @@ async function filesOf(
   return [await pkcs12File(bundle, name, given.legacy === true, ask(name))];
 }
 
-const passwordInput = (name: string, given: Given) => ({
+const passwordInput = (name: string, given: Options) => ({
   what: `password of ${name}.p12`,
-  descriptor: textOf(given.passwordFd),
-  variable: textOf(given.passwordEnv),
+  descriptor: given.passwordFd,
+  variable: given.passwordEnv,
   generate: given.generatePassword === true,
   flag: '--password',
   check(password: string) {
@@ -111,13 +112,13 @@ const optionsOf: Readonly<Record<string, readonly ExportFormat[]>> = {
 const flagOf = (option: string): string => `--${option.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`;
 
 /** Checks the options against the format. @throws WizardError `usage` with all mistakes */
-function formatOf(given: Given, terminal: Terminal): ExportFormat {
+function formatOf(given: Options, terminal: Terminal): ExportFormat {
   const format = exportFormats.find((each) => each === given.format);
   if (given.format === undefined) throw usage('--format is missing', `one of ${exportFormats.join(', ')}`);
   if (format === undefined) throw usageOf([noSuch('--format', given.format, exportFormats)]);
   const toStdout = given.out === '-';
   const wrong = Object.entries(optionsOf)
-    .filter(([option, formats]) => given[option] !== undefined && !formats.includes(format))
+    .filter(([option, formats]) => given[option as keyof Options] !== undefined && !formats.includes(format))
     .map(([option]) => `${flagOf(option)} can't be used with --format ${format}`);
   if (given.out === '') wrong.push('--out is empty');
   if (toStdout && given.json === true) wrong.push('--out - and --json both write to stdout');
@@ -130,9 +131,9 @@ function formatOf(given: Given, terminal: Terminal): ExportFormat {
 }
 
 /** The name of a Secret: as given, or that of the certificate. @throws WizardError `usage` with all mistakes */
-function secretNames(certificate: string, given: Given): SecretNames {
-  const name = textOf(given.secretName) ?? certificate.toLowerCase().replaceAll('_', '-');
-  const namespace = textOf(given.namespace);
+function secretNames(certificate: string, given: Options): SecretNames {
+  const name = given.secretName ?? certificate.toLowerCase().replaceAll('_', '-');
+  const namespace = given.namespace;
   const wrong = [
     ...(isSecretName(name) ? [] : [`${JSON.stringify(name)} is not a valid name for a Secret`]),
     ...(namespace === undefined || isNamespaceName(namespace)

@@ -5,16 +5,17 @@ import { parseSingleRequest } from '../../../certificates/single-request.js';
 import { openAuthorityOf } from '../../../workspace/authority.js';
 import { issuedFolder } from '../../../workspace/layout.js';
 import { forOwner } from '../../../workspace/ownership.js';
-import { type Context, type Given, listOf, pathOf, textOf } from '../command.js';
+import type { Context, Operands } from '../command.js';
+import { type Options, pathOf } from '../options.js';
 import { readPlan } from '../plan-file.js';
 
 /** `quorate cert issue` */
-export async function issue(context: Context, given: Given): Promise<void> {
+export async function issue(context: Context, given: Options, [wanted]: Operands): Promise<void> {
   const { terminal, dir, now } = context;
-  const csrFile = textOf(given.csr);
+  const csrFile = given.csr;
   const asked = {
-    ...{ profile: String(given.profile), name: textOf(given.name), names: listOf(given.san), days: textOf(given.days) },
-    ...{ keyType: textOf(given.keyType), organization: textOf(given.organization), hasKey: csrFile !== undefined },
+    ...{ profile: String(wanted), name: given.name, names: given.san ?? [], days: given.days },
+    ...{ keyType: given.keyType, organization: given.organization, hasKey: csrFile !== undefined },
   };
   const request = parseSingleRequest(asked, await readPlan(context));
   const authority = await openAuthorityOf(context);

@@ -3,7 +3,8 @@ import { type Linted, lintFile, PkiError } from '#pki';
 import { type ExitCode, exitCodes } from '../../../errors.js';
 import { counted } from '../../../shown.js';
 import type { Terminal } from '../../terminal.js';
-import { type Context, type Given, listOf } from '../command.js';
+import type { Context } from '../command.js';
+import type { Options } from '../options.js';
 
 interface LintedFile {
   readonly path: string;
@@ -23,10 +24,10 @@ async function lintOne(path: string): Promise<LintedFile> {
 }
 
 /** `quorate cert lint`: exit code 1 for violations and unreadable files. */
-export async function lint({ terminal }: Context, given: Given): Promise<ExitCode> {
+export async function lint({ terminal }: Context, given: Options): Promise<ExitCode> {
   const files: LintedFile[] = [];
   // One after the other, because a revocation list may have a million entries.
-  for (const path of listOf(given.files)) files.push(await lintOne(resolve(path)));
+  for (const path of given.files ?? []) files.push(await lintOne(resolve(path)));
   const linted = files.flatMap((file) => file.linted);
   const findings = linted.flatMap((each) => each.findings);
   const refused = files.filter((file) => file.refused !== undefined).length;
@@ -40,7 +41,7 @@ export async function lint({ terminal }: Context, given: Given): Promise<ExitCod
 /** @returns 1 for errors, with --strict also for warnings */
 export function sayTotal(
   terminal: Terminal,
-  { strict }: Given,
+  { strict }: Options,
   checked: number,
   errors: number,
   warnings: number,

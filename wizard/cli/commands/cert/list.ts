@@ -16,10 +16,11 @@ import { counted } from '../../../shown.js';
 import { noSuch, usageOf } from '../../../usage.js';
 import { withLedgersOf } from '../../../workspace/authority.js';
 import type { Cell, Terminal } from '../../terminal.js';
-import { type Context, type Given, listOf, textOf } from '../command.js';
+import type { Context } from '../command.js';
+import type { Options } from '../options.js';
 
 /** `quorate cert list` */
-export async function list(context: Context, given: Given): Promise<void> {
+export async function list(context: Context, given: Options): Promise<void> {
   const { terminal } = context;
   const now = context.now();
   const listing = parseListing(given, now);
@@ -89,20 +90,19 @@ const orders: readonly LedgerOrder[] = ['expiry', 'issue', 'subject'];
 const memberProfiles: readonly string[] = ['server', 'peer'];
 
 /** @throws WizardError `usage` with all mistakes */
-function parseListing(given: Given, now: Date): Listing {
+function parseListing(given: Options, now: Date): Listing {
   const mistakes = mistakesIn(given);
   if (mistakes.length > 0) throw usageOf(mistakes, 'quorate cert list --help has examples');
-  const asked = given.state === undefined ? undefined : listOf(given.state);
+  const asked = given.state === undefined ? undefined : (given.state ?? []);
   const inLedger = certificateStates.filter((state) => asked === undefined || asked.includes(state));
   const within = given.expiresWithin === undefined ? undefined : Number(given.expiresWithin);
-  const subject = textOf(given.user) ?? textOf(given.member) ?? textOf(given.subject);
+  const subject = given.user ?? given.member ?? given.subject;
   const isPrefix = given.subject !== undefined && subject?.endsWith('*') === true;
   return {
     query: {
       now,
       ...(isPrefix ? { subjectPrefix: subject.slice(0, -1) } : { subject }),
-      profiles:
-        given.profile !== undefined ? listOf(given.profile) : given.member === undefined ? undefined : memberProfiles,
+      profiles: given.profile ?? (given.member === undefined ? undefined : memberProfiles),
       states: asked !== undefined ? inLedger : within === undefined ? undefined : ['issued'],
       endsUntil: within === undefined ? undefined : new Date(now.getTime() + within * dayMs),
       order: orders.find((order) => order === given.sort),
@@ -115,14 +115,14 @@ function parseListing(given: Given, now: Date): Listing {
   };
 }
 
-function mistakesIn(given: Given): readonly Finding[] {
+function mistakesIn(given: Options): readonly Finding[] {
   const numbers = [
     ['--limit', given.limit, 1],
     ['--page', given.page, 1],
     ['--expires-within', given.expiresWithin, 0],
   ] as const;
   const chosen = [
-    ...listOf(given.state).map((state) => ['--state', state, states] as const),
+    ...(given.state ?? []).map((state) => ['--state', state, states] as const),
     ...(given.sort === undefined ? [] : [['--sort', String(given.sort), orders] as const]),
   ];
   const names = [given.user, given.member, given.subject].filter((each) => each !== undefined);
@@ -140,7 +140,7 @@ function mistakesIn(given: Given): readonly Finding[] {
 }
 
 /** `quorate cert show` */
-export async function show(context: Context, given: Given): Promise<void> {
+export async function show(context: Context, given: Options): Promise<void> {
   const { terminal } = context;
   const now = context.now();
   const found = await withLedgersOf(context, (ledgers) =>

@@ -10,17 +10,19 @@ import { renew as renewAll } from '../../../certificates/renew/renew.js';
 import { type ExitCode, exitCodes } from '../../../errors.js';
 import type { Plan } from '../../../plan/plan.js';
 import { certificateDaysRule } from '../../../plan/rules.js';
+import { runtimeFor } from '../../../runtime/runtimes.js';
 import { counted } from '../../../shown.js';
 import { usage } from '../../../usage.js';
 import { membersFolder } from '../../../workspace/layout.js';
-import { type Context, type Given, listOf, pathOf } from '../command.js';
+import type { Context } from '../command.js';
+import { type Options, pathOf } from '../options.js';
 import { readPlan } from '../plan-file.js';
 
 /** `quorate cert renew` */
-export async function renew(context: Context, given: Given): Promise<ExitCode> {
+export async function renew(context: Context, given: Options): Promise<ExitCode> {
   const { terminal, dir, now, passphrases, signal } = context;
   const plan = await readPlan(context);
-  const names = listOf(given.names);
+  const names = given.names ?? [];
   const listed = await listCertificates(plan, dir);
   const held = await readCertificates(names.length === 0 ? listed : choose(listed, names), dir, now());
   if (given.check === true) return check(context, given, plan, held);
@@ -50,18 +52,17 @@ function withoutRevoked({ terminal }: Context, held: readonly ManagedCertificate
 
 const expiryText = (end: Date | undefined): string => (end === undefined ? '' : `expires ${end.toISOString()}`);
 
-function summary(chosen: readonly ManagedCertificate[], { cluster }: Plan, dryRun: boolean, onlyDue: boolean): string {
+function summary(chosen: readonly ManagedCertificate[], plan: Plan, dryRun: boolean, onlyDue: boolean): string {
   const what = counted(chosen.length, 'certificate');
   if (chosen.length === 0)
     return onlyDue ? 'no certificate is due for renewal; --all renews all' : 'there are no certificates';
   if (dryRun) return `${what} would be renewed`;
   if (chosen.every(({ artifact }) => !artifact.path.startsWith(membersFolder))) return `${what} renewed`;
-  const once = cluster.run === 'local' ? '' : ' once they are on their hosts';
-  return `${what} renewed; members reload them by themselves${once}`;
+  return `${what} renewed; members reload them automatically${runtimeFor(plan).texts.whenUploaded}`;
 }
 
 /** @throws WizardError `usage` */
-function daysOf({ days }: Given): number | undefined {
+function daysOf({ days }: Options): number | undefined {
   if (days === undefined) return undefined;
   const finding = certificateDaysRule(Number(days));
   if (finding === undefined) return Number(days);
@@ -71,7 +72,7 @@ function daysOf({ days }: Given): number | undefined {
 /** For monitoring: prints the state of each certificate, and writes metrics for Prometheus. */
 async function check(
   { terminal, dir, now }: Context,
-  given: Given,
+  given: Options,
   plan: Plan,
   held: readonly ManagedCertificate[],
 ): Promise<ExitCode> {

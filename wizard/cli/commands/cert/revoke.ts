@@ -10,6 +10,7 @@ import {
   stateOf,
 } from '#pki';
 import { nameOf, selectIn } from '../../../certificates/find.js';
+import type { Revoked } from '../../../certificates/revoking.js';
 import {
   chooseEntries,
   counterpartsOf,
@@ -19,18 +20,20 @@ import {
 } from '../../../certificates/revoking.js';
 import { type Plan, usersOf } from '../../../plan/plan.js';
 import { syncPortalRecords } from '../../../portal/records/administration.js';
+import { runtimeFor } from '../../../runtime/runtimes.js';
 import { counted } from '../../../shown.js';
 import { noSuch, numberFinding, usage, usageOf } from '../../../usage.js';
 import { withLedgersOf } from '../../../workspace/authority.js';
-import { hostRevocations, kitFiles, memberFiles, memberFolder } from '../../../workspace/layout.js';
-import { type Context, type Given, listOf } from '../command.js';
+import { kitFiles, memberFiles, memberFolder } from '../../../workspace/layout.js';
+import type { Context } from '../command.js';
 import { confirmed } from '../confirm.js';
+import type { Options } from '../options.js';
 import { readPlan } from '../plan-file.js';
 
 const title = (entry: LedgerEntry): string => `${entry.serial}, ${entry.profile} certificate of ${nameOf(entry)}`;
 
 /** @throws WizardError `usage` */
-function parseReason({ reason = 'unspecified' }: Given): RevocationReason {
+function parseReason({ reason = 'unspecified' }: Options): RevocationReason {
   const known = revocationReasons.find((each) => each === reason);
   if (known !== undefined) return known;
   throw usageOf([noSuch('--reason', reason, revocationReasons)]);
@@ -86,15 +89,13 @@ function choose(ledgers: readonly Ledger[], wanted: readonly string[], reason: R
 }
 
 /** `quorate cert revoke` */
-export async function revoke(context: Context, given: Given): Promise<void> {
+export async function revoke(context: Context, given: Options): Promise<void> {
   const { terminal, dir, passphrases } = context;
   const now = context.now();
   const reason = parseReason(given);
   const plan = await readPlan(context);
   await syncPortalRecords(plan, dir, now);
-  const { chosen, spared } = await withLedgersOf(context, (ledgers) =>
-    choose(ledgers, listOf(given.certificates), reason, now),
-  );
+  const { chosen, spared } = await withLedgersOf(context, (ledgers) => choose(ledgers, given.names ?? [], reason, now));
   const valid = chosen.filter((entry) => stateOf(entry, now) !== 'revoked');
   for (const entry of chosen) {
     const { revocation } = entry;
@@ -115,14 +116,14 @@ export async function revoke(context: Context, given: Given): Promise<void> {
     return terminal.json({ reason, revoked: result, listed, delivered: delivered.map(({ path }) => path) });
   for (const serial of result) terminal.result(serial);
   if (result.length === 0 && listed === undefined && delivered.length === 0) terminal.say('nothing to do');
-  for (const line of deliveryLines(plan, listed, delivered)) terminal.say(line);
+  for (const line of await deliveryLines(plan, dir, { listed, delivered })) terminal.say(line);
   for (const line of consequences(await entriesInUse(valid, dir), plan)) terminal.say(`note: ${line}`);
   for (const entry of spared)
     terminal.say(`note: ${title(entry)}, is for the same key and stays valid: quorate cert revoke ${entry.serial}`);
 }
 
 /** @throws WizardError `usage` */
-function parseDays({ days, renew }: Given): number | undefined {
+function parseDays({ days, renew }: Options): number | undefined {
   const hint = 'quorate cert crl --renew --days 30';
   if (days !== undefined && renew !== true) throw usage('--days needs --renew', hint);
   const finding = numberFinding('--days', days, 1, leafDaysMax);
@@ -149,14 +150,14 @@ function rowsOf({ list, revoked, copies }: Shown, now: Date): string[][] {
 }
 
 /** `quorate cert crl` */
-export async function crl(context: Context, given: Given): Promise<void> {
+export async function crl(context: Context, given: Options): Promise<void> {
   const { terminal, dir } = context;
   const days = parseDays(given);
   const plan = await readPlan(context);
   if (given.renew === true) {
     const job = { ...context, plan, now: context.now(), days };
     const { listed, delivered } = await updateCrl(job, async () => undefined, true);
-    for (const line of deliveryLines(plan, listed, delivered)) terminal.say(line);
+    for (const line of await deliveryLines(plan, dir, { listed, delivered })) terminal.say(line);
   }
   const shown = await withLedgersOf(context, async (ledgers) => ({
     list: ledgers[0].listState(),
@@ -168,14 +169,18 @@ export async function crl(context: Context, given: Given): Promise<void> {
 }
 
 /** Says what was done with the revocation list, and what to copy to other hosts. */
-export function deliveryLines(
-  { cluster }: Plan,
-  listed: number | undefined,
-  delivered: readonly RevocationCopy[],
-): readonly string[] {
+export async function deliveryLines(
+  plan: Plan,
+  dir: string,
+  { listed, delivered }: Pick<Revoked, 'listed' | 'delivered'>,
+): Promise<readonly string[]> {
   const made = listed === undefined ? [] : [`the revocation list has ${counted(listed, 'entry', 'entries')}`];
   if (delivered.length === 0) return made;
-  if (cluster.run === 'local') return [...made, 'members on this machine use the new list'];
-  const copies = delivered.map(({ member, path }) => `${path} -> ${member}:${hostRevocations(cluster.run)}`);
-  return [...made, 'copy the new list to the hosts of the members:', ...copies.map((copy) => `  ${copy}`)];
+  return [
+    ...made,
+    ...(await runtimeFor(plan).describeCrlCopies(
+      dir,
+      delivered.map(({ member }) => member),
+    )),
+  ];
 }

@@ -2,11 +2,12 @@ import { type ExitCode, exitCodes, WizardError } from '../../../errors.js';
 import { rotate } from '../../../operations/rotation/rotate.js';
 import type { Plan } from '../../../plan/plan.js';
 import { syncPortalRecords } from '../../../portal/records/administration.js';
-import { isDeployed } from '../../../runtime/hosts/deployed.js';
 import { pkiFolder } from '../../../workspace/layout.js';
 import { replacesKeys, type Stage, serverAuthorityOf, stageOf } from '../../../workspace/rotation-stage.js';
+import { openWorkspace } from '../../../workspace/workspace.js';
 import { confirmChange } from '../../questions/ask.js';
-import type { Context, Given } from '../command.js';
+import type { Context } from '../command.js';
+import type { Options } from '../options.js';
 import { readPlan } from '../plan-file.js';
 import { revokeDeletedUsers } from '../user/reconcile.js';
 import { afterLeakLines, clientSteps, type Lockouts, lockoutLines, lockoutsOf } from './rotation-notes.js';
@@ -19,7 +20,7 @@ const words: Readonly<Record<Stage, string>> = {
 };
 
 /** `quorate cert rotate-ca` */
-export async function rotateCa(context: Context, given: Given): Promise<ExitCode> {
+export async function rotateCa(context: Context, given: Options): Promise<ExitCode> {
   const { terminal, dir, now } = context;
   const plan = await readPlan(context);
   if (given.status === true) return showStatus(context, given, plan);
@@ -28,17 +29,13 @@ export async function rotateCa(context: Context, given: Given): Promise<ExitCode
   const hadNewKeys = await replacesKeys(dir);
   let lockedOut: Lockouts['clients'] | undefined;
   const over = await rotate({
-    ...context,
-    plan,
+    ...openWorkspace(context, plan),
     finish: given.finish === true,
     newKeys: given.newKeys === true,
-    deliver: (await isDeployed(plan, dir)) ? () => deliver(context) : undefined,
     confirmFinish: async () => {
       lockedOut = await confirmFinish(context, given, plan);
     },
     syncPortal: () => syncPortalRecords(plan, dir, now()),
-    say: terminal.say,
-    progress: terminal.progress,
   });
   if (given.json === true) terminal.json({ ...(await stateJson(dir)), over, ...(lockedOut && { lockedOut }) });
   if (!over) {
@@ -54,7 +51,7 @@ const stateJson = async (dir: string) => ({
   ...((await replacesKeys(dir)) && { newKeys: true }),
 });
 
-async function showStatus(context: Context, given: Given, plan: Plan): Promise<ExitCode> {
+async function showStatus(context: Context, given: Options, plan: Plan): Promise<ExitCode> {
   const { terminal, dir, flag } = context;
   const state = await stateJson(dir);
   const { stage, newKeys = false } = state;
@@ -71,7 +68,7 @@ async function showStatus(context: Context, given: Given, plan: Plan): Promise<E
 }
 
 /** Names the clients that will be locked out, and asks at a terminal. @throws WizardError `cancelled` */
-async function confirmFinish(context: Context, given: Given, plan: Plan): Promise<Lockouts['clients']> {
+async function confirmFinish(context: Context, given: Options, plan: Plan): Promise<Lockouts['clients']> {
   const { terminal, dir } = context;
   const lockouts = await lockoutsOf(plan, context);
   terminal.endProgress();
@@ -81,11 +78,4 @@ async function confirmFinish(context: Context, given: Given, plan: Plan): Promis
     return lockouts.clients;
   const works = (await serverAuthorityOf(dir)) === pkiFolder ? '' : ', and old kits still work';
   throw new WizardError('cancelled', `cancelled: both CAs are still trusted${works}`);
-}
-
-/** As on this machine, where members reload the files or are restarted. @throws WizardError `rotation` */
-async function deliver(context: Context): Promise<void> {
-  if ((await context.run(['deploy', '--yes', '--keep-access'])) === exitCodes.done) return;
-  const hint = 'run the same command again to continue';
-  throw new WizardError('rotation', 'the certificates did not reach all hosts', { hint });
 }

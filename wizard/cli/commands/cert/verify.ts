@@ -21,15 +21,16 @@ import type { ExitCode } from '../../../errors.js';
 import type { Plan } from '../../../plan/plan.js';
 import { usage } from '../../../usage.js';
 import type { Terminal } from '../../terminal.js';
-import { type Context, type Given, listOf, pathOf, textOf } from '../command.js';
+import type { Context } from '../command.js';
+import { type Options, pathOf } from '../options.js';
 import { findPlan, readPlan } from '../plan-file.js';
 import { sayTotal } from './lint.js';
 
 /** `quorate cert verify`: exit code 1 for errors. */
-export async function verify(context: Context, given: Given): Promise<ExitCode> {
+export async function verify(context: Context, given: Options): Promise<ExitCode> {
   const { terminal, dir, flag, now } = context;
   const options = { dir, flag, now: now() };
-  const paths = listOf(given.paths);
+  const paths = given.paths ?? [];
   const live = given.live === true || given.endpoint !== undefined;
   const plan = paths.length > 0 || given.endpoint !== undefined ? await findPlan(context) : await readPlan(context);
   const verified = await withRegister(dir, terminal.say, async (register) => [
@@ -45,13 +46,13 @@ async function verifyPaths(
   plan: Plan | undefined,
   register: Register | undefined,
   options: VerifyOptions,
-  given: Given,
+  given: Options,
 ): Promise<Verified[]> {
   const { dir } = options;
   const known: Subject[] = plan === undefined ? [] : [...planSubjects(plan, dir), ...(await issuedSubjects(dir))];
   const { subjects, authorities, lists } = await collect(paths, known, dir, {
-    key: textOf(given.key),
-    ca: textOf(given.ca),
+    key: given.key,
+    ca: given.ca,
   });
   const authority = authorityPaths(dir);
   const [ca = authority.certificate, asked] = [pathOf(given.ca), pathOf(given.crl)];
@@ -69,7 +70,7 @@ async function verifyEndpoints(
   context: Context,
   plan: Plan | undefined,
   register: Register | undefined,
-  given: Given,
+  given: Options,
 ): Promise<Verified[]> {
   const asked = typeof given.endpoint === 'string' ? parseEndpoints(given.endpoint) : [];
   const endpoints = [...asked, ...(given.live === true && plan !== undefined ? planEndpoints(plan) : [])];
@@ -80,7 +81,7 @@ async function verifyEndpoints(
 }
 
 /** Reads --cert and --key. @throws WizardError `usage` if one is missing */
-async function givenCredentials({ cert, key }: Given): Promise<{ cert: string; key: string } | undefined> {
+async function givenCredentials({ cert, key }: Options): Promise<{ cert: string; key: string } | undefined> {
   if (cert === undefined) return undefined;
   if (typeof cert !== 'string' || typeof key !== 'string')
     throw usage('--cert needs --key', '--cert app.crt --key app.key');
@@ -91,7 +92,7 @@ async function givenCredentials({ cert, key }: Given): Promise<{ cert: string; k
 const colors = { error: 'red', warning: 'yellow', info: 'green' } as const;
 
 /** Prints all findings. */
-function conclude(terminal: Terminal, verified: readonly Verified[], given: Given): ExitCode {
+function conclude(terminal: Terminal, verified: readonly Verified[], given: Options): ExitCode {
   const count = (severity: string): number =>
     verified.flatMap(({ findings }) => findings).filter((finding) => finding.severity === severity).length;
   const [errors, warnings] = [count('error'), count('warning')];

@@ -5,8 +5,9 @@ import { type Plan, usersOf } from '../../../plan/plan.js';
 import { connectAs } from '../../../store/client.js';
 import { usage } from '../../../usage.js';
 import { passwordVariable } from '../../given-secrets.js';
-import { type Context, type Given, textOf } from '../command.js';
+import type { Context } from '../command.js';
 import { trialUser } from '../next-lines.js';
+import type { Options } from '../options.js';
 import { readPlan } from '../plan-file.js';
 import { endpointsOf, openStore } from '../store-connection.js';
 
@@ -19,7 +20,7 @@ interface Connection {
 /** Does something with the store that the options, etcdctl's variables or DIR name, in this order. */
 export async function withStore<Result>(
   context: Context,
-  given: Given,
+  given: Options,
   work: (client: EtcdClient) => Promise<Result>,
 ): Promise<Result> {
   const { client, user } = await connect(context, given);
@@ -34,7 +35,7 @@ export async function withStore<Result>(
   }
 }
 
-async function connect(context: Context, given: Given): Promise<Connection> {
+async function connect(context: Context, given: Options): Promise<Connection> {
   const { as, endpoints } = given;
   if (typeof as === 'string' && endpoints !== undefined) {
     const hint = '--as is for a user of the plan in DIR; --cert and --key, or --user, are for other clusters';
@@ -50,8 +51,8 @@ async function connect(context: Context, given: Given): Promise<Connection> {
 /** What etcdctl takes from the environment, where no option says otherwise: `. DIR/users/NAME/NAME.env` sets it. */
 function withVariables(
   { environment }: Context,
-  given: Given,
-): { settings: Given; environment: Context['environment'] } {
+  given: Options,
+): { settings: Options; environment: Context['environment'] } {
   const variable = (name: string): string | undefined => environment[`ETCDCTL_${name}`] || undefined;
   const endpoints = variable('ENDPOINTS');
   const [, user, password = variable('PASSWORD')] = /^([^:]*)(?::(.*))?$/s.exec(variable('USER') ?? '') ?? [];
@@ -66,8 +67,8 @@ function withVariables(
   return { settings, environment: { [passwordVariable]: password, ...environment } };
 }
 
-async function connectToPlan(context: Context, plan: Plan, as: Given[string]): Promise<Connection> {
-  const user = textOf(as) ?? trialUser(plan).name;
+async function connectToPlan(context: Context, plan: Plan, as: string | undefined): Promise<Connection> {
+  const user = as ?? trialUser(plan).name;
   const names = usersOf(plan).map(({ name }) => name);
   if (!names.includes(user)) {
     const hint = `its users are ${names.join(', ')}`;

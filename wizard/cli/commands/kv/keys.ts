@@ -14,11 +14,12 @@ import { readAtMost } from '../../../input.js';
 import { visibleJson } from '../../../shown.js';
 import { usage } from '../../../usage.js';
 import type { Terminal } from '../../terminal.js';
-import type { Context, Given, Operands } from '../command.js';
+import type { Context, Operands } from '../command.js';
+import type { Options } from '../options.js';
 import { withStore } from './connection.js';
 
 /** `quorate kv get`: a key that does not exist is no failure, as in etcdctl. */
-export async function get(context: Context, given: Given, operands: Operands): Promise<void> {
+export async function get(context: Context, given: Options, operands: Operands): Promise<void> {
   const { terminal, signal } = context;
   const { keysOnly, printValueOnly, json } = given;
   const asOf = revisionOf(given);
@@ -38,7 +39,7 @@ export async function get(context: Context, given: Given, operands: Operands): P
 }
 
 /** `quorate kv put` */
-export async function put(context: Context, given: Given, [key = '', value]: Operands): Promise<void> {
+export async function put(context: Context, given: Options, [key = '', value]: Operands): Promise<void> {
   const { terminal, signal } = context;
   const bytes = value ?? (await readValue(context));
   const { header } = await withStore(context, given, (client) => client.put(key, bytes, { signal }));
@@ -47,7 +48,7 @@ export async function put(context: Context, given: Given, [key = '', value]: Ope
 }
 
 /** `quorate kv del` */
-export async function del(context: Context, given: Given, operands: Operands): Promise<void> {
+export async function del(context: Context, given: Options, operands: Operands): Promise<void> {
   const { terminal, signal } = context;
   const range = rangeOf(operands, given);
   const { deleted, header } = await withStore(context, given, (client) => client.delete(range, { signal }));
@@ -56,7 +57,7 @@ export async function del(context: Context, given: Given, operands: Operands): P
 }
 
 /** `quorate kv watch`: until Ctrl-C. */
-export async function watch(context: Context, given: Given, operands: Operands): Promise<ExitCode> {
+export async function watch(context: Context, given: Options, operands: Operands): Promise<ExitCode> {
   const { terminal, signal } = context;
   const from = revisionOf(given);
   const range = { ...rangeOf(operands, given), ...(from === undefined ? {} : { from }) };
@@ -71,7 +72,7 @@ export async function watch(context: Context, given: Given, operands: Operands):
 }
 
 /** The keys that the arguments name, as etcdctl reads them. @throws WizardError `usage` */
-function rangeOf([key = '', end]: Operands, { prefix, fromKey }: Given): KeyRange {
+function rangeOf([key = '', end]: Operands, { prefix, fromKey }: Options): KeyRange {
   const ways = [prefix === true && '--prefix', fromKey === true && '--from-key', end !== undefined && '[end]'];
   const given = ways.filter((way) => way !== false);
   if (given.length > 1) throw usage(`${given.join(' and ')} exclude each other`);
@@ -82,14 +83,14 @@ function rangeOf([key = '', end]: Operands, { prefix, fromKey }: Given): KeyRang
 }
 
 /** The number of an option; undefined where it is not given. @throws WizardError `usage` */
-function numberOf(flag: string, text: Given[string]): number | undefined {
+function numberOf(flag: string, text: string | undefined): number | undefined {
   if (typeof text !== 'string') return undefined;
   const number = Number(text);
   if (/^\d+$/.test(text) && Number.isSafeInteger(number)) return number;
   throw usage(`${flag} ${text}: it has to be a whole number`);
 }
 
-function revisionOf({ rev }: Given): Revision | undefined {
+function revisionOf({ rev }: Options): Revision | undefined {
   const number = numberOf('--rev', rev);
   return number === undefined ? undefined : revision(number);
 }

@@ -1,4 +1,4 @@
-import { type Catalogue, jsonOption } from '../command.js';
+import { type Catalogue, jsonOption, releaseOptions } from '../command.js';
 
 // The commands of the group `member`, in the order of its --help.
 
@@ -12,10 +12,10 @@ export const memberCommands: Catalogue = {
   'member add': {
     summary: 'add a member to a running cluster: as a learner, then as a voter once it is up to date',
     arguments: { '<name>': 'name of the member', '<address>': 'HOST, HOST:CLIENTPORT or HOST:CLIENTPORT,PEERPORT' },
-    options: jsonOption,
+    options: { '-y, --yes': 'do not ask', ...releaseOptions, ...jsonOption },
     examples: {
       'quorate member add m4 127.0.0.1:42379': 'also starts it, if the members run on this machine',
-      'quorate member add m4 10.0.0.4': 'also brings it to its host, if the cluster was deployed by quorate deploy',
+      'quorate member add m4 10.0.0.4': 'also installs it on its host, if the cluster was deployed by quorate deploy',
     },
     changesDir: true,
     load: async () => (await import('./members.js')).add,
@@ -36,6 +36,7 @@ export const memberCommands: Catalogue = {
       '-y, --yes': 'do not ask',
       '--force-new-cluster':
         'if a majority has lost its data: continue from the most up-to-date member, without asking',
+      ...releaseOptions,
       ...jsonOption,
     },
     examples: {

@@ -1,28 +1,28 @@
 import { idText } from '#cluster';
 import { type ExitCode, exitCodes, WizardError } from '../../../errors.js';
-import { type Added, addMember, joined } from '../../../operations/members/add.js';
+import type { MembershipOptions } from '../../../operations/members/add.js';
+import { type Added, addMember, deliverMembership } from '../../../operations/members/add.js';
 import { removalLines, removeMember } from '../../../operations/members/remove.js';
 import { replaceMember } from '../../../operations/members/replace.js';
 import type { Survivor } from '../../../operations/members/survivor.js';
-import { kitUsersOf, type Member, type NewMember, type Plan } from '../../../plan/plan.js';
+import { kitUsersOf, type Plan } from '../../../plan/plan.js';
 import { memberNameRule } from '../../../plan/rules.js';
-import { isDeployed } from '../../../runtime/hosts/deployed.js';
-import { prepareNewHost } from '../../../runtime/hosts/new-host.js';
+import { runtimeFor } from '../../../runtime/runtimes.js';
 import { quoted } from '../../../shown.js';
 import { asRoot } from '../../../store/client.js';
 import { usage } from '../../../usage.js';
+import { openWorkspace } from '../../../workspace/workspace.js';
 import { confirmChange } from '../../questions/ask.js';
 import { parseMemberLine } from '../../questions/member-line.js';
-import { jobOf } from '../apply.js';
-import type { Context, Given } from '../command.js';
+import { applyPlanFiles } from '../apply.js';
+import { type Context, releaseOf } from '../command.js';
 import { confirmed } from '../confirm.js';
-import { bringToHosts, clearHost } from '../hosts.js';
 import { renewalLines, sendKitsLine } from '../kit-notes.js';
-import { installLine } from '../next-lines.js';
+import type { Options } from '../options.js';
 import { readPlan } from '../plan-file.js';
 
 /** `quorate member list` */
-export async function list(context: Context, { json }: Given): Promise<void> {
+export async function list(context: Context, { json }: Options): Promise<void> {
   const { terminal, dir, signal } = context;
   const members = await asRoot(await readPlan(context), dir, (client) => client.memberList({ signal }));
   if (json === true) return terminal.json({ members: members.map((member) => ({ ...member, id: idText(member.id) })) });
@@ -34,24 +34,17 @@ export async function list(context: Context, { json }: Given): Promise<void> {
 }
 
 /** `quorate member add` */
-export async function add(context: Context, given: Given): Promise<ExitCode> {
+export async function add(context: Context, given: Options): Promise<ExitCode> {
   const member = parseMemberLine(`${String(given.name)} ${String(given.address)}`);
   const plan = await readPlan(context);
-  if (!plan.members.some(({ name }) => name === member.name)) await prepareHost(context, plan, member);
-  const added = await addMember(jobOf(context), member, plan);
+  const added = await addMember(openWorkspace(context, plan), member, membershipOptions(context, given));
   sayNewEndpoints(context, plan);
   return concludeAdding(context, given, member.name, added);
 }
 
-async function prepareHost(context: Context, plan: Plan, member: NewMember): Promise<void> {
-  if (!(await isDeployed(plan, context.dir))) return;
-  const { interactive, say } = context.terminal;
-  await prepareNewHost({ addresses: [], ...member }, { ...context, plan, mayAsk: interactive, say });
-}
-
-const changeOptions = (context: Context, plan: Plan) => ({
-  ...jobOf(context),
-  clearHost: (member: Member) => clearHost(context, plan, member.name),
+const membershipOptions = (context: Context, given: Options): MembershipOptions => ({
+  applyPlan: (plan) => applyPlanFiles(context, plan),
+  release: releaseOf(given),
 });
 
 /** Kits name the members: a client that is never told loses access once all members that it knows are gone. */
@@ -61,34 +54,34 @@ function sayNewEndpoints({ terminal }: Context, plan: Plan): void {
     terminal.say(line);
 }
 
-/** Brings the new member to its host, or says how to start it there. */
-async function concludeAdding(context: Context, given: Given, name: string, added: Added): Promise<ExitCode> {
+/** Says how to start the new member on its host, unless it runs. */
+async function concludeAdding(context: Context, given: Options, name: string, added: Added): Promise<ExitCode> {
   const { terminal, dir, flag } = context;
-  const isBrought = added === 'waits-for-start' && (await bringToHosts(context, given));
-  if (given.json === true) terminal.json({ name, state: isBrought ? 'voter' : added });
-  if (isBrought) terminal.say(joined(name));
-  if (isBrought || added === 'voter') return exitCodes.done;
+  if (given.json === true) terminal.json({ name, state: added });
+  if (added === 'voter') return exitCodes.done;
   const plan = await readPlan(context);
   const member = plan.members.find((each) => each.name === name);
   terminal.say(`${name} was added as a learner. To start it on its host:`);
-  if (member !== undefined && given.json !== true) terminal.result(installLine(plan, member, dir));
+  if (member !== undefined && given.json !== true) terminal.result(runtimeFor(plan).texts.installLine(member, dir));
   const address = String(given.address ?? member?.host);
   terminal.say(`then, to promote it to a voter: quorate member add ${name} ${address}${flag}`);
   return exitCodes.pending;
 }
 
 /** `quorate member remove` */
-export async function remove(context: Context, given: Given): Promise<void> {
+export async function remove(context: Context, given: Options): Promise<void> {
   const { terminal } = context;
   const name = String(given.name);
   await confirmed(context, given, `Remove ${name} from the cluster and revoke its certificates? This can't be undone.`);
   const plan = await readPlan(context);
   checkName(name);
-  const removal = await removeMember(changeOptions(context, plan), name, plan);
+  const options = membershipOptions(context, given);
+  const removal = await removeMember(openWorkspace(context, plan), name, options);
   const { revoked, data, wasLive } = removal;
   if (given.json === true) terminal.json({ name, wasLive, revoked, data });
   else for (const line of removalLines(name, removal)) terminal.say(line);
   sayNewEndpoints(context, plan);
+  await deliverMembership(openWorkspace(context, removal.plan), options);
 }
 
 /** Refuses invalid names, because the name is part of the paths that are moved. @throws WizardError `usage` */
@@ -98,15 +91,15 @@ function checkName(name: string): void {
 }
 
 /** `quorate member replace` */
-export async function replace(context: Context, given: Given): Promise<ExitCode> {
+export async function replace(context: Context, given: Options): Promise<ExitCode> {
   const name = String(given.name);
   const plan = await readPlan(context);
   const existing = plan.members.find((each) => each.name === name);
-  const keyType = existing?.keyType;
+  // What does not depend on its address.
+  const { keyType, dataDir, settings } = existing ?? {};
+  const kept = { ...(keyType && { keyType }), ...(dataDir && { dataDir }), ...(settings && { settings }) };
   const member =
-    given.address === undefined
-      ? existing
-      : { ...parseMemberLine(`${name} ${String(given.address)}`), ...(keyType === undefined ? {} : { keyType }) };
+    given.address === undefined ? existing : { ...parseMemberLine(`${name} ${String(given.address)}`), ...kept };
   if (member === undefined) {
     const names = plan.members.map((each) => each.name).join(', ');
     throw usage(
@@ -117,9 +110,11 @@ export async function replace(context: Context, given: Given): Promise<ExitCode>
   const question = `Replace ${name} by an empty member? Its data on this machine is moved away, and its certificates are revoked.`;
   await confirmed(context, given, question);
   checkName(name);
-  if (member.host !== existing?.host) await prepareHost(context, plan, member);
   const agree = (survivor: Survivor): Promise<void> => agreeToNewCluster(context, given, plan, survivor);
-  const added = await replaceMember({ ...changeOptions(context, plan), agree }, member, plan);
+  const added = await replaceMember(openWorkspace(context, plan), member, {
+    ...membershipOptions(context, given),
+    agree,
+  });
   if (given.address !== undefined) sayNewEndpoints(context, plan);
   return concludeAdding(context, given, name, added);
 }
@@ -127,7 +122,7 @@ export async function replace(context: Context, given: Given): Promise<ExitCode>
 /** @throws WizardError `usage` without a terminal to confirm on, `cancelled` */
 async function agreeToNewCluster(
   { terminal }: Context,
-  given: Given,
+  given: Options,
   { cluster, members }: Plan,
   { member, last, lost }: Survivor,
 ): Promise<void> {

@@ -17,6 +17,7 @@ export const portalCommands: Catalogue = {
       'quorate invite ann': 'for another machine of ann, or after the certificate has ended',
     },
     changesDir: true,
+    changesCluster: true,
     load: async () => (await import('./invite.js')).invite,
   },
   portal: {

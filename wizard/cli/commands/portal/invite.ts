@@ -5,18 +5,19 @@ import { contactOf, linkTo } from '../../../portal/contact.js';
 import { addPortal, checkInvited, invite as inviteUser, linkLife } from '../../../portal/invite.js';
 import { curlOptions } from '../../../portal/script.js';
 import { portalFolder } from '../../../workspace/layout.js';
-import { type Context, type Given, listOf, textOf } from '../command.js';
+import type { Context } from '../command.js';
+import type { Options } from '../options.js';
 import { checkPlanIsThere } from '../plan-file.js';
 import { addingJob } from '../user/add.js';
 import { portalNotAsked } from '../user/reconcile.js';
 
 /** `quorate invite` */
-export async function invite(context: Context, given: Given): Promise<void> {
+export async function invite(context: Context, given: Options): Promise<void> {
   const { terminal, dir, flag } = context;
-  const lifeMs = linkLife(textOf(given.for));
+  const lifeMs = linkLife(given.for);
   await checkPlanIsThere(context);
   const options = addingJob(context);
-  const wanted = { name: String(given.name), roles: listOf(given.role) };
+  const wanted = { name: String(given.name), roles: given.role ?? [] };
   await checkInvited({ ...wanted, dir });
   const { portal } = await addPortal(options);
   if (portal === undefined) throw new Error('the plan has no portal');

@@ -6,13 +6,14 @@ import { signIn } from '../../../portal/sign-in/terminal.js';
 import { printable, quoted } from '../../../shown.js';
 import { usage } from '../../../usage.js';
 import { readSecret } from '../../secret-input.js';
-import { type Context, type Given, textOf } from '../command.js';
+import type { Context } from '../command.js';
+import type { Options } from '../options.js';
 
 /** Certificates are valid from a little before they are made. */
 const clockMinutes = 5;
 
 /** `quorate join` */
-export async function join(context: Context, given: Given): Promise<void> {
+export async function join(context: Context, given: Options): Promise<void> {
   const { terminal, signal } = context;
   const { target, id, code } = await invitationOf(context, given);
   const { name, cluster, access, days, ticket, at } = await enter(target, id, code);
@@ -23,7 +24,7 @@ export async function join(context: Context, given: Given): Promise<void> {
     terminal.say(
       `warning: the clock of this machine is ${Math.abs(minutes)} minutes ${minutes > 0 ? 'ahead' : 'behind'}; correct it, or the certificate may not work`,
     );
-  const folder = resolve(textOf(given.out) ?? name);
+  const folder = resolve(given.out ?? name);
   const waiting = (fingerprint: string): void =>
     terminal.say(`waiting for an administrator; tell them the fingerprint of your key: ${fingerprint}`);
   const { example } = await joinCluster({ target, id, proof: { ticket }, name, folder, signal, waiting });
@@ -40,7 +41,7 @@ interface Invited {
 }
 
 /** Reads the link of an invitation and its code, or signs in with the company's account at the address of a portal. */
-async function invitationOf({ terminal, signal }: Context, given: Given): Promise<Invited> {
+async function invitationOf({ terminal, signal }: Context, given: Options): Promise<Invited> {
   const link = String(given.link);
   const target = targetOf(link);
   if (target !== undefined) {
@@ -57,7 +58,7 @@ async function invitationOf({ terminal, signal }: Context, given: Given): Promis
   const code = await readSecret(
     {
       ...{ what: 'code of the invitation', flag: '--code', generate: false, known: true },
-      ...{ descriptor: textOf(given.codeFd), variable: textOf(given.codeEnv) },
+      ...{ descriptor: given.codeFd, variable: given.codeEnv },
       check: (text) => (text.trim() === '' ? { what: 'the code is empty' } : undefined),
     },
     terminal,

@@ -5,8 +5,9 @@ import { text } from 'node:stream/consumers';
 import { setFlagsFromString } from 'node:v8';
 import { exitCodes } from '../../../errors.js';
 import { portalFolder } from '../../../workspace/layout.js';
-import { type Context, type Given, pathOf, textOf } from '../command.js';
+import type { Context } from '../command.js';
 import { endSignal, untilAborted } from '../end-signal.js';
+import { type Options, pathOf } from '../options.js';
 
 /**
  * The portal has little to do, and runs beside other programs. This halves its memory after a hundred people have joined. Called before
@@ -24,7 +25,7 @@ function saveMemory(): void {
 }
 
 /** `quorate portal`: runs until a signal ends it. */
-export async function portal(context: Context, given: Given): Promise<void> {
+export async function portal(context: Context, given: Options): Promise<void> {
   if (given.prepare === true) return prepare(context, given);
   const { terminal, flag, now } = context;
   saveMemory();
@@ -55,8 +56,8 @@ export async function portal(context: Context, given: Given): Promise<void> {
  * Makes the portal's files in a process of its own, whose memory is free afterwards.
  * @returns their folder
  */
-async function made({ environment }: Context, given: Given): Promise<string> {
-  const passphrase = Number(textOf(given.caPassphraseFd) ?? 0);
+async function made({ environment }: Context, given: Options): Promise<string> {
+  const passphrase = Number(given.caPassphraseFd ?? 0);
   const others = Array.from({ length: Math.max(0, passphrase - 2) }, (_, at) =>
     at + 3 === passphrase ? passphrase : 'ignore',
   );
@@ -72,11 +73,11 @@ async function made({ environment }: Context, given: Given): Promise<string> {
   process.exit(code ?? exitCodes.failed);
 }
 
-async function prepare(context: Context, given: Given): Promise<void> {
+async function prepare(context: Context, given: Options): Promise<void> {
   const { checkPlanIsThere } = await import('../plan-file.js');
   await checkPlanIsThere(context);
   const { addPortal } = await import('../../../portal/invite.js');
   const { jobOf } = await import('../apply.js');
-  const { portal } = await addPortal(jobOf(context), textOf(given.host));
+  const { portal } = await addPortal(jobOf(context), given.host);
   context.terminal.result(join(context.dir, portalFolder(portal?.member)));
 }

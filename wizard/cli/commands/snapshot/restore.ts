@@ -3,17 +3,19 @@ import { idText } from '#cluster';
 import { type Restored, readMemberDataConfig } from '#cluster/snapshots';
 import { type ExitCode, exitCodes } from '../../../errors.js';
 import { type RestoreLayout, type RestoreResult, restoreMember, restorePlan } from '../../../operations/restore.js';
-import type { Engine } from '../../../plan/plan.js';
+import type { EngineName } from '../../../plan/plan.js';
 import { engines } from '../../../plan/values.js';
 import { isDeployed } from '../../../runtime/hosts/deployed.js';
+import { runtimeFor } from '../../../runtime/runtimes.js';
 import { counted } from '../../../shown.js';
 import { usage } from '../../../usage.js';
 import type { Terminal } from '../../terminal.js';
-import type { Context, Given } from '../command.js';
+import type { Context } from '../command.js';
+import type { Options } from '../options.js';
 import { findPlan, readPlan } from '../plan-file.js';
 
 /** `quorate snapshot restore` */
-export async function snapshotRestore(context: Context, given: Given): Promise<ExitCode> {
+export async function snapshotRestore(context: Context, given: Options): Promise<ExitCode> {
   const { terminal, dir, flag, signal } = context;
   const options = {
     file: resolve(String(given.file)),
@@ -37,25 +39,24 @@ export async function snapshotRestore(context: Context, given: Given): Promise<E
   if ((engineOf(given) ?? plan.cluster.engine) !== plan.cluster.engine)
     throw usage(`the plan says engine: ${plan.cluster.engine}`, 'omit --engine, or change the engine in the plan');
   sayRestored(terminal, given, await restorePlan(plan, { ...options, dir, flag }));
-  const agreed = given.yes === true ? ['--yes'] : [];
-  if ((agreed.length > 0 || terminal.interactive) && (await isDeployed(plan, dir)))
-    return context.run(['deploy', '--restore', ...agreed]);
-  terminal.say(`next: quorate ${plan.cluster.run === 'local' ? 'up --detach' : 'deploy --restore'}${flag}`);
+  if ((given.yes === true || terminal.interactive) && (await isDeployed(dir)))
+    await (await import('../deploy.js')).deploy(context, { restore: true, yes: given.yes });
+  else terminal.say(`next: ${runtimeFor(plan).texts.startRestored}${flag}`);
   return exitCodes.done;
 }
 
-const formatNotes: Readonly<Record<Engine, string>> = {
+const formatNotes: Readonly<Record<EngineName, string>> = {
   included: 'this data is for the included store (quorate serve); etcd cannot read it, and needs --engine etcd',
   etcd: 'this data is for etcd; the included store (quorate serve) cannot read it, and needs --engine included',
 };
 
-function engineOf({ engine }: Given): Engine | undefined {
+function engineOf({ engine }: Options): EngineName | undefined {
   const known = engines.find((each) => each === engine);
   if (engine === undefined || known !== undefined) return known;
   throw usage(`--engine ${String(engine)}: unknown engine`, `use ${engines.join(' or ')}`);
 }
 
-function sayRestored(terminal: Terminal, { json }: Given, result: RestoreResult): void {
+function sayRestored(terminal: Terminal, { json }: Options, result: RestoreResult): void {
   const { engine, restored, revision, bump } = result;
   const targets = result.targets.map(({ name, dataDir }) => ({ name, dataDir }));
   const common = { engine, revision, bumpedBy: bump, restored: targets };
@@ -100,9 +101,9 @@ const memberFlags = {
 } as const;
 
 /** Restores a single member. Its flags are parsed and checked as by `serve`. */
-function memberLayout(given: Given): RestoreLayout {
+function memberLayout(given: Options): RestoreLayout {
   const flags = Object.entries(memberFlags).flatMap(([option, flag]) => {
-    const value = given[option];
+    const value = given[option as keyof typeof memberFlags];
     return typeof value === 'string' ? [`--${flag}=${value}`] : [];
   });
   const { name: own, walDir, ...config } = readMemberDataConfig(flags);
@@ -116,7 +117,7 @@ function memberLayout(given: Given): RestoreLayout {
 }
 
 /** Undefined leaves the choice to the snapshot's contents. The first two options are named as in etcdutl. */
-function bumpOf({ bumpRevision, markCompacted, keepRevision }: Given): number | undefined {
+function bumpOf({ bumpRevision, markCompacted, keepRevision }: Options): number | undefined {
   if (bumpRevision === undefined && markCompacted !== true) return keepRevision === true ? 0 : undefined;
   if (keepRevision === true)
     throw usage('--keep-revision excludes --bump-revision and --mark-compacted', 'omit one or the other');

@@ -4,11 +4,12 @@ import { counted, inMegabytes } from '../../../shown.js';
 import { asRoot } from '../../../store/client.js';
 import { saveSnapshot, snapshotName, snapshotSource } from '../../../store/snapshot-save.js';
 import { usage } from '../../../usage.js';
-import type { Context, Given } from '../command.js';
+import type { Context } from '../command.js';
+import type { Options } from '../options.js';
 import { readPlan } from '../plan-file.js';
 
 /** `quorate snapshot save` */
-export async function snapshotSave(context: Context, { file, endpoint: asked, force, json }: Given): Promise<void> {
+export async function snapshotSave(context: Context, { file, endpoint: asked, force, json }: Options): Promise<void> {
   const { terminal, dir, signal, now } = context;
   const plan = await readPlan(context);
   const path = resolve(typeof file === 'string' ? file : snapshotName(plan.cluster.name, now()));
@@ -47,7 +48,7 @@ const statusJson = ({ hash, revision, keys, rows, size, version, hasDigest }: Sn
 });
 
 /** `quorate snapshot status` */
-export async function snapshotStatus({ terminal, signal }: Context, { file, json }: Given): Promise<void> {
+export async function snapshotStatus({ terminal, signal }: Context, { file, json }: Options): Promise<void> {
   const path = resolve(String(file));
   const progress = (done: number, whole: number): void =>
     terminal.progress(`checking ${inMegabytes(done)} of ${inMegabytes(whole)}`);

@@ -19,7 +19,8 @@ import { usage } from '../../../usage.js';
 import { kitFolder } from '../../../workspace/layout.js';
 import { confirm } from '../../questions/ask.js';
 import { jobOf } from '../apply.js';
-import { type Context, type Given, listOf } from '../command.js';
+import type { Context } from '../command.js';
+import type { Options } from '../options.js';
 import { checkPlanIsThere, readPlan } from '../plan-file.js';
 import { sayRevoked } from './reconcile.js';
 
@@ -35,10 +36,10 @@ function warnOfAuth({ terminal, flag }: Context, { user, store }: AddedUser): vo
 }
 
 /** `quorate user add` */
-export async function add(context: Context, given: Given): Promise<void> {
+export async function add(context: Context, given: Options): Promise<void> {
   const { terminal, dir, flag } = context;
   const roles = rolesOf(given);
-  const names = [...new Set(listOf(given.names))];
+  const names = [...new Set(given.names ?? [])];
   const [first, ...more] = names.map((name): User => ({ name, roles, password: given.password === true }));
   if (first === undefined) throw usage('the name of the user is missing');
   await checkPlanIsThere(context);
@@ -72,14 +73,14 @@ export async function add(context: Context, given: Given): Promise<void> {
 }
 
 /** The files for packed kits, by user: `--pack` is the file of one user, or the folder for several. */
-function packsOf(names: readonly string[], { pack }: Given): ReadonlyMap<string, string> {
+function packsOf(names: readonly string[], { pack }: Options): ReadonlyMap<string, string> {
   if (typeof pack !== 'string') return new Map();
   return new Map(names.map((name) => [name, names.length === 1 ? resolve(pack) : resolve(pack, `${name}.kit`)]));
 }
 
 /** The roles of a new user. @throws WizardError `usage` without any */
-function rolesOf({ role }: Given): readonly string[] {
-  const roles = listOf(role);
+function rolesOf({ role }: Options): readonly string[] {
+  const roles = role ?? [];
   if (roles.length > 0) return roles;
   throw usage('the user needs a role', 'add --role ROLE, with a role of the plan');
 }
@@ -101,7 +102,7 @@ const taken = (path: string): PkiError =>
   new PkiError('file-exists', `${path} already exists`, { path, hint: 'use another file name with --pack' });
 
 /** `quorate user approve` */
-export async function approve(context: Context, given: Given): Promise<void> {
+export async function approve(context: Context, given: Options): Promise<void> {
   const { terminal, dir } = context;
   const plan = await readPlan(context);
   const file = String(given.file);
@@ -121,7 +122,7 @@ export async function approve(context: Context, given: Given): Promise<void> {
 }
 
 /** Approves the key of a user who was invited with `--approve`. */
-async function approveInvited(context: Context, plan: Plan, given: Given): Promise<void> {
+async function approveInvited(context: Context, plan: Plan, given: Options): Promise<void> {
   const { terminal, dir } = context;
   const name = String(given.file);
   const waiting = await waitingKey(plan, dir, name);
@@ -142,7 +143,7 @@ async function approveInvited(context: Context, plan: Plan, given: Given): Promi
 /** Compares the key with `--fingerprint`, or asks. @throws WizardError `answer-refused`, `cancelled` */
 async function agreeTo(
   { terminal }: Context,
-  { fingerprint, yes }: Given,
+  { fingerprint, yes }: Options,
   key: Parameters<typeof checkFingerprint>[0],
   roles: readonly string[],
 ): Promise<void> {

@@ -9,7 +9,8 @@ import { quoted } from '../../../shown.js';
 import { usage } from '../../../usage.js';
 import { kitFolder } from '../../../workspace/layout.js';
 import { readSecret } from '../../secret-input.js';
-import { type Context, type Given, pathOf, textOf } from '../command.js';
+import type { Context } from '../command.js';
+import { type Options, pathOf } from '../options.js';
 import { openStore } from '../store-connection.js';
 
 const archiveBytesMax = 1024 * 1024;
@@ -18,9 +19,9 @@ const colors = { ok: 'green', failed: 'red', 'left-out': 'dim' } as const;
 const labels = { ok: 'ok', failed: 'failed', 'left-out': 'not tested' } as const;
 
 /** `quorate user kit`: exit code 1 if a test fails. */
-export async function kit(context: Context, given: Given): Promise<ExitCode> {
+export async function kit(context: Context, given: Options): Promise<ExitCode> {
   const { terminal, signal } = context;
-  const givenPath = await kitPathOf(context, textOf(given.kit) ?? '.');
+  const givenPath = await kitPathOf(context, given.kit ?? '.');
   const found = await findKit((await isFolder(givenPath)) ? givenPath : await unpacked(context, givenPath, given));
   await settleKit(found, pathOf(given.key));
   const { name, folder, endpoints, ca, certificate, key } = found;
@@ -41,13 +42,13 @@ async function kitPathOf({ dir }: Context, named: string): Promise<string> {
   return !(await isTaken(resolve(named))) && basename(named) === named && (await isFolder(own)) ? own : resolve(named);
 }
 
-async function unpacked({ terminal }: Context, file: string, given: Given): Promise<string> {
+async function unpacked({ terminal }: Context, file: string, given: Options): Promise<string> {
   const bytes = await readBytes(file, archiveBytesMax);
   const passphrase = await readSecret(
     {
       ...{ what: 'passphrase of the kit', flag: '--passphrase', generate: false, known: true },
-      descriptor: textOf(given.passphraseFd),
-      variable: textOf(given.passphraseEnv),
+      descriptor: given.passphraseFd,
+      variable: given.passphraseEnv,
       check: (secret) => (secret === '' ? { what: 'the passphrase is empty' } : undefined),
     },
     terminal,
@@ -63,11 +64,11 @@ async function unpacked({ terminal }: Context, file: string, given: Given): Prom
 }
 
 /** `quorate user request` */
-export async function request({ terminal }: Context, given: Given): Promise<void> {
+export async function request({ terminal }: Context, given: Options): Promise<void> {
   const keyType = keyTypes.find((type) => type === (given.keyType ?? 'ecdsa-p256'));
   if (keyType === undefined)
     throw usage(`unknown --key-type ${quoted(given.keyType)}`, `one of ${keyTypes.join(', ')}`);
-  const folder = resolve(textOf(given.out) ?? '.');
+  const folder = resolve(given.out ?? '.');
   const name = String(given.name);
   const keyFile = pathOf(given.key);
   if (keyFile !== undefined && given.keyType !== undefined)

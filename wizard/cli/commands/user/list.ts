@@ -9,14 +9,15 @@ import type { KnownInvitation } from '../../../portal/records/invitations.js';
 import { counted, printable } from '../../../shown.js';
 import { usage } from '../../../usage.js';
 import { withLedgerOf } from '../../../workspace/authority.js';
-import type { Context, Given } from '../command.js';
+import type { Context } from '../command.js';
+import type { Options } from '../options.js';
 import { readPlan } from '../plan-file.js';
 
 const expiringDays = 30;
 const daysMax = 36_500;
 
 /** `quorate user list` */
-export async function list(context: Context, given: Given): Promise<void> {
+export async function list(context: Context, given: Options): Promise<void> {
   const { terminal } = context;
   const now = context.now();
   const plan = await readPlan(context);
@@ -89,7 +90,7 @@ function certificateWords(validUntil: string | undefined, invitation: Invitation
 const daysWords = (left: number): string => (left < 0 ? 'expired' : `${counted(left, 'day')} left`);
 
 /** The latest expiry time to list; undefined without `--expiring`. @throws WizardError `usage` */
-function expiringOf({ expiring }: Given, now: Date): string | undefined {
+function expiringOf({ expiring }: Options, now: Date): string | undefined {
   if (expiring === undefined) return undefined;
   const days = expiring === true ? expiringDays : Number(expiring);
   if (!Number.isInteger(days) || days < 0 || days > daysMax)
@@ -98,7 +99,7 @@ function expiringOf({ expiring }: Given, now: Date): string | undefined {
 }
 
 /** `quorate user show` */
-export async function show(context: Context, given: Given): Promise<void> {
+export async function show(context: Context, given: Options): Promise<void> {
   const { terminal, dir, signal } = context;
   const now = context.now();
   const plan = await readPlan(context);

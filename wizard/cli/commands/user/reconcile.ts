@@ -4,7 +4,7 @@ import { type Plan, usersOf } from '../../../plan/plan.js';
 import { counted, printable } from '../../../shown.js';
 import { deliveryLines } from '../cert/revoke.js';
 import type { Context } from '../command.js';
-import { bringToHosts } from '../hosts.js';
+import { uploadCertificates } from '../hosts.js';
 
 // Steps about users that other commands include, with their messages.
 
@@ -36,7 +36,7 @@ export async function reconcileUsersOf(context: Context, plan: Plan): Promise<Re
   say(result.cameBack, (names) => `removed users were back in the store, and were deleted again: ${names}`);
   say(result.inherited, (names) => `took away the roles of removed users with the same names from: ${names}`);
   say(result.revoked, (serials) => `revoked certificates that the portal had issued to removed users: ${serials}`);
-  for (const line of deliveryLines(plan, list.listed, list.delivered)) terminal.say(line);
+  for (const line of await deliveryLines(plan, context.dir, list)) terminal.say(line);
   say(
     result.missing,
     (names) => `users of the plan are missing in the store: ${names}; to add them: quorate access apply${flag}`,
@@ -60,7 +60,7 @@ export async function reconcileUsersOf(context: Context, plan: Plan): Promise<Re
         : `quorate deploy${flag}`;
     terminal.warn(`the portal still uses the previous portal.signIn: ${remedy}`);
   }
-  if (list.delivered.length > 0) await bringToHosts(context, {});
+  if (list.delivered.length > 0) await uploadCertificates(context, plan);
   return result;
 }
 
@@ -68,7 +68,7 @@ export async function reconcileUsersOf(context: Context, plan: Plan): Promise<Re
 export async function revokeDeletedUsers(context: Context, plan: Plan): Promise<void> {
   const revoked = await revokeDeleted(userJob(context, plan));
   if (revoked === undefined) return;
-  sayRevoked(context, plan, revoked, 'not in the plan any more');
+  await sayRevoked(context, plan, revoked, 'not in the plan any more');
   context.terminal.say(`to delete them from the store too: quorate access apply --prune${context.flag}`);
 }
 
@@ -87,13 +87,18 @@ export async function revokePrunedUsers(
   const names = pruned.filter((name) => !planned.has(name));
   if (names.length === 0) return;
   const revoked = await revokeUsers(userJob(context, plan), names, true);
-  if (revoked.result.length > 0 || !revoked.complete) sayRevoked(context, plan, revoked, 'not in the plan');
-  if (revoked.delivered.length > 0) await bringToHosts(context, {});
+  if (revoked.result.length > 0 || !revoked.complete) await sayRevoked(context, plan, revoked, 'not in the plan');
+  if (revoked.delivered.length > 0) await uploadCertificates(context, plan);
 }
 
-export function sayRevoked({ terminal, flag }: Context, plan: Plan, revoked: RevokedUsers, reason: string): void {
+export async function sayRevoked(
+  { terminal, dir, flag }: Context,
+  plan: Plan,
+  revoked: RevokedUsers,
+  reason: string,
+): Promise<void> {
   terminal.say(`${reason}: ${listed(revoked.names)}; revoked ${counted(revoked.result.length, 'certificate')}`);
-  for (const line of deliveryLines(plan, revoked.listed, revoked.delivered)) terminal.say(line);
+  for (const line of await deliveryLines(plan, dir, revoked)) terminal.say(line);
   if (!revoked.complete) terminal.warn(portalNotAsked(flag));
 }
 

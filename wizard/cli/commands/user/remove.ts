@@ -10,15 +10,17 @@ import { syncPortalRecords } from '../../../portal/records/administration.js';
 import { counted } from '../../../shown.js';
 import { usage } from '../../../usage.js';
 import { withLedgerOf } from '../../../workspace/authority.js';
+import { openWorkspace } from '../../../workspace/workspace.js';
 import { jobOf } from '../apply.js';
 import { deliveryLines } from '../cert/revoke.js';
-import type { Context, Given } from '../command.js';
+import type { Context } from '../command.js';
 import { confirmed } from '../confirm.js';
+import type { Options } from '../options.js';
 import { readPlan } from '../plan-file.js';
 import { portalNotAsked } from './reconcile.js';
 
 /** `quorate user remove` */
-export async function remove(context: Context, given: Given): Promise<void> {
+export async function remove(context: Context, given: Options): Promise<void> {
   const { terminal, dir } = context;
   const now = context.now();
   const name = String(given.name);
@@ -40,7 +42,7 @@ export async function remove(context: Context, given: Given): Promise<void> {
   const revoking =
     certificates === 0 ? '' : ` and revoke ${certificates === 1 ? 'the certificate' : `${certificates} certificates`}`;
   await confirmed(context, given, `Remove ${name}${revoking}? This can't be undone.`);
-  const removal = await removeUser({ ...jobOf(context), name }, plan);
+  const removal = await removeUser({ ...jobOf(context), name, workspace: openWorkspace(context, plan) }, plan);
   const wasIssued = () => withLedgerOf({ dir }, (ledger) => issuedTo(ledger, user, now).length > 0);
   if (removal.store === 'not-there' && !isDeclared && !(await wasIssued())) {
     const what = `there is no user ${name} in the plan, the ledger or the store`;
@@ -50,7 +52,7 @@ export async function remove(context: Context, given: Given): Promise<void> {
   const result = { name, revoked, refusedLater: later, store, watchesEnded, kit };
   const { admittedBy, complete } = removal;
   if (given.json === true) terminal.json({ ...result, leases: leases.map(leaseJson), leasesUnseen, admittedBy });
-  else for (const line of lines(name, removal)) terminal.say(line);
+  else for (const line of await lines(name, dir, removal)) terminal.say(line);
   if (!complete) terminal.warn(portalNotAsked(context.flag));
   if (admittedBy.length > 0) {
     const where = `auth is disabled, and the revocation list is not in force on ${admittedBy.join(', ')}`;
@@ -77,13 +79,14 @@ const leaseJson = ({ id, ttlSeconds, keys }: LeaseInfo) => ({
 /** Limits the output. */
 const leasesShown = 20;
 
-function lines(
+async function lines(
   name: string,
+  dir: string,
   { revoked, listed, delivered, store, signedIn, watchesEnded, kit, leases, leasesUnseen, plan }: Removal,
-): string[] {
+): Promise<string[]> {
   return [
     revoked.length === 0 ? 'no valid certificate to revoke' : `revoked ${revoked.join(', ')}`,
-    ...deliveryLines(plan, listed, delivered),
+    ...(await deliveryLines(plan, dir, { listed, delivered })),
     store === 'removed' ? removedWords(name, watchesEnded) : '',
     signedIn ? `${name} can sign in with the company's account again, until it leaves the groups in portal.signIn` : '',
     store === 'not-there' ? `the store had no user ${name}` : '',

@@ -7,11 +7,14 @@ import type { Target } from '../../../portal/contact.js';
 import { datesOf, portalOf, renewKit } from '../../../portal/renew.js';
 import { usage } from '../../../usage.js';
 import { kitFiles } from '../../../workspace/layout.js';
-import { type Context, type Given, pathOf } from '../command.js';
+import { runGuarded } from '../../guard.js';
+import { renew as renewCertificates } from '../cert/renew.js';
+import type { Context } from '../command.js';
+import { type Options, pathOf } from '../options.js';
 import { readPlan } from '../plan-file.js';
 
 /** `quorate user renew`: of a user in DIR, or of the kit in a folder that came from a portal. */
-export async function renew(context: Context, given: Given): Promise<ExitCode> {
+export async function renew(context: Context, given: Options): Promise<ExitCode> {
   const { terminal, dir } = context;
   const folder = resolve(String(given.name));
   const portal = await portalOf(folder);
@@ -21,8 +24,10 @@ export async function renew(context: Context, given: Given): Promise<ExitCode> {
   const { name } = userOf(await readPlan(context), String(given.name));
   const request = pathOf(given.request);
   if (request !== undefined) await proveKey(dir, name, request);
-  const days = typeof given.days === 'string' ? ['--days', given.days] : [];
-  const code = await context.run(['cert', 'renew', name, ...days]);
+  // Only this form of the command changes DIR.
+  const code = await runGuarded({ name: 'user renew', changesDir: true }, context, given, () =>
+    renewCertificates(context, { names: [name], days: given.days }),
+  );
   if (code !== exitCodes.done) return code;
   terminal.say(`send ${join(dir, kitFiles(name).certificate)} to the user; the key stays the same`);
   return exitCodes.done;

@@ -1,0 +1,46 @@
+// Checks flags that are given apart from a member's identity and TLS, such as the `settings` of a plan.
+
+import { flags, isFlagName } from '../flags/flags.js';
+import type { Flag } from '../flags/kinds.js';
+import { successorOf } from '../flags/renamed.js';
+import { type FlagFinding, orFinding, parseBoolean, parseDuration, parseWhole } from '../flags/texts.js';
+import { readFlags } from '../sources/values.js';
+import { checkFlags } from './checks.js';
+
+interface SettingInfo {
+  /** Its present name, if it has an older one. */
+  readonly name: string;
+  /** Why the included store ignores it; undefined if it does not. */
+  readonly ignoredBecause: string | undefined;
+}
+
+/** Undefined if neither etcd nor the included store has such a flag. */
+export function describeSetting(given: string): SettingInfo | undefined {
+  const name = isFlagName(given) ? given : successorOf(given)?.name;
+  if (name === undefined) return undefined;
+  const flag: Flag<unknown> = flags[name];
+  return { name, ignoredBecause: flag.withoutEffect ? flag.description : undefined };
+}
+
+/** The included store accepts any text for flags that it ignores, but etcd parses them. */
+const parsersByPlaceholder: Readonly<Record<string, (text: string) => unknown>> = {
+  '': parseBoolean,
+  N: (text) => parseWhole(text, 0, Number.MAX_SAFE_INTEGER),
+  DURATION: parseDuration,
+};
+
+/** @param settings values by flag names that `describeSetting` knows */
+export function checkSettings(settings: Readonly<Record<string, string>>): readonly FlagFinding[] {
+  const entries = Object.entries(settings);
+  const read = readFlags(
+    entries.map(([name, value]) => `--${name}=${value}`),
+    {},
+  );
+  checkFlags(read);
+  for (const [name, value] of entries) {
+    const flag: Flag<unknown> | undefined = isFlagName(name) ? flags[name] : undefined;
+    if (flag?.withoutEffect && typeof flag.fallback === 'string')
+      orFinding(read.findings, `--${name}`, () => parsersByPlaceholder[flag.placeholder]?.(value), undefined);
+  }
+  return read.findings;
+}

@@ -1,0 +1,4 @@
+// The public interface of cluster/ for checking the settings of members (`#cluster/settings`). It does not load the server.
+
+export { checkSettings, describeSetting } from './config/checks/settings.js';
+export { flagNames, variableOf } from './config/flags/flags.js';

@@ -1,0 +1,67 @@
+# The member's data folder, and its removal from the host.
+
+# The names in the data folder that do not match the pattern $1. "default" is the data of the etcd that Debian starts.
+data_except() {
+  [ -d "$data" ] || return 0
+  find "$data/" -mindepth 1 -maxdepth 1 | sed 's,.*/,,' | sort | grep -vxE "$1|lost.found|default|[.]removed.*" || true
+}
+
+# Without what was moved aside.
+used_data() { data_except 'retired-.*|restored'; }
+
+# Moves the data aside. It stays in the same folder, which may be a disk of its own.
+archive_data() {
+  old=$data/retired-$(date -u +%Y%m%dT%H%M%SZ)
+  mkdir -p "$old"
+  for entry in "$data"/*; do
+    case ${entry##*/} in retired-* | restored | lost+found) ;; *) mv "$entry" "$old/" ;; esac
+  done
+}
+
+retire_data() { stop; archive_data; }
+
+# Unpacks restored data, which comes on standard input, beside the data in use.
+receive_data() {
+  private_folder "$data"
+  (lock; rm -rf "$data/restored")
+  mkdir "$data/restored"
+  tar -xzof - -C "$data/restored"
+}
+
+# Puts restored data in place of the present one.
+use_data() {
+  retire_data
+  mv "$data"/restored/* "$data/"
+  rmdir "$data/restored"
+  own_data
+}
+
+keep_file() { [ ! -e "$1" ] || { cp "$1" "$left.new"; mv "$left.new" "$2"; }; }
+
+# Removes everything but the data. What identifies its owner stays with the data.
+remove() {
+  # First of all: when this is repeated, the settings may be gone. A member that is starting has no data yet.
+  private_folder "$data"
+  if [ -n "$(installed_settings)" ]; then
+    keep_file "$etc/ca.crt" "$left.ca"
+    keep_file "$(installed_crl)" "$left.crl"
+    keep_file "$record" "$left.record"
+    installed_settings >"$left.new"
+    mv "$left.new" "$left"
+  fi
+  uninstall
+  [ -n "$(data_except default)" ] || { rm -f "$left" "$left".*; rmdir "$data" 2>/dev/null || true; }
+  # In one step: a part of the files would not say whose they are.
+  rm -rf "/etc/.$prefix-removed"
+  [ ! -d "$etc" ] || mv "$etc" "/etc/.$prefix-removed" 2>/dev/null || rm -rf "$etc"
+  rm -rf "/etc/.$prefix-removed" "$etc-crl" "/run/${prefix:?}" "/run/$prefix-deploy"
+}
+
+# Only data that "remove" has marked as the member's. Not a disk that is mounted there, nor the data of the etcd of Debian.
+remove_data() {
+  rm -rf "/var/lib/private/$prefix-portal" "/var/lib/$prefix-portal"
+  [ -e "$left" ] || return 0
+  find "$data/" -mindepth 1 -maxdepth 1 ! -name lost+found ! -name default ! -name '.removed*' -exec rm -rf {} +
+  rm -f "$left" "$left".*
+  rmdir "$data" 2>/dev/null || true
+}

@@ -1,0 +1,76 @@
+# Reports facts about the host, one on each line: KEY VALUE. wizard/runtime/hosts/facts.ts reads them.
+
+# Without %N, as in BusyBox, to the second.
+microseconds() {
+  now=$(date +%s%N)
+  case $now in *[!0-9]*) now=$(date +%s)000000000 ;; esac
+  [ ${#now} -gt 12 ] || now=${now}000000000
+  echo $((now / 1000))
+}
+
+file_facts() { find "$@" -type f -exec sha256sum {} + 2>/dev/null | sed 's/^/file /'; }
+
+# The content of a file without secrets, from which deploy tells what kind of change it has.
+text_fact() { [ ! -r "$1" ] || echo "text $1 $(one_line_base64 "$1")"; }
+
+inspect() {
+  echo "architecture $(uname -m)"
+  used_data | sed 's/^/data /'
+  if [ -s "$due" ]; then sed 's/^/restart /' "$due"; elif [ -e "$due" ]; then echo "restart settings"; fi
+  listening_sockets | sed 's/^/port /'
+  file_facts "$etc" "$etc-crl"
+  text_fact "$etc/portal/portal.json"
+  # The settings of a member that is there come last, and count.
+  [ ! -r "$left" ] || sed 's/^/setting /' "$left"
+  runtime_facts
+  process
+  identify
+  if [ ! -e "$unstarted" ] && is_enabled; then echo "started before"; fi
+  if is_upgrading; then echo "upgrade unconfirmed"; fi
+}
+
+# The mean time of a write that waits for the disk, in microseconds. Nothing if it can't be measured.
+sync_time() {
+  probe=$(mktemp "$1/.quorate-XXXXXX" 2>/dev/null) || return 0
+  begin=$(microseconds)
+  if dd if=/dev/zero of="$probe" bs=4k count=32 oflag=dsync 2>/dev/null; then echo $((($(microseconds) - begin) / 32)); fi
+  rm -f "$probe"
+}
+
+# What preflight checks. Only shell built-ins are used until the tools are known to be there.
+probe_host() {
+  for tool in awk base64 cut find flock grep gzip mktemp sed seq sha256sum tar tr $(runtime_tools); do
+    has_command "$tool" || echo "missing $tool"
+  done
+  place=$(nearest_folder "$data")
+  echo "clock $(($(microseconds) / 1000))"
+  echo "free $(df -Pk "$place" | awk 'NR == 2 {print $4}')"
+  echo "sync $(sync_time "$place")"
+  [ ! -L "$data" ] || echo "data-link $(readlink "$data")"
+  for each in /etc "$data"; do [ -w "$(nearest_folder "$each")" ] || echo "read-only $each"; done
+  for each in /var/tmp $(release_folders); do [ -w "$(nearest_folder "$each")" ] || echo "read-only-release $each"; done
+  getconf GNU_LIBC_VERSION 2>/dev/null | sed 's/^glibc/libc/'
+  ldconfig -p 2>/dev/null | awk '/=>/ {print "library", $1}'
+  ip -o address 2>/dev/null | awk '$3 ~ /^inet/ {sub(/\/.*/, "", $4); print "address", $4}'
+}
+
+# Tries a TCP connection to host $1, port $2. Of the shells only bash can; without it the result is unknown.
+try_port() {
+  if ! has_command bash || ! has_command timeout; then echo unknown; return; fi
+  if said=$(timeout 5 bash -c ": <>/dev/tcp/$1/$2" 2>&1); then echo open; return; fi
+  case $said in
+    *"Connection refused"*) echo refused ;;
+    *"not known"* | *"name resolution"* | *"No address"*) echo unresolved ;;
+    *"No such file"*) echo unknown ;;
+    *) echo blocked ;;
+  esac
+}
+
+# Arguments: HOST PORT, for each other member.
+probe_peers() {
+  while [ $# -gt 0 ]; do
+    echo "peer $1 $2 $(try_port "$1" "$2") $(ip -o route get "$1" 2>/dev/null | sed -n 's/.* src \([^ ]*\).*/\1/p')" &
+    shift 2
+  done
+  wait
+}

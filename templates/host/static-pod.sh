@@ -1,0 +1,165 @@
+#!/bin/sh
+# The host script for members that the kubelet runs as static pods.
+run=static-pod
+name=$4
+. ./common.sh
+# The kubelet starts a pod as soon as its manifest is in its folder. So manifests are uploaded to $ready, and "start" copies them.
+ready=/etc/kubernetes/$prefix
+uploaded_manifest=$ready/$name$suffix.yaml
+active_manifest=/etc/kubernetes/manifests/$name$suffix.yaml
+repository=localhost/$prefix
+# An image that was uploaded and is not imported yet: importing it would replace another build of the same version.
+uploaded_image=/var/lib/$prefix-image.tar
+# While an upgrade is unconfirmed: the manifest that ran before it, and the name of its image if that was uploaded.
+previous=$ready/.previous
+. ./facts.sh
+. ./data.sh
+. ./owner.sh
+
+runtime_tools() { echo xargs; }
+
+release_folders() { echo /var/lib; }
+
+# containerd, or else CRI-O, which shares its images with podman.
+has_containerd() { [ -S /run/containerd/containerd.sock ]; }
+
+ctr_images() { ctr --namespace k8s.io images "$@"; }
+
+images() { if has_containerd; then ctr_images ls -q; else podman images --format '{{.Repository}}:{{.Tag}}'; fi; }
+
+tag() { if has_containerd; then ctr_images tag --force "$1" "$2"; else podman tag "$1" "$2"; fi >/dev/null; }
+
+tag_in() { sed 's/@.*//' "$1" 2>/dev/null || true; }
+
+image_of() { sed -n 's/^ *image: //p' "$1" | tr -d '"'; }
+
+# The members that a cluster began with matter only at a member's first start.
+without_initial_cluster() { awk '/- name: ETCD_INITIAL_CLUSTER(_STATE)?$/ {getline; next} {print}' "$1"; }
+
+runtime_facts() {
+  if grep -qsx kubelet /proc/[0-9]*/comm; then echo "kubelet runs"; fi
+  manifest=$uploaded_manifest
+  if [ -e "$active_manifest" ]; then
+    echo "state active"
+    manifest=$active_manifest
+    pod_settings "$manifest" | tr -d '"' | sed -n 's/^ETCD_\(INITIAL_\)*ADVERTISE_\(.*\)_URLS=/runs-at \2 /p'
+    # Unlike $due, this survives a reboot, at which the kubelet does not get the uploaded manifest.
+    if [ -e "$uploaded_manifest" ] && [ "$(without_initial_cluster "$manifest")" != "$(without_initial_cluster "$uploaded_manifest")" ]; then
+      echo "restart settings"
+    fi
+  fi
+  [ -e "$manifest" ] || return 0
+  pod_settings "$manifest" | sed 's/^/setting /'
+  file_facts "$uploaded_manifest"
+  text_fact "$uploaded_manifest"
+  image=$(image_of "$manifest")
+  case $image in
+    "$repository":*) if [ -e "$ready/image" ] && images | grep -qxF "$(tag_in "$ready/image")"; then echo "program $(cat "$ready/image")"; fi ;;
+    *) echo "program $image" ;;
+  esac
+}
+
+# The newest log file. The kubelet begins one for each start of the container.
+log_file() {
+  pod=$unit-$(echo "$name" | tr '[:upper:]' '[:lower:]')
+  find "/var/log/pods/kube-system_$pod"-*/"$command" -name '*.log' -exec ls -tr {} + 2>/dev/null | tail -n 1
+}
+
+process() { echo "invocation $(log_file)"; }
+
+log() { log_file | xargs -r tail -n 10; }
+
+is_enabled() { [ -e "$active_manifest" ]; }
+
+store_release() { mv "$1" "$uploaded_image"; }
+
+# Runs the uploaded image in a chroot. It contains the libraries that its native modules need.
+test_release() {
+  unpacked=$(mktemp -d /var/lib/.quorate-XXXXXX)
+  trap 'rm -rf "$unpacked"' EXIT
+  tar -xOf "$uploaded_image" layer.tar | tar -xzpof - -C "$unpacked"
+  chroot "$unpacked" /usr/local/bin/quorate --version >/dev/null
+}
+
+is_upgrading() { [ -d "$previous" ]; }
+
+forget_previous() { rm -rf "$previous" "$previous.new"; }
+
+save_previous() {
+  forget_previous
+  mkdir "$previous.new"
+  if [ -e "$active_manifest" ]; then cp "$active_manifest" "$previous.new/manifest"; else cp "$uploaded_manifest" "$previous.new/manifest"; fi
+  if [ -e "$ready/image" ] && tag "$(tag_in "$ready/image")" "$repository:previous"; then cp "$ready/image" "$previous.new/"; fi
+  mv "$previous.new" "$previous"
+}
+
+# Imports the uploaded image $1, unless the kubelet pulls it. With $2 = upgrade, "roll_back" can undo that.
+switch_release() {
+  public_folder "$ready"
+  if [ "$2" = upgrade ]; then
+    require_restart version
+    is_upgrading || save_previous
+  fi
+  case $1 in "$repository":*@*) ;; *) return 0 ;; esac
+  if has_containerd; then ctr_images import "$uploaded_image"; else podman load --input "$uploaded_image"; fi >/dev/null
+  # It is in no registry, so a kubelet that is short of disk space must not delete it.
+  if has_containerd; then ctr_images label "${1%@*}" io.cri-containerd.pinned=pinned >/dev/null; fi
+  echo "$1" >"$ready/image"
+  rm "$uploaded_image"
+}
+
+# Restarts the member with its previous manifest and image.
+roll_back() {
+  is_upgrading || fail "there is no previous release"
+  if [ -e "$previous/image" ]; then
+    tag "$repository:previous" "$(tag_in "$previous/image")"
+    cp "$previous/image" "$ready/image"
+  fi
+  cp "$previous/manifest" "$uploaded_manifest"
+  start restart
+  rm -rf "$previous" "$due"
+}
+
+install_files() { install_tree "$1"; }
+
+# Lets the member found a cluster, where its settings say that it joins one.
+set_new_cluster() { sed -i '/ETCD_INITIAL_CLUSTER_STATE/ { n; s/existing/new/; }' "$uploaded_manifest"; }
+
+start() {
+  [ "$1" = start ] || stop
+  public_folder "$(dirname "$active_manifest")"
+  cp "$uploaded_manifest" "$(staged "$active_manifest")"
+  mv "$(staged "$active_manifest")" "$active_manifest"
+}
+
+stop() {
+  if [ -e "$uploaded_manifest" ]; then rm -f "$active_manifest"
+  elif [ -e "$active_manifest" ]; then public_folder "$ready"; mv "$active_manifest" "$uploaded_manifest"
+  fi
+  for _ in $(seq 50); do
+    listens || return 0
+    sleep 1
+  done
+  fail "the kubelet did not stop the pod within 50 s"
+}
+
+own_data() { chown -R root:root "$data"; }
+
+uninstall() {
+  # A manifest of that name may be another installation of etcd.
+  if [ -e "$uploaded_manifest" ] || grep -qs "$etc/" "$active_manifest"; then stop; fi
+  if has_containerd; then
+    # containerd has further names for an image that pods have used. Another instance may have the same image.
+    ctr_images ls | awk -v own="$repository:" '
+      index($1, own) == 1 {print $1; ours[$3]; next}
+      /^localhost\// {shared[$3]; next}
+      {digest[$1] = $3}
+      END {for (image in digest) if (digest[image] in ours && !(digest[image] in shared)) print image}' |
+      while read -r image; do ctr_images rm "$image" >/dev/null; done
+  else
+    images | grep "^$repository:" | xargs -r podman rmi --force >/dev/null
+  fi
+  rm -rf "$ready" "$uploaded_image"
+}
+
+run_action "$@"

@@ -1,0 +1,185 @@
+#!/bin/sh
+# The host script for members that systemd runs.
+run=systemd
+. ./common.sh
+units=/etc/systemd/system
+portal=$prefix-portal
+# Where the release's commands are linked. Those of an instance are not in PATH, so that clusters are upgraded separately.
+if [ -z "$suffix" ]; then bin=/usr/local/bin; else bin=/opt/$unit/bin; fi
+# While an upgrade is unconfirmed: the commands in $bin as they were before it.
+previous=/opt/$unit/.previous
+. ./facts.sh
+. ./data.sh
+. ./owner.sh
+. ./take-over.sh
+
+runtime_tools() { echo install systemd-sysusers; }
+
+release_folders() { echo "/opt/$unit $bin"; }
+
+main_pid() { systemctl show --value --property=MainPID "$unit"; }
+
+version_of() { "$1" --version 2>/dev/null | sed -n '1s/^\(etcd Version: \)\{0,1\}\([0-9]\)/\2/p'; }
+
+runtime_facts() {
+  echo "systemd $(systemctl --version 2>/dev/null | sed -n '1s/^systemd \([0-9]*\).*/\1/p')"
+  echo "state $(systemctl is-active "$unit" 2>/dev/null || true)"
+  [ ! -r "$etc/member.env" ] || sed -n 's/^ETCD_/setting ETCD_/p' "$etc/member.env"
+  text_fact "$etc/member.env"
+  # Settings may have been installed since it started.
+  tr '\0' '\n' 2>/dev/null <"/proc/$(main_pid 2>/dev/null)/environ" |
+    sed -n 's/^ETCD_\(INITIAL_\)*ADVERTISE_\(.*\)_URLS=/runs-at \2 /p' || true
+  file_facts "$units/$unit.service" "$units/$portal.service" "$units/$prefix-certificates"*
+  if [ -z "$suffix" ]; then program=$(command -v "$command" || true); else program=$bin/$command; fi
+  if [ -x "$program" ]; then
+    echo "program $(readlink -f "$program")"
+    echo "version $(version_of "$program")"
+  fi
+  for home in "/opt/$unit"/*; do [ ! -d "$home/bin" ] || echo "stored $home"; done
+  [ "$command" != etcd ] || foreign_facts
+}
+
+# Which process runs, and how often systemd has restarted the member since it was last started on request.
+process() {
+  systemctl show --property=InvocationID --property=NRestarts --property=ActiveState "$unit" 2>/dev/null |
+    sed 's/^InvocationID=/invocation /; s/^NRestarts=/crashes /; s/^ActiveState=/unit-state /'
+}
+
+is_enabled() { [ -e "$etc/member.env" ] && systemctl is-enabled --quiet "$unit" 2>/dev/null; }
+
+# Unpacks the release $1, unless folder $2 is there.
+store_release() {
+  [ ! -d "$2" ] || return 0
+  unpacked=$(mktemp -d "$(nearest_folder "$2")/.quorate-XXXXXX")
+  trap 'rm -rf "$received" "$unpacked"' EXIT
+  tar -xzpof "$1" -C "$unpacked"
+  public_folder "$(dirname "$2")"
+  mv "$unpacked$2" "$2"
+}
+
+# Runs the release in folder $1, and loads its native modules. Members use no PKCS #11 tokens.
+test_release() {
+  "$1/bin/$command" --version >/dev/null
+  [ "$command" = etcd ] || find "$1" -name '*.node' ! -path '*/pkcs11js/*' -exec "$1/bin/node" -e '
+    try { for (const file of process.argv.slice(1)) process.dlopen({ exports: Object() }, file); }
+    catch (error) { console.error(error.message); process.exit(1); }' {} +
+}
+
+# Node.js is in the same folder, and not for others.
+commands_of() { for each in "$1/bin"/*; do [ "${each##*/}" = node ] || echo "${each##*/}"; done; }
+
+is_upgrading() { [ -d "$previous" ]; }
+
+forget_previous() { rm -rf "$previous" "$previous.new"; }
+
+# Links the commands of the release in folder $1. With $2 = upgrade, "roll_back" can undo that.
+switch_release() {
+  public_folder "$bin"
+  if [ "$2" = upgrade ]; then require_restart version; fi
+  if [ "$2" = upgrade ] && ! is_upgrading; then
+    forget_previous
+    mkdir -p "$previous.new/bin"
+    for each in $(commands_of "$1"); do
+      cp -Pp "$bin/$each" "$previous.new/bin/" 2>/dev/null || : >"$previous.new/bin/$each"
+    done
+    mv "$previous.new" "$previous"
+  fi
+  for each in $(commands_of "$1"); do
+    ln -sf "$1/bin/$each" "$bin/$each.new"
+    mv -f "$bin/$each.new" "$bin/$each"
+  done
+  systemctl try-restart "$portal" 2>/dev/null || true
+}
+
+# Restarts the member with its previous release. An empty file stands for a command that did not exist.
+roll_back() {
+  is_upgrading || fail "there is no previous release"
+  for each in $(commands_of "$previous"); do
+    rm -f "$bin/$each.new"
+    if [ -s "$previous/bin/$each" ]; then
+      cp -Pp "$previous/bin/$each" "$bin/$each.new"
+      mv -f "$bin/$each.new" "$bin/$each"
+    else rm -f "$bin/$each"
+    fi
+  done
+  systemctl try-restart "$portal" 2>/dev/null || true
+  start restart
+  rm -rf "$previous" "$due"
+}
+
+was_installed() { echo "$paths" | grep -qE "$1"; }
+
+install_files() {
+  install_tree "$1"
+  if was_installed "^$units/"; then systemctl daemon-reload; fi
+  # The path unit does this too, but later, and a failure here leaves it to that.
+  if was_installed "^$etc/[^/]*[.](crt|key)\$" && systemctl is-active --quiet "$prefix-certificates.path"; then
+    systemctl restart "$prefix-certificates.service" 2>/dev/null || true
+  fi
+  # The portal reads its files when it starts.
+  if [ -e "$units/$portal.service" ] && was_installed "^$etc/portal/|/$portal.service\$"; then
+    systemctl enable --quiet "$portal"
+    systemctl restart "$portal"
+  fi
+}
+
+remove_portal() {
+  systemctl disable --quiet --now "$portal" 2>/dev/null || true
+  rm -rf "$units/$portal.service" "$etc/portal"
+  systemctl daemon-reload
+}
+
+# Lets the member found a cluster, where its settings say that it joins one.
+set_new_cluster() { sed -i 's/^\(ETCD_INITIAL_CLUSTER_STATE=\).*/\1new/' "$etc/member.env"; }
+
+start() {
+  if [ -e "$lenient" ]; then
+    rm "$lenient"
+    systemctl daemon-reload
+  fi
+  # systemd does this itself only in /var/lib. The data may have been moved here by hand.
+  if [ "$data" != "/var/lib/$unit" ]; then
+    stop
+    private_folder "$data"
+    own_data
+  fi
+  launch "$1"
+}
+
+launch() {
+  systemctl enable --quiet "$unit"
+  systemctl "$1" "$unit" || { log >&2; exit 1; }
+}
+
+stop() { systemctl stop "$unit"; }
+
+own_data() {
+  systemd-sysusers --inline "u $unit -" 2>/dev/null
+  chown -R "$unit:$unit" "$data"
+}
+
+uninstall() {
+  # A unit of that name may be another installation of etcd.
+  if grep -qs "$etc/member.env" "$units/$unit.service"; then
+    systemctl disable --quiet --now "$unit" 2>/dev/null || true
+    rm "$units/$unit.service"
+  fi
+  systemctl stop "$prefix-certificates.path" 2>/dev/null || true
+  rm -f "$units/$prefix-certificates"* "$units/$unit.service.d/kept.conf"
+  rmdir "$units/$unit.service.d" 2>/dev/null || true
+  remove_portal
+  # VERSION-HASH is ours: others may have put something beside it.
+  for home in "/opt/$unit"/*-????????; do
+    [ -d "$home/bin" ] || continue
+    for each in $(commands_of "$home"); do
+      case $(readlink "$bin/$each" || true) in "$home"/*) rm "$bin/$each" ;; esac
+    done
+    rm -rf "$home"
+  done
+  forget_previous
+  rmdir "/opt/$unit/bin" "/opt/$unit" 2>/dev/null || true
+}
+
+log() { journalctl --unit="$unit" --lines=10 --no-pager --output=cat || true; }
+
+run_action "$@"

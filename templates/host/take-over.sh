@@ -1,0 +1,82 @@
+# Takes over an etcd that others set up as a systemd unit.
+
+# Its data folder, and the settings that it keeps, while it is taken over.
+taking_over=$etc/.taking-over
+
+# While it exists, a member accepts peers whose certificates Quorate did not issue. The next start removes it.
+lenient=/run/systemd/system/$unit.service.d/taking-over.conf
+
+open_files() { for descriptor in "/proc/$(main_pid)/fd/"*; do readlink "$descriptor" 2>/dev/null || true; done; }
+
+# The data folder of such an etcd: where its process has its database open.
+foreign_data() {
+  if [ -r "$taking_over" ]; then head -n 1 "$taking_over"; return; fi
+  [ ! -e "$etc/member.env" ] || return 0
+  open_files | sed -n 's,/member/snap/db$,,p' | head -n 1
+}
+
+foreign_facts() {
+  from=$(foreign_data)
+  [ -n "$from" ] || return 0
+  echo "foreign $from"
+  [ "$(stat -c %d "$from")" = "$(stat -c %d "$(nearest_folder "$data")")" ] || echo "foreign-disk other"
+  [ ! -e "$taking_over" ] || return 0
+  # Where --wal-dir put it, it would stay behind.
+  if open_files | grep '[.]wal$' | grep -qvF "$from/member/wal/"; then echo "foreign-log elsewhere"; fi
+  echo "foreign-version $(version_of "/proc/$(main_pid)/exe")"
+}
+
+# --$2=VALUE, or --$2 and VALUE in the next line.
+value_in() { echo "$1" | sed -n "s/^$2=//p; /^$2\$/ { n; p; }" | head -n 1; }
+
+# Settings of a running etcd, from its flags, variables or configuration file, as lines of a unit. The plan's settings override them.
+kept_settings() {
+  flags=$(tr '\0' '\n' <"/proc/$1/cmdline" | sed 's/^--*//')
+  config=$(cd "/proc/$1/cwd" && tr -d "\"'" 2>/dev/null <"$(value_in "$flags" config-file)") || config=
+  for flag in quota-backend-bytes heartbeat-interval election-timeout snapshot-count max-snapshots max-wals max-txn-ops \
+    max-request-bytes auto-compaction-mode auto-compaction-retention; do
+    variable=ETCD_$(echo "$flag" | tr a-z- A-Z_)
+    value=$(value_in "$flags" "$flag")
+    [ -n "$value" ] || value=$(tr '\0' '\n' <"/proc/$1/environ" | sed -n "s/^$variable=//p")
+    [ -n "$value" ] || value=$(echo "$config" | sed -n "s/^$flag: *\([^ ]*\).*/\1/p")
+    [ -z "$value" ] || echo "Environment=$variable=$value"
+  done
+}
+
+# Starts the member with the data of the etcd that runs there. Its files come on standard input, SHA-256 $1.
+take_over() {
+  receive "$1" /run
+  from=$(foreign_data)
+  [ -n "$from" ] || fail "no etcd runs there that could be taken over"
+  private_folder "$etc"
+  private_folder "$data"
+  # Its process can only be asked now.
+  if [ ! -e "$taking_over" ]; then
+    { echo "$from"; kept_settings "$(main_pid)"; } >"$taking_over.new"
+    sync "$taking_over.new"
+    mv "$taking_over.new" "$taking_over"
+  fi
+  # systemd reads no files with such names.
+  for old in "$units/$unit.service" "$units/$unit.service.d"; do
+    [ ! -e "$old" ] || grep -qs quorate "$old" "$old/kept.conf" || mv "$old" "$old.before-quorate"
+  done
+  public_folder "$units/$unit.service.d"
+  (umask 022; { echo "[Service]"; echo "# As before quorate deploy"; sed 1d "$taking_over"; } >"$units/$unit.service.d/kept.conf")
+  install_files "$received"
+  stop
+  if [ "$(stat -c %d:%i "$from/")" != "$(stat -c %d:%i "$data/")" ] && [ -d "$from/member" ]; then
+    if [ -e "$data/member" ]; then
+      old=$data/retired-$(date -u +%Y%m%dT%H%M%SZ)
+      mkdir "$old"
+      mv "$data/member" "$old/"
+    fi
+    mv "$from/member" "$data/member"
+  fi
+  own_data
+  public_folder "$(dirname "$lenient")"
+  printf '[Service]\nUnsetEnvironment=ETCD_PEER_CERT_ALLOWED_HOSTNAME\n' >"$lenient"
+  systemctl daemon-reload
+  require_restart settings
+  launch restart
+  rm "$taking_over"
+}

@@ -1,0 +1,11 @@
+import { spawnSync } from 'node:child_process';
+import { fileURLToPath } from 'node:url';
+import { judge } from '../judges.js';
+
+const folder = fileURLToPath(new URL('../../../templates/host', import.meta.url));
+
+judge('shellcheck').test('the host scripts pass ShellCheck', (t) => {
+  const args = ['--check-sourced', 'systemd.sh', 'static-pod.sh', 'installer.sh'];
+  const { status, stdout } = spawnSync('shellcheck', args, { cwd: folder, encoding: 'utf8' });
+  t.deepEqual({ status, stdout }, { status: 0, stdout: '' });
+});

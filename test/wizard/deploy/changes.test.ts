@@ -1,0 +1,47 @@
+import test from 'ava';
+import { engineFor } from '../../../wizard/engine/engines.js';
+import { defaultPlan, type Member, type Plan } from '../../../wizard/plan/plan.js';
+import { fileChanges } from '../../../wizard/runtime/hosts/changes.js';
+import { sha256 } from '../../../wizard/runtime/hosts/tree.js';
+import { runtimeFor } from '../../../wizard/runtime/runtimes.js';
+
+const member: Member = { name: 'm1', host: '10.0.0.1', clientPort: 2379, peerPort: 2380, addresses: [] };
+
+const onHost: Readonly<Record<string, string>> = {
+  '/etc/quorate/ca.crt': 'ca',
+  '/etc/quorate/server.crt': 'server',
+  '/etc/quorate/member.env': 'ETCD_NAME=m1\nETCD_INITIAL_CLUSTER=m1=a\n',
+};
+
+/** @returns `SCOPE EFFECT` for each file that differs */
+function changes(inDir: Record<string, string>, engine: 'included' | 'etcd' = 'included', isMoved = false): string[] {
+  const plan: Plan = { ...defaultPlan, cluster: { name: 'demo', engine, run: 'systemd' }, members: [member] };
+  return fileChanges({
+    layout: runtimeFor(plan).hostLayout(),
+    engine: engineFor(plan),
+    member,
+    wanted: new Map(Object.entries({ ...onHost, ...inDir }).map(([path, text]) => [path, Buffer.from(text)])),
+    digests: new Map(Object.entries(onHost).map(([path, text]) => [path, sha256(Buffer.from(text))])),
+    texts: new Map(Object.entries(onHost)),
+    isMoved,
+  }).map(({ scope, effect }) => `${scope} ${effect}`);
+}
+
+test('equal files are no change', (t) => t.deepEqual(changes({}), []));
+
+test('a renewed certificate needs no restart, unless it is for a new address', (t) => {
+  const renewed = { '/etc/quorate/server.crt': 'new' };
+  t.deepEqual(changes(renewed), ['certificates live']);
+  t.deepEqual(changes(renewed, 'included', true), ['settings turn']);
+});
+
+test('a new CA bundle restarts etcd, and not the included store', (t) => {
+  t.deepEqual(changes({ '/etc/quorate/ca.crt': 'new' }), ['certificates live']);
+  t.deepEqual(changes({ '/etc/quorate/ca.crt': 'new' }, 'etcd'), ['certificates restart']);
+});
+
+test('a longer member list needs no restart, and other settings do', (t) => {
+  const settings = (text: string) => changes({ '/etc/quorate/member.env': text });
+  t.deepEqual(settings('ETCD_NAME=m1\nETCD_INITIAL_CLUSTER=m1=a,m2=b\n'), ['membership optional']);
+  t.deepEqual(settings('ETCD_NAME=m2\nETCD_INITIAL_CLUSTER=m1=a\n'), ['settings turn']);
+});

@@ -1,0 +1,124 @@
+// The only code that changes users, roles and permissions in the store. Callers differ in the target that they ask for.
+
+import { ClusterError, type ClusterErrorCode, type EtcdClient } from '#cluster';
+import { mapConcurrent } from '../concurrent.js';
+import { resumeHint, WizardError } from '../errors.js';
+import { toStore } from './rights.js';
+import type { AccessStep, Phase } from './steps.js';
+import { stepsOf, userChange } from './steps.js';
+
+type Auth = EtcdClient['auth'];
+
+/** The error of a step that another client or an interrupted run has already done. */
+const done: Readonly<Record<AccessStep['does'], ClusterErrorCode | undefined>> = {
+  'add-role': 'role-already-exists',
+  'delete-role': 'role-not-found',
+  grant: undefined,
+  revoke: 'permission-not-granted',
+  'add-user': 'user-already-exists',
+  'delete-user': 'user-not-found',
+  'give-role': undefined,
+  'take-role': 'role-not-granted',
+};
+
+interface ApplyAccess {
+  readonly auth: Auth;
+  readonly phases: readonly Phase[];
+  /** The password of a new user; undefined if they sign in with a certificate only. */
+  passwordOf(user: string): Promise<string | undefined>;
+  /** Called after each step. */
+  readonly progress: (taken: number, whole: number) => void;
+  readonly signal: AbortSignal;
+}
+
+type StepOptions = Pick<ApplyAccess, 'auth' | 'passwordOf' | 'signal'>;
+
+/** Concurrent steps share one disk sync. An etcd with thousands of permissions needs tens of ms for each step. */
+const timeoutMs = 10_000;
+
+/**
+ * Runs the phases one after the other. Their order guarantees that no user has too many permissions in between. Steps that were done
+ * before an interruption stay done, and the same call continues after them.
+ * @throws WizardError `cancelled`, `not-running` if the connection is lost; ClusterError if a step is rejected
+ */
+export async function applyAccess(options: ApplyAccess): Promise<void> {
+  const { phases, progress, signal } = options;
+  const whole = stepsOf(phases).length;
+  let taken = 0;
+  const follow = async (chain: readonly AccessStep[]): Promise<void> => {
+    for (const step of chain) {
+      signal.throwIfAborted();
+      await takeOnce(options, step);
+      taken += 1;
+      progress(taken, whole);
+    }
+  };
+  try {
+    for (const phase of phases) await mapConcurrent(phase, follow);
+  } catch (error) {
+    throw endedEarly(error, `stopped after ${taken} of ${whole} steps`, signal);
+  }
+}
+
+/**
+ * Gives one user exactly the roles that `choose` returns for those they have. The user is created, without a password, if `create` is set.
+ * @returns the steps that were taken @throws ClusterError
+ */
+export async function reconcileRoles(
+  auth: Auth,
+  user: string,
+  choose: (held: readonly string[]) => readonly string[],
+  { create = false, signal = AbortSignal.timeout(3 * timeoutMs) }: { create?: boolean; signal?: AbortSignal } = {},
+): Promise<readonly AccessStep[]> {
+  const held = await auth.userGet(user, { signal, timeoutMs }).catch((error: unknown) => {
+    if (error instanceof ClusterError && error.code === 'user-not-found') return undefined;
+    throw error;
+  });
+  if (held === undefined && !create) return [];
+  const steps = userChange(user, held, choose(held ?? []));
+  for (const step of steps) await takeOnce({ auth, signal, passwordOf: async () => undefined }, step);
+  return steps;
+}
+
+const lost: readonly ClusterErrorCode[] = [
+  ...(['connection-failed', 'no-leader', 'leader-changed', 'stopped'] as const),
+  ...(['timeout', 'timeout-leader-failure', 'timeout-connection-lost'] as const),
+];
+
+/** Turns the error that ended a run into one that says how far it got. @param when `stopped after 3 of 9 steps` */
+export function endedEarly(error: unknown, when: string, signal: AbortSignal): unknown {
+  if (signal.aborted) return new WizardError('cancelled', when, { hint: resumeHint });
+  if (!(error instanceof ClusterError) || !lost.includes(error.code)) return error;
+  const hint = 'start the members, then run the same command again to continue';
+  return new WizardError('not-running', `${when}: ${error.message}`, { hint, cause: error });
+}
+
+async function takeOnce(options: StepOptions, step: AccessStep): Promise<void> {
+  try {
+    await take(options, step);
+  } catch (error) {
+    if (!(error instanceof ClusterError) || error.code !== done[step.does]) throw error;
+  }
+}
+
+async function take({ auth, passwordOf, signal }: StepOptions, step: AccessStep): Promise<void> {
+  const options = { signal, timeoutMs };
+  switch (step.does) {
+    case 'add-role':
+      return auth.roleAdd(step.role, options);
+    case 'delete-role':
+      return auth.roleDelete(step.role, options);
+    case 'grant':
+      return auth.roleGrantPermission(step.role, toStore(step.permission), options);
+    case 'revoke':
+      return auth.roleRevokePermission(step.role, toStore(step.permission), options);
+    case 'add-user':
+      return auth.userAdd(step.user, await passwordOf(step.user), options);
+    case 'delete-user':
+      return auth.userDelete(step.user, options);
+    case 'give-role':
+      return auth.userGrantRole(step.user, step.role, options);
+    case 'take-role':
+      return auth.userRevokeRole(step.user, step.role, options);
+  }
+}

@@ -1,0 +1,33 @@
+import type { PlannedRollout } from '../../rollout/rollout.js';
+import type { Step } from '../../runtime/driver.js';
+
+function stepJson(step: Step): object {
+  const { member, kind, scope } = step;
+  const name = (release: { readonly id: string; readonly version: string } | undefined) =>
+    release && { id: release.id, version: release.version };
+  return {
+    member,
+    kind,
+    scope,
+    ...('paths' in step && { paths: step.paths }),
+    ...('from' in step && { from: name(step.from) }),
+    ...('to' in step && { to: name(step.to) }),
+  };
+}
+
+/** What `quorate deploy --json` prints. */
+export function rolloutJson({ phases, deferred, facts }: PlannedRollout): object {
+  const hosts = facts.map(({ member: { name }, host, destination, measurements, failure }) => {
+    const steps = phases.flat().filter(({ member }) => member === name);
+    const has = (...kinds: readonly Step['kind'][]): boolean => steps.some(({ kind }) => kinds.includes(kind));
+    const tasks = {
+      files: host?.changes.map(({ path }) => path) ?? [],
+      program: has('switch-release'),
+      data: has('replace-data'),
+      member: has('restart', 'take-over') ? 'restart' : has('start') ? 'start' : 'keep',
+    };
+    return { name, host: destination, tasks, facts: measurements, error: failure?.message };
+  });
+  const steps = phases.flatMap((phase, at) => phase.map((step) => ({ phase: at + 1, ...stepJson(step) })));
+  return { hosts, steps, deferred: deferred.map(({ step, reason }) => ({ ...stepJson(step), reason })) };
+}

@@ -1,0 +1,107 @@
+// What surrounds every command: its SSH connections; and for those that change something, DIR's lock, the check that DIR is not an
+// outdated copy, and the upload of changed certificates.
+
+import { AsyncLocalStorage } from 'node:async_hooks';
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { readTextIfPresent } from '#pki';
+import { type ExitCode, exitCodes } from '../errors.js';
+import { parsePlanText } from '../plan/parse.js';
+import type { Plan } from '../plan/plan.js';
+import { currentSshPool, type PoolOptions, withSshPool } from '../runtime/hosts/ssh-pool.js';
+import { runtimeFor } from '../runtime/runtimes.js';
+import { planFile } from '../workspace/layout.js';
+import { withLock } from '../workspace/lock.js';
+import { migrateState } from '../workspace/state.js';
+import type { Context, ParsedCommand } from './commands/command.js';
+import { uploadCertificates } from './commands/hosts.js';
+import type { Options } from './commands/options.js';
+import { secretOf, sudoPasswordVariable } from './given-secrets.js';
+
+type Effects = Pick<ParsedCommand, 'name' | 'changesDir' | 'changesCluster' | 'hosts'>;
+
+function poolOptions({ terminal, environment, signal }: Context, { debug }: Options): PoolOptions {
+  let password: string | undefined;
+  return {
+    signal,
+    isInteractive: terminal.interactive,
+    debug: debug === true ? (text) => terminal.say(terminal.paint('dim', `debug: ${text}`)) : undefined,
+    async sudoPassword(destination, mayAsk) {
+      password ??= secretOf(environment, sudoPasswordVariable);
+      if (password !== undefined || !mayAsk) return password;
+      terminal.endProgress();
+      password = await (await import('./questions/ask.js')).askKnownSecret(
+        `Password for sudo on ${destination} and the other hosts`,
+      );
+      return password;
+    },
+  };
+}
+
+/** Undefined for a missing or invalid plan, which the command reports if it needs one. */
+async function validPlan(dir: string): Promise<Plan | undefined> {
+  const path = join(dir, planFile);
+  try {
+    return parsePlanText((await readTextIfPresent(path)) ?? '', path).plan;
+  } catch {
+    return undefined;
+  }
+}
+
+const applies = (effect: ParsedCommand['changesDir'], given: Options): boolean =>
+  typeof effect === 'function' ? effect(given) : effect === true;
+
+/** Set while a command runs whose DIR was checked. The wizard may run another one within it. */
+const checked = new AsyncLocalStorage<true>();
+
+async function fromCurrentDir(
+  command: Effects,
+  context: Context,
+  given: Options,
+  run: () => Promise<ExitCode>,
+): Promise<ExitCode> {
+  const { dir, signal, terminal } = context;
+  const plan = await validPlan(dir);
+  if (plan === undefined || checked.getStore()) return run();
+  currentSshPool()?.allowTunnels(plan, dir);
+  const hosts = command.hosts?.(given) ?? 'check';
+  const options = {
+    dir,
+    signal,
+    hosts,
+    replaceCa: given.replaceCa === true,
+    warn: (text: string) => terminal.warn(text),
+    readPlan: () => validPlan(dir),
+  };
+  return runtimeFor(plan).guard(options, async () => {
+    // Stopping members has to work with damaged state, too.
+    if (given.dryRun !== true && command.name !== 'down') await migrateState(dir);
+    return hosts === 'none' ? run() : checked.run(true, run);
+  });
+}
+
+/** @throws WizardError `busy`, `stale-dir`, `host-unfit`, and what `run` throws */
+export function runGuarded(
+  command: Effects,
+  context: Context,
+  given: Options,
+  run: () => Promise<ExitCode>,
+): Promise<ExitCode> {
+  const { dir, signal } = context;
+  const runAndUpload = async (): Promise<ExitCode> => {
+    const code = await run();
+    const plan = code === exitCodes.done && command.hosts === undefined ? await validPlan(dir) : undefined;
+    if (plan !== undefined) await uploadCertificates(context, plan);
+    return code;
+  };
+  return withSshPool(poolOptions(context, given), async () => {
+    // Without a plan there is nothing to protect, and the command says so.
+    if (applies(command.changesDir, given) && existsSync(join(dir, planFile)))
+      return withLock(dir, { command: command.name, signal }, () =>
+        fromCurrentDir(command, context, given, runAndUpload),
+      );
+    return applies(command.changesCluster, given) || applies(command.changesDir, given)
+      ? fromCurrentDir(command, context, given, run)
+      : run();
+  });
+}

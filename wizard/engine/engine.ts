@@ -1,0 +1,75 @@
+import type { LastEntry, Restored, RestoreOrder, SnapshotSummary } from '#cluster/snapshots';
+import type { MemberUnit, Variables } from '#templates';
+import type { Finding } from '../finding.js';
+import type { Release, ReleaseRequest } from '../packaging/release.js';
+import type { EngineName } from '../plan/plan.js';
+
+/** A program on this machine, with its arguments. */
+export interface Executable {
+  readonly file: string;
+  readonly args: readonly string[];
+  /** The folders that PATH must have for `Engine.executable` to find it again. */
+  readonly searchPath: readonly string[];
+}
+
+export interface RestoreProgress {
+  readonly signal: AbortSignal;
+  readonly progress: (done: number, whole: number) => void;
+}
+
+export interface VersionChange {
+  readonly from: string;
+  readonly to: string;
+  /** What the cluster's members report now. */
+  readonly running: readonly string[];
+}
+
+/** What differs between the included store and etcd. */
+export interface Engine {
+  readonly name: EngineName;
+  /** For sentences: `the included store`. */
+  readonly title: string;
+  /** What a unit or pod runs. */
+  readonly command: readonly [program: string, ...args: string[]];
+  readonly unit: Pick<MemberUnit, 'documentation' | 'finalExitCode'> & { readonly product: string };
+  /** Whether a running member reads changed CA certificates. Both engines reload their own certificates and revocation lists. */
+  readonly reloadsCa: boolean;
+  /** Whether it ends the watches of a user who is removed. */
+  readonly closesRevokedConnections: boolean;
+  /** Whether it verifies who signed a revocation list, and so needs the list of each CA. */
+  readonly verifiesCrls: boolean;
+  /** Whether a new cluster starts with the plan's users, and with auth enabled. */
+  readonly readsInitialAccess: boolean;
+  /** Further names in peer certificates. */
+  readonly peerNames: readonly string[];
+  /** What to do for a host that lacks the engine; undefined if Quorate always has a release for it. */
+  readonly installHint: string | undefined;
+
+  /** @param certificates the folder with the member's files, as the member sees it */
+  settings(certificates: string): Variables;
+  /** @param repository the name of images that Quorate builds */
+  defaultImage(repository: string): string;
+  /** Runs a member on this machine. @throws WizardError `engine-missing` */
+  executable(): Promise<Executable>;
+
+  /** The release to install with systemd; undefined if hosts keep what they have. @throws WizardError `engine-missing`, `usage` */
+  release(request: ReleaseRequest): Promise<Release | undefined>;
+  /** Builds `defaultImage`; undefined if the kubelet pulls it. */
+  image(request: ReleaseRequest): Promise<Release | undefined>;
+  /** Why members with data can't make this change. */
+  checkUpgrade(change: VersionChange): readonly Finding[];
+  /** What to know before they make it. */
+  upgradeWarnings(change: VersionChange): readonly string[];
+  /** Why this version can't run a member at all. */
+  checkVersion(version: string): readonly Finding[];
+  /** Known flaws in how this version enforces permissions. */
+  versionWarnings(version: string): readonly Finding[];
+
+  hasData(folder: string): Promise<boolean>;
+  /** In hexadecimal. @throws if the data is damaged */
+  clusterId(folder: string): Promise<string | undefined>;
+  /** How far the log of a stopped member goes. @throws if the data is damaged */
+  lastEntry(folder: string): Promise<LastEntry | undefined>;
+  /** @returns what the snapshot had, or the path of the tool that restored it */
+  restoreSnapshot(order: RestoreOrder, summary: SnapshotSummary, options: RestoreProgress): Promise<Restored | string>;
+}

@@ -1,0 +1,68 @@
+import { execFile } from 'node:child_process';
+import { dirname } from 'node:path';
+import { promisify } from 'node:util';
+import { peerName } from '#pki';
+import { WizardError } from '../errors.js';
+import { findInPath } from '../find-in-path.js';
+import { usage } from '../usage.js';
+import type { Engine } from './engine.js';
+import { checkUpgrade, checkVersion, installHint, upgradeWarnings, versionWarnings } from './etcd-versions.js';
+import { clusterOfWal, lastEntryOfWal, walFiles } from './etcd-wal.js';
+
+export const etcd: Engine = {
+  name: 'etcd',
+  title: 'etcd',
+  command: ['etcd'],
+  unit: { product: 'etcd', documentation: 'https://etcd.io/docs/' },
+  // https://github.com/etcd-io/etcd/issues/11555
+  reloadsCa: false,
+  closesRevokedConnections: false,
+  verifiesCrls: false,
+  readsInitialAccess: false,
+  peerNames: [peerName],
+  installHint,
+
+  // Without this, etcd accepts any certificate of the CA as a peer. The included store checks the profile instead.
+  settings: () => ({ ETCD_PEER_CERT_ALLOWED_HOSTNAME: peerName }),
+  defaultImage: () => 'registry.k8s.io/etcd:3.5.33-0',
+  async executable() {
+    const file = await findInPath('etcd');
+    if (file !== undefined) return { file, args: [], searchPath: [dirname(file)] };
+    throw new WizardError('engine-missing', 'the plan says engine: etcd, but there is no etcd in PATH', {
+      hint: 'install it (Debian: apt install etcd-server), or set engine: included in the plan',
+    });
+  },
+
+  // Hosts may have etcd from their distribution.
+  async release(request) {
+    if ((request.program ?? request.node) !== undefined)
+      throw usage('--program and --node are for engine: included', '--etcd FILE installs etcd');
+    if (request.etcd === undefined) return undefined;
+    return (await import('../packaging/etcd.js')).etcdRelease(request.etcd, request);
+  },
+  image: async () => undefined,
+  checkUpgrade,
+  upgradeWarnings,
+  checkVersion,
+  versionWarnings,
+
+  hasData: async (folder) => (await walFiles(folder)).length > 0,
+  clusterId: clusterOfWal,
+  lastEntry: lastEntryOfWal,
+  restoreSnapshot: async (order, summary, { signal }) =>
+    (await import('./etcd-restore.js')).restoreWithEtcd(order, summary, signal),
+};
+
+/** Of etcd: `[3, 6]`. */
+export type EtcdRelease = readonly [major: number, minor: number];
+
+const versionTimeoutMs = 5_000;
+
+/** Undefined when PATH has none, or its version is unknown. */
+export async function installedEtcd(): Promise<EtcdRelease | undefined> {
+  const file = await findInPath('etcd');
+  if (file === undefined) return undefined;
+  const said = promisify(execFile)(file, ['--version'], { timeout: versionTimeoutMs }).catch(() => ({ stdout: '' }));
+  const [, major, minor] = /^etcd Version: (\d+)\.(\d+)/m.exec((await said).stdout) ?? [];
+  return major === undefined ? undefined : [Number(major), Number(minor)];
+}

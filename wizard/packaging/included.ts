@@ -1,0 +1,105 @@
+// Releases of the included store: built from this installation, or read from a file that `quorate program` wrote.
+
+import { createHash, hash } from 'node:crypto';
+import * as z from 'zod';
+import { WizardError } from '../errors.js';
+import { parseJson } from '../input.js';
+import { imageName, version } from '../version.js';
+import { installedAt, nativeRequirements, releaseFiles } from './contents.js';
+import { readVerified } from './downloads.js';
+import { architectureOf } from './elf.js';
+import { containerImage, imageArchitectures, librariesOf, packImage } from './image.js';
+import { choosePlatform } from './platform.js';
+import { packedOnce, type Release, type ReleaseRequest } from './release.js';
+import { compressedTar, contentOf, type Entry, foldersOf, readArchive } from './tar.js';
+
+async function buildHash(files: readonly Entry[]): Promise<string> {
+  const whole = createHash('sha256');
+  for (const entry of installedAt('/', files)) {
+    const content = (await contentOf(entry)) ?? entry.target ?? '';
+    whole.update(`${entry.path} ${content.length}\n`).update(content);
+  }
+  return whole.digest('hex').slice(0, 8);
+}
+
+interface Build {
+  readonly version: string;
+  readonly architecture: string;
+  /** Relative to the folder of the release. */
+  readonly files: readonly Entry[];
+}
+
+/** For members that systemd runs. @throws WizardError `engine-missing` */
+export async function includedRelease(request: ReleaseRequest): Promise<Release> {
+  const { files, ...build } = await (request.program === undefined ? buildHere(request) : readBuild(request.program));
+  const id = `/opt/${request.service}/${build.version}-${await buildHash(files)}`;
+  const entries = installedAt(id, files);
+  const archive = packedOnce(() => compressedTar([...foldersOf(entries.map(({ path }) => path)), ...entries]));
+  return { ...build, id, requirements: nativeRequirements(files), archive };
+}
+
+async function buildHere(request: ReleaseRequest): Promise<Build> {
+  const platform = await choosePlatform(request);
+  return { version: version(), architecture: platform.architecture, files: releaseFiles(platform) };
+}
+
+function notARelease(path: string, ending: string, cause?: unknown): WizardError {
+  const what = `${path} is not a complete ${ending} that quorate program has written`;
+  return new WizardError('engine-missing', what, { path, cause, hint: `quorate program quorate${ending} writes one` });
+}
+
+async function readEntries(path: string, ending: string): Promise<readonly Entry[]> {
+  return readArchive(await readVerified(path, 'SHA256SUMS')).catch((cause: unknown) => {
+    throw notARelease(path, ending, cause);
+  });
+}
+
+const bytesAt = (entries: readonly Entry[], path: string): Buffer =>
+  Buffer.from(entries.find((each) => each.path === path)?.content ?? '');
+
+async function readBuild(path: string): Promise<Build> {
+  const entries = await readEntries(path, '.tar.gz');
+  const [home = '', found = ''] = /^opt\/quorate\/(\d[\w.+-]*)\//.exec(entries[0]?.path ?? '') ?? [];
+  const architecture = architectureOf(bytesAt(entries, `${home}bin/node`));
+  if (architecture === undefined || home === '' || !entries.every((entry) => entry.path.startsWith(home)))
+    throw notARelease(path, '.tar.gz');
+  return {
+    version: found,
+    architecture,
+    files: entries.map((entry) => ({ ...entry, path: entry.path.slice(home.length) })),
+  };
+}
+
+/** For static pods. The kubelet finds the image by the part of its id before the @. @throws WizardError `engine-missing` */
+export async function includedImage(request: ReleaseRequest): Promise<Release> {
+  const name = imageName(version(), request.service);
+  if (request.program !== undefined) return readImage(request.program, name);
+  const platform = await choosePlatform(request);
+  const id = `${name}@${await buildHash([...releaseFiles(platform), ...librariesOf(platform)])}`;
+  return {
+    id,
+    version: version(),
+    architecture: platform.architecture,
+    archive: packedOnce(() => containerImage(platform, name)),
+  };
+}
+
+const manifestSchema = z.tuple([z.object({ Config: z.string(), RepoTags: z.tuple([z.string()]) })]);
+
+async function readImage(path: string, name: string): Promise<Release> {
+  const entries = await readEntries(path, '.image.tar');
+  const [manifest] = parseJson(manifestSchema, bytesAt(entries, 'manifest.json').toString()) ?? [];
+  const config = bytesAt(entries, manifest?.Config ?? '').toString();
+  const found = parseJson(z.object({ architecture: z.string() }), config)?.architecture;
+  if (manifest === undefined || found === undefined) throw notARelease(path, '.image.tar');
+  if (manifest.RepoTags[0] !== imageName(version())) {
+    const what = `${path} has the image ${manifest.RepoTags[0]}, and the manifests name version ${version()}`;
+    throw new WizardError('engine-missing', what, { path, hint: 'write it with this version of quorate' });
+  }
+  return {
+    id: `${name}@${hash('sha256', config).slice(0, 8)}`,
+    version: version(),
+    architecture: Object.keys(imageArchitectures).find((each) => imageArchitectures[each] === found) ?? found,
+    archive: packedOnce(() => packImage(name, config, bytesAt(entries, 'layer.tar'))),
+  };
+}

@@ -1,0 +1,87 @@
+// The Node.js and the native packages that run this command, for hosts like this machine. It needs no network.
+
+import { execFileSync } from 'node:child_process';
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { machine, tmpdir } from 'node:os';
+import { basename, dirname, join } from 'node:path';
+import { program } from '../version.js';
+import { type Platform, packageRoot } from './contents.js';
+import { requirementsOf } from './elf.js';
+import { filesIn, isForDevelopers, loadedPackages, movedTo, packagesOf } from './packages.js';
+import type { Entry } from './tar.js';
+
+/** Libraries that each Linux with glibc has. */
+const isCommonLibrary = (name: string): boolean =>
+  /^(?:ld-linux.*|ld64|lib(?:c|m|dl|rt|pthread|gcc_s|stdc\+\+|atomic))\.so/.test(name);
+
+/** Why a Node.js binary can't be copied to hosts; undefined if it can. Some distributions split it into several packages. */
+export function checkSelfContained(node: Uint8Array): string | undefined {
+  const own = requirementsOf(node).libraries.find((name) => !isCommonLibrary(name));
+  return own && `it does not run on other machines without ${own}`;
+}
+
+/** Why the running Node.js can't be used for such hosts; undefined if it can. */
+export function checkOwnNode(architecture: string): string | undefined {
+  if (process.platform !== 'linux' || machine() !== architecture)
+    return `it is for ${process.platform} on ${machine()}`;
+  return checkSelfContained(readFileSync(process.execPath));
+}
+
+/** A binary without its symbol table and debug information, where `strip` is installed: Node.js gets a tenth smaller, LMDB two thirds. */
+function stripped(path: string): Uint8Array {
+  const folder = mkdtempSync(join(tmpdir(), 'quorate-'));
+  try {
+    const result = join(folder, 'stripped');
+    execFileSync('strip', ['--strip-unneeded', '-o', result, path], { stdio: 'ignore' });
+    return readFileSync(result);
+  } catch {
+    return readFileSync(path);
+  } finally {
+    rmSync(folder, { recursive: true });
+  }
+}
+
+/** Loads the native modules, of which packages have several. @returns the paths of all that the dynamic linker has loaded */
+function loadNativeModules(): readonly string[] {
+  const require = createRequire(program);
+  for (const name of loadedPackages(packageRoot)) {
+    try {
+      require(name);
+    } catch {
+      // For another platform; or an ES module, which Node.js 20 refuses to require().
+    }
+  }
+  // Otherwise the report looks up the names of all connections.
+  const report = Object.assign(process.report, { excludeNetwork: true }).getReport();
+  const { sharedObjects } = report as { sharedObjects: readonly string[] };
+  return sharedObjects.filter((path) => path.startsWith('/'));
+}
+
+/** Before 2.34, glibc loads these when the first name is looked up. */
+const nameServices = ['libnss_files.so.2', 'libnss_dns.so.2', 'libresolv.so.2'];
+
+function librariesAmong(loaded: readonly string[]): Entry[] {
+  const linked = loaded.filter((path) => isCommonLibrary(basename(path)));
+  const folder = dirname(linked.find((path) => basename(path).startsWith('libc.so')) ?? '/lib/');
+  const late = nameServices.map((name) => join(folder, name)).filter((path) => existsSync(path));
+  return [...new Set([...linked, ...late])].sort().map((path) => ({ path: path.slice(1), mode: 0o755, source: path }));
+}
+
+/** Call `checkOwnNode` first. */
+export function ownPlatform(): Platform {
+  const loaded = loadNativeModules();
+  const packages = packagesOf(packageRoot).flatMap(({ folder, destination }) => {
+    const files = filesIn(folder).flatMap(({ path, mode, source = '' }): Entry[] => {
+      if (loaded.includes(source)) return [{ path, mode, content: stripped(source) }];
+      return isForDevelopers(path) ? [] : [{ path, mode, source }];
+    });
+    return movedTo(destination, files);
+  });
+  return {
+    architecture: machine(),
+    nodeVersion: process.versions.node,
+    files: [{ path: 'bin/node', mode: 0o755, content: stripped(process.execPath) }, ...packages],
+    libraries: () => librariesAmong(loaded),
+  };
+}

@@ -1,0 +1,113 @@
+// Chooses the Node.js and the native packages of a release, for any machine that runs the command.
+
+import { readFileSync } from 'node:fs';
+import { machine } from 'node:os';
+import { basename } from 'node:path';
+import { WizardError } from '../errors.js';
+import { type Platform, packageRoot } from './contents.js';
+import { type DownloadOptions, downloadNode, downloadPackage, readVerified } from './downloads.js';
+import { architectureOf } from './elf.js';
+import { checkOwnNode, checkSelfContained, ownPlatform } from './own-platform.js';
+import {
+  filesIn,
+  isForDevelopers,
+  loadedPackages,
+  movedTo,
+  type Package,
+  packagesOf,
+  readManifest,
+} from './packages.js';
+import { type Entry, readArchive } from './tar.js';
+
+/** Fixed, so that one version of Quorate gives every administrator the same release. */
+export const defaultNodeVersion = '24.24.0';
+
+/** Node.js's names of the processors that releases can be built for, by those of `uname -m`. */
+export const cpuNames: Readonly<Record<string, string>> = { x86_64: 'x64', aarch64: 'arm64' };
+
+/** As `uname -m` prints it on Linux: macOS says arm64. */
+export const ownArchitecture = (): string => (machine() === 'arm64' ? 'aarch64' : machine());
+
+export interface PlatformOptions extends DownloadOptions {
+  /** As `uname -m` prints it. By default that of the archive `node`, or else of this machine. */
+  readonly architecture?: string | undefined;
+  /** The path of an official archive, or a version to download. */
+  readonly node?: string | undefined;
+}
+
+const isVersion = (node: string): boolean => /^v?\d+\.\d+\.\d+$/.test(node);
+
+/** The running Node.js if it fits and no other is named, or else an official one. @throws WizardError `engine-missing` */
+export async function choosePlatform(options: PlatformOptions): Promise<Platform> {
+  const { node, architecture = ownArchitecture() } = options;
+  if (node !== undefined && !isVersion(node)) return platformOfArchive(node, options);
+  const reason = node === undefined ? checkOwnNode(architecture) : '';
+  if (reason === undefined) return ownPlatform();
+  try {
+    const archive = await downloadNode(node?.replace(/^v/, '') ?? defaultNodeVersion, cpuOf(architecture), options);
+    return await platformOfArchive(archive, options);
+  } catch (error) {
+    if (!(error instanceof WizardError) || reason === '') throw error;
+    const what = `this Node.js can't be used for Linux on ${architecture}: ${reason}\n${error.message}`;
+    throw new WizardError(error.code, what, { hint: error.hint, cause: error });
+  }
+}
+
+function cpuOf(architecture: string): string {
+  const cpu = cpuNames[architecture];
+  if (cpu !== undefined) return cpu;
+  const hint = 'run quorate program FILE.tar.gz on such a machine, then quorate deploy --program FILE.tar.gz';
+  throw new WizardError('engine-missing', `releases can be built for x86_64 and aarch64, not for ${architecture}`, {
+    hint,
+  });
+}
+
+async function platformOfArchive(path: string, options: PlatformOptions): Promise<Platform> {
+  const refuse = (why: string, cause?: unknown): never => {
+    const hint = 'use a node-vVERSION-linux-CPU.tar.gz from https://nodejs.org';
+    throw new WizardError('engine-missing', `${path} can't be used as Node.js: ${why}`, { path, hint, cause });
+  };
+  const [entry] = await readArchive(await readVerified(path), (name) => /^[^/]+\/bin\/node$/.test(name)).catch(
+    (cause) => refuse('it is not a complete .tar.gz', cause),
+  );
+  if (!(entry?.content instanceof Uint8Array)) return refuse('it has no bin/node');
+  const architecture = architectureOf(entry.content) ?? refuse('it is not for Linux');
+  if (architecture !== (options.architecture ?? architecture))
+    refuse(`it is for ${architecture}, not for ${options.architecture}`);
+  const reason = checkSelfContained(entry.content);
+  if (reason !== undefined) refuse(reason);
+  const [, nodeVersion = 'unknown', major, minor] = /^node-v((\d+)\.(\d+)\.\d+)-/.exec(entry.path) ?? [];
+  if (Number(major) < 20 || (major === '20' && Number(minor) < 19)) refuse(`${nodeVersion} is older than 20.19`);
+  // Without the optional packages, which are compiled on this machine and which members do not use.
+  const { optionalDependencies = {} } = readManifest(packageRoot);
+  const names = loadedPackages(packageRoot).filter((name) => !Object.hasOwn(optionalDependencies, name));
+  const files: Entry[] = [{ path: 'bin/node', mode: 0o755, content: entry.content }];
+  for (const each of packagesOf(packageRoot, names))
+    files.push(...(await packageFiles(each, cpuOf(architecture), options)));
+  return { architecture, nodeVersion, files: [...new Map(files.map((file) => [file.path, file])).values()] };
+}
+
+/** Modules for Node-API work with every version of Node.js. */
+const isPortable = (path: string): boolean => path.endsWith('.node') && !/musl|abi\d/.test(basename(path));
+
+/** A package with the native part for this machine is exchanged for that of the hosts. */
+async function packageFiles({ folder, destination }: Package, cpu: string, options: DownloadOptions): Promise<Entry[]> {
+  const manifest = readManifest(folder);
+  if (manifest.cpu === undefined) {
+    const files = filesIn(folder).flatMap(({ path, mode, source = '' }): Entry[] => {
+      if (isPortable(path) && path.startsWith(`prebuilds/linux-${cpu}/`))
+        return [{ path, mode, content: readFileSync(source) }];
+      return isForDevelopers(path) ? [] : [{ path, mode, source }];
+    });
+    return movedTo(destination, files);
+  }
+  // Packages that napi-rs has built also name the C library.
+  const suffix = `-linux-${cpu}${manifest.name.startsWith('@node-rs/') ? '-gnu' : ''}`;
+  const forHosts = (name: string): string => name.replace(/-(linux|darwin|win32)-[^/]+$/, suffix);
+  const entries = await readArchive(await downloadPackage(forHosts(manifest.name), manifest.version, options));
+  const files = entries.map((entry) => ({ ...entry, path: entry.path.replace(/^[^/]+\//, ''), mode: 0o644 }));
+  return movedTo(
+    forHosts(destination),
+    files.filter(({ path }) => isPortable(path) || !isForDevelopers(path)),
+  );
+}

@@ -1,0 +1,136 @@
+// Checks `settings`, `dataDir`, `listen` and `instance` against the engine and the run mode.
+
+import { dirname } from 'node:path/posix';
+import { checkSettings, describeSetting, flagNames } from '#cluster/settings';
+import { doubtful, type Finding, type PlanFinding, type PlanPath, refused } from '../finding.js';
+import { didYouMean } from '../nearest.js';
+import { isLoopback } from './address.js';
+import type { Check, PlanParts } from './parts.js';
+import { type EngineName, type Settings, serviceName } from './plan.js';
+
+export const settingsChecks: readonly Check[] = [
+  clusterSettings,
+  memberSettings,
+  dataFolders,
+  listenAddresses,
+  unusedInstance,
+];
+
+/** Flags that Quorate sets, or that would undo what it guarantees, with what to use instead. */
+const managedFlags: readonly (readonly [pattern: RegExp, hint: string])[] = [
+  [/^(data|wal)-dir$/, 'use dataDir'],
+  [
+    /^(name$|listen-|advertise-|initial-(cluster|advertise)|discovery|proxy)/,
+    "use the members' name, host, listen and ports",
+  ],
+  [/^cipher-suites$/, 'use cluster.cipherSuites'],
+  [
+    /(cert|key|ca|crl)-file$|cert-(auth|allowed)|auto-tls$|san-verification$/,
+    'certificates follow from pki and members',
+  ],
+  [/^initial-access-file$/, 'use access'],
+  [/^force-new-cluster$/, 'quorate member replace recovers a cluster that has lost its majority'],
+  [/^(config|config-file)$/, 'write its flags under settings'],
+  [/^(unsafe-no-fsync|strict-reconfig-check)$/, 'it would risk acknowledged writes'],
+];
+
+const isIncludedOnly = (name: string): boolean => name.startsWith('audit-log');
+
+function nameFinding(given: string, engine: EngineName): Finding | undefined {
+  const setting = describeSetting(given);
+  if (setting === undefined) {
+    const flag = given.replace(/^(--|ETCD_)/, '').replaceAll('_', '-');
+    return { what: 'unknown setting', hint: didYouMean(flag, flagNames) ?? 'quorate serve --help lists the flags' };
+  }
+  const [, hint] = managedFlags.find(([pattern]) => pattern.test(setting.name)) ?? [];
+  if (hint !== undefined) return { what: 'Quorate manages this setting', hint };
+  return engine === 'etcd' && isIncludedOnly(setting.name) ? { what: 'etcd does not have this setting' } : undefined;
+}
+
+/** The files that a member is told to write its logs to. */
+export const logFilesOf = (settings: Settings): readonly string[] =>
+  ['audit-log', 'log-outputs', 'log-output']
+    .flatMap((name) => String(settings[name] ?? '').split(','))
+    .map((output) => output.trim())
+    .filter((output) => !['', 'default', 'stdout', 'stderr', 'systemd/journal'].includes(output));
+
+/** On a host, a member can write only to its data folder and to this one. */
+function logFinding(
+  name: string,
+  value: Settings[string],
+  { engine = 'included', run, instance }: PlanParts,
+): Finding | undefined {
+  const folder = `/var/log/${serviceName({ engine, instance })}`;
+  const file = logFilesOf({ [name]: value }).find((each) => dirname(each) !== folder);
+  if (run === 'local' || file === undefined) return undefined;
+  return { what: `the member can't write ${file} on its host`, hint: `use a file in ${folder}` };
+}
+
+/** @param inherited the cluster's settings, with which a member's have to fit together */
+function check(own: Settings, inherited: Settings, path: PlanPath, parts: PlanParts): PlanFinding[] {
+  const { engine = 'included' } = parts;
+  const findings = Object.entries(own).flatMap(([name, value]) => {
+    const finding =
+      nameFinding(name, engine) ??
+      (/^\P{C}+$/u.test(String(value))
+        ? logFinding(name, value, parts)
+        : { what: 'is empty, or has a control character' });
+    if (finding !== undefined) return [refused([...path, name], finding.what, finding.hint)];
+    const reason = engine === 'included' ? describeSetting(name)?.ignoredBecause : undefined;
+    return reason === undefined ? [] : [doubtful([...path, name], `has no effect with engine: included: ${reason}`)];
+  });
+  const problemsOf = (settings: Settings) => {
+    const valid = Object.entries(settings).filter(([name]) => nameFinding(name, engine) === undefined);
+    return checkSettings(Object.fromEntries(valid.map(([name, value]) => [name, String(value)])));
+  };
+  const reported = new Set(problemsOf(inherited).map(({ message }) => message));
+  for (const { flag, message, hint } of problemsOf({ ...inherited, ...own })) {
+    const name = flag.replace(/^--/, '');
+    if (!reported.has(message))
+      findings.push(refused(Object.hasOwn(own, name) ? [...path, name] : path, message, hint));
+  }
+  return findings;
+}
+
+function clusterSettings(parts: PlanParts): PlanFinding[] {
+  return parts.settings === undefined ? [] : check(parts.settings, {}, ['cluster', 'settings'], parts);
+}
+
+function memberSettings(parts: PlanParts): PlanFinding[] {
+  return parts.members.flatMap(({ path, value: { settings } }) =>
+    settings === undefined ? [] : check(settings, parts.settings ?? {}, [...path, 'settings'], parts),
+  );
+}
+
+/** Emptied at boot, or hidden from the member by the sandbox of its unit. */
+const hiddenOnHosts = /^\/(home|root|run|tmp|var\/run|var\/tmp)\//;
+
+function dataFolders({ run, dataDir, members }: PlanParts): PlanFinding[] {
+  const all = [
+    { path: ['cluster', 'dataDir'], folder: dataDir },
+    ...members.map(({ path, value }) => ({ path: [...path, 'dataDir'], folder: value.dataDir })),
+  ];
+  return all.flatMap(({ path, folder }, index) => {
+    if (folder === undefined) return [];
+    if (run !== 'local')
+      return hiddenOnHosts.test(folder)
+        ? [refused(path, `a service can't keep data in ${folder}`, 'use a folder in /srv or /var/lib')]
+        : [];
+    const isShared = all.slice(0, index).some((earlier) => earlier.folder === folder);
+    return isShared ? [refused(path, `${folder} is used twice`, 'each member on this machine needs its own')] : [];
+  });
+}
+
+function listenAddresses({ members }: PlanParts): PlanFinding[] {
+  return members.flatMap(({ path, value: { host, listen } }) =>
+    listen !== undefined && isLoopback(listen) && !isLoopback(host)
+      ? [refused([...path, 'listen'], `a member that listens on ${listen} can't be reached at ${host}`)]
+      : [],
+  );
+}
+
+function unusedInstance({ run, instance }: PlanParts): PlanFinding[] {
+  return instance !== undefined && run === 'local'
+    ? [doubtful(['cluster', 'instance'], 'has no effect with run: local')]
+    : [];
+}

@@ -1,0 +1,50 @@
+// What commands other than `deploy` and `up` do to members: a rollout that is limited to their own scope.
+
+import { shellArgument } from '#templates';
+import type { ReleaseOptions } from '../packaging/release.js';
+import type { Scope } from '../runtime/driver.js';
+import type { Workspace } from '../workspace/workspace.js';
+import { blockedSteps, type PlannedRollout, rollOut, unfinished } from './rollout.js';
+
+/**
+ * Gives the members that Quorate manages the changes of these scopes. Hosts that answer get them even if others don't.
+ * @returns undefined if Quorate does not manage the members
+ * @throws WizardError naming the hosts that still lack certificates, and like `rollOut`
+ */
+export async function deliverChanges(
+  workspace: Workspace,
+  allowed: readonly Scope[],
+  release: ReleaseOptions = {},
+): Promise<PlannedRollout | undefined> {
+  const { plan, dir, runtime } = workspace;
+  if (!(await runtime.isManaged(dir))) return undefined;
+  const scopes = new Set(allowed);
+  const rollout = await rollOut(workspace, { members: plan.members, scopes, release });
+  const lacking = (await runtime.pendingChanges(dir))
+    .filter(({ scope }) => scope === 'certificates')
+    .map(({ member }) => member);
+  const failed = rollout.facts.filter(({ member, failure }) => failure !== undefined && lacking.includes(member.name));
+  const blocked = blockedSteps(rollout, scopes);
+  const flag = ` --dir ${shellArgument(dir)}`;
+  const hint = blocked.some(({ reason }) => reason === 'scope')
+    ? `${runtime.texts.start}${flag}, then run the same command again`
+    : `once all members are up, run the same command again; quorate upkeep and quorate deploy --certificates${flag} also deliver certificates`;
+  const error = unfinished(failed, blocked, hint);
+  if (error !== undefined) throw error;
+  return rollout;
+}
+
+/** Restarts all members one at a time, which closes their connections. @returns false if some could not be restarted */
+export async function restartMembers(workspace: Workspace): Promise<boolean> {
+  const scopes = new Set<Scope>(['certificates']);
+  const rollout = await rollOut(workspace, { members: workspace.plan.members, scopes, restart: 'certificates' });
+  return blockedSteps(rollout, scopes).length === 0 && rollout.facts.every(({ failure }) => failure === undefined);
+}
+
+/** Starts a member that a killed command has stopped in the middle of its restart. */
+export async function resumeRestart(workspace: Workspace): Promise<void> {
+  const { plan, dir, runtime } = workspace;
+  const stopped = await runtime.stoppedMembers(dir);
+  const members = plan.members.filter(({ name }) => stopped.includes(name));
+  if (members.length === 1) await rollOut(workspace, { members, scopes: new Set(['certificates']) });
+}

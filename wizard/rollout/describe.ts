@@ -1,0 +1,70 @@
+// The steps of a rollout as text.
+
+import { releaseText } from '../packaging/release.js';
+import type { Step } from '../runtime/driver.js';
+import { counted } from '../shown.js';
+import type { DeferredStep, Rollout } from './planner.js';
+
+const texts: Readonly<Record<Step['kind'], readonly [planned: string, inProgress: string]>> = {
+  'stage-release': ['upload and test release', 'uploading the release to'],
+  'switch-release': ['switch to release', 'switching the release of'],
+  upload: ['upload', 'uploading files to'],
+  'upload-data': ['upload the restored snapshot', 'uploading the restored data to'],
+  stop: ['stop', 'stopping'],
+  'replace-data': ['move its data aside, and use the restored snapshot', 'replacing the data of'],
+  'archive-data': ['move the data of the replaced member aside', 'archiving the data of'],
+  'set-new-cluster': ['let it found a new cluster', 'configuring'],
+  'update-peer-url': ['update its peer URL', 'updating the peer URL of'],
+  start: ['start', 'starting'],
+  restart: ['restart', 'restarting'],
+  'take-over': ['take over the etcd that runs there', 'taking over'],
+  verify: ['wait until healthy', 'waiting for'],
+  promote: ['promote to a voter', 'promoting'],
+};
+
+export function stepText(step: Step): string {
+  const [text] = texts[step.kind];
+  if (step.kind === 'upload') return `${text} ${counted(step.paths.length, 'file')} (${step.scope})`;
+  if (step.kind === 'stage-release') return `${text} ${releaseText(step.to)}`;
+  if (step.kind !== 'switch-release') return text;
+  return step.from === undefined
+    ? `${text} ${releaseText(step.to)}`
+    : `switch release ${releaseText(step.from)} -> ${releaseText(step.to)}`;
+}
+
+const namesOf = (steps: readonly Step[]): string => [...new Set(steps.map(({ member }) => member))].join(', ');
+
+export const progressText = (phase: readonly Step[]): string =>
+  `${phase[0] && texts[phase[0].kind][1]} ${namesOf(phase)}`;
+
+/** A numbered line for each run of steps on the same members: `3. m2: restart, wait until healthy` */
+export function rolloutLines({ phases }: Rollout): readonly string[] {
+  const lines: { readonly members: string; readonly steps: string[] }[] = [];
+  for (const phase of phases) {
+    for (const text of new Set(phase.map(stepText))) {
+      const members = namesOf(phase.filter((step) => stepText(step) === text));
+      const last = lines.at(-1);
+      const isTurn =
+        last?.steps.at(-1) !== texts.verify[0] && !last?.steps.at(-1)?.startsWith(texts['stage-release'][0]);
+      if (last?.members === members && isTurn) last.steps.push(text);
+      else lines.push({ members, steps: [text] });
+    }
+  }
+  return lines.map(({ members, steps }, at) => `${at + 1}. ${members}: ${steps.join(', ')}`);
+}
+
+const reasons: Readonly<Record<DeferredStep['reason'], string>> = {
+  scope: 'other changes wait for a deployment',
+  quorum: 'the cluster would lose its quorum',
+  host: 'it needs all hosts',
+};
+
+/** `m2: restart (the cluster would lose its quorum)` */
+export function deferredLines(deferred: readonly DeferredStep[]): readonly string[] {
+  const lines = new Map<string, Set<string>>();
+  for (const { step, reason } of deferred) {
+    const key = `${step.member}: % (${reasons[reason]})`;
+    lines.set(key, (lines.get(key) ?? new Set()).add(stepText(step)));
+  }
+  return [...lines].map(([key, steps]) => key.replace('%', () => [...steps].join(', ')));
+}

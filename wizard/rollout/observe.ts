@@ -1,0 +1,126 @@
+// Asks the running cluster who serves, who leads, and who is a member.
+
+import { setTimeout as delay } from 'node:timers/promises';
+import { ClusterError, type EtcdClient, type MemberInfo, type MemberStatus } from '#cluster';
+import { hostOfUrl, httpsPortOf } from '../plan/address.js';
+import { clientUrl, type Member, majorityOf, peerUrl } from '../plan/plan.js';
+import type { MemberFacts } from '../runtime/driver.js';
+import { asRoot } from '../store/client.js';
+import { accepts, answerMs } from '../store/health.js';
+import { isJoining, liveMember } from '../store/membership.js';
+import type { Workspace } from '../workspace/workspace.js';
+import type { Observed, ObservedMember } from './planner.js';
+
+export interface Observation {
+  readonly members: Observed;
+  /** What the members that serve report. */
+  readonly versions: readonly string[];
+}
+
+const settleTimeoutMs = 30_000;
+const pollMs = 250;
+
+/** For `catch`: a member that does not answer is a result. */
+function unanswered(error: unknown): undefined {
+  if (error instanceof ClusterError && error.code !== 'cancelled') return undefined;
+  throw error;
+}
+
+/** Undefined unless it serves. */
+async function statusOf(client: EtcdClient, member: Member, signal: AbortSignal): Promise<MemberStatus | undefined> {
+  if (!(await accepts(member))) return undefined;
+  const status = await client.status(clientUrl(member), { signal, timeoutMs: answerMs }).catch(unanswered);
+  return status?.leader === 0n ? undefined : status;
+}
+
+/** The plan's members as if none served, for a rollout that starts none. */
+export const withoutCluster = ({ plan }: Workspace, facts: readonly MemberFacts[]): Observation => ({
+  members: plan.members.map(({ name }) => ({
+    name,
+    role: 'voter',
+    isServing: false,
+    isLeader: false,
+    hasOtherPeerUrl: false,
+    host: facts.find(({ member }) => member.name === name)?.host,
+  })),
+  versions: [],
+});
+
+/** @param addresses the plan's members, with the addresses at which they run */
+export async function observeCluster(
+  workspace: Workspace,
+  addresses: readonly Member[],
+  facts: readonly MemberFacts[],
+): Promise<Observation> {
+  const { plan, dir, signal } = workspace;
+  const ask = (members: readonly Member[]) =>
+    asRoot({ ...plan, members }, dir, (client) =>
+      Promise.all(members.map((member) => statusOf(client, member, signal))),
+    );
+  const statuses = await ask(addresses);
+  // A learner does not list the members.
+  const voters = addresses.filter((_, at) => statuses[at]?.learner === false);
+  const live =
+    voters.length === 0
+      ? []
+      : ((await asRoot({ ...plan, members: voters }, dir, (client) => client.memberList({ signal })).catch(
+          unanswered,
+        )) ?? []);
+  const entryOf = (member: Member) => liveMember(live, member) ?? live.find(({ name }) => name === member.name);
+  const describe = (name: string, entry: MemberInfo | undefined, status: MemberStatus | undefined) => ({
+    name,
+    role: entry?.learner === true ? ('learner' as const) : ('voter' as const),
+    isServing: status !== undefined,
+    isLeader: status !== undefined && status.leader === status.header.memberId,
+  });
+  const planned = plan.members.map((member, at): ObservedMember => {
+    const entry = entryOf(member);
+    return {
+      ...describe(member.name, entry, statuses[at]),
+      ...(isJoining(live, member) && statuses[at] === undefined && { role: 'joining' }),
+      hasOtherPeerUrl: entry !== undefined && !entry.peerUrls.includes(peerUrl(member)),
+      host: facts.find((each) => each.member === member)?.host,
+    };
+  });
+  // Members that the plan lacks count for the quorum too. A restored cluster will not have them.
+  const isRestore = facts.some(({ hasRestoredData }) => hasRestoredData);
+  const unplanned = isRestore ? [] : live.filter((entry) => !plan.members.some((member) => entryOf(member) === entry));
+  const others = unplanned.map(async (entry): Promise<ObservedMember> => {
+    const urls = entry.clientUrls.filter((url) => url.startsWith('https:')).map((url) => new URL(url));
+    const members = urls.map((url) => ({
+      name: entry.name,
+      host: hostOfUrl(url),
+      clientPort: httpsPortOf(url),
+      peerPort: 0,
+      addresses: [],
+    }));
+    const status = members.length === 0 ? undefined : (await ask(members)).find((each) => each !== undefined);
+    return { ...describe(`#${entry.id}`, entry, status), hasOtherPeerUrl: false, host: undefined };
+  });
+  return {
+    members: [...planned, ...(await Promise.all(others))],
+    versions: statuses.flatMap((status) => status?.version ?? []),
+  };
+}
+
+/** If a majority runs and does not serve, an election is going on, or the hosts are busy: they must not be taken for stopped members. */
+export async function observeSettled(
+  workspace: Workspace,
+  addresses: readonly Member[],
+  facts: readonly MemberFacts[],
+): Promise<Observation> {
+  const { plan, signal, progress } = workspace;
+  const silent = facts.filter(
+    ({ host, hasRestoredData, rejectsClient }) => host?.isRunning === false || hasRestoredData || rejectsClient,
+  );
+  const mayHaveQuorum = plan.members.length - silent.length >= majorityOf(plan.members.length);
+  const deadline = performance.now() + settleTimeoutMs;
+  for (;;) {
+    const observation = await observeCluster(workspace, addresses, facts);
+    const voters = observation.members.filter(({ role }) => role === 'voter');
+    const hasQuorum = voters.filter(({ isServing }) => isServing).length >= majorityOf(voters.length);
+    if (hasQuorum || !mayHaveQuorum || performance.now() > deadline) return observation;
+    progress('waiting for a majority of the members');
+    await delay(pollMs, undefined, { signal });
+  }
+}

@@ -1,0 +1,111 @@
+// inspect -> observe -> preflight -> plan -> confirm -> execute
+
+import { WizardError } from '../errors.js';
+import type { Driver, MemberFacts, RolloutRequest, Scope } from '../runtime/driver.js';
+import { withSshPool } from '../runtime/hosts/ssh-pool.js';
+import { withLock } from '../workspace/lock.js';
+import type { Workspace } from '../workspace/workspace.js';
+import { deferredLines } from './describe.js';
+import { Executor } from './executor.js';
+import { observeSettled, withoutCluster } from './observe.js';
+import { type DeferredStep, type Desired, planRollout, type Rollout } from './planner.js';
+
+export interface PlannedRollout extends Rollout {
+  readonly facts: readonly MemberFacts[];
+}
+
+export interface RolloutOptions {
+  /** Called before anything is changed. Rejects to stop. */
+  readonly review?: (rollout: PlannedRollout) => Promise<void>;
+  /** Stops after `review`. */
+  readonly dryRun?: boolean;
+  /** By default the runtime's. */
+  readonly driver?: Driver;
+}
+
+/**
+ * Makes the members what DIR says, within the scopes of the request. Repeated, it continues where it was interrupted.
+ * @returns what was planned; `unfinished` tells whether all that was requested is done
+ * @throws WizardError `host-failed`, `host-unfit`, `stale-dir`, `unhealthy`, and what `review` throws · ClusterError
+ */
+export function rollOut(
+  workspace: Workspace,
+  request: RolloutRequest,
+  options: RolloutOptions = {},
+): Promise<PlannedRollout> {
+  const run = () => withSshPool(workspace, () => planAndExecute(workspace, request, options));
+  return options.dryRun === true ? run() : withLock(workspace.dir, workspace, run);
+}
+
+const startsMember = ({ kind }: { readonly kind: string }): boolean => ['start', 'restart', 'take-over'].includes(kind);
+
+async function planAndExecute(
+  workspace: Workspace,
+  request: RolloutRequest,
+  options: RolloutOptions,
+): Promise<PlannedRollout> {
+  const { plan, runtime } = workspace;
+  const { scopes, isDeployment = false } = request;
+  const driver = options.driver ?? (await runtime.openDriver(workspace, request));
+  const facts = await driver.inspect();
+  const desired: Desired = {
+    members: facts.map(({ member, wantedRelease, hasRestoredData = false }) => ({
+      name: member.name,
+      release: wantedRelease,
+      restoresData: hasRestoredData,
+      joins: member.joins === true,
+    })),
+    restart: request.restart,
+    isNewCluster: await driver.isNewCluster(),
+    verifiesAll: isDeployment,
+  };
+  // Certificates also have to reach the members of a cluster that does not answer.
+  const offline = withoutCluster(workspace, facts);
+  const needsCluster =
+    scopes.has('membership') || planRollout(desired, offline.members, scopes).phases.flat().some(startsMember);
+  const addresses = plan.members.map((member) => facts.find((each) => each.member === member)?.present ?? member);
+  const { members, versions } = needsCluster ? await observeSettled(workspace, addresses, facts) : offline;
+  const rollout = { ...planRollout(desired, members, scopes), facts };
+
+  const changed = rollout.phases.flat().filter((step) => startsMember(step) && step.scope !== 'certificates');
+  const checked = facts.filter(
+    ({ member, host }) => host !== undefined && (isDeployment || changed.some((step) => step.member === member.name)),
+  );
+  const joining = members.filter(({ role }) => role === 'joining').map(({ name }) => name);
+  await driver.preflight({ names: checked.map(({ member }) => member.name), joining, versions });
+  await options.review?.(rollout);
+  if (options.dryRun === true) return rollout;
+
+  const executor = new Executor(workspace, driver, facts, members);
+  try {
+    await executor.run(rollout);
+  } finally {
+    const remaining = [
+      ...rollout.phases.flat().filter((step) => !executor.done.includes(step)),
+      ...rollout.deferred.map(({ step }) => step),
+    ];
+    await driver.finish(executor.done, remaining);
+  }
+  return rollout;
+}
+
+/** The steps within the scopes that had to wait. */
+export const blockedSteps = ({ deferred }: Rollout, scopes: ReadonlySet<Scope>): readonly DeferredStep[] =>
+  deferred.filter(({ step }) => scopes.has(step.scope));
+
+/** @param failed the hosts that could not be used @returns the error to report; undefined if nothing is left */
+export function unfinished(
+  failed: readonly MemberFacts[],
+  blocked: readonly DeferredStep[],
+  hint: string,
+): WizardError | undefined {
+  const failures = failed.flatMap(({ failure }) => failure ?? []);
+  if (failures.length === 0 && blocked.length === 0) return undefined;
+  const lines = [
+    ...failures.map(({ message }) => message),
+    ...deferredLines(blocked).map((line) => `pending on ${line}`),
+  ];
+  const names = failed.map(({ member }) => member.name).join(', ');
+  const consequence = failures.length === 0 ? [] : [`changes stay pending for ${names}`];
+  return new WizardError(failures[0]?.code ?? 'unhealthy', [...lines, ...consequence].join('\n'), { hint });
+}

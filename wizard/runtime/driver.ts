@@ -1,0 +1,129 @@
+// The interface between a rollout and the place where members run.
+
+import type { WizardError } from '../errors.js';
+import type { ReleaseName, ReleaseOptions } from '../packaging/release.js';
+import type { Member } from '../plan/plan.js';
+
+/** What a change is about. A command names the scopes that it may change. */
+export type Scope = 'certificates' | 'settings' | 'version' | 'membership' | 'data';
+
+export interface RolloutRequest {
+  /** The members that may be changed. */
+  readonly members: readonly Member[];
+  readonly scopes: ReadonlySet<Scope>;
+  readonly release?: ReleaseOptions;
+  /** Restarts members that have no other reason, as a change of this scope. */
+  readonly restart?: Scope | undefined;
+  /** Replaces the members' data with what `snapshot restore` has created. */
+  readonly restore?: boolean;
+  /** Accepts hosts that trust another CA. */
+  readonly replaceCa?: boolean;
+  /** A deployment checks all hosts first, and ends only when all these members are healthy. */
+  readonly isDeployment?: boolean;
+}
+
+export interface FileChange {
+  readonly path: string;
+  readonly scope: Scope;
+  /**
+   * `live`: it takes effect without a restart of the member. `restart`: it is uploaded at once, and takes effect at a restart.
+   * `turn`: it is uploaded just before the restart, so that a crash or reboot can't apply it to all members at once.
+   * `optional`: it matters only at a first start, and is never pending.
+   */
+  readonly effect: 'live' | 'restart' | 'turn' | 'optional';
+}
+
+/** A member's host, as far as the planner needs to know it. */
+export interface HostState {
+  readonly isInstalled: boolean;
+  readonly isRunning: boolean;
+  readonly hasData: boolean;
+  readonly changes: readonly FileChange[];
+  readonly release: ReleaseName | undefined;
+  /** The scopes of the changes that its next start will apply. */
+  readonly pendingRestart: readonly Scope[];
+  /** Whether its release was switched, and it has not been seen healthy since. */
+  readonly isUpgrading: boolean;
+  /** Whether it runs at another address than the plan's. */
+  readonly isMoved: boolean;
+  /** Whether it is still the etcd that others set up. */
+  readonly isForeign: boolean;
+}
+
+export interface MemberFacts {
+  readonly member: Member;
+  /** The member with the address at which it runs now. */
+  readonly present: Member;
+  /** Undefined if the host can't be used, which `failure` explains. */
+  readonly host: HostState | undefined;
+  readonly failure?: WizardError;
+  /** Undefined if it keeps the one it has. */
+  readonly wantedRelease?: ReleaseName | undefined;
+  readonly hasRestoredData?: boolean;
+  /** Whether it is known to reject this client until it is restarted. */
+  readonly rejectsClient?: boolean;
+  /** For output: where it runs, and what was measured there. */
+  readonly destination: string;
+  readonly measurements?: object | undefined;
+}
+
+/** What a driver does to one member. */
+export type HostAction =
+  | { readonly kind: 'stage-release'; readonly to: ReleaseName }
+  | {
+      readonly kind: 'switch-release';
+      readonly from: ReleaseName | undefined;
+      readonly to: ReleaseName;
+      readonly canRollBack: boolean;
+    }
+  | { readonly kind: 'upload'; readonly paths: readonly string[]; readonly restartFor: readonly Scope[] }
+  | {
+      readonly kind:
+        | 'upload-data'
+        | 'stop'
+        | 'replace-data'
+        | 'archive-data'
+        | 'set-new-cluster'
+        | 'start'
+        | 'restart'
+        | 'take-over';
+    };
+
+export type Action = HostAction | { readonly kind: 'update-peer-url' | 'verify' | 'promote' };
+
+export type Step = Action & { readonly member: string; readonly scope: Scope };
+
+export type HostStep = Step & HostAction;
+
+/** What preflight needs to know about the running cluster. */
+export interface PreflightContext {
+  /** The members to check. */
+  readonly names: readonly string[];
+  /** Members that were added to the cluster and have never run. */
+  readonly joining: readonly string[];
+  /** The versions that members report. */
+  readonly versions: readonly string[];
+}
+
+export interface Driver {
+  /** Of the requested members. Changes nothing. @throws WizardError `stale-dir`, and in a deployment `host-unfit` */
+  inspect(): Promise<readonly MemberFacts[]>;
+  /** Whether Quorate has never started a member of this cluster. */
+  isNewCluster(): Promise<boolean>;
+  /** Changes nothing. @throws WizardError `host-unfit`, `port-in-use`, `member-failed` */
+  preflight(context: PreflightContext): Promise<void>;
+  /** Called before the first step that changes a member. */
+  begin(): Promise<void>;
+  /** Performs steps of one kind, for different members, concurrently. */
+  perform(steps: readonly HostStep[]): Promise<void>;
+  /** Rejects if the member exits instead of becoming healthy, or when the signal is aborted. */
+  watchForFailure(member: string, signal: AbortSignal): Promise<never>;
+  /** Called when the member is healthy. */
+  confirm(member: string): Promise<void>;
+  /** Restarts the member with its previous release. */
+  rollBack(member: string): Promise<void>;
+  /** Prints why these members may not serve. @returns a hint, if the cause is clear */
+  explain(members: readonly string[]): Promise<string | undefined>;
+  /** Records the outcome, also after a failure. @param remaining the steps that were deferred or not reached */
+  finish(done: readonly Step[], remaining: readonly Step[]): Promise<void>;
+}

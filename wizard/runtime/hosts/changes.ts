@@ -1,0 +1,64 @@
+// Which files differ on a host, and what kind of change each one is. Pure.
+
+import { basename } from 'node:path';
+import type { Engine } from '../../engine/engine.js';
+import type { Member } from '../../plan/plan.js';
+import { memberFiles, portalFiles } from '../../workspace/layout.js';
+import type { FileChange } from '../driver.js';
+import type { HostLayout } from './layout.js';
+import { type Files, sha256 } from './tree.js';
+
+/** Removes from a settings file, a manifest or portal.json what only lists the cluster's members. */
+export const withoutMemberList = (text: string): string =>
+  text
+    .replace(/^ETCD_INITIAL_CLUSTER(_STATE)?=.*\n/gm, '')
+    .replace(/^ *- name: ETCD_INITIAL_CLUSTER(_STATE)?\n.*\n/gm, '')
+    .replace(/^ {2}"endpoints": \[[^\]]*(\]:[^\]]*)*\],\n/m, '');
+
+export const isCertificateFile = (path: string): boolean => /\.(crt|key|der)$/.test(path);
+
+export const isInitialAccess = (path: string): boolean => basename(path) === memberFiles.access;
+
+interface Comparison {
+  readonly layout: HostLayout;
+  readonly engine: Pick<Engine, 'reloadsCa'>;
+  readonly member: Member;
+  readonly wanted: Files;
+  /** Of the host: the SHA-256 of each file, and the content of those with settings. */
+  readonly digests: ReadonlyMap<string, string>;
+  readonly texts: ReadonlyMap<string, string>;
+  readonly isMoved: boolean;
+}
+
+function classify(path: string, content: Buffer, comparison: Comparison): Omit<FileChange, 'path'> {
+  const { layout, engine, member, digests, texts, isMoved } = comparison;
+  const present = texts.get(path);
+  const isMemberList = present !== undefined && withoutMemberList(present) === withoutMemberList(content.toString());
+  if (layout.startFiles(member).includes(path))
+    return isMemberList ? { scope: 'membership', effect: 'optional' } : { scope: 'settings', effect: 'turn' };
+  if (path.startsWith(`${layout.etc}/portal/`)) {
+    // Only a deployment installs a portal.
+    if (!digests.has(layout.portalUnit)) return { scope: 'settings', effect: 'live' };
+    if (basename(path) === portalFiles.settings && isMemberList) return { scope: 'membership', effect: 'live' };
+    return { scope: isCertificateFile(path) ? 'certificates' : 'settings', effect: 'live' };
+  }
+  // It must not keep a removed user for a member that starts again without data.
+  if (isInitialAccess(path)) return { scope: 'certificates', effect: 'optional' };
+  if (!isCertificateFile(path)) return { scope: 'settings', effect: 'live' };
+  if (basename(path) === memberFiles.ca)
+    return { scope: 'certificates', effect: engine.reloadsCa ? 'live' : 'restart' };
+  // Its new certificates are for an address at which it does not run yet.
+  return isMoved && !path.endsWith('.der')
+    ? { scope: 'settings', effect: 'turn' }
+    : { scope: 'certificates', effect: 'live' };
+}
+
+/** Includes the unit of a portal that the plan has elsewhere now: uploading a file that is not wanted removes it. */
+export function fileChanges(comparison: Comparison): readonly FileChange[] {
+  const { layout, wanted, digests } = comparison;
+  const changes = [...wanted]
+    .filter(([path, content]) => digests.get(path) !== sha256(content))
+    .map(([path, content]): FileChange => ({ path, ...classify(path, content, comparison) }));
+  const hasSurplusPortal = digests.has(layout.portalUnit) && !wanted.has(layout.portalUnit);
+  return hasSurplusPortal ? [...changes, { path: layout.portalUnit, scope: 'settings', effect: 'live' }] : changes;
+}

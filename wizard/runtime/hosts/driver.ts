@@ -1,0 +1,241 @@
+import assert from 'node:assert';
+import { setTimeout as delay } from 'node:timers/promises';
+import { mapConcurrent } from '../../concurrent.js';
+import { engineFor } from '../../engine/engines.js';
+import { WizardError } from '../../errors.js';
+import { adoptedMembers, recordAdopted } from '../../workspace/adoption.js';
+import type { Driver, HostStep, MemberFacts, PreflightContext, RolloutRequest, Step } from '../driver.js';
+import { refuseConflicts } from './conflicts.js';
+import { deployedMembers, deployedSuffix, type HostOutcome, isDeployed, recordDeployed } from './deployed.js';
+import { type Probe, parseFacts } from './facts.js';
+import { type HostContext, hostFailure, unusableHosts } from './host.js';
+import { checkHost, hostWarnings } from './host-checks.js';
+import { inspectHosts, type Target } from './inspection.js';
+import { advanceLineage } from './lineage.js';
+import { checkNetwork, lostData, probeHost, throwFindings } from './preflight.js';
+import { recordOn } from './record.js';
+import { currentSshPool } from './ssh-pool.js';
+import { performSteps } from './steps.js';
+import { checkTakeOver } from './take-over.js';
+
+const maxCrashes = 3;
+const crashPollMs = 2000;
+
+const starts = ({ kind }: Step): boolean => kind === 'start' || kind === 'restart' || kind === 'take-over';
+
+/** Changes members on hosts, over SSH. */
+export class HostDriver implements Driver {
+  readonly #context: HostContext;
+  readonly #request: RolloutRequest;
+  readonly #probes = new Map<string, Probe>();
+  readonly #started = new Set<string>();
+  #targets: readonly Target[] = [];
+
+  constructor(context: HostContext, request: RolloutRequest) {
+    this.#context = context;
+    this.#request = request;
+  }
+
+  #target(name: string): Target {
+    const target = this.#targets.find(({ member }) => member.name === name);
+    assert(target, `${name} was not inspected`);
+    return target;
+  }
+
+  async inspect(): Promise<readonly MemberFacts[]> {
+    const { plan, dir, layout } = this.#context;
+    await this.#refuseOtherInstance();
+    const { targets, failures } = await inspectHosts(this.#context, this.#request);
+    this.#targets = targets;
+    const { isDeployment, replaceCa, restore } = this.#request;
+    const needsAll = replaceCa === true || restore === true || !(await isDeployed(dir)) || targets.length === 0;
+    if (isDeployment === true && needsAll && failures.size > 0) throw unusableHosts([...failures.values()]);
+    currentSshPool()?.allowTunnels(
+      { ...plan, members: [...plan.members, ...targets.map(({ present }) => present)] },
+      dir,
+    );
+    const probes = this.#probes;
+    const reached = targets.map(({ member, present, state, release, hasRestoredData, host, facts }) => ({
+      member,
+      present,
+      host: state,
+      wantedRelease: release,
+      hasRestoredData,
+      rejectsClient:
+        replaceCa === true &&
+        !engineFor(plan).reloadsCa &&
+        state.changes.some(({ path }) => path === `${layout.etc}/ca.crt`),
+      destination: host.connection.destination,
+      get measurements() {
+        const { freeBytes, syncMs, aheadMs } = probes.get(member.name) ?? {};
+        return { architecture: facts.architecture, freeBytes, syncMs, clockAheadMs: aheadMs };
+      },
+    }));
+    const others = [...failures].map(([{ member, connection }, failure]) => ({
+      member,
+      present: member,
+      host: undefined,
+      failure,
+      destination: connection.destination,
+    }));
+    const all: readonly MemberFacts[] = [...reached, ...others];
+    return this.#request.members.flatMap((member) => all.filter((each) => each.member === member));
+  }
+
+  async #refuseOtherInstance(): Promise<void> {
+    const { dir, layout } = this.#context;
+    const suffix = (await deployedSuffix(dir)) ?? layout.suffix;
+    if (suffix === layout.suffix) return;
+    const what = `the cluster was deployed ${suffix === '' ? 'without an instance' : `with instance: ${suffix.slice(1)}`}; nothing was changed`;
+    const hint =
+      'set instance in the plan as it was; to change it: quorate snapshot save, quorate deploy --remove, then edit the plan and restore the snapshot';
+    throw new WizardError('host-unfit', what, { hint });
+  }
+
+  async isNewCluster(): Promise<boolean> {
+    return !(await isDeployed(this.#context.dir));
+  }
+
+  async preflight({ names, joining, versions }: PreflightContext): Promise<void> {
+    const { plan, dir, layout, say } = this.#context;
+    const targets = names.map((name) => this.#target(name));
+    const arriving = targets
+      .filter(({ state }) => !state.isForeign && (!state.isRunning || state.isMoved))
+      .map(({ member }) => member.name);
+    const [checks, ofNetwork] = await Promise.all([
+      mapConcurrent(targets, async ({ host, member, facts, release, state }) => {
+        const probe = await probeHost(host);
+        this.#probes.set(member.name, probe);
+        return { plan, layout, member, facts, probe, release, isAdopted: state.isForeign, versions };
+      }),
+      checkNetwork(this.#targets, arriving),
+    ]);
+    const installations = targets.map(({ member, facts }) => ({ member, installation: facts.installation }));
+    // First: whose host it is explains its ports and its data.
+    await refuseConflicts(installations, { plan, dir, replaceCa: this.#request.replaceCa === true });
+    throwFindings([
+      ...checks.flatMap((check) => checkHost(check).map((finding) => ({ ...finding, member: check.member.name }))),
+      ...ofNetwork,
+    ]);
+    for (const warning of new Set(checks.flatMap(hostWarnings))) say(`warning: ${warning}`);
+    const deployed = await deployedMembers(dir);
+    // During a take-over the data is still in its old folder.
+    const lost = targets.filter(
+      ({ member: { name }, facts, state, hasRestoredData }) =>
+        (deployed.has(name) || (facts.wasStarted && !state.isForeign)) &&
+        !state.hasData &&
+        !hasRestoredData &&
+        !joining.includes(name),
+    );
+    if (lost.length > 0)
+      throw lostData(
+        plan,
+        layout,
+        lost.map(({ member }) => member),
+      );
+    if (this.#request.isDeployment === true) await checkTakeOver(this.#context, this.#targets);
+  }
+
+  /** DIR first, then the hosts, then their files: after an interruption no host is ahead of DIR. */
+  async begin(): Promise<void> {
+    const { plan, dir } = this.#context;
+    const lineage = await advanceLineage(plan, dir);
+    const behind = this.#targets.filter(
+      ({ member, state, facts }) =>
+        (state.isInstalled || this.#probes.has(member.name)) &&
+        facts.installation?.record?.generation !== lineage.generations.at(-1),
+    );
+    await mapConcurrent(behind, ({ host }) => recordOn(host, { plan, dir, lineage }));
+  }
+
+  perform(steps: readonly HostStep[]): Promise<void> {
+    for (const step of steps) if (starts(step)) this.#started.add(step.member);
+    return performSteps(
+      this.#context,
+      steps.map((step) => ({ step, target: this.#target(step.member) })),
+    );
+  }
+
+  async watchForFailure(name: string, signal: AbortSignal): Promise<never> {
+    const { host, facts } = this.#target(name);
+    const before = this.#started.has(name) ? 0 : facts.crashes;
+    for (;;) {
+      await delay(crashPollMs, undefined, { signal });
+      // Whether the member is healthy does not depend on SSH.
+      const { crashes, hasFailed } = parseFacts(await host.run('process').catch(() => ''));
+      const hint = 'its log above shows why';
+      if (hasFailed) throw new WizardError('unhealthy', `${name} has exited`, { hint });
+      if (crashes - before >= maxCrashes)
+        throw new WizardError('unhealthy', `${name} exited ${crashes - before} times`, { hint });
+    }
+  }
+
+  async confirm(name: string): Promise<void> {
+    const { host, facts } = this.#target(name);
+    // The deployment that started it may have been interrupted.
+    if (this.#started.has(name) || !facts.wasStarted) await host.run('confirm');
+  }
+
+  async rollBack(name: string): Promise<void> {
+    await this.#target(name).host.run('roll_back');
+  }
+
+  async explain(names: readonly string[]): Promise<string | undefined> {
+    const { say } = this.#context;
+    for (const name of names) {
+      const log = await this.#target(name)
+        .host.run('log')
+        .then(
+          (text) => `ends with:\n${text}`,
+          (error: Error) => `can't be read: ${error.message.replace(`${name}: `, '')}`,
+        );
+      say(`the log of ${name} ${log}`.trimEnd());
+    }
+    const inspectAgain = async () =>
+      checkNetwork(
+        await mapConcurrent(this.#targets, async ({ host }) => ({ host, facts: await host.inspect() })),
+        names,
+      );
+    const findings = await inspectAgain().catch(hostFailure);
+    if (findings instanceof WizardError) return undefined;
+    for (const { member, what } of findings) say(`${member}: ${what}`);
+    return findings[0]?.hint;
+  }
+
+  async finish(done: readonly Step[], remaining: readonly Step[]): Promise<void> {
+    const { dir } = this.#context;
+    const outcomes = this.#targets.flatMap(({ member, state }): HostOutcome[] => {
+      const [own, left] = [done, remaining].map((steps) => steps.filter((step) => step.member === member.name));
+      // A member counts as deployed once it has had data.
+      const hasRun =
+        own?.some(({ kind }) => kind === 'verify') || (state.isInstalled && state.hasData && !state.isForeign);
+      if (!hasRun) return [];
+      const pending = (left ?? []).flatMap(({ kind, scope }): HostOutcome['pending'] => {
+        if (scope === 'certificates') return kind === 'upload' || kind === 'restart' ? ['certificates'] : [];
+        return scope !== 'version' && (kind === 'upload' || kind === 'restart') ? ['settings'] : [];
+      });
+      const switched = own?.find((step) => step.kind === 'switch-release');
+      const isConfirmed = switched !== undefined && own?.some(({ kind }) => kind === 'verify');
+      return [{ member, pending, release: (isConfirmed ? switched.to : state.release)?.version }];
+    });
+    await recordDeployed(this.#context, outcomes);
+    if (remaining.length > 0) return;
+    if (this.#request.isDeployment === true && (await adoptedMembers(dir))?.size) await recordAdopted(dir, []);
+    await this.#reportRestarts(done);
+  }
+
+  /** systemd and the kubelet restart a member that crashes, after which it looks healthy. */
+  async #reportRestarts(done: readonly Step[]): Promise<void> {
+    const changed = new Set(done.map(({ member }) => member));
+    const kept = this.#targets.filter(
+      ({ member: { name }, state }) => state.isRunning && changed.has(name) && !this.#started.has(name),
+    );
+    await mapConcurrent(kept, async ({ member, host, facts }) => {
+      if (parseFacts(await host.run('process')).invocation === facts.invocation) return;
+      const log = await host.run('log');
+      this.#context.say(
+        `warning: ${member.name} restarted unexpectedly during the deployment; its log ends with:\n${log}`.trimEnd(),
+      );
+    });
+  }
+}

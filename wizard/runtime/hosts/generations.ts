@@ -1,0 +1,86 @@
+// Asks the hosts of all members which copy of DIR deployed them. It continues without those that can't be reached.
+
+import { mapConcurrent } from '../../concurrent.js';
+import { WizardError } from '../../errors.js';
+import type { GuardOptions } from '../runtime.js';
+import { type InspectedHost, type Judged, judgeHosts, throwConflicts } from './conflicts.js';
+import { connectAll, Host, type HostContext, hostFailure } from './host.js';
+import { parseInstallation } from './installation.js';
+import { advanceLineage } from './lineage.js';
+import { recordOn } from './record.js';
+import type { Site } from './tree.js';
+
+export type IdentifiedHost = Judged<InspectedHost & { readonly host: Host }>;
+
+interface Identification {
+  readonly hosts: readonly IdentifiedHost[];
+  readonly unreachable: readonly WizardError[];
+}
+
+/** @param mayAsk whether ssh and sudo may ask at the terminal */
+export async function identifyHosts(
+  context: Omit<HostContext, 'say' | 'progress'>,
+  mayAsk: boolean,
+): Promise<Identification> {
+  const all = context.plan.members.map((member) => new Host(context, member));
+  const failures = await connectAll(all, context.signal, mayAsk);
+  const identify = async (host: Host) => ({
+    host,
+    member: host.member,
+    installation: parseInstallation(await host.run('identify')),
+  });
+  const results = await mapConcurrent(all, async (host) => failures.get(host) ?? identify(host).catch(hostFailure));
+  const reached = results.flatMap((result) => (result instanceof WizardError ? [] : [result]));
+  return {
+    hosts: await judgeHosts(reached, context),
+    unreachable: results.filter((result) => result instanceof WizardError),
+  };
+}
+
+/**
+ * Records the present generation of DIR on those of its members' hosts that lack it.
+ * @returns why that failed on some
+ */
+export async function recordGeneration(
+  hosts: readonly IdentifiedHost[],
+  { plan, dir }: Omit<Site, 'layout'>,
+): Promise<readonly WizardError[]> {
+  const installed = hosts.filter(
+    ({ member, installation }) =>
+      installation?.state === 'installed' &&
+      plan.members.some(({ name, host }) => name === member.name && host === member.host),
+  );
+  if (installed.length === 0) return [];
+  const lineage = await advanceLineage(plan, dir);
+  const behind = installed.filter(
+    ({ installation }) => installation?.record?.generation !== lineage.generations.at(-1),
+  );
+  const failures = await mapConcurrent(behind, ({ host }) => recordOn(host, { plan, dir, lineage }).catch(hostFailure));
+  return failures.filter((failure) => failure !== undefined);
+}
+
+/** Afterwards the hosts record what the command has changed in DIR, even if none of their files did, so that other copies are refused. */
+export async function withHostsChecked<Result>(
+  options: GuardOptions & Site,
+  run: () => Promise<Result>,
+): Promise<Result> {
+  const { dir, signal, warn } = options;
+  const { hosts, unreachable } = await identifyHosts(options, false);
+  const own = hosts.filter(({ installation, conflict }) => installation !== undefined && conflict === undefined);
+  // A single host that another cluster has reused must not keep its member from being replaced.
+  throwConflicts(hosts, own.length === 0 && !options.replaceCa ? ['stale', 'other-ca'] : ['stale'], options);
+  // A deployment reports unreachable hosts, and records its generation, itself.
+  if (options.hosts !== 'check') return run();
+  const [failure] = unreachable;
+  if (hosts.length === 0 && failure !== undefined)
+    warn(`no host can confirm that ${dir} is the newest copy: ${failure.message}`);
+  try {
+    return await run();
+  } finally {
+    // Also after a failure, which may have changed the store.
+    const plan = signal.aborted ? undefined : await options.readPlan();
+    const failures =
+      plan === undefined ? [] : await recordGeneration(own, { plan, dir }).catch((error: Error) => [error]);
+    for (const { message } of failures) warn(`the change was not recorded on a host: ${message}`);
+  }
+}

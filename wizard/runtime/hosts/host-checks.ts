@@ -1,0 +1,188 @@
+// Whether a member can run on a host. Pure.
+
+import { engineFor } from '../../engine/engines.js';
+import type { Finding } from '../../finding.js';
+import type { Release } from '../../packaging/release.js';
+import { canonicalHost, isLoopback, isUnspecified } from '../../plan/address.js';
+import { listenAddress, type Member, metricsPort, type Plan } from '../../plan/plan.js';
+import { type Facts, type Probe, runsForeignEtcd } from './facts.js';
+import type { HostLayout } from './layout.js';
+
+export interface HostCheck {
+  readonly plan: Plan;
+  readonly layout: HostLayout;
+  readonly member: Member;
+  readonly facts: Facts;
+  readonly probe: Probe;
+  /** Undefined if the host keeps the release that it has. */
+  readonly release: Release | undefined;
+  /** Whether it still runs as it was set up by other means. */
+  readonly isAdopted: boolean;
+  /** What the cluster's members report. */
+  readonly versions: readonly string[];
+}
+
+const minFreeBytes = 1024 ** 3;
+const maxClockErrorMs = 60_000;
+/** etcd's advice for the 99th percentile of a write that waits for the disk. */
+const goodSyncMs = 10;
+
+const when = (condition: boolean, what: string, hint?: string): Finding[] => (condition ? [{ what, hint }] : []);
+
+/** What has to be fixed before anything is changed. */
+export function checkHost(check: HostCheck): readonly Finding[] {
+  const { layout, facts, probe, isAdopted } = check;
+  const { missingTools, aheadMs, freeBytes } = probe;
+  return [
+    ...when(
+      missingTools.length > 0,
+      `these commands are missing: ${missingTools.join(', ')}`,
+      'install them; docs/servers.md lists what a host needs',
+    ),
+    ...checkRelease(check),
+    ...checkVersion(check),
+    ...layout.checkHost(facts),
+    ...when(
+      Math.abs(aheadMs) > maxClockErrorMs,
+      `its clock is ${Math.round(Math.abs(aheadMs) / 1000)} s ${aheadMs > 0 ? 'ahead' : 'behind'}`,
+      'timedatectl set-ntp true sets it; certificates and leases depend on it',
+    ),
+    ...when(freeBytes < minFreeBytes, `only ${(freeBytes / 1024 ** 3).toFixed(1)} GB of disk space are free`),
+    ...probe.readOnly.map((path) => ({ what: `${path} is on a read-only file system` })),
+    ...checkAddress(check),
+    ...(isAdopted ? checkTakeOver(check) : [...checkData(check), ...checkPorts(check)]),
+  ];
+}
+
+function checkRelease({ facts, probe, release }: HostCheck): Finding[] {
+  if (release?.archive === undefined || release.id === facts.release?.id) return [];
+  const { architecture, requirements = { libraries: [], glibcMinor: 0 } } = release;
+  if (architecture !== facts.architecture) {
+    const hint = `use a file for ${facts.architecture}; quorate deploy MEMBER changes one host at a time`;
+    return [{ what: `its processor is ${facts.architecture}, and the release is for ${architecture}`, hint }];
+  }
+  const { glibcMinor = Number.POSITIVE_INFINITY, libraries } = probe;
+  const missing = libraries.length === 0 ? [] : requirements.libraries.filter((name) => !libraries.includes(name));
+  const hint = 'docs/servers.md lists what a host needs';
+  return [
+    ...when(
+      glibcMinor < requirements.glibcMinor,
+      `it has glibc 2.${glibcMinor}, and the release needs 2.${requirements.glibcMinor}`,
+      hint,
+    ),
+    ...when(missing.length > 0, `these libraries are missing: ${missing.join(', ')}`, `install them; ${hint}`),
+    ...probe.readOnlyForRelease.map((path) => ({
+      what: `${path} is on a read-only file system`,
+      hint: 'use run: static-pod on such hosts',
+    })),
+  ];
+}
+
+/** From the version that wrote the member's data; undefined if there is no data, or the release stays. */
+function versionChange({ facts, release, isAdopted, versions }: HostCheck) {
+  const foreign = isAdopted ? facts.foreign?.version : undefined;
+  const present = foreign ?? (facts.data.length > 0 ? facts.release?.version : undefined);
+  if (release === undefined || present === undefined || present === release.version) return undefined;
+  // An image whose tag is no version can't be checked.
+  return present === '' && release.archive === undefined
+    ? undefined
+    : { from: present, to: release.version, running: versions };
+}
+
+function checkVersion(check: HostCheck): readonly Finding[] {
+  const { plan, facts, release, isAdopted } = check;
+  const engine = engineFor(plan);
+  const version = (release ?? facts.release)?.version ?? (isAdopted ? facts.foreign?.version : undefined);
+  if (version === undefined) return [{ what: `it has no ${engine.command[0]}`, hint: engine.installHint }];
+  const change = versionChange(check);
+  return [...engine.checkVersion(version), ...(change === undefined ? [] : engine.checkUpgrade(change))];
+}
+
+function checkAddress({ member, probe: { addresses } }: HostCheck): Finding[] {
+  const address = listenAddress(member);
+  const isUsable =
+    addresses.length === 0 ||
+    isUnspecified(address) ||
+    isLoopback(address) ||
+    addresses.map(canonicalHost).includes(canonicalHost(address));
+  const own = addresses.filter((each) => !isLoopback(each) && !each.startsWith('fe80'));
+  const hint = `if ${member.host} is translated to it (NAT), set listen of ${member.name} in the plan to one of these`;
+  return when(!isUsable, `${address} is not an address of its host, which has ${own.join(', ')}`, hint);
+}
+
+/** A member never takes over data that is not its own, and never leaves its data behind. */
+function checkData({ plan: { cluster }, layout, member, facts, probe: { dataLink } }: HostCheck): Finding[] {
+  const { data, settings, runs } = facts;
+  const folder = layout.dataFolder(member);
+  if (dataLink !== undefined)
+    return [{ what: `${folder} is a symbolic link to ${dataLink}`, hint: 'set dataDir in the plan to its target' }];
+  const [name, token, used = folder] = ['ETCD_NAME', 'ETCD_INITIAL_CLUSTER_TOKEN', 'ETCD_DATA_DIR'].map((key) =>
+    settings.get(key),
+  );
+  const isOwn = name === member.name && token === cluster.name;
+  if (isOwn && used !== folder && (runs || (facts.wasStarted && data.length === 0))) {
+    const hint = `one member at a time: stop it, move the content of ${used} to ${folder}, and run quorate deploy ${member.name}`;
+    return [{ what: `its data is in ${used}, and the plan says ${folder}`, hint }];
+  }
+  const owner = name === undefined ? 'another installation' : `member ${name} of cluster ${token}`;
+  return when(
+    data.length > 0 && !isOwn,
+    `${folder} has data of ${owner}`,
+    `if it is no longer needed: move ${folder} away on that host`,
+  );
+}
+
+function checkPorts({ member, facts: { runs, ports, settings } }: HostCheck): Finding[] {
+  if (runs && !settings.has('ETCD_NAME')) return [];
+  const listeners = runs ? [...settings].filter(([name]) => name.startsWith('ETCD_LISTEN_')) : [];
+  const isOwn = (port: number): boolean => listeners.some(([, urls]) => `${urls},`.includes(`:${port},`));
+  return [member.clientPort, member.peerPort, metricsPort(member)]
+    .filter((port) => ports.has(port) && !isOwn(port))
+    .map((port) => ({
+      what: `port ${port} is in use by another program`,
+      hint: 'stop that program, or choose other ports in the plan',
+    }));
+}
+
+function checkTakeOver({ layout, member, facts, release }: HostCheck): Finding[] {
+  if (facts.foreign === undefined) {
+    const hint = `its unit has to be ${layout.service}.service, and start etcd itself; the plan can be used without quorate deploy as well`;
+    return [{ what: 'no etcd runs there that could be taken over', hint }];
+  }
+  const { data, isElsewhere, hasLogElsewhere, version } = facts.foreign;
+  if (hasLogElsewhere) {
+    const hint = `on that host: stop etcd, move the log to ${data}/member/wal, and start etcd without --wal-dir`;
+    return [{ what: 'its write-ahead log is in a folder of its own (--wal-dir)', hint }];
+  }
+  if (isElsewhere) {
+    const what = `its data is on a disk of its own, in ${data}, and the plan says ${layout.dataFolder(member)}`;
+    return [{ what, hint: `set dataDir: ${data} in the plan` }];
+  }
+  const installed = facts.release?.version;
+  return when(
+    release === undefined && version !== undefined && version !== installed,
+    `etcd ${version} runs there, but the one in PATH is ${installed ?? 'missing'}`,
+    `add --etcd FILE to install it: an archive of etcd ${version}`,
+  );
+}
+
+/** What should be known before anything is changed. Those that don't name a member are the same for all. */
+export function hostWarnings(check: HostCheck): readonly string[] {
+  const { plan, member, facts, probe, release, isAdopted } = check;
+  const engine = engineFor(plan);
+  const { syncMs = 0 } = probe;
+  const change = versionChange(check);
+  const own = [
+    ...when(
+      syncMs > goodSyncMs,
+      `its disk takes ${syncMs.toFixed(0)} ms for a durable write: each write to the store takes at least that long`,
+    ),
+    // Debian starts one when its package is installed.
+    ...when(!isAdopted && runsForeignEtcd(facts), 'another etcd runs there: it will be stopped, and its data is kept'),
+  ];
+  return [
+    ...own.map(({ what }) => `${member.name}: ${what}`),
+    ...engine.versionWarnings((release ?? facts.release)?.version ?? '').map(({ what, hint }) => `${what}; ${hint}`),
+    ...(change === undefined ? [] : engine.upgradeWarnings(change)),
+  ];
+}

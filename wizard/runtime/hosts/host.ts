@@ -1,0 +1,143 @@
+import assert from 'node:assert';
+import { buffer } from 'node:stream/consumers';
+import { hostScript } from '#templates';
+import { mapConcurrent } from '../../concurrent.js';
+import { engineFor } from '../../engine/engines.js';
+import { WizardError } from '../../errors.js';
+import { type Archive, archiveOf } from '../../packaging/release.js';
+import { tar } from '../../packaging/tar.js';
+import type { Member } from '../../plan/plan.js';
+import type { Session } from '../../session.js';
+import { type Facts, parseFacts } from './facts.js';
+import type { RunOptions, SshConnection } from './ssh.js';
+import { currentSshPool } from './ssh-pool.js';
+import type { Files, Site } from './tree.js';
+
+/** What work on hosts needs. It has to run within `withSshPool`. */
+export interface HostContext extends Site, Pick<Session, 'signal' | 'say' | 'progress'> {}
+
+/** What `run_action` in templates/host/common.sh accepts. */
+type ScriptAction =
+  | 'inspect'
+  | 'identify'
+  | 'probe_host'
+  | 'probe_peers'
+  | 'process'
+  | 'log'
+  | 'record'
+  | 'upload_release'
+  | 'test_release'
+  | 'switch_release'
+  | 'roll_back'
+  | 'confirm'
+  | 'upload_files'
+  | 'remove_portal'
+  | 'set_new_cluster'
+  | 'start'
+  | 'restart'
+  | 'stop'
+  | 'take_over'
+  | 'retire_data'
+  | 'archive_data'
+  | 'receive_data'
+  | 'use_data'
+  | 'remove'
+  | 'remove_data';
+
+/** Copies may take long on a slow line. */
+const uploadTimeoutMs = 30 * 60_000;
+
+/** Runs the actions of the host script on the host of one member. */
+export class Host {
+  readonly member: Member;
+  readonly connection: SshConnection;
+  readonly #script: string;
+  readonly #args: readonly string[];
+  readonly #signal: AbortSignal;
+
+  constructor({ plan, dir, layout, signal }: Omit<HostContext, 'say' | 'progress'>, member: Member) {
+    const pool = currentSshPool();
+    assert(pool, 'hosts are reached within withSshPool');
+    this.member = member;
+    this.connection = pool.connectionTo(plan, member, dir);
+    this.#script = hostScript(layout.script);
+    this.#args = [
+      engineFor(plan).command[0],
+      layout.suffix,
+      layout.dataFolder(member),
+      member.name,
+      String(member.clientPort),
+    ];
+    this.#signal = signal;
+  }
+
+  /** @throws WizardError `host-failed` */
+  run(action: ScriptAction, args: readonly string[] = [], input?: RunOptions['input']): Promise<string> {
+    const isUpload = input !== undefined && action !== 'record';
+    const options = { signal: this.#signal, input: input ?? [], ...(isUpload && { timeoutMs: uploadTimeoutMs }) };
+    return this.connection.run(this.#script, [...this.#args, action, ...args], options);
+  }
+
+  /** Runs an action that verifies its input by the SHA-256 in its first argument. */
+  async send(action: ScriptAction, { bytes, sha256 }: Archive, args: readonly string[] = []): Promise<void> {
+    await this.run(action, [sha256, ...args], [bytes]);
+  }
+
+  async inspect(): Promise<Facts> {
+    return parseFacts(await this.run('inspect'));
+  }
+}
+
+const isSecret = (path: string): boolean => /\.(key|secret|json|yaml)$/.test(path);
+
+/** The modes do not come from DIR, which may have been copied with any umask. */
+export async function packFiles(files: Files): Promise<Archive> {
+  const entries = [...files].map(([path, content]) => ({
+    path: path.slice(1),
+    mode: isSecret(path) ? 0o600 : 0o644,
+    content,
+  }));
+  return archiveOf(await buffer(tar(entries)));
+}
+
+/** For `catch`: a host that can't be used is a result, and any other error is thrown again. */
+export function hostFailure(error: unknown): WizardError {
+  if (error instanceof WizardError && error.code === 'host-failed') return error;
+  throw error;
+}
+
+/**
+ * Connects to all hosts at once.
+ * @param mayAsk whether ssh and sudo may then ask at the terminal, if there is one @returns why some can't be used
+ */
+export async function connectAll(
+  hosts: readonly Host[],
+  signal: AbortSignal,
+  mayAsk = true,
+): Promise<Map<Host, WizardError>> {
+  const results = await mapConcurrent(hosts, (host) => host.connection.connect(signal).catch(hostFailure));
+  const failures = new Map<Host, WizardError>();
+  for (const [at, host] of hosts.entries()) {
+    let failure = results[at];
+    // One at a time, since they share the terminal.
+    if (failure?.details.mayAsk === true && mayAsk && currentSshPool()?.options.isInteractive === true)
+      failure = await host.connection.connectAsking(signal, failure).catch(hostFailure);
+    if (failure !== undefined) failures.set(host, failure);
+  }
+  return failures;
+}
+
+/** One error for several hosts, with the hint for the first. */
+export function unusableHosts(errors: readonly WizardError[]): WizardError {
+  const [first] = errors;
+  if (first !== undefined && errors.length === 1) return first;
+  const lines = errors.map(({ message }) => `  ${message}`);
+  const what = `${errors.length} hosts can't be used; nothing was changed:\n${lines.join('\n')}`;
+  return new WizardError('host-failed', what, { hint: first?.hint });
+}
+
+/** @throws WizardError `host-failed` naming all that can't be reached */
+export async function requireAll(hosts: readonly Host[], signal: AbortSignal): Promise<void> {
+  const failures = await connectAll(hosts, signal);
+  if (failures.size > 0) throw unusableHosts([...failures.values()]);
+}

@@ -1,0 +1,122 @@
+// Finds the state of the requested hosts, and compares it with DIR.
+
+import { join } from 'node:path';
+import { isTaken } from '#pki';
+import { mapConcurrent } from '../../concurrent.js';
+import { engineFor } from '../../engine/engines.js';
+import { WizardError } from '../../errors.js';
+import type { Release, ReleaseOptions } from '../../packaging/release.js';
+import { hostOfUrl, httpsPortOf } from '../../plan/address.js';
+import { clientUrl, type Member, peerUrl } from '../../plan/plan.js';
+import { adoptedMembers } from '../../workspace/adoption.js';
+import { replacingMark, restoredFolder } from '../../workspace/layout.js';
+import type { HostState, RolloutRequest } from '../driver.js';
+import { fileChanges } from './changes.js';
+import { judgeHosts, throwConflicts } from './conflicts.js';
+import { type Facts, runsForeignEtcd } from './facts.js';
+import { connectAll, Host, type HostContext, hostFailure } from './host.js';
+import type { ReachedHost } from './preflight.js';
+import { type Files, hostFiles } from './tree.js';
+
+/** A host that answers, with what it should have. */
+export interface Target extends ReachedHost {
+  readonly member: Member;
+  readonly files: Files;
+  /** Undefined if it keeps the one it has. */
+  readonly release: Release | undefined;
+  readonly state: HostState;
+  readonly present: Member;
+  readonly hasRestoredData: boolean;
+}
+
+export interface Inspection {
+  readonly targets: readonly Target[];
+  /** Why the other hosts can't be used. */
+  readonly failures: ReadonlyMap<Host, WizardError>;
+}
+
+/** Builds one release for each processor, when a host first needs it. */
+export function releaseSource({ layout, signal, say, progress }: HostContext, options: ReleaseOptions = {}) {
+  const built = new Map<string, Promise<Release | undefined>>();
+  return (architecture: string): Promise<Release | undefined> => {
+    const release = built.get(architecture) ?? layout.release({ ...options, architecture, signal, say, progress });
+    built.set(architecture, release);
+    return release;
+  };
+}
+
+function presentAddress(member: Member, { runs, runsAt, foreign }: Facts): Member {
+  if (!runs || foreign !== undefined || runsAt === undefined) return member;
+  if (runsAt.client === clientUrl(member) && runsAt.peer === peerUrl(member)) return member;
+  const [client, peer] = [new URL(runsAt.client), new URL(runsAt.peer)];
+  return { ...member, host: hostOfUrl(client), clientPort: httpsPortOf(client), peerPort: httpsPortOf(peer) };
+}
+
+/** @throws WizardError `stale-dir` */
+export async function inspectHosts(context: HostContext, request: RolloutRequest): Promise<Inspection> {
+  const { plan, dir, layout, signal, progress } = context;
+  const { scopes, restore, isDeployment } = request;
+  progress(`inspecting ${request.members.map(({ name }) => name).join(', ')}`);
+  const hosts = request.members.map((member) => new Host(context, member));
+  const failures = await connectAll(hosts, signal);
+  const answers = await mapConcurrent(hosts, async (host) => {
+    const facts = failures.get(host) ?? (await host.inspect().catch(hostFailure));
+    if (!(facts instanceof WizardError))
+      return [{ host, facts, member: host.member, installation: facts.installation }];
+    failures.set(host, facts);
+    return [];
+  });
+  const judged = await judgeHosts(answers.flat(), context);
+  throwConflicts(judged, ['stale'], context);
+  // A deployment refuses them in preflight. Otherwise one host that was given to another cluster must not hold up the rest.
+  for (const { host, conflict } of isDeployment === true ? [] : judged)
+    if (conflict !== undefined)
+      failures.set(host, new WizardError('host-unfit', `${host.member.name}: ${conflict.what}`));
+
+  const releaseFor = releaseSource(context, request.release);
+  const adopted = (await adoptedMembers(dir)) ?? new Set();
+  const usesRestored = restore === true || (await isTaken(join(dir, replacingMark)));
+  const compare = async ({ host, facts }: ReachedHost): Promise<Target> => {
+    const { member } = host;
+    const files = await hostFiles(context, member);
+    const present = presentAddress(member, facts);
+    const isMoved = present !== member;
+    const isInstalled = facts.installation?.state === 'installed';
+    // One that was taken over just before an interruption has the plan's settings.
+    const isForeign =
+      adopted.has(member.name) && (facts.foreign !== undefined || facts.settings.get('ETCD_NAME') !== member.name);
+    const needsRelease =
+      scopes.has('version') || (scopes.has('membership') && (!isInstalled || facts.release === undefined));
+    const comparison = {
+      layout,
+      engine: engineFor(plan),
+      member,
+      wanted: files,
+      digests: facts.files,
+      texts: facts.texts,
+      isMoved,
+    };
+    const state: HostState = {
+      isInstalled,
+      isRunning: isForeign ? facts.foreign?.version !== undefined : facts.runs && !runsForeignEtcd(facts),
+      hasData: facts.data.length > 0,
+      // A member that is not in DIR yet has no files to compare.
+      changes: files.size === 0 ? [] : fileChanges(comparison),
+      release: facts.release,
+      pendingRestart: facts.pendingRestart,
+      isUpgrading: facts.isUpgrading,
+      isMoved,
+      isForeign,
+    };
+    const release = needsRelease ? await releaseFor(facts.architecture) : undefined;
+    const hasRestoredData = usesRestored && (await isTaken(join(dir, restoredFolder, member.name)));
+    return { host, member, facts, files, release, state, present, hasRestoredData };
+  };
+  return {
+    targets: await mapConcurrent(
+      judged.filter(({ host }) => !failures.has(host)),
+      compare,
+    ),
+    failures,
+  };
+}

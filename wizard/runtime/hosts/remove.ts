@@ -1,0 +1,71 @@
+import { mapConcurrent } from '../../concurrent.js';
+import { WizardError } from '../../errors.js';
+import type { Member } from '../../plan/plan.js';
+import { recordAdopted } from '../../workspace/adoption.js';
+import { refuseConflicts } from './conflicts.js';
+import { forgetDeployed } from './deployed.js';
+import { Host, type HostContext, requireAll } from './host.js';
+
+export interface RemoveConsent {
+  /** Called once all hosts were reached. Rejects to stop. */
+  readonly agree: () => Promise<void>;
+  /** Called when all else is gone. */
+  readonly agreeToLoseData: () => Promise<boolean>;
+}
+
+/**
+ * Removes from hosts what `deploy` installed there, the data last. Needs DIR's lock.
+ * @returns whether the data is gone as well
+ * @throws WizardError `host-failed`, `host-unfit` if a host has something that is not this member's, `stale-dir`
+ */
+export async function uninstallMembers(
+  context: HostContext,
+  members: readonly Member[],
+  consent: RemoveConsent,
+): Promise<boolean> {
+  const { plan, dir, layout, signal } = context;
+  const hosts = members.map((member) => new Host(context, member));
+  await requireAll(hosts, signal);
+  const found = await mapConcurrent(hosts, async (host) => ({ member: host.member, ...(await host.inspect()) }));
+  await refuseConflicts(found, { plan, dir, isRemoval: true });
+  for (const { member, installation, data, settings } of found) {
+    const [folder, used] = [layout.dataFolder(member), settings.get('ETCD_DATA_DIR')];
+    if (installation?.state === 'installed' && used !== folder)
+      throw new WizardError(
+        'host-unfit',
+        `${member.name}: its data is in ${used}, and the plan says ${folder}; nothing was changed`,
+        {
+          hint: 'set dataDir in the plan as it was',
+        },
+      );
+    if (installation === undefined && data.length > 0)
+      throw new WizardError(
+        'host-unfit',
+        `${member.name}: ${folder} has data that Quorate did not install; nothing was changed`,
+        {
+          hint: 'if it is no longer needed, stop its service and delete it on the host',
+        },
+      );
+  }
+  await consent.agree();
+  const isAll = members.length === plan.members.length;
+  await mapConcurrent(hosts, (host) => host.run('remove'));
+  if (isAll) await forgetDeployed(dir);
+  if (!(await consent.agreeToLoseData())) return false;
+  await mapConcurrent(hosts, (host) => host.run('remove_data'));
+  // The next cluster there is set up by Quorate.
+  if (isAll) await recordAdopted(dir, undefined);
+  return true;
+}
+
+/** Uninstalls a member that has left the cluster. Its data stays. A host that is gone does not keep it from leaving. */
+export async function clearHost(context: HostContext, member: Member): Promise<void> {
+  const { layout, say } = context;
+  try {
+    await uninstallMembers(context, [member], { agree: async () => {}, agreeToLoseData: async () => false });
+    say(`stopped ${member.name} on its host; its data is still in ${layout.dataFolder(member)} there`);
+  } catch (error) {
+    if (!(error instanceof WizardError && ['host-failed', 'host-unfit'].includes(error.code))) throw error;
+    say(`the host of ${member.name} can't be cleared: ${error.message}`);
+  }
+}

@@ -1,0 +1,97 @@
+// The part of a runtime that is the same for all members on hosts. What needs SSH is loaded when it is used.
+
+import { rm } from 'node:fs/promises';
+import { hostname } from 'node:os';
+import { join } from 'node:path';
+import { shellArgument } from '#templates';
+import { WizardError } from '../../errors.js';
+import { urlHost } from '../../plan/address.js';
+import type { Plan } from '../../plan/plan.js';
+import { adoptedMembers } from '../../workspace/adoption.js';
+import { memberTree, restoredFolder, revocationFile } from '../../workspace/layout.js';
+import type { Runtime, RuntimeTexts } from '../runtime.js';
+import { isDeployed, pendingOnHosts } from './deployed.js';
+import { type HostLayout, hostCrlPath } from './layout.js';
+
+const textsOf = (layout: HostLayout): RuntimeTexts => ({
+  start: 'quorate deploy',
+  afterMove: 'quorate apply',
+  startRestored: 'quorate deploy --restore',
+  restartMember: () => `on its host: ${layout.restartLine}`,
+  reloadHint:
+    'quorate deploy, or copy members/NAME to their hosts and restart one member at a time; then run the same command again',
+  addToStore: (flag, reason) => `start the cluster, then run quorate bootstrap${flag} (${reason})`,
+  whenUploaded: ' once they are on their hosts',
+  reachability: [],
+  adoption: () => [],
+  installLine({ name, host }, dir) {
+    // The folders of a member's tree do not have the name of the instance.
+    if (layout.suffix !== '') return `quorate deploy ${name} --script . --dir ${shellArgument(dir)}`;
+    const commands = ['tar -xC / --no-same-owner', ...layout.startLines].join(' && ');
+    return `tar -cC ${shellArgument(join(dir, memberTree(name)))} etc | ssh root@${urlHost(host)} '${commands}'`;
+  },
+});
+
+export function hostRuntime(
+  plan: Plan,
+  layout: HostLayout,
+  { servesKubernetes }: Pick<Runtime, 'servesKubernetes'>,
+): Runtime {
+  const crlPath = (member: string): string => join(memberTree(member), layout.crlFolder, revocationFile);
+  return {
+    restartsBlindly: true,
+    servesKubernetes,
+    sharesAddresses: false,
+    machines: [...plan.members.map(({ host }) => host), hostname()],
+    startTimeoutMs: layout.startTimeoutMs,
+    texts: textsOf(layout),
+
+    settings: layout.settings,
+    files: layout.files,
+    dataFolders: () => [],
+    crlPath,
+    hostLayout: () => layout,
+    requireLocal(dir) {
+      const what = `the members run on their own hosts (run: ${plan.cluster.run}), not on this machine`;
+      throw new WizardError('not-local', what, {
+        hint: `quorate deploy --dir ${shellArgument(dir)} installs and starts them`,
+      });
+    },
+
+    async guard(options, run) {
+      // Hosts that were set up by scripts or by hand may have no SSH.
+      const usesSsh = options.hosts === 'deploy' || (options.hosts !== 'none' && (await isDeployed(options.dir)));
+      return usesSsh ? (await import('./generations.js')).withHostsChecked({ ...options, plan, layout }, run) : run();
+    },
+    isManaged: isDeployed,
+    pendingChanges: (dir) => pendingOnHosts({ plan, dir, layout }),
+    confirmChange: ({ confirm }, members) => confirm(`Update the hosts of ${members.join(', ')} over SSH now?`),
+    async describeCrlCopies(dir, members) {
+      if (await isDeployed(dir)) return [];
+      const copies = members.map((member) => `  ${crlPath(member)} -> ${member}:${hostCrlPath(layout)}`);
+      return ['copy the new list to the hosts of the members:', ...copies];
+    },
+    async openDriver(session, request) {
+      const { HostDriver } = await import('./driver.js');
+      return new HostDriver({ ...session, plan, layout }, request);
+    },
+
+    stoppedMembers: async () => [],
+    foreignMembers: async (dir) => [...((await adoptedMembers(dir)) ?? [])],
+    diagnose: async () => [],
+
+    async prepareMember(session, member, release) {
+      if (!(await isDeployed(session.dir))) return;
+      await (await import('./new-host.js')).prepareNewHost({ ...session, plan, layout }, member, release);
+    },
+    stopRemoved: async () => undefined,
+    async uninstall(session, member) {
+      if (!(await isDeployed(session.dir))) return;
+      await (await import('./remove.js')).clearHost({ ...session, plan, layout }, member);
+    },
+
+    restoreTarget: ({ name }, dir) => join(dir, restoredFolder, name),
+    // Data that was not uploaded can be created again.
+    prepareRestore: (dir) => rm(join(dir, restoredFolder), { recursive: true, force: true }),
+  };
+}

@@ -1,0 +1,94 @@
+// Performs the steps of a rollout on hosts.
+
+import assert from 'node:assert';
+import { rename, rm, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { makeFolder } from '#pki';
+import { mapConcurrent } from '../../concurrent.js';
+import { WizardError } from '../../errors.js';
+import { privateEntries, streamCompressedTar } from '../../packaging/tar.js';
+import { replacingMark, restoredFolder, runFolder } from '../../workspace/layout.js';
+import type { HostStep } from '../driver.js';
+import { type HostContext, packFiles } from './host.js';
+import type { Target } from './inspection.js';
+
+interface Task {
+  readonly step: HostStep;
+  readonly target: Target;
+}
+
+/** Performs steps of one kind concurrently. @throws WizardError `host-failed`, `host-unfit` */
+export async function performSteps(context: HostContext, tasks: readonly Task[]): Promise<void> {
+  const { dir } = context;
+  const kind = tasks[0]?.step.kind;
+  if (kind === 'stage-release') return stageReleases(tasks.map(({ target }) => target));
+  // Members with old data and members with restored data must never be started together.
+  if (kind === 'stop') await writeFile(join(dir, replacingMark), '');
+  await mapConcurrent(tasks, (task) => perform(context, task));
+  if (kind === 'replace-data') await deleteRestoredData(dir);
+}
+
+async function perform({ dir, layout }: HostContext, { step, target }: Task): Promise<unknown> {
+  const { host, member, files, facts } = target;
+  switch (step.kind) {
+    case 'upload': {
+      if (step.paths.includes(layout.portalUnit) && !files.has(layout.portalUnit)) await host.run('remove_portal');
+      const chosen = new Map([...files].filter(([path]) => step.paths.includes(path)));
+      return chosen.size > 0 && host.send('upload_files', await packFiles(chosen), step.restartFor);
+    }
+    case 'switch-release':
+      return host.run('switch_release', [step.to.id, step.canRollBack ? 'upgrade' : 'first']);
+    case 'upload-data': {
+      const entries = await privateEntries(join(dir, restoredFolder, member.name));
+      // If a file can't be read, the archive ends early, and tar fails on the host.
+      return host.run('receive_data', [], streamCompressedTar(entries));
+    }
+    case 'stop':
+      return host.run('stop');
+    case 'replace-data':
+      return host.run('use_data');
+    case 'archive-data':
+      return host.run('retire_data');
+    case 'set-new-cluster':
+      return host.run('set_new_cluster');
+    // Debian's own etcd may run under the name of the unit.
+    case 'start':
+    case 'restart':
+      return host.run(facts.runs || step.kind === 'restart' ? 'restart' : 'start');
+    case 'take-over':
+      return host.send('take_over', await packFiles(files));
+    case 'stage-release':
+      return assert.fail('releases are staged together');
+  }
+}
+
+/** Uploads releases, and runs each once on its host. No member uses it yet. */
+async function stageReleases(targets: readonly Target[]): Promise<void> {
+  const failures = await mapConcurrent(targets, async ({ host, facts, release }) => {
+    if (release?.archive === undefined) return [];
+    if (!facts.storedReleases.includes(release.id))
+      await host.send('upload_release', await release.archive(), [release.id]);
+    try {
+      await host.run('test_release', [release.id]);
+      return [];
+    } catch (error) {
+      // 255 is a failure of ssh itself.
+      if (!(error instanceof WizardError) || error.details.code === 255) throw error;
+      return [`  ${error.message}`];
+    }
+  });
+  if (failures.flat().length === 0) return;
+  const what = `release ${targets[0]?.release?.version} does not run on these hosts; no member was changed:\n${failures.flat().join('\n')}`;
+  const hint =
+    'install the missing libraries there, or deploy a build that runs on their system; then run quorate deploy again';
+  throw new WizardError('host-unfit', what, { hint });
+}
+
+/** In one step: a part of the data must not be taken for all of it. */
+async function deleteRestoredData(dir: string): Promise<void> {
+  const used = join(dir, runFolder, 'restored-data');
+  await makeFolder(join(dir, runFolder));
+  await rm(used, { recursive: true, force: true });
+  await rename(join(dir, restoredFolder), used);
+  await rm(used, { recursive: true });
+}

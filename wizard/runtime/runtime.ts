@@ -1,0 +1,116 @@
+import type { Variables } from '#templates';
+import type { ReleaseOptions } from '../packaging/release.js';
+import type { Member, Plan } from '../plan/plan.js';
+import type { Session } from '../session.js';
+import type { Driver, RolloutRequest } from './driver.js';
+import type { HostLayout } from './hosts/layout.js';
+import type { RuntimeFile } from './runtime-file.js';
+
+/** Why a member is unavailable. */
+export interface MemberFault {
+  readonly name: string;
+  /** In one line. */
+  readonly why: string;
+  /** The next step: a command, most of the time. */
+  readonly next: string;
+}
+
+/** What a member's host lacks, as far as DIR knows. */
+export interface PendingChange {
+  readonly member: string;
+  readonly scope: 'certificates' | 'settings';
+}
+
+export interface GuardOptions extends Pick<Session, 'dir' | 'signal'> {
+  /**
+   * `check`: hosts are asked first, and record DIR's generation afterwards. `read`: they are only asked.
+   * `deploy`: the command itself deploys over SSH. `none`: it needs no host, or has to work although DIR is outdated.
+   */
+  readonly hosts: 'check' | 'read' | 'deploy' | 'none';
+  readonly replaceCa: boolean;
+  readonly warn: (text: string) => void;
+  /** The plan after the command; undefined if it is invalid. */
+  readonly readPlan: () => Promise<Plan | undefined>;
+}
+
+/** Parts of messages that depend on where members run. Commands have no `--dir` yet. */
+export interface RuntimeTexts {
+  /** Starts all members: `quorate deploy`. */
+  readonly start: string;
+  /** Updates what refers to the old path after DIR was moved. */
+  readonly afterMove: string;
+  /** Starts them on restored data. */
+  readonly startRestored: string;
+  /** What an alert suggests for a member that is down. */
+  restartMember(dir: string): string;
+  /** What helps if members don't load new certificates. */
+  readonly reloadHint: string;
+  /** How a user who was added while the cluster was down gets into the store. */
+  addToStore(flag: string, reason: string): string;
+  /** Ends `members reload them automatically`. */
+  readonly whenUploaded: string;
+  /** For a control plane of Kubernetes. */
+  readonly reachability: readonly string[];
+  /** How to hand over the members of an adopted cluster. */
+  adoption(dir: string): readonly string[];
+  /** How to install and start a member without `quorate deploy`. */
+  installLine(member: Member, dir: string): string;
+}
+
+/** Where and how the members of a plan run. All paths named `dir` are DIR, absolute. */
+export interface Runtime {
+  /** Whether running members can be given a new CA although no connection to them works. */
+  readonly restartsBlindly: boolean;
+  /** Whether the members run on the hosts of a Kubernetes control plane. */
+  readonly servesKubernetes: boolean;
+  /** Whether this machine has the members' addresses, and so can present their peer certificates. */
+  readonly sharesAddresses: boolean;
+  /** The machines that have members or DIR, for monitoring. */
+  readonly machines: readonly string[];
+  /** How long a member may take to become healthy. */
+  readonly startTimeoutMs: number;
+  readonly texts: RuntimeTexts;
+
+  /** The member's ETCD_* variables, which both engines read. */
+  settings(member: Member, dir: string): Variables;
+  /** Its settings file, units or manifest. */
+  files(member: Member, dir: string): readonly RuntimeFile[];
+  /** The private folders that DIR needs for the members' data, relative to it. */
+  dataFolders(): readonly string[];
+  /** The member's copy of the revocation list, relative to DIR. */
+  crlPath(member: string): string;
+  /** @throws WizardError `usage` if the members do not run on hosts */
+  hostLayout(): HostLayout;
+  /** @throws WizardError `not-local` if they do not run on this machine */
+  requireLocal(dir: string): void;
+
+  /** Runs a command that can change the cluster, unless DIR is an outdated copy. @throws WizardError `stale-dir`, `host-unfit` */
+  guard<Result>(options: GuardOptions, run: () => Promise<Result>): Promise<Result>;
+  /** Whether Quorate can change the members. It can't on hosts that were set up without `quorate deploy`. */
+  isManaged(dir: string): Promise<boolean>;
+  pendingChanges(dir: string): Promise<readonly PendingChange[]>;
+  /** Asks whether to change these members now, where a command that changes DIR does not imply it. */
+  confirmChange(session: Pick<Session, 'confirm'>, members: readonly string[]): Promise<boolean>;
+  /** What became of a new revocation list, or how to deliver it by hand. */
+  describeCrlCopies(dir: string, members: readonly string[]): Promise<readonly string[]>;
+  openDriver(session: Session, request: RolloutRequest): Promise<Driver>;
+
+  /** The members that are known to have no process, without asking any. */
+  stoppedMembers(dir: string): Promise<readonly string[]>;
+  /** The members that still run as others set them up. */
+  foreignMembers(dir: string): Promise<readonly string[]>;
+  /** Why these members do not respond, as far as this machine can tell. */
+  diagnose(dir: string, silent: readonly Member[]): Promise<readonly MemberFault[]>;
+
+  /** Checks the place of a member before it is added. @throws WizardError `port-in-use`, `host-failed`, `host-unfit` */
+  prepareMember(session: Session, member: Member, release: ReleaseOptions): Promise<void>;
+  /** Stops a member that has left the cluster, where nothing else does. @returns where its data was moved */
+  stopRemoved(session: Session, member: string): Promise<string | undefined>;
+  /** Frees the place of a member that has left the cluster. Its data is kept. */
+  uninstall(session: Session, member: Member): Promise<void>;
+
+  /** Where `snapshot restore` creates the member's data. */
+  restoreTarget(member: Member, dir: string): string;
+  /** Makes room for restored data. @param flag ` --dir DIR` if needed @throws WizardError `files-refused` */
+  prepareRestore(dir: string, flag: string): Promise<void>;
+}

@@ -1,0 +1,84 @@
+import { join } from 'node:path';
+import { privateMode } from '#pki';
+import { staticPod } from '#templates';
+import { engineFor } from '../engine/engines.js';
+import { type Member, metricsPort, type Plan, settingsOf } from '../plan/plan.js';
+import { logFilesOf } from '../plan/settings-checks.js';
+import { usage } from '../usage.js';
+import { memberTree } from '../workspace/layout.js';
+import { commonLayout, type HostLayout, imageVersion } from './hosts/layout.js';
+import { hostRuntime } from './hosts/runtime.js';
+import { memberSettings } from './member-settings.js';
+import type { Runtime } from './runtime.js';
+import type { RuntimeFile } from './runtime-file.js';
+
+const manifestFolder = '/etc/kubernetes/manifests';
+
+/** Members as static pods, which the kubelet runs without an API server. */
+export function staticPodRuntime(plan: Plan): Runtime {
+  const engine = engineFor(plan);
+  const common = commonLayout(plan);
+  const { service, prefix, etc, suffix } = common;
+  const image = plan.cluster.image ?? engine.defaultImage(prefix);
+  const manifestPath = ({ name }: Member): string => `${manifestFolder}/${name}${suffix}.yaml`;
+  // The host script moves a manifest from there to the kubelet's folder when it starts the member.
+  const hostPath = (path: string): string => common.hostPath(path).replace(manifestFolder, `/etc/kubernetes/${prefix}`);
+
+  const settings = (member: Member) =>
+    memberSettings(plan, member, {
+      certificates: etc,
+      revocations: etc,
+      data: common.dataFolder(member),
+      hasOwnHost: true,
+    });
+
+  const manifest = (member: Member): RuntimeFile => ({
+    path: join(memberTree(member.name), manifestPath(member)),
+    mode: privateMode,
+    title: `static pod manifest of ${member.name}`,
+    content: staticPod({
+      name: `${service}-${member.name.toLowerCase()}`,
+      component: engine.command[0],
+      image,
+      command: engine.command,
+      variables: settings(member),
+      certificateFolder: etc,
+      dataFolder: common.dataFolder(member),
+      ...(logFilesOf(settingsOf(plan, member)).length > 0 && { logFolder: `/var/log/${service}` }),
+      metricsPort: metricsPort(member),
+    }),
+  });
+
+  const layout: HostLayout = {
+    ...common,
+    script: 'static-pod',
+    crlFolder: 'etc/quorate',
+    // The kubelet unpacks the image, or even pulls it.
+    startTimeoutMs: 180_000,
+    hostPath,
+    executable: (name) => name,
+    settings,
+    files: (member) => [manifest(member)],
+    startFiles: (member) => [hostPath(manifestPath(member).slice(1))],
+    async release(request) {
+      if (request.etcd !== undefined) throw usage('static pods get etcd from the image that the plan names');
+      const built = plan.cluster.image === undefined ? await engine.image({ ...request, service: prefix }) : undefined;
+      if (built === undefined && (request.program ?? request.node) !== undefined)
+        throw usage(`--program and --node have no effect: the kubelet pulls ${image}`);
+      return built ?? { id: image, version: imageVersion(image) };
+    },
+    checkHost: ({ kubelet }) =>
+      kubelet
+        ? []
+        : [
+            {
+              what: 'no kubelet runs there',
+              hint: 'docs/kubernetes.md has a configuration with which it runs without an API server',
+            },
+          ],
+    startLines: [],
+    restartLine: 'systemctl restart kubelet; journalctl -eu kubelet',
+    startedText: ({ name }) => `the kubelet starts ${name}`,
+  };
+  return hostRuntime(plan, layout, { servesKubernetes: true });
+}

@@ -1,0 +1,86 @@
+import { join } from 'node:path';
+import { publicMode } from '#pki';
+import { certificateUnits, memberUnit } from '#templates';
+import { engineFor } from '../engine/engines.js';
+import { type Member, type Plan, settingsOf } from '../plan/plan.js';
+import { logFilesOf } from '../plan/settings-checks.js';
+import { memberFiles, memberTree } from '../workspace/layout.js';
+import { commonLayout, type HostLayout, unitFolder, unprivilegedPortMin } from './hosts/layout.js';
+import { hostRuntime } from './hosts/runtime.js';
+import { memberSettings, settingsFile } from './member-settings.js';
+import type { Runtime } from './runtime.js';
+import type { RuntimeFile } from './runtime-file.js';
+
+const minSystemdVersion = 247;
+
+/** Members as systemd units. */
+export function systemdRuntime(plan: Plan): Runtime {
+  const engine = engineFor(plan);
+  const common = commonLayout(plan);
+  const { service, prefix, etc, suffix } = common;
+  /** Only root can read the originals. */
+  const copies = `/run/${prefix}`;
+  const executable = (name: string): string => (suffix === '' ? name : `/opt/${service}/bin/${name}`);
+
+  const settings = (member: Member) =>
+    memberSettings(plan, member, {
+      certificates: copies,
+      revocations: `${etc}-crl`,
+      data: common.dataFolder(member),
+      hasOwnHost: true,
+    });
+
+  function units(member: Member): RuntimeFile[] {
+    const { environment, access, ...certificates } = memberFiles;
+    const { product, ...unit } = engine.unit;
+    const [command, ...args] = engine.command;
+    const dataFolder = common.dataFolder(member);
+    const texts = {
+      [`${service}.service`]: memberUnit({
+        ...unit,
+        description: `${product} member of the cluster ${plan.cluster.name}`,
+        command: [executable(command), ...args],
+        lowPort: plan.members.some(({ clientPort, peerPort }) => Math.min(clientPort, peerPort) < unprivilegedPortMin),
+        environmentFile: join(etc, environment),
+        user: service,
+        prefix,
+        writesLogs: logFilesOf(settingsOf(plan, member)).length > 0,
+        ...(dataFolder !== `/var/lib/${service}` && { dataFolder }),
+      }),
+      ...certificateUnits({
+        user: service,
+        prefix,
+        from: etc,
+        to: copies,
+        files: [...Object.values(certificates), ...(engine.readsInitialAccess ? [access] : [])],
+      }),
+    };
+    return Object.entries(texts).map(([file, content]) => ({
+      path: join(memberTree(member.name), unitFolder, file),
+      mode: publicMode,
+      title: `systemd unit of ${member.name}`,
+      content,
+    }));
+  }
+
+  const layout: HostLayout = {
+    ...common,
+    script: 'systemd',
+    crlFolder: 'etc/quorate-crl',
+    startTimeoutMs: 60_000,
+    executable,
+    settings,
+    files: (member) => [settingsFile(plan, member, settings(member)), ...units(member)],
+    startFiles: () => [join(etc, memberFiles.environment), `${unitFolder}/${service}.service`],
+    release: (request) => engine.release({ ...request, service }),
+    checkHost({ systemd }) {
+      if (systemd === undefined)
+        return [{ what: 'it has no systemd', hint: 'use a host with systemd, or run: static-pod' }];
+      return systemd < minSystemdVersion ? [{ what: `its systemd ${systemd} is older than ${minSystemdVersion}` }] : [];
+    },
+    startLines: ['systemctl daemon-reload', `systemctl enable --now ${service}`],
+    restartLine: `systemctl restart ${service}; journalctl -eu ${service}`,
+    startedText: () => `${service} runs: journalctl --unit=${service} shows its log`,
+  };
+  return hostRuntime(plan, layout, { servesKubernetes: false });
+}

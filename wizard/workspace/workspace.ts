@@ -1,0 +1,32 @@
+import type { Engine } from '../engine/engine.js';
+import { engineFor } from '../engine/engines.js';
+import type { Plan } from '../plan/plan.js';
+import type { Runtime } from '../runtime/runtime.js';
+import { runtimeFor } from '../runtime/runtimes.js';
+import type { Session } from '../session.js';
+
+/** One cluster, as an operation sees it: DIR with its plan, and the engine and runtime that follow from the plan. */
+export interface Workspace extends Session {
+  readonly plan: Plan;
+  readonly engine: Engine;
+  readonly runtime: Runtime;
+}
+
+/** Open it again after the plan has changed. */
+export function openWorkspace(
+  { dir, signal, now, passphrases, confirm, say, progress }: Session,
+  plan: Plan,
+): Workspace {
+  return {
+    dir,
+    signal,
+    now,
+    passphrases,
+    confirm,
+    say,
+    progress,
+    plan,
+    engine: engineFor(plan),
+    runtime: runtimeFor(plan),
+  };
+}
