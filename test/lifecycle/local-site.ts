@@ -14,6 +14,7 @@ export class LocalSite implements Site {
   readonly clusterFields = {};
   readonly portalFields: object;
   readonly deployArgs = ['up', '--detach'];
+  readonly releaseArgs = [];
   readonly removeArgs = ['down'];
   readonly #folder: string;
   readonly #dir: string;

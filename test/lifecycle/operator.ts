@@ -10,6 +10,7 @@ import { Violation } from './violation.js';
 
 /** The parts of the plan that steps edit. */
 export interface EditablePlan {
+  cluster: { settings?: object };
   portal?: { readonly member?: string | undefined; readonly host?: string };
   access: {
     roles: { name: string; permissions: object[] }[];
@@ -121,7 +122,7 @@ export class Operator {
   /** Adds what a script needs: no questions, no command that stays in the foreground, the file for `--etcd`. */
   #withOptions(command: readonly string[]): readonly string[] {
     const [name, ...options] = this.#site.deployArgs;
-    const added = command[0] === name ? options : ['--yes'];
+    const added = command[0] === name && !command.includes('--certificates') ? options : ['--yes'];
     return [...command.filter((word) => !added.includes(word)), ...added];
   }
 

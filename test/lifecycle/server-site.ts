@@ -17,6 +17,7 @@ export class ServerSite implements Site {
   readonly clusterFields: object;
   readonly portalFields: object | undefined;
   readonly deployArgs: readonly string[];
+  readonly releaseArgs: readonly string[];
   readonly removeArgs = ['deploy', '--remove', '--data', '--yes'];
   readonly #booted: Servers<typeof hostCount>;
   readonly #teardowns: readonly (() => unknown)[];
@@ -30,7 +31,8 @@ export class ServerSite implements Site {
     this.#service = engine === 'etcd' ? 'etcd' : 'quorate';
     this.clusterFields = { run: 'systemd', ssh: { config: booted.sshConfig } };
     this.portalFields = engine === 'etcd' ? { host: adminAddress } : undefined;
-    this.deployArgs = ['deploy', '--yes', ...programOf(engine)];
+    this.releaseArgs = programOf(engine);
+    this.deployArgs = ['deploy', '--yes', ...this.releaseArgs];
   }
 
   static async create(engine: Engine): Promise<ServerSite> {

@@ -18,6 +18,8 @@ export interface Site {
   /** The command that starts or updates the members, and the one that takes them away. */
   readonly deployArgs: readonly string[];
   readonly removeArgs: readonly string[];
+  /** The options that name the release for a host that has none. */
+  readonly releaseArgs: readonly string[];
   /** Fields of a member in the plan. */
   memberFields(host: number): object;
   /** As `member add` takes it. */

@@ -61,6 +61,12 @@ export class World {
   #unread = '';
   #keyCount = 0;
 
+  /** Options for `member add` and `member replace`, which the previous release does not have. */
+  get releaseArgs(): readonly string[] {
+    const isPrevious = this.model.version === 'released' || this.#builds.underTest === this.#builds.released;
+    return isPrevious ? [] : this.site.releaseArgs;
+  }
+
   constructor(folder: string, dir: string, site: Site, builds: Builds, setup: Setup) {
     this.folder = folder;
     this.copyOfDir = join(folder, 'copy');

@@ -29,6 +29,37 @@ export const maintenanceOperations = {
     run: (world) => world.saveSnapshot(),
   },
 
+  /** Changes a setting of all members. */
+  configure: {
+    weight: 2,
+    scope: ['version', 'settings'],
+    choices: (model) => when(model.version !== 'released', [['200'], ['300']]),
+    next: (model) => ({ ...model, copy: 'old' }),
+    async run(world, [count = '']) {
+      const { operator, site, model } = world;
+      await operator.editPlan(({ cluster }) => {
+        cluster.settings = { 'max-txn-ops': Number(count) };
+      });
+      await operator.complete(['apply', '--yes']);
+      await operator.complete(site.deployArgs);
+      for (const [name, host] of Object.entries(model.members)) {
+        const installation = await site.installation(name, host);
+        if (installation?.settings.includes(`ETCD_MAX_TXN_OPS=${count}`) === false)
+          throw new Violation('honesty', `${name} does not have the new setting`);
+      }
+    },
+  },
+
+  /** As when DIR is restored from a backup that leaves it out. */
+  'delete-run': {
+    weight: 1,
+    needsServers: true,
+    isEvent: true,
+    choices: (model) => when(model.version === 'current'),
+    next: unchanged,
+    run: ({ operator }) => rm(join(operator.dir, 'run'), { recursive: true, force: true }),
+  },
+
   /** Follows docs/backup.md. */
   restore: {
     weight: 4,

@@ -17,8 +17,15 @@ export const memberOperations = {
     scope,
     choices: (model) => combine(memberNames.filter((name) => !(name in model.members))),
     next: (model, [name = '']) => onSpareHost(model, name),
-    async run({ operator, site, target }, [name = '']) {
-      await operator.complete(['member', 'add', name, site.address(target.members[name] ?? 0), '--yes']);
+    async run({ operator, site, target, releaseArgs }, [name = '']) {
+      await operator.complete([
+        'member',
+        'add',
+        name,
+        site.address(target.members[name] ?? 0),
+        '--yes',
+        ...releaseArgs,
+      ]);
     },
   },
 
@@ -44,7 +51,7 @@ export const memberOperations = {
     next: (model, [name = '', where]) => (where === 'moved' ? onSpareHost(model, name) : { ...model, copy: 'old' }),
     async run(world, [name = '', where]) {
       const address = where === 'moved' ? [world.site.address(world.target.members[name] ?? 0)] : [];
-      await world.operator.complete(['member', 'replace', name, ...address, '--yes']);
+      await world.operator.complete(['member', 'replace', name, ...address, '--yes', ...world.releaseArgs]);
       await world.forgetOutageOf(name);
     },
   },
