@@ -1,0 +1,62 @@
+import { judge } from '../judges.js';
+import { adminOf, programOf } from './quorate.js';
+import { bootServers, onServers, type Server } from './servers.js';
+import { refused } from './site.js';
+
+const onAll = (servers: readonly Server[], command: string) => Promise.all(servers.map((each) => each.run(command)));
+
+/** Drops the answers from a port, as a firewall would. */
+const blockPort = (action: 'add' | 'del', port: number, to = 'all'): string =>
+  `ip rule ${action} to ${to} ipproto tcp sport ${port} blackhole`;
+
+for (const engine of ['included', 'etcd'] as const) {
+  const deploy = ['deploy', '--yes', ...programOf(engine)];
+
+  onServers.serial(`a blocked peer port is found first, and SSH is enough to reach the store: ${engine}`, async (t) => {
+    t.timeout(600_000);
+    const booted = await bootServers(t, 3);
+    const [h1, h2] = booted.servers;
+    const admin = await adminOf(t, booted, engine);
+    await h2.run(blockPort('add', 2380));
+    t.regex(await refused(t, admin, ...deploy), /2380/);
+    t.is(await h1.run('ls -A /opt; ls -d /etc/quorate 2>/dev/null || true'), '');
+    await h2.run(blockPort('del', 2380));
+
+    await onAll(booted.servers, blockPort('add', 2379, '10.78.0.1'));
+    t.regex(await admin.done(...deploy), /verified: a key was written, read and deleted/);
+    await admin.done('user', 'add', 'ann', '--role', 'writer', '--yes');
+    t.regex(await admin.done('kv', 'put', '/app/a', '1', '--as', 'ann', '--debug'), /m\d: ssh /);
+    await admin.done('status');
+  });
+
+  if (judge('busybox').present)
+    onServers.serial(`hosts may have BusyBox, a talkative shell, and sudo with a password: ${engine}`, async (t) => {
+      t.timeout(600_000);
+      const booted = await bootServers(t, 3);
+      const [h1] = booted.servers;
+      const admin = await adminOf(t, booted, engine);
+      const applets = 'sh awk base64 cat chmod chown cp cut date dd df find grep gzip head id ln ls mkdir mktemp mv';
+      const more = 'readlink rm rmdir sed seq sha256sum sleep sort stat sync tail tar timeout tr uname wc';
+      await onAll(
+        booted.servers,
+        `for name in ${applets} ${more}; do ln -sf $(command -v busybox) /usr/local/sbin/$name; done
+        echo 'Defaults secure_path=/usr/local/sbin:/sbin:/bin:/usr/sbin:/usr/bin' >/etc/sudoers.d/zy
+        echo 'admin ALL=(ALL) PASSWD: ALL' >/etc/sudoers.d/zz
+        echo 'admin:open sesame' | chpasswd
+        echo 'echo Welcome' >~admin/.bashrc`.replaceAll('\n', ';'),
+      );
+      t.regex(await refused(t, admin, ...deploy), /QUORATE_SUDO_PASSWORD/);
+      process.env.QUORATE_SUDO_PASSWORD = 'open sesame';
+      t.teardown(() => delete process.env.QUORATE_SUDO_PASSWORD);
+      const output = await admin.done(...deploy, '--debug');
+      t.regex(output, /m1: ssh 10\.78\.0\.11 sudo -S .* upload_files/);
+      t.notRegex(output, /sesame/);
+      await admin.done('cert', 'renew', '--all', '--yes');
+      t.regex(await admin.done(...deploy), /m1 \(10\.78\.0\.11\): up to date\n/);
+      const snapshot = `${admin.dir}/backup.db`;
+      await admin.done('snapshot', 'save', snapshot);
+      await admin.done('snapshot', 'restore', snapshot, '--yes');
+      await admin.done('deploy', '--remove', '--data', '--yes');
+      t.is(await h1.run('ls -A /opt'), '');
+    });
+}
