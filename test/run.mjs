@@ -28,4 +28,6 @@ const options = args.filter((arg) => !isTestFile(arg));
 
 run('npm', ['run', '--silent', 'build']);
 if (files.length === 0 && process.env.TESTS === undefined) run('npm', ['run', '--silent', 'check']);
-run('ava', [...files, ...options], files.length > 0 ? { TESTS: 'any' } : {});
+// Tests start thousands of processes. From Node.js 22 on, these then reuse the compiled code.
+const compileCache = { NODE_COMPILE_CACHE: resolve('dist/test/compile-cache') };
+run('ava', [...files, ...options], { ...compileCache, ...(files.length > 0 && { TESTS: 'any' }) });
