@@ -1,8 +1,8 @@
-import { rm } from 'node:fs/promises';
+import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { until } from '../interop/until.js';
 import { programOf } from './quorate.js';
-import { bootServers, onServers } from './servers.js';
+import { bootServers, onServers, type Server } from './servers.js';
 import { clientOf, folderWithPlan, refused, stateOf } from './site.js';
 
 const secondsSince = (start: number): string => `${((performance.now() - start) / 1000).toFixed(1)} s`;
@@ -37,8 +37,13 @@ for (const engine of ['included', 'etcd'] as const)
       await root('user', 'revoke-role', 'app', 'writer');
       await h3.stop();
       start = performance.now();
-      t.regex(await refused(t, admin, 'cert', 'revoke', 'eve', '--yes'), /changes stay pending for m3/);
-      t.log(`with a host down, the revocation took ${secondsSince(start)}`);
+      const revoking = refused(t, admin, 'cert', 'revoke', 'eve', '--yes');
+      const copy = (server: Server) => readFile(join(server.disk, 'etc/quorate-crl/ca.crl.der'), 'base64');
+      const oldList = await copy(h1);
+      await until('the hosts have the list', async () => (await copy(h1)) !== oldList && (await copy(h2)) !== oldList);
+      t.log(`with a host down, the others had the revocation list after ${secondsSince(start)}`);
+      t.regex(await revoking, /changes stay pending for m3/);
+      t.log(`the command ended after ${secondsSince(start)}`);
       t.deepEqual(await puts(0, 2), ['refused', 'refused']);
 
       await h3.boot();

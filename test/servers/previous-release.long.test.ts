@@ -19,6 +19,7 @@ for (const engine of ['included', 'etcd'] as const)
     if (hasPortal) {
       const { stdout } = await previous.quorate('invite', 'bob', '--role', 'writer', '--yes', '--json');
       const { link, code } = JSON.parse(stdout);
+      await previous.done('deploy', '--yes');
       process.env.CODE = code;
       await previous.done('join', link, '--code-env', 'CODE', '--out', kit);
     }
