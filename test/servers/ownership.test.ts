@@ -69,6 +69,7 @@ async function filesAreRenamedIntoPlace({ t, host, admin }: Site): Promise<void>
   const trace = 'strace -f -y -qq -e trace=%file,fchmod -o /root/trace -p $(systemctl show --value -p MainPID ssh)';
   await host.run(`systemd-run --quiet --unit=trace ${trace}`);
   await admin.done('cert', 'renew', 'm1', '--yes');
+  await admin.done('cert', 'crl', '--renew', '--yes');
   await host.run('systemctl stop trace');
   const calls = await readFile(join(host.disk, 'root/trace'), 'utf8');
   t.deepEqual(calls.match(/chmod.*["<]\/?etc(\/systemd(\/system)?)?\/?[">].*/g), null);

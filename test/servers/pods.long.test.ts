@@ -46,7 +46,7 @@ for (const cluster of ['engine: included', 'engine: etcd, image: localhost/etcd:
     await writeFile(join(dir, 'quorate.yaml'), plan);
     const released = adminAt(t, servers, dir, await releasedMain('c15eedb'));
     const first = cluster.includes('included') ? released.done : done;
-    t.regex(await first('deploy', '--yes'), /\d\. M1: .*upload \d+ files \(settings\), start, wait until healthy\n/);
+    t.regex(await first('deploy', '--yes'), /demo is healthy: M1\n/);
     await done('deploy', '--yes');
     const other = await adminIn(t, servers);
     await writeFile(join(other.dir, 'quorate.yaml'), plan);
