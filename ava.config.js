@@ -6,7 +6,7 @@ const long = 'dist/test/**/*.long.test.js';
 const chosen = {
   // The files that are named on the command line.
   any: ['dist/test/**/*.test.js'],
-  interop: [interop, `!${long}`],
+  interop: [interop, seeds, `!${long}`],
   long: [long, '!dist/test/servers/**'],
   servers: ['dist/test/servers/**/*.test.js'],
 };
