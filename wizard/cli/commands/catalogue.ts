@@ -212,7 +212,7 @@ const catalogue: Catalogue = {
     arguments: { '<file>': 'ends with .tar.gz, .deb or .image.tar, which says what to write' },
     options: {
       '--arch <cpu>': 'x64 or arm64; by default that of this machine',
-      '--node <file|version>': 'use this official Node.js archive, or download this version',
+      '--node <file>': 'use this official Node.js archive; a version instead is downloaded',
       ...jsonOption,
     },
     examples: {

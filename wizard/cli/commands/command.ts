@@ -94,8 +94,8 @@ export const connectionOptions: OptionTexts = {
 export const releaseOptions: OptionTexts = {
   '--etcd <file>': 'with engine: etcd, install this etcd: an official release archive, or the binary',
   '--program <file>': 'with engine: included, install this file of quorate program instead of building one',
-  '--node <file|version>':
-    'with engine: included, build the release with this official Node.js archive, or download this version',
+  '--node <file>':
+    'with engine: included, build the release with this official Node.js archive; a version instead is downloaded',
 };
 
 export const releaseOf = ({ etcd, program, node }: Options): ReleaseOptions => ({
