@@ -42,7 +42,7 @@ onServers.test('renewed certificates reach hosts or are reported, and a timer sa
   await eventually('the renewed certificate is served', isServed);
   t.is((await quorate('upkeep')).stdout, 'nothing is due\n');
 
-  // A plan that somebody is editing does not hold up certificates, and is not applied at night.
+  // Upkeep uploads certificates although the plan has unapplied changes, and does not apply them.
   const text = readFileSync(path, 'utf8');
   t.is((await quorate('cert', 'renew', '--all')).code, 0);
   writeFileSync(path, `${text}access: { users: [{ name: app }] }\n`);

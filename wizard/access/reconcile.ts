@@ -1,4 +1,4 @@
-// The only code that changes users, roles and permissions in the store. Callers differ in the target that they ask for.
+// Changes users, roles and permissions in the store. Callers differ in the target that they ask for.
 
 import { ClusterError, type ClusterErrorCode, type EtcdClient } from '#cluster';
 import { mapConcurrent } from '../concurrent.js';

@@ -32,7 +32,7 @@ export async function presentPlan(plan: Plan, dir: string): Promise<Plan> {
 export const isElsewhere = (one: Member, other: Member): boolean =>
   one.host !== other.host || one.clientPort !== other.clientPort || one.peerPort !== other.peerPort;
 
-/** Ports that the member keeps are in use by itself. @throws WizardError port-in-use */
+/** Skips the ports that the member already uses. @throws WizardError port-in-use */
 export async function checkNewPorts(
   { name, host, listen, clientPort, peerPort }: Member,
   before: Member,
