@@ -71,6 +71,9 @@ const hostScripts = readdirSync('templates/host')
   .filter((name) => name.endsWith('.sh'))
   .map((name) => ({ path: join(outdir, 'host', name), contents: readFileSync(join('templates/host', name)) }));
 
+// Which modules each file of the bundle is made of.
+writeFileSync('dist/metafile.json', JSON.stringify(metafile));
+
 // The packages that a release has to contain. Bundled ones also require() others, for features that are not used.
 const imported = Object.values(metafile.outputs).flatMap(({ imports }) => imports.map(({ path }) => path));
 const isNeeded = (name) => Object.hasOwn(dependencies, name) || name.startsWith('@node-rs/crc32-');

@@ -1,29 +1,28 @@
-import { readdirSync, readFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { readFileSync } from 'node:fs';
 import test from 'ava';
-import { main } from './cli/commands/quorate.js';
+import type { Metafile } from 'esbuild';
 
-const bundle = dirname(main);
+const { outputs } = JSON.parse(readFileSync('dist/metafile.json', 'utf8')) as Metafile;
 
-/** What is loaded before the first line of the file runs: the file and all that it imports, but not what it imports later. */
+/** The file of the bundle and everything that it imports statically, which is loaded before its first line runs. */
 function loadedWith(file: string, known = new Set<string>()): ReadonlySet<string> {
   if (known.has(file)) return known;
   known.add(file);
-  const text = readFileSync(join(bundle, file), 'utf8');
-  for (const [, next = ''] of text.matchAll(/^(?:import|export|\}) ?.*"\.\/(.*?\.js)";$/gm)) loadedWith(next, known);
+  for (const { path, kind, external } of outputs[file]?.imports ?? []) {
+    if (kind === 'import-statement' && !external) loadedWith(path, known);
+  }
   return known;
 }
 
-/** esbuild names the file that a part of the bundle is made of above it: `// node_modules/zod/v4/core/core.js`. */
-const packagesIn = (files: Iterable<string>): string[] => {
-  const texts = [...files].map((file) => readFileSync(join(bundle, file), 'utf8')).join('\n');
-  const names = [...texts.matchAll(/^\s*\/\/ node_modules\/((?:@[^/\n]+\/)?[^/\n]+)\//gm)].map(([, name = '']) => name);
+function packagesIn(files: Iterable<string>): string[] {
+  const modules = [...files].flatMap((file) => Object.keys(outputs[file]?.inputs ?? {}));
+  const names = modules.flatMap((path) => /.*node_modules\/((?:@[^/]+\/)?[^/]+)\//.exec(path)?.[1] ?? []);
   return [...new Set(names)].sort();
-};
+}
 
 test('a member loads neither a client nor what only the wizard needs: three of them start at once', (t) => {
-  const serve = readdirSync(bundle).filter((file) => /^serve-.*\.js$/.test(file));
+  const serve = Object.keys(outputs).filter((file) => /^dist\/bundle\/serve-.*\.js$/.test(file));
   t.is(serve.length, 1);
-  const files = new Set([...loadedWith('process.js'), ...loadedWith(serve[0] ?? '')]);
+  const files = new Set([...loadedWith('dist/bundle/process.js'), ...loadedWith(serve[0] ?? '')]);
   t.deepEqual(packagesIn(files), ['@node-rs/crc32', 'long', 'protobufjs']);
 });
