@@ -7,6 +7,7 @@ import { root } from '../plan/plan.js';
 import { kitFiles } from '../workspace/layout.js';
 import { setAside } from '../workspace/set-aside.js';
 import type { AccessChange } from './plan-access.js';
+import { recreateUser } from './reconcile.js';
 import type { Declared } from './users-and-roles.js';
 
 // Compares the passwords in the store with those in the client kits. The store reveals neither passwords nor hashes, so this tries
@@ -46,7 +47,8 @@ export async function differingPasswords(
 ): Promise<readonly PasswordDifference[]> {
   const kits = await Promise.all(
     users.map(async ({ name, password }) => ({
-      ...{ name, isDeclared: password },
+      name,
+      isDeclared: password,
       password: await readPassword(join(dir, kitFiles(name).password)),
     })),
   );
@@ -112,8 +114,5 @@ async function addAgain(auth: Auth, user: string, password: string, signal: Abor
     const hint = 'remove "password: true" of root from the plan, and give the role root and a password to another user';
     throw new WizardError('unverified', "root was created without a password, and etcd can't add one later", { hint });
   }
-  const roles = await auth.userGet(user, { signal });
-  await auth.userDelete(user, { signal });
-  await auth.userAdd(user, password, { signal });
-  for (const role of roles) await auth.userGrantRole(user, role, { signal });
+  await recreateUser(auth, user, password, signal);
 }

@@ -80,9 +80,25 @@ export async function reconcileRoles(
   return steps;
 }
 
+/** Deletes a user, which invalidates their tokens. Succeeds if the user is gone already. @throws ClusterError */
+export const deleteUser = (auth: Auth, user: string, signal: AbortSignal): Promise<void> =>
+  takeOnce({ auth, signal, passwordOf: async () => undefined }, { does: 'delete-user', user });
+
+/** Deletes a user, and adds them again with this password and the same roles. @throws ClusterError */
+export async function recreateUser(auth: Auth, user: string, password: string, signal: AbortSignal): Promise<void> {
+  const roles = await auth.userGet(user, { signal, timeoutMs });
+  for (const step of [{ does: 'delete-user', user } as const, ...userChange(user, undefined, roles)])
+    await takeOnce({ auth, signal, passwordOf: async () => password }, step);
+}
+
 const lost: readonly ClusterErrorCode[] = [
-  ...(['connection-failed', 'no-leader', 'leader-changed', 'stopped'] as const),
-  ...(['timeout', 'timeout-leader-failure', 'timeout-connection-lost'] as const),
+  'connection-failed',
+  'no-leader',
+  'leader-changed',
+  'stopped',
+  'timeout',
+  'timeout-leader-failure',
+  'timeout-connection-lost',
 ];
 
 /** Turns the error that ended a run into one that says how far it got. @param when `stopped after 3 of 9 steps` */

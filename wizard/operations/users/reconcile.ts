@@ -1,4 +1,5 @@
 import { ClusterError, type EtcdClient, within } from '#cluster';
+import { deleteUser } from '../../access/reconcile.js';
 import { forgetPerson } from '../../access/signed-in.js';
 import type { Revoked } from '../../certificates/revoking.js';
 import { usersOf } from '../../plan/plan.js';
@@ -119,7 +120,7 @@ async function reconcileStore(
       if ((await dropInherited(client, user, former, dir, signal)).length > 0) inherited.push(name);
     } else if (former.fromStore && !(await isReadmitted(job, former, view))) {
       await forgetPerson(client, name);
-      await auth.userDelete(name, { signal });
+      await deleteUser(auth, name, signal);
       cameBack.push(name);
     }
   }

@@ -1,4 +1,5 @@
 import { ClusterError, type EtcdClient, type LeaseInfo, within } from '#cluster';
+import { deleteUser } from '../../access/reconcile.js';
 import { rightsOfRoles } from '../../access/rights.js';
 import { forgetPerson } from '../../access/signed-in.js';
 import type { Revoked } from '../../certificates/revoking.js';
@@ -127,7 +128,7 @@ async function removeFromStore({ dir, name, signal }: RemoveOptions, plan: Plan)
       return { store: 'not-there', authIsOn, ...noLeases };
     const roles = await client.auth.userGet(name, { signal: late });
     const rights = await rightsOfRoles(client, roles, late);
-    await client.auth.userDelete(name, { signal: late });
+    await deleteUser(client.auth, name, late);
     // The user is removed even if the leases can't be listed.
     const found = await leasesWithin(client, rights, late).catch(ignoreClusterError);
     return { store: 'removed', signedIn, authIsOn, ...found };
