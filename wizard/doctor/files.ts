@@ -43,8 +43,8 @@ export async function driftFindings(plan: Plan, dir: string, flag: string, now: 
   if (before === undefined || !steps.some(isMoved)) return drift;
   const what = `moved from ${before.dir}, and its files still refer to that folder`;
   const command = runtimeFor(plan).texts.afterMove;
-  const moved = warning('folder-moved', dir, what, `${command}${flag}`);
-  return [command === 'quorate apply' ? { ...moved, fixedByApply: true } : moved, ...drift];
+  const moved = warning('folder-moved', dir, what, `${command ?? 'quorate apply'}${flag}`);
+  return [command === undefined ? { ...moved, fixedByApply: true } : moved, ...drift];
 }
 
 /** Finds hosts that lack changes. Until a host has the revocation list, its member accepts revoked certificates. */

@@ -37,8 +37,8 @@ export interface GuardOptions extends Pick<Session, 'dir' | 'signal'> {
 export interface RuntimeTexts {
   /** Starts all members: `quorate deploy`. */
   readonly start: string;
-  /** Updates what refers to the old path after DIR was moved. */
-  readonly afterMove: string;
+  /** Updates members that refer to the old path after DIR was moved; undefined if only files do, which `quorate apply` updates. */
+  readonly afterMove: string | undefined;
   /** Starts them on restored data. */
   readonly startRestored: string;
   /** What an alert suggests for a member that is down. */

@@ -15,7 +15,7 @@ import { type HostLayout, hostCrlPath } from './layout.js';
 
 const textsOf = (layout: HostLayout): RuntimeTexts => ({
   start: 'quorate deploy',
-  afterMove: 'quorate apply',
+  afterMove: undefined,
   startRestored: 'quorate deploy --restore',
   restartMember: () => `on its host: ${layout.restartLine}`,
   reloadHint:
