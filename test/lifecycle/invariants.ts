@@ -56,6 +56,19 @@ export async function checkRestored(world: World): Promise<void> {
     throw new Violation('honesty', `${later} was written after the snapshot, and is still there`);
 }
 
+/** Each running member rejects a request of this size, or none does. */
+export async function checkRequestLimit(world: World, size: number, isAllowed: boolean): Promise<void> {
+  for (const member of world.servingMembers()) {
+    const credentials = await rootCredentials(world, [member]);
+    const put = () => etcdctl(world.site, credentials, ['put', '/large', 'x'.repeat(size)], 10);
+    await askAsRoot(world, 'honesty', ['get', '/large', '--keys-only'], [member]);
+    const { stderr } = await put();
+    if (stderr.includes('request is too large') === isAllowed)
+      throw new Violation('honesty', `${member[0]} does not run with the new setting`);
+  }
+  if (isAllowed) await askAsRoot(world, 'honesty', ['del', '/large']);
+}
+
 /** The user has exactly the permissions of their role. */
 async function checkAccess(world: World, kit: Kit): Promise<void> {
   const { role = 'reader' } = world.model.users[kit.user] ?? {};

@@ -48,6 +48,10 @@ for (const cluster of ['engine: included', 'engine: etcd, image: localhost/etcd:
     const first = cluster.includes('included') ? released.done : done;
     t.regex(await first('deploy', '--yes'), /demo is healthy: M1\n/);
     await done('deploy', '--yes');
+    if (cluster.includes('included')) {
+      const images = await execute(...servers.admin('ssh', address, 'ctr --namespace k8s.io images ls | grep quorate'));
+      t.regex(images.stdout, /io\.cri-containerd\.pinned=pinned/);
+    }
     const other = await adminIn(t, servers);
     await writeFile(join(other.dir, 'quorate.yaml'), plan);
     t.regex(await refused(t, other, 'deploy', '--yes'), /trust a CA that .* does not have/);

@@ -1,43 +1,64 @@
-import { rm } from 'node:fs/promises';
-import { join } from 'node:path';
-import { temporaryFolder } from '../certificates.js';
+import { cp, readFile, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import type { ExecutionContext } from 'ava';
+import { engines } from '../../wizard/plan/values.js';
 import { releasedMain } from '../interop/released.js';
-import { adminAt, adminOf, programOf } from './quorate.js';
-import { bootServers, onServers } from './servers.js';
+import { main } from '../wizard/cli/commands/quorate.js';
+import { adminAt, adminOf } from './quorate.js';
+import { bootServers, onServers, type Server, type Servers } from './servers.js';
 import { underLoad } from './under-load.js';
 
-for (const engine of ['included', 'etcd'] as const)
+/** Installs or updates Quorate on the administrator's own machine, which needs systemd for the timer. */
+async function install(t: ExecutionContext, booted: Servers<4>, machine: Server, bin: string): Promise<void> {
+  await adminAt(t, booted, machine.disk, bin).done('program', join(machine.disk, 'root/quorate.tar.gz'));
+  await machine.run(
+    'rm -rf /opt/quorate && tar -xzf quorate.tar.gz -C / && ln -sfn /opt/quorate/*/bin/quorate /usr/local/bin/quorate',
+  );
+}
+
+for (const engine of engines)
   onServers.serial(`a cluster that c15eedb deployed is taken over under load: ${engine}`, async (t) => {
     t.timeout(900_000);
-    const booted = await bootServers(t, 3);
-    const [h1] = booted.servers;
-    const { dir, done, quorate } = await adminOf(t, booted, engine);
-    const previous = adminAt(t, booted, dir, await releasedMain('c15eedb'));
-    const kit = join(await temporaryFolder(t), 'bob');
+    const booted = await bootServers(t, 4);
+    const [h1, h2, h3, machine] = booted.servers;
+    const hosts = { ...booted, servers: [h1, h2, h3] } as Servers<3>;
+    const dir = join(machine.disk, 'root/quorate');
+    await cp((await adminOf(t, hosts, engine)).dir, dir, { recursive: true });
+    for (const name of ['key', 'known_hosts', 'ssh_config'])
+      await cp(join(dirname(booted.sshConfig), name), join(machine.disk, dirname(booted.sshConfig), name));
+    await writeFile(join(machine.disk, 'root/etcd'), await readFile('/usr/bin/etcd'), { mode: 0o755 });
+    const quorate = (words: string): Promise<string> => machine.run(`quorate ${words} 2>&1`);
+    const runTimer = () => machine.run('systemctl start quorate-upkeep-demo.service');
     const hasPortal = engine === 'included';
-    await previous.done('deploy', '--yes', ...programOf(engine));
-    if (hasPortal) {
-      const { stdout } = await previous.quorate('invite', 'bob', '--role', 'writer', '--yes', '--json');
-      const { link, code } = JSON.parse(stdout);
-      await previous.done('deploy', '--yes');
-      process.env.CODE = code;
-      await previous.done('join', link, '--code-env', 'CODE', '--out', kit);
-    }
-    await previous.done('upkeep');
-    const release = () => h1.run(`readlink /usr/local/bin/${hasPortal ? 'quorate' : 'etcd'}`);
-    const before = await release();
 
-    await underLoad(t, booted, dir, async () => {
-      // What the timer runs on the night after Quorate was updated.
-      await done('upkeep');
-      await done('cert', 'renew', '--all', '--yes');
-      t.is(await release(), before);
-      await done('deploy', '--yes');
+    await install(t, booted, machine, await releasedMain('c15eedb'));
+    await quorate(hasPortal ? 'deploy --yes' : 'deploy --yes --etcd etcd');
+    if (hasPortal) {
+      const { link, code } = JSON.parse(await machine.run('quorate invite bob --role writer --yes --json'));
+      await quorate('deploy --yes');
+      await machine.run(`CODE='${code}' quorate join '${link}' --code-env CODE --out bob`);
+    }
+    await quorate('upkeep --install');
+    await runTimer();
+    const release = () => h1.run(`readlink /usr/local/bin/${hasPortal ? 'quorate' : 'etcd'}`);
+    const certificate = () => h1.run('cat /etc/quorate/server.crt');
+    const [releaseBefore, certificateBefore] = [await release(), await certificate()];
+    await quorate('cert renew --all');
+
+    await install(t, booted, machine, main);
+    await underLoad(t, hosts, dir, async () => {
+      // The night after Quorate was updated.
+      await runTimer();
+      t.not(await certificate(), certificateBefore);
+      t.is(await release(), releaseBefore);
+      await quorate('deploy --yes');
     });
-    t.is((await release()) !== before, hasPortal);
-    await rm(join(dir, 'run'), { recursive: true });
-    t.regex(await done('deploy'), /m1 \(10\.78\.0\.11\): up to date\n/);
-    t.regex((await quorate('upkeep', '--status')).stdout, /backup/);
+    t.is((await release()) !== releaseBefore, hasPortal);
+    await machine.run('rm -r quorate/run');
+    t.regex(await quorate('deploy'), /m1 \(10\.78\.0\.11\): up to date\n/);
+    const { tasks, next } = JSON.parse(await machine.run('quorate upkeep --status --json'));
+    t.deepEqual([tasks.backups.errors, tasks.hosts.errors], [[], []]);
+    t.true(Date.parse(next) > Date.now());
     t.is(await h1.run('systemctl show --value -p NRestarts quorate etcd | grep -vx -e 0 -e "" || true'), '');
-    if (hasPortal) await done('user', 'renew', kit);
+    if (hasPortal) await quorate('user renew bob');
   });

@@ -27,6 +27,13 @@ for (const engine of ['included', 'etcd'] as const) {
     await admin.done('user', 'add', 'ann', '--role', 'writer', '--yes');
     t.regex(await admin.done('kv', 'put', '/app/a', '1', '--as', 'ann', '--debug'), /m\d: ssh /);
     await admin.done('status');
+
+    await h1.stop();
+    await admin.done('kv', 'put', '/app/a', '2', '--as', 'ann');
+    t.regex(await refused(t, admin, 'user', 'remove', 'ann', '--yes'), /changes stay pending for m1/);
+    await h1.boot();
+    t.regex(await admin.done('deploy', '--certificates', '--yes'), /m1: upload \d+ files? \(certificates\)/);
+    t.notRegex((await admin.quorate('doctor', '--json')).stdout, /host-outdated/);
   });
 
   if (judge('busybox').present)

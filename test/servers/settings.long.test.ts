@@ -48,6 +48,12 @@ for (const engine of ['included', 'etcd'] as const)
 
     await main.done('deploy', '--remove', '--data', '--yes');
     await h1.run(`systemctl restart ${service}-events`);
-    await events.done('cert', 'renew', '--all', '--yes');
+    const snapshot = join(events.dir, 'backup.db');
+    await events.done('snapshot', 'save', snapshot);
+    await events.done('kv', 'put', '/app/a', 'later');
+    await events.done('cert', 'rotate-ca');
+    await events.done('snapshot', 'restore', snapshot, '--yes');
+    await events.done('cert', 'rotate-ca', '--finish');
+    t.regex(await h1.run('ls /srv/events'), /^retired-/m);
     t.regex((await events.quorate('kv', 'get', '/app/a')).stdout, /event\n$/);
   });

@@ -18,7 +18,7 @@ const execute = promisify(execFile);
 const newerVersion = '99.0.0';
 
 /** Two installations of Quorate on the admin's machine, as its archive makes them. They differ in their version only. */
-async function twoVersions(t: ExecutionContext): Promise<readonly [older: string, newer: string]> {
+async function twoVersions(t: ExecutionContext): Promise<readonly [older: string, newer: string, archive: string]> {
   const folder = await temporaryFolder(t);
   const archive = join(folder, 'program.tar.gz');
   await writeProgram(archive, ownPlatform());
@@ -27,7 +27,7 @@ async function twoVersions(t: ExecutionContext): Promise<readonly [older: string
   await cp(older, newer, { recursive: true, verbatimSymlinks: true });
   const manifest = join(newer, 'package.json');
   await writeFile(manifest, JSON.stringify({ ...JSON.parse(await readFile(manifest, 'utf8')), version: newerVersion }));
-  return [older, newer];
+  return [older, newer, archive];
 }
 
 interface Restart {
@@ -58,7 +58,7 @@ onServers.test('Quorate is upgraded under load, and goes back, one member at a t
   const booted = await bootServers(t, 3);
   const { servers, admin } = booted;
   const { dir, quorate } = await adminOf(t, booted, 'included');
-  const [older, newer] = await twoVersions(t);
+  const [older, newer, olderArchive] = await twoVersions(t);
   const deployFrom = (home: string, ...options: readonly string[]) =>
     execute(
       ...admin(join(home, 'bin/node'), join(home, 'dist/bundle/main.js'), 'deploy', '--yes', '--dir', dir, ...options),
@@ -72,13 +72,13 @@ onServers.test('Quorate is upgraded under load, and goes back, one member at a t
 
   await deployFrom(older);
   await underLoad(t, booted, dir, async () => {
-    for (const [home, now] of [
-      [newer, newerVersion],
-      [older, version()],
+    for (const [options, now] of [
+      [[], newerVersion],
+      [['--program', olderArchive], version()],
     ] as const) {
       const leaderBefore = await leader();
-      if (home === older) await t.throwsAsync(deployFrom(home), { message: /this is a downgrade \(99\.0\.0 -> / });
-      await deployFrom(home, '--allow-downgrade');
+      if (now === version()) await t.throwsAsync(deployFrom(older), { message: /this is a downgrade \(99\.0\.0 -> / });
+      await deployFrom(newer, ...options, '--allow-downgrade');
       const restarts = await lastRestarts(servers);
       for (const [at, { stopped }] of restarts.entries()) t.true(stopped > (restarts[at - 1]?.started ?? 0));
       t.is(restarts.at(-1)?.name, leaderBefore);

@@ -1,6 +1,6 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { checkRestored } from '../invariants.js';
+import { checkRequestLimit, checkRestored } from '../invariants.js';
 import { Violation } from '../violation.js';
 import type { World } from '../world.js';
 import { always, type Operation, unchanged, when } from './operation.js';
@@ -33,20 +33,17 @@ export const maintenanceOperations = {
   configure: {
     weight: 2,
     scope: ['version', 'settings'],
-    choices: (model) => when(model.version !== 'released', [['200'], ['300']]),
+    choices: (model) => when(model.version !== 'released', [['100000'], ['200000']]),
     next: (model) => ({ ...model, copy: 'old' }),
-    async run(world, [count = '']) {
-      const { operator, site, model } = world;
+    async run(world, [limit = '']) {
+      const { operator, site } = world;
       await operator.editPlan(({ cluster }) => {
-        cluster.settings = { 'max-txn-ops': Number(count) };
+        cluster.settings = { 'max-request-bytes': Number(limit) };
       });
       await operator.complete(['apply', '--yes']);
       await operator.complete(site.deployArgs);
-      for (const [name, host] of Object.entries(model.members)) {
-        const installation = await site.installation(name, host);
-        if (installation?.settings.includes(`ETCD_MAX_TXN_OPS=${count}`) === false)
-          throw new Violation('honesty', `${name} does not have the new setting`);
-      }
+      const size = 120_000;
+      await checkRequestLimit(world, size, size < Number(limit));
     },
   },
 

@@ -59,6 +59,10 @@ async function checkOf(t: ExecutionContext, engine: 'included' | 'etcd'): Promis
   for (const { clientPort } of cluster.members.slice(1)) t.regex(whole.stderr, new RegExp(`:${clientPort}\\b`));
 
   const etcdctl = etcdctlOf(cluster);
+  const [{ Status }] = JSON.parse((await etcdctl('endpoint', 'status', '--write-out=json')).stdout);
+  const { stdout: printed } = await cluster.run(['doctor']);
+  if (engine === 'included') t.notRegex(printed, /upgrade to 3\./);
+  else if (Status.version.startsWith('3.4.')) t.regex(printed, /etcd 3\.4\.\d+ gets no security fixes/);
   await etcdctl('role', 'grant-permission', 'writer', 'read', 'secret');
   await etcdctl('user', 'add', '--no-password', 'ghost');
   await etcdctl('user', 'delete', 'app');
