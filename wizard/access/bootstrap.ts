@@ -7,7 +7,7 @@ import { type Plan, root, type User, usersOf } from '../plan/plan.js';
 import { isAdopted } from '../workspace/adoption.js';
 import { kitFiles } from '../workspace/layout.js';
 import { hasRestoredAccess, recordAccessReconciled } from '../workspace/restore-record.js';
-import { recordAccess } from './history.js';
+import { recordAccess } from './ever-declared.js';
 import { readAccess, readUserAccess } from './live.js';
 import { differingPasswords, updatePasswords } from './passwords.js';
 import { applyAccess } from './reconcile.js';

@@ -2,9 +2,9 @@ import { generateKeyPairSync } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import test from 'ava';
 import { mapConcurrent } from '../../../wizard/concurrent.js';
+import { call, enter } from '../../../wizard/portal/client/join.js';
 import { hashCode, newId } from '../../../wizard/portal/codes.js';
 import { partsOfLink } from '../../../wizard/portal/contact.js';
-import { call, enter } from '../../../wizard/portal/join.js';
 import { rootClient } from '../run/cluster.js';
 import { recordsOf, runningPortal } from './portal.js';
 

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import test, { type ExecutionContext } from 'ava';
 import { ClusterError } from '#cluster';
 import { hashCode } from '../../../wizard/portal/codes.js';
-import { Portal } from '../../../wizard/portal/portal.js';
+import { Portal } from '../../../wizard/portal/server/portal.js';
 import { judge } from '../../judges.js';
 import { appliedCluster, rootClient } from '../run/cluster.js';
 import { recordsOf } from './portal.js';

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { makeFolder, parseCertificate, privateMode, publicMode, writeNew } from '#pki';
 import { shellArgument } from '#templates';
-import { recordAccess } from '../../access/history.js';
+import { recordAccess } from '../../access/ever-declared.js';
 import { examineForeign } from '../../doctor/examine.js';
 import { findingJson, sorted } from '../../doctor/finding.js';
 import { type ExitCode, exitCodes, WizardError } from '../../errors.js';

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { driftOf, isDrifted, type Live, liveAccess } from '../../access/drift.js';
-import { recordAccess } from '../../access/history.js';
+import { recordAccess } from '../../access/ever-declared.js';
 import { updatePasswords } from '../../access/passwords.js';
 import { type ApplyOptions, apply as applyPlan, type Step } from '../../apply/apply.js';
 import { handlerOf, titleOf } from '../../artifacts/kinds.js';

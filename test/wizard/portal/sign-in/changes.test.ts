@@ -1,6 +1,6 @@
 import test from 'ava';
 import type { PortalFile } from '../../../../wizard/artifacts/portal.js';
-import { nameOf } from '../../../../wizard/portal/sign-in/account.js';
+import { nameOf } from '../../../../wizard/portal/enrolment/sign-in/account.js';
 import { judge } from '../../../judges.js';
 import { runHere } from '../../cli/commands/quorate.js';
 import { eventually, rootClient } from '../../run/cluster.js';

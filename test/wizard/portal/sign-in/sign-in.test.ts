@@ -6,7 +6,7 @@ import { createInterface } from 'node:readline';
 import test, { type ExecutionContext } from 'ava';
 import { unzipSync } from 'fflate';
 import type { Page } from 'playwright-core';
-import { Sessions } from '../../../../wizard/portal/sign-in/sessions.js';
+import { Sessions } from '../../../../wizard/portal/sessions.js';
 import { judge } from '../../../judges.js';
 import { inKit } from '../../../shell.js';
 import { main, quorate } from '../../cli/commands/quorate.js';

@@ -1,8 +1,8 @@
 import { join as joinPath, resolve } from 'node:path';
 import { findKit, settleKit } from '../../../operations/users/kit-folder.js';
+import { enter, joinCluster } from '../../../portal/client/join.js';
+import { signIn } from '../../../portal/client/sign-in.js';
 import { partsOfLink, type Target, targetOf } from '../../../portal/contact.js';
-import { enter, joinCluster } from '../../../portal/join.js';
-import { signIn } from '../../../portal/sign-in/terminal.js';
 import { printable, quoted } from '../../../shown.js';
 import { usage } from '../../../usage.js';
 import { readSecret } from '../../secret-input.js';

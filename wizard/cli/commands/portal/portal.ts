@@ -31,8 +31,8 @@ export async function portal(context: Context, given: Options): Promise<void> {
   saveMemory();
   const folder = pathOf(given.folder) ?? (await made(context, given));
   const [{ Portal }, { servePortal }, { journalFolderIn }] = await Promise.all([
-    import('../../../portal/portal.js'),
-    import('../../../portal/server.js'),
+    import('../../../portal/server/portal.js'),
+    import('../../../portal/server/server.js'),
     import('../../../portal/records/journal.js'),
   ]);
   const signal = endSignal('SIGTERM', 'SIGINT');

@@ -1,9 +1,9 @@
 import { createHash, createPublicKey } from 'node:crypto';
 import { spokenFingerprint } from '#pki';
-import { html, Markup, page } from '../pages/page.js';
-import { linkTo, type PortalEndpoint } from './contact.js';
-import type { IssuedCertificate, KnownInvitation } from './records/invitations.js';
-import type { Entry } from './sign-in/sign-in.js';
+import { html, Markup, page } from '../../pages/page.js';
+import { linkTo, type PortalEndpoint } from '../contact.js';
+import type { Entry } from '../enrolment/sign-in/sign-in.js';
+import type { IssuedCertificate, KnownInvitation } from '../records/invitations.js';
 
 // The portal's pages. They load nothing from elsewhere; the script is browser/join.ts.
 

@@ -1,6 +1,6 @@
-import { isCode, noCode } from './codes.js';
-import type { Invitation, PortalRecords } from './records/invitations.js';
-import { Refused } from './refused.js';
+import { isCode, noCode } from '../codes.js';
+import type { Invitation, PortalRecords } from '../records/invitations.js';
+import { Refused } from '../refused.js';
 
 /** Codes typed for one invitation before it is blocked. */
 export const triesMax = 10;

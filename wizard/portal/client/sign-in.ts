@@ -1,6 +1,6 @@
 import type { Target } from '../contact.js';
-import { ask } from '../join.js';
-import type { Entry } from './sign-in.js';
+import type { Entry } from '../enrolment/sign-in/sign-in.js';
+import { ask } from './join.js';
 
 interface Shown {
   readonly address: string;

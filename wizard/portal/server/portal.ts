@@ -3,26 +3,26 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { ClusterError } from '#cluster';
 import { isKeyOf, PkiError, parseCertificate, spokenFingerprint } from '#pki';
-import { rightsOfRoles } from '../access/rights.js';
-import type { PortalFile } from '../artifacts/portal.js';
-import { WizardError } from '../errors.js';
-import { root } from '../plan/plan.js';
-import { hashTicket, isTicket, newTicket } from './codes.js';
-import type { PortalEndpoint } from './contact.js';
-import { type PortalFiles, readPortalFiles, stampOfFiles } from './files.js';
-import { accessWords, kitTexts } from './kit.js';
-import { expected, proveCode } from './proof.js';
-import type { Invitation, PortalRecords } from './records/invitations.js';
-import { Journal, journalFolderFor } from './records/journal.js';
-import { findPerson } from './records/people.js';
-import { predatesRemoval } from './records/revocations.js';
-import { sealIdOf, timeout } from './records/sealed.js';
-import { certificateRefused, Refused } from './refused.js';
-import { Register } from './register.js';
-import { type Caller, isSignedBy, issueFrom, type RenewedKit, recentOf } from './renewal.js';
-import { signedOut } from './sign-in/account.js';
-import type { SignIn } from './sign-in/sign-in.js';
-import { type Connected, StoreConnection } from './store-connection.js';
+import { rightsOfRoles } from '../../access/rights.js';
+import type { PortalFile } from '../../artifacts/portal.js';
+import { WizardError } from '../../errors.js';
+import { root } from '../../plan/plan.js';
+import { hashTicket, isTicket, newTicket } from '../codes.js';
+import type { PortalEndpoint } from '../contact.js';
+import { expected, proveCode } from '../enrolment/invitation.js';
+import { signedOut } from '../enrolment/sign-in/account.js';
+import type { SignIn } from '../enrolment/sign-in/sign-in.js';
+import { type PortalFiles, readPortalFiles, stampOfFiles } from '../files.js';
+import { accessWords, kitTexts } from '../kit.js';
+import type { Invitation, PortalRecords } from '../records/invitations.js';
+import { Journal, journalFolderFor } from '../records/journal.js';
+import { findPerson } from '../records/people.js';
+import { predatesRemoval } from '../records/revocations.js';
+import { sealIdOf, timeout } from '../records/sealed.js';
+import { certificateRefused, Refused } from '../refused.js';
+import { Register } from '../register.js';
+import { type Caller, isSignedBy, issueFrom, type RenewedKit, recentOf } from '../renewal.js';
+import { type Connected, StoreConnection } from '../store-connection.js';
 
 /** How long wrong codes wait for their answer. */
 const wrongMs = 1_000;
@@ -156,7 +156,7 @@ export class Portal {
 
   async #signInFor(files: PortalFiles): Promise<SignIn | undefined> {
     if (files.settings.signIn === undefined) return undefined;
-    const { SignIn } = await import('./sign-in/sign-in.js');
+    const { SignIn } = await import('../enrolment/sign-in/sign-in.js');
     const { now, log } = this.#options;
     return SignIn.open(files, {
       now,

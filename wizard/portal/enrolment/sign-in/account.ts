@@ -1,9 +1,9 @@
 import { looksLikeHost } from '#pki';
-import type { PortalFile } from '../../artifacts/portal.js';
-import { WizardError } from '../../errors.js';
-import type { SignInSettings } from '../../plan/plan.js';
-import { userNameRule } from '../../plan/rules.js';
-import { quoted } from '../../shown.js';
+import type { PortalFile } from '../../../artifacts/portal.js';
+import { WizardError } from '../../../errors.js';
+import type { SignInSettings } from '../../../plan/plan.js';
+import { userNameRule } from '../../../plan/rules.js';
+import { quoted } from '../../../shown.js';
 
 /** Where the provider sends browsers back to: a part of the portal's address that is registered there. */
 export const callbackPath = '/sign-in/callback';

@@ -1,11 +1,11 @@
 import type { IncomingMessage } from 'node:http';
 import * as z from 'zod';
 import { WizardError } from '../../errors.js';
-import { joinPage } from '../pages.js';
-import type { Portal } from '../portal.js';
-import { json, type PortalResponse, page, type Routes, redirect } from '../route.js';
-import { callbackPath } from './account.js';
-import type { SignIn } from './sign-in.js';
+import { callbackPath } from '../enrolment/sign-in/account.js';
+import type { SignIn } from '../enrolment/sign-in/sign-in.js';
+import { joinPage } from './pages.js';
+import type { Portal } from './portal.js';
+import { json, type PortalResponse, page, type Routes, redirect } from './route.js';
 
 // What the portal answers to people who sign in with the company's account.
 

@@ -1,4 +1,4 @@
-import { newTicket } from '../codes.js';
+import { newTicket } from './codes.js';
 
 /** What belongs to a random ticket: in memory, for some minutes, good once. When there are too many, the oldest one ends. */
 export class Sessions<Content> {

@@ -1,17 +1,17 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import type { PortalFile } from '../../artifacts/portal.js';
-import type { SignInSettings } from '../../plan/plan.js';
-import { hashCode, newCode, newId } from '../codes.js';
-import type { PortalFiles } from '../files.js';
-import { PortalRecords } from '../records/invitations.js';
-import { accountOf, findPerson, type Person, recordPerson, rolesOfGroups } from '../records/people.js';
-import { timeAfterRemoval } from '../records/revocations.js';
-import type { SealedClient } from '../records/sealed.js';
-import type { Register } from '../register.js';
+import type { PortalFile } from '../../../artifacts/portal.js';
+import type { SignInSettings } from '../../../plan/plan.js';
+import { hashCode, newCode, newId } from '../../codes.js';
+import type { PortalFiles } from '../../files.js';
+import { PortalRecords } from '../../records/invitations.js';
+import { accountOf, findPerson, type Person, recordPerson, rolesOfGroups } from '../../records/people.js';
+import { timeAfterRemoval } from '../../records/revocations.js';
+import type { SealedClient } from '../../records/sealed.js';
+import type { Register } from '../../register.js';
+import { Sessions } from '../../sessions.js';
 import { type Account, callbackPath, groupsOf, nameOf, noAccess, signedOut, withoutRoles } from './account.js';
 import { type Checks, Provider } from './provider.js';
 import { checkName, syncOidcUser } from './roles.js';
-import { Sessions } from './sessions.js';
 
 /** How long somebody may take to sign in, and then to make the key. */
 const lifeMs = 10 * 60_000;

@@ -10,12 +10,12 @@ import {
   renewalTime,
   replaceFile,
 } from '#pki';
-import { WizardError } from '../errors.js';
-import { parseJson } from '../input.js';
-import { findKit, type KitFolder } from '../operations/users/kit-folder.js';
-import { linkTo, type Target, targetOf } from './contact.js';
+import { WizardError } from '../../errors.js';
+import { parseJson } from '../../input.js';
+import { findKit, type KitFolder } from '../../operations/users/kit-folder.js';
+import { linkTo, type Target, targetOf } from '../contact.js';
+import { renewScript } from '../script.js';
 import { answerOf, call } from './join.js';
-import { renewScript } from './script.js';
 
 /** The endpoints are written into files that a shell runs. */
 const kitShape = z.object({

@@ -16,10 +16,10 @@ import {
   spokenFingerprint,
   writeNew,
 } from '#pki';
-import { WizardError } from '../errors.js';
-import { userNameRule } from '../plan/rules.js';
-import { pinOf, type Target } from './contact.js';
-import type { Joined, Offer, Proof } from './portal.js';
+import { WizardError } from '../../errors.js';
+import { userNameRule } from '../../plan/rules.js';
+import { pinOf, type Target } from '../contact.js';
+import type { Joined, Offer, Proof } from '../server/portal.js';
 
 // Gets access from the portal, on the machine of the person who was invited.
 

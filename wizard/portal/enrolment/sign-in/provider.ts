@@ -1,6 +1,6 @@
 import * as oidc from 'openid-client';
-import { WizardError } from '../../errors.js';
-import type { SignInSettings } from '../../plan/plan.js';
+import { WizardError } from '../../../errors.js';
+import type { SignInSettings } from '../../../plan/plan.js';
 import { type Account, noAccess } from './account.js';
 
 // The company's sign-in: an OpenID Connect provider. Only a portal whose plan has `signIn` loads this file, with its library.

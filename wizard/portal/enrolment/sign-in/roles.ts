@@ -1,11 +1,11 @@
 import { ClusterError } from '#cluster';
-import { reconcileRoles } from '../../access/reconcile.js';
-import { skeleton } from '../../plan/look-alikes.js';
-import { root } from '../../plan/plan.js';
-import { quoted } from '../../shown.js';
-import type { IssuedCertificate } from '../records/invitations.js';
-import { accountOf, findPerson, type Person, recordPerson } from '../records/people.js';
-import { type SealedClient, timeout } from '../records/sealed.js';
+import { reconcileRoles } from '../../../access/reconcile.js';
+import { skeleton } from '../../../plan/look-alikes.js';
+import { root } from '../../../plan/plan.js';
+import { quoted } from '../../../shown.js';
+import type { IssuedCertificate } from '../../records/invitations.js';
+import { accountOf, findPerson, type Person, recordPerson } from '../../records/people.js';
+import { type SealedClient, timeout } from '../../records/sealed.js';
 import { noAccess } from './account.js';
 
 /**
