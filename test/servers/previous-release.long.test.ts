@@ -23,9 +23,9 @@ for (const engine of engines)
     const [h1, h2, h3, machine] = booted.servers;
     const hosts = { ...booted, servers: [h1, h2, h3] } as Servers<3>;
     const dir = join(machine.disk, 'root/quorate');
-    await cp((await adminOf(t, hosts, engine)).dir, dir, { recursive: true });
-    for (const name of ['key', 'known_hosts', 'ssh_config'])
-      await cp(join(dirname(booted.sshConfig), name), join(machine.disk, dirname(booted.sshConfig), name));
+    await cp((await adminOf(t, { ...hosts, sshConfig: '/dev/null' }, engine)).dir, dir, { recursive: true });
+    await cp(join(dirname(booted.sshConfig), 'key'), join(machine.disk, 'root/.ssh/id_ed25519'));
+    await cp(join(dirname(booted.sshConfig), 'known_hosts'), join(machine.disk, 'root/.ssh/known_hosts'));
     await writeFile(join(machine.disk, 'root/etcd'), await readFile('/usr/bin/etcd'), { mode: 0o755 });
     const quorate = (words: string): Promise<string> => machine.run(`quorate ${words} 2>&1`);
     const runTimer = () => machine.run('systemctl start quorate-upkeep-demo.service');
