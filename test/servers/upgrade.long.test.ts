@@ -25,8 +25,9 @@ async function twoVersions(t: ExecutionContext): Promise<readonly [older: string
   await execute('tar', ['-xzf', archive, '-C', folder]);
   const [older, newer] = [join(folder, programHome(version())), join(folder, 'newer')];
   await cp(older, newer, { recursive: true, verbatimSymlinks: true });
-  const manifest = join(newer, 'package.json');
-  await writeFile(manifest, JSON.stringify({ ...JSON.parse(await readFile(manifest, 'utf8')), version: newerVersion }));
+  // The build copies the version into the bin.
+  for (const file of ['package.json', 'dist/bundle/main.js'].map((path) => join(newer, path)))
+    await writeFile(file, (await readFile(file, 'utf8')).replaceAll(`"${version()}"`, `"${newerVersion}"`));
   return [older, newer, archive];
 }
 
