@@ -106,7 +106,7 @@ for (const engine of engines) {
     await writeFile(plan, (await readFile(plan, 'utf8')).replace('name: demo', 'name: other'));
     const refused = await other.quorate('deploy', '--yes', ...program);
     t.is(refused.code, 1);
-    t.regex(refused.stderr, /has data of member m1 of cluster demo/);
+    t.regex(refused.stderr, /m1: the host has member m1 of cluster demo/);
     await done('status');
   });
 }

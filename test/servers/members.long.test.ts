@@ -166,6 +166,6 @@ onServers.serial(
       `quorate snapshot restore /srv/demo.db --data-dir /var/lib/quorate ${member}; systemctl start quorate; ${serving}`,
     );
     t.is((await kv('get', 'kept')).stdout, 'kept\nyes\n');
-    t.is(await h1.run('ls -A /srv/disk'), 'log\nlost+found\nrestored.json\nsnapshots\nstore\n');
+    t.is(await h1.run('ls -A /srv/disk'), 'log\nlost+found\nmember\nrestored.json\nsnapshots\nstore\n');
   },
 );

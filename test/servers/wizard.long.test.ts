@@ -34,7 +34,7 @@ const tmux = judge('tmux');
       /Key prefix/,
       /Passphrase/,
       /Passphrase[\s\S]*\n\? /,
-      /hosts now\?/,
+      /over SSH now/,
       /Take these steps over SSH, as root\?/,
     );
     const screen = await pane.shows(/ended with/);
