@@ -10,11 +10,14 @@ const chosen = {
   long: [long, '!dist/test/servers/**'],
   servers: ['dist/test/servers/**/*.test.js'],
 };
+/** These take minutes each, so they start first. */
+const isSlow = (file) => /\/test\/(lifecycle|servers)\//.test(file);
 
 // biome-ignore lint/style/noDefaultExport: AVA reads it
 export default {
   files: chosen[TESTS] ?? ['dist/test/**/*.test.js', `!${interop}`, `!${long}`, `!${seeds}`],
   require: ['./dist/test/leftovers.js'],
+  sortTestFiles: (a, b) => isSlow(b) - isSlow(a),
   timeout: '2m',
   workerThreads: false,
   ...(TESTS === 'servers' ? { concurrency: 1, serial: true } : {}),

@@ -10,7 +10,7 @@ import { judge } from '../judges.js';
 import { readState, writeState } from '../wizard/state.js';
 import { type Admin, adminAt, programOf } from './quorate.js';
 import { bootServers, onServers, type Server, type Servers } from './servers.js';
-import { clientOf, copyInstaller, copyOf, folderWithPlan, refused, stateOf } from './site.js';
+import { clientOf, copyInstaller, copyOf, enginesOr, folderWithPlan, refused, stateOf } from './site.js';
 
 // The checks of each engine share one server, and follow each other.
 
@@ -176,7 +176,7 @@ async function dataIsNeitherReplacedNorDeletedByMistake({ t, engine, network, ho
   await until('the data is there', async () => (await app('get', '/app/x', '--print-value-only')) === 'kept');
 }
 
-for (const engine of engines) {
+for (const engine of enginesOr('etcd')) {
   (needs.present ? onServers : needs).test(
     `only the newest copy of its own folder changes a host: ${engine}`,
     async (t) => {

@@ -1,17 +1,16 @@
 import { mkdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { serviceName } from '../../wizard/plan/plan.js';
-import { engines } from '../../wizard/plan/values.js';
 import { temporaryFolder } from '../certificates.js';
 import { releasedMain } from '../interop/released.js';
 import { adminAt, programOf } from './quorate.js';
 import { bootServers, onServers, type Server } from './servers.js';
-import { clientOf, copyInstaller, folderWithPlan, refused } from './site.js';
+import { clientOf, copyInstaller, enginesOr, folderWithPlan, refused } from './site.js';
 
 const missingLibrary = 'echo "libatomic.so.1: cannot open shared object file" >&2; exit 127';
 const crashesAsMember = '[ "$1" = --version ] || { echo "cannot serve" >&2; exit 1; }';
 
-for (const engine of engines) {
+for (const engine of enginesOr('included')) {
   onServers.test(`a release that fails on a host is not switched to, or is rolled back: ${engine}`, async (t) => {
     t.timeout(600_000);
     const unit = serviceName({ engine });
