@@ -1,6 +1,7 @@
 import { ClusterError, type ClusterErrorCode, codeOfText, statusOf } from '../errors.js';
 import { keyText } from '../operations/describe.js';
 import type { ClientCertificate, Exchange } from './context.js';
+import type { DeniedRequests } from './denied.js';
 
 /** The data of a call that audit records contain. */
 type AuditedCall = Pick<Exchange, 'path' | 'remote' | 'token' | 'user' | 'certificate' | 'viaGateway'>;
@@ -10,27 +11,30 @@ const refusals: ReadonlySet<ClusterErrorCode> = new Set<ClusterErrorCode>([
   ...(['user-not-found', 'invalid-auth-management', 'root-user-not-exist', 'root-role-not-exist'] as const),
 ]);
 
-/** The revisions of users and keys at which a request was answered. */
-interface Revisions {
+interface AuditState {
+  /** The revisions of users and keys at which a request was answered. */
   readonly auth: { readonly revision: number };
   readonly kv: { readonly revision: number };
+  readonly audit: AuditSink | undefined;
+  readonly denied: DeniedRequests;
 }
 
 export class Audit {
-  readonly #state: Revisions;
-  readonly #sink: AuditSink;
+  readonly #state: AuditState;
+  readonly #sink: AuditSink | undefined;
   readonly #now: () => Date;
 
-  constructor(state: Revisions, sink: AuditSink, now: () => Date = () => new Date()) {
+  constructor(state: AuditState, now: () => Date = () => new Date()) {
     this.#state = state;
-    this.#sink = sink;
+    this.#sink = state.audit;
     this.#now = now;
   }
 
   /** Records a finished call, or an answer of a stream. `request` is undefined when it could not be decoded. */
   note(call: AuditedCall, request: object | undefined, error?: unknown): void {
     const refused = isRefusal(error);
-    if (!refused && this.#sink.level !== 'all' && !changes(call.path, request)) return;
+    const sink = this.#sink;
+    if (!refused && (sink === undefined || (sink.level !== 'all' && !changes(call.path, request)))) return;
     this.#write({
       user: call.path === authenticatePath ? nameIn(request) : call.user,
       authentication: authenticationOf(call),
@@ -54,9 +58,10 @@ export class Audit {
   }
 
   #write(record: Omit<AuditRecord, 'time' | 'authRevision' | 'revision'>): void {
-    const { auth, kv } = this.#state;
+    const { auth, kv, denied } = this.#state;
     const time = this.#now().toISOString();
-    this.#sink.write({ time, ...record, authRevision: auth.revision, revision: kv.revision });
+    if (record.outcome === 'refused') denied.add({ time, ...record });
+    this.#sink?.write({ time, ...record, authRevision: auth.revision, revision: kv.revision });
   }
 }
 

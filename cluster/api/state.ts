@@ -13,6 +13,7 @@ import type { MemberId } from '../numbers.js';
 import type { Kv } from '../store/index.js';
 import type { WatchHub } from '../watch/index.js';
 import type { AuditSink } from './audit.js';
+import type { DeniedRequests } from './denied.js';
 
 /** The data file of this member, sizes in bytes. */
 interface Storage {
@@ -79,6 +80,7 @@ export interface ApiState {
   readonly measures: Measures;
   /** --audit-log; undefined without an audit log. */
   readonly audit: AuditSink | undefined;
+  readonly denied: DeniedRequests;
   readonly pendingProposals: () => number;
   /** Quorate's own version. `etcdVersion` is the version of etcd that the API follows. */
   readonly version: string;

@@ -1,4 +1,5 @@
 import type { Address } from '../address.js';
+import { DeniedRequests } from '../api/denied.js';
 import { transferLeadershipFrom } from '../api/services/cluster.js';
 import type { ApiState, Reconfiguration } from '../api/state.js';
 import { etcdVersion } from '../api/version.js';
@@ -281,6 +282,7 @@ export class Member implements AsyncDisposable {
       watches: state.watches,
       measures: this.#measures,
       audit: this.#auditLog(),
+      denied: new DeniedRequests(),
       pendingProposals: () => replica.pendingProposals,
       watchProgressMs: config.watchProgressMs,
       txnOpsMax: config.txnOpsMax,

@@ -47,7 +47,7 @@ export function servedMethods(options: MethodsOptions): ReadonlyMap<string, Serv
   const health = healthHandlers(options.stopping);
   const { state, logger, slowLimits } = options;
   const slow = new SlowRequests(logger, slowLimits);
-  const audit = state.audit && new Audit(state, state.audit);
+  const audit = new Audit(state);
   const kinds = { ...options, runner, slow, audit, measures: state.measures };
   const served = new Map<string, Served>();
   const add = (methods: Readonly<Record<string, AnyMethod>>, handlers: Readonly<Record<string, AnyHandler>>): void => {

@@ -38,7 +38,7 @@ interface PagesOptions {
  * version, metrics.
  */
 export function clientPageHandler({ state, logger, access, gateway }: PagesOptions): PageHandler {
-  const audit = state.audit && new Audit(state, state.audit);
+  const audit = new Audit(state);
   return (request, response) => {
     const url = urlOf(request);
     if (url === undefined) return answerAtOnce(request, response, badRequest);
@@ -46,7 +46,7 @@ export function clientPageHandler({ state, logger, access, gateway }: PagesOptio
     const path = url.pathname.replace(/^\/v3beta\//, '/v3/');
     const refused = refusal(access, state, request, path);
     if (refused !== undefined) {
-      audit?.turnedAway(callerOf(request, path), refused.body.trim().split('\n')[0] ?? '');
+      audit.turnedAway(callerOf(request, path), refused.body.trim().split('\n')[0] ?? '');
       return answerAtOnce(request, response, refused);
     }
     for (const [name, value] of Object.entries(corsHeaders(access, request))) response.setHeader(name, value);
@@ -174,11 +174,19 @@ const version: Page = ({ version }) => ({
   body: JSON.stringify({ ...etcdVersions, quorate: version }),
 });
 
+/** For users with the role root, identified by their certificate. */
+const deniedPage: Page = ({ auth, denied }, _, { socket }) => {
+  if (!auth.isRoot(certificateOf(socket)?.commonName ?? ''))
+    return { status: 403, type: 'text/plain; charset=utf-8', body: 'this needs a certificate with the role root\n' };
+  return { status: 200, type: 'application/json', body: JSON.stringify(denied.list()) };
+};
+
 const clientPages: ReadonlyMap<string, Page> = new Map([
   ...probePages,
   ['/metrics', metricsPage],
   ['/version', getOnly(version)],
   ['/debug/vars', getOnly(varsPage)],
+  ['/quorate/denied', getOnly(deniedPage)],
 ]);
 
 const metricsPages: ReadonlyMap<string, Page> = new Map([...probePages, ['/metrics', metricsPage]]);

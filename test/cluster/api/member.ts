@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { createServer as createTlsServer } from 'node:tls';
 import type { ExecutionContext } from 'ava';
 import { Alarms } from '../../../cluster/alarms/alarms.js';
+import { DeniedRequests } from '../../../cluster/api/denied.js';
 import { GrpcServer } from '../../../cluster/api/grpc/server.js';
 import type { ApiState } from '../../../cluster/api/state.js';
 import { Applier } from '../../../cluster/apply/applier.js';
@@ -200,6 +201,7 @@ function buildState(t: ExecutionContext, clientCertAuth: boolean) {
     watchProgressMs: 600_000,
     measures,
     audit: undefined,
+    denied: new DeniedRequests(),
     pendingProposals: () => 0,
     version: '0.0.0-test',
   };
