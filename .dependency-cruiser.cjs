@@ -41,7 +41,7 @@ const houses = {
     ['grpc'],
     ['http'],
     ['services', 'metrics'],
-    ['audit', 'flow', 'context', 'state', 'grpc-headers', 'limits', 'version'],
+    ['audit', 'denied', 'flow', 'context', 'state', 'grpc-headers', 'limits', 'version'],
   ],
   'cluster/config': [['index'], ['member-config'], ['checks'], ['sources'], ['flags']],
   'cluster/store': [['index'], ['keys'], ['tables'], ['inspection'], ['failures', 'numbers']],

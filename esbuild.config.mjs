@@ -23,7 +23,7 @@ await build({
 });
 
 const { outputFiles: pageScripts } = await build({
-  entryPoints: { 'browser/join': 'wizard/portal/browser/join.ts' },
+  entryPoints: { 'browser/join': 'wizard/portal/browser/join.ts', 'browser/admin': 'wizard/portal/browser/admin.ts' },
   outdir,
   write: false,
   bundle: true,
@@ -67,9 +67,9 @@ const { code: main } = await transform(readFileSync('dist/wizard/cli/main.js', '
   },
 });
 
-const hostScripts = readdirSync('templates/host')
-  .filter((name) => name.endsWith('.sh'))
-  .map((name) => ({ path: join(outdir, 'host', name), contents: readFileSync(join('templates/host', name)) }));
+const templateFiles = ['host', 'kit', 'web']
+  .flatMap((folder) => readdirSync(join('templates', folder)).map((name) => join(folder, name)))
+  .map((path) => ({ path: join(outdir, path), contents: readFileSync(join('templates', path)) }));
 
 // Which modules each file of the bundle is made of.
 writeFileSync('dist/metafile.json', JSON.stringify(metafile));
@@ -88,7 +88,7 @@ mkdirSync('dist/man', { recursive: true });
 writeFileSync('dist/man/quorate.1', manualPage(version));
 
 // Members may run from the last build while this one is written: each file appears whole, the bin last.
-const files = [...parts, ...pageScripts, ...hostScripts, externals, { path: bin, contents: main, mode: 0o755 }];
+const files = [...parts, ...pageScripts, ...templateFiles, externals, { path: bin, contents: main, mode: 0o755 }];
 for (const { path, contents, mode = 0o644 } of files) {
   mkdirSync(dirname(path), { recursive: true });
   writeFileSync(`${path}.new`, contents, { mode });

@@ -1,7 +1,8 @@
 // The public API of templates/: functions that write files for other programs, with each value quoted for the file's format.
 
+export { templateFile } from './files.js';
 export { type HostScript, hostScript } from './host-scripts.js';
-export { type Kit, kitEnvironment, kitPowerShell, kitReadme } from './kit.js';
+export { dailyRenewal, type Kit, kitEnvironment, kitPowerShell, kitReadme } from './kit.js';
 export {
   type ExternalEtcd,
   isNamespaceName,
@@ -25,6 +26,7 @@ export {
 export {
   environmentFile,
   markdownCode,
+  powerShellWord,
   shellArgument,
   shellWord,
   TemplateError,

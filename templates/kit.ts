@@ -16,8 +16,8 @@ export interface Kit {
   /** Permissions in words; empty for root, which has all of them. */
   readonly permissions: readonly string[];
   readonly isRoot: boolean;
-  /** The script with which the user renews the certificate, if it is from the portal. */
-  readonly renewalFile?: string;
+  /** Whether it has the scripts that renew it at the portal. */
+  readonly renews?: boolean;
   /** A key for the example commands. */
   readonly example?: { readonly key: string; readonly readable: boolean; readonly writable: boolean };
 }
@@ -115,14 +115,24 @@ const passwordText = ({ passwordFile }: Kit): string =>
     ? ''
     : `\nThe file ${markdownCode(fileName(passwordFile))} contains your password, for clients that can't use a certificate. Protect it like the key.\n`;
 
-const renewalText = ({ renewalFile }: Kit): string =>
-  renewalFile === undefined
-    ? ''
-    : `
-It is valid for days only. To renew it once, or every day from now on by systemd:
+/** The commands that set up automatic renewal, in the kit's folder. */
+export const dailyRenewal = {
+  sh: 'sh renew.sh --daily',
+  powershell: 'powershell -ExecutionPolicy Bypass -File renew-kit.ps1 -Daily',
+} as const;
 
-${commands(`sh ${renewalFile}`, `sh ${renewalFile} --daily`)}
-`;
+const renewalText = ({ renews }: Kit): string =>
+  renews === true
+    ? `
+Your certificate is valid for days only. Set up automatic renewal once. On Linux and macOS:
+
+${commands(dailyRenewal.sh)}
+
+On Windows:
+
+${commands(dailyRenewal.powershell)}
+`
+    : '';
 
 /** README.md of the client kit. */
 export function kitReadme(kit: Kit): string {
@@ -136,7 +146,7 @@ ${settings(kit)}
 Then test it:
 
 ${exampleCommands(kit)}
-
+${renewalText(kit)}
 ${permissionText(kit)}
 
 | file | what it is |
@@ -153,7 +163,7 @@ ${kit.endpoints.map((endpoint) => `- ${markdownCode(endpoint)}`).join('\n')}
 To see when your certificate expires:
 
 ${commands(`openssl x509 -noout -enddate -in ${shellArgument(fileName(kit.certificateFile))}`)}
-${renewalText(kit)}`;
+`;
 }
 
 const fileName = (path: string): string => path.slice(path.lastIndexOf('/') + 1);

@@ -38,3 +38,6 @@ export const inMegabytes = (bytes: number): string => `${(bytes / 1024 / 1024).t
 
 /** `1 file`, `3 files` */
 export const counted = (count: number, one: string, many = `${one}s`): string => `${count} ${count === 1 ? one : many}`;
+
+/** `2026-03-02 09:14`, in UTC. @param time in ISO 8601 */
+export const shownTime = (time: string): string => time.slice(0, 16).replace('T', ' ');

@@ -8,11 +8,15 @@ import { type KeyType, keyFromPem, keyReasons, keyTypeOf } from '../x509/keys.js
 import { derOfPem, ledgerEntry } from './authority.js';
 import { type Certified, signLeaf } from './leaf.js';
 
+const minutesPerDay = 24 * 60;
+
 export interface ClientRequest {
   readonly commonName: string;
   readonly organization?: string;
   readonly key: KeyObject;
   readonly days: number;
+  /** Expires after this many minutes, if that is sooner. */
+  readonly minutes?: number | undefined;
   readonly now: Date;
 }
 
@@ -35,7 +39,7 @@ export class ClientAuthority {
   }
 
   /** @throws PkiError `request-refused` with every reason */
-  async issue({ key, now, ...subject }: ClientRequest): Promise<Certified> {
+  async issue({ key, now, minutes, ...subject }: ClientRequest): Promise<Certified> {
     const request = { ...subject, profile: 'client', names: [] } as const;
     const reasons = requestFindings(request, this.certificate, now, key);
     if (reasons.length > 0) refuse(`the client ${JSON.stringify(subject.commonName)}`, reasons);
@@ -43,7 +47,8 @@ export class ClientAuthority {
     // The root is not needed: it is never presented.
     const chain = { certificate, issuers: [certificate] };
     const issuer = { certificatePem: certificate.pem, key: this.#key, keyType: this.#keyType, chain };
-    return signLeaf(issuer, { request, serial: newSerial(now), now, key });
+    const days = Math.min(request.days, (minutes ?? Number.POSITIVE_INFINITY) / minutesPerDay);
+    return signLeaf(issuer, { request: { ...request, days }, serial: newSerial(now), now, key });
   }
 }
 

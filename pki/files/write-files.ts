@@ -224,6 +224,8 @@ async function writeWhole(path: string, content: string | Uint8Array, mode: numb
 
 /** A file name is durable once its folder is synced. */
 export async function syncFolder(path: string): Promise<void> {
+  // Windows can't sync a folder: https://github.com/nodejs/node/issues/3879
+  if (process.platform === 'win32') return;
   const folder = openSync(path, 'r');
   try {
     await sync(folder);

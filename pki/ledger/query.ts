@@ -51,7 +51,8 @@ function fits(entry: LedgerEntry, { profiles, subject, subjectPrefix, states, en
 function serialsFor(tables: LedgerTables, query: LedgerQuery): Iterable<string> {
   const { order = 'expiry', subject, subjectPrefix, states, reverse = false } = query;
   if (states?.length === 1 && states[0] === 'revoked') return revokedFor(tables, query);
-  if (subject !== undefined) return sorted(tables, ofSubject(tables, subject), query);
+  if (subject !== undefined && order === 'issue') return ofSubject(tables, subject, reverse);
+  if (subject !== undefined) return sorted(tables, ofSubject(tables, subject, false), query);
   if (order === 'issue') return tables.entries.getKeys({ reverse }) as Iterable<string>;
   if (order === 'subject') return last(tables.subjects.getKeys(prefixRange(subjectPrefix ?? '', reverse)));
   if (subjectPrefix !== undefined && subjectPrefix !== '')
@@ -79,8 +80,10 @@ function* onlyRevoked({ revoked }: LedgerTables, serials: Iterable<string>): Gen
 /** Sorts after every name: a code point that names do not contain. */
 const end = '\u{10ffff}';
 
-const ofSubject = ({ subjects }: LedgerTables, subject: string): Iterable<string> =>
-  last(subjects.getKeys({ start: [subject], end: [subject, end] }));
+function ofSubject({ subjects }: LedgerTables, subject: string, reverse: boolean): Iterable<string> {
+  const [first, behind]: [Key, Key] = [[subject], [subject, end]];
+  return last(subjects.getKeys(reverse ? { start: behind, end: first, reverse } : { start: first, end: behind }));
+}
 
 function prefixRange(prefix: string, reverse: boolean) {
   const [first, behind]: [Key, Key] = [[prefix], [`${prefix}${end}`]];

@@ -166,7 +166,7 @@ export function validity(now: Date, days: number, within?: Validity): Validity {
   // DER has no fractions of seconds here (RFC 5280 4.1.2.5).
   const start = Math.floor(now.getTime() / 1000) * 1000;
   const notBefore = Math.max(start - backdatedMs, within?.notBefore.getTime() ?? Number.NEGATIVE_INFINITY);
-  const notAfter = Math.min(start + days * dayMs, within?.notAfter.getTime() ?? Number.POSITIVE_INFINITY);
+  const notAfter = Math.min(start + Math.round(days * dayMs), within?.notAfter.getTime() ?? Number.POSITIVE_INFINITY);
   return { notBefore: new Date(notBefore), notAfter: new Date(notAfter) };
 }
 

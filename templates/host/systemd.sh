@@ -36,6 +36,7 @@ runtime_facts() {
     echo "version $(version_of "$program")"
   fi
   for home in "/opt/$unit"/*; do [ ! -d "$home/bin" ] || echo "stored $home"; done
+  [ ! -d "/opt/$portal/current" ] || echo "portal-release $(readlink "/opt/$portal/current")"
   [ "$command" != etcd ] || foreign_facts
 }
 
@@ -123,9 +124,19 @@ install_files() {
   fi
 }
 
+# Beside etcd, the portal has a release of its own. It is on standard input; $1 is its SHA-256, and $2 its folder.
+upload_portal() {
+  receive "$1" /var/tmp
+  store_release "$received" "$2"
+  (command=quorate && test_release "$2")
+  ln -sfn "$2" "/opt/$portal/current"
+  systemctl try-restart "$portal" 2>/dev/null || true
+  for home in "/opt/$portal"/*-????????; do [ "$home" = "$2" ] || rm -rf "$home"; done
+}
+
 remove_portal() {
   systemctl disable --quiet --now "$portal" 2>/dev/null || true
-  rm -rf "$units/$portal.service" "$etc/portal"
+  rm -rf "$units/$portal.service" "$etc/portal" "/opt/${portal:?}"
   systemctl daemon-reload
 }
 

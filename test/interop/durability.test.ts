@@ -1,5 +1,8 @@
+import { readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import test, { type ExecutionContext } from 'ava';
+import { parseDocument } from 'yaml';
 import { idText } from '#cluster';
 import { checkCopies, copyOf } from './copies.js';
 import { LocalCluster } from './local-cluster.js';
@@ -89,10 +92,11 @@ test.serial('who is alone answers nobody, and status says why', async (t) => {
 
 test.serial('a follower that was away for longer than the log reaches back catches up by a snapshot', async (t) => {
   t.timeout(120_000);
-  await cluster.quorate('down');
-  const settings = { ETCD_SNAPSHOT_COUNT: '100' };
-  await Promise.all(cluster.members.map((member) => cluster.startMember(member, settings)));
-  await cluster.quorate('up', '--detach');
+  const plan = join(cluster.dir, 'quorate.yaml');
+  const document = parseDocument(await readFile(plan, 'utf8'));
+  document.setIn(['cluster', 'settings'], { 'snapshot-count': 100 });
+  await writeFile(plan, String(document));
+  for (const command of [['down'], ['apply'], ['up', '--detach']]) t.is((await cluster.quorate(...command)).code, 0);
   const first = await leader();
   const [away = ''] = cluster.members.filter((member) => member !== first);
   await cluster.kill([away]);
@@ -104,7 +108,6 @@ test.serial('a follower that was away for longer than the log reaches back catch
     await writers.stop();
   }
   t.false(cluster.log(away).includes('installed a snapshot'));
-  await cluster.startMember(away, settings);
   const { code, stderr } = await cluster.quorate('up', '--detach');
   t.is(code, 0, stderr);
   await checkCopies(t, cluster, '/app/away/', writers.acknowledged);

@@ -18,7 +18,7 @@ const offered = (line: string): readonly string[] | string => {
 const lines: readonly (readonly [line: string, offered: readonly string[] | string])[] = [
   ['st', ['status']],
   ['cert re', ['revoke', 'renew']],
-  ['--dir demo user r', ['remove', 'renew', 'request']],
+  ['--dir demo user r', ['revoke', 'remove', 'renew', 'request', 'reject']],
   ['cert list --s', ['--subject', '--state', '--sort']],
   ['user remove ', names.users],
   ['member remove m2', ['m2']],

@@ -4,6 +4,7 @@ import { shellArgument } from '#templates';
 import { resumeHint, WizardError } from '../errors.js';
 import { readPassword } from '../passwords.js';
 import { type Plan, root, type User, usersOf } from '../plan/plan.js';
+import { activeRoles } from '../plan/until.js';
 import { isAdopted } from '../workspace/adoption.js';
 import { kitFiles } from '../workspace/layout.js';
 import { hasRestoredAccess, recordAccessReconciled } from '../workspace/restore-record.js';
@@ -64,7 +65,7 @@ export async function bootstrap(
   return [...done, ...last];
 }
 
-/** Adds one user of the plan and its roles. Revokes nothing, and leaves auth as it is. @returns a line for each step */
+/** Adds one user and their roles. Revokes nothing, and leaves auth as it is. @returns a line for each step */
 export async function addUserAccess(
   client: EtcdClient,
   plan: Plan,
@@ -77,12 +78,12 @@ export async function addUserAccess(
   const { roles: declared } = accessOf({ roles, users: [] });
   const target = addedTarget(live, {
     roles: new Map([...declared].filter(([name]) => name !== root)),
-    users: new Map([[user.name, user.roles]]),
+    users: new Map([[user.name, activeRoles(user, new Date())]]),
   });
   const phases = accessPhases(live, target);
   const password = live.users.has(user.name) ? undefined : await passwordOf(user, dir);
   await applyAccess({ auth: client.auth, phases, passwordOf: async () => password, progress: () => {}, signal });
-  await leaveToPlan(client, [user]);
+  if (plan.access.users.some(({ name }) => name === user.name)) await leaveToPlan(client, [user]);
   return stepLines(stepsOf(phases), live);
 }
 

@@ -37,6 +37,7 @@ function merge(before: UsersAndRoles, added: UsersAndRoles): UsersAndRoles {
 
 /** Adds what the plan declares to the history. @returns the whole history @throws WizardError `files-refused` */
 export async function recordAccess(dir: string, declared: Declared): Promise<UsersAndRoles> {
-  await history.update(dir, (saved) => toSaved(merge(fromSaved(saved), accessOf(declared))));
+  const withExpired = accessOf(declared, new Date(0));
+  await history.update(dir, (saved) => toSaved(merge(fromSaved(saved), withExpired)));
   return fromSaved(await history.read(dir));
 }

@@ -27,6 +27,17 @@ export async function readUserAccess(
   };
 }
 
+/** The roles of those of these users who exist; of all without names. */
+export async function readRolesOfUsers(
+  { auth }: EtcdClient,
+  names: readonly string[] | undefined,
+  signal: AbortSignal,
+): Promise<ReadonlyMap<string, readonly string[]>> {
+  const wanted = names && new Set(names);
+  const users = (await auth.userList({ signal })).filter((name) => wanted?.has(name) ?? true);
+  return forEach(users, (name) => auth.userGet(name, { signal }));
+}
+
 /** Reads all users and roles of a cluster. @throws ClusterError: `permission-denied` unless the client is root or auth is disabled */
 export async function readAccess(client: EtcdClient, signal: AbortSignal): Promise<UsersAndRoles> {
   const { auth } = client;

@@ -24,8 +24,9 @@ export function permissionOf(permission: PlanPermission): Permission {
   return { access: permission.access, key: keyText(key), ...(end === undefined ? {} : { end: keyText(end) }) };
 }
 
+/** Keys are never empty, so a range from the lowest key is the same as one from the beginning. */
 const intervalOf = ({ key, end }: Permission): Interval => ({
-  from: key,
+  from: key === '\0' && end !== undefined ? '' : key,
   to: end === undefined ? `${key}\0` : end === '\0' ? undefined : end,
 });
 

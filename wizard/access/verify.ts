@@ -4,6 +4,7 @@ import { ClusterError, type EtcdClient } from '#cluster';
 import { authorityFiles, isTaken, readCertificates } from '#pki';
 import { WizardError } from '../errors.js';
 import { type Plan, root, type User } from '../plan/plan.js';
+import { activeRoles } from '../plan/until.js';
 import { printable } from '../shown.js';
 import { connectAs, connectTo } from '../store/client.js';
 import { withLedgerOf } from '../workspace/authority.js';
@@ -96,7 +97,8 @@ async function checkWithoutPermission(plan: Plan, dir: string, signal: AbortSign
   if (user === undefined) return undefined;
   const client = await connectAs(user.name, plan, dir);
   try {
-    const { outcome, said } = await tryRefused(client, await rightsOfRoles(client, user.roles, signal), signal);
+    const rights = await rightsOfRoles(client, activeRoles(user, new Date()), signal);
+    const { outcome, said } = await tryRefused(client, rights, signal);
     if (outcome === 'failed') throw unverified(`as ${user.name}: ${said}`, 'quorate doctor looks for the reason');
     return outcome === 'ok' ? user.name : undefined;
   } finally {

@@ -1,8 +1,8 @@
 import { isUtf8 } from 'node:buffer';
-import { type Interval, type Intervals, keyBytes, keyText, minus } from '#cluster';
+import { covers, type Interval, type Intervals, keyBytes, keyText, minus } from '#cluster';
 import { prefixEnd } from '../plan/permissions.js';
 import { printable } from '../shown.js';
-import type { Rights } from './rights.js';
+import { everyKey, type Rights } from './rights.js';
 
 /** Prints a key as text, with escapes for invisible characters, or in hexadecimal if it is not UTF-8. */
 export function keyWords(key: string): string {
@@ -23,5 +23,8 @@ export function rightsLines({ read, write }: Rights): string[] {
   const both = minus(read, minus(read, write));
   const lines = (kind: string, intervals: Intervals): string[] =>
     intervals.map((interval) => `${kind} ${intervalWords(interval)}`);
+  // Otherwise the keys around the narrower permission would be listed as ranges.
+  const isEveryKey = (intervals: Intervals): boolean => covers(intervals, everyKey);
+  if (isEveryKey(read) !== isEveryKey(write)) return [...lines('read', read), ...lines('write', write)];
   return [...lines('readwrite', both), ...lines('read', minus(read, both)), ...lines('write', minus(write, both))];
 }

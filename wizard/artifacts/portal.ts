@@ -6,7 +6,7 @@ import { clientUrl } from '../plan/plan.js';
 import { listenAddressOf } from '../plan/portal-listen.js';
 import { commonLayout, hostCrlPath, unprivilegedPortMin } from '../runtime/hosts/layout.js';
 import { runtimeFor } from '../runtime/runtimes.js';
-import { memberTree, portalFiles, portalFolder } from '../workspace/layout.js';
+import { memberTree, portalFiles, portalFolder, providerCaFile } from '../workspace/layout.js';
 import { privateFolder } from './artifact.js';
 import type { Artifact } from './kinds.js';
 
@@ -23,6 +23,11 @@ export interface PortalFile extends PortalSettings {
 
 export const readPortalFile = async (folder: string): Promise<PortalFile> =>
   JSON.parse(await readText(join(folder, portalFiles.settings))) as PortalFile;
+
+/** The files with CA certificates that the plan names for OIDC providers. */
+export const providerCas = ({ signIn, jobs = [] }: PortalSettings): readonly string[] => [
+  ...new Set([signIn, ...jobs].flatMap((provider) => provider?.caFile ?? [])),
+];
 
 const authorityDays = 365;
 
@@ -45,8 +50,11 @@ export function portalArtifacts(plan: Plan): Artifact[] {
     { kind: 'trust', path: at('ca') },
     {
       kind: 'client-authority',
-      ...{ path: at('authority'), keyPath: at('authorityKey'), commonName: `${cluster.name} clients CA` },
-      ...{ keyType, days: authorityDays },
+      path: at('authority'),
+      keyPath: at('authorityKey'),
+      commonName: `${cluster.name} clients CA`,
+      keyType,
+      days: authorityDays,
     },
     ...(portal.certificate !== undefined && portal.key !== undefined
       ? [
@@ -61,16 +69,24 @@ export function portalArtifacts(plan: Plan): Artifact[] {
       : [
           {
             kind: 'key-pair',
-            ...{ path: at('certificate'), keyPath: at('key'), title: 'certificate of the portal', keyType },
+            path: at('certificate'),
+            keyPath: at('key'),
+            title: 'certificate of the portal',
+            keyType,
             request: { profile: 'server', commonName: portal.host, names: [portal.host], days: certDays },
           } as const,
         ]),
     ...(portal.signIn?.secretFile === undefined
       ? []
       : [{ kind: 'copy', path: at('signInSecret'), from: portal.signIn.secretFile, title: 'client secret' } as const]),
+    ...providerCas(portal).map(
+      (from) => ({ kind: 'copy', path: join(folder, providerCaFile(from)), from, title: 'CA of a provider' }) as const,
+    ),
     {
       kind: 'file',
-      ...{ path: at('settings'), mode: privateMode, title: 'settings of the portal' },
+      path: at('settings'),
+      mode: privateMode,
+      title: 'settings of the portal',
       content: `${JSON.stringify(settings, null, 2)}\n`,
     },
     ...unitOf(plan, portal),
@@ -92,13 +108,17 @@ function unitOf(plan: Plan, portal: PortalSettings): Artifact[] {
   const { member, signIn } = portal;
   if (member === undefined) return [];
   const { signInSecret, ...files } = portalFiles;
-  const { prefix, etc, executable } = runtimeFor(plan).hostLayout();
+  const { prefix, etc, portalCommand } = runtimeFor(plan).hostLayout();
   const content = portalUnit({
     name: `${prefix}-portal`,
     cluster: plan.cluster.name,
-    command: [executable('quorate'), 'portal'],
+    command: [portalCommand, 'portal'],
     folder: `${etc}/portal`,
-    files: [...Object.values(files), ...(signIn?.secretFile === undefined ? [] : [signInSecret])],
+    files: [
+      ...Object.values(files),
+      ...(signIn?.secretFile === undefined ? [] : [signInSecret]),
+      ...providerCas(portal).map(providerCaFile),
+    ],
     lowPort: listenAddressOf(portal).port < unprivilegedPortMin,
   });
   return [

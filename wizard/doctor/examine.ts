@@ -21,6 +21,7 @@ import { type Plan, root } from '../plan/plan.js';
 import { isStopped, runtimeFor } from '../runtime/runtimes.js';
 import type { Session } from '../session.js';
 import { asRoot, servesKubernetes } from '../store/client.js';
+import type { Tls } from '../store/pages.js';
 import { hintOf, isOfAccess } from '../store-hints.js';
 import { adoptedMembers } from '../workspace/adoption.js';
 import { withLedgerOf } from '../workspace/authority.js';
@@ -41,7 +42,7 @@ import {
 import { type DoctorFinding, error, fromVerified, note, sorted, warning } from './finding.js';
 import type { Seen } from './members.js';
 import { hashFindings, membershipFindings, seeMembers, statusFindings } from './members.js';
-import { diskFindings, quotaFindings, scrape, type Tls } from './metrics.js';
+import { diskFindings, quotaFindings, scrape } from './metrics.js';
 
 const timeoutMs = 4_000;
 

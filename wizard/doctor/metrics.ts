@@ -1,43 +1,20 @@
-import { request as requestPlain } from 'node:http';
-import { request as requestTls } from 'node:https';
 import { within } from '#cluster';
-import { readAtMost } from '../input.js';
-import { hostOfUrl, httpsPortOf } from '../plan/address.js';
-import { tunnelOption } from '../store/transport.js';
+import { fetchPage, type Tls } from '../store/pages.js';
 import { type DoctorFinding, error, warning } from './finding.js';
 import type { Seen } from './members.js';
 
 // Reads disk latency and quota from members' metrics.
 
 const timeoutMs = 3_000;
-const bytesMax = 8 * 1024 * 1024;
-
-export interface Tls {
-  readonly ca?: string;
-  readonly cert?: string;
-  readonly key?: string;
-}
 
 /** Values by name and labels, in the notation of Prometheus. */
 type Figures = ReadonlyMap<string, number>;
 
 export async function scrape(endpoint: string, tls: Tls, signal: AbortSignal): Promise<Figures | undefined> {
-  const fetched = within(timeoutMs, signal, (late) => fetchText(`${endpoint}/metrics`, tls, late));
-  const text = await fetched.catch(() => undefined);
+  const fetched = within(timeoutMs, signal, (late) => fetchPage(`${endpoint}/metrics`, tls, late));
+  const text = (await fetched.catch(() => undefined))?.body;
   signal.throwIfAborted();
   return text === undefined ? undefined : parseFigures(text);
-}
-
-async function fetchText(url: string, tls: Tls, signal: AbortSignal): Promise<string> {
-  const tunnel = await tunnelOption(hostOfUrl(new URL(url)), httpsPortOf(new URL(url)));
-  return new Promise((resolve, reject) => {
-    const request = url.startsWith('https:') ? requestTls : requestPlain;
-    const asked = request(url, { ...tls, ...tunnel, agent: false, signal }, (response) => {
-      resolve(readAtMost(response, bytesMax, () => new Error('response too large')).then(String));
-    });
-    asked.once('error', reject);
-    asked.end();
-  });
 }
 
 export function parseFigures(text: string): Figures {

@@ -40,6 +40,8 @@ export interface Engine {
   readonly verifiesCrls: boolean;
   /** Whether a new cluster starts with the plan's users, and with auth enabled. */
   readonly readsInitialAccess: boolean;
+  /** Whether members remember the requests that they have rejected. */
+  readonly recordsDenials: boolean;
   /** Further names in peer certificates. */
   readonly peerNames: readonly string[];
   /** What to do for a host that lacks the engine; undefined if Quorate always has a release for it. */

@@ -19,6 +19,7 @@ export const etcd: Engine = {
   closesRevokedConnections: false,
   verifiesCrls: false,
   readsInitialAccess: false,
+  recordsDenials: false,
   peerNames: [peerName],
   installHint,
 

@@ -33,6 +33,7 @@ export const included: Engine = {
   closesRevokedConnections: true,
   verifiesCrls: true,
   readsInitialAccess: true,
+  recordsDenials: true,
   peerNames: [],
   installHint: undefined,
 

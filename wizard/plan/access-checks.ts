@@ -14,7 +14,12 @@ export const authorityChecks: readonly Check[] = [lifetimes, rootName, sharedRoo
 /** For files of `access apply` as well. */
 export const accessChecks: readonly Check[] = [
   ({ roles }) => duplicateNames(roles, false),
-  ...[literalCharacters, unknownRoles, repeatedRoles, rootKeepsRoot, usersWithoutRoles],
+  literalCharacters,
+  unknownRoles,
+  repeatedRoles,
+  rootKeepsRoot,
+  usersWithoutRoles,
+  expiringRoles,
 ];
 
 /** In a plan the users have certificates. */
@@ -23,10 +28,10 @@ export const userChecks: readonly Check[] = [lookAlikeUsers, usersNamedAsMembers
 /** More names are not listed, and for more unknown ones no similar name is searched: that takes a comparison with each. */
 const rolesMax = 20;
 
-/** The roles of users, and those that groups give. */
-const givenRoles = ({ users, groups }: PlanParts): PlanParts['groups'] => [
+/** The roles of users, and those that the portal gives. */
+const givenRoles = ({ users, portalRoles }: PlanParts): PlanParts['portalRoles'] => [
   ...users.map(({ path, value }) => ({ path: [...path, 'roles'], value: value.roles })),
-  ...groups,
+  ...portalRoles,
 ];
 
 function unknownRoles(parts: PlanParts): PlanFinding[] {
@@ -51,7 +56,7 @@ function roleHint(role: string, known: readonly string[]): string {
   const more = known.length > rolesMax ? ` and ${known.length - rolesMax} more` : '';
   return (
     didYouMean(role, known) ??
-    `roles of the plan: ${known.slice(0, rolesMax).join(', ')}${more}; add others to quorate.yaml first`
+    `roles of the plan: ${known.slice(0, rolesMax).join(', ')}${more}; quorate role add NAME creates another one`
   );
 }
 
@@ -88,6 +93,16 @@ function rootKeepsRoot({ users }: PlanParts): PlanFinding[] {
   return users
     .filter(({ value }) => value.name === root && !value.roles.includes(root))
     .map(({ path }) => refused([...path, 'roles'], 'the user root needs the role root', 'roles: [root]'));
+}
+
+function expiringRoles({ users }: PlanParts): PlanFinding[] {
+  return users.flatMap(({ path, value: { name, roles, until = {} } }) =>
+    Object.keys(until).flatMap((role) => {
+      const at = [...path, 'until', role];
+      if (name === root && role === root) return [refused(at, 'the user root needs the role root at all times')];
+      return roles.includes(role) ? [] : [refused(at, `${name} does not have this role`, 'add it to roles')];
+    }),
+  );
 }
 
 /** Refuses names that look like another user's or like root. */

@@ -1,30 +1,34 @@
-// Adds or removes an entry in the text of a plan without changing anything else, such as comments and formatting. The result is parsed
+// Adds, changes or removes an entry in the text of a plan without changing anything else, such as comments and formatting. The result is parsed
 // and compared with the expected value. If YAML anchors, aliases or merge keys make that impossible, the change is refused.
 
 import { isDeepStrictEqual } from 'node:util';
 import { isNode } from 'yaml';
 import { WizardError } from '../errors.js';
 import { fieldsOf, valueAt } from '../input.js';
-import type { NewMember, PortalSettings, User } from './plan.js';
+import type { NewMember, PortalSettings, Role, User } from './plan.js';
 import {
   anchorsMoved,
   blockListEnds,
   itemText,
   listAt,
+  longerBlock,
   longerFlow,
   shorter,
   withCuts,
   withField,
+  withFlowMap,
 } from './yaml-cuts.js';
 import { parseYaml, readYaml, readYamlValue } from './yaml-text.js';
 
-type NewUser = Pick<User, 'name' | 'roles' | 'key'> & { readonly password?: boolean };
+type NewUser = Pick<User, 'name' | 'roles' | 'key' | 'until'> & { readonly password?: boolean };
 type Path = readonly [string, ...string[]];
 
 /** @throws WizardError `answer-refused` */
-export function withUser(text: string, { name, roles, key, password }: NewUser): string {
+export function withUser(text: string, { name, roles, until, key, password }: NewUser): string {
   return withItem(text, ['access', 'users'], {
-    ...{ name, roles },
+    name,
+    roles,
+    ...(until === undefined ? {} : { until }),
     ...(password === true ? { password } : {}),
     ...(key === undefined ? {} : { key }),
   });
@@ -47,7 +51,79 @@ export function withPortal(text: string, portal: PortalSettings): string {
 
 /** Returns the text unchanged if there is no such entry. @throws WizardError `answer-refused` */
 export const withoutUser = (text: string, name: string): string => withoutItem(text, ['access', 'users'], name);
+export const withoutRole = (text: string, name: string): string => withoutItem(text, ['access', 'roles'], name);
 export const withoutMember = (text: string, name: string): string => withoutItem(text, ['members'], name);
+
+/** @throws WizardError `answer-refused` */
+export const withRole = (text: string, role: Role): string => withItem(text, ['access', 'roles'], role);
+
+/** @throws WizardError `answer-refused` */
+export const withPermissions = (text: string, { name, permissions }: Role): string =>
+  withFields(text, ['access', 'roles'], name, { permissions });
+
+/** Sets the roles of a user, and their end dates. @throws WizardError `answer-refused` */
+export const withGrants = (text: string, { name, roles, until = {} }: Pick<User, 'name' | 'roles' | 'until'>): string =>
+  withFields(text, ['access', 'users'], name, { roles, until: Object.keys(until).length === 0 ? undefined : until });
+
+/** Sets fields of an entry. Undefined deletes one. */
+function withFields(text: string, list: Path, name: string, fields: Readonly<Record<string, unknown>>): string {
+  const before = readYamlValue(text);
+  const at = itemsAt(before, list).findIndex((item) => valueAt(item, 'name') === name);
+  const path = [...list, String(at)];
+  const changes = Object.entries(fields).filter(
+    ([field, value]) => !isDeepStrictEqual(valueAt(before, ...path, field), value),
+  );
+  if (changes.length === 0) return text;
+  const entries = Object.entries({ ...fieldsOf(valueAt(before, ...path)), ...fields });
+  const item = Object.fromEntries(entries.filter(([, value]) => value !== undefined));
+  const byField = (): string | undefined =>
+    changes.reduce<string | undefined>((next, [field, value]) => {
+      if (next === undefined || value === undefined) return undefined;
+      return (
+        (Array.isArray(value) && withItems(next, [...path, field], value)) || withField(next, [...path, field], value)
+      );
+    }, text);
+  const ways = [byField, () => withFlowMap(text, path, item), () => reprinted(text, path, changes)];
+  return firstRight(
+    ways,
+    changed(before, list, (items) => items.with(at, item)),
+    `can't change ${name} in the plan`,
+  );
+}
+
+/** Appends and removes items of a list, and leaves the others with their comments; undefined if that is not possible. */
+function withItems(text: string, path: readonly string[], wanted: readonly unknown[]): string | undefined {
+  const present = itemsAt(readYamlValue(text), path);
+  const isIn = (items: readonly unknown[], item: unknown): boolean =>
+    items.some((each) => isDeepStrictEqual(each, item));
+  const listIn = (source: string) => listAt(readYaml(source).document, path);
+  let next: string | undefined = text;
+  for (const item of wanted.filter((each) => !isIn(present, each))) {
+    const entry = itemText(text, item);
+    next = next && (longerFlow(next, listIn(next), entry) ?? longerBlock(next, listIn(next), entry));
+  }
+  for (const [at, item] of [...present.entries()].reverse()) {
+    if (next === undefined || isIn(wanted, item)) continue;
+    const list = listIn(next);
+    const cut: ReturnType<typeof shorter> = list && shorter(next, list, at);
+    next = cut && withCuts(next, [cut]);
+  }
+  return next && wanted.length === 0 ? withField(next, path, []) : next;
+}
+
+/** Prints the whole document with changed fields. It keeps comments, but not their alignment. */
+function reprinted(text: string, path: readonly string[], changes: readonly [string, unknown][]): string | undefined {
+  const document = parseYaml(text);
+  try {
+    for (const [field, value] of changes) {
+      if (value === undefined) document.deleteIn([...path, field]);
+      else document.setIn([...path, field], document.createNode(value, { flow: true }));
+    }
+    return document.toString({ lineWidth: 0 });
+  } catch {
+    return undefined;
+  }
+}
 
 function withItem<Item extends { readonly name: string }>(text: string, path: Path, item: Item): string {
   const entry = itemText(text, item);

@@ -1,10 +1,8 @@
-// The schema of what the plan says about operation: how hosts are reached, `quorate upkeep`, and the portal.
+// The schema of what the plan says about operation: how hosts are reached, and `quorate upkeep`.
 
 import * as z from 'zod';
 import { quoted } from '../shown.js';
-import { listenRule } from './portal-listen.js';
-import { hostRule, matching, portRule, type Rule, wholeNumber } from './rules.js';
-import { defaultPortal, defaultSignIn } from './values.js';
+import { matching, portRule, type Rule, wholeNumber } from './rules.js';
 
 function obeying<T>(shape: z.ZodType<T>, rule: Rule<T>) {
   return shape.superRefine((value, context) => {
@@ -21,7 +19,7 @@ export const number = (rule: Rule<number>) => obeying(z.number(), rule);
 export const sshWord = text(
   matching(/^[\w][\w.:@/[\]%+-]*$/, 'is not a host or user for ssh', 'examples: store1, admin@10.0.0.1'),
 );
-const path = text(matching(/^\P{C}+$/u, 'is not a path'));
+export const path = text(matching(/^\P{C}+$/u, 'is not a path'));
 
 /** How `quorate deploy` reaches the hosts, beyond what ssh's own configuration says. */
 export const sshShape = z.strictObject({
@@ -67,54 +65,4 @@ export const upkeepShape = z.strictObject({
     .exactOptional(),
   /** Never compacts the store. */
   keepHistory: z.boolean().exactOptional(),
-});
-
-/** The URL of an OpenID Connect provider (OpenID Connect Discovery 1.0, 4.1). */
-const issuerRule: Rule<string> = (value) => {
-  const url = URL.canParse(value) ? new URL(value) : undefined;
-  const hint = 'the provider shows it as issuer: https://login.example.org/realms/staff';
-  if (url?.protocol !== 'https:') return { what: `${quoted(value)} is not a URL that begins with https://`, hint };
-  const isPlain = url.search === '' && url.hash === '' && url.username === '' && url.password === '';
-  return isPlain ? undefined : { what: `${quoted(value)} has more than a host and a path`, hint };
-};
-
-/** What a provider says about a person. */
-const claim = text(
-  matching(/^[^\p{C}\s]+$/u, 'is not the name of a claim', 'examples: preferred_username, email, groups'),
-);
-
-export const groupRolesShape = z.array(z.string()).min(1);
-
-/** How people get access with the company's account, without an invitation: OpenID Connect. */
-const signInShape = z.strictObject({
-  /** The URL of the provider, below which its `/.well-known/openid-configuration` is. */
-  issuer: text(issuerRule),
-  clientId: text(matching(/^\P{C}+$/u, 'is not a client id')),
-  /** The file with the client secret, relative to DIR; absent for a public client. */
-  secretFile: path.exactOptional(),
-  /** The claim that becomes the user name. */
-  user: claim.default(defaultSignIn.user),
-  /** With `user: email`: accepts addresses from a provider that sends no claim `email_verified`. */
-  assumeEmailVerified: z.boolean().exactOptional(),
-  /** The claim with the groups. */
-  groups: claim.default(defaultSignIn.groups),
-  /** The roles that each group gives. */
-  roles: z.record(z.string(), groupRolesShape),
-});
-
-/** Where people get their certificates themselves, after an invitation. */
-export const portalShape = z.strictObject({
-  /** The name or address in links. */
-  host: text(hostRule),
-  port: number(portRule).default(defaultPortal.port),
-  /** `ADDRESS` or `ADDRESS:PORT` to listen on. By default all addresses, or only loopback for a loopback host. */
-  listen: text(listenRule).exactOptional(),
-  /** Validity of the certificates that it issues. Short, because a removed user can keep one until it ends. */
-  days: number(wholeNumber('number of days', 90)).default(defaultPortal.days),
-  /** Files with a certificate that browsers know, and its key, relative to DIR; by default one of the cluster's CA. */
-  certificate: path.exactOptional(),
-  key: path.exactOptional(),
-  /** The member on whose host `quorate deploy` runs it; `quorate portal` runs it on this machine if absent. */
-  member: z.string().exactOptional(),
-  signIn: signInShape.exactOptional(),
 });

@@ -3,8 +3,8 @@
 import type * as z from 'zod';
 import type { PlanFinding, PlanPath } from '../finding.js';
 import { valueAt } from '../input.js';
-import { groupRolesShape } from './operation-shape.js';
 import type { CipherSuite, EngineName, Member, Plan, Role, RunMode, User } from './plan.js';
+import { roleListShape } from './portal-shape.js';
 import { clusterShape, memberShape, type PlanProfile, pkiShape, profileShape, roleShape, userShape } from './shape.js';
 
 /** A value with its position in the plan. */
@@ -32,10 +32,15 @@ export interface PlanParts {
   /** Names of all roles, including invalid ones. */
   readonly roleNames: readonly string[];
   readonly users: readonly AtPath<User>[];
-  /** The roles that each group of the company's directory gives. */
-  readonly groups: readonly AtPath<readonly string[]>[];
+  /** The roles that the portal gives: for each group, and on request. */
+  readonly portalRoles: readonly AtPath<readonly string[]>[];
   /** Fields of the portal that depend on others. */
-  readonly portal: { readonly member?: unknown; readonly certificate?: unknown; readonly key?: unknown };
+  readonly portal: {
+    readonly member?: unknown;
+    readonly certificate?: unknown;
+    readonly key?: unknown;
+    readonly jobs?: unknown;
+  };
 }
 
 /** A check that involves several values. */
@@ -74,13 +79,15 @@ export function partsOf(plan: unknown): PlanParts {
       .filter((name) => typeof name === 'string'),
     users: readable(userShape, valueAt(access, 'users'), ['access', 'users']),
     portal: valueAt(plan, 'portal') ?? {},
-    groups: groupsOf(valueAt(plan, 'portal', 'signIn')),
+    portalRoles: portalRolesOf(plan),
   };
 }
 
-function groupsOf(signIn: unknown): AtPath<readonly string[]>[] {
-  return Object.entries(valueAt(signIn, 'roles') ?? {}).flatMap(([group, roles]) => {
-    const { data } = groupRolesShape.safeParse(roles);
-    return data === undefined ? [] : [{ path: ['portal', 'signIn', 'roles', group], value: data }];
+function portalRolesOf(plan: unknown): AtPath<readonly string[]>[] {
+  const groups = Object.keys(valueAt(plan, 'portal', 'signIn', 'roles') ?? {});
+  const paths = [['portal', 'requests', 'roles'], ...groups.map((group) => ['portal', 'signIn', 'roles', group])];
+  return paths.flatMap((path) => {
+    const { data } = roleListShape.safeParse(valueAt(plan, ...path));
+    return data === undefined ? [] : [{ path, value: data }];
   });
 }

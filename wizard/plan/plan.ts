@@ -17,6 +17,7 @@ export type KeyType = Plan['pki']['keyType'];
 export type Access = Role['permissions'][number]['access'];
 export type PortalSettings = NonNullable<Plan['portal']>;
 export type SignInSettings = NonNullable<PortalSettings['signIn']>;
+export type JobSettings = NonNullable<PortalSettings['jobs']>[number];
 
 /** A member as a command adds it: `addresses` may be left out. */
 export type NewMember = Omit<Member, 'addresses'> & Partial<Pick<Member, 'addresses'>>;

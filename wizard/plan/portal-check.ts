@@ -1,19 +1,19 @@
-import { type PlanFinding, refused } from '../finding.js';
+import { doubtful, type PlanFinding, refused } from '../finding.js';
+import { valueAt } from '../input.js';
 import type { Check, PlanParts } from './parts.js';
-import type { Plan } from './plan.js';
+import { type Plan, root } from './plan.js';
 
-export const portalChecks: readonly Check[] = [portalMember, portalCertificate];
+export const portalChecks: readonly Check[] = [portalMember, portalCertificate, jobUsers];
 
-/** Whether `quorate deploy` can run the portal beside a member: hosts with etcd or static pods don't have the program. */
-export const runsPortal = ({ engine, run }: Pick<Plan['cluster'], 'engine' | 'run'>): boolean =>
-  engine === 'included' && run === 'systemd';
+/** Whether `quorate deploy` can run the portal beside a member. */
+export const runsPortal = ({ run }: Pick<Plan['cluster'], 'run'>): boolean => run === 'systemd';
 
-function portalMember({ portal: { member: name }, engine, run, members }: PlanParts): PlanFinding[] {
-  if (name === undefined || engine === undefined || run === undefined) return [];
+function portalMember({ portal: { member: name }, run, members }: PlanParts): PlanFinding[] {
+  if (name === undefined || run === undefined) return [];
   const path = ['portal', 'member'];
-  if (!runsPortal({ engine, run })) {
+  if (!runsPortal({ run })) {
     const hint = 'leave it out, and run quorate portal; its folder can be copied to another machine';
-    return [refused(path, 'needs engine: included and run: systemd', hint)];
+    return [refused(path, 'needs run: systemd', hint)];
   }
   if (members.some(({ value }) => value.name === name)) return [];
   return [refused(path, 'is no member', `one of ${members.map(({ value }) => value.name).join(', ')}`)];
@@ -26,4 +26,16 @@ function portalCertificate({ portal }: PlanParts): PlanFinding[] {
   const [there, missing] =
     certificate === undefined ? (['key', 'certificate'] as const) : (['certificate', 'key'] as const);
   return [refused(['portal', there], `needs portal.${missing} as well`)];
+}
+
+/** A missing user is only a warning, so that `quorate user remove` can end a job's access at once. */
+function jobUsers({ portal: { jobs }, users }: PlanParts): PlanFinding[] {
+  return (Array.isArray(jobs) ? jobs : []).flatMap((job, index) => {
+    const [path, name] = [['portal', 'jobs', index, 'user'], valueAt(job, 'user')];
+    const user = users.find(({ value }) => value.name === name)?.value;
+    const hint = `access.users needs { name: ${name}, roles: [ROLE], key: portal }`;
+    if (name === root) return [refused(path, "a job can't be root", 'give the role root to another user')];
+    if (user === undefined) return [doubtful(path, 'is not a user of the plan, so the job gets no certificate', hint)];
+    return user.key === 'portal' ? [] : [refused(path, 'does not get certificates from the portal', hint)];
+  });
 }

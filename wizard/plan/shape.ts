@@ -2,8 +2,9 @@
 
 import * as z from 'zod';
 import { type CustomProfile, profileReasons } from '#pki';
-import { number, portalShape, sshShape, sshWord, text, upkeepShape } from './operation-shape.js';
+import { number, sshShape, sshWord, text, upkeepShape } from './operation-shape.js';
 import { type PlanPermission, rangeFinding } from './permissions.js';
+import { portalShape } from './portal-shape.js';
 import {
   certificateDaysRule,
   clusterNameRule,
@@ -20,6 +21,7 @@ import {
   wholeNumber,
 } from './rules.js';
 import { dataDirRule, instanceRule, listenAddressRule } from './settings-rules.js';
+import { untilRule } from './until.js';
 import { accesses, authorities, cipherSuites, defaultPki, engines, keyTypes, planVersion, runModes } from './values.js';
 
 /** What a schema reads, which nobody changes. */
@@ -86,6 +88,8 @@ export const roleShape = z.strictObject({
 export const userShape = z.strictObject({
   name: text(userNameRule),
   roles: z.array(z.string()).default([]),
+  /** When the user loses some of these roles. */
+  until: z.record(z.string(), text(untilRule)).exactOptional(),
   /** Whether the user can also sign in with a password. */
   password: z.boolean().default(false),
   /** Key type of the certificate; by default the plan's. */

@@ -28,4 +28,8 @@ export const defaultPki = {
 } as const;
 
 export const defaultPortal = { port: 8443, days: 7 } as const;
+/** What a new section `portal` gets. An existing one without the field has none. */
+export const newPortalGraceDays = 30;
+export const defaultJobMinutes = 15;
+export const defaultCheckMinutes = 60;
 export const defaultSignIn = { user: 'preferred_username', groups: 'groups' } as const;

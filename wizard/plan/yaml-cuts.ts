@@ -46,7 +46,8 @@ const newlineOf = (text: string): string => (text.includes('\r\n') ? '\r\n' : '\
 function indentOf(text: string, node: Node): string | undefined {
   const start = rangeOf(node)?.[0] ?? 0;
   const indent = text.slice(text.lastIndexOf('\n', start) + 1, start);
-  return /^ *$/.test(indent) ? indent : undefined;
+  // The first field of a list item follows its dash.
+  return (isMap(node) ? /^ *(- +)?$/ : /^ *$/).test(indent) ? ' '.repeat(indent.length) : undefined;
 }
 
 /**
@@ -74,6 +75,22 @@ export function longerFlow(text: string, items: YAMLSeq | YAMLMap | undefined, i
   if (items?.flow !== true || end === undefined) return undefined;
   const space = /^\s+/.exec(text.slice((rangeOf(items)?.[0] ?? 0) + 1))?.[0] ?? ' ';
   return `${text.slice(0, end)},${space}${item}${text.slice(end)}`;
+}
+
+/** Adds an item to a list with dashes; undefined if it is empty or has another form. */
+export function longerBlock(text: string, items: YAMLSeq | undefined, item: string): string | undefined {
+  const last = rangeOf(items?.items.at(-1));
+  if (items === undefined || items.flow === true || last === undefined) return undefined;
+  const at = lineEnd(text, last);
+  return withCuts(text, [{ from: at, to: at, text: `${newlineOf(text)}${indentOf(text, items)}- ${item}` }]);
+}
+
+/** Replaces a map in braces that has no comments; undefined for another node. */
+export function withFlowMap(text: string, path: readonly string[], value: unknown): string | undefined {
+  const map = readYaml(text).document.getIn(path, true);
+  const [from, to] = rangeOf(map) ?? [0, 0];
+  if (!isMap(map) || map.flow !== true || /\s#/.test(text.slice(from, to))) return undefined;
+  return withCuts(text, [{ from, to, text: itemText(text, value) }]);
 }
 
 /** Removes an item; undefined if that would remove other text as well. */

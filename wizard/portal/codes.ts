@@ -16,14 +16,15 @@ export const newId = (): string => randomBytes(12).toString('base64url');
 export const newTicket = (): string => randomBytes(32).toString('base64url');
 
 const digestOf = (ticket: string): string => createHash('sha256').update(ticket).digest('base64url');
-const plain = (code: string): string => code.toUpperCase().replace(/[^A-Z0-9]/g, '');
+/** A code as it is compared, however it was typed. */
+export const plainCode = (code: string): string => code.toUpperCase().replace(/[^A-Z0-9]/g, '');
 
 /** Takes 4 MB and about 10 ms. Who can read all keys of the store would need centuries to find a code. */
 const cost = { N: 4096, r: 8, p: 1 };
 
 /** In this thread: each thread that did it would keep the memory. */
 const hashWith = (code: string, salt: string): string =>
-  `${salt}:${scryptSync(plain(code), salt, 32, cost).toString('base64url')}`;
+  `${salt}:${scryptSync(plainCode(code), salt, 32, cost).toString('base64url')}`;
 
 export const hashCode = (code: string): string => hashWith(code, randomBytes(12).toString('base64url'));
 export const hashTicket = digestOf;

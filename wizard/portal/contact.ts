@@ -7,11 +7,11 @@ import { portalFiles } from '../workspace/layout.js';
 
 /** How a caller recognizes the portal. */
 export interface PortalEndpoint {
-  /** `https://HOST:PORT` */
+  /** `https://HOST:PORT`, or with a path behind a reverse proxy. Without a slash at the end. */
   readonly url: string;
   /**
    * SHA-256 of its public key in base64url: the part of links after `#`, which browsers don't send. Undefined if its certificate is from a
-   * CA that everybody knows.
+   * public CA, or is that of a reverse proxy.
    */
   readonly pin: string | undefined;
   /** SHA-256 of its certificate, as browsers show it. */
@@ -23,11 +23,17 @@ export const pinOf = ({ publicKey }: X509Certificate): string =>
     .update(publicKey.export({ type: 'spki', format: 'der' }))
     .digest('base64url');
 
+export const portalUrl = ({ url, host, port }: PortalSettings): string =>
+  url?.replace(/\/$/, '') ?? httpsUrl(host, port);
+
+/** The path of the portal's pages, without a slash at the end. */
+export const basePathOf = ({ url }: Pick<PortalEndpoint, 'url'>): string => new URL(url).pathname.replace(/\/$/, '');
+
 /** @throws PkiError if the portal's certificate is missing */
 export async function contactOf(folder: string, settings: PortalSettings): Promise<PortalEndpoint> {
   const certificate = new X509Certificate(await readText(join(folder, portalFiles.certificate)));
-  const pin = settings.certificate === undefined ? pinOf(certificate) : undefined;
-  return { url: httpsUrl(settings.host, settings.port), pin, fingerprint: certificate.fingerprint256 };
+  const pin = (settings.certificate ?? settings.url) === undefined ? pinOf(certificate) : undefined;
+  return { url: portalUrl(settings), pin, fingerprint: certificate.fingerprint256 };
 }
 
 /** The address of a page of the portal, by which `quorate` and `curl` recognize it as well. */
@@ -36,14 +42,15 @@ export const linkTo = ({ url, pin }: Target, path: string): string => url + path
 /** Where a portal is, and the public key that it must have. */
 export type Target = Pick<PortalEndpoint, 'url' | 'pin'>;
 
-/** Reads `https://HOST:PORT/#PIN`, the pin being optional; undefined for another text. */
+/** Reads `https://HOST:PORT/PATH/#PIN`, with port, path and pin being optional; undefined for another text. */
 export function targetOf(text: string): Target | undefined {
-  const [, url, pin] = /^(https:\/\/[^/?#]+)\/(?:#([\w-]{43}))?\s*$/.exec(text) ?? [];
+  const [, url, pin] = /^(https:\/\/[\w.:[\]-]+(?:\/[\w.-]+)*)\/?(?:#([\w-]{43}))?$/.exec(text.trim()) ?? [];
   return url === undefined ? undefined : { url, pin };
 }
 
-/** The parts of `https://HOST:PORT/join/ID#PIN`, the pin being optional; undefined for another text. */
+/** The parts of a link that ends in `/join/ID#PIN`, the pin being optional; undefined for another text. */
 export function partsOfLink(link: string): (Target & { readonly id: string }) | undefined {
-  const [, url, id, pin] = /^(https:\/\/[^/?#]+)\/join\/([\w-]+)(?:#([\w-]{43}))?$/.exec(link.trim()) ?? [];
-  return url === undefined || id === undefined ? undefined : { url, id, pin };
+  const target = targetOf(link);
+  const [, url, id] = /^(.*)\/join\/([\w-]+)$/.exec(target?.url ?? '') ?? [];
+  return url === undefined || id === undefined ? undefined : { url, id, pin: target?.pin };
 }

@@ -2,11 +2,12 @@ import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { stat } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { ClientAuthority, readCertificates, readRevocationList, readText } from '#pki';
-import { type PortalFile, readPortalFile } from '../artifacts/portal.js';
+import { type PortalFile, providerCas, readPortalFile } from '../artifacts/portal.js';
 import { WizardError } from '../errors.js';
-import { portalFiles } from '../workspace/layout.js';
+import { portalFiles, providerCaFile } from '../workspace/layout.js';
 import { contactOf, type PortalEndpoint } from './contact.js';
 import { deriveRecordKey } from './records/sealed.js';
+import { deriveSigningKey, type SigningKey } from './signed-renewal.js';
 
 /** The content of the portal's folder at one time. */
 export interface PortalFiles {
@@ -18,7 +19,10 @@ export interface PortalFiles {
   readonly trust: string;
   readonly trusts: readonly string[];
   readonly server: { readonly cert: string; readonly key: string };
+  readonly signingKey: SigningKey;
   readonly signInSecret: string | undefined;
+  /** The content of each `caFile`, by its path in the plan. */
+  readonly providerCas: ReadonlyMap<string, string>;
   /** Serial numbers on the members' revocation list; none where the portal runs from a copy of its folder. */
   readonly revoked: ReadonlySet<string>;
 }
@@ -34,7 +38,8 @@ async function stampOf(path: string | undefined): Promise<string> {
 
 /** Changes whenever `readPortalFiles` may return something else. */
 export async function stampOfFiles(folder: string, settings: PortalFile): Promise<string> {
-  const paths = [...Object.values(portalFiles).map((file) => join(folder, file)), listOf(folder, settings)];
+  const names = [...Object.values(portalFiles), ...providerCas(settings).map(providerCaFile)];
+  const paths = [...names.map((file) => join(folder, file)), listOf(folder, settings)];
   return (await Promise.all(paths.map(stampOf))).join();
 }
 
@@ -50,11 +55,15 @@ export async function readPortalFiles(folder: string): Promise<PortalFiles> {
   }
   const list = listOf(folder, settings);
   const { revoked = [] } = list === undefined || (await stampOf(list)) === '' ? {} : await readRevocationList(list);
+  const seal = await deriveRecordKey(folder);
+  const readCa = async (path: string) => [path, await readText(join(folder, providerCaFile(path)))] as const;
   return {
     settings,
     contact: await contactOf(folder, settings),
     authority,
-    seal: await deriveRecordKey(folder),
+    seal,
+    signingKey: deriveSigningKey(seal, createPrivateKey(key)),
+    providerCas: new Map(await Promise.all(providerCas(settings).map(readCa))),
     trust: await read('ca'),
     trusts: (await readCertificates(join(folder, portalFiles.ca))).map(({ fingerprint }) => fingerprint),
     server: { cert: await read('certificate'), key: await read('key') },

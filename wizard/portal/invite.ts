@@ -1,29 +1,41 @@
 import { dayMs } from '#pki';
+import { approvedUsers } from '../access/history/grants.js';
 import { WizardError } from '../errors.js';
-import type { AddOptions } from '../operations/users/add.js';
-import { freeNames, planWith, refusedAnswer, refusedUser, storeUser } from '../operations/users/add.js';
+import {
+  type AddOptions,
+  freeNames,
+  planWith,
+  recordGrantsOf,
+  refusedAnswer,
+  refusedUser,
+  storeUser,
+} from '../operations/users/add.js';
 import { withPortal } from '../plan/edit-text.js';
 import { type Plan, type PortalSettings, root, type User } from '../plan/plan.js';
 import { runsPortal } from '../plan/portal-check.js';
 import { userNameRule } from '../plan/rules.js';
-import { defaultPortal } from '../plan/values.js';
+import { activeRoles, parseDuration } from '../plan/until.js';
+import { defaultPortal, newPortalGraceDays } from '../plan/values.js';
 import { quoted } from '../shown.js';
 import { usage } from '../usage.js';
 import { withLock } from '../workspace/lock.js';
 import { editPlan, type PlanEdit, tryEdit } from '../workspace/plan-store.js';
 import { hashCode, newCode, newId } from './codes.js';
-import { recordInvitation } from './records/administration.js';
+import { atDesk, pendingInvitations } from './records/administration.js';
+import { withdraw } from './records/decisions.js';
+import { invitationDigest, PortalRecords } from './records/invitations.js';
 import { timeAfterRemoval } from './records/revocations.js';
-import { synchronizePortal } from './records/synchronize.js';
+import { synchronizeHistory, synchronizePortal } from './records/synchronize.js';
 
 /** The portal of a plan without one: beside the first member. */
 const portalFor = ({ members: [first], cluster }: Plan, host?: string): PortalSettings => ({
-  ...{ host: host ?? (first?.host === '127.0.0.1' ? 'localhost' : (first?.host ?? 'localhost')) },
+  host: host ?? (first?.host === '127.0.0.1' ? 'localhost' : (first?.host ?? 'localhost')),
   ...defaultPortal,
+  graceDays: newPortalGraceDays,
   ...(first !== undefined && host === undefined && runsPortal(cluster) ? { member: first.name } : {}),
 });
 
-/** Adds the portal to the plan, unless there is one, and makes its files. @returns the plan */
+/** Adds the portal to the plan, unless there is one, and creates its files. @returns the plan */
 export function addPortal(options: AddOptions, host?: string): Promise<Plan> {
   const { dir, signal, match } = options;
   const edit: PlanEdit = (text, plan) =>
@@ -37,93 +49,133 @@ export function addPortal(options: AddOptions, host?: string): Promise<Plan> {
   });
 }
 
-const units: Readonly<Record<string, number>> = { m: 60_000, h: 3_600_000, d: dayMs };
-const lifeMaxMs = 30 * dayMs;
+const maxLifeMs = 30 * dayMs;
 
 /** How long a link can be used, in milliseconds. @throws WizardError `usage` */
 export function linkLife(given = '24h'): number {
-  const [, count = '', unit = ''] = /^(\d{1,6})([mhd])$/.exec(given.trim()) ?? [];
-  const life = Number(count) * (units[unit] ?? 0);
-  if (life > 0 && life <= lifeMaxMs) return life;
+  const life = parseDuration(given);
+  if (life > 0 && life <= maxLifeMs) return life;
   throw usage(`--for ${quoted(given)}: must be a time such as 30m, 24h or 7d, at most 30d`);
 }
 
-interface InviteOptions extends AddOptions {
+export interface Invitee {
   readonly name: string;
-  /** Those of the plan, for a user who is in it, if empty. */
+  /** Empty for an existing user, who keeps their roles. */
   readonly roles: readonly string[];
+  /** When these roles end. */
+  readonly until?: string | undefined;
+}
+
+interface InviteOptions extends AddOptions {
+  readonly invitees: readonly Invitee[];
   readonly lifeMs: number;
   /** Whether an administrator has to approve the key. */
   readonly approve: boolean;
-  /** Who invites. */
-  readonly by: string;
 }
 
 export interface Invited {
+  readonly name: string;
+  readonly roles: readonly string[];
   readonly id: string;
   /** Not stored anywhere. */
   readonly code: string;
+  /** Whether it replaces an invitation that was not used. */
+  readonly replaces: boolean;
+}
+
+interface Invitations {
+  readonly invited: readonly Invited[];
   readonly ends: Date;
-  readonly user: User;
-  readonly plan: Plan;
   readonly authIsOn: boolean;
-  /** False if the portal may know certificates of a removed user with this name that are not revoked yet. */
+  readonly isPortalRunning: boolean;
+  /** False if the portal may know certificates of a removed user with one of these names that are not revoked yet. */
   readonly complete: boolean;
 }
 
 /**
- * Adds a user without a certificate to plan and store, and an invitation with which they get one from the portal.
+ * Adds users without a certificate to plan and store, and invitations with which they get one from the portal. Needs DIR's lock.
  * @throws WizardError `answer-refused`, `not-running`, `busy` · ClusterError
  */
-export async function invite(options: InviteOptions): Promise<Invited> {
-  const { name, dir, now, signal, lifeMs, approve, by } = options;
-  await checkInvited(options);
-  const { user, plan } = await withLock(dir, { signal }, () => addUser(options));
-  const store = await storeUser(plan, user, dir, signal);
-  if (!store.reached) {
-    const hint = 'start the cluster, then invite again';
-    throw new WizardError('not-running', `the cluster does not answer: ${store.reason}`, { hint });
+export async function invite(options: InviteOptions): Promise<Invitations> {
+  const { invitees, dir, now, signal, lifeMs, approve, match } = options;
+  const edit = await checkInvitees(dir, invitees);
+  await freeNames(options, edit, invitees, 'any');
+  const plan = await editPlan(dir, edit, refusedUser);
+  const names = invitees.map(({ name }) => name);
+  await match(plan, names);
+  const users = plan.access.users.filter(({ name }) => names.includes(name));
+  let authIsOn = true;
+  for (const user of users) {
+    const store = await storeUser(plan, user, dir, signal);
+    if (!store.reached)
+      throw new WizardError('not-running', `the cluster does not answer: ${store.reason}`, {
+        hint: 'start the cluster, then invite again',
+      });
+    authIsOn = store.authIsOn;
   }
-  const [id, code, ends] = [newId(), newCode(), new Date(now.getTime() + lifeMs)];
-  const { revocations, journalRead } = await synchronizePortal(plan, dir, now);
-  await recordInvitation(plan, dir, id, {
+  await recordGrantsOf(options, plan, users);
+  const view = await synchronizePortal(plan, dir, now);
+  const { revocations, journalRead, store } = view;
+  const earlier = pendingInvitations(view, now).filter(
+    ({ name, method }) => names.includes(name) && method === undefined,
+  );
+  const ends = new Date(now.getTime() + lifeMs);
+  const rolesOf = (name: string): readonly string[] =>
+    activeRoles([...users, ...(store?.people ?? [])].find((user) => user.name === name) ?? { roles: [] }, now);
+  const invited = names.map((name) => ({
     name,
-    by,
-    approve,
-    tries: 0,
-    state: 'open',
-    code: hashCode(code),
-    at: timeAfterRemoval(name, revocations, now),
-    ends: ends.toISOString(),
+    roles: rolesOf(name),
+    id: newId(),
+    code: newCode(),
+    replaces: earlier.some((each) => each.name === name),
+  }));
+  await atDesk(plan, dir, { revocations, now }, async (desk) => {
+    const { by } = desk;
+    for (const each of earlier) await withdraw(desk, each, 'replaced by a new invitation');
+    await desk.record(
+      invited.map(({ name, id }) => ({ kind: 'invited', user: name, by, invitation: invitationDigest(id) })),
+      now,
+    );
+    for (const { name, id, code } of invited) {
+      const times = { at: timeAfterRemoval(name, revocations, now), ends: ends.toISOString() };
+      await new PortalRecords(desk.store).invite(id, {
+        name,
+        by,
+        approve,
+        tries: 0,
+        state: 'open',
+        code: hashCode(code),
+        ...times,
+      });
+    }
   });
-  const complete = journalRead || !revocations.users.some((removed) => removed.name === name);
-  return { id, code, ends, user, plan, authIsOn: store.authIsOn, complete };
+  const complete = journalRead || !revocations.users.some(({ name }) => names.includes(name));
+  return { invited, ends, authIsOn, complete, isPortalRunning: view.isRunning };
 }
 
-/** Adds the user to the text of a plan. @throws WizardError `answer-refused` */
-const withInvited =
-  ({ name, roles }: Pick<InviteOptions, 'name' | 'roles'>): PlanEdit =>
-  (text, plan) => {
-    if (roles.length > 0) return planWith(text, plan, { name, roles, password: false, key: 'portal' });
-    if (plan.access.users.some((user) => user.name === name)) return text;
-    throw refusedAnswer(`${name} is not in the plan yet, and needs a role`, 'add --role ROLE, with a role of the plan');
-  };
-
-/** Refuses what can't be invited, before anything is changed. @throws WizardError `answer-refused` */
-export async function checkInvited(options: Pick<InviteOptions, 'name' | 'roles' | 'dir'>): Promise<void> {
-  const finding = userNameRule(options.name);
-  if (finding !== undefined) throw refusedAnswer(finding.what, finding.hint ?? 'choose another name');
-  if (options.name === root)
-    throw refusedAnswer("root can't be invited", 'quorate signs in as root with the kit in DIR');
-  await tryEdit(options.dir, withInvited(options), refusedUser);
+function userOf({ name, roles, until }: Invitee): User {
+  const ends = until === undefined ? {} : { until: Object.fromEntries(roles.map((role) => [role, until])) };
+  return { name, roles, ...ends, password: false, key: 'portal' };
 }
 
-async function addUser(options: InviteOptions): Promise<{ user: User; plan: Plan }> {
-  const { name, dir, match } = options;
-  await freeNames(options, withInvited(options), [options], 'any');
-  const plan = await editPlan(dir, withInvited(options), refusedUser);
-  await match(plan, [name]);
-  const user = plan.access.users.find((each) => each.name === name);
-  if (user === undefined) throw new Error(`the plan has no ${name}`);
-  return { user, plan };
+/** Refuses who can't be invited, before anything is changed. @returns what adds the others to the plan @throws WizardError `answer-refused` */
+export async function checkInvitees(dir: string, invitees: readonly Invitee[]): Promise<PlanEdit> {
+  const before = await tryEdit(dir, (text) => text);
+  const approved = approvedUsers((await synchronizeHistory(before, dir)).history);
+  for (const { name, roles, until } of invitees) {
+    const finding = userNameRule(name);
+    if (finding !== undefined) throw refusedAnswer(finding.what, finding.hint ?? 'choose another name');
+    if (name === root) throw refusedAnswer("root can't be invited", 'quorate signs in as root with the kit in DIR');
+    if (roles.length > 0) continue;
+    if (!approved.has(name) && !before.access.users.some((user) => user.name === name))
+      throw refusedAnswer(
+        `${name} is not in the plan yet, and needs a role`,
+        'add --role ROLE, with a role of the plan',
+      );
+    if (until !== undefined) throw refusedAnswer(`the end date of ${name} is for no role`, 'add --role ROLE');
+  }
+  const added = invitees.filter(({ roles }) => roles.length > 0).map(userOf);
+  const edit: PlanEdit = (original, plan) => added.reduce((text, user) => planWith(text, plan, user), original);
+  await tryEdit(dir, edit, refusedUser);
+  return edit;
 }

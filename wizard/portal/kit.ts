@@ -1,18 +1,16 @@
 import { type Interval, keyBytes } from '#cluster';
-import { type Kit, kitEnvironment, kitPowerShell, kitReadme, shellArgument } from '#templates';
+import { type Kit, kitEnvironment, kitPowerShell, kitReadme, shellArgument, templateFile } from '#templates';
 import type { Rights } from '../access/rights.js';
 import { rightsLines } from '../access/words.js';
-import type { PortalFile } from '../artifacts/portal.js';
-import { linkTo, type PortalEndpoint } from './contact.js';
-import { renewScript } from './script.js';
+import { linkTo } from './contact.js';
+import type { PortalFiles } from './files.js';
 
 /** A user with a new certificate. */
 interface Holder {
   readonly name: string;
   readonly isRoot: boolean;
   readonly rights: Rights;
-  /** Where the certificate is renewed. */
-  readonly contact: PortalEndpoint;
+  readonly renews: boolean;
 }
 
 const isPrefix = ({ from, to }: Interval): boolean => to !== `${from}\0`;
@@ -40,25 +38,34 @@ function commandOf(example: Kit['example']): string {
 }
 
 /** The texts of a client kit that works in the folder where it is unpacked. Without the key, which only its user has. */
-export function kitTexts({ cluster, endpoints }: PortalFile, { name, isRoot, rights, contact }: Holder) {
+export function kitTexts({ settings, contact, signingKey }: PortalFiles, { name, isRoot, rights, renews }: Holder) {
   const example = isRoot ? undefined : exampleOf(rights);
   const kit: Kit = {
-    ...{ user: name, cluster, endpoints, caFile: 'ca.crt', certificateFile: `${name}.crt`, keyFile: `${name}.key` },
-    ...{
-      environmentFile: `${name}.env`,
-      keyIsElsewhere: false,
-      renewalFile: 'renew.sh',
-      permissions: accessWords(rights),
-      isRoot,
-    },
+    user: name,
+    cluster: settings.cluster,
+    endpoints: settings.endpoints,
+    caFile: 'ca.crt',
+    certificateFile: `${name}.crt`,
+    keyFile: `${name}.key`,
+    environmentFile: `${name}.env`,
+    keyIsElsewhere: false,
+    renews,
+    permissions: accessWords(rights),
+    isRoot,
     ...(example === undefined ? {} : { example }),
   };
+  const renewal = { 'portal.pub': signingKey.publicKey, ...renewalScripts() };
   const texts = {
+    ...(renews && renewal),
+    'portal.url': `${linkTo(contact, '/')}\n`,
     [`${name}.env`]: kitEnvironment(kit),
     [`${name}.ps1`]: kitPowerShell(kit),
-    'portal.url': `${linkTo(contact, '/')}\n`,
-    'renew.sh': renewScript(contact, name),
     'README.md': kitReadme(kit),
   };
   return { texts, example: commandOf(example) };
 }
+
+export const renewalScripts = () => ({
+  'renew.sh': templateFile('kit/renew.sh'),
+  'renew-kit.ps1': templateFile('kit/renew-kit.ps1'),
+});

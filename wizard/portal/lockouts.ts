@@ -7,10 +7,12 @@ import { withLedgerOf } from '../workspace/authority.js';
 import { portalFolder } from '../workspace/layout.js';
 import { authorityFoldersOf } from '../workspace/rotation-stage.js';
 import { contactOf, linkTo, type Target } from './contact.js';
+import { deviceOf } from './records/devices.js';
 import type { IssuedCertificate } from './records/invitations.js';
+import { isRequested } from './records/people.js';
 import { predatesRemoval } from './records/revocations.js';
-import { hasPortal, keyOf, synchronizePortal } from './records/synchronize.js';
-import { curlOptions } from './script.js';
+import { hasPortal, synchronizePortal } from './records/synchronize.js';
+import { upgradeLine } from './script.js';
 
 // Which users of the portal lose access when the old CA is dropped.
 
@@ -43,7 +45,11 @@ export async function portalLockouts(plan: Plan, dir: string, now: Date, newCaFo
   const people = (view.store?.people ?? []).filter(
     (each) => each.roles.length > 0 && !predatesRemoval(each, view.revocations),
   );
-  const invited = plan.access.users.filter(({ key }) => key === 'portal');
+  const isJob = (name: string): boolean => portal.jobs?.some(({ user }) => user === name) === true;
+  const invited = [
+    ...plan.access.users.filter(({ name, key }) => key === 'portal' && !isJob(name)),
+    ...people.filter(isRequested),
+  ];
   const names = new Set(
     [...invited, ...people, ...(view.store === undefined ? view.renewable : [])].map(({ name }) => name),
   );
@@ -58,11 +64,11 @@ export async function portalLockouts(plan: Plan, dir: string, now: Date, newCaFo
       if (!certified.has(name)) return [];
       const remedy = invited.some((user) => user.name === name)
         ? `quorate invite ${shellArgument(name)}`
-        : `${name} signs in again: quorate join '${linkTo(contact, '/')}' --out NEW-FOLDER`;
+        : `${name} signs in again: quorate join '${linkTo(contact, '/')}' --out FOLDER`;
       return [{ name, reason: "the portal can't renew their certificate", remedy }];
     }
-    const readyKeys = new Set(certificates.filter(isReady).map(keyOf));
-    const behind = certificates.filter((each) => !readyKeys.has(keyOf(each)));
+    const readyKeys = new Set(certificates.filter(isReady).map(deviceOf));
+    const behind = certificates.filter((each) => !readyKeys.has(deviceOf(each)));
     return behind.length === 0 ? [] : [notRenewed(name, behind, behind.some(hasChain), contact)];
   });
   return { users, complete: view.store !== undefined || view.journalRead };
@@ -75,13 +81,12 @@ function notRenewed(
   portal: Target,
 ): Lockout {
   const hasOldScript = usedOldScript || behind.every(({ trusts }) => trusts === undefined);
-  const download = `curl -f ${curlOptions(portal)} --cert ${name}.crt --key ${name}.key ${portal.url}/renew/script -o renew.sh`;
   return {
     name,
     reason: usedOldScript
       ? 'renewed with an old renew.sh, which does not update ca.crt'
       : 'has not renewed since the rotation began',
-    remedy: `${name} runs in the kit's folder: quorate user renew . (or: ${hasOldScript ? `${download} && ` : ''}sh renew.sh)`,
+    remedy: `${name} runs in the kit's folder: quorate user renew . (or: ${hasOldScript ? upgradeLine(portal) : 'sh renew.sh'})`,
   };
 }
 

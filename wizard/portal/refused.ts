@@ -1,12 +1,19 @@
 import { WizardError } from '../errors.js';
 
-/** A rejected request. The caller gets the same response in all cases; only the log has the reason. */
+/** A rejected request. Until the caller has proven something, all get the same response, and only the log has the reason. */
 export class Refused extends WizardError {
-  constructor(reason: string, what = 'this link or code is not valid, or was used') {
-    const hint = 'check the code for typing mistakes, or ask the administrator for a new invitation';
+  constructor(
+    reason: string,
+    what = 'this link or code is not valid, or was used',
+    hint = 'check the code for typing mistakes, or ask the administrator for a new invitation',
+  ) {
     super('not-invited', what, { reason, hint });
   }
 }
+
+/** For a caller with the right code, who may know the reason. */
+export const invitationEnded = (reason: string, what: string): Refused =>
+  new Refused(reason, what, 'ask the administrator for a new invitation');
 
 /** The same for a client certificate. */
 export const certificateRefused = (reason: string): WizardError =>

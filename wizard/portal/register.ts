@@ -1,11 +1,9 @@
-import { dayMs } from '#pki';
+import type { PortalSettings } from '../plan/plan.js';
+import { deviceOf, latestOfDevices, obsoleteRecords, renewableUntil } from './records/devices.js';
 import type { IssuedCertificate, PortalRecords } from './records/invitations.js';
 import type { Journal } from './records/journal.js';
 import { mergeRevocations, noRevocations, predatesRemoval, type Revocations } from './records/revocations.js';
 import { certificateRefused } from './refused.js';
-
-/** An invitation is valid for at most this long. Until then its first certificate proves that it was used. */
-const invitationMs = 30 * dayMs;
 
 interface RegisterOptions {
   /** Undefined if the portal has no writable folder. */
@@ -15,6 +13,7 @@ interface RegisterOptions {
   readonly isListed: (serial: string) => boolean;
   /** Of the present key, with which the records in the store are sealed. */
   readonly sealId: () => string;
+  readonly settings: () => PortalSettings;
   readonly now: () => Date;
 }
 
@@ -62,11 +61,17 @@ export class Register {
   }
 
   /** By the revocations that were read last. */
-  isValid(issued: IssuedCertificate): boolean {
-    return !this.#isExpired(issued) && !this.isRevoked(issued.serial) && !predatesRemoval(issued, this.#revocations);
+  isRevokedDevice(id: string): boolean {
+    return this.#revocations.devices.includes(id);
   }
 
-  /** The record of a certificate that still gives access. @throws WizardError `not-invited` */
+  /** Whether it gives access, or can be renewed. By the revocations that were read last. */
+  isValid(issued: IssuedCertificate): boolean {
+    const isRevoked = this.isRevoked(issued.serial) || this.isRevokedDevice(deviceOf(issued));
+    return !this.#hasLapsed(issued) && !isRevoked && !predatesRemoval(issued, this.#revocations);
+  }
+
+  /** The record of a certificate that gives access, or can be renewed. @throws WizardError `not-invited` */
   async validRecord(name: string, serial: string): Promise<IssuedCertificate> {
     await this.revocations();
     const journaled = this.#issued.get(serial);
@@ -74,12 +79,30 @@ export class Register {
     if (issued?.name !== name)
       throw certificateRefused(`the certificate ${serial} of ${name} was revoked or is unknown`);
     if (journaled === undefined) await this.#keep({ ...issued, sealId: issued.sealId ?? this.#options.sealId() });
-    if (this.#isExpired(issued)) throw certificateRefused(`the certificate ${serial} of ${name} has expired`);
+    if (this.#hasLapsed(issued)) throw certificateRefused(`the certificate ${serial} of ${name} has expired`);
     if (!this.isValid(issued)) throw certificateRefused(`the certificate ${serial} of ${name} was revoked`);
     return issued;
   }
 
-  /** The unrevoked, unexpired certificates of a user. */
+  /**
+   * The record from which a certificate is renewed. That of an expired certificate may be gone, if the response to a later renewal was
+   * lost; then the device's last one counts. @throws WizardError `not-invited`
+   */
+  async renewableRecord(
+    name: string,
+    serial: string,
+    device: string,
+    expired: Date | undefined,
+  ): Promise<IssuedCertificate> {
+    const { settings, now } = this.#options;
+    const isInGrace =
+      expired !== undefined && renewableUntil({ ends: expired.toISOString() }, settings()) >= now().getTime();
+    const last =
+      isInGrace && !this.#issued.has(serial) ? latestOfDevices(await this.validOf(name)).get(device) : undefined;
+    return this.validRecord(name, last?.serial ?? serial);
+  }
+
+  /** The certificates of a user that give access, or can be renewed. */
   async validOf(name: string): Promise<readonly IssuedCertificate[]> {
     await this.revocations();
     const stored = await (await this.#options.records()).certificates(name);
@@ -94,20 +117,20 @@ export class Register {
 
   /**
    * Writes back what a restore has taken from the store, so that DIR learns of it even if it can't reach the portal, and drops
-   * expired certificates from the journal.
+   * the records that are no longer needed.
    */
   async maintain(): Promise<void> {
-    const { journal, now } = this.#options;
+    const { journal, settings, now } = this.#options;
     const records = await this.#options.records();
     await this.revoke(await records.addRevocations(this.#revocations, now()));
     const stored = await records.serials();
-    for (const each of this.issued) {
-      if (this.#isExpired(each)) {
-        if (each.invitation !== undefined && Date.parse(each.at) + invitationMs > now().getTime()) continue;
-        await journal?.forget(each.serial);
-        this.#issued.delete(each.serial);
-      } else if (!stored.has(each.serial) && !this.isRevoked(each.serial)) await records.record(each);
+    const obsolete = obsoleteRecords(this.issued, settings(), now());
+    await records.forget(obsolete.filter(({ serial }) => stored.has(serial)));
+    for (const { serial } of obsolete) {
+      await journal?.forget(serial);
+      this.#issued.delete(serial);
     }
+    for (const each of this.issued) if (!stored.has(each.serial) && this.isValid(each)) await records.record(each);
   }
 
   async #keep(issued: IssuedCertificate): Promise<void> {
@@ -115,7 +138,8 @@ export class Register {
     this.#issued.set(issued.serial, issued);
   }
 
-  #isExpired({ ends }: IssuedCertificate): boolean {
-    return Date.parse(ends) < this.#options.now().getTime();
+  #hasLapsed(issued: IssuedCertificate): boolean {
+    const { settings, now } = this.#options;
+    return renewableUntil(issued, issued.ephemeral === true ? {} : settings()) < now().getTime();
   }
 }

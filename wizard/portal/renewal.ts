@@ -1,25 +1,35 @@
-import { type KeyObject, X509Certificate } from 'node:crypto';
-import { dayMs, isKeyOf } from '#pki';
+import { createHmac, randomBytes, timingSafeEqual, X509Certificate } from 'node:crypto';
+import { dayMs, parseCertificate } from '#pki';
+import { WizardError } from '../errors.js';
+import { linkTo } from './contact.js';
+import type { PortalContext } from './context.js';
+import { signedOut } from './enrolment/sign-in/account.js';
+import type { SignIn } from './enrolment/sign-in/sign-in.js';
 import type { PortalFiles } from './files.js';
+import { issueFrom, storeAccessOf } from './issuing.js';
+import { deviceIdOf, deviceOf } from './records/devices.js';
 import type { IssuedCertificate } from './records/invitations.js';
-import { enrolmentTime } from './records/revocations.js';
+import { findPerson, isRequested } from './records/people.js';
 import { sealIdOf } from './records/sealed.js';
+import { certificateRefused } from './refused.js';
+import { isSignedWith, type KitUpdate, requestText, signResponse } from './signed-renewal.js';
 
 /** Certificates for one key within a day. */
-const renewalsMax = 10;
+const maxRenewalsPerDay = 10;
+const nonceLifeMs = 120_000;
+const maxUsedNonces = 100_000;
 
-/** The holder of a client certificate, who has proven possession of its key in the TLS handshake. */
+/** The holder of a client certificate, who has proven possession of its key. */
 export interface Caller {
   readonly name: string;
   readonly serial: string;
   readonly certificate: X509Certificate;
 }
 
-/** The parts of a client kit that change. */
-export interface RenewedKit {
-  readonly certificate: string;
-  readonly ca: string;
-  readonly endpoints: readonly string[];
+/** @throws PkiError if it is no certificate */
+export function callerWith(certificate: string | Buffer): Caller {
+  const { commonName: name, serial, pem } = parseCertificate(certificate, 'the client');
+  return { name, serial, certificate: new X509Certificate(pem) };
 }
 
 /**
@@ -29,39 +39,128 @@ export interface RenewedKit {
 export const isSignedBy = ({ authority }: PortalFiles, certificate: X509Certificate): boolean =>
   certificate.verify(new X509Certificate(authority.certificate.pem).publicKey);
 
-/** Issues a certificate that derives from an invitation, or from an earlier certificate. */
-export async function issueFrom(
-  { authority, settings, seal }: PortalFiles,
-  origin: Pick<IssuedCertificate, 'name' | 'at' | 'enrolledAt' | 'account'>,
-  key: KeyObject,
-  now: Date,
-): Promise<IssuedCertificate> {
-  const { name, account } = origin;
-  const { serial, notAfter, certificatePem } = await authority.issue({
-    commonName: name,
-    key,
-    days: settings.days,
-    now,
-  });
-  return {
-    name,
-    serial,
-    at: now.toISOString(),
-    ends: notAfter.toISOString(),
-    certificate: certificatePem,
-    enrolledAt: enrolmentTime(origin),
-    account,
-    sealId: sealIdOf(seal),
-  };
+export interface SignedRequest {
+  readonly certificate: string;
+  readonly nonce: string;
+  readonly challenge: string;
+  readonly signature: string;
 }
 
-/** The latest certificate for a key that was renewed often today, which is returned instead of another one. */
-export function recentOf(
-  valid: readonly IssuedCertificate[],
-  key: KeyObject,
-  now: Date,
-): IssuedCertificate | undefined {
-  const since = new Date(now.getTime() - dayMs).toISOString();
-  const today = valid.filter(({ at, certificate }) => at > since && isKeyOf(key, { pem: certificate }));
-  return today.length < renewalsMax ? undefined : today.reduce((a, b) => (b.at > a.at ? b : a));
+/** What the kit replaces: only its certificate, all files, or all files after a signed request. */
+type RenewalKind = 'certificate' | 'kit' | 'signed';
+
+/** Renews the certificates that the portal has issued. */
+export class Renewals {
+  readonly #context: PortalContext;
+  readonly #signIn: () => SignIn | undefined;
+  /** Nonces from before the start may have been used. */
+  readonly #startedAt: number;
+  /** With the time at which each expires, the oldest first. */
+  readonly #usedNonces = new Map<string, number>();
+
+  constructor(context: PortalContext, signIn: () => SignIn | undefined) {
+    this.#context = context;
+    this.#signIn = signIn;
+    this.#startedAt = context.now().getTime();
+  }
+
+  /** It carries its time and a MAC, so that handing it out takes no memory. */
+  newNonce(): string {
+    return this.#withMac(`${this.#context.now().getTime()}.${randomBytes(12).toString('hex')}`);
+  }
+
+  /** @returns the signed response @throws like `renew` */
+  async renewSigned({ certificate, nonce, challenge, signature }: SignedRequest): Promise<string> {
+    const { files } = this.#context;
+    const caller = callerWith(certificate);
+    if (!isSignedBy(files, caller.certificate))
+      throw certificateRefused(`the certificate of ${caller.name} is from another CA`);
+    if (!isSignedWith(caller.certificate.publicKey, requestText(nonce, challenge), signature))
+      throw certificateRefused(`a renewal for ${caller.name} is not signed with the certificate's key`);
+    this.#useNonce(nonce, caller.name);
+    return signResponse(await this.renew(caller, 'signed'), challenge, files.signingKey);
+  }
+
+  /**
+   * Issues a new certificate for the key of one that the portal issued before.
+   * @throws WizardError `not-invited` if the user, the device or the certificate was removed, `signed-out`
+   */
+  async renew({ name, serial, certificate }: Caller, kind: RenewalKind): Promise<KitUpdate> {
+    const context = this.#context;
+    const { files, register } = context;
+    if (!isSignedBy(files, certificate)) throw certificateRefused(`the certificate of ${name} is from another CA`);
+    const [key, ends] = [certificate.publicKey, new Date(certificate.validTo)];
+    const last = await register.renewableRecord(name, serial, deviceIdOf(key), ends < context.now() ? ends : undefined);
+    if (last.ephemeral === true) throw certificateRefused(`the certificate of the job ${name} can't be renewed`);
+    await this.#askProvider(name);
+    await storeAccessOf(context, name, last.account === undefined ? certificateRefused : signedOut);
+    const recent = await this.#recentOf(last);
+    const issued = recent ?? (await issueFrom(context, last, key));
+    const { issuer: chainedTo, pem } = files.authority.certificate;
+    const trusts = kind === 'certificate' ? last.trusts : [...files.trusts];
+    await register.record({ ...issued, chainedTo, trusts, signsRequests: kind === 'signed' });
+    // A removal since the first check may have missed the new certificate, which must then not leave the portal.
+    await register.validRecord(name, last.serial);
+    if (recent === undefined)
+      context.log('renewed', { name, device: issued.device, serial: issued.serial, ends: issued.ends });
+    const endpoints = files.settings.endpoints.join(',');
+    return { certificate: issued.certificate + pem, ca: files.trust, endpoints, portal: linkTo(files.contact, '/') };
+  }
+
+  async #askProvider(name: string): Promise<void> {
+    const { history } = this.#context;
+    const person = await findPerson((await this.#context.connection()).store, name);
+    if (person === undefined) {
+      // Deleting the record from the store must not end the checks.
+      const sources = history.openGrants.filter(({ user }) => user === name).map(({ source }) => source);
+      if (sources.includes('sign-in') && !sources.includes('plan'))
+        throw signedOut(`the store has no record of ${name}'s sign-in`);
+      return;
+    }
+    if (isRequested(person)) return;
+    const signIn = this.#signIn();
+    if (signIn === undefined) throw signedOut('the plan has no signIn any more');
+    await signIn.refresh(name);
+  }
+
+  /** The latest certificate of a device that has renewed often today, which is returned instead of another one. */
+  async #recentOf(last: IssuedCertificate): Promise<IssuedCertificate | undefined> {
+    const { files, register } = this.#context;
+    const since = new Date(this.#context.now().getTime() - dayMs).toISOString();
+    const today = (await register.validOf(last.name)).filter(
+      (each) => each.at > since && each.sealId === sealIdOf(files.seal) && deviceOf(each) === deviceOf(last),
+    );
+    return today.length < maxRenewalsPerDay ? undefined : today.reduce((a, b) => (b.at > a.at ? b : a));
+  }
+
+  #withMac(text: string): string {
+    return `${text}.${createHmac('sha256', this.#context.files.seal).update(`nonce ${text}`).digest('hex')}`;
+  }
+
+  /** @throws WizardError `not-invited`, `busy` */
+  #useNonce(nonce: string, name: string): void {
+    const now = this.#context.now().getTime();
+    for (const [used, ends] of this.#usedNonces) {
+      if (ends >= now) break;
+      this.#usedNonces.delete(used);
+    }
+    const [given, expected] = [Buffer.from(nonce), Buffer.from(this.#withMac(nonce.slice(0, nonce.lastIndexOf('.'))))];
+    const issuedAt = Number.parseInt(nonce, 10);
+    const isFresh = issuedAt >= this.#startedAt && Math.abs(now - issuedAt) <= nonceLifeMs;
+    if (
+      given.length !== expected.length ||
+      !timingSafeEqual(given, expected) ||
+      !isFresh ||
+      this.#usedNonces.has(nonce)
+    ) {
+      const reason = `a renewal for ${name} was replayed, or its nonce has expired`;
+      throw new WizardError('not-invited', 'this renewal request was used before, or is too old', {
+        reason,
+        hint: 'renew again',
+      });
+    }
+    if (this.#usedNonces.size >= maxUsedNonces)
+      throw new WizardError('busy', 'the portal is busy', { hint: 'try again in a minute' });
+    this.#usedNonces.set(nonce, now + 2 * nonceLifeMs);
+  }
 }

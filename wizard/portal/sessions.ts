@@ -15,14 +15,13 @@ export class Sessions<Content> {
   }
 
   /** @returns the ticket */
-  add(content: Content, now: Date): string {
+  add(content: Content, now: Date, ticket = newTicket()): string {
     // In the order in which they were added, so the first ones end first.
-    for (const [ticket, { content, ends }] of this.#known) {
-      if (ends > now.getTime() && this.#known.size < this.#countMax) break;
-      this.#known.delete(ticket);
-      this.#end(content);
+    for (const [earlier, known] of this.#known) {
+      if (known.ends > now.getTime() && this.#known.size < this.#countMax) break;
+      this.#known.delete(earlier);
+      this.#end(known.content);
     }
-    const ticket = newTicket();
     this.#known.set(ticket, { content, ends: now.getTime() + this.#lifeMs });
     return ticket;
   }

@@ -56,7 +56,7 @@ export function staticPodRuntime(plan: Plan): Runtime {
     // The kubelet unpacks the image, or even pulls it.
     startTimeoutMs: 180_000,
     hostPath,
-    executable: (name) => name,
+    portalCommand: 'quorate',
     settings,
     files: (member) => [manifest(member)],
     startFiles: (member) => [hostPath(manifestPath(member).slice(1))],

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { publicMode } from '#pki';
 import { certificateUnits, memberUnit } from '#templates';
-import { engineFor } from '../engine/engines.js';
+import { engineFor, enginesByName } from '../engine/engines.js';
 import { type Member, type Plan, settingsOf } from '../plan/plan.js';
 import { logFilesOf } from '../plan/settings-checks.js';
 import { memberFiles, memberTree } from '../workspace/layout.js';
@@ -63,16 +63,23 @@ export function systemdRuntime(plan: Plan): Runtime {
     }));
   }
 
+  const hasOwnRelease = plan.portal?.member !== undefined && engine.command[0] !== 'quorate';
   const layout: HostLayout = {
     ...common,
     script: 'systemd',
     crlFolder: 'etc/quorate-crl',
     startTimeoutMs: 60_000,
-    executable,
+    portalCommand: hasOwnRelease ? `${common.portalLink}/bin/quorate` : executable('quorate'),
+    ...(hasOwnRelease && {
+      portalRelease: (request) =>
+        enginesByName.included.release({ ...request, etcd: undefined, service: `${prefix}-portal` }),
+    }),
     settings,
     files: (member) => [settingsFile(plan, member, settings(member)), ...units(member)],
     startFiles: () => [join(etc, memberFiles.environment), `${unitFolder}/${service}.service`],
-    release: (request) => engine.release({ ...request, service }),
+    // `--program` and `--node` are then for the portal.
+    release: (request) =>
+      engine.release({ ...request, ...(hasOwnRelease && { program: undefined, node: undefined }), service }),
     checkHost({ systemd }) {
       if (systemd === undefined)
         return [{ what: 'it has no systemd', hint: 'use a host with systemd, or run: static-pod' }];

@@ -28,6 +28,7 @@ const ownPaths: readonly string[] = [
   'retired',
   'backups',
   layout.stateFile,
+  layout.historyFile,
 ];
 
 const isTemporary = (name: string): boolean => /^\..+\.tmp$/.test(name);

@@ -1,3 +1,4 @@
+import { hash } from 'node:crypto';
 import { join } from 'node:path';
 
 // Paths in DIR, relative to it. Users' scripts rely on them.
@@ -21,6 +22,9 @@ export const retired = (path: string, now: Date): string =>
 
 /** The files for the hosts of a Kubernetes control plane. */
 export const kubeadmFolder = 'kubeadm';
+
+/** The access history, in DIR and in the portal's journal. */
+export const historyFile = 'history.jsonl';
 
 /** Process ids, logs and locks. Lasting state is in `stateFile`. */
 export const runFolder = 'run';
@@ -61,9 +65,12 @@ export const portalFiles = {
   certificate: 'server.crt',
   key: 'server.key',
   settings: 'portal.json',
-  /** With which the portal identifies itself to the company's sign-in. */
+  /** The portal's client secret at the OIDC provider. */
   signInSecret: 'sign-in.secret',
 } as const;
+
+/** The portal's copy of a `caFile` in the plan. It does not end in .crt: changing it is a setting, not a renewal. */
+export const providerCaFile = (original: string): string => `provider-${hash('sha256', original).slice(0, 8)}.pem`;
 
 /** File names in a member's folder. */
 export const memberFiles = {

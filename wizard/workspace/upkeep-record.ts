@@ -6,7 +6,15 @@ import { StateSection } from './state.js';
 // The result of each task's last run.
 
 /** In the order in which they run: a backup is saved before anything changes. */
-export const taskNames = ['backups', 'certificates', 'revocations', 'hosts', 'compaction', 'defragmentation'] as const;
+export const taskNames = [
+  'backups',
+  'certificates',
+  'revocations',
+  'grants',
+  'hosts',
+  'compaction',
+  'defragmentation',
+] as const;
 export type TaskName = (typeof taskNames)[number];
 
 const time = z.iso.datetime();

@@ -1,9 +1,10 @@
-import { execFileSync, spawnSync } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import type { BrowserContext, Page } from 'playwright-core';
 import { browserWindow } from '../../chromium.js';
 import { judge } from '../../judges.js';
+import { runPageLines } from './kits.js';
 import { type Invitation, runningPortal, type TestPortal } from './portal.js';
 
 /** Opens the link, and types the code, by keyboard alone. */
@@ -40,8 +41,8 @@ for (const engine of ['included', 'etcd'] as const) {
       const page = await enter(await browserWindow(t), invitation);
       t.regex((await page.textContent('[data-access]')) ?? '', /read and write keys that begin with \/app\//);
       const lines = await download(t, page, portal, 'ann');
-      const shell = spawnSync('sh', ['-c', lines], { env: { ...process.env, HOME: portal.home }, encoding: 'utf8' });
-      t.regex(shell.stdout, /^OK$/m, shell.stderr);
+      const { stdout, stderr } = await runPageLines(portal, lines);
+      t.regex(stdout, /^OK\nrenewed ann\.crt/m, stderr);
       // Nothing is wider than a phone.
       t.true(await page.evaluate('document.documentElement.scrollWidth <= innerWidth'));
     },
@@ -64,11 +65,12 @@ judge('chromium', 'etcdctl').test('a wrong code is told, and a used link gives n
   await early.getByRole('alert').getByText('60 minutes behind').waitFor();
   const first = await enter(window, invitation);
   await download(t, first, portal, 'ann');
-  const second = await enter(window, invitation);
-  await second.keyboard.press('Tab');
+  const second = await window.newPage();
+  await second.goto(invitation.link);
+  await second.fill('#code', invitation.code);
   await second.keyboard.press('Enter');
-  await second.getByRole('alert').getByText('is not valid, or was used').waitFor();
-  t.is(portal.events.at(-1)?.reason, 'another key was used before');
+  await second.getByRole('alert').getByText('This invitation was used already').waitFor();
+  t.false(await second.isVisible('#offer'));
 });
 
 judge('chromium').test('an administrator approves a key on the page of people; others do not see it', async (t) => {
@@ -77,11 +79,13 @@ judge('chromium').test('an administrator approves a key on the page of people; o
   const { link, ...invitation } = await portal.invite('ann', '--approve');
   const { origin } = new URL(link);
   const page = await enter(await browserWindow(t), { link, ...invitation });
-  const downloaded = page.waitForEvent('download', { timeout: 90_000 });
   await page.keyboard.press('Tab');
   await page.keyboard.press('Enter');
   await page.getByRole('heading', { name: 'Waiting for an administrator' }).waitFor();
   const fingerprint = (await page.textContent('[data-fingerprint]')) ?? '';
+  await page.reload();
+  await page.getByText(fingerprint).waitFor();
+  const downloaded = page.waitForEvent('download', { timeout: 90_000 });
 
   const signedIn = (name: string) => {
     const kit = cluster.at(`users/${name}/${name}`);
@@ -94,9 +98,9 @@ judge('chromium').test('an administrator approves a key on the page of people; o
   await people.getByText(fingerprint).waitFor();
   await people.getByRole('button', { name: 'Approve the key of ann' }).click();
   await downloaded;
-  await people.waitForURL('**/people');
+  await people.getByRole('status').getByText('ann: key approved').waitFor();
   await people.reload();
-  t.regex((await people.textContent('tbody')) ?? '', /ann\s*joined/);
+  t.regex((await people.textContent('tbody')) ?? '', /annwriterplanChrome on Linux valid/);
 });
 
 judge('chromium').test('a page of another site can do nothing with the certificate of a browser', async (t) => {

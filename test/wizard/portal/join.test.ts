@@ -104,11 +104,8 @@ judge('etcdctl').test('an invitation is good for one key, of one person, and end
   t.is((await joining(portal, invitation)).code, 0);
   const second = await joining(portal, invitation, 'elsewhere');
   t.is(second.code, 1);
-  t.is(
-    second.stderr.split('\n').find((line) => line.startsWith('error')),
-    wrong.stderr.split('\n')[0],
-  );
-  t.is(portal.events.at(-1)?.reason, 'another key was used before');
+  t.regex(second.stderr, /^error: this invitation was used already/);
+  t.false(existsSync(join(portal.home, 'elsewhere')));
   const { link } = invitation;
   const impostor = await joining(portal, { ...invitation, link: link.replace(/#.{5}/, '#AAAAA') });
   t.regex(impostor.stderr, /is not the portal of this link: it has another key/);

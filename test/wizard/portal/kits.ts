@@ -1,10 +1,13 @@
+import assert from 'node:assert';
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { inKit, shell } from '../../shell.js';
+import { inKit, type ShellResult, shell } from '../../shell.js';
 import { runHere } from '../cli/commands/quorate.js';
 import type { TestCluster } from '../run/cluster.js';
-import type { TestPortal } from './portal.js';
+import type { TestPortal as AnyPortal } from './portal.js';
+
+type TestPortal = Pick<AnyPortal, 'cluster' | 'home' | 'url'>;
 
 /** A client kit on a user's machine. */
 export interface Kit {
@@ -83,7 +86,7 @@ export async function signInPage({ home, url }: TestPortal, account: string): Pr
 
 /** The digest of the portal's key, as its start page shows it. */
 export const shownPin = async ({ url }: TestPortal): Promise<string | undefined> =>
-  /#([\w-]{43})/.exec((await shell(`curl -sk ${url}/`)).stdout.split('<main>')[1] ?? '')?.[1];
+  /#([\w-]{43})/.exec((await shell(`curl -sk ${url}/`)).stdout.split('<main')[1] ?? '')?.[1];
 
 export async function signedIn(t: ExecutionContext, portal: TestPortal, name: string): Promise<Kit> {
   const page = await signInPage(portal, name);
@@ -94,3 +97,31 @@ export async function signedIn(t: ExecutionContext, portal: TestPortal, name: st
 }
 
 export const fileOf = ({ folder }: Kit, file: string): string => readFileSync(join(folder, file), 'utf8');
+
+/** Runs the lines that the last page shows, but renews only once: test/servers/portal.long.test.ts installs the timer. */
+export function runPageLines(
+  { home }: TestPortal,
+  lines: string,
+  environment: NodeJS.ProcessEnv = {},
+): Promise<ShellResult> {
+  assert.match(lines, /\nsh renew\.sh --daily$/);
+  return shell(lines.replace(/ --daily$/, ''), { HOME: home, ...environment });
+}
+
+/** Runs a command that has to succeed with `--json`. */
+export async function jsonOf<Result = Record<string, Record<string, unknown>[]>>(
+  t: ExecutionContext,
+  cluster: TestCluster,
+  ...args: readonly string[]
+): Promise<Result> {
+  const { code, stdout, stderr } = await cluster.run([...args, '--json']);
+  t.is(code, 0, `${args.join(' ')}: ${stderr}`);
+  return JSON.parse(stdout);
+}
+
+/** Runs a command that has to fail. @returns its messages */
+export async function fails(t: ExecutionContext, cluster: TestCluster, ...args: readonly string[]): Promise<string> {
+  const { code, stderr } = await cluster.run(args);
+  t.true(code === 1 || code === 2, `${args.join(' ')}: ${code} ${stderr}`);
+  return stderr;
+}

@@ -42,40 +42,45 @@ test('nothing is signed but what was granted, to one key, in its time', async (t
   const issued = async (): Promise<number> => (await records.certificates()).length;
 
   await invite('guessed');
-  for (let tries = 1; tries <= 10; tries += 1) await t.throwsAsync(portal.enter('guessed', 'WRNG-CODE'), refused);
-  const late = await t.throwsAsync(portal.enter('guessed', code), refused);
+  for (let tries = 1; tries <= 10; tries += 1)
+    await t.throwsAsync(portal.enrolment.enter('guessed', 'WRNG-CODE'), refused);
+  const late = await t.throwsAsync(portal.enrolment.enter('guessed', code), refused);
   t.like(late, { details: { reason: '10 wrong codes' } });
-  await t.throwsAsync(portal.enter('unknown', code), refused);
+  await t.throwsAsync(portal.enrolment.enter('unknown', code), refused);
 
   await invite('weak');
   const weak = pem(generateKeyPairSync('rsa', { modulusLength: 1024 }).publicKey);
-  await t.throwsAsync(portal.join('weak', { code }, weak), { code: 'request-refused' });
-  await t.throwsAsync(portal.join('weak', { code }, 'no key'), { code: 'key-unreadable' });
-  await t.throwsAsync(portal.join('weak', { ticket: 'made up' }, newKey()), refused);
+  await t.throwsAsync(portal.enrolment.join('weak', { code }, { key: weak }), { code: 'request-refused' });
+  await t.throwsAsync(portal.enrolment.join('weak', { code }, { key: 'no key' }), { code: 'key-unreadable' });
+  await t.throwsAsync(portal.enrolment.join('weak', { ticket: 'made up' }, { key: newKey() }), refused);
   t.is(await issued(), 0);
 
   // Two machines at once: one of them gets it, and a repeated request the same again.
   await invite('twice');
   const keys = [newKey(), newKey()] as const;
-  const both = await Promise.allSettled(keys.map((key) => portal.join('twice', { code }, key)));
+  const both = await Promise.allSettled(keys.map((key) => portal.enrolment.join('twice', { code }, { key: key })));
   t.deepEqual(both.map(({ status }) => status).toSorted(), ['fulfilled', 'rejected']);
   const won = both.findIndex(({ status }) => status === 'fulfilled');
-  const again = await portal.join('twice', { code }, keys[won] ?? '');
+  const again = await portal.enrolment.join('twice', { code }, { key: keys[won] ?? '' });
   t.deepEqual(both[won], { status: 'fulfilled', value: again });
   t.is(await issued(), 1);
 
   await invite('ended');
-  const { ticket } = await portal.enter('ended', code);
+  const { ticket } = await portal.enrolment.enter('ended', code);
   clock.ahead = 2 * hourMs;
-  await t.throwsAsync(portal.join('ended', { ticket }, newKey()), refused);
+  await t.throwsAsync(portal.enrolment.join('ended', { ticket }, { key: newKey() }), {
+    message: 'this invitation has expired',
+  });
   clock.ahead = 0;
 
   // What the roles allow is asked of the store each time.
   await invite('changed');
   await client.auth.userRevokeRole('ann', 'writer');
-  t.deepEqual((await portal.enter('changed', code)).access, []);
+  t.deepEqual((await portal.enrolment.enter('changed', code)).access, []);
   await client.auth.userDelete('ann');
-  const gone = await t.throwsAsync(portal.join('changed', { code }, newKey()), refused);
+  const gone = await t.throwsAsync(portal.enrolment.join('changed', { code }, { key: newKey() }), {
+    code: 'not-invited',
+  });
   t.like(gone, { details: { reason: 'ann was removed' } });
   t.is(await issued(), 1);
 });
@@ -83,12 +88,12 @@ test('nothing is signed but what was granted, to one key, in its time', async (t
 test('the portal goes on when its CA or the one of the cluster is replaced', async (t) => {
   const { portal, cluster, invite } = await portalHere(t);
   await invite('before');
-  t.true('files' in (await portal.join('before', { code }, newKey())));
+  t.true('files' in (await portal.enrolment.join('before', { code }, { key: newKey() })));
   t.is((await cluster.run(['cert', 'rotate-ca'])).code, 2);
   t.is((await cluster.run(['cert', 'rotate-ca', '--finish'])).code, 0);
   await portal.reload();
   await invite('after', await recordsOf(t, cluster));
-  const joined = await portal.join('after', { code }, newKey());
+  const joined = await portal.enrolment.join('after', { code }, { key: newKey() });
   t.true('files' in joined);
   if (!('files' in joined)) return;
   const tls = { ca: joined.files['ca.crt'] ?? '', cert: joined.files['ann.crt'] ?? '' };
@@ -105,12 +110,12 @@ test('who may write every key invites nobody', async (t) => {
   const times = { at: new Date().toISOString(), ends: new Date(Date.now() + hourMs).toISOString() };
   const state = { approve: false, tries: 0, state: 'open', code: hashCode(code) } as const;
   await client.put('/quorate/portal/invitations/mine', JSON.stringify({ name: 'root', by: 'me', ...times, ...state }));
-  await t.throwsAsync(portal.join('mine', { code }, newKey()), refused);
+  await t.throwsAsync(portal.enrolment.join('mine', { code }, { key: newKey() }), refused);
   // Neither does a copy of another one.
   await invite('theirs');
   const theirs = await client.get('/quorate/portal/invitations/theirs');
   await client.put('/quorate/portal/invitations/mine', theirs?.value ?? '');
-  await t.throwsAsync(portal.join('mine', { code }, newKey()), refused);
+  await t.throwsAsync(portal.enrolment.join('mine', { code }, { key: newKey() }), refused);
   t.is((await records.invitations()).length, 1);
   t.false(Buffer.from(theirs?.value ?? '').includes('ann'));
 });
@@ -121,7 +126,7 @@ for (const engine of ['included', 'etcd'] as const) {
     async (t) => {
       const { portal, cluster, invite } = await portalHere(t, engine);
       await invite('before');
-      const joined = await portal.join('before', { code }, newKey());
+      const joined = await portal.enrolment.join('before', { code }, { key: newKey() });
       t.true('files' in joined);
       const { certificates } = JSON.parse(
         (await cluster.run(['cert', 'list', '--profile', 'intermediate', '--json'])).stdout,
@@ -131,11 +136,11 @@ for (const engine of ['included', 'etcd'] as const) {
       // It can't sign in with it any more. etcd asks only when a connection begins.
       const other = await Portal.open({ folder: cluster.at('portal'), now: () => new Date(), log: () => {} });
       t.teardown(() => other.close());
-      await t.throwsAsync(other.enter('before', code), { instanceOf: ClusterError });
+      await t.throwsAsync(other.enrolment.enter('before', code), { instanceOf: ClusterError });
       t.is((await cluster.run(['apply'])).code, 0);
       await portal.reload();
       await invite('again', await recordsOf(t, cluster));
-      t.true('files' in (await portal.join('again', { code }, newKey())));
+      t.true('files' in (await portal.enrolment.join('again', { code }, { key: newKey() })));
     },
   );
 }

@@ -12,6 +12,7 @@ import { parseJson } from '../../input.js';
 import { hashPassword, passwordMatches, readPassword } from '../../passwords.js';
 import { type Plan, usersOf } from '../../plan/plan.js';
 import type { Read } from '../../plan/shape.js';
+import { untilOf } from '../../plan/until.js';
 import { accesses } from '../../plan/values.js';
 import { type Kind, phases } from '../artifact.js';
 import type { RunContext } from '../run-context.js';
@@ -166,7 +167,12 @@ export function initialAccess(plan: Plan): InitialAccess {
       name,
       permissions: onePerRange(permissions.map(permissionOf)).map(initialPermission),
     })),
-    users: usersOf(plan).map(({ name, roles }) => ({ name, roles, passwordHash: '' })),
+    // Grants with an end date are left to `up` and `deploy`: the file may be read after it.
+    users: usersOf(plan).map((user) => ({
+      name: user.name,
+      roles: user.roles.filter((role) => untilOf(user, role) === undefined),
+      passwordHash: '',
+    })),
     enable: true,
   };
 }

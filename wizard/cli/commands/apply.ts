@@ -1,9 +1,11 @@
 import { join } from 'node:path';
 import { driftOf, isDrifted, type Live, liveAccess } from '../../access/drift.js';
 import { recordAccess } from '../../access/ever-declared.js';
+import { historyOf } from '../../access/history/file.js';
 import { updatePasswords } from '../../access/passwords.js';
 import { type ApplyOptions, apply as applyPlan, type Step } from '../../apply/apply.js';
 import { handlerOf, titleOf } from '../../artifacts/kinds.js';
+import { carryPortalKeys } from '../../operations/portal-changes.js';
 import type { Plan } from '../../plan/plan.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
 import { counted } from '../../shown.js';
@@ -13,6 +15,7 @@ import { withLock } from '../../workspace/lock.js';
 import type { Context } from './command.js';
 import type { Options } from './options.js';
 import { readPlan } from './plan-file.js';
+import { portalContactIn, warnOfStrandedKits } from './portal/changes.js';
 import { reconcileUsersOf, revokeDeletedUsers } from './user/reconcile.js';
 
 const keyNotEncrypted = 'the CA key is not encrypted; quorate cert passphrase encrypts it';
@@ -35,6 +38,8 @@ export async function applyPlanFiles(
   const { terminal, dir, signal, now, passphrases } = context;
   try {
     const steps = await withLock(dir, { signal }, async () => {
+      const contact = await portalContactIn(plan, dir);
+      await carryPortalKeys(plan, dir);
       await revokeDeletedUsers(context, plan);
       const taken = await applyPlan({
         plan,
@@ -47,9 +52,12 @@ export async function applyPlanFiles(
         progress: (done, all, { artifact }) => terminal.progress(`[${done}/${all}] ${titleOf(artifact)}`),
       });
       await recordAccess(dir, plan.access);
+      await warnOfStrandedKits(context, plan, contact);
       return taken;
     });
     if (makesAuthority(steps)) {
+      // The history of a new cluster is complete from the start.
+      await historyOf(dir).create();
       if (plan.pki.key === undefined && (await passphrases.forNew()) === undefined) terminal.say(keyNotEncrypted);
       if (plan.pki.authority === 'intermediate') terminal.say(rootAside(dir));
     }

@@ -12,6 +12,7 @@ import {
 import { kvCommands } from './kv/catalogue.js';
 import { memberCommands } from './member/catalogue.js';
 import { portalCommands } from './portal/catalogue.js';
+import { roleCommands } from './role/catalogue.js';
 import { snapshotCommands } from './snapshot/catalogue.js';
 import { userCommands } from './user/catalogue.js';
 
@@ -185,6 +186,7 @@ const catalogue: Catalogue = {
   },
   ...certCommands,
   ...userCommands,
+  ...roleCommands,
   ...portalCommands,
   ...memberCommands,
   ...accessCommands,
@@ -252,7 +254,9 @@ export const commands: readonly CliCommand[] = Object.entries(catalogue).map(([n
 export const groups: Readonly<Record<string, string>> = {
   cert: 'issue, renew, revoke, export and verify certificates; manage the CA',
   access: 'manage users, roles and permissions of any etcd-compatible cluster as code',
-  user: 'add, remove and renew users, and approve their certificate requests',
+  user: 'add, remove and renew users, grant them roles, and approve their requests',
+  role: 'create, list, change and remove roles',
+  device: 'list and revoke the devices of users',
   member: 'list, add, remove and replace members of a cluster',
   kv: 'read, write and watch keys of any etcd-compatible cluster',
   snapshot: 'save, verify and restore snapshots',
@@ -282,4 +286,8 @@ export const otherSecondNames: Readonly<Record<string, string>> = {
   delete: 'remove',
   rm: 'remove',
   ls: 'list',
+  'grant-role': 'grant',
+  'revoke-role': 'revoke',
+  'grant-permission': 'grant',
+  'revoke-permission': 'revoke',
 };

@@ -70,6 +70,11 @@ export type Catalogue = Readonly<Record<string, Omit<ParsedCommand, 'name'> | Om
 export const jsonOption: OptionTexts = { '--json': 'print the result as JSON' };
 export const yesOption: OptionTexts = { '-y, --yes': 'accept the defaults without asking' };
 
+export const untilOptions: OptionTexts = {
+  '--until <date>':
+    'when the access ends: the last day in UTC (2030-01-31), a time with its zone, or a duration (8h, 30d)',
+};
+
 export const defaultDir = './quorate';
 
 /** What every command takes, besides --help. */

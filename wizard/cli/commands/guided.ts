@@ -5,7 +5,8 @@ import { stageOf } from '../../workspace/rotation-stage.js';
 import { prompter } from '../questions/ask.js';
 import { applyLabel } from '../questions/last-steps.js';
 import { type Answer, back, proposing, type Question } from '../questions/question.js';
-import { type Task, tasksOf } from '../questions/tasks.js';
+import type { Task } from '../questions/task.js';
+import { tasksOf } from '../questions/tasks.js';
 import type { Context } from './command.js';
 
 const applyPlan = 'apply';

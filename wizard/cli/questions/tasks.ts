@@ -1,17 +1,11 @@
-import { existsSync } from 'node:fs';
-import { unseen } from '#pki';
-import { permissionOf, rightsOf } from '../../access/rights.js';
-import { rightsLines } from '../../access/words.js';
 import type { Finding } from '../../finding.js';
-import { withMember, withUser } from '../../plan/edit-text.js';
-import { parsePlanText } from '../../plan/parse.js';
-import { localPorts, type Plan, type Role, root } from '../../plan/plan.js';
-import { printPlan } from '../../plan/print.js';
-import { quoted } from '../../shown.js';
+import { withMember } from '../../plan/edit-text.js';
+import { localPorts, type Plan } from '../../plan/plan.js';
 import type { Stage } from '../../workspace/rotation-stage.js';
-import { refusalOf, rootExists } from './answers.js';
+import { roleTasks, userTasks } from './access-tasks.js';
 import { parseMemberLine } from './member-line.js';
-import { type Answers, type ChoiceQuestion, type Question, type TextQuestion, textAnswer } from './question.js';
+import { textAnswer } from './question.js';
+import { absent, choice, findingAfter, present, type Task, text } from './task.js';
 
 // Tasks on an existing cluster. Each one ends in a command that could be typed as well.
 
@@ -20,109 +14,6 @@ export interface Existing {
   readonly plan: Plan;
   /** Of the CA rotation. */
   readonly stage: Stage;
-}
-
-export interface Task {
-  readonly id: string;
-  readonly label: string;
-  readonly description: string;
-  /** Asked in this order. */
-  readonly questions: readonly Question[];
-  /** Who asks for confirmation: the wizard, or the command itself. None is needed for commands that only read. */
-  readonly confirmation: 'here' | 'by the command' | 'not needed';
-  /** The words of the command, after `quorate`. */
-  readonly command: (answers: Answers) => readonly string[];
-}
-
-const text = (
-  id: string,
-  message: string,
-  proposal: string,
-  object: (value: string) => Finding | undefined,
-): TextQuestion => ({ kind: 'text', id, message, default: proposal, check: async (value) => object(value) });
-
-const choice = (
-  id: string,
-  message: string,
-  choices: readonly (readonly [value: string, label: string, description: string])[],
-): ChoiceQuestion => ({
-  ...{ kind: 'choice', id, message, default: choices[0]?.[0] ?? '' },
-  choices: choices.map(([value, label, description]) => ({ value, label, description })),
-});
-
-/** For paths that no file can have. */
-function pathFinding(path: string): Finding | undefined {
-  if (path === '') return { what: 'type the path of a file' };
-  // Linux's PATH_MAX.
-  if (path.length >= 4096) return { what: `a path has fewer than 4096 characters, this one has ${path.length}` };
-  return path.search(unseen) < 0 ? undefined : { what: `${quoted(path)} contains an invisible character` };
-}
-
-const present = (path: string): Finding | undefined =>
-  pathFinding(path) ?? (existsSync(path) ? undefined : { what: `${quoted(path)} does not exist` });
-
-const absent = (path: string): Finding | undefined =>
-  pathFinding(path) ??
-  (existsSync(path) ? { what: `${quoted(path)} already exists`, hint: 'name a new file' } : undefined);
-
-/** Why the plan would be refused with an addition to its text. */
-const findingAfter = (plan: Plan, added: (text: string) => string): Finding | undefined =>
-  refusalOf(() => {
-    parsePlanText(added(printPlan(plan)), 'the plan');
-  });
-
-const grantsOf = ({ permissions }: Role): string =>
-  rightsLines(rightsOf(permissions.map(permissionOf))).join(', ') || 'no permissions yet';
-
-const roleQuestion = ({ access }: Plan): Question =>
-  choice('role', 'Role', [
-    ...access.roles.map((role) => [role.name, role.name, grantsOf(role)] as const),
-    [root, root, 'everything, including users, roles and members'],
-  ]);
-
-function userTasks(plan: Plan): readonly Task[] {
-  const users = plan.access.users.filter(({ name }) => name !== root);
-  const nameFinding = (name: string): Finding | undefined =>
-    name === root ? rootExists : findingAfter(plan, (text) => withUser(text, { name, roles: [root] }));
-  const adding: Task = {
-    id: 'new-user',
-    label: 'add a user',
-    description: 'with a role, and a client kit to hand over: certificate, key and settings',
-    questions: [text('name', 'User name', 'ann', nameFinding), roleQuestion(plan)],
-    confirmation: 'here',
-    command: ({ name, role }) => ['user', 'add', String(name), '--role', String(role)],
-  };
-  const invitation: Task = {
-    id: 'invite-user',
-    label: 'invite a user',
-    description: 'by a link, with which they make the key themselves; quorate portal has to run',
-    questions: adding.questions,
-    confirmation: 'here',
-    command: ({ name, role }) => ['invite', String(name), '--role', String(role)],
-  };
-  const approval: Task = {
-    id: 'approve-user',
-    label: 'approve a certificate request',
-    description: 'adds a user who keeps the key, and made the request with quorate user request',
-    questions: [text('file', 'Request file', '', present), roleQuestion(plan)],
-    confirmation: 'by the command',
-    command: ({ file, role }) => ['user', 'approve', String(file), '--role', String(role)],
-  };
-  const removal: Task = {
-    id: 'remove-user',
-    label: 'remove a user',
-    description: 'revokes certificates, deletes the user, and moves the kit to retired/',
-    questions: [
-      choice(
-        'name',
-        'User',
-        users.map(({ name, roles }) => [name, name, roles.join(', ')]),
-      ),
-    ],
-    confirmation: 'by the command',
-    command: ({ name }) => ['user', 'remove', String(name)],
-  };
-  return users.length === 0 ? [adding, invitation, approval] : [adding, invitation, approval, removal];
 }
 
 function memberTasks(plan: Plan): readonly Task[] {
@@ -221,7 +112,10 @@ export const tasksOf = ({ plan, stage }: Existing): readonly Task[] => [
   reading('status', 'show its status', 'members, leader, certificates'),
   ...userTasks(plan),
   ...memberTasks(plan),
-  ...[renewal, rotation(stage), backup],
+  renewal,
+  rotation(stage),
+  backup,
   ...(plan.cluster.run === 'local' ? [restoration] : []),
+  ...roleTasks(plan),
   reading('doctor', 'find problems', 'checks files, members and access, and says how to fix them'),
 ];

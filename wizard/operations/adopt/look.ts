@@ -5,9 +5,10 @@ import { parseEndpoints } from '../../certificates/verify/endpoints.js';
 import { endpointText } from '../../certificates/verify/live.js';
 import { mapConcurrent } from '../../concurrent.js';
 import { type DoctorFinding, error } from '../../doctor/finding.js';
-import { scrape, type Tls } from '../../doctor/metrics.js';
+import { scrape } from '../../doctor/metrics.js';
 import type { EngineName } from '../../plan/plan.js';
 import { ask, type Endpoint, type HealthResponse, tlsHandshake } from '../../store/handshake.js';
+import type { Tls } from '../../store/pages.js';
 import type { Running, RunningMember } from './adopted-plan.js';
 
 // Looks at a cluster that runs already. Changes nothing there.

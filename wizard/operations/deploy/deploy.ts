@@ -103,6 +103,11 @@ export async function writeInstallers(
   if (members.some(({ name }) => adopted?.has(name)))
     throw usage('an etcd that was set up by other means can only be taken over by ssh', 'quorate deploy');
   const layout = runtime.hostLayout();
+  if (layout.portalRelease !== undefined && members.some(({ name }) => name === plan.portal?.member))
+    throw usage(
+      "a script can't install the portal beside etcd",
+      'delete portal.member from the plan, and run quorate portal',
+    );
   await makeFolder(folder);
   const release = await layout.release({ ...options, architecture: undefined, signal, say, progress });
   const lineage = await advanceLineage(plan, dir);

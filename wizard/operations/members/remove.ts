@@ -74,7 +74,7 @@ export async function retire(workspace: Workspace, name: string): Promise<Member
 export function refusePortalHost({ portal }: Plan, name: string): void {
   if (portal?.member !== name) return;
   const hint =
-    'move it first: set portal.member and portal.host in the plan to another member, and run quorate deploy; then every invited user needs a new invitation';
+    "move it first: set portal.member in the plan to another member, and portal.host too unless it is a name that you point to that member's host; then run quorate deploy";
   throw new WizardError('answer-refused', `the portal runs on the host of ${name}; nothing was changed`, { hint });
 }
 

@@ -11,7 +11,8 @@ export async function renewPortalCa({ context, plan, did }: Pick<Job, 'context' 
   const { dir, now, passphrases } = context;
   const view = await synchronizePortal(plan, dir, now());
   const { result } = await revokeLateCertificates({ dir, passphrases, plan, now: now() }, view);
-  if (result.length > 0) did(`revoked certificates that the portal had issued to removed users: ${result.join(', ')}`);
+  if (result.length > 0)
+    did(`revoked certificates that the portal had issued to removed users or devices: ${result.join(', ')}`);
   const authority = portalArtifacts(plan).find(({ kind }) => kind === 'client-authority');
   if (authority === undefined) return;
   const { observe, take, title } = handlerOf(authority);

@@ -12,6 +12,7 @@ import { saveBackup } from './backups.js';
 import { renewCertificates } from './certificates.js';
 import { compact } from './compact.js';
 import { defragment } from './defragment.js';
+import { endGrants } from './grants.js';
 import { deliverCertificates } from './hosts.js';
 import { renewRevocations } from './revocations.js';
 import type { Job, Task } from './task.js';
@@ -20,6 +21,7 @@ const tasks: Readonly<Record<TaskName, Task>> = {
   backups: saveBackup,
   certificates: renewCertificates,
   revocations: renewRevocations,
+  grants: endGrants,
   hosts: deliverCertificates,
   compaction: compact,
   defragmentation: defragment,

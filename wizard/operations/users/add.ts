@@ -2,7 +2,7 @@ import { ClusterError, within } from '#cluster';
 import type { LedgerEntry } from '#pki';
 import { addUserAccess } from '../../access/bootstrap.js';
 import { WizardError } from '../../errors.js';
-import { withUser } from '../../plan/edit-text.js';
+import { withGrants, withUser } from '../../plan/edit-text.js';
 import { type Plan, root, type User, usersOf } from '../../plan/plan.js';
 import { userNameRule } from '../../plan/rules.js';
 import { readRoster } from '../../portal/records/roster.js';
@@ -12,6 +12,7 @@ import type { Opener } from '../../workspace/authority.js';
 import { withLock } from '../../workspace/lock.js';
 import { editPlan, type PlanEdit, tryEdit } from '../../workspace/plan-store.js';
 import { otherCertificates } from './certificates.js';
+import { updateGrants } from './grants.js';
 import { dropInherited } from './inherited.js';
 import { type RevokedUsers, revokeFormerHolders } from './revoke.js';
 
@@ -56,8 +57,21 @@ export async function addUsers(options: AddOptions, users: NonEmpty<User>): Prom
     const [first, ...others] = users;
     const added: [AddedUser, ...AddedUser[]] = [await addToStore(plan, first, options)];
     for (const user of others) added.push(await addToStore(plan, user, options));
+    if (added.some(({ store }) => store.reached)) await recordGrantsOf(options, plan, users);
     return added;
   });
+}
+
+/** Records in the history which roles these users have now. @throws ClusterError */
+export async function recordGrantsOf(
+  { dir, now, signal }: AddOptions,
+  plan: Plan,
+  users: readonly Pick<User, 'name'>[],
+): Promise<void> {
+  const job = { plan, dir, now, names: users.map(({ name }) => name) };
+  await asRoot(plan, dir, (client) =>
+    within(2 * timeoutMs, signal, (late) => updateGrants(client, { ...job, signal: late })),
+  );
 }
 
 /** Before users are added to the plan by `edit`: makes sure that earlier users with their names don't get their access. */
@@ -79,7 +93,7 @@ export async function freeNames(
     await options.onFormerHolders?.(before, revoked);
 }
 
-const planWithAll =
+export const planWithAll =
   (users: readonly User[]): PlanEdit =>
   (before, plan) =>
     users.reduce((text, user) => planWith(text, plan, user), before);
@@ -109,9 +123,10 @@ export function planWith(text: string, plan: Plan, user: User): string {
       const hint = 'add "password: true" to the entry in the plan, then run quorate apply';
       throw refusedAnswer(`the plan already has the user ${user.name}, without a password`, hint);
     }
-    if (known.roles.toSorted().join('\n') === user.roles.toSorted().join('\n')) return text;
+    if (known.roles.toSorted().join('\n') === user.roles.toSorted().join('\n'))
+      return user.until === undefined ? text : withGrants(text, { ...known, until: user.until });
     const has = `the plan already has the user ${user.name}, with the roles ${known.roles.join(', ') || 'none'}`;
-    throw refusedAnswer(has, 'change the roles in the plan, or use the same ones');
+    throw refusedAnswer(has, 'quorate user grant and quorate user revoke change them');
   }
   return withUser(text, user);
 }

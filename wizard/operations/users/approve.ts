@@ -26,7 +26,16 @@ import { printable, quoted } from '../../shown.js';
 import { kitFiles, kitFolder, pkiFolder } from '../../workspace/layout.js';
 import { withLock } from '../../workspace/lock.js';
 import { editPlan, type PlanEdit, tryEdit } from '../../workspace/plan-store.js';
-import { type AddedUser, type AddOptions, addToStore, freeNames, planWith, refusedAnswer, refusedUser } from './add.js';
+import {
+  type AddedUser,
+  type AddOptions,
+  addToStore,
+  freeNames,
+  planWith,
+  recordGrantsOf,
+  refusedAnswer,
+  refusedUser,
+} from './add.js';
 
 interface ApproveOptions extends AddOptions {
   /** The parsed request. It is not read again, so exactly what was shown is approved. */
@@ -53,7 +62,10 @@ export const readRequest = async (file: string): Promise<CertificateRequest> =>
 export async function approve(options: ApproveOptions): Promise<Approved> {
   const { dir, csr, now } = options;
   const userOf = (plan: Plan): User => ({
-    ...{ name: nameOf(csr, plan), roles: options.roles, password: false, key: 'elsewhere' },
+    name: nameOf(csr, plan),
+    roles: options.roles,
+    password: false,
+    key: 'elsewhere',
   });
   const edit: PlanEdit = (text, plan) => planWith(text, plan, userOf(plan));
   return withLock(dir, { signal: options.signal }, async () => {
@@ -64,7 +76,9 @@ export async function approve(options: ApproveOptions): Promise<Approved> {
     await placeRequest(dir, user.name, csr);
     const plan = await editPlan(dir, edit, refusedUser);
     await options.match(plan, [user.name]);
-    return { ...(await addToStore(plan, user, options)), ...fingerprintsOf(csr) };
+    const added = await addToStore(plan, user, options);
+    if (added.store.reached) await recordGrantsOf(options, plan, [user]);
+    return { ...added, ...fingerprintsOf(csr) };
   });
 }
 

@@ -25,8 +25,10 @@ export async function applyGroupRoles(plan: Plan, dir: string, people: readonly 
   const { signIn } = await readPortalFile(join(dir, portalFolder(plan.portal?.member)));
   const settings = signIn ?? { roles: {} };
   const offered = new Set(Object.values(settings.roles).flat());
-  const rolesOf = ({ groups, roles }: Person): string[] =>
-    groups === undefined ? roles.filter((role) => offered.has(role)) : rolesOfGroups(groups, settings);
+  const rolesOf = ({ name, groups, roles }: Person): string[] =>
+    groups === undefined && !signIn?.blocked?.includes(name)
+      ? roles.filter((role) => offered.has(role))
+      : rolesOfGroups(name, groups ?? [], settings);
   const outdated = people.filter((person) => !isDeepStrictEqual(person.roles, rolesOf(person)));
   const changed: GroupRoles['changed'][number][] = [];
   if (outdated.length > 0)
@@ -39,7 +41,10 @@ export async function applyGroupRoles(plan: Plan, dir: string, people: readonly 
   return {
     changed,
     uncertain: people.filter(({ groups }) => groups === undefined).map(({ name }) => name),
-    unapplied: !isDeepStrictEqual(signIn?.roles, plan.portal?.signIn?.roles),
+    unapplied: !isDeepStrictEqual(
+      [signIn?.roles, signIn?.blocked],
+      [plan.portal?.signIn?.roles, plan.portal?.signIn?.blocked],
+    ),
   };
 }
 

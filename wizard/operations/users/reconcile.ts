@@ -3,6 +3,7 @@ import { deleteUser } from '../../access/reconcile.js';
 import { forgetPerson } from '../../access/signed-in.js';
 import type { Revoked } from '../../certificates/revoking.js';
 import { usersOf } from '../../plan/plan.js';
+import { isRequested } from '../../portal/records/people.js';
 import { predatesRemoval } from '../../portal/records/revocations.js';
 import { type RemovedUser, readRoster } from '../../portal/records/roster.js';
 import { type PortalView, synchronizePortal } from '../../portal/records/synchronize.js';
@@ -10,6 +11,7 @@ import { asRoot } from '../../store/client.js';
 import { accepts } from '../../store/health.js';
 import { withLedgerOf } from '../../workspace/authority.js';
 import { validOf } from './certificates.js';
+import { type GrantsOutcome, updateGrants } from './grants.js';
 import { applyGroupRoles, type GroupRoles, noGroupRoles } from './group-roles.js';
 import { dropInherited } from './inherited.js';
 import { revokeLateCertificates, type UserJob } from './revoke.js';
@@ -39,6 +41,7 @@ export interface Reconciled {
   readonly revoked: readonly string[];
   readonly list: Pick<Revoked, 'listed' | 'delivered'>;
   readonly groupRoles: GroupRoles;
+  readonly grants: GrantsOutcome;
   /** Whether the running portal uses other single sign-on settings than the plan. */
   readonly signInOutdated: boolean;
 }
@@ -54,6 +57,7 @@ const notReached: Reconciled = {
   revoked: [],
   list: { listed: undefined, delivered: [] },
   groupRoles: noGroupRoles,
+  grants: { expired: [], reconciled: [] },
   signInOutdated: false,
 };
 
@@ -61,7 +65,7 @@ const connectTimeoutMs = 1_000;
 const timeoutMs = 30_000;
 
 /**
- * Deletes from the store the users whom DIR has removed, and makes the portal's records agree with ledger and plan. Adds no user.
+ * Deletes from the store the users whom DIR has removed, and makes the portal's records and the history agree with ledger and plan.
  * With nothing to do it only reads, and needs neither DIR's lock nor the CA key.
  * @throws WizardError `files-refused`, `busy` · PkiError
  */
@@ -81,7 +85,13 @@ export async function reconcileUsers(job: ReconcileJob): Promise<Reconciled> {
     const users = await within(timeoutMs, signal, (late) =>
       reconcileStore(client, { ...job, signal: late }, removed, view),
     );
-    return { ...users, groupRoles: await applyGroupRoles(plan, dir, people) };
+    const groupRoles = await applyGroupRoles(
+      plan,
+      dir,
+      people.filter((each) => !isRequested(each)),
+    );
+    const grants = await within(timeoutMs, signal, (late) => updateGrants(client, { ...job, signal: late }));
+    return { ...users, groupRoles, grants };
   }).catch((error: unknown) => {
     if (signal.aborted || !(error instanceof ClusterError)) throw error;
     return undefined;
@@ -143,7 +153,9 @@ async function unknownToPortal(job: UserJob, view: PortalView, missing: readonly
   const open = (view.store?.invitations ?? []).filter(({ state }) => state !== 'joined');
   const known = new Set([...view.renewable, ...open].map(({ name }) => name));
   const names = plan.access.users
-    .filter(({ name, key }) => key === 'portal' && !known.has(name))
+    .filter(
+      ({ name, key }) => key === 'portal' && !known.has(name) && !plan.portal?.jobs?.some(({ user }) => user === name),
+    )
     .map(({ name }) => name);
   if (names.length === 0 || !view.journalRead) return [];
   return withLedgerOf(job, (ledger) =>

@@ -1,4 +1,6 @@
 import { ClusterError, type EtcdClient, type LeaseInfo, within } from '#cluster';
+import { historyOf } from '../../access/history/file.js';
+import { approvedUsers } from '../../access/history/grants.js';
 import { deleteUser } from '../../access/reconcile.js';
 import { rightsOfRoles } from '../../access/rights.js';
 import { forgetPerson } from '../../access/signed-in.js';
@@ -32,7 +34,7 @@ const timeoutMs = 10_000;
 export interface Removal extends Omit<Revoked, 'result'> {
   readonly revoked: readonly string[];
   readonly store: 'removed' | 'not-there' | { readonly unreachable: string };
-  /** Whether the user has signed in with the company's account, and may do so again. */
+  /** Whether the user has used single sign-on, and may do so again. */
   readonly signedIn: boolean;
   /** False if the portal may have issued certificates that DIR does not know yet. */
   readonly complete: boolean;
@@ -65,9 +67,16 @@ async function remove(options: RemoveOptions, plan: Plan): Promise<Removal> {
   const isDeclared = usersOf(plan).some((user) => user.name === name);
   const job = { dir, passphrases, plan, now };
   const { users, removed } = await readRoster(plan, dir, now);
-  const wasKnown = isDeclared || [...users, ...removed].some((user) => user.name === name);
+  const wasRequested = approvedUsers(await historyOf(dir).read()).has(name);
+  const wasKnown = isDeclared || wasRequested || [...users, ...removed].some((user) => user.name === name);
   const { result: revoked, later, listed, delivered, complete } = await revokeUsers(job, [name], true);
-  const { store, signedIn = false, authIsOn = true, leases, unseen } = await removeFromStore(options, plan);
+  const {
+    store,
+    signedIn = false,
+    authIsOn = true,
+    leases,
+    unseen,
+  } = await removeFromStore(options, plan, wasRequested);
   if (store === 'not-there' && !wasKnown && revoked.length === 0) await forgetRemoval(job, name);
   // After an interrupted removal the user may be gone from the store, but still have open watches.
   const mayWatch = store === 'removed' || (store === 'not-there' && isDeclared);
@@ -119,11 +128,15 @@ function ignoreClusterError(error: unknown): FoundLeases {
 type FromStore = Pick<Removal, 'store'> & Partial<Pick<Removal, 'signedIn' | 'authIsOn'>> & FoundLeases;
 
 /** Removes the user from the store, which invalidates their tokens. */
-async function removeFromStore({ dir, name, signal }: RemoveOptions, plan: Plan): Promise<FromStore> {
+async function removeFromStore(
+  { dir, name, signal }: RemoveOptions,
+  plan: Plan,
+  wasRequested: boolean,
+): Promise<FromStore> {
   const work = async (client: EtcdClient, late: AbortSignal): Promise<FromStore> => {
     const { enabled: authIsOn } = await client.auth.status({ signal: late });
     // First: the portal takes a user without this record for one of the plan, and gives no access.
-    const signedIn = await forgetPerson(client, name);
+    const signedIn = (await forgetPerson(client, name)) && !wasRequested;
     if (!(await client.auth.userList({ signal: late })).includes(name))
       return { store: 'not-there', authIsOn, ...noLeases };
     const roles = await client.auth.userGet(name, { signal: late });

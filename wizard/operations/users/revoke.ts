@@ -1,8 +1,11 @@
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { authorityState, type Ledger, type LedgerEntry, stateOf } from '#pki';
+import { authorityState, type Ledger, type LedgerEntry, operator, stateOf } from '#pki';
+import { historyOf } from '../../access/history/file.js';
+import { approvedUsers } from '../../access/history/grants.js';
 import { type Revoked, revokeEverywhere } from '../../certificates/revoking.js';
 import { type Plan, usersOf } from '../../plan/plan.js';
+import { type Device, deviceOf } from '../../portal/records/devices.js';
 import { enrolmentTime, predatesRemoval } from '../../portal/records/revocations.js';
 import {
   plannedUsers,
@@ -35,10 +38,10 @@ export interface RevokedUsers extends Revoked {
 
 const nothingRevoked: Revoked = { result: [], later: [], listed: undefined, delivered: [] };
 
-/** Valid certificates that the portal issued to users who were removed afterwards. */
+/** Valid certificates that the portal issued to users who were removed afterwards, or to revoked devices. */
 const outlivingRemoval = (ledger: Ledger, { issued, revocations }: PortalView, now: Date): readonly LedgerEntry[] =>
   issued
-    .filter((each) => predatesRemoval(each, revocations))
+    .filter((each) => predatesRemoval(each, revocations) || revocations.devices.includes(deviceOf(each)))
     .flatMap(({ serial }) => ledger.find(serial) ?? [])
     .filter((entry) => stateOf(entry, now) === 'issued');
 
@@ -48,19 +51,42 @@ async function revokeChosen(job: UserJob, choose: (ledger: Ledger) => readonly L
   return { ...revoked, result: [...new Set(revoked.result)] };
 }
 
-/** Revokes the certificates of removed users that DIR has learned of only now. */
+/** Revokes the certificates of removed users and revoked devices that are still valid. */
 export async function revokeLateCertificates(job: UserJob, view: PortalView): Promise<Revoked> {
   const choose = (ledger: Ledger) => outlivingRemoval(ledger, view, job.now);
-  if (view.revocations.users.length === 0 || (await withLedgerOf(job, choose)).length === 0) return nothingRevoked;
+  const { users, devices } = view.revocations;
+  if (users.length + devices.length === 0 || (await withLedgerOf(job, choose)).length === 0) return nothingRevoked;
   return revokeChosen(job, choose);
+}
+
+/** Revokes every certificate of a device's key, for good. Safe to repeat. @throws WizardError `busy` · PkiError */
+export async function revokeDevice(job: UserJob, device: Device, reason?: string): Promise<RevokedUsers> {
+  const { plan, dir, now } = job;
+  const { id, user, name: deviceName, state } = device;
+  if (state !== 'revoked')
+    await historyOf(dir).record(
+      [{ kind: 'device-revoked', user, by: operator(), device: id, deviceName, reason }],
+      now,
+    );
+  const view = await synchronizePortal(plan, dir, now);
+  const revoked = await revokeChosen(job, (ledger) => outlivingRemoval(ledger, view, now));
+  return { ...revoked, names: [user], complete: view.journalRead };
 }
 
 /** Records that users are removed, at a time after all their known enrolments: the portal's clock may be ahead. */
 async function recordRemovals(job: UserJob, names: readonly string[], fromStore: boolean): Promise<void> {
   const { plan, dir, now } = job;
-  const { issued, store } = await synchronizePortal(plan, dir, now);
+  const { issued, renewable, store, history } = await synchronizePortal(plan, dir, now);
   const roster = await readRoster(plan, dir, now);
-  const enrolments = [...issued, ...(store?.invitations ?? []), ...(store?.people ?? []), ...roster.removed];
+  const approvals = [...approvedUsers(history).values()].map(({ user, at }) => ({ name: user, at }));
+  const enrolments = [
+    ...issued,
+    ...renewable,
+    ...approvals,
+    ...(store?.invitations ?? []),
+    ...(store?.people ?? []),
+    ...roster.removed,
+  ];
   const removed = names.map((name) => {
     const times = enrolments.filter((each) => each.name === name).map((each) => Date.parse(enrolmentTime(each)));
     const former = [...roster.users, ...roster.removed, ...(store?.people ?? [])].filter((each) => each.name === name);
@@ -73,6 +99,13 @@ async function recordRemovals(job: UserJob, names: readonly string[], fromStore:
     };
   });
   await writeRoster(dir, { ...roster, removed: [...without(roster.removed, names), ...removed] });
+  // A name without events is a typing mistake, and one that is removed already a repeated command.
+  const lastEvents = new Map(history.map(({ user, kind }) => [user, kind]));
+  const gone = fromStore ? names.filter((name) => (lastEvents.get(name) ?? 'removed') !== 'removed') : [];
+  await historyOf(dir).record(
+    gone.map((user) => ({ kind: 'removed', user, by: operator() })),
+    now,
+  );
 }
 
 const without = <Named extends { readonly name: string }>(all: readonly Named[], names: readonly string[]): Named[] =>
@@ -169,6 +202,7 @@ export async function revokeFormerHolders(
   const people = (view.store?.people ?? []).filter((each) => !predatesRemoval(each, view.revocations));
   const ofPortal = new Set(view.issued.map(({ serial }) => serial));
   const isHeld = (ledger: Ledger, name: string): boolean =>
+    view.renewable.some((each) => each.name === name) ||
     validOf(ledger, { name, plan }, now).some(({ serial }) => issuedBy === 'any' || ofPortal.has(serial));
   const held = await withLedgerOf(job, (ledger) =>
     fresh.map(({ name }) => name).filter((name) => !people.some((each) => each.name === name) && isHeld(ledger, name)),

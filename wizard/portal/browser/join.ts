@@ -1,6 +1,7 @@
-import { strToU8, zipSync } from 'fflate';
+// The script of the pages for an invitation, a sign-in and an access request.
 
-// The script of the page to which an invitation leads. The private key is made here, and only put into the downloaded file.
+import { createKeys, deviceName, type Keys, type Kit, presentKit } from './kit.js';
+import { fill, find, post, Refusal, showProblem } from './page.js';
 
 interface Offer {
   readonly ticket: string;
@@ -8,142 +9,137 @@ interface Offer {
   readonly access: readonly string[];
   readonly days: number;
   readonly approve: boolean;
+  readonly used: boolean;
+  readonly renewable: boolean;
   readonly at: string;
 }
 
-type Joined =
-  | { readonly name: string; readonly files: Readonly<Record<string, string>>; readonly example: string }
-  | { readonly waiting: string };
-
-const pollMs = 2_000;
-
-function find<E extends HTMLElement>(selector: string): E {
-  const element = document.querySelector<E>(selector);
-  if (element === null) throw new Error(`the page has no ${selector}`);
-  return element;
+/** An admission whose kit has not arrived yet. It outlasts a reload. */
+interface Progress {
+  readonly id: string;
+  readonly ticket: string;
+  readonly keys: Keys;
 }
 
-const problem = find('#problem');
-const fill = (selector: string, text: string): void => {
-  find(selector).textContent = text;
-};
+const pollMs = 2_000;
+const maxClockDifferenceMs = 5 * 60_000;
+
+const { base = '' } = find('main').dataset;
+const form = find<HTMLFormElement>('form');
+const storageKey = `quorate ${location.pathname}`;
+
+/** A browser may refuse to store anything. The page then works until it is reloaded. */
+function stored(storage: 'localStorage' | 'sessionStorage', value?: object | null): unknown {
+  try {
+    if (value === undefined) return JSON.parse(window[storage].getItem(storageKey) ?? 'null');
+    if (value === null) window[storage].removeItem(storageKey);
+    else window[storage].setItem(storageKey, JSON.stringify(value));
+  } catch {}
+  return null;
+}
 
 /** Shows one part of the page, and moves the focus there, so that screen readers read it. */
 function show(id: string): void {
   for (const part of document.querySelectorAll<HTMLElement>('form, section')) part.hidden = part.id !== id;
-  find(`#${id} h2`).focus();
-}
-
-/** Whoever has signed in with the company's account is not at the address of an invitation. */
-const { id: signedIn } = find('#enter').dataset;
-const base = signedIn ? `/join/${signedIn}` : location.pathname;
-
-async function post<Answer>(what: string, body: object): Promise<Answer> {
-  const answer = await fetch(`${base}/${what}`, {
-    method: 'POST',
-    headers: { 'content-type': 'application/json' },
-    body: JSON.stringify(body),
-  });
-  const value = (await answer.json()) as Answer & { readonly error?: string };
-  if (!answer.ok) throw new Error(value.error ?? `the portal answered with ${answer.status}`);
-  return value;
+  document.querySelector<HTMLElement>(`#${id} h2`)?.focus();
 }
 
 /** Runs what a button does, and says what went wrong. */
 async function attempt(button: HTMLButtonElement, work: () => Promise<void>): Promise<void> {
-  problem.textContent = '';
+  fill('#problem', '');
   button.disabled = true;
-  try {
-    await work();
-  } catch (error) {
-    const message = error instanceof Error ? error.message : String(error);
-    problem.textContent = error instanceof TypeError ? 'The portal does not answer. Try again in a moment.' : message;
-  } finally {
-    button.disabled = false;
-  }
+  await work().catch(showProblem);
+  button.disabled = false;
 }
 
-function pem(label: string, der: ArrayBuffer): string {
-  const text = btoa(String.fromCharCode(...new Uint8Array(der)));
-  return `-----BEGIN ${label}-----\n${text.replace(/.{64}(?=.)/g, '$&\n')}\n-----END ${label}-----\n`;
-}
-
-/** Asks until an administrator has approved the key. */
-async function certified(ticket: string, key: string): Promise<Exclude<Joined, { waiting: string }>> {
+/** Asks until an administrator has decided. The portal may be down for a while. */
+async function awaitKit({ id, ticket, keys }: Progress): Promise<Kit> {
   for (;;) {
-    const joined = await post<Joined>('certificate', { ticket, key });
-    if ('files' in joined) return joined;
-    if (find('#waiting').hidden) {
+    try {
+      const body = { ticket, key: keys.publicKey, device: deviceName() };
+      const joined = await post<Kit | { readonly waiting: string }>(`${base}/join/${id}/certificate`, body);
+      fill('#problem', '');
+      if ('files' in joined) return joined;
       fill('[data-fingerprint]', joined.waiting);
-      show('waiting');
+      if (find('#waiting').hidden) show('waiting');
+    } catch (error) {
+      if (error instanceof Refusal) throw error;
+      showProblem(error);
     }
     await new Promise((resolve) => setTimeout(resolve, pollMs));
   }
 }
 
-let keys: Promise<CryptoKeyPair> | undefined;
-
-async function join({ ticket }: Offer): Promise<void> {
-  // The same key when the button is pressed again, because the portal may have certified it before.
-  keys ??= crypto.subtle.generateKey({ name: 'ECDSA', namedCurve: 'P-256' }, true, ['sign', 'verify']);
-  const { publicKey, privateKey } = await keys;
-  const { name, files, example } = await certified(
-    ticket,
-    pem('PUBLIC KEY', await crypto.subtle.exportKey('spki', publicKey)),
-  );
-  const secret = pem('PRIVATE KEY', await crypto.subtle.exportKey('pkcs8', privateKey));
-  const all = Object.entries({ ...files, [`${name}.key`]: secret });
-  // Unix, with modes: only their user can read the files.
-  const options = { os: 3, attrs: 0o100600 << 16 };
-  const zipped = zipSync(Object.fromEntries(all.map(([file, text]) => [`${name}/${file}`, [strToU8(text), options]])));
-  const link = find<HTMLAnchorElement>('[data-file]');
-  link.download = `${name}.zip`;
-  link.textContent = link.download;
-  link.href = URL.createObjectURL(new Blob([zipped as Uint8Array<ArrayBuffer>], { type: 'application/zip' }));
-  link.click();
-  fill('[data-lines=sh]', `cd ~/Downloads && unzip ${name}.zip && cd ${name}\n. ./${name}.env\n${example}`);
-  fill(
-    '[data-lines=powershell]',
-    `cd ~\\Downloads; Expand-Archive ${name}.zip .; cd ${name}\nGet-Content ${name}.ps1 -Raw | Invoke-Expression\n${example}`,
-  );
+async function complete(progress: Progress): Promise<void> {
+  stored('localStorage', progress);
+  const kit = await awaitKit(progress).catch((error: unknown) => {
+    stored('localStorage', null);
+    show(form.id);
+    throw error;
+  });
+  // From here on, the key is kept only as long as this tab is open.
+  stored('sessionStorage', { kit, keys: progress.keys });
+  stored('localStorage', null);
+  presentKit(kit, progress.keys).click();
   show('done');
 }
 
-const clockMs = 5 * 60_000;
-
 /** Empty if the clock of this machine is right enough for certificates. */
-function clockWords({ at }: Offer): string {
+function clockWarning({ at }: Offer): string {
   const ahead = Date.now() - Date.parse(at);
-  if (Math.abs(ahead) < clockMs) return '';
+  if (Math.abs(ahead) < maxClockDifferenceMs) return '';
   const minutes = Math.round(Math.abs(ahead) / 60_000);
   return `The clock of this machine is ${minutes} minutes ${ahead > 0 ? 'ahead' : 'behind'}. Correct it, or the certificate may not work.`;
 }
 
-const enter = find<HTMLFormElement>('#enter');
-const get = find<HTMLButtonElement>('#get');
+async function enterCode(): Promise<void> {
+  // A user who has signed in is not at the address of an invitation.
+  const id = form.dataset.id || (location.pathname.split('/').at(-1) ?? '');
+  const offer = await post<Offer>(`${base}/join/${id}/code`, { code: find<HTMLInputElement>('#code').value });
+  if (offer.used) throw new Error('This invitation was used already. Ask the administrator for a new one.');
+  fill('[data-name]', offer.name);
+  fill('[data-days]', offer.days === 1 ? 'one day' : `${offer.days} days`);
+  find('[data-access]').replaceChildren(
+    ...offer.access.map((line) => Object.assign(document.createElement('li'), { textContent: line })),
+  );
+  find('[data-approve]').hidden = !offer.approve;
+  find('[data-once]').hidden = offer.renewable;
+  const get = find<HTMLButtonElement>('#get');
+  get.onclick = () => void attempt(get, async () => complete({ id, ticket: offer.ticket, keys: await createKeys() }));
+  show('offer');
+  fill('#problem', clockWarning(offer));
+}
 
-enter.addEventListener('submit', (event) => {
-  event.preventDefault();
-  const code = find<HTMLInputElement>('#code').value;
-  void attempt(find('#enter button'), async () => {
-    const offer = await post<Offer>('code', { code });
-    fill('[data-name]', offer.name);
-    fill('[data-days]', offer.days === 1 ? 'one day' : `${offer.days} days`);
-    find('[data-access]').replaceChildren(
-      ...offer.access.map((line) => Object.assign(document.createElement('li'), { textContent: line })),
-    );
-    find('[data-approve]').hidden = !offer.approve;
-    get.onclick = () => void attempt(get, () => join(offer));
-    show('offer');
-    problem.textContent = clockWords(offer);
+async function sendRequest(): Promise<void> {
+  const keys = await createKeys();
+  const fields = Object.fromEntries(
+    ['name', 'role', 'reason'].map((name) => [name, find<HTMLInputElement>(`#${name}`).value]),
+  );
+  const { id, ticket } = await post<Progress>(`${base}/request`, {
+    ...fields,
+    key: keys.publicKey,
+    device: deviceName(),
   });
+  await complete({ id, ticket, keys });
+}
+
+form.addEventListener('submit', (event) => {
+  event.preventDefault();
+  void attempt(find('form button'), form.id === 'request' ? sendRequest : enterCode);
 });
 
 for (const button of document.querySelectorAll<HTMLButtonElement>('[data-copy]'))
   button.addEventListener('click', () => {
-    void navigator.clipboard.writeText(find(`[data-lines=${button.dataset.copy}]`).textContent ?? '');
+    void navigator.clipboard.writeText(`${find(`[data-lines=${button.dataset.copy}]`).textContent}\n`);
     button.textContent = 'Copied';
   });
 
-// The page has their code already.
-if (signedIn) enter.requestSubmit();
+const earlier = stored('localStorage') as Progress | null;
+const finished = stored('sessionStorage') as { readonly kit: Kit; readonly keys: Keys } | null;
+// After a sign-in the page has the code already.
+if (form.dataset.id) form.requestSubmit();
+else if (earlier !== null) void attempt(find('form button'), () => complete(earlier));
+else if (finished !== null) {
+  presentKit(finished.kit, finished.keys);
+  show('done');
+}

@@ -1,95 +1,30 @@
-import type { KeyObject } from 'node:crypto';
-import { createPublicKey, X509Certificate } from 'node:crypto';
-import { type RequestOptions, request } from 'node:https';
+// Gets a first certificate from the portal, on the machine of the user.
+
+import { createPublicKey, type KeyObject } from 'node:crypto';
+import { rename } from 'node:fs/promises';
 import { join } from 'node:path';
-import { text } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
-import type { TLSSocket } from 'node:tls';
 import {
   generateKey,
   isTaken,
   keyToPem,
+  listFolder,
   makeFolder,
   privateMode,
   publicMode,
   readPrivateKey,
-  spokenFingerprint,
+  replaceFile,
   writeNew,
 } from '#pki';
 import { WizardError } from '../../errors.js';
 import { userNameRule } from '../../plan/rules.js';
-import { pinOf, type Target } from '../contact.js';
-import type { Joined, Offer, Proof } from '../server/portal.js';
-
-// Gets access from the portal, on the machine of the person who was invited.
+import type { Target } from '../contact.js';
+import type { Joined, JoinedKit, Offer } from '../enrolment/enrolment.js';
+import type { Proof } from '../enrolment/invitation.js';
+import { ask } from './http.js';
+import { portalOf } from './renew.js';
 
 const pollMs = 2_000;
-const timeoutMs = 30_000;
-
-interface Call extends Pick<RequestOptions, 'cert' | 'key' | 'signal'> {
-  readonly path: string;
-  readonly body?: object;
-}
-
-interface Received {
-  readonly status: number;
-  readonly body: string;
-}
-
-/** Sends a request once the portal has proven that it has the key of the link. */
-export function call({ url, pin }: Target, { path, body = {}, ...tls }: Call): Promise<Received> {
-  return new Promise((resolve, reject) => {
-    const options = {
-      ...{ method: 'POST', headers: { 'content-type': 'application/json' }, timeout: timeoutMs, agent: false, ...tls },
-      // If its CA is not known here yet, the key is compared instead.
-      rejectUnauthorized: pin === undefined,
-    } as const;
-    const sent = request(new URL(path, url), options, (response) => {
-      text(response).then((answer) => resolve({ status: response.statusCode ?? 0, body: answer }), reject);
-    });
-    const failed = (what: string, hint: string, cause?: unknown): WizardError =>
-      new WizardError('not-running', what, { url, hint, cause });
-    sent.on('error', (cause) => {
-      const hint = 'ask the administrator whether quorate portal is running';
-      reject(
-        cause instanceof WizardError || cause.name === 'AbortError'
-          ? cause
-          : failed(`the portal ${url} does not answer: ${cause.message}`, hint, cause),
-      );
-    });
-    sent.on('timeout', () => sent.destroy(new Error(`no answer in ${timeoutMs / 1000} seconds`)));
-    sent.on('socket', (socket) => {
-      socket.once('secureConnect', () => {
-        const { raw } = (socket as TLSSocket).getPeerCertificate();
-        if (pin === undefined || (raw !== undefined && pinOf(new X509Certificate(raw)) === pin)) {
-          sent.end(JSON.stringify(body));
-          return;
-        }
-        const hint = 'nothing was sent; ask the administrator for a new link, another way';
-        sent.destroy(failed(`${url} is not the portal of this link: it has another key`, hint));
-      });
-    });
-  });
-}
-
-/** @throws WizardError `not-running` if it is not from a portal, such as from a proxy before it */
-export function answerOf<Answer>({ url }: Target, { status, body }: Received): Answer & { readonly error?: string } {
-  try {
-    return JSON.parse(body) as Answer & { readonly error?: string };
-  } catch (cause) {
-    const hint = 'ask the administrator whether quorate portal is running';
-    throw new WizardError('not-running', `${url} answered with ${status}, and not as a portal does`, { hint, cause });
-  }
-}
-
-/** @throws WizardError `not-invited`, `busy` or `usage`, with the portal's words */
-export async function ask<Answer>(target: Target, path: string, body: object, signal?: AbortSignal): Promise<Answer> {
-  const received = await call(target, { path, body, ...(signal && { signal }) });
-  const answer = answerOf<Answer>(target, received);
-  if (received.status === 200) return answer;
-  const code = received.status === 403 ? 'not-invited' : received.status === 503 ? 'busy' : 'usage';
-  throw new WizardError(code, answer.error ?? `the portal answered with ${received.status}`);
-}
 
 export const enter = (target: Target, id: string, code: string): Promise<Offer> =>
   ask(target, `/join/${id}/code`, { code });
@@ -99,6 +34,7 @@ export interface JoinOptions {
   readonly id: string;
   readonly proof: Proof;
   readonly name: string;
+  readonly device: string;
   /** Absolute; created if it is missing. */
   readonly folder: string;
   readonly signal: AbortSignal;
@@ -106,44 +42,91 @@ export interface JoinOptions {
   readonly waiting: (fingerprint: string) => void;
 }
 
-/** Makes a key, gets its certificate, and writes the client kit. Goes on with the same key after an interruption. */
-export async function joinCluster(options: JoinOptions): Promise<{ readonly example: string }> {
-  const { name, folder, target, id, proof } = options;
+/** In the order in which they are written: the first one marks the folder as this portal's, and the last one the kit as complete. */
+const kitFilesOf = (name: string): readonly string[] => [
+  'portal.url',
+  'portal.pub',
+  'renew.sh',
+  'renew-kit.ps1',
+  'ca.crt',
+  'README.md',
+  `${name}.env`,
+  `${name}.ps1`,
+  `${name}.crt`,
+];
+
+const publicPem = (key: KeyObject): string => createPublicKey(key).export({ type: 'spki', format: 'pem' }).toString();
+
+/** @throws WizardError `usage`, `files-refused` unless the folder has no kit, or one that this one may replace */
+async function checkFolder(folder: string, name: string, target: Target): Promise<void> {
   if (userNameRule(name) !== undefined) throw new WizardError('usage', `the portal sent an invalid name: ${name}`);
-  if (await isTaken(join(folder, `${name}.crt`))) {
-    const hint = 'use it, or choose another folder with --out';
-    throw new WizardError('files-refused', `${folder} already has a client kit`, { folder, hint });
-  }
-  const key = await keyIn(folder, name);
-  const publicKey = createPublicKey(key).export({ type: 'spki', format: 'pem' }).toString();
+  const present = await listFolder(folder);
+  const isOwn =
+    (await portalOf(folder))?.url === target.url &&
+    present.every((file) => !file.endsWith('.env') || file === `${name}.env`);
+  if (isOwn || kitFilesOf(name).every((file) => !present.includes(file))) return;
+  const hint = 'choose another folder with --out, or move this one away';
+  throw new WizardError(
+    'files-refused',
+    `${folder} has files that the client kit would overwrite, such as another kit`,
+    { folder, hint },
+  );
+}
+
+/** The key for a kit that is not complete yet. One that the kit has stays in use until then. */
+async function pendingKeyPath(folder: string, name: string): Promise<string> {
+  const [key, next] = [join(folder, `${name}.key`), join(folder, `${name}.key.new`)];
+  return (await isTaken(next)) || (await isTaken(join(folder, `${name}.crt`))) ? next : key;
+}
+
+/** Whether an earlier attempt has left a key here. */
+export const hasPendingKey = async (folder: string, name: string): Promise<boolean> =>
+  userNameRule(name) === undefined && isTaken(await pendingKeyPath(folder, name));
+
+/** Creates a key, gets its certificate, and writes the client kit, also over an earlier one. Continues with the same key after an interruption. */
+export async function joinCluster(options: JoinOptions): Promise<JoinedKit> {
+  const { name, folder, target, id, proof, device, signal } = options;
+  await checkFolder(folder, name, target);
+  const keyPath = await pendingKeyPath(folder, name);
+  await makeFolder(folder);
+  if (!(await isTaken(keyPath))) await writeNew(keyPath, keyToPem(await generateKey('ecdsa-p256')), privateMode);
+  const key = publicPem(await readPrivateKey(keyPath));
   for (let told = false; ; told = true) {
-    const joined: Joined = await ask(target, `/join/${id}/certificate`, { ...proof, key: publicKey });
+    const joined: Joined = await ask(target, `/join/${id}/certificate`, { ...proof, key, device }, signal);
     if ('files' in joined) {
       await writeKit(folder, name, joined.files);
+      await rename(keyPath, join(folder, `${name}.key`));
       return joined;
     }
-    if (!told) options.waiting(spokenFingerprint(key));
-    await delay(pollMs, undefined, { signal: options.signal });
+    if (!told) options.waiting(joined.waiting);
+    await delay(pollMs, undefined, { signal });
   }
 }
 
-async function keyIn(folder: string, name: string): Promise<KeyObject> {
-  const path = join(folder, `${name}.key`);
-  if (await isTaken(path)) return readPrivateKey(path);
+/** Exchanges a job's OIDC token for a kit. @param folderOf chooses its folder */
+export async function joinAsJob(
+  target: Target,
+  token: string,
+  folderOf: (name: string) => string,
+  signal: AbortSignal,
+): Promise<JoinedKit> {
   const key = await generateKey('ecdsa-p256');
+  const kit: JoinedKit = await ask(target, '/jobs/certificate', { token, key: publicPem(key) }, signal);
+  const { name, files } = kit;
+  const folder = folderOf(name);
+  await checkFolder(folder, name, target);
   await makeFolder(folder);
-  await writeNew(path, keyToPem(key), privateMode);
-  return key;
+  await replaceFile(join(folder, `${name}.key`), keyToPem(key), privateMode);
+  await writeKit(folder, name, files);
+  return kit;
 }
 
-/** The certificate last: with it the kit is complete. */
 async function writeKit(folder: string, name: string, files: Readonly<Record<string, string>>): Promise<void> {
-  const certificate = `${name}.crt`;
-  const known = ['ca.crt', `${name}.env`, `${name}.ps1`, 'portal.url', 'renew.sh', 'README.md', certificate];
-  for (const file of known) {
+  const missing = ['portal.url', 'ca.crt', `${name}.env`, `${name}.crt`].find((file) => files[file] === undefined);
+  if (missing !== undefined) throw new WizardError('files-refused', `the portal did not send ${missing}`);
+  for (const file of kitFilesOf(name)) {
     const content = files[file];
-    if (content === undefined) throw new WizardError('files-refused', `the portal did not send ${file}`);
-    if (await isTaken(join(folder, file))) continue;
-    await writeNew(join(folder, file), content, file.endsWith('.crt') ? publicMode : privateMode);
+    if (content !== undefined)
+      await replaceFile(join(folder, file), content, file.endsWith('.crt') ? publicMode : privateMode);
   }
 }

@@ -1,91 +1,148 @@
+// Renews a client kit, on the machine of the user. templates/kit/renew.sh does the same without quorate.
+
+import { spawn } from 'node:child_process';
+import { randomUUID, X509Certificate } from 'node:crypto';
+import { once } from 'node:events';
 import { join } from 'node:path';
-import * as z from 'zod';
 import {
+  isTaken,
+  modeOf,
   parseCertificate,
   privateMode,
   publicMode,
   readCertificate,
+  readCertificates,
+  readPrivateKey,
   readText,
   readTextIfPresent,
   renewalTime,
   replaceFile,
 } from '#pki';
+import { shellArgument } from '#templates';
 import { WizardError } from '../../errors.js';
-import { parseJson } from '../../input.js';
 import { findKit, type KitFolder } from '../../operations/users/kit-folder.js';
 import { linkTo, type Target, targetOf } from '../contact.js';
-import { renewScript } from '../script.js';
-import { answerOf, call } from './join.js';
+import { renewalScripts } from '../kit.js';
+import {
+  type KitUpdate,
+  noncePath,
+  requestText,
+  signedRenewalPath,
+  signText,
+  verifyResponse,
+} from '../signed-renewal.js';
+import { call, parseResponse, type Received } from './http.js';
 
-/** The endpoints are written into files that a shell runs. */
-const kitShape = z.object({
-  certificate: z.string(),
-  ca: z.string(),
-  endpoints: z.array(z.string().regex(/^https:\/\/[\w.:[\]-]+$/)).min(1),
-});
+/** They are written into files that a shell runs. */
+const endpointsPattern = /^https:\/\/[\w.:[\]-]+(,https:\/\/[\w.:[\]-]+)*$/;
+const reloadTimeoutMs = 5 * 60_000;
 
 /** Where the kit in a folder is renewed; undefined if it is not from a portal. */
 export async function portalOf(folder: string): Promise<Target | undefined> {
   return targetOf((await readTextIfPresent(join(folder, 'portal.url'))) ?? '');
 }
 
-/** When the certificate in a kit should be renewed, and when it ends. */
-export async function datesOf(folder: string): Promise<{ readonly due: Date; readonly ends: Date }> {
-  const certificate = await readCertificate((await findKit(folder)).certificate);
-  return { due: renewalTime(certificate), ends: certificate.notAfter };
-}
+/** When the certificate in a kit should be renewed. */
+export const renewalTimeOf = async (folder: string): Promise<Date> =>
+  renewalTime(await readCertificate((await findKit(folder)).certificate));
 
 /**
- * Gets a new certificate for the key in a kit, and the current CA bundle and endpoints. @returns when it expires
- * @throws WizardError `not-invited` if the user was removed or the certificate has ended, `not-running`
+ * Gets a new certificate for the key in a kit, with the current CA bundle, endpoints and address of the portal. @returns when it expires
+ * @throws WizardError `not-invited` if the user or the device was removed or the certificate is too old, `signed-out`, `not-running`
  */
 export async function renewKit(folder: string, target: Target): Promise<Date> {
   const kit = await findKit(folder);
-  const [cert, key] = await Promise.all([readText(kit.certificate), readText(kit.key)]);
-  const first = await call(target, { path: '/renew/kit', cert, key });
+  const nonce = await call(target, { path: noncePath, isSigned: true });
   // A portal of the first release sends only the certificate.
-  const isOld = first.status === 404;
-  const { status, body } = isOld ? await call(target, { path: '/renew', cert, key }) : first;
-  if (status !== 200) throw notRenewed(target, status, answerOf(target, { status, body }).error ?? '');
-  const certificate = isOld ? body : await updateKit(kit, target, body);
-  const { notAfter } = parseCertificate(certificate, `the response of ${target.url}`);
-  await replaceFile(kit.certificate, certificate, publicMode);
+  const files =
+    nonce.status === 404
+      ? await fetchCertificate(kit, target)
+      : await filesAfter(kit, await fetchUpdate(kit, target, nonce));
+  const { notAfter } = parseCertificate(files.get(kit.certificate) ?? '', `the response of ${target.url}`);
+  for (const [path, content] of files)
+    if (path === kit.certificate || (await readTextIfPresent(path)) !== content)
+      await replaceFile(path, content, (await modeOf(path)) ?? (path.endsWith('.crt') ? publicMode : privateMode));
   return notAfter;
 }
 
-/** Writes all but the certificate. @returns the certificate */
-async function updateKit({ folder, name, ca }: KitFolder, target: Target, body: string): Promise<string> {
-  const renewed = parseJson(kitShape, body);
-  if (renewed === undefined) {
-    const hint = 'ask the administrator whether quorate portal is running';
-    throw new WizardError('not-running', `${target.url} did not send a valid client kit`, { hint });
-  }
-  parseCertificate(renewed.ca, `the CA bundle from ${target.url}`);
-  await replaceFile(ca, renewed.ca, publicMode);
-  const endpoints = `'${renewed.endpoints.join(',')}'`;
-  for (const file of [`${name}.env`, `${name}.ps1`, 'README.md'])
-    await rewrite(join(folder, file), (text) =>
-      text.replace(/^( *export ETCDCTL_ENDPOINTS=| *\$env:ETCDCTL_ENDPOINTS = )\S+$/gm, `$1${endpoints}`),
-    );
-  // The script of the first release fetches only the certificate.
-  await rewrite(join(folder, 'renew.sh'), (text) => (text.includes('/renew/kit') ? text : renewScript(target, name)));
-  return renewed.certificate;
+async function fetchCertificate(kit: KitFolder, target: Target): Promise<ReadonlyMap<string, string>> {
+  const [cert, key] = await Promise.all([readText(kit.certificate), readText(kit.key)]);
+  return new Map([[kit.certificate, bodyOf(kit, target, await call(target, { path: '/renew', cert, key }))]]);
 }
 
-async function rewrite(path: string, change: (text: string) => string): Promise<void> {
-  const text = await readTextIfPresent(path);
-  if (text !== undefined && change(text) !== text) await replaceFile(path, change(text), privateMode);
+async function fetchUpdate(
+  kit: KitFolder,
+  target: Target,
+  first: Received,
+): Promise<KitUpdate & { readonly key: string }> {
+  const [nonce, challenge] = [bodyOf(kit, target, first).replace(/[^\da-f.]/g, ''), randomUUID()];
+  const signature = signText(requestText(nonce, challenge), await readPrivateKey(kit.key));
+  const body = { certificate: await readText(kit.certificate), nonce, challenge, signature };
+  const response = bodyOf(kit, target, await call(target, { path: signedRenewalPath, body, isSigned: true }));
+  const [, authority] = await readCertificates(kit.certificate);
+  const update = authority && verifyResponse(response, challenge, new X509Certificate(authority.pem).publicKey);
+  if (update !== undefined && endpointsPattern.test(update.endpoints) && targetOf(update.portal) !== undefined)
+    return update;
+  const what = `the response from ${target.url} is not signed by this kit's portal; nothing was changed`;
+  throw new WizardError('not-running', what, { hint: "ask the administrator for the portal's address" });
 }
 
-/** @param said by the portal */
-function notRenewed(target: Target, status: number, said: string): WizardError {
-  if (status === 401) {
-    const hint = `quorate join '${linkTo(target, '/')}' --out NEW-FOLDER, or sign in at ${target.url}`;
-    return new WizardError('signed-out', said, { hint });
+/** The contents by path, with the certificate last: a renewal that was interrupted is still due. */
+async function filesAfter(
+  kit: KitFolder,
+  update: KitUpdate & { readonly key: string },
+): Promise<ReadonlyMap<string, string>> {
+  const { folder, name } = kit;
+  parseCertificate(update.ca, 'the CA bundle from the portal');
+  const files = new Map([
+    [kit.ca, update.ca],
+    [join(folder, 'portal.url'), `${update.portal}\n`],
+    [join(folder, 'portal.pub'), update.key],
+  ]);
+  for (const path of [`${name}.env`, `${name}.ps1`, 'README.md'].map((file) => join(folder, file))) {
+    const text = await readTextIfPresent(path);
+    const setting = /^( *export ETCDCTL_ENDPOINTS=| *\$env:ETCDCTL_ENDPOINTS = )\S+$/gm;
+    if (text !== undefined) files.set(path, text.replace(setting, `$1'${update.endpoints}'`));
   }
-  if (status !== 403) return new WizardError('not-running', `the portal did not renew it: ${said}`, {});
+  // These come from this installation, not from the portal.
+  for (const [file, script] of Object.entries(renewalScripts()))
+    if (!(await readTextIfPresent(join(folder, file)))?.includes(signedRenewalPath))
+      files.set(join(folder, file), script);
+  return files.set(kit.certificate, update.certificate);
+}
+
+/** @throws WizardError with the portal's message, unless it has answered the request */
+function bodyOf({ name, folder }: KitFolder, target: Target, received: Received): string {
+  const { status, body } = received;
+  if (status === 200) return body;
+  const said = parseResponse(target, received).error ?? '';
+  const out = `--out ${shellArgument(folder)}`;
+  if (status === 401)
+    throw new WizardError('signed-out', said, { hint: `quorate join '${linkTo(target, '/')}' ${out}` });
+  if (status !== 403) throw new WizardError('not-running', `the portal did not renew it: ${said}`);
   const what =
     'the portal does not renew this certificate: it has expired, was revoked, or its user is not in the store';
-  const hint = 'ask the administrator for a new invitation: quorate invite NAME';
-  return new WizardError('not-invited', what, { hint });
+  const hint = `ask the administrator for a new invitation (quorate invite ${shellArgument(name)}), and join with ${out}`;
+  throw new WizardError('not-invited', what, { hint });
+}
+
+const isWindows = process.platform === 'win32';
+const reloadFileIn = (folder: string): string => join(folder, isWindows ? 'on-renew.cmd' : 'on-renew.sh');
+
+export const saveReloadCommand = (folder: string, command: string): Promise<void> =>
+  replaceFile(reloadFileIn(folder), `${command}${isWindows ? '\r' : ''}\n`, privateMode);
+
+/** Runs the kit's reload command, if it has one. @throws WizardError `unverified` */
+export async function reload(folder: string): Promise<void> {
+  const file = reloadFileIn(folder);
+  if (!(await isTaken(file))) return;
+  const [shell, ...args] = isWindows ? (['cmd.exe', '/d', '/c', '.\\on-renew.cmd'] as const) : (['sh', file] as const);
+  const [code] = await once(
+    spawn(shell, args, { cwd: folder, stdio: ['ignore', 'inherit', 'inherit'], timeout: reloadTimeoutMs }),
+    'exit',
+  );
+  if (code !== 0)
+    throw new WizardError('unverified', `the kit was renewed, but the reload command in ${file} failed`, {
+      hint: 'correct it with --reload COMMAND',
+    });
 }

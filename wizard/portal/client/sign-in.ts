@@ -1,6 +1,6 @@
 import type { Target } from '../contact.js';
-import type { Entry } from '../enrolment/sign-in/sign-in.js';
-import { ask } from './join.js';
+import type { Entry } from '../enrolment/sign-in/flows.js';
+import { ask } from './http.js';
 
 interface Shown {
   readonly address: string;
@@ -8,7 +8,7 @@ interface Shown {
 }
 
 /**
- * Signs in with the company's account, from a terminal: the person types the code at the address, in any browser.
+ * Signs in from a terminal: the user types the code at the address, in any browser.
  * @throws WizardError `not-invited`, `not-running`
  */
 export async function signIn(target: Target, show: (shown: Shown) => void, signal: AbortSignal): Promise<Entry> {

@@ -1,9 +1,21 @@
-import { isCode, noCode } from '../codes.js';
-import type { Invitation, PortalRecords } from '../records/invitations.js';
-import { Refused } from '../refused.js';
+import { setTimeout as delay } from 'node:timers/promises';
+import { isCode, isTicket, noCode } from '../codes.js';
+import type { PortalContext } from '../context.js';
+import { asDecided } from '../records/decisions.js';
+import { type Invitation, invitationDigest, maxCodeTries, type PortalRecords } from '../records/invitations.js';
+import { predatesRemoval } from '../records/revocations.js';
+import { invitationEnded, Refused } from '../refused.js';
+import type { Admission, EnrolmentMethod } from './method.js';
+import type { Turns } from './turns.js';
 
-/** Codes typed for one invitation before it is blocked. */
-export const triesMax = 10;
+/** How long wrong codes wait for their response. */
+const wrongCodeDelayMs = 1_000;
+
+/** What the holder of a link sends: the code, or the ticket that they got for it. */
+export interface Proof {
+  readonly code?: string | undefined;
+  readonly ticket?: string | undefined;
+}
 
 /** An invitation that was there a moment ago. */
 export function expected(invitation: Invitation | undefined): Invitation {
@@ -12,7 +24,7 @@ export function expected(invitation: Invitation | undefined): Invitation {
 }
 
 /** Counts a try, and checks the code of an invitation. @throws WizardError `not-invited` */
-export async function proveCode(records: PortalRecords, id: string, code: string): Promise<Invitation> {
+async function checkCode(records: PortalRecords, id: string, code: string): Promise<Invitation> {
   if (code.length > 64) throw new Refused('a wrong code');
   // Counted before it is checked, so that several portals or a lost connection give no extra tries.
   const counted = await records.find(id).then((found) =>
@@ -20,12 +32,71 @@ export async function proveCode(records: PortalRecords, id: string, code: string
       ? undefined
       : records.change(id, async (known) => {
           const invitation = expected(known);
-          if (invitation.tries >= triesMax) throw new Refused(`${triesMax} wrong codes`);
+          if (invitation.tries >= maxCodeTries) throw new Refused(`${maxCodeTries} wrong codes`);
           return { next: { ...invitation, tries: invitation.tries + 1 } };
         }),
   );
   const isRight = isCode(code, counted?.code ?? noCode);
   if (counted === undefined) throw new Refused('an unknown link');
-  if (!isRight) throw new Refused(`a wrong code for ${counted.name}, the ${counted.tries}. in a row`);
+  if (!isRight) throw new Refused(`wrong code number ${counted.tries} for ${counted.name}`);
   return counted;
 }
+
+/** Admits the holder of a link and its code. Other methods continue here with their ticket. */
+export class InvitationMethod implements EnrolmentMethod<Proof & { readonly id: string }> {
+  readonly #context: PortalContext;
+  readonly #turns: Turns;
+
+  constructor(context: PortalContext, turns: Turns) {
+    this.#context = context;
+    this.#turns = turns;
+  }
+
+  async authorize({ id, code, ticket }: Proof & { readonly id: string }): Promise<Admission> {
+    const { records } = await this.#context.connection();
+    if (code === undefined) {
+      const invitation = await records.find(id);
+      if (invitation === undefined) throw this.#rejection(id) ?? new Refused('an unknown link');
+      if (!isTicket(ticket ?? '', invitation.ticket)) throw new Refused('a wrong ticket');
+      return this.#current({ ...invitation, id });
+    }
+    try {
+      return await this.#turns.take(async () => this.#current({ ...(await checkCode(records, id, code)), id }));
+    } catch (error) {
+      if (error instanceof Refused) await delay(wrongCodeDelayMs);
+      throw error;
+    }
+  }
+
+  /** The id is secret enough for its holder to learn why. */
+  #rejection(id: string): Refused | undefined {
+    const digest = invitationDigest(id);
+    const event = this.#context.history.events.findLast(
+      ({ kind, invitation }) => kind === 'rejected' && invitation === digest,
+    );
+    if (event === undefined) return undefined;
+    const what = `an administrator has rejected your request${event.reason ? ` (${event.reason})` : ''}`;
+    return new Refused(`the request of ${event.user} was rejected`, what, 'ask them before you try again');
+  }
+
+  async #current(stored: Admission): Promise<Admission> {
+    const { history, register } = this.#context;
+    const { id, name, ends } = stored;
+    const [admission] = asDecided([stored], history.events);
+    if (admission === undefined)
+      throw (
+        this.#rejection(id) ??
+        invitationEnded(`the invitation of ${name} was withdrawn`, 'this invitation was withdrawn')
+      );
+    if (Date.parse(ends) <= this.#context.now().getTime())
+      throw invitationEnded(
+        `the invitation of ${name} expired ${ends}`,
+        `this ${stored.request ? 'request' : 'invitation'} has expired`,
+      );
+    if (predatesRemoval(admission, await register.revocations())) throw userRemoved(`${name} was removed`);
+    return admission;
+  }
+}
+
+export const userRemoved = (reason: string): Refused =>
+  invitationEnded(reason, 'the user of this invitation was removed');

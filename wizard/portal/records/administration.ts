@@ -1,12 +1,15 @@
 import { join } from 'node:path';
-import { ClusterError } from '#cluster';
-import { readTextIfPresent } from '#pki';
+import { operator, readTextIfPresent } from '#pki';
+import { stampEvents } from '../../access/history/events.js';
+import { historyOf } from '../../access/history/file.js';
+import { WizardError } from '../../errors.js';
 import { parsePlanText } from '../../plan/parse.js';
 import type { Plan } from '../../plan/plan.js';
 import { planFile } from '../../workspace/layout.js';
-import type { Invitation, KnownInvitation } from './invitations.js';
-import { allPeople, type Person } from './people.js';
-import { hasPortal, synchronizePortal, withRecords } from './synchronize.js';
+import { type Desk, isPending } from './decisions.js';
+import { storeEvents } from './history.js';
+import type { KnownInvitation } from './invitations.js';
+import { type PortalView, synchronizeHistory, synchronizePortal, withRecords } from './synchronize.js';
 
 // What an administrator sees and decides of the portal, from DIR.
 
@@ -26,24 +29,30 @@ export async function matchPortalOf(dir: string, now: Date): Promise<void> {
   if (text.includes('portal')) await syncPortalRecords(parsePlanText(text, planFile).plan, dir, now);
 }
 
-/** Who signed in with the company's account; nobody if the cluster does not answer. */
-export async function signedInPeople(plan: Plan, dir: string): Promise<readonly Person[]> {
-  if (!(await hasPortal(plan, dir))) return [];
-  return withRecords(plan, dir, (_records, store) => allPeople(store)).catch((error: unknown) => {
-    if (error instanceof ClusterError) return [];
-    throw error;
+/** Makes decisions about invitations from DIR, and sends them to the portal. @throws ClusterError */
+export async function atDesk<Result>(
+  plan: Plan,
+  dir: string,
+  { revocations, now }: Pick<Desk, 'revocations' | 'now'>,
+  work: (desk: Desk) => Promise<Result>,
+): Promise<Result> {
+  const result = await withRecords(plan, dir, (_records, store) => {
+    const record: Desk['record'] = async (events, at) => {
+      const file = historyOf(dir);
+      const stamped = stampEvents(await file.read(), events, at);
+      const history = await file.merge(stamped);
+      await storeEvents(store, stamped);
+      return history;
+    };
+    return work({ store, revocations, now, by: operator(), record });
   });
+  await synchronizeHistory(plan, dir);
+  return result;
 }
 
-export const recordInvitation = (plan: Plan, dir: string, id: string, invitation: Invitation): Promise<void> =>
-  withRecords(plan, dir, (records) => records.invite(id, invitation));
-
-/** The key of an invited user that waits for approval; undefined if none does. */
-export const waitingKey = (plan: Plan, dir: string, name: string): Promise<KnownInvitation | undefined> =>
-  withRecords(plan, dir, async (records) =>
-    (await records.invitations()).find((invitation) => invitation.name === name && invitation.state === 'waiting'),
-  );
-
-/** Approves exactly the key that was shown. @throws WizardError `answer-refused` if there is another one now */
-export const approveKey = (plan: Plan, dir: string, { id, key }: KnownInvitation): Promise<unknown> =>
-  withRecords(plan, dir, (records) => records.approve(id, key));
+/** The invitations that are neither used nor expired. @throws WizardError `not-running` */
+export function pendingInvitations({ store }: PortalView, now: Date): readonly KnownInvitation[] {
+  if (store === undefined)
+    throw new WizardError('not-running', 'the cluster does not answer', { hint: 'quorate status shows why' });
+  return store.invitations.filter((each) => isPending(each, now));
+}

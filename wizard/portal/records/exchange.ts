@@ -1,74 +1,106 @@
-import { createHash, createHmac, X509Certificate } from 'node:crypto';
-import { request } from 'node:https';
-import { join } from 'node:path';
-import { text } from 'node:stream/consumers';
-import type { TLSSocket } from 'node:tls';
-import * as z from 'zod';
-import { readText } from '#pki';
-import { parseJson } from '../../input.js';
-import { httpsUrl } from '../../plan/address.js';
-import type { PortalSettings } from '../../plan/plan.js';
-import { tunnelOption } from '../../store/transport.js';
-import { portalFiles } from '../../workspace/layout.js';
-import { certificateShape } from './invitations.js';
-import { type Revocations, revocationsShape } from './revocations.js';
-import { deriveRecordKey } from './sealed.js';
+// DIR sends its revocations and history to the running portal, and receives the portal's journal. This also works while the store is
+// down. Both messages are sealed, so they may pass through a reverse proxy.
 
-// DIR sends its revocations to the running portal, and receives the portal's journal. This also works while the store is down.
+import { createHmac, hash, randomUUID } from 'node:crypto';
+import { request } from 'node:https';
+import * as z from 'zod';
+import { eventShape, type History } from '../../access/history/events.js';
+import { readAtMost } from '../../input.js';
+import { hostOfUrl, httpsPortOf, httpsUrl, isUnspecified } from '../../plan/address.js';
+import type { PortalSettings } from '../../plan/plan.js';
+import { listenAddressOf } from '../../plan/portal-listen.js';
+import { tunnelOption } from '../../store/transport.js';
+import { certificateShape } from './invitations.js';
+import { revocationsShape } from './revocations.js';
+import { openValue, sealValue } from './sealed.js';
 
 export const exchangePath = '/records';
+export const maxExchangeBytes = 64 * 1024 * 1024;
 const timeoutMs = 5_000;
+
+const offerShape = z.object({
+  /** Binds the report to this request. */
+  nonce: z.string(),
+  revocations: revocationsShape,
+  /** The serial numbers of the records that DIR has; absent if it needs none. */
+  serials: z.array(z.string()).optional(),
+  events: z.array(eventShape).readonly(),
+  historyDigest: z.string(),
+});
 
 const reportShape = z.object({
   issued: z.array(certificateShape),
   revocations: revocationsShape,
+  /** Absent if it is the same as DIR's. */
+  history: z.array(eventShape).readonly().optional(),
   /** The digest of the single sign-on settings that it uses. */
   signIn: z.string(),
 });
 
+export type DirOffer = z.infer<typeof offerShape>;
 export type PortalReport = z.infer<typeof reportShape>;
 
-/** Proves possession of the key of the portal's CA. */
+/** Lets a request be larger than others. It grants nothing else. */
 export const exchangeToken = (seal: Uint8Array): string =>
   createHmac('sha256', seal).update('exchange of records').digest('base64url');
 
 export const signInDigest = ({ signIn }: Pick<PortalSettings, 'signIn'>): string =>
-  createHash('sha256')
-    .update(JSON.stringify(signIn ?? null))
-    .digest('base64url');
+  hash('sha256', JSON.stringify(signIn ?? null), 'base64url');
 
-/**
- * @param folder the portal's files in DIR
- * @returns undefined if the portal does not answer, has other keys than DIR, or is of an earlier release
- */
-export async function exchangeRecords(
-  folder: string,
-  { host, port }: PortalSettings,
-  revocations: Revocations,
-): Promise<PortalReport | undefined> {
-  const { publicKey } = new X509Certificate(await readText(join(folder, portalFiles.certificate)));
-  const headers = {
-    'content-type': 'application/json',
-    authorization: `Bearer ${exchangeToken(await deriveRecordKey(folder))}`,
-  };
-  const tunnel = await tunnelOption(host, port);
-  return new Promise((resolve) => {
-    const signal = AbortSignal.timeout(timeoutMs);
-    // The server's key is compared below, before anything is sent.
+export const historyDigest = (history: History): string =>
+  hash(
+    'sha256',
+    history
+      .map(({ id }) => id)
+      .sort()
+      .join(),
+    'base64url',
+  );
+
+const offerContext = 'offer of DIR';
+const reportContext = (nonce: string): string => `report ${nonce}`;
+
+/** Undefined unless DIR has sealed it. */
+export const openOffer = (seal: Uint8Array, body: Uint8Array): DirOffer | undefined =>
+  offerShape.safeParse(openValue(seal, offerContext, body)).data;
+
+export const sealReport = (seal: Uint8Array, { nonce }: DirOffer, report: PortalReport): Buffer =>
+  sealValue(seal, reportContext(nonce), report);
+
+/** A reverse proxy comes last, because it may limit the size of requests. */
+function addressesOf(portal: PortalSettings): readonly string[] {
+  if (portal.url === undefined) return [httpsUrl(portal.host, portal.port)];
+  const { host, port } = listenAddressOf(portal);
+  const isHere = portal.member === undefined && host !== undefined && !isUnspecified(host);
+  return [httpsUrl(isHere ? host : portal.host, port), portal.url.replace(/\/$/, '')];
+}
+
+async function post(address: string, token: string, body: Uint8Array): Promise<Uint8Array> {
+  const url = new URL(address + exchangePath);
+  const tunnel = await tunnelOption(hostOfUrl(url), httpsPortOf(url));
+  const headers = { 'content-type': 'application/octet-stream', authorization: `Bearer ${token}` };
+  const signal = AbortSignal.timeout(timeoutMs);
+  return new Promise((resolve, reject) => {
+    // The seal authenticates the portal.
     const options = { ...tunnel, method: 'POST', headers, signal, agent: false, rejectUnauthorized: false };
-    const sent = request(httpsUrl(host, port) + exchangePath, options, (response) => {
-      text(response).then(
-        (body) => resolve(parseJson(reportShape, body)),
-        () => resolve(undefined),
-      );
-    });
-    sent.on('error', () => resolve(undefined));
-    sent.on('socket', (socket) =>
-      socket.once('secureConnect', () => {
-        if ((socket as TLSSocket).getPeerX509Certificate()?.publicKey.equals(publicKey))
-          sent.end(JSON.stringify(revocations));
-        else sent.destroy(new Error('another server'));
-      }),
-    );
+    request(url, options, (response) => resolve(readAtMost(response, maxExchangeBytes, () => new Error('too large'))))
+      .on('error', reject)
+      .end(body);
   });
+}
+
+/** @returns undefined if the portal does not answer, has other keys than DIR, or is of an earlier release */
+export async function exchangeRecords(
+  seal: Uint8Array,
+  portal: PortalSettings,
+  offer: Omit<DirOffer, 'nonce'>,
+): Promise<PortalReport | undefined> {
+  const nonce = randomUUID();
+  const body = sealValue(seal, offerContext, { ...offer, nonce });
+  for (const address of addressesOf(portal)) {
+    const response = await post(address, exchangeToken(seal), body).catch(() => undefined);
+    const report = response && reportShape.safeParse(openValue(seal, reportContext(nonce), response)).data;
+    if (report !== undefined) return report;
+  }
+  return undefined;
 }

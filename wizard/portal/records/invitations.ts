@@ -1,3 +1,4 @@
+import { hash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import { keysWithPrefix } from '#cluster';
@@ -36,6 +37,16 @@ const invitationShape = z.object({
   certificate: z.string().optional(),
   /** For a user who signed in: `accountOf`. */
   account: z.string().optional(),
+  // The following fields are missing in records of earlier releases.
+  /** How it came about, unless an administrator invited. */
+  method: z.string().optional(),
+  /** What a newcomer has asked for. */
+  request: z.object({ role: z.string(), reason: z.string(), from: z.string() }).optional(),
+  deviceName: z.string().optional(),
+  /** False if its certificate can't be renewed. */
+  renewable: z.boolean().optional(),
+  /** The validity of a job's certificate. */
+  minutes: z.number().optional(),
 });
 
 export type Invitation = z.infer<typeof invitationShape>;
@@ -60,10 +71,23 @@ export const certificateShape = z.object({
   chainedTo: z.string().optional(),
   /** The fingerprints of the CA bundle that its holder has fetched last. */
   trusts: z.array(z.string()).optional(),
+  /** `deviceIdOf` its key. */
+  device: z.string().optional(),
+  deviceName: z.string().optional(),
+  /** Whether its holder renews with signed requests, which do not depend on the portal's TLS certificate. */
+  signsRequests: z.boolean().optional(),
+  /** Set for a job's certificate, which is not renewed. */
+  ephemeral: z.boolean().optional(),
 });
 
 export type IssuedCertificate = z.infer<typeof certificateShape>;
 type Named = Pick<IssuedCertificate, 'name' | 'serial'>;
+
+/** Codes typed for one invitation before it is blocked. */
+export const maxCodeTries = 10;
+
+/** How the history refers to an invitation, without revealing its link. */
+export const invitationDigest = (id: string): string => hash('sha256', id).slice(0, 16);
 
 /** Two changes of one invitation at once are rare. */
 const triesMax = 10;

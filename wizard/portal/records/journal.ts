@@ -2,6 +2,7 @@ import { rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { listFolder, makeFolder, privateMode, replaceFile } from '#pki';
+import { HistoryFile } from '../../access/history/file.js';
 import { mapConcurrent } from '../../concurrent.js';
 import { portalFolder } from '../../workspace/layout.js';
 import { certificateShape, type IssuedCertificate } from './invitations.js';
@@ -18,11 +19,13 @@ const remedy = 'restore it from a backup; or delete it, and run quorate user lis
 
 /** What a portal has issued and must refuse, on its own disk, where a restore of the store does not roll it back. */
 export class Journal {
+  readonly history: HistoryFile;
   readonly #issued: string;
   readonly #revocations: string;
   #writing: Promise<unknown> = Promise.resolve();
 
   constructor(folder: string) {
+    this.history = new HistoryFile(folder);
     this.#issued = join(folder, 'issued');
     this.#revocations = join(folder, 'revocations.json');
   }

@@ -3,8 +3,8 @@ import { peoplePrefix } from '../../access/signed-in.js';
 import type { SignInSettings } from '../../plan/plan.js';
 import { type SealedClient, timeout } from './sealed.js';
 
-// Who signed in with the company's account, in keys of the store. Their names are the keys; the rest is sealed. The portal manages the
-// roles of these users, as their groups say; those of all others follow from the plan.
+// The users whom the portal manages, in keys of the store: those of single sign-on, and those whose request was approved. Their names
+// are the keys; the rest is sealed. The roles of all other users follow from the plan.
 
 const personShape = z.object({
   name: z.string(),
@@ -15,6 +15,8 @@ const personShape = z.object({
   roles: z.array(z.string()),
   /** What the provider reported the last time. Missing in records of earlier releases. */
   groups: z.array(z.string()).optional(),
+  /** Where the provider reported them. */
+  groupsFrom: z.string().optional(),
   /** The time of the last sign-in. */
   at: z.string(),
   /** With which the portal asks the provider again, at each renewal. */
@@ -23,11 +25,24 @@ const personShape = z.object({
 
 export type Person = z.infer<typeof personShape>;
 
+/** The issuer of users whose request was approved. Their subject is the id of the approval. */
+export const requestIssuer = 'request';
+
+export const isRequested = ({ issuer }: Person): boolean => issuer === requestIssuer;
+
+/** A slash at the end of an issuer's URL is a common difference between two spellings of one provider. */
+export const isSameIssuer = (a: string, b: string): boolean => a.replace(/\/$/, '') === b.replace(/\/$/, '');
+
 /** Identifies an account across providers. */
 export const accountOf = ({ issuer, subject }: Pick<Person, 'issuer' | 'subject'>): string => `${issuer} ${subject}`;
 
-/** The roles that groups give. */
-export function rolesOfGroups(groups: readonly string[], { roles }: Pick<SignInSettings, 'roles'>): string[] {
+/** The roles that groups give a user. */
+export function rolesOfGroups(
+  name: string,
+  groups: readonly string[],
+  { roles, blocked }: Pick<SignInSettings, 'roles' | 'blocked'>,
+): string[] {
+  if (blocked?.includes(name)) return [];
   const given = new Map(Object.entries(roles));
   return [...new Set(groups.flatMap((group) => given.get(group) ?? []))].sort();
 }

@@ -6,11 +6,13 @@ export const revocationsShape = z.object({
   certificates: z.array(z.object({ serial: z.string(), ends: z.string() })),
   /** The last removal of each name. It invalidates all earlier enrolments, including those that DIR has never seen. */
   users: z.array(z.object({ name: z.string(), at: z.string() })),
+  /** The ids of keys that never get a certificate again. Missing in records of earlier releases. */
+  devices: z.array(z.string()).default([]),
 });
 
 export type Revocations = z.infer<typeof revocationsShape>;
 
-export const noRevocations: Revocations = { certificates: [], users: [] };
+export const noRevocations: Revocations = { certificates: [], users: [], devices: [] };
 
 /** The union, without expired certificates, in a fixed order. */
 export function mergeRevocations(all: readonly Revocations[], now: Date): Revocations {
@@ -24,6 +26,7 @@ export function mergeRevocations(all: readonly Revocations[], now: Date): Revoca
   return {
     certificates: [...new Map(certificates.map(({ serial, ends }) => [serial, { serial, ends }])).values()],
     users: [...new Map(users.map(({ name, at }) => [name, { name, at }])).values()],
+    devices: [...new Set(all.flatMap((each) => each.devices))].sort(),
   };
 }
 

@@ -40,6 +40,10 @@ export class SealedClient {
     this.#seal = seal;
   }
 
+  get sealId(): string {
+    return sealIdOf(this.#seal);
+  }
+
   async get<Value>(key: string, shape: z.ZodType<Value>): Promise<Opened<Value> | undefined> {
     const found = await this.client.get(key, timeout);
     return found && this.#opened(found, shape)[0];
@@ -56,24 +60,34 @@ export class SealedClient {
 
   /** The same as a part of a transaction. */
   putting(key: string, value: object): Operation {
-    const iv = randomBytes(ivLength);
-    const cipher = createCipheriv(algorithm, this.#seal, iv).setAAD(Buffer.from(key));
-    const text = Buffer.concat([cipher.update(JSON.stringify(value)), cipher.final()]);
-    return putOperation(key, Buffer.concat([iv, cipher.getAuthTag(), text]));
+    return putOperation(key, sealValue(this.#seal, key, value));
   }
 
   #opened<Value>({ key, value, modRevision }: KeyValue, shape: z.ZodType<Value>): Opened<Value>[] {
-    const bytes = Buffer.from(value);
-    const [iv, tag] = [bytes.subarray(0, ivLength), bytes.subarray(ivLength, ivLength + tagLength)];
-    if (tag.length < tagLength) return [];
-    const decipher = createDecipheriv(algorithm, this.#seal, iv).setAAD(key).setAuthTag(tag);
-    let text: string;
-    try {
-      text = Buffer.concat([decipher.update(bytes.subarray(ivLength + tagLength)), decipher.final()]).toString();
-    } catch {
-      return [];
-    }
+    const opened = openValue(this.#seal, key, value);
     // Throws: a list of revoked certificates that is not understood must not count as empty.
-    return [{ key: Buffer.from(key).toString(), value: shape.parse(JSON.parse(text)), modRevision }];
+    return opened === undefined ? [] : [{ key: Buffer.from(key).toString(), value: shape.parse(opened), modRevision }];
+  }
+}
+
+/** Encrypts a value as JSON. @param context has to be the same to open it */
+export function sealValue(seal: Uint8Array, context: string, value: object): Buffer {
+  const iv = randomBytes(ivLength);
+  const cipher = createCipheriv(algorithm, seal, iv).setAAD(Buffer.from(context));
+  const text = Buffer.concat([cipher.update(JSON.stringify(value)), cipher.final()]);
+  return Buffer.concat([iv, cipher.getAuthTag(), text]);
+}
+
+/** Undefined if it was sealed with another key or context, or not at all. */
+export function openValue(seal: Uint8Array, context: string | Uint8Array, bytes: Uint8Array): unknown {
+  const [iv, tag] = [bytes.subarray(0, ivLength), bytes.subarray(ivLength, ivLength + tagLength)];
+  if (tag.length < tagLength) return undefined;
+  const decipher = createDecipheriv(algorithm, seal, iv).setAAD(Buffer.from(context)).setAuthTag(tag);
+  try {
+    return JSON.parse(
+      Buffer.concat([decipher.update(bytes.subarray(ivLength + tagLength)), decipher.final()]).toString(),
+    );
+  } catch {
+    return undefined;
   }
 }

@@ -1,45 +1,54 @@
-import { X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { ClusterError } from '#cluster';
-import { dayMs, isTaken, keyFingerprint, type Ledger, recordIssued } from '#pki';
+import { dayMs, isTaken } from '#pki';
+import { eventsMissingFrom, type History, type NewEvent } from '../../access/history/events.js';
+import { historyOf } from '../../access/history/file.js';
 import { type Plan, type PortalSettings, root, usersOf } from '../../plan/plan.js';
 import { asRoot } from '../../store/client.js';
-import { withLedgerOf } from '../../workspace/authority.js';
-import { pkiFolder, portalFiles, portalFolder } from '../../workspace/layout.js';
-import { authorityFoldersOf } from '../../workspace/rotation-stage.js';
-import { exchangeRecords, signInDigest } from './exchange.js';
+import { portalFiles, portalFolder } from '../../workspace/layout.js';
+import { asDecided } from './decisions.js';
+import { type Device, deviceOf, listDevices, obsoleteRecords, renewableUntil } from './devices.js';
+import { exchangeRecords, historyDigest, signInDigest } from './exchange.js';
+import { exchangeEvents, storeEvents } from './history.js';
 import { type IssuedCertificate, type KnownInvitation, PortalRecords } from './invitations.js';
 import { Journal, journalFolderIn } from './journal.js';
+import { type LostDevice, updateLedgers } from './ledgers.js';
 import { allPeople, type Person } from './people.js';
 import { mergeRevocations, noRevocations, predatesRemoval, type Revocations } from './revocations.js';
 import { readRoster } from './roster.js';
 import { deriveRecordKey, SealedClient, sealIdOf } from './sealed.js';
 import { rememberSeal, resealPeople } from './seals.js';
 
-// Makes ledger, store and portal agree on what was issued and what was revoked.
+// Makes DIR, store and portal agree on what was issued, what was revoked, and on the history.
 
 /** What DIR has learned from the store and the portal. */
 export interface PortalView {
   /** All unexpired certificates of the portal that are known, including revoked ones. */
   readonly issued: readonly IssuedCertificate[];
-  /** Those with which the portal would issue another one. */
+  /** Those with which the portal would issue another one, including expired ones. */
   readonly renewable: readonly IssuedCertificate[];
+  readonly devices: readonly Device[];
   readonly revocations: Revocations;
+  readonly history: History;
   /** Undefined if the cluster does not answer. */
   readonly store: { readonly invitations: readonly KnownInvitation[]; readonly people: readonly Person[] } | undefined;
   /** Whether the portal's own journal was read. Otherwise certificates that a restore took from the store are unknown. */
   readonly journalRead: boolean;
-  /** Whether the running portal uses other single sign-on settings than the plan. */
+  /** Whether the running portal has answered. */
+  readonly isRunning: boolean;
+  /** Whether it uses other single sign-on settings than the plan. */
   readonly signInOutdated: boolean;
 }
 
-const withoutPortal: PortalView = {
+const withoutPortal: Omit<PortalView, 'history'> = {
   issued: [],
   renewable: [],
+  devices: [],
   revocations: noRevocations,
   store: { invitations: [], people: [] },
   journalRead: true,
+  isRunning: false,
   signInOutdated: false,
 };
 
@@ -50,12 +59,15 @@ const keptDays = 30;
 export const hasPortal = async ({ portal }: Plan, dir: string): Promise<boolean> =>
   portal !== undefined && (await isTaken(join(dir, portalFolder(portal.member), portalFiles.authorityKey)));
 
+const sealOf = ({ portal }: Plan, dir: string): Promise<Uint8Array> =>
+  deriveRecordKey(join(dir, portalFolder(portal?.member)));
+
 export async function withRecords<Result>(
   plan: Plan,
   dir: string,
   work: (records: PortalRecords, store: SealedClient) => Promise<Result>,
 ): Promise<Result> {
-  const seal = await deriveRecordKey(join(dir, portalFolder(plan.portal?.member)));
+  const seal = await sealOf(plan, dir);
   return asRoot(plan, dir, (client) => {
     const store = new SealedClient(client, seal);
     return work(new PortalRecords(store), store);
@@ -67,95 +79,140 @@ function unlessStoreFails(error: unknown): undefined {
   throw error;
 }
 
+/** Merges only the copies of the history. @returns it, and whether the portal or the store has answered */
+export async function synchronizeHistory(plan: Plan, dir: string): Promise<{ history: History; isComplete: boolean }> {
+  const file = historyOf(dir);
+  const { portal } = plan;
+  if (portal === undefined || !(await hasPortal(plan, dir))) return { history: await file.read(), isComplete: true };
+  const [seal, own] = [await sealOf(plan, dir), await file.read()];
+  const offer = { revocations: noRevocations, events: [], historyDigest: historyDigest(own) };
+  const [report, stored] = await Promise.all([
+    exchangeRecords(seal, portal, offer),
+    withRecords(plan, dir, (_records, store) => exchangeEvents(store, own)).catch(unlessStoreFails),
+  ]);
+  const local = report === undefined ? await new Journal(journalFolderIn(dir)).history.read() : [];
+  const history = await file.merge([...(report?.history ?? []), ...(stored ?? []), ...local]);
+  const events = report === undefined ? [] : eventsMissingFrom(report.history ?? own, history);
+  if (events.length > 0)
+    await exchangeRecords(seal, portal, { ...offer, events, historyDigest: historyDigest(history) });
+  return { history, isComplete: report !== undefined || stored !== undefined };
+}
+
 /** Enters what the portal has issued into the ledger, and sends revocations and removed users to the store and the portal. */
 export async function synchronizePortal(plan: Plan, dir: string, now: Date): Promise<PortalView> {
-  if (plan.portal === undefined || !(await hasPortal(plan, dir))) return withoutPortal;
+  if (plan.portal === undefined || !(await hasPortal(plan, dir)))
+    return { ...withoutPortal, history: await historyOf(dir).read() };
   return synchronize(plan, plan.portal, dir, now);
 }
 
-async function synchronize(plan: Plan, portal: PortalSettings, dir: string, now: Date): Promise<PortalView> {
-  const folder = join(dir, portalFolder(portal.member));
-  const seal = await deriveRecordKey(folder);
+const revokedDevicesIn = (history: History): string[] =>
+  history.flatMap(({ kind, device }) => (kind === 'device-revoked' && device !== undefined ? [device] : []));
+
+/** Reads the store and the portal's journal. */
+async function collect(plan: Plan, portal: PortalSettings, dir: string, seal: Uint8Array, now: Date) {
   const earlierSeals = await rememberSeal(dir, seal);
-  // Removals are sent first: once the portal has them, it issues nothing that is missing from what is read here.
-  const removals = mergeRevocations([{ certificates: [], users: (await readRoster(plan, dir, now)).removed }], now);
-  const [report, stored] = await Promise.all([
-    exchangeRecords(folder, portal, removals),
-    withRecords(plan, dir, async (records, store) => {
-      await resealPeople(store, earlierSeals, plan);
-      const revocations = await records.addRevocations(removals, now);
-      return { revocations, issued: await records.certificates(), people: await allPeople(store) };
-    }).catch(unlessStoreFails),
-  ]);
-  const local = await new Journal(journalFolderIn(dir)).certificates();
-  const all = [...local, ...(report?.issued ?? []), ...(stored?.issued ?? [])];
-  const known = [...new Map(all.map((each) => [each.serial, each])).values()];
+  const own = await historyOf(dir).read();
+  const { removed: users } = await readRoster(plan, dir, now);
+  // Revocations are sent first: once the portal has them, it issues nothing that is missing from what is read here.
+  const removals = mergeRevocations([{ certificates: [], users, devices: revokedDevicesIn(own) }], now);
+  const stored = await withRecords(plan, dir, async (records, store) => {
+    await resealPeople(store, earlierSeals, plan);
+    const revocations = await records.addRevocations(removals, now);
+    const [issued, people, events] = await Promise.all([
+      records.certificates(),
+      allPeople(store),
+      exchangeEvents(store, own),
+    ]);
+    return { revocations, issued, people, events };
+  }).catch(unlessStoreFails);
+  const serials = (stored?.issued ?? []).map(({ serial }) => serial);
+  const offer = { revocations: removals, serials, events: [], historyDigest: historyDigest(own) };
+  const report = await exchangeRecords(seal, portal, offer);
+  const journal = new Journal(journalFolderIn(dir));
+  const journaled = report ?? { issued: await journal.certificates(), history: await journal.history.read() };
+  const all = [...journaled.issued, ...(stored?.issued ?? [])];
+  return {
+    stored,
+    report: report && { ...report, history: report.history ?? own },
+    known: [...new Map(all.map((each) => [each.serial, each])).values()],
+    revocations: mergeRevocations(
+      [removals, report?.revocations ?? noRevocations, stored?.revocations ?? noRevocations],
+      now,
+    ),
+    history: await historyOf(dir).merge([...(journaled.history ?? []), ...(stored?.events ?? [])]),
+  };
+}
+
+async function synchronize(plan: Plan, portal: PortalSettings, dir: string, now: Date): Promise<PortalView> {
+  const seal = await sealOf(plan, dir);
+  const collected = await collect(plan, portal, dir, seal, now);
+  const { stored, report, known } = collected;
   const people = stored?.people ?? [];
   const roots = usersOf(plan).filter(({ roles }) => roles.includes(root));
   const names = new Set([...roots, ...people, ...known].map(({ name }) => name));
   const sealId = sealIdOf(seal);
   const hasPresentKey = (each: IssuedCertificate): boolean => (each.sealId ?? sealId) === sealId;
   const inLedgers = await updateLedgers(dir, known, hasPresentKey, names, now);
-  const sources = [removals, ...inLedgers, report?.revocations ?? noRevocations, stored?.revocations ?? noRevocations];
-  const revocations = mergeRevocations(sources, now);
-  if (report !== undefined && !isDeepStrictEqual(report.revocations, revocations))
-    await exchangeRecords(folder, portal, revocations);
-  const revoked = new Set(revocations.certificates.map(({ serial }) => serial));
-  const isExpired = ({ ends }: IssuedCertificate): boolean => Date.parse(ends) < now.getTime();
+  const history = await historyOf(dir).record(deviceRevocations(inLedgers.lostDevices, collected), now);
+  const devices = [...revokedDevicesIn(history), ...inLedgers.lostDevices.map(({ issued }) => deviceOf(issued))];
+  const revocations = mergeRevocations(
+    [collected.revocations, { certificates: inLedgers.certificates, users: [], devices }],
+    now,
+  );
+  const events = report === undefined ? [] : eventsMissingFrom(report.history, history);
+  if (report !== undefined && (events.length > 0 || !isDeepStrictEqual(report.revocations, revocations)))
+    await exchangeRecords(seal, portal, { revocations, events, historyDigest: historyDigest(history) });
+  const [revoked, lost] = [new Set(revocations.certificates.map(({ serial }) => serial)), new Set(revocations.devices)];
   const invitations =
     stored &&
-    (await withRecords(plan, dir, async (records) => {
+    (await withRecords(plan, dir, async (records, store) => {
       await records.addRevocations(revocations, now);
-      await records.forget(stored.issued.filter((each) => revoked.has(each.serial) || isExpired(each)));
-      return withdrawObsolete(records, [...plan.access.users, ...people], revocations, now);
+      await storeEvents(store, eventsMissingFrom(collected.history, history));
+      await records.forget([
+        ...stored.issued.filter(({ serial }) => revoked.has(serial)),
+        ...obsoleteRecords(stored.issued, portal, now),
+      ]);
+      return asDecided(await withdrawObsolete(records, [...plan.access.users, ...people], revocations, now), history);
     }).catch(unlessStoreFails));
-  const issued = known.filter((each) => !isExpired(each));
+  const isRenewable = (each: IssuedCertificate): boolean =>
+    each.ephemeral !== true &&
+    renewableUntil(each, portal) >= now.getTime() &&
+    !revoked.has(each.serial) &&
+    !lost.has(deviceOf(each)) &&
+    !predatesRemoval(each, revocations) &&
+    hasPresentKey(each);
   const runsFromDir = portal.member === undefined && (await isTaken(journalFolderIn(dir)));
   return {
-    issued,
-    renewable: issued.filter(
-      (each) => !revoked.has(each.serial) && !predatesRemoval(each, revocations) && hasPresentKey(each),
-    ),
+    issued: known.filter(({ ends }) => Date.parse(ends) >= now.getTime()),
+    renewable: known.filter(isRenewable),
+    devices: listDevices({ issued: known, revocations, history }, portal, sealId, now),
     revocations,
+    history,
     store: invitations && { invitations, people },
     journalRead: report !== undefined || runsFromDir,
+    isRunning: report !== undefined,
     signInOutdated: report !== undefined && report.signIn !== signInDigest(portal),
   };
 }
 
-/**
- * Records certificates in the ledger of each CA of a rotation, since all certify the portal's key. Those of an earlier key are not
- * recorded for the newest CA, under which they are invalid.
- * @returns what each has revoked, of the users with these names
- */
-async function updateLedgers(
-  dir: string,
-  issued: readonly IssuedCertificate[],
-  hasPresentKey: (issued: IssuedCertificate) => boolean,
-  names: ReadonlySet<string>,
-  now: Date,
-): Promise<Revocations[]> {
-  const found: Revocations[] = [];
-  for (const folder of await authorityFoldersOf(dir)) {
-    const update = async (ledger: Ledger): Promise<Revocations> => {
-      await recordIssued(ledger, folder === pkiFolder ? issued.filter(hasPresentKey) : issued, now);
-      const entries = [...ledger.select({ now, states: ['revoked'] })].filter(({ subject }) => names.has(subject));
-      const revoked = entries.map(({ serial, notAfter }) => ({ serial, ends: notAfter }));
-      return { certificates: [...revoked, ...withLostKeys(issued, ledger)], users: [] };
-    };
-    found.push(await withLedgerOf({ dir }, update, folder));
-  }
-  return found;
-}
-
-export const keyOf = ({ certificate }: IssuedCertificate): string =>
-  keyFingerprint(new X509Certificate(certificate).publicKey);
-
-/** All certificates for compromised keys. */
-function withLostKeys(issued: readonly IssuedCertificate[], ledger: Ledger): readonly IssuedCertificate[] {
-  const isLost = ({ serial }: IssuedCertificate): boolean => ledger.revocationOf(serial)?.reason === 'key-compromise';
-  const lost = new Set(issued.filter(isLost).map(keyOf));
-  return lost.size === 0 ? [] : issued.filter((each) => lost.has(keyOf(each)));
+/** The events for devices that were revoked by one of their certificates. Those of removed users need none. */
+function deviceRevocations(
+  lost: readonly LostDevice[],
+  { history, revocations }: Pick<PortalView, 'history' | 'revocations'>,
+): NewEvent[] {
+  const recorded = new Set(revokedDevicesIn(history));
+  const events = lost
+    .filter(({ issued }) => !recorded.has(deviceOf(issued)) && !predatesRemoval(issued, revocations))
+    .map(
+      ({ issued, by }): NewEvent => ({
+        kind: 'device-revoked',
+        user: issued.name,
+        by,
+        device: deviceOf(issued),
+        deviceName: issued.deviceName,
+      }),
+    );
+  return [...new Map(events.map((event) => [event.device, event])).values()];
 }
 
 /** Withdraws the invitations of removed users, and old ones. @returns the others */
@@ -170,9 +227,9 @@ async function withdrawObsolete(
     Date.parse(ends) + days * dayMs > now.getTime();
   const isKept = (invitation: KnownInvitation): boolean =>
     !predatesRemoval(invitation, revocations) &&
-    // A user who is signing in right now may be missing from `users`.
+    // A user who is signing in right now, or has only asked for access, is missing from `users`.
     ((names.has(invitation.name) && isRecent(invitation, keptDays)) ||
-      (invitation.account !== undefined && isRecent(invitation, 0)));
+      ((invitation.account ?? invitation.method) !== undefined && isRecent(invitation, 0)));
   const invitations = await records.invitations();
   for (const invitation of invitations) if (!isKept(invitation)) await records.withdraw(invitation.id);
   return invitations.filter(isKept);

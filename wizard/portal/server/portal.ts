@@ -1,62 +1,21 @@
-import { createPublicKey, type KeyObject } from 'node:crypto';
-import { setTimeout as delay } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
-import { ClusterError } from '#cluster';
-import { isKeyOf, PkiError, parseCertificate, spokenFingerprint } from '#pki';
-import { rightsOfRoles } from '../../access/rights.js';
-import type { PortalFile } from '../../artifacts/portal.js';
-import { WizardError } from '../../errors.js';
-import { root } from '../../plan/plan.js';
-import { hashTicket, isTicket, newTicket } from '../codes.js';
-import type { PortalEndpoint } from '../contact.js';
-import { expected, proveCode } from '../enrolment/invitation.js';
-import { signedOut } from '../enrolment/sign-in/account.js';
+import pLimit from 'p-limit';
+import { PkiError } from '#pki';
+import { isOverdue } from '../../access/history/grants.js';
+import type { Log, PortalContext } from '../context.js';
+import { Enrolment } from '../enrolment/enrolment.js';
+import { RequestMethod } from '../enrolment/request.js';
 import type { SignIn } from '../enrolment/sign-in/sign-in.js';
+import type { TokenMethod } from '../enrolment/token.js';
 import { type PortalFiles, readPortalFiles, stampOfFiles } from '../files.js';
-import { accessWords, kitTexts } from '../kit.js';
-import type { Invitation, PortalRecords } from '../records/invitations.js';
+import { PortalHistory } from '../history.js';
+import { expireGrants, reconcileRequested } from '../records/enforce.js';
 import { Journal, journalFolderFor } from '../records/journal.js';
-import { findPerson } from '../records/people.js';
-import { predatesRemoval } from '../records/revocations.js';
-import { sealIdOf, timeout } from '../records/sealed.js';
-import { certificateRefused, Refused } from '../refused.js';
+import { sealIdOf } from '../records/sealed.js';
 import { Register } from '../register.js';
-import { type Caller, isSignedBy, issueFrom, type RenewedKit, recentOf } from '../renewal.js';
+import { Renewals } from '../renewal.js';
 import { type Connected, StoreConnection } from '../store-connection.js';
-
-/** How long wrong codes wait for their answer. */
-const wrongMs = 1_000;
-/** Requests are served one after the other, which takes less memory. More than that many are refused. */
-const waitingMax = 500;
-
-/** What somebody with a link sends: the code, or the ticket that they got for it. */
-export interface Proof {
-  readonly code?: string | undefined;
-  readonly ticket?: string | undefined;
-}
-
-/** What an invitation gives, for the person who was invited. */
-export interface Offer {
-  readonly ticket: string;
-  readonly name: string;
-  readonly cluster: string;
-  readonly access: readonly string[];
-  readonly days: number;
-  /** Whether an administrator has to approve the key. */
-  readonly approve: boolean;
-  /** The portal's time. With a wrong clock, the user's machine would take certificates for ended, or not valid yet. */
-  readonly at: string;
-}
-
-/** A certificate with the files that it is used with, by name, or the key that waits for an administrator. */
-export type Joined =
-  | {
-      readonly name: string;
-      readonly files: Readonly<Record<string, string>>;
-      /** A command that works with this access. */
-      readonly example: string;
-    }
-  | { readonly waiting: string };
+import { Administrators } from './administrators.js';
 
 interface PortalOptions {
   /** The portal's files. */
@@ -64,8 +23,7 @@ interface PortalOptions {
   /** The folder of its journal; by default beside its files. */
   readonly journalFolder?: string | undefined;
   readonly now: () => Date;
-  /** Reports what happened, for the administrator. */
-  readonly log: (event: string, details: Readonly<Record<string, unknown>>) => void;
+  readonly log: Log;
 }
 
 /** @returns undefined if its folder can't be created, as on a read-only file system */
@@ -82,45 +40,60 @@ async function openJournal({ folder, journalFolder, log }: PortalOptions): Promi
   }
 }
 
-const signInPart = ({ settings, contact, signInSecret }: PortalFiles) => [
+/** What the clients of OIDC providers are created from. */
+const providersPart = ({ settings, contact, signInSecret, providerCas }: PortalFiles) => [
   settings.signIn,
-  settings.cluster,
-  settings.nameConstraints,
+  settings.jobs,
   contact.url,
   signInSecret,
+  providerCas,
 ];
 
-/** Issues certificates to invited users, and renews them. */
-export class Portal {
-  /** Single sign-on, if the plan has it. */
-  signIn: SignIn | undefined;
+/** A running portal: its files, its records, and the parts that issue and renew certificates. */
+export class Portal implements PortalContext {
   readonly register: Register;
-  readonly #options: PortalOptions;
+  readonly history: PortalHistory;
+  readonly enrolment: Enrolment;
+  readonly requests: RequestMethod;
+  readonly renewals: Renewals;
+  readonly administrators: Administrators;
+  readonly now: () => Date;
+  readonly log: Log;
+  /** These exist if the plan has them. */
+  signIn: SignIn | undefined;
+  jobs: TokenMethod | undefined;
+  readonly #folder: string;
   readonly #store = new StoreConnection();
+  readonly #reloading = pLimit(1);
   #files: PortalFiles;
   #stamp = '';
-  #reloading: Promise<unknown> = Promise.resolve();
-  #waiting = 0;
-  #last: Promise<unknown> = Promise.resolve();
 
-  private constructor(options: PortalOptions, files: PortalFiles, journal: Journal | undefined) {
-    this.#options = options;
+  private constructor({ folder, now, log }: PortalOptions, files: PortalFiles, journal: Journal | undefined) {
+    this.#folder = folder;
     this.#files = files;
+    this.now = now;
+    this.log = log;
     this.register = new Register({
       journal,
-      now: options.now,
-      records: async () => (await this.#connection()).records,
+      now,
+      records: async () => (await this.connection()).records,
+      settings: () => this.#files.settings,
       sealId: () => sealIdOf(this.#files.seal),
       isListed: (serial) => this.#files.revoked.has(serial),
     });
+    this.history = new PortalHistory(journal?.history, async () => (await this.connection()).store);
+    this.enrolment = new Enrolment(this);
+    this.requests = new RequestMethod(this, this.enrolment.turns);
+    this.renewals = new Renewals(this, () => this.signIn);
+    this.administrators = new Administrators(this);
   }
 
   /** @throws PkiError if a file is missing or unreadable · WizardError `files-refused` if the journal is damaged */
   static async open(options: PortalOptions): Promise<Portal> {
-    const files = await readPortalFiles(options.folder);
-    const portal = new Portal(options, files, await openJournal(options));
+    const portal = new Portal(options, await readPortalFiles(options.folder), await openJournal(options));
     await portal.register.load();
-    portal.signIn = await portal.#signInFor(files);
+    await portal.history.load();
+    await portal.#openProviders();
     return portal;
   }
 
@@ -128,223 +101,53 @@ export class Portal {
     return this.#files;
   }
 
-  get settings(): PortalFile {
-    return this.#files.settings;
-  }
-
-  get contact(): PortalEndpoint {
-    return this.#files.contact;
+  connection(): Promise<Connected> {
+    return this.#store.get(this.#files, this.now());
   }
 
   /** Reads its files again if any has changed. @throws like `readPortalFiles` */
   reload(): Promise<void> {
-    const reloaded = this.#reloading.then(async () => {
-      const { folder } = this.#options;
-      const stamp = await stampOfFiles(folder, this.settings);
+    return this.#reloading(async () => {
+      const stamp = await stampOfFiles(this.#folder, this.#files.settings);
       if (stamp === this.#stamp) return;
-      const files = await readPortalFiles(folder);
-      if (!isDeepStrictEqual(signInPart(files), signInPart(this.#files))) {
-        const signIn = await this.#signInFor(files);
-        this.signIn?.close();
-        this.signIn = signIn;
-      }
-      [this.#files, this.#stamp] = [files, stamp];
+      const before = this.#files;
+      this.#files = await readPortalFiles(this.#folder);
+      if (!isDeepStrictEqual(providersPart(before), providersPart(this.#files))) await this.#openProviders();
+      this.#stamp = stamp;
     });
-    this.#reloading = reloaded.catch(() => {});
-    return reloaded;
   }
 
-  async #signInFor(files: PortalFiles): Promise<SignIn | undefined> {
-    if (files.settings.signIn === undefined) return undefined;
-    const { SignIn } = await import('../enrolment/sign-in/sign-in.js');
-    const { now, log } = this.#options;
-    return SignIn.open(files, {
-      now,
-      log,
-      register: this.register,
-      store: async () => (await this.#connection()).store,
-    });
+  /** Their libraries are loaded only where they are needed. */
+  async #openProviders(): Promise<void> {
+    const { signIn, jobs } = this.#files.settings;
+    this.signIn?.flows.close();
+    this.signIn = signIn && new (await import('../enrolment/sign-in/sign-in.js')).SignIn(this, signIn);
+    this.jobs = jobs && new (await import('../enrolment/token.js')).TokenMethod(this);
+  }
+
+  /** Revokes the roles whose end date has passed. It is cheap while there are none. @throws ClusterError */
+  async expireGrants(): Promise<void> {
+    if (!this.history.openGrants.some((grant) => isOverdue(grant, this.now()))) return;
+    // DIR may have extended one.
+    const history = await this.history.synchronize();
+    const expired = await expireGrants((await this.connection()).store.client, history, this.now());
+    await this.history.record(expired, this.now());
+    for (const { user, role } of expired) this.log('role expired', { name: user, role });
+  }
+
+  /** Repairs what a restore has taken from the store, and deletes the records that are no longer needed. @throws ClusterError */
+  async maintain(): Promise<void> {
+    const { store, records } = await this.connection();
+    await this.register.maintain();
+    const history = await this.history.synchronize();
+    for (const name of await reconcileRequested(store, history, await this.register.revocations(), this.now()))
+      this.log('reconciled roles', { name });
+    for (const { id, method, ends } of await records.invitations())
+      if (method !== undefined && Date.parse(ends) < this.now().getTime()) await records.withdraw(id);
   }
 
   async close(): Promise<void> {
-    this.signIn?.close();
+    this.signIn?.flows.close();
     await this.#store.close();
-  }
-
-  /** Checks the code of an invitation. @throws WizardError `not-invited`, `busy` */
-  async enter(id: string, code: string): Promise<Offer> {
-    const ticket = newTicket();
-    const { store, records } = await this.#connection();
-    const invitation = await this.#prove(id, { code });
-    const { name } = invitation;
-    const { rights } = await this.#alone(async () => {
-      await records.change(id, async (known) => ({
-        next: { ...expected(known), ticket: hashTicket(ticket), tries: 0 },
-      }));
-      return this.#accessOf(name);
-    });
-    const { cluster, days } = this.settings;
-    const at = this.#options.now().toISOString();
-    const { enabled } = await store.client.auth.status(timeout);
-    const access = enabled ? accessWords(rights) : ['read and write all keys, because the cluster has auth disabled'];
-    return { ticket, name, cluster, access, days, approve: invitation.approve, at };
-  }
-
-  /**
-   * Issues a certificate for a public key, once. The same key gets the same certificate again, so that a lost answer does no harm.
-   * @throws WizardError `not-invited`, `busy` · PkiError `request-refused` for a key that is too weak
-   */
-  async join(id: string, proof: Proof, publicKey: string): Promise<Joined> {
-    const key = readPublicKey(publicKey);
-    const { records } = await this.#connection();
-    await this.#prove(id, proof);
-    return this.#alone(() => this.#joinWith(records, id, key));
-  }
-
-  async #joinWith(records: PortalRecords, id: string, key: KeyObject): Promise<Joined> {
-    const pem = key.export({ type: 'spki', format: 'pem' }).toString();
-    const files = this.#files;
-    const { authority } = files;
-    authority.checkKey(key);
-    let event: string | undefined;
-    const invitation = await records.change(id, async (known) => {
-      const next = { ...expected(known), key: pem, tries: 0 };
-      if (known?.key !== undefined && known.key !== pem && known.state !== 'open')
-        throw new Refused('another key was used before');
-      event = known?.state === 'open' ? 'waiting for approval' : undefined;
-      if (next.state === 'joined') return { next };
-      // A restore reopens an invitation that was used after the snapshot.
-      if (this.register.issued.some((each) => each.invitation === id && !isKeyOf(key, { pem: each.certificate })))
-        throw new Refused('another key was used before');
-      if (next.approve && next.state !== 'approved') return { next: { ...next, state: 'waiting' } };
-      // Refuses a user who was removed since.
-      await this.#accessOf(next.name);
-      event = 'issued';
-      const issued = {
-        ...(await issueFrom(files, next, key, this.#options.now())),
-        invitation: id,
-        chainedTo: authority.certificate.issuer,
-        trusts: [...files.trusts],
-      };
-      return {
-        next: { ...next, state: 'joined', certificate: issued.certificate + authority.certificate.pem },
-        issued,
-      };
-    });
-    const { name, certificate } = invitation;
-    const fingerprint = spokenFingerprint(key);
-    if (event !== undefined) this.#options.log(event, { name, key: fingerprint });
-    if (certificate === undefined) return { waiting: fingerprint };
-    // Also enters it into the journal.
-    await this.register.validRecord(name, parseCertificate(certificate, 'an invitation').serial);
-    const { rights, isRoot } = await this.#accessOf(name);
-    const { texts, example } = kitTexts(files.settings, { name, rights, isRoot, contact: files.contact });
-    return { name, files: { [`${name}.crt`]: certificate, 'ca.crt': files.trust, ...texts }, example };
-  }
-
-  /**
-   * Issues a new certificate for the key of one that the portal issued before.
-   * @param fetches whether the caller replaces the CA bundle too
-   * @throws WizardError `not-invited` if the user or the certificate was removed, `signed-out`
-   */
-  async renew({ name, serial, certificate }: Caller, fetches: 'certificate' | 'kit'): Promise<RenewedKit> {
-    const files = this.#files;
-    if (!isSignedBy(files, certificate)) throw certificateRefused(`the certificate of ${name} is from another CA`);
-    const last = await this.register.validRecord(name, serial);
-    if ((await findPerson((await this.#connection()).store, name)) !== undefined) {
-      if (this.signIn === undefined) throw signedOut('the plan has no signIn any more');
-      await this.signIn.renew(name);
-    }
-    await this.#accessOf(name, last.account === undefined ? certificateRefused : signedOut);
-    const [key, now] = [certificate.publicKey, this.#options.now()];
-    const valid = (await this.register.validOf(name)).filter(({ sealId }) => sealId === sealIdOf(files.seal));
-    const recent = recentOf(valid, key, now);
-    const issued = recent ?? (await issueFrom(files, last, key, now));
-    const { issuer: chainedTo, pem } = files.authority.certificate;
-    await this.register.record({ ...issued, chainedTo, trusts: fetches === 'kit' ? [...files.trusts] : last.trusts });
-    // A removal since the first check may have missed the new certificate, which must then not leave the portal.
-    await this.register.validRecord(name, serial);
-    if (recent === undefined) this.#options.log('renewed', { name, serial: issued.serial, ends: issued.ends });
-    return { certificate: issued.certificate + pem, ca: files.trust, endpoints: files.settings.endpoints };
-  }
-
-  /**
-   * What an administrator may see and approve.
-   * @param caller whose chain TLS has verified
-   * @throws WizardError `not-invited` for others
-   */
-  async administration({ name, serial, certificate }: Caller): Promise<PortalRecords> {
-    const { records } = await this.#connection();
-    await this.register.revocations();
-    if (this.register.isRevoked(serial) || (await records.revoked()).includes(serial))
-      throw certificateRefused(`the certificate ${serial} of ${name} was revoked`);
-    if (parseCertificate(certificate.raw, 'the client').issuer === this.#files.authority.certificate.commonName) {
-      if (!isSignedBy(this.#files, certificate))
-        throw certificateRefused("an earlier key of the portal's CA signed it");
-      await this.register.validRecord(name, serial);
-    }
-    if (!(await this.#accessOf(name, certificateRefused)).isRoot)
-      throw new Refused(`${name} has not the role ${root}`, 'only users with the role root may see this page');
-    return records;
-  }
-
-  /** What the store allows a user now. @throws WizardError `not-invited` for one who was removed */
-  async #accessOf(name: string, refusal = (reason: string): WizardError => new Refused(reason)) {
-    const { client } = (await this.#connection()).store;
-    try {
-      const roles = await client.auth.userGet(name, { timeoutMs: 5_000 });
-      return { isRoot: roles.includes(root), rights: await rightsOfRoles(client, roles, AbortSignal.timeout(5_000)) };
-    } catch (error) {
-      if (error instanceof ClusterError && error.code === 'user-not-found') throw refusal(`${name} was removed`);
-      throw error;
-    }
-  }
-
-  /** @throws WizardError `not-invited` unless the invitation is valid and the proof right */
-  async #prove(id: string, { code, ticket }: Proof): Promise<Invitation> {
-    const { records } = await this.#connection();
-    if (code === undefined) {
-      const invitation = await records.find(id);
-      if (invitation === undefined || !isTicket(ticket ?? '', invitation.ticket)) throw new Refused('a wrong ticket');
-      return this.#current(invitation);
-    }
-    try {
-      return await this.#alone(async () => this.#current(await proveCode(records, id, code)));
-    } catch (error) {
-      if (error instanceof Refused) await delay(wrongMs);
-      throw error;
-    }
-  }
-
-  async #current(invitation: Invitation): Promise<Invitation> {
-    const { name, ends } = invitation;
-    if (Date.parse(ends) <= this.#options.now().getTime()) throw new Refused(`the invitation of ${name} ended ${ends}`);
-    if (predatesRemoval(invitation, await this.register.revocations())) throw new Refused(`${name} was removed`);
-    return invitation;
-  }
-
-  /** Takes its turn. @throws WizardError `busy` */
-  async #alone<Result>(work: () => Promise<Result>): Promise<Result> {
-    if (this.#waiting >= waitingMax)
-      throw new WizardError('busy', 'the portal is busy', { hint: 'try again in a minute' });
-    this.#waiting += 1;
-    const turn = this.#last.then(work, work);
-    this.#last = turn.catch(() => {});
-    return turn.finally(() => {
-      this.#waiting -= 1;
-    });
-  }
-
-  #connection(): Promise<Connected> {
-    return this.#store.get(this.#files, this.#options.now());
-  }
-}
-
-function readPublicKey(pem: string): KeyObject {
-  try {
-    return createPublicKey(pem);
-  } catch (cause) {
-    const hint = 'send the public key in PEM: openssl pkey -in KEY -pubout';
-    throw new PkiError('key-unreadable', 'the public key is not readable', { hint, cause });
   }
 }

@@ -1,19 +1,21 @@
-import type { IncomingMessage } from 'node:http';
-import type { TLSSocket } from 'node:tls';
-import type { Portal } from './portal.js';
-
 // What the routes of the portal get and give.
 
-export type Log = (event: string, details: Readonly<Record<string, unknown>>) => void;
+import type { IncomingMessage } from 'node:http';
+import type { PeerCertificate, TLSSocket } from 'node:tls';
+import { WizardError } from '../../errors.js';
+import { type Caller, callerWith } from '../renewal.js';
+import type { Portal } from './portal.js';
 
 export interface Request {
   readonly portal: Portal;
   /** The id in the link. */
   readonly id: string;
+  readonly query: URLSearchParams;
+  /** The fields of a form or of a JSON object. */
   readonly body: Readonly<Record<string, unknown>>;
-  readonly socket: TLSSocket;
-  readonly now: Date;
-  readonly log: Log;
+  readonly bytes: Buffer;
+  /** The address of the client. */
+  readonly from: string;
   readonly message: IncomingMessage;
 }
 
@@ -21,14 +23,18 @@ export interface PortalResponse {
   readonly status?: number;
   readonly type: string;
   readonly body: string | Uint8Array;
-  readonly headers?: Readonly<Record<string, string>>;
+  readonly headers?: Readonly<Record<string, string | string[]>>;
 }
 
+export type Route = (request: Request) => PortalResponse | Promise<PortalResponse>;
+
 /** By method and path; `*` is the id of an invitation. */
-export type Routes = Readonly<Record<string, (request: Request) => PortalResponse | Promise<PortalResponse>>>;
+export type Routes = Readonly<Record<string, Route>>;
 
 export const json = (value: unknown, status = 200): PortalResponse => ({
-  ...{ status, type: 'application/json', body: JSON.stringify(value) },
+  status,
+  type: 'application/json',
+  body: JSON.stringify(value),
 });
 export const page = (body: string): PortalResponse => ({ type: 'text/html; charset=utf-8', body });
 export const text = (body: string, status = 200): PortalResponse => ({
@@ -36,7 +42,37 @@ export const text = (body: string, status = 200): PortalResponse => ({
   type: 'text/plain; charset=utf-8',
   body,
 });
+
 /** Where a browser goes next. */
 export const redirect = (location: string, headers = {}): PortalResponse => ({
-  ...{ status: 303, type: 'text/plain', body: '', headers: { location, ...headers } },
+  ...text('', 303),
+  headers: { location, ...headers },
 });
+
+export const isJson = ({ headers }: IncomingMessage): boolean =>
+  headers['content-type']?.startsWith('application/json') === true;
+
+/** Only sent to this host, over TLS, and not read by scripts. */
+export const cookieHeader = (name: string, value: string, seconds: number): string =>
+  `__Host-${name}=${value}; Path=/; Max-Age=${seconds}; Secure; HttpOnly; SameSite=Lax`;
+
+export function cookieOf({ message }: Request, name: string): string {
+  const start = `__Host-${name}=`;
+  return (
+    (message.headers.cookie ?? '')
+      .split('; ')
+      .find((each) => each.startsWith(start))
+      ?.slice(start.length) ?? ''
+  );
+}
+
+export const noCertificate = (hint: string): WizardError =>
+  new WizardError('not-invited', 'this needs a valid client certificate', { hint });
+
+/** Whose certificate the connection has. Its chain is not verified. @throws WizardError `not-invited` without one */
+export function callerOf({ message }: Request, hint = 'send the certificate and key of your client kit'): Caller {
+  const { raw } = (message.socket as TLSSocket).getPeerCertificate() as Partial<PeerCertificate>;
+  const caller = raw && callerWith(raw);
+  if (caller === undefined || caller.name === '') throw noCertificate(hint);
+  return caller;
+}

@@ -1,36 +1,34 @@
-import { hash, timingSafeEqual, X509Certificate } from 'node:crypto';
-import { readFile } from 'node:fs/promises';
-import type { IncomingMessage } from 'node:http';
 import { buffer } from 'node:stream/consumers';
-import type { PeerCertificate } from 'node:tls';
 import * as z from 'zod';
-import { parseCertificate, publicMode } from '#pki';
+import { publicMode, spokenFingerprint } from '#pki';
+import { templateFile } from '#templates';
 import { WizardError } from '../../errors.js';
 import { type Entry, tar } from '../../packaging/tar.js';
-import { exchangePath, exchangeToken, type PortalReport, signInDigest } from '../records/exchange.js';
-import { revocationsShape } from '../records/revocations.js';
-import type { Caller } from '../renewal.js';
-import { joinScript, renewScript } from '../script.js';
-import { joinPage, peoplePage, startPage } from './pages.js';
-import type { Joined, Portal } from './portal.js';
-import { json, type PortalResponse, page, type Request, type Routes, redirect, text } from './route.js';
+import { type Joined, readPublicKey } from '../enrolment/enrolment.js';
+import { exchangePath, historyDigest, openOffer, sealReport, signInDigest } from '../records/exchange.js';
+import { Refused } from '../refused.js';
+import { joinScript } from '../script.js';
+import { noncePath, signedRenewalPath } from '../signed-renewal.js';
+import { adminRoutes } from './admin-routes.js';
+import { joinPage, requestPage, startPage } from './pages.js';
+import { callerOf, isJson, json, type PortalResponse, page, type Request, type Routes, text } from './route.js';
 import { signInRoutes } from './sign-in-routes.js';
 
-const proofShape = z.object({ code: z.string().optional(), ticket: z.string().optional(), key: z.string() });
-const codeShape = z.object({ code: z.string() });
-const approvalShape = z.object({ id: z.string(), key: z.string() });
+const deviceShape = z.object({ key: z.string(), device: z.string().optional() });
+const proofShape = z.object({ code: z.string().optional(), ticket: z.string().optional() });
+const requestShape = deviceShape.extend({ name: z.string(), role: z.string(), reason: z.string() });
+const tokenShape = z.object({ token: z.string().trim() });
+const renewalShape = z.object({
+  certificate: z.string(),
+  nonce: z.string().max(200),
+  challenge: z.string().regex(/^[\w-]{16,128}$/),
+  signature: z.string(),
+});
 
-const script = new URL('./browser/join.js', import.meta.url);
-
-export const isJson = ({ headers }: IncomingMessage): boolean =>
-  headers['content-type']?.startsWith('application/json') === true;
-
-/** Whether a request comes from DIR. */
-export const isFromDir = ({ files }: Portal, { headers }: IncomingMessage): boolean =>
-  timingSafeEqual(
-    hash('sha256', headers.authorization ?? '', 'buffer'),
-    hash('sha256', `Bearer ${exchangeToken(files.seal)}`, 'buffer'),
-  );
+const script = (name: 'join' | 'admin'): PortalResponse => ({
+  type: 'text/javascript; charset=utf-8',
+  body: templateFile(`browser/${name}.js`),
+});
 
 /** Files as a tar archive, for machines without a program that reads JSON. */
 async function archive(files: Readonly<Record<string, string>>, prefix = ''): Promise<PortalResponse> {
@@ -46,79 +44,74 @@ async function joinedArchive(joined: Joined): Promise<PortalResponse> {
   return text(`An administrator has to approve your key. Tell them its fingerprint: ${joined.waiting}\n`, 202);
 }
 
-/** Whose certificate the connection has. Its chain is not verified. @throws WizardError `not-invited` without one */
-function callerOf({ socket }: Request, hint = 'send the certificate and key of your client kit'): Caller {
-  const { raw } = socket.getPeerCertificate() as Partial<PeerCertificate>;
-  if (raw !== undefined) {
-    const { commonName: name, serial } = parseCertificate(raw, 'the client');
-    if (name !== '') return { name, serial, certificate: new X509Certificate(raw) };
-  }
-  throw noCertificate(hint);
+const join = ({ portal, id, body }: Request): Promise<Joined> =>
+  portal.enrolment.join(id, proofShape.parse(body), deviceShape.parse(body));
+
+async function exchangeToken({ portal, body }: Request): Promise<Joined> {
+  const device = deviceShape.parse(body);
+  if (portal.jobs === undefined)
+    throw new Refused('the plan has no jobs', 'this portal accepts no tokens', 'add portal.jobs to the plan');
+  return portal.enrolment.certify(await portal.jobs.authorize(tokenShape.parse(body).token), device);
 }
 
-const noCertificate = (hint: string): WizardError =>
-  new WizardError('not-invited', 'this needs a valid client certificate', { hint });
-
-/** @throws WizardError `not-invited` unless the caller has the role root */
-async function administrationOf(request: Request) {
-  const hint = 'quorate cert export root --format pkcs12 writes one for browsers';
-  if (!request.socket.authorized) throw noCertificate(hint);
-  const caller = callerOf(request, hint);
-  return { name: caller.name, records: await request.portal.administration(caller) };
+async function askForAccess({ portal, body, from }: Request): Promise<PortalResponse> {
+  const request = requestShape.parse(body);
+  const { id, name, secret } = await portal.requests.authorize({ ...request, from });
+  return json({ id, name, ticket: secret, waiting: spokenFingerprint(readPublicKey(request.key)) });
 }
 
-async function people(request: Request): Promise<PortalResponse> {
-  const { records } = await administrationOf(request);
-  const [invitations, certificates] = await Promise.all([records.invitations(), records.certificates()]);
-  return page(peoplePage(request.portal.settings.cluster, invitations, certificates, request.now));
-}
-
+/** For kits that prove their key in the TLS handshake. */
 async function renewKit(request: Request): Promise<PortalResponse> {
-  const kit = await request.portal.renew(callerOf(request), 'kit');
-  if (isJson(request.message)) return json(kit);
-  return archive({ certificate: kit.certificate, ca: kit.ca, endpoints: kit.endpoints.join(',') });
+  const { certificate, ca, endpoints } = await request.portal.renewals.renew(callerOf(request), 'kit');
+  return isJson(request.message)
+    ? json({ certificate, ca, endpoints: endpoints.split(',') })
+    : archive({ certificate, ca, endpoints });
 }
 
-async function exchange({ portal, message, body }: Request): Promise<PortalResponse> {
-  if (!isFromDir(portal, message)) throw new WizardError('not-invited', "this needs the key of the portal's CA");
-  const { register, settings } = portal;
-  const revocations = await register.revoke(revocationsShape.parse(body));
+async function exchange({ portal, bytes }: Request): Promise<PortalResponse> {
+  const { register, history, files } = portal;
+  const offer = openOffer(files.seal, bytes);
+  if (offer === undefined) throw new WizardError('not-invited', "this needs the key of the portal's CA");
+  const revocations = await register.revoke(offer.revocations);
+  await history.merge(offer.events);
   if (!register.isDurable) throw new WizardError('not-running', 'the portal runs without a journal');
-  return json({ issued: [...register.issued], revocations, signIn: signInDigest(settings) } satisfies PortalReport);
+  const known = new Set(offer.serials);
+  const report = {
+    issued: offer.serials === undefined ? [] : register.issued.filter(({ serial }) => !known.has(serial)),
+    revocations,
+    history: historyDigest(history.events) === offer.historyDigest ? undefined : history.events,
+    signIn: signInDigest(files.settings),
+  };
+  return { type: 'application/octet-stream', body: sealReport(files.seal, offer, report) };
 }
 
 export const routes: Routes = {
   ...signInRoutes,
-  'GET /': ({ portal }) => page(startPage(portal.settings.cluster, portal.signIn && portal.contact)),
-  'GET /join.js': async () => ({ type: 'text/javascript; charset=utf-8', body: await readFile(script) }),
-  'GET /join/*': ({ portal }) => page(joinPage(portal.settings.cluster)),
-  'GET /join/*/script': ({ portal, id }) => text(joinScript(portal.contact, id)),
-  'POST /join/*/code': async ({ portal, id, body }) => json(await portal.enter(id, codeShape.parse(body).code)),
-  'POST /join/*/certificate': async ({ portal, id, body }) => {
-    const { key, ...proof } = proofShape.parse(body);
-    return json(await portal.join(id, proof, key));
-  },
-  'POST /join/*/kit': async ({ portal, id, body }) => {
-    const { key, ...proof } = proofShape.parse(body);
-    return joinedArchive(await portal.join(id, proof, key));
-  },
-  'GET /people': people,
-  'POST /people': async (request) => {
-    const { id, key } = approvalShape.parse(request.body);
-    const { name, records } = await administrationOf(request);
-    // Forms are sent with the line ends of Windows.
-    await records.approve(id, key.replaceAll('\r', ''));
-    request.log('approved', { by: name });
-    return redirect('/people');
-  },
+  ...adminRoutes,
+  'GET /': ({ portal }) => page(startPage(portal.files)),
+  'GET /portal.css': () => ({ type: 'text/css; charset=utf-8', body: templateFile('web/portal.css') }),
+  'GET /join.js': () => script('join'),
+  'GET /admin.js': () => script('admin'),
+  'GET /join/*': ({ portal }) => page(joinPage(portal.files)),
+  'GET /join/*/script': ({ portal, id }) => text(joinScript(portal.files.contact, `/join/${id}/kit`, 'code')),
+  'POST /join/*/code': async ({ portal, id, body }) =>
+    json(await portal.enrolment.enter(id, z.string().parse(body.code))),
+  'POST /join/*/certificate': async (request) => json(await join(request)),
+  'POST /join/*/kit': async (request) => joinedArchive(await join(request)),
+  'GET /request': async ({ portal }) => page(await requestPage(portal)),
+  'POST /request': askForAccess,
+  'GET /jobs/script': ({ portal }) => text(joinScript(portal.files.contact, '/jobs/kit', 'token')),
+  'POST /jobs/certificate': async (request) => json(await exchangeToken(request)),
+  'POST /jobs/kit': async (request) => joinedArchive(await exchangeToken(request)),
   // Kits of the first release write this response over their certificate.
-  'POST /renew': async (request) => text((await request.portal.renew(callerOf(request), 'certificate')).certificate),
+  'POST /renew': async (request) =>
+    text((await request.portal.renewals.renew(callerOf(request), 'certificate')).certificate),
   'POST /renew/kit': renewKit,
-  'GET /renew/script': async (request) => {
-    const { name, serial } = callerOf(request);
-    await request.portal.register.validRecord(name, serial);
-    return text(renewScript(request.portal.contact, name));
-  },
+  'GET /renew/script': () => text(templateFile('kit/renew.sh')),
+  'POST /renew/key': ({ portal }) => text(portal.files.signingKey.publicKey),
+  [`POST ${noncePath}`]: ({ portal }) => text(portal.renewals.newNonce()),
+  [`POST ${signedRenewalPath}`]: async ({ portal, body }) =>
+    text(await portal.renewals.renewSigned(renewalShape.parse(body))),
   [`POST ${exchangePath}`]: exchange,
   'GET /healthz': async ({ portal }) => {
     // Fails unless the store answers a linearizable read.

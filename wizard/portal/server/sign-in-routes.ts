@@ -1,44 +1,75 @@
-import type { IncomingMessage } from 'node:http';
+// What the portal answers to users of single sign-on.
+
 import * as z from 'zod';
 import { WizardError } from '../../errors.js';
-import { callbackPath } from '../enrolment/sign-in/account.js';
-import type { SignIn } from '../enrolment/sign-in/sign-in.js';
-import { joinPage } from './pages.js';
-import type { Portal } from './portal.js';
-import { json, type PortalResponse, page, type Routes, redirect } from './route.js';
+import { callbackPath, checkStatePrefix } from '../enrolment/sign-in/account.js';
+import { type SignInFlows, type Started, signInLifeMs, terminalPath } from '../enrolment/sign-in/flows.js';
+import { joinPage, messagePage, terminalPage } from './pages.js';
+import {
+  cookieHeader,
+  cookieOf,
+  json,
+  type PortalResponse,
+  page,
+  type Request,
+  type Routes,
+  redirect,
+} from './route.js';
 
-// What the portal answers to people who sign in with the company's account.
+/** One for each sign-in, since a user may start in several tabs. */
+const cookieFor = (state: string): string => `sign-in-${state.replace(/\W/g, '').slice(0, 12)}`;
 
-/** Only sent to this host, over TLS, and not read by scripts. Browsers send it when the provider leads them back. */
-const cookie = '__Host-sign-in';
-const cookieWith = (ticket: string, seconds: number) => ({
-  'set-cookie': `${cookie}=${ticket}; Path=/; Max-Age=${seconds}; Secure; HttpOnly; SameSite=Lax`,
-});
-const cookieSeconds = 600;
-
-const ticketOf = ({ headers }: IncomingMessage): string =>
-  new RegExp(`(?:^|; )${cookie}=([\\w-]+)`).exec(headers.cookie ?? '')?.[1] ?? '';
-
-const ticketShape = z.object({ ticket: z.string() });
-
-function signInOf({ signIn }: Portal): SignIn {
-  if (signIn !== undefined) return signIn;
-  const hint = 'ask the administrator for an invitation';
-  throw new WizardError('not-invited', "this portal has no sign-in with the company's account", { hint });
+function flowsOf({ portal: { signIn } }: Request): SignInFlows {
+  if (signIn !== undefined) return signIn.flows;
+  throw new WizardError('not-invited', 'this portal has no single sign-on', {
+    hint: 'ask the administrator for an invitation',
+  });
 }
 
-const leadTo = ({ address, ticket }: { readonly address: string; readonly ticket: string }): PortalResponse =>
-  redirect(address, cookieWith(ticket, cookieSeconds));
+const withCookie = ({ state, ticket }: Started): string => cookieHeader(cookieFor(state), ticket, signInLifeMs / 1000);
+
+const leadTo = (started: Started): PortalResponse => redirect(started.address, { 'set-cookie': withCookie(started) });
+
+/** The provider returns to the portal's own name, where the cookie has to be. A reverse proxy may hide the name that was used. */
+async function start(request: Request): Promise<PortalResponse> {
+  const { url } = request.portal.files.contact;
+  if (request.message.headers.host !== new URL(url).host && !request.query.has('here'))
+    return redirect(`${url}/sign-in?here`);
+  return leadTo(await flowsOf(request).start());
+}
+
+async function finish(request: Request): Promise<PortalResponse> {
+  const { portal, query, message } = request;
+  const state = query.get('state') ?? '';
+  if (state.startsWith(checkStatePrefix))
+    return page(
+      messagePage(portal.files, "Copy this page's address into the terminal where quorate portal check waits."),
+    );
+  const search = /\?.*/.exec(message.url ?? '')?.[0] ?? '';
+  const entry = await flowsOf(request).finish(cookieOf(request, cookieFor(state)), search);
+  const used = cookieHeader(cookieFor(state), '', 0);
+  if (entry !== undefined && 'address' in entry)
+    return redirect(entry.address, { 'set-cookie': [used, withCookie(entry)] });
+  const shown =
+    entry === undefined
+      ? messagePage(portal.files, 'You are signed in. Continue in your terminal.')
+      : joinPage(portal.files, entry);
+  return { ...page(shown), headers: { 'set-cookie': used } };
+}
 
 export const signInRoutes: Routes = {
-  'GET /sign-in': async ({ portal }) => leadTo(await signInOf(portal).start()),
-  [`GET ${callbackPath}`]: async ({ portal, message }) => {
-    const search = /\?.*/.exec(message.url ?? '')?.[0] ?? '';
-    const entry = await signInOf(portal).finish(ticketOf(message), search);
-    if ('address' in entry) return leadTo(entry);
-    return { ...page(joinPage(portal.settings.cluster, entry)), headers: cookieWith('', 0) };
+  'GET /sign-in': start,
+  [`GET ${callbackPath}`]: finish,
+  [`GET ${terminalPath}`]: ({ portal }) => page(terminalPage(portal.files)),
+  // A link leads on, because the pages' policy keeps forms from redirecting to another site.
+  [`POST ${terminalPath}`]: async (request) => {
+    const started = await flowsOf(request).startForTerminal(z.string().parse(request.body.code));
+    return {
+      ...page(terminalPage(request.portal.files, started.address)),
+      headers: { 'set-cookie': withCookie(started) },
+    };
   },
-  'POST /sign-in/device': async ({ portal }) => json(await signInOf(portal).startDevice()),
-  'POST /sign-in/device/wait': async ({ portal, body }) =>
-    json((await signInOf(portal).finishDevice(ticketShape.parse(body).ticket)) ?? { waiting: true }),
+  'POST /sign-in/device': async (request) => json(await flowsOf(request).startTerminal()),
+  'POST /sign-in/device/wait': async (request) =>
+    json((await flowsOf(request).finishTerminal(z.string().parse(request.body.ticket))) ?? { waiting: true }),
 };

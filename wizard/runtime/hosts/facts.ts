@@ -53,6 +53,8 @@ export interface Facts {
   readonly texts: ReadonlyMap<string, string>;
   /** What the member starts with. */
   readonly release: ReleaseName | undefined;
+  /** The id of the portal's own release. */
+  readonly portalRelease: string | undefined;
   /** The ids of all releases that are there. */
   readonly storedReleases: readonly string[];
   readonly foreign: ForeignEtcd | undefined;
@@ -128,6 +130,7 @@ export function parseFacts(text: string): Facts {
             id: /^\/opt\/[^/]+\/[^/]+/.exec(program)?.[0] ?? program,
             version: one('version') ?? imageVersion(program),
           },
+    portalRelease: one('portal-release'),
     storedReleases: all('stored'),
     foreign:
       foreign === undefined

@@ -31,6 +31,7 @@ type ScriptAction =
   | 'roll_back'
   | 'confirm'
   | 'upload_files'
+  | 'upload_portal'
   | 'remove_portal'
   | 'set_new_cluster'
   | 'start'

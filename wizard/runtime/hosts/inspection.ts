@@ -24,6 +24,8 @@ export interface Target extends ReachedHost {
   readonly files: Files;
   /** Undefined if it keeps the one it has. */
   readonly release: Release | undefined;
+  /** Set if the portal needs another release of its own. */
+  readonly portalRelease: Release | undefined;
   readonly state: HostState;
   readonly present: Member;
   readonly hasRestoredData: boolean;
@@ -54,7 +56,7 @@ function presentAddress(member: Member, { runs, runsAt, foreign }: Facts): Membe
 
 /** @throws WizardError `stale-dir` */
 export async function inspectHosts(context: HostContext, request: RolloutRequest): Promise<Inspection> {
-  const { plan, dir, layout, signal, progress } = context;
+  const { plan, dir, layout, signal, say, progress } = context;
   const { scopes, restore, isDeployment } = request;
   progress(`inspecting ${request.members.map(({ name }) => name).join(', ')}`);
   const hosts = request.members.map((member) => new Host(context, member));
@@ -96,12 +98,19 @@ export async function inspectHosts(context: HostContext, request: RolloutRequest
       texts: facts.texts,
       isMoved,
     };
+    const wantedPortal =
+      needsRelease && files.has(layout.portalUnit)
+        ? await layout.portalRelease?.({ ...request.release, architecture: facts.architecture, signal, say, progress })
+        : undefined;
+    const portalRelease = wantedPortal?.id === facts.portalRelease ? undefined : wantedPortal;
+    // To the planner it is one more file that needs no restart of the member.
+    const portalChange = portalRelease && ({ path: layout.portalLink, scope: 'version', effect: 'live' } as const);
     const state: HostState = {
       isInstalled,
       isRunning: isForeign ? facts.foreign?.version !== undefined : facts.runs && !runsForeignEtcd(facts),
       hasData: facts.data.length > 0,
       // A member that is not in DIR yet has no files to compare.
-      changes: files.size === 0 ? [] : fileChanges(comparison),
+      changes: files.size === 0 ? [] : [...fileChanges(comparison), ...(portalChange ? [portalChange] : [])],
       release: facts.release,
       pendingRestart: facts.pendingRestart,
       isUpgrading: facts.isUpgrading,
@@ -110,7 +119,7 @@ export async function inspectHosts(context: HostContext, request: RolloutRequest
     };
     const release = needsRelease ? await releaseFor(facts.architecture) : undefined;
     const hasRestoredData = usesRestored && (await isTaken(join(dir, restoredFolder, member.name)));
-    return { host, member, facts, files, release, state, present, hasRestoredData };
+    return { host, member, facts, files, release, portalRelease, state, present, hasRestoredData };
   };
   return {
     targets: await mapConcurrent(

@@ -22,6 +22,8 @@ interface CommonLayout {
   readonly etc: string;
   /** The path of the portal's unit. */
   readonly portalUnit: string;
+  /** The link to the portal's own release, if it has one. */
+  readonly portalLink: string;
   dataFolder(member: Member): string;
   /** Where a file is uploaded to. @param path relative to the member's tree, whose folders do not have the instance's name */
   hostPath(path: string): string;
@@ -33,8 +35,10 @@ export interface HostLayout extends CommonLayout {
   /** The folder of the revocation list, relative to a member's tree. */
   readonly crlFolder: string;
   readonly startTimeoutMs: number;
-  /** How a unit names a command of the release. */
-  executable(name: string): string;
+  /** What the portal's unit runs. */
+  readonly portalCommand: string;
+  /** The portal's own release, where the member's does not contain Quorate. */
+  readonly portalRelease?: (request: Omit<ReleaseRequest, 'service'>) => Promise<Release | undefined>;
   settings(member: Member): Variables;
   files(member: Member): readonly RuntimeFile[];
   /** The files on the host that are read only when the member starts. */
@@ -58,6 +62,7 @@ export function commonLayout({ cluster }: Plan): CommonLayout {
     prefix,
     etc: `/etc/${prefix}`,
     portalUnit: `${unitFolder}/${prefix}-portal.service`,
+    portalLink: `/opt/${prefix}-portal/current`,
     dataFolder: (member) => member.dataDir ?? cluster.dataDir ?? `/var/lib/${service}`,
     hostPath: (path) => `/${path.replace(/^etc\/quorate/, `etc/${prefix}`)}`,
   };

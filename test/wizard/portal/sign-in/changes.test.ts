@@ -70,7 +70,7 @@ test('an email address becomes a user name only if it is verified', (t) => {
     const portal: PortalFile = { cluster: 'demo', endpoints: [], host: 'localhost', port: 8443, days: 7, signIn };
     const claims = { email: 'ann@example.org', email_verified: verified };
     try {
-      return nameOf({ subject: '1', claims, refreshToken: undefined, needsConsent: false }, portal) === claims.email;
+      return nameOf({ subject: '1', idToken: claims }, portal) === claims.email;
     } catch {
       return false;
     }

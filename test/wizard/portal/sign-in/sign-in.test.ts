@@ -79,12 +79,12 @@ for (const engine of ['included', 'etcd'] as const) {
       directory.set('17', { name: 'ann', groups: ['staff'] });
       const refused = await quorate(['user', 'renew', kit]);
       t.is(refused.code, 1);
-      t.regex(refused.stderr, /the company's account gives no access any more/);
+      t.regex(refused.stderr, /your account gives no access any more/);
       t.regex((await inKit(kit, 'ann', 'etcdctl get /app/hello')).stderr, /permission denied/);
       await signInAtPortal(page, portal, '17');
       t.regex((await page.textContent('[role=alert]')) ?? '', /none of your groups has access to demo/);
       const removed = await cluster.run(['user', 'remove', 'ann', '--yes']);
-      t.regex(removed.stderr, /removed ann from the store.*\nann can sign in with the company's account again/);
+      t.regex(removed.stderr, /removed ann from the store.*\nann can sign in again/);
     },
   );
 
@@ -114,7 +114,7 @@ for (const engine of ['included', 'etcd'] as const) {
     // Nobody loses anything because the provider is down.
     await toggle();
     const unanswered = await quorate(['user', 'renew', kit]);
-    t.regex(unanswered.stderr, /the company's sign-in does not answer/);
+    t.regex(unanswered.stderr, /the sign-in provider does not answer/);
     t.is((await inKit(kit, 'ben', 'etcdctl get --print-value-only /app/hello')).stdout, 'world\n');
     await toggle();
     directory.delete('ben');
@@ -134,7 +134,7 @@ for (const engine of ['included', 'etcd'] as const) {
         root: /root is the administrator/,
         rооt: /mixes letters|looks like/,
         m1: /the name of a member/,
-        app: /app is a user of the plan/,
+        app: /app is a user already/,
       };
       for (const [name, reason] of Object.entries(names)) {
         directory.set('mallory', { name, groups: ['ops'] });

@@ -47,6 +47,33 @@ export const accessCommands: Catalogue = {
     examples: { 'quorate access explain app /app/x': 'exit code 1 if the user can neither read nor write it' },
     load: async () => (await import('./look.js')).explain,
   },
+  'access denied': {
+    summary: 'show the requests that members have rejected lately, with user and keys; for the included store',
+    options: { '--user <name>': 'only those of this user', ...jsonOption },
+    examples: { 'quorate access denied': 'finds the prefix that an application lacks' },
+    load: async () => (await import('./denied.js')).denied,
+  },
+  'access requests': {
+    summary: 'list the access requests and keys that wait for approval',
+    options: jsonOption,
+    examples: { 'quorate access requests': 'then quorate user approve NAME, or quorate user reject NAME' },
+    load: async () => (await import('../portal/decisions.js')).requests,
+  },
+  'access history': {
+    summary: 'show who had which role when, and who granted it',
+    options: {
+      '--user <name>': 'only this user, also a removed one',
+      '--at <date>': 'only this day in UTC (2030-01-31), or this time with its zone',
+      '--events': 'list all events instead, with invitations, requests and devices',
+      '--csv': 'print the result as CSV',
+      ...jsonOption,
+    },
+    examples: {
+      'quorate access history --at 2030-01-31': 'who had access on that day',
+      'quorate access history --csv > access.csv': 'for an audit',
+    },
+    load: async () => (await import('./history.js')).history,
+  },
   'access matrix': {
     summary: 'print which users can read and write which keys',
     options: { '--html <file>': 'write an HTML page without external resources', ...connectionOptions, ...jsonOption },

@@ -203,8 +203,8 @@ export const certCommands: Catalogue = {
     examples: {
       'quorate cert ca-request':
         'writes DIR/pki/ca.csr; quorate apply does the same if the plan has pki.authority: offline-root',
-      "printf 'basicConstraints=critical,CA:TRUE,pathlen:0\\nkeyUsage=critical,keyCertSign,cRLSign\\nsubjectKeyIdentifier=hash\\n' >ext; openssl x509 -req -in ca.csr -CA root.crt -CAkey root.key -days 1825 -extfile ext -out ca.crt":
-        'signs it with openssl, on the machine of the root CA',
+      "printf 'basicConstraints=critical,CA:TRUE,pathlen:1\\nkeyUsage=critical,keyCertSign,cRLSign\\nsubjectKeyIdentifier=hash\\n' >ext; openssl x509 -req -in ca.csr -CA root.crt -CAkey root.key -days 1825 -extfile ext -out ca.crt":
+        "signs it with openssl, on the machine of the root CA; pathlen:1 allows the portal's CA below it",
     },
     changesDir: true,
     hosts: () => 'none',

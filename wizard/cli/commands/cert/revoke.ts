@@ -20,6 +20,9 @@ import {
 } from '../../../certificates/revoking.js';
 import { type Plan, usersOf } from '../../../plan/plan.js';
 import { syncPortalRecords } from '../../../portal/records/administration.js';
+import { deviceOf } from '../../../portal/records/devices.js';
+import type { IssuedCertificate } from '../../../portal/records/invitations.js';
+import { synchronizePortal } from '../../../portal/records/synchronize.js';
 import { runtimeFor } from '../../../runtime/runtimes.js';
 import { counted } from '../../../shown.js';
 import { noSuch, numberFinding, usage, usageOf } from '../../../usage.js';
@@ -88,14 +91,46 @@ function choose(ledgers: readonly Ledger[], wanted: readonly string[], reason: R
   return { chosen: [...named, ...others.filter(isIncluded)], spared: others.filter((entry) => !isIncluded(entry)) };
 }
 
+/**
+ * A key renews with any of its certificates from the portal, also with one that has just expired, so all of them are revoked together.
+ * @param names as they were typed: a user's name stands for all their devices
+ * @returns the serial numbers that `chosen` lacks
+ */
+function ofSameDevices(
+  issued: readonly IssuedCertificate[],
+  chosen: readonly LedgerEntry[],
+  names: readonly string[],
+): string[] {
+  const serials = new Set(chosen.map(({ serial }) => serial));
+  const devices = new Set(
+    issued.filter(({ serial, name }) => serials.has(serial) || names.includes(name)).map(deviceOf),
+  );
+  return [
+    ...new Set(
+      issued.filter((each) => !serials.has(each.serial) && devices.has(deviceOf(each))).map(({ serial }) => serial),
+    ),
+  ];
+}
+
 /** `quorate cert revoke` */
 export async function revoke(context: Context, given: Options): Promise<void> {
   const { terminal, dir, passphrases } = context;
   const now = context.now();
   const reason = parseReason(given);
   const plan = await readPlan(context);
-  await syncPortalRecords(plan, dir, now);
-  const { chosen, spared } = await withLedgersOf(context, (ledgers) => choose(ledgers, given.names ?? [], reason, now));
+  const { issued, renewable } = await synchronizePortal(plan, dir, now);
+  const { chosen, spared } = await withLedgersOf(context, (ledgers) => {
+    const found = choose(ledgers, given.names ?? [], reason, now);
+    const others =
+      reason === 'superseded' ? [] : ofSameDevices([...issued, ...renewable], found.chosen, given.names ?? []);
+    return {
+      ...found,
+      chosen: [
+        ...found.chosen,
+        ...others.flatMap((serial) => ledgers.map((each) => each.find(serial)).find(Boolean) ?? []),
+      ],
+    };
+  });
   const valid = chosen.filter((entry) => stateOf(entry, now) !== 'revoked');
   for (const entry of chosen) {
     const { revocation } = entry;

@@ -1,49 +1,91 @@
-import { type Catalogue, jsonOption } from '../command.js';
+import { type Catalogue, jsonOption, untilOptions } from '../command.js';
 
-// The commands with which people get access by themselves, in the order of --help.
+// The commands with which people get access themselves, in the order of --help.
 
 export const portalCommands: Catalogue = {
   invite: {
-    summary: 'invite a user, who makes a key and gets the certificate by a link',
-    arguments: { '<name>': 'user name' },
+    summary: 'invite a user, who creates a key and gets the certificate by a link',
+    arguments: { '[name]': 'user name' },
     options: {
       '--role <roles...>': 'roles of the user, from the plan; root may do everything',
+      ...untilOptions,
       '--for <time>': 'how long the link can be used, such as 2h or 3d; by default 24h',
       '--approve': 'you approve the key first: quorate user approve NAME',
+      '--from <file>':
+        'invite the users of a CSV file with the columns name, role and until, and print their links as CSV',
+      '--withdraw': 'withdraw the invitation instead',
       ...jsonOption,
     },
     examples: {
       'quorate invite ann --role app-writer': 'prints a link and a code for ann; quorate portal has to run',
-      'quorate invite ann': 'for another machine of ann, or after the certificate has ended',
+      'quorate invite ann': 'for another machine of ann, or after her kit has lapsed; replaces an unused link',
+      'quorate invite --from people.csv > links.csv': 'as a spreadsheet saves it; --role and --until fill empty cells',
     },
     changesDir: true,
     changesCluster: true,
     load: async () => (await import('./invite.js')).invite,
   },
   portal: {
-    summary: 'run the web page where invited users get their certificates',
+    summary: 'run the web page where users get and renew their certificates',
     options: {
       '--host <name>': 'the name or address in links, which is kept in the plan; by default that of the first member',
-      '--prepare': 'only make its files, and print their folder',
+      '--prepare': 'only create its files, and print their folder',
       '--folder <folder>': "run from a copy of DIR's folder portal, on another machine",
     },
     examples: { 'quorate portal': 'runs until Ctrl-C; its port is 8443, or the one in the plan' },
     load: async () => (await import('./portal.js')).portal,
   },
+  'portal admin': {
+    summary: 'print a link to the page with users, requests, devices, roles and history',
+    options: jsonOption,
+    examples: { 'quorate portal admin': 'the link signs in one browser, for an hour' },
+    changesCluster: true,
+    load: async () => (await import('./admin.js')).admin,
+  },
+  'portal check': {
+    summary: 'test the single sign-on (SSO) settings: sign in, and print the claims and the resulting roles',
+    options: jsonOption,
+    examples: {
+      'quorate portal check': 'changes nothing, and needs no running portal; exit code 1 if you would get no role',
+    },
+    load: async () => (await import('./check.js')).check,
+  },
   join: {
-    summary: "get access by an invitation or the company's account, on your own machine",
+    summary: 'get access on your own machine: by an invitation, single sign-on, or the token of a CI job',
     arguments: { '<link>': "the link that you were sent, or the portal's address with its #" },
     options: {
-      '--out <folder>': 'folder for your key and certificate; by default ./NAME',
+      '--out <folder>': 'folder for your key and certificate; by default ./NAME. Your earlier kit there is replaced',
+      '--device <name>': 'the name of this machine for the administrator; by default its host name',
       '--code-env <name>': 'read the code from this environment variable, instead of asking',
       '--code-fd <n>': 'read it from this file descriptor',
+      '--token-env <name>': "read a CI job's OIDC token from this environment variable",
+      '--token-fd <n>': 'read it from this file descriptor',
       ...jsonOption,
     },
     examples: {
       "quorate join 'https://db1:8443/join/Zk3…#9fQ…'": 'asks for the code; put the link in quotes',
-      "quorate join 'https://db1:8443/#9fQ…'":
-        "signs in with the company's account; the portal's page shows the address",
+      "quorate join 'https://db1:8443/#9fQ…'": "single sign-on; the portal's page shows the address",
+      "quorate join 'https://db1:8443/#9fQ…' --token-env ID_TOKEN": 'in a job that portal.jobs in the plan describes',
     },
     load: async () => (await import('./join.js')).join,
+  },
+  'device list': {
+    summary: 'list the devices that have a certificate from the portal, and when each has renewed',
+    options: { '--user <name>': 'only those of this user', ...jsonOption },
+    examples: { 'quorate device list --user ann': 'to find a lost laptop' },
+    load: async () => (await import('./devices.js')).list,
+  },
+  'device revoke': {
+    summary: "revoke every certificate of one device; the user's other devices keep working",
+    arguments: { '<device>': 'its id, the beginning of it, or its name' },
+    options: {
+      '--user <name>': 'its user, if several devices have that name',
+      '--reason <text>': 'for the history',
+      '-y, --yes': 'do not ask',
+      ...jsonOption,
+    },
+    examples: { "quorate device revoke 272104de --reason 'left on a train'": 'its key never gets a certificate again' },
+    changesDir: true,
+    load: async () => (await import('./devices.js')).revoke,
   },
 };

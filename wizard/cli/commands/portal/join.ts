@@ -1,67 +1,117 @@
+import { hostname } from 'node:os';
 import { join as joinPath, resolve } from 'node:path';
+import { dailyRenewal, powerShellWord, shellArgument } from '#templates';
+import { WizardError } from '../../../errors.js';
 import { findKit, settleKit } from '../../../operations/users/kit-folder.js';
-import { enter, joinCluster } from '../../../portal/client/join.js';
+import { enter, hasPendingKey, joinAsJob, joinCluster } from '../../../portal/client/join.js';
 import { signIn } from '../../../portal/client/sign-in.js';
 import { partsOfLink, type Target, targetOf } from '../../../portal/contact.js';
-import { printable, quoted } from '../../../shown.js';
+import type { JoinedKit } from '../../../portal/enrolment/enrolment.js';
+import { counted, printable, quoted } from '../../../shown.js';
 import { usage } from '../../../usage.js';
 import { readSecret } from '../../secret-input.js';
 import type { Context } from '../command.js';
 import type { Options } from '../options.js';
 
-/** Certificates are valid from a little before they are made. */
-const clockMinutes = 5;
+/** Certificates are valid from a little before they are issued. */
+const maxClockMinutes = 5;
+
+const isWindows = process.platform === 'win32';
 
 /** `quorate join` */
 export async function join(context: Context, given: Options): Promise<void> {
   const { terminal, signal } = context;
-  const { target, id, code } = await invitationOf(context, given);
-  const { name, cluster, access, days, ticket, at } = await enter(target, id, code);
-  terminal.say(`you get access to ${cluster} as ${name}:`);
-  for (const line of access) terminal.say(`  ${line}`);
-  const minutes = Math.round((context.now().getTime() - Date.parse(at)) / 60_000);
-  if (Math.abs(minutes) >= clockMinutes)
-    terminal.say(
-      `warning: the clock of this machine is ${Math.abs(minutes)} minutes ${minutes > 0 ? 'ahead' : 'behind'}; correct it, or the certificate may not work`,
-    );
-  const folder = resolve(given.out ?? name);
-  const waiting = (fingerprint: string): void =>
-    terminal.say(`waiting for an administrator; tell them the fingerprint of your key: ${fingerprint}`);
-  const { example } = await joinCluster({ target, id, proof: { ticket }, name, folder, signal, waiting });
-  await settleKit(await findKit(folder), undefined);
-  if (given.json === true) terminal.json({ name, cluster, folder, access });
-  else terminal.result(folder);
-  terminal.say(`valid for ${days} days; next:\n. ${joinPath(folder, `${name}.env`)}\n${example}`);
-}
-
-interface Invited {
-  readonly target: Target;
-  readonly id: string;
-  readonly code: string;
-}
-
-/** Reads the link of an invitation and its code, or signs in with the company's account at the address of a portal. */
-async function invitationOf({ terminal, signal }: Context, given: Options): Promise<Invited> {
   const link = String(given.link);
-  const target = targetOf(link);
-  if (target !== undefined) {
-    const show = ({ address, code }: { readonly address: string; readonly code: string }): void =>
-      terminal.say(`sign in with your company's account at ${printable(address)}, with the code ${printable(code)}`);
-    return { target, ...(await signIn(target, show, signal)) };
-  }
-  const parts = partsOfLink(link);
-  if (parts === undefined)
+  const target = partsOfLink(link) ?? targetOf(link);
+  if (target === undefined)
     throw usage(
       `${quoted(link)} is not the link of an invitation`,
       'put it in quotes, and copy it whole, with what follows the #',
     );
-  const code = await readSecret(
-    {
-      ...{ what: 'code of the invitation', flag: '--code', generate: false, known: true },
-      ...{ descriptor: given.codeFd, variable: given.codeEnv },
-      check: (text) => (text.trim() === '' ? { what: 'the code is empty' } : undefined),
-    },
-    terminal,
-  );
-  return { target: parts, id: parts.id, code };
+  if ((given.tokenEnv ?? given.tokenFd) !== undefined) return joinWithToken(context, given, target);
+  const { id, code } = await invitationOf(context, given, target);
+  const { name, cluster, access, days, ticket, at, used, renewable } = await enter(target, id, code);
+  const folder = resolve(given.out ?? name);
+  if (used === true && !(await hasPendingKey(folder, name)))
+    throw new WizardError('not-invited', 'this invitation was used already', {
+      hint: 'ask the administrator for a new invitation',
+    });
+  terminal.say(`you get access to ${cluster} as ${name}:`);
+  for (const line of access) terminal.say(`  ${line}`);
+  const minutes = Math.round((context.now().getTime() - Date.parse(at)) / 60_000);
+  if (Math.abs(minutes) >= maxClockMinutes)
+    terminal.warn(
+      `the clock of this machine is ${Math.abs(minutes)} minutes ${minutes > 0 ? 'ahead' : 'behind'}; correct it, or the certificate may not work`,
+    );
+  const waiting = (fingerprint: string): void =>
+    terminal.say(`waiting for an administrator; tell them the fingerprint of your key: ${fingerprint}`);
+  const kit = await joinCluster({
+    target,
+    id,
+    proof: { ticket },
+    name,
+    device: given.device ?? hostname(),
+    folder,
+    signal,
+    waiting,
+  });
+  await settle(folder);
+  if (given.json === true) terminal.json({ name, cluster, folder, access });
+  else terminal.result(folder);
+  terminal.say(`valid for ${counted(days, 'day')}; next:\n${firstCommands(kit, folder)}`);
+  if (renewable === false)
+    return terminal.warn('your provider allows no renewal: sign in again when the certificate has expired');
+  const daily = isWindows ? dailyRenewal.powershell : `sh ${shellArgument(joinPath(folder, 'renew.sh'))} --daily`;
+  terminal.say(`to renew it automatically, run this once:\n${daily}`);
+}
+
+/** PowerShell's settings are relative to the folder, and no shell there reads the others. */
+async function settle(folder: string): Promise<void> {
+  if (!isWindows) await settleKit(await findKit(folder), undefined);
+}
+
+function firstCommands({ name, example }: JoinedKit, folder: string): string {
+  const settings = isWindows
+    ? `cd ${powerShellWord(folder)}; Get-Content ${name}.ps1 -Raw | Invoke-Expression`
+    : `. ${shellArgument(joinPath(folder, `${name}.env`))}`;
+  return `${settings}\n${example}`;
+}
+
+const secretInput = (what: string, flag: string, descriptor: string | undefined, variable: string | undefined) => ({
+  what,
+  flag,
+  descriptor,
+  variable,
+  generate: false,
+  known: true,
+  check: (text: string) => (text.trim() === '' ? { what: `the ${what} is empty` } : undefined),
+});
+
+async function joinWithToken({ terminal, signal }: Context, given: Options, target: Target): Promise<void> {
+  if ('id' in target) throw usage("a token goes with the portal's address, not with an invitation");
+  const token = await readSecret(secretInput('OIDC token', '--token', given.tokenFd, given.tokenEnv), terminal);
+  const folderOf = (name: string): string => resolve(given.out ?? name);
+  const kit = await joinAsJob(target, token, folderOf, signal);
+  const folder = folderOf(kit.name);
+  await settle(folder);
+  if (given.json === true) terminal.json({ name: kit.name, folder });
+  else terminal.result(folder);
+  terminal.say(`signed in as ${kit.name}; next:\n${firstCommands(kit, folder)}`);
+}
+
+/** Reads the code of an invitation, or signs in at the address of a portal. */
+async function invitationOf(
+  { terminal, signal }: Context,
+  given: Options,
+  target: Target & { readonly id?: string },
+): Promise<{ id: string; code: string }> {
+  const { id } = target;
+  if (id !== undefined)
+    return {
+      id,
+      code: await readSecret(secretInput('code of the invitation', '--code', given.codeFd, given.codeEnv), terminal),
+    };
+  const show = ({ address, code }: { readonly address: string; readonly code: string }): void =>
+    terminal.say(`sign in with your account at ${printable(address)}, with the code ${printable(code)}`);
+  return signIn(target, show, signal);
 }

@@ -1,27 +1,20 @@
-import { createPublicKey } from 'node:crypto';
 import { basename, join, resolve } from 'node:path';
-import { isTaken, PkiError, spokenFingerprint } from '#pki';
+import { isTaken, PkiError } from '#pki';
 import { shellArgument } from '#templates';
-import { WizardError } from '../../../errors.js';
-import { type AddedUser, addUsers, allPermissions, toStore, userOf } from '../../../operations/users/add.js';
-import {
-  approve as approveRequest,
-  checkFingerprint,
-  readRequest,
-  requestWords,
-} from '../../../operations/users/approve.js';
+import { type AddedUser, addUsers, allPermissions, toStore } from '../../../operations/users/add.js';
+import { approve as approveRequest, readRequest, requestWords } from '../../../operations/users/approve.js';
 import { otherLines } from '../../../operations/users/certificates.js';
 import type { RevokedUsers } from '../../../operations/users/revoke.js';
 import type { Plan, User } from '../../../plan/plan.js';
-import { approveKey, waitingKey } from '../../../portal/records/administration.js';
-import { quoted } from '../../../shown.js';
 import { usage } from '../../../usage.js';
 import { kitFolder } from '../../../workspace/layout.js';
-import { confirm } from '../../questions/ask.js';
 import { jobOf } from '../apply.js';
 import type { Context } from '../command.js';
 import type { Options } from '../options.js';
 import { checkPlanIsThere, readPlan } from '../plan-file.js';
+import { approveWaiting } from '../portal/decisions.js';
+import { sayWhoEndsIt, untilOption } from '../until.js';
+import { agreeTo } from './agree.js';
 import { sayRevoked } from './reconcile.js';
 
 /** What adding a user takes from the command that does it. */
@@ -40,7 +33,9 @@ export async function add(context: Context, given: Options): Promise<void> {
   const { terminal, dir, flag } = context;
   const roles = rolesOf(given);
   const names = [...new Set(given.names ?? [])];
-  const [first, ...more] = names.map((name): User => ({ name, roles, password: given.password === true }));
+  const until = untilOption(given, context.now());
+  const ends = until === undefined ? {} : { until: Object.fromEntries(roles.map((role) => [role, until])) };
+  const [first, ...more] = names.map((name): User => ({ name, roles, ...ends, password: given.password === true }));
   if (first === undefined) throw usage('the name of the user is missing');
   await checkPlanIsThere(context);
   const packs = packsOf(names, given);
@@ -48,6 +43,7 @@ export async function add(context: Context, given: Options): Promise<void> {
   for (const file of packs.values()) if (await isTaken(file)) throw taken(file);
   const added = await addUsers(addingJob(context), [first, ...more]);
   for (const each of added) warnOfAuth(context, each);
+  if (until !== undefined) await sayWhoEndsIt(context, added[0].plan);
   const passphrases =
     packs.size === 0
       ? []
@@ -86,7 +82,9 @@ function rolesOf({ role }: Options): readonly string[] {
 }
 
 const addedJson = ({ dir }: Context, { user, store, others }: AddedUser) => ({
-  ...{ name: user.name, roles: user.roles, kit: join(dir, kitFolder(user.name)) },
+  name: user.name,
+  roles: user.roles,
+  kit: join(dir, kitFolder(user.name)),
   store: store.reached ? 'done' : 'not reached',
   authIsOn: store.reached ? store.authIsOn : undefined,
   otherCertificates: others.map(({ serial }) => serial),
@@ -106,7 +104,9 @@ export async function approve(context: Context, given: Options): Promise<void> {
   const { terminal, dir } = context;
   const plan = await readPlan(context);
   const file = String(given.file);
-  if (plan.portal !== undefined && !(await isTaken(file))) return approveInvited(context, plan, given);
+  if (plan.portal !== undefined && !(await isTaken(file))) return approveWaiting(context, plan, given);
+  if (given.until !== undefined)
+    throw usage('--until is for access requests', 'after the approval: quorate user grant NAME ROLE --until DATE');
   const roles = rolesOf(given);
   const csr = await readRequest(file);
   for (const line of requestWords(csr)) terminal.say(line);
@@ -119,36 +119,4 @@ export async function approve(context: Context, given: Options): Promise<void> {
   terminal.say(`issued a certificate for ${user.name}, with the key ${spoken}`);
   const kit = join(dir, kitFolder(user.name));
   terminal.say(`send the folder ${kit} to the user: it contains everything except their private key`);
-}
-
-/** Approves the key of a user who was invited with `--approve`. */
-async function approveInvited(context: Context, plan: Plan, given: Options): Promise<void> {
-  const { terminal, dir } = context;
-  const name = String(given.file);
-  const waiting = await waitingKey(plan, dir, name);
-  if (waiting?.key === undefined) {
-    const hint = 'quorate user list shows who waits; a request in a file is approved by the name of the file';
-    throw new WizardError('answer-refused', `no key of ${quoted(name)} waits for approval`, { hint });
-  }
-  const publicKey = createPublicKey(waiting.key);
-  const spoken = spokenFingerprint(publicKey);
-  const { roles } = userOf(plan, name);
-  terminal.say(`user:        ${name}\nfingerprint: ${spoken} (ask the user by phone whether it is the same)`);
-  await agreeTo(context, given, { publicKey, where: `the request of ${name}` }, roles);
-  await approveKey(plan, dir, waiting);
-  if (given.json === true) terminal.json({ name, roles, spoken });
-  else terminal.say(`approved the key of ${name}, who now gets a certificate`);
-}
-
-/** Compares the key with `--fingerprint`, or asks. @throws WizardError `answer-refused`, `cancelled` */
-async function agreeTo(
-  { terminal }: Context,
-  { fingerprint, yes }: Options,
-  key: Parameters<typeof checkFingerprint>[0],
-  roles: readonly string[],
-): Promise<void> {
-  if (typeof fingerprint === 'string') return checkFingerprint(key, fingerprint);
-  if (yes === true || !terminal.interactive) return;
-  if (await confirm(`Is the fingerprint the same, and should the user get the roles ${roles.join(', ')}?`)) return;
-  throw new WizardError('cancelled', 'cancelled: nothing was changed');
 }

@@ -1,4 +1,4 @@
-import { type Catalogue, jsonOption } from '../command.js';
+import { type Catalogue, jsonOption, untilOptions } from '../command.js';
 
 // The commands of the group `user`, in the order of its --help.
 
@@ -8,6 +8,7 @@ export const userCommands: Catalogue = {
     arguments: { '<names...>': 'user names' },
     options: {
       '--role <roles...>': 'roles of the user, from the plan; root may do everything',
+      ...untilOptions,
       '--password': 'allow password login as well; the password is generated into the client kit',
       '--pack <file>':
         'also write the client kit as one encrypted file, or those of several users into this folder; each passphrase is shown once',
@@ -21,6 +22,25 @@ export const userCommands: Catalogue = {
     changesDir: true,
     load: async () => (await import('./add.js')).add,
   },
+  'user grant': {
+    summary: 'give a user roles, in the plan and the store',
+    arguments: { '<name>': 'user name', '<roles...>': 'roles of the plan, or root' },
+    options: { ...untilOptions, ...jsonOption },
+    examples: {
+      'quorate user grant ann app-writer': 'without an end date, also if the role had one',
+      'quorate user grant ann root --until 2h': 'the portal or quorate upkeep revokes it afterwards',
+    },
+    changesDir: true,
+    load: async () => (await import('./grant.js')).grant,
+  },
+  'user revoke': {
+    summary: 'take roles from a user, who keeps their certificates',
+    arguments: { '<name>': 'user name', '<roles...>': 'roles of the user' },
+    options: jsonOption,
+    examples: { 'quorate user revoke ann app-writer': 'in force at once' },
+    changesDir: true,
+    load: async () => (await import('./grant.js')).revoke,
+  },
   'user remove': {
     summary: 'remove a user from plan and store, and revoke the certificates',
     arguments: { '<name>': 'user name' },
@@ -30,7 +50,7 @@ export const userCommands: Catalogue = {
     load: async () => (await import('./remove.js')).remove,
   },
   'user list': {
-    summary: 'list the users of the plan with their roles, and when their certificates expire',
+    summary: 'list the users with their roles, and when their certificates expire',
     options: {
       '--expiring [days]': 'only users whose certificate expires within this many days; by default 30',
       ...jsonOption,
@@ -51,7 +71,9 @@ export const userCommands: Catalogue = {
     options: {
       '--request <file>': 'a new signing request, which proves that the user still has the key',
       '--days <n>': "validity; by default the plan's certDays",
-      '--watch': 'on the machine of an invited user: renew the kit in the folder NAME whenever it is due',
+      '--watch': 'for a kit from the portal, in the folder NAME: renew it whenever it is due',
+      '--reload <command>': 'for such a kit: run this command after this and every later renewal',
+      '--portal <address>': 'for such a kit: the portal has moved to this address',
     },
     examples: {
       'quorate user renew ann': 'then send DIR/users/ann/ann.crt to the user',
@@ -78,20 +100,30 @@ export const userCommands: Catalogue = {
     load: async () => (await import('./kit.js')).request,
   },
   'user approve': {
-    summary: 'approve a certificate signing request: issue the certificate and add the user with roles',
-    arguments: { '<file>': 'the certificate signing request, NAME.csr' },
+    summary: 'approve an access request or key that waits at the portal, or a certificate signing request',
+    arguments: { '<file>': 'the name of the user who waits, or the certificate signing request, NAME.csr' },
     options: {
-      '--role <roles...>': 'roles of the user, from the plan; root may do everything',
+      '--role <roles...>': 'roles of the user, from the plan; for an access request, by default the requested one',
+      ...untilOptions,
       '--fingerprint <words>': 'approve only the key with this fingerprint, without asking',
       '-y, --yes': 'do not ask',
       ...jsonOption,
     },
     examples: {
+      'quorate user approve ann --until 30d': 'answers an access request; quorate access requests lists them',
       'quorate user approve ann.csr --role app-writer': 'adds ann to the plan and the store, writes DIR/users/ann',
       "quorate user approve ann.csr --role app-writer --fingerprint '2721 04de 7eb3 5fb4 68ad'": 'in a script',
     },
     changesDir: true,
     load: async () => (await import('./add.js')).approve,
+  },
+  'user reject': {
+    summary: 'reject an access request or key that waits at the portal',
+    arguments: { '<name>': 'user name' },
+    options: { '--reason <text>': 'shown to the user, and kept in the history' },
+    examples: { "quorate user reject ann --reason 'ask for app-reader'": 'ann can ask again' },
+    changesDir: true,
+    load: async () => (await import('../portal/decisions.js')).reject,
   },
   'user kit': {
     summary: 'set up a client kit on the machine of the user, and test the connection and its permissions',

@@ -1,12 +1,17 @@
-import { dayMs, daysLeft, stateOf } from '#pki';
+import { dayMs, daysLeft, type Ledger, type LedgerEntry, stateOf } from '#pki';
+import { shellArgument } from '#templates';
 import { liveAccess } from '../../../access/drift.js';
+import { groupByUser, openGrants } from '../../../access/history/grants.js';
 import { accessOf, userRights } from '../../../access/users-and-roles.js';
 import { rightsLines } from '../../../access/words.js';
-import { userOf } from '../../../operations/users/add.js';
+import { refusedAnswer, userOf } from '../../../operations/users/add.js';
 import { type Plan, usersOf } from '../../../plan/plan.js';
-import { signedInPeople, syncPortalRecords } from '../../../portal/records/administration.js';
+import { activeRoles, endOf, untilOf } from '../../../plan/until.js';
+import { isPending, isWaiting } from '../../../portal/records/decisions.js';
 import type { KnownInvitation } from '../../../portal/records/invitations.js';
-import { counted, printable } from '../../../shown.js';
+import { isRequested } from '../../../portal/records/people.js';
+import { type PortalView, synchronizePortal } from '../../../portal/records/synchronize.js';
+import { counted, printable, shownTime } from '../../../shown.js';
 import { usage } from '../../../usage.js';
 import { withLedgerOf } from '../../../workspace/authority.js';
 import type { Context } from '../command.js';
@@ -21,45 +26,91 @@ export async function list(context: Context, given: Options): Promise<void> {
   const { terminal } = context;
   const now = context.now();
   const plan = await readPlan(context);
-  const invitations = (await syncPortalRecords(plan, context.dir, now)) ?? notSeen(context);
-  const people = await signedIn(plan, context);
+  const view = await synchronizePortal(plan, context.dir, now);
+  if (view.store === undefined)
+    terminal.say('the cluster does not answer: what the portal did since the last time is not shown');
+  // The last one of each user.
+  const invitations = new Map(
+    (view.store?.invitations ?? [])
+      .filter(({ method }) => method === undefined)
+      .toReversed()
+      .map((each) => [each.name, each]),
+  );
   const users = await withLedgerOf(context, (ledger) =>
-    [...usersOf(plan), ...people].map(({ name, roles, key = 'here', password }) => {
-      const issued = [...ledger.select({ now, subject: name, profiles: ['client'] })]
-        .filter((entry) => stateOf(entry, now) !== 'revoked')
-        .sort((a, b) => a.at.localeCompare(b.at));
-      const invitation = invitationOf(
-        invitations.find((each) => each.name === name),
-        now,
-      );
-      // The latest certificate is in use.
-      return { name, roles, key, password, validUntil: issued.at(-1)?.notAfter, invitation };
-    }),
+    listedUsers(plan, view, now).map((user) => ({
+      ...user,
+      validUntil: latestCertificate(ledger, user, now)?.notAfter,
+      invitation: invitationOf(invitations.get(user.name), now),
+    })),
   );
   const soonest = expiringOf(given, now);
   const shown = users.filter(({ validUntil }) => soonest === undefined || (validUntil ?? '') < soonest);
   if (given.json === true) return terminal.json({ users: shown });
-  const rows = shown.map(({ name, roles, key, password, validUntil, invitation }) => [
-    name,
-    roles.join(', ') || '-',
-    key,
-    password ? 'yes' : 'no',
-    certificateWords(validUntil, invitation, now),
+  const rows = shown.map((user) => [
+    user.name,
+    rolesText(user) || '-',
+    user.key,
+    user.password ? 'yes' : 'no',
+    certificateWords(user.validUntil, user.invitation, now),
   ]);
   terminal.table([['USER', 'ROLES', 'KEY', 'PASSWORD', 'CERTIFICATE'], ...rows]);
+  const waiting = (view.store?.invitations ?? []).filter((each) => each.request !== undefined && isWaiting(each, now));
+  if (waiting.length > 0)
+    terminal.say(
+      `${counted(waiting.length, 'request waits', 'requests wait')} for approval: quorate access requests${context.flag}`,
+    );
 }
 
-/** Users who came with the company's account, and are not in the plan. */
-async function signedIn(plan: Plan, { dir }: Context) {
-  const declared = new Set(usersOf(plan).map(({ name }) => name));
-  return (await signedInPeople(plan, dir))
-    .filter(({ name }) => !declared.has(name))
-    .map(({ name, roles }) => ({ name, roles, password: false, key: 'sign-in' }) as const);
+interface ListedUser {
+  readonly name: string;
+  /** Those that have not expired. */
+  readonly roles: readonly string[];
+  readonly until: Readonly<Record<string, string>>;
+  readonly key: 'here' | 'elsewhere' | 'portal' | 'sign-in' | 'request';
+  readonly password: boolean;
 }
 
-function notSeen({ terminal }: Context): readonly KnownInvitation[] {
-  terminal.say('the cluster does not answer: what the portal did since the last time is not shown');
-  return [];
+/** The users of the plan, and those whom the portal manages. */
+function listedUsers(plan: Plan, { store, history }: PortalView, now: Date): readonly ListedUser[] {
+  const planned = usersOf(plan).map((user): ListedUser => {
+    const { name, key = 'here', password, until = {} } = user;
+    const roles = activeRoles(user, now);
+    const ends = Object.entries(until)
+      .filter(([role]) => roles.includes(role))
+      .map(([role, date]) => [role, new Date(endOf(date)).toISOString()]);
+    return { name, roles, until: Object.fromEntries(ends), key, password };
+  });
+  const [names, grants] = [new Set(planned.map(({ name }) => name)), groupByUser(openGrants(history))];
+  const others = (store?.people ?? [])
+    .filter(({ name }) => !names.has(name))
+    .map((person): ListedUser => {
+      const own = grants.get(person.name) ?? [];
+      const ends = own.flatMap(({ role, until }) => (until === undefined ? [] : [[role, until]]));
+      const [roles, key] = isRequested(person)
+        ? ([own.map(({ role }) => role), 'request'] as const)
+        : ([person.roles, 'sign-in'] as const);
+      return { name: person.name, roles, until: Object.fromEntries(ends), key, password: false };
+    });
+  return [...planned, ...others];
+}
+
+const rolesText = (user: ListedUser): string =>
+  user.roles
+    .map((role) => {
+      const until = untilOf(user, role);
+      return until === undefined ? printable(role) : `${printable(role)} (until ${shownTime(until)})`;
+    })
+    .join(', ');
+
+/** The one that is in use. */
+function latestCertificate(ledger: Ledger, { name, key }: ListedUser, now: Date): LedgerEntry | undefined {
+  const isUnrevoked = ({ revocation }: LedgerEntry): boolean => revocation === undefined;
+  const entries = ledger.select({ now, subject: name, profiles: ['client'], order: 'issue', reverse: true });
+  // Imported serial numbers are not in the order of time. The portal's are, and it issues hundreds for each user.
+  if (key === 'here' || key === 'elsewhere')
+    return [...entries].filter(isUnrevoked).sort((a, b) => b.at.localeCompare(a.at))[0];
+  for (const entry of entries) if (isUnrevoked(entry)) return entry;
+  return undefined;
 }
 
 const invitationWords = {
@@ -78,7 +129,7 @@ interface Invitation {
 function invitationOf(found: KnownInvitation | undefined, now: Date): Invitation | undefined {
   if (found === undefined || found.state === 'joined') return undefined;
   const { state, ends } = found;
-  return { state: Date.parse(ends) < now.getTime() ? 'ended' : state, ends };
+  return { state: isPending(found, now) ? state : 'ended', ends };
 }
 
 function certificateWords(validUntil: string | undefined, invitation: Invitation | undefined, now: Date): string {
@@ -103,25 +154,47 @@ export async function show(context: Context, given: Options): Promise<void> {
   const { terminal, dir, signal } = context;
   const now = context.now();
   const plan = await readPlan(context);
-  const person = (await signedIn(plan, context)).find((each) => each.name === given.name);
-  const { name, roles, key = 'here', password } = person ?? userOf(plan, String(given.name));
-  await syncPortalRecords(plan, dir, now);
+  const view = await synchronizePortal(plan, dir, now);
+  const user =
+    listedUsers(plan, view, now).find((each) => each.name === given.name) ??
+    refuseUnknown(plan, view, String(given.name), context.flag);
+  const { name, roles, until, key, password } = user;
+  const devices = view.devices.filter((each) => each.user === name);
   const certificates = await withLedgerOf({ dir }, (ledger) =>
     [...ledger.select({ now, subject: name, profiles: ['client'] })].map((entry) => ({
-      ...{ serial: entry.serial, state: stateOf(entry, now), validUntil: entry.notAfter },
+      serial: entry.serial,
+      state: stateOf(entry, now),
+      validUntil: entry.notAfter,
     })),
   );
   const may = rightsLines(userRights({ ...accessOf(plan.access), users: new Map([[name, roles]]) }, name));
   const live = await liveAccess(plan, dir, signal);
   const store = 'unknown' in live ? { unknown: live.unknown } : (live.access.users.get(name) ?? 'not there');
-  if (given.json === true) return terminal.json({ name, roles, key, password, may, certificates, store });
-  terminal.result(`${terminal.paint('bold', printable(name))}: ${roles.map(printable).join(', ') || 'no role'}`);
+  if (given.json === true)
+    return terminal.json({ name, roles, until, key, password, may, certificates, devices, store });
+  terminal.result(`${terminal.paint('bold', printable(name))}: ${rolesText(user) || 'no role'}`);
   for (const line of may.length === 0 ? ['no permissions'] : may) terminal.result(`  ${line}`);
   terminal.result(`  private key: ${key === 'here' ? 'in the client kit' : 'kept by the user'}`);
   if (password) terminal.result('  can also sign in with a password');
-  for (const { serial, state, validUntil } of certificates)
+  for (const { id, name: device = 'unnamed', state, renewed } of devices)
+    terminal.result(
+      `  device ${printable(device)} (${id.slice(0, 8)}): ${state}${renewed === undefined ? '' : `, renewed ${renewed}`}`,
+    );
+  // A device has a certificate for each renewal.
+  for (const { serial, state, validUntil } of certificates.filter(
+    (each) => devices.length === 0 || each.state === 'issued',
+  ))
     terminal.result(`  certificate ${serial}: ${state === 'issued' ? 'valid' : state}, expires ${validUntil}`);
   terminal.result(`  ${storeWords(store, roles)}`);
+}
+
+/** @throws WizardError `answer-refused` */
+function refuseUnknown(plan: Plan, { history }: PortalView, name: string, flag: string): never {
+  if (!history.some(({ user }) => user === name)) userOf(plan, name);
+  throw refusedAnswer(
+    `${printable(name)} is not a user any more`,
+    `quorate access history --events --user ${shellArgument(name)}${flag}`,
+  );
 }
 
 function storeWords(

@@ -45,6 +45,9 @@ export async function reconcileUsersOf(context: Context, plan: Plan): Promise<Re
     result.unknownToPortal,
     (names) => `the portal can't renew the certificates of ${names}; for each: quorate invite NAME${flag}`,
   );
+  say(result.grants.reconciled, (names) => `restored the approved roles of: ${names}`);
+  for (const { user, role = '' } of result.grants.expired)
+    terminal.say(`revoked role ${printable(role)} from user ${printable(user)}: its end date has passed`);
   say(result.signedOut, (names) => `signed-in users are missing in the store, and have to sign in again: ${names}`);
   for (const { name, roles } of groupRoles.changed)
     terminal.say(`the groups of ${printable(name)} now give the roles ${roles.join(', ') || '(none)'}`);

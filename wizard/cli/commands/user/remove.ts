@@ -6,7 +6,7 @@ import { leaseText, leaseWords } from '../../../operations/users/leases.js';
 import { type Removal, removeUser } from '../../../operations/users/remove.js';
 import { root, usersOf } from '../../../plan/plan.js';
 import { userNameRule } from '../../../plan/rules.js';
-import { syncPortalRecords } from '../../../portal/records/administration.js';
+import { synchronizePortal } from '../../../portal/records/synchronize.js';
 import { counted } from '../../../shown.js';
 import { usage } from '../../../usage.js';
 import { withLedgerOf } from '../../../workspace/authority.js';
@@ -34,10 +34,10 @@ export async function remove(context: Context, given: Options): Promise<void> {
   const finding = userNameRule(name);
   if (finding !== undefined) throw usage(finding.what);
   const user = { name, plan };
-  await syncPortalRecords(plan, dir, now);
+  const { store: records } = await synchronizePortal(plan, dir, now);
   const { length: certificates } = await withLedgerOf({ dir }, (ledger) => validOf(ledger, user, now));
   const isDeclared = usersOf(plan).some((user) => user.name === name);
-  if (!isDeclared && certificates === 0)
+  if (!isDeclared && certificates === 0 && !records?.people.some((each) => each.name === name))
     terminal.say(`${name} is not in the plan and has no valid certificate; checking the store`);
   const revoking =
     certificates === 0 ? '' : ` and revoke ${certificates === 1 ? 'the certificate' : `${certificates} certificates`}`;
@@ -88,7 +88,9 @@ async function lines(
     revoked.length === 0 ? 'no valid certificate to revoke' : `revoked ${revoked.join(', ')}`,
     ...(await deliveryLines(plan, dir, { listed, delivered })),
     store === 'removed' ? removedWords(name, watchesEnded) : '',
-    signedIn ? `${name} can sign in with the company's account again, until it leaves the groups in portal.signIn` : '',
+    signedIn
+      ? `${name} can sign in again while they are in a group of portal.signIn.roles; portal.signIn.blocked in the plan prevents that`
+      : '',
     store === 'not-there' ? `the store had no user ${name}` : '',
     ...(leases.length === 0
       ? []

@@ -3,8 +3,9 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { type ExitCode, exitCodes, WizardError } from '../../../errors.js';
 import { userOf } from '../../../operations/users/add.js';
 import { proveKey } from '../../../operations/users/approve.js';
-import { datesOf, portalOf, renewKit } from '../../../portal/client/renew.js';
-import type { Target } from '../../../portal/contact.js';
+import { portalOf, reload, renewalTimeOf, renewKit, saveReloadCommand } from '../../../portal/client/renew.js';
+import { type Target, targetOf } from '../../../portal/contact.js';
+import { synchronizePortal } from '../../../portal/records/synchronize.js';
 import { usage } from '../../../usage.js';
 import { kitFiles } from '../../../workspace/layout.js';
 import { runGuarded } from '../../guard.js';
@@ -18,10 +19,25 @@ export async function renew(context: Context, given: Options): Promise<ExitCode>
   const { terminal, dir } = context;
   const folder = resolve(String(given.name));
   const portal = await portalOf(folder);
-  if (portal !== undefined) return renewHere(context, folder, portal, given.watch === true);
-  if (given.watch === true)
+  if (portal !== undefined) {
+    const target = given.portal === undefined ? portal : targetOf(given.portal);
+    if (target === undefined) throw usage('--portal is not the address of a portal', 'it begins with https://');
+    if (given.reload !== undefined) await saveReloadCommand(folder, given.reload);
+    return renewHere(context, folder, target, given.watch === true);
+  }
+  if ((given.watch ?? given.reload ?? given.portal) !== undefined)
     throw usage(`${folder} is not a client kit from a portal`, 'use the folder that quorate join or the portal made');
-  const { name } = userOf(await readPlan(context), String(given.name));
+  const plan = await readPlan(context);
+  const isOfPortal = plan.access.users.some(({ name, key }) => name === given.name && key === 'portal');
+  if (
+    isOfPortal ||
+    (await synchronizePortal(plan, dir, context.now())).store?.people.some(({ name }) => name === given.name)
+  )
+    throw usage(
+      `${given.name} gets certificates from the portal, and renews them with sh renew.sh in the kit's folder`,
+      `quorate device list${context.flag} shows the last renewal; a lapsed kit needs a new invitation or sign-in`,
+    );
+  const { name } = userOf(plan, String(given.name));
   const request = pathOf(given.request);
   if (request !== undefined) await proveKey(dir, name, request);
   // Only this form of the command changes DIR.
@@ -39,13 +55,13 @@ const hourMs = 3_600_000;
 async function renewHere(context: Context, folder: string, portal: Target, watch: boolean): Promise<ExitCode> {
   const { terminal, signal, now } = context;
   for (;;) {
-    const { due, ends } = await datesOf(folder);
-    if (!watch || due <= now()) {
+    if (!watch || (await renewalTimeOf(folder)) <= now()) {
       try {
         terminal.say(`${folder} is valid until ${(await renewKit(folder, portal)).toISOString()}`);
+        await reload(folder);
       } catch (error) {
-        // The portal may be down for a while. Who was removed is told at once.
-        if (!watch || !(error instanceof WizardError) || error.code !== 'not-running' || ends < now()) throw error;
+        // The portal may be down for a while. A user who was removed is told at once.
+        if (!watch || !(error instanceof WizardError) || error.code !== 'not-running') throw error;
         terminal.say(`${error.message}; trying again in an hour`);
       }
     }

@@ -1,23 +1,34 @@
 import { looksLikeHost } from '#pki';
 import type { PortalFile } from '../../../artifacts/portal.js';
 import { WizardError } from '../../../errors.js';
+import { valueAt } from '../../../input.js';
 import type { SignInSettings } from '../../../plan/plan.js';
 import { userNameRule } from '../../../plan/rules.js';
 import { quoted } from '../../../shown.js';
+import { type Claims, claimAt, claimValues } from '../claims.js';
 
 /** Where the provider sends browsers back to: a part of the portal's address that is registered there. */
 export const callbackPath = '/sign-in/callback';
 
-/** What the provider says about somebody who has signed in. */
+/** Begins the state of a sign-in for `quorate portal check`, which the portal leaves to that command. */
+export const checkStatePrefix = 'check-';
+
+/** What the provider says about a user who has signed in. */
 export interface Account {
   readonly subject: string;
-  readonly claims: Readonly<Record<string, unknown>>;
-  readonly refreshToken: string | undefined;
+  /** Absent after a refresh with some providers (OpenID Connect Core 12.2). */
+  readonly idToken?: Claims | undefined;
+  /** Absent if the provider has no such endpoint, or the request failed. */
+  readonly userInfo?: Claims | undefined;
+  readonly userInfoFailure?: string | undefined;
+  readonly refreshToken?: string | undefined;
   /** Some providers give a refresh token only after an explicit consent (OpenID Connect Core 11). Others refuse to ask for it. */
-  readonly needsConsent: boolean;
+  readonly needsConsent?: boolean;
 }
 
-/** Why somebody with a company's account gets no access. @param reason for the log; they are told `what` only */
+export const claimsOf = ({ idToken, userInfo }: Account): Claims => ({ ...idToken, ...userInfo });
+
+/** Why an account gets no access. @param reason for the log; the user is told `what` only */
 export const noAccess = (
   reason: string,
   what = "your account can't get access here",
@@ -25,20 +36,25 @@ export const noAccess = (
 ): WizardError => new WizardError('not-invited', what, { reason, hint });
 
 /** Why a certificate is not renewed. @param reason for the log */
-export const signedOut = (reason: string): WizardError => {
-  const what = "the company's account gives no access any more, or you have to sign in again";
-  return new WizardError('signed-out', what, { reason });
-};
+export const signedOut = (reason: string): WizardError =>
+  new WizardError('signed-out', 'your account gives no access any more, or you have to sign in again', { reason });
 
 /** The user name of an account. @throws WizardError `not-invited` */
-export function nameOf({ claims }: Account, { signIn, nameConstraints }: PortalFile): string {
-  const { user = '', assumeEmailVerified = false } = signIn ?? {};
-  const name = claims[user];
-  if (typeof name !== 'string') throw noAccess(`the account has no claim ${user}`);
-  // Somebody could enter the address of a colleague, where the provider does not check it.
-  if (user === 'email') checkVerified(name, claims.email_verified, assumeEmailVerified);
+export function nameOf(
+  account: Account,
+  { signIn, nameConstraints }: Pick<PortalFile, 'signIn' | 'nameConstraints'>,
+): string {
+  const { user = '', replace = {} } = signIn ?? {};
+  const claims = claimsOf(account);
+  const claim = claimAt(claims, user);
+  if (typeof claim !== 'string')
+    throw noAccess(`the account has no claim ${user}; it has ${Object.keys(claims).join(', ')}`);
+  // A user could enter the address of a colleague, where the provider does not check it.
+  if (user === 'email' && signIn?.allowUnverifiedEmail !== true)
+    checkVerified(claim, claims.email_verified, signIn?.assumeEmailVerified === true);
+  const name = Object.entries(replace).reduce((text, [from, to]) => text.split(from).join(to), claim);
   const finding = userNameRule(name);
-  if (finding !== undefined) throw noAccess(`claim ${user}: ${finding.what}`);
+  if (finding !== undefined) throw noAccess(`claim ${user}: ${finding.what}; portal.signIn.replace can change it`);
   if (nameConstraints === true && looksLikeHost(name))
     throw noAccess(`${quoted(name)} looks like a host name, which pki.nameConstraints does not allow`);
   return name;
@@ -47,22 +63,62 @@ export function nameOf({ claims }: Account, { signIn, nameConstraints }: PortalF
 /** Some providers, such as Amazon Cognito, send the claim as a string. @throws WizardError `not-invited` */
 function checkVerified(address: string, claim: unknown, isAssumed: boolean): void {
   if (claim === true || claim === 'true') return;
-  if (claim !== undefined) throw noAccess(`${quoted(address)} is not verified`);
+  if (claim !== undefined)
+    throw noAccess(
+      `${quoted(address)} is not verified; if users can't edit their addresses, set portal.signIn.allowUnverifiedEmail: true`,
+    );
   const remedy = 'if it verifies all addresses, set portal.signIn.assumeEmailVerified: true';
   if (!isAssumed) throw noAccess(`the provider sent no claim email_verified for ${quoted(address)}; ${remedy}`);
 }
 
-export const groupsOf = ({ claims }: Account, { groups }: SignInSettings): readonly string[] =>
-  [claims[groups] ?? []].flat().map(String);
+export interface Groups {
+  readonly groups: readonly string[];
+  /** `idToken` or `userInfo`; undefined if neither has the claim. */
+  readonly from: string | undefined;
+}
 
-const groupsShown = 20;
+/** Entra ID sends a reference instead of more than 200 groups (OpenID Connect Core 5.6.2). */
+const hasOverage = (claims: Claims, path: string): boolean =>
+  valueAt(claims, '_claim_names', path) !== undefined || (path === 'groups' && claims.hasgroups !== undefined);
+
+/**
+ * Many providers omit the claim for a user without groups. So a missing claim means none, unless the place where it belongs is missing.
+ * @param lastFrom where the groups were the last time
+ * @returns the groups, or why they are unknown
+ */
+export function groupsOf(
+  account: Account,
+  settings: SignInSettings,
+  lastFrom?: string,
+): Groups | { readonly unknown: string } {
+  const { idToken, userInfo = {}, userInfoFailure } = account;
+  const claims = claimsOf(account);
+  const paths = [settings.groups].flat();
+  const missing = paths.filter((path) => claimAt(claims, path) === undefined);
+  if (missing.some((path) => hasOverage(claims, path)))
+    return {
+      unknown:
+        'the account has too many groups for a token (group overage); assign groups to the application, or use app roles',
+    };
+  if (missing.length > 0 && userInfoFailure !== undefined && lastFrom !== 'idToken')
+    return { unknown: `the userinfo endpoint failed: ${userInfoFailure}` };
+  if (missing.length > 0 && idToken === undefined && lastFrom !== 'userInfo')
+    return { unknown: 'the provider sent no ID token' };
+  const groups = [...new Set(paths.flatMap((path) => claimValues(claimAt(claims, path))))];
+  const present = paths.filter((path) => !missing.includes(path));
+  if (present.length === 0) return { groups, from: undefined };
+  return { groups, from: present.every((path) => claimAt(userInfo, path) !== undefined) ? 'userInfo' : 'idToken' };
+}
+
+const maxGroupsShown = 20;
 
 /** For the log: `no roles for the groups of ann: "staff"` */
-export function withoutRoles(name: string, account: Account, settings: SignInSettings): string {
-  const groups = groupsOf(account, settings);
-  if (groups.length === 0) return `the claim ${settings.groups} of ${name} has no groups`;
+export function withoutRoles(name: string, groups: readonly string[], settings: SignInSettings): string {
+  if (settings.blocked?.includes(name)) return `${name} is in portal.signIn.blocked`;
+  if (groups.length === 0)
+    return `the claim ${settings.groups} of ${name} has no groups; it may need a scope in portal.signIn.scopes`;
   return `no roles for the groups of ${name}: ${groups
-    .slice(0, groupsShown)
+    .slice(0, maxGroupsShown)
     .map((group) => quoted(group))
     .join(', ')}`;
 }

@@ -1,0 +1,50 @@
+#!/bin/sh
+# Creates a private key on this machine, and gets a certificate for it. Needs curl, openssl and tar.
+# The portal puts the variables url, pin and credential (code or token) in front of this. Secrets are in files, not in arguments.
+set -eu
+umask 077
+# Kept until it is done: after an interruption the same key continues.
+work=./quorate-join
+mkdir -p "$work"
+if [ "${credential:?}" = token ]; then
+  secret=${QUORATE_TOKEN:?has to contain the OIDC token of this job}
+elif [ -n "${QUORATE_CODE:-}" ]; then
+  secret=$QUORATE_CODE
+elif (: </dev/tty) 2>/dev/null; then
+  printf 'The code that you were given with the link: ' >/dev/tty
+  read -r secret </dev/tty
+else
+  echo 'there is no terminal to ask for the code: put it into the variable QUORATE_CODE' >&2
+  exit 2
+fi
+printf %s "$secret" >"$work/secret"
+if [ ! -e "$work/public" ]; then
+  openssl ecparam -name prime256v1 -genkey -noout | openssl pkcs8 -topk8 -nocrypt -out "$work/key"
+  openssl pkey -in "$work/key" -pubout -out "$work/public"
+fi
+if [ -n "${pin?}" ]; then set -- -k --pinnedpubkey "$pin"; else set --; fi
+while
+  status=$(curl -gsS "$@" --max-time 60 -o "$work/response" -w '%{http_code}' --data-urlencode "$credential@$work/secret" \
+    --data-urlencode "key@$work/public" --data-urlencode "device=$(uname -n)" "${url:?}")
+  [ "$status" = 202 ]
+do
+  cat "$work/response"
+  sleep 5
+done
+rm "$work/secret"
+if [ "$status" != 200 ]; then
+  cat "$work/response" >&2
+  exit 1
+fi
+name=$(tar -tf "$work/response" | sed -n '1s,/.*,,p')
+if [ -e "$name" ]; then
+  echo "$PWD/$name exists already: move it away, and run this again" >&2
+  exit 1
+fi
+tar -xf "$work/response"
+mv "$work/key" "$name/$name.key"
+rm -r "$work"
+echo "your key and certificate are in $PWD/$name; next:"
+echo "  cd $name && . ./$name.env"
+[ ! -e "$name/renew.sh" ] || echo "  sh renew.sh --daily    # renews the certificate automatically; without this it expires within days"
+echo "$name/README.md has more"

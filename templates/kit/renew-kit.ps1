@@ -1,0 +1,109 @@
+# Renews this client kit on Windows: its certificate, the CA certificates, the endpoints and the portal's address.
+# Needs curl.exe and .NET Framework 4.7, which Windows has since version 10 1803.
+#
+#   -Daily            also renew automatically from now on, with a scheduled task
+#   -Stop             stop renewing automatically
+#   -Reload COMMAND   run COMMAND with cmd.exe after this and every later renewal
+#   -Portal ADDRESS   the portal has moved to this address
+param([switch]$Daily, [switch]$Stop, [switch]$IfDue, [string]$Reload, [string]$Portal)
+$ErrorActionPreference = 'Stop'
+Set-Location -LiteralPath $PSScriptRoot
+[Environment]::CurrentDirectory = $PSScriptRoot
+$utf8 = New-Object Text.UTF8Encoding $false
+$sha256 = [Security.Cryptography.HashAlgorithmName]::SHA256
+$name = @(Get-ChildItem -Filter *.env)[0].BaseName
+$folderHash = [Security.Cryptography.SHA256]::Create().ComputeHash($utf8.GetBytes($PSScriptRoot))
+$task = 'quorate-renew-' + [BitConverter]::ToUInt32($folderHash, 0)
+
+function Read-Pem($path) {
+  [Convert]::FromBase64String([regex]::Match([IO.File]::ReadAllText($path), '-----BEGIN [^-]+-----([^-]+)').Groups[1].Value)
+}
+
+# $public ends with the two coordinates of a point on P-256.
+function New-Key([byte[]]$public, [byte[]]$secret) {
+  $point = New-Object Security.Cryptography.ECPoint
+  $point.X = $public[-64..-33]
+  $point.Y = $public[-32..-1]
+  $parameters = New-Object Security.Cryptography.ECParameters
+  $parameters.Curve = [Security.Cryptography.ECCurve+NamedCurves]::nistP256
+  $parameters.Q = $point
+  if ($secret) { $parameters.D = $secret }
+  [Security.Cryptography.ECDsa]::Create($parameters)
+}
+
+# In PKCS #8, the secret number of a P-256 key follows these bytes.
+function Read-PrivateKey {
+  $der = Read-Pem "$name.key"
+  $start = [BitConverter]::ToString($der).IndexOf('02-01-01-04-20') / 3 + 5
+  $certificate = [Security.Cryptography.X509Certificates.X509Certificate2]::new([byte[]](Read-Pem "$name.crt"))
+  New-Key $certificate.GetPublicKey() $der[$start..($start + 31)]
+}
+
+function Test-Address($address) { $address -cmatch '^https://[\w.:\[\]/-]+(#[\w-]{43})?\z' }
+
+# TLS need not be verified, since the portal signs its response.
+function Invoke-Portal($path, $fields) {
+  $curl = @(Get-Command curl -CommandType Application)[0].Source
+  $form = ($fields.GetEnumerator() | ForEach-Object { $_.Key + '=' + [Uri]::EscapeDataString($_.Value) }) -join '&'
+  $lines = @(& $curl -gsSk --max-time 60 --max-filesize 1000000 -d "$form&" -w '\n%{http_code}' "$url$path")
+  if ($LASTEXITCODE -ne 0) { throw "the portal $url does not answer" }
+  $body = @($lines | Select-Object -SkipLast 1 | Where-Object { $_ })
+  if ($lines[-1] -ne '200') { throw "the portal did not renew the certificate: $($body -replace '\p{C}')" }
+  $body
+}
+
+function Get-Update {
+  $nonce = "$(Invoke-Portal '/renew/nonce' @{})" -replace '[^0-9a-f.]'
+  $challenge = [Guid]::NewGuid().ToString('N')
+  $signature = (Read-PrivateKey).SignData($utf8.GetBytes("quorate-renewal $nonce $challenge"), $sha256)
+  $lines = @(Invoke-Portal '/renew/kit/signed' @{
+      nonce = $nonce; challenge = $challenge
+      certificate = [IO.File]::ReadAllText("$name.crt"); signature = [Convert]::ToBase64String($signature)
+    })
+  $signed = @($lines | Select-Object -SkipLast 1)
+  $portalSignature = [Convert]::FromBase64String($lines[-1].Split(' ')[-1])
+  $update = @{}
+  if ((New-Key (Read-Pem 'portal.pub')).VerifyData($utf8.GetBytes(($signed -join "`n") + "`n"), $portalSignature, $sha256)) {
+    foreach ($line in $signed) { $field, $value = $line.Split(' '); $update[$field] = $utf8.GetString([Convert]::FromBase64String($value)) }
+  }
+  if ($update.challenge -cne $challenge) { throw "the response from $url is not signed by this kit's portal; nothing was changed" }
+  $update
+}
+
+# All files are prepared first, and the certificate is replaced last: a renewal that was interrupted is still due.
+function Install-Update($update) {
+  if ($update.endpoints -cnotmatch '^[\w.:\[\]/,-]+\z' -or -not (Test-Address $update.portal)) { throw 'the portal sent invalid addresses' }
+  $files = [ordered]@{ 'ca.crt' = $update.ca; 'portal.url' = "$($update.portal)`n" }
+  foreach ($file in "$name.env", "$name.ps1", 'README.md' | Where-Object { Test-Path -LiteralPath $_ }) {
+    $pattern = '(?m)(?<=^ *(export ETCDCTL_ENDPOINTS=|\$env:ETCDCTL_ENDPOINTS = ))\S+(?=\r?$)'
+    $files[$file] = [IO.File]::ReadAllText($file) -replace $pattern, "'$($update.endpoints)'"
+  }
+  $files["$name.crt"] = $update.certificate
+  foreach ($file in $files.Keys) { [IO.File]::WriteAllText("$file.new", $files[$file], $utf8) }
+  foreach ($file in $files.Keys) { [IO.File]::Replace("$file.new", $file, [NullString]::Value) }
+}
+
+if ($Stop) { Unregister-ScheduledTask -TaskName $task -Confirm:$false; exit }
+$isRecent = [IO.File]::GetLastWriteTimeUtc("$name.crt") -gt [DateTime]::UtcNow.AddHours(-20)
+if ($IfDue -and $isRecent -and -not (Test-Path .reload-due)) { exit }
+if ($Reload) { [IO.File]::WriteAllText('on-renew.cmd', "$Reload`r`n", $utf8) }
+if (-not $Portal) { $Portal = [IO.File]::ReadAllText('portal.url').Trim() }
+if (-not (Test-Address $Portal)) { throw "the portal's address is invalid; it begins with https://" }
+$url = $Portal.Split('#')[0].TrimEnd('/')
+Install-Update (Get-Update)
+"renewed $name.crt"
+if ($Daily) {
+  # It runs every hour and renews once a day, so that a machine that was off or offline catches up soon.
+  $arguments = "-NoProfile -WindowStyle Hidden -ExecutionPolicy Bypass -File `"$PSCommandPath`" -IfDue"
+  $action = New-ScheduledTaskAction -Execute powershell.exe -Argument $arguments
+  $trigger = New-ScheduledTaskTrigger -Once -At (Get-Date) -RepetitionInterval (New-TimeSpan -Hours 1)
+  $settings = New-ScheduledTaskSettingsSet -StartWhenAvailable -AllowStartIfOnBatteries
+  $null = Register-ScheduledTask -TaskName $task -Action $action -Trigger $trigger -Settings $settings -Force
+  "the scheduled task $task renews this kit from now on"
+}
+if (Test-Path on-renew.cmd) {
+  [IO.File]::WriteAllText('.reload-due', '')
+  & cmd.exe /d /c .\on-renew.cmd
+  if ($LASTEXITCODE -ne 0) { throw 'the reload command in on-renew.cmd failed' }
+}
+[IO.File]::Delete('.reload-due')

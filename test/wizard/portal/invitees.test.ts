@@ -1,0 +1,49 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import test, { type ExecutionContext } from 'ava';
+import { toCsv } from '../../../wizard/access/history/csv.js';
+import { readInvitees } from '../../../wizard/portal/invitees-csv.js';
+import { temporaryFolder } from '../apply/folder.js';
+
+function read(t: ExecutionContext, content: string | Buffer) {
+  const path = join(temporaryFolder(t), 'people.csv');
+  writeFileSync(path, content);
+  return readInvitees(path, { roles: ['default'] }, new Date('2030-01-01'));
+}
+
+const plain = 'name,role,until\njürgen,"a, b",2030-01-31\nann,,\n';
+const tabs = 'User Name\tRoles\tEnd date\r\njürgen\ta, b\t2030-01-31\r\nann\r\n';
+
+const files = {
+  'UTF-8': plain,
+  'UTF-8 with a byte-order mark and empty rows': `\ufeff${plain.replaceAll('\n', '\r\n')},,\r\n,,\r\n`,
+  'Windows-1252 with semicolons': Buffer.from('Name;Role;Until\r\njürgen;a, b;2030-01-31\r\nann;;\r\n', 'latin1'),
+  'UTF-16 with tabs': Buffer.from(`\ufeff${tabs}`, 'utf16le'),
+  'line ends of classic Mac OS': plain.replaceAll('\n', '\r'),
+  'a line that names the separator': 'sep=;\nname;role;until\njürgen;a,b;2030-01-31\nann\n',
+  'no headings, and decomposed letters': ' jürgen ,a;b,2030-01-31\nann'.normalize('NFD'),
+  'other columns, in another order':
+    'Name,Until,"Notes; more",Role,User\nJ. M.,2030-01-31,"two\nlines","a,b",jürgen\nAnn Lee,,,,ann\n',
+};
+
+for (const [form, content] of Object.entries(files))
+  test(`users are read from CSV: ${form}`, async (t) => {
+    t.deepEqual(await read(t, content), [
+      { name: 'jürgen', roles: ['a', 'b'], until: '2030-01-31' },
+      { name: 'ann', roles: ['default'], until: undefined },
+    ]);
+  });
+
+test('all mistakes in a file are reported with their lines', async (t) => {
+  const message =
+    /line 2: .*not a valid user name\n.*line 4: ann is listed twice\n.*line 5: .*YYYY-MM-DD\n.*line 6: .*past/;
+  await t.throwsAsync(read(t, 'name,until\n=cmd()\nann\nann\nbob,1/2/2030\ncy,2029-01-01\n'), { message });
+  await t.throwsAsync(read(t, 'name,role\n'), { message: /lists no users/ });
+  await t.throwsAsync(read(t, 'name\n"ann\n'), { message: /not valid CSV/ });
+  await t.throwsAsync(read(t, Buffer.from('504b030414000000', 'hex')), { message: /is a workbook/ });
+});
+
+test('text in exported CSV is no formula, and stays in its cell', (t) => {
+  const rows = ['=1+1', '@SUM(A1)', '-2', 'a;=1', 'a,"b"\nc'].map((reason) => ({ reason }));
+  t.is(toCsv(rows, ['reason']), `reason\r\n'=1+1\r\n'@SUM(A1)\r\n'-2\r\n"a;=1"\r\n"a,""b""\nc"\r\n`);
+});

@@ -1,0 +1,132 @@
+// A provider that signs one account in at once, and deviates from the standard as large providers are documented to.
+// provider.ts runs a real one, which does not.
+
+import { randomUUID } from 'node:crypto';
+import { once } from 'node:events';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:https';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import type { ExecutionContext } from 'ava';
+import { exportJWK, generateKeyPair, SignJWT } from 'jose';
+import { freePort } from '../../../ports.js';
+import { temporaryFolder } from '../../apply/folder.js';
+import { localCertificate } from '../company-ca.js';
+
+type Fields = Readonly<Record<string, string | undefined>>;
+type Reply = readonly [status: number, body: unknown];
+
+export interface Behaviour {
+  /** Of the ID token. */
+  claims: Readonly<Record<string, unknown>>;
+  userInfo?: Reply;
+  /** The response to a refresh token, instead of new tokens. */
+  refresh?: Reply;
+  omitsIdTokenAtRefresh?: boolean;
+  /** Whether the authorization request gets a refresh token. */
+  allowsOffline?: (request: Fields) => boolean;
+  /** `draft` answers as Google does, and requires PKCE as Keycloak can. */
+  device?: 'draft';
+  wantsSecretInBody?: boolean;
+}
+
+const secret = 'gloas-a_b.c~d';
+
+export async function imitatedProvider(t: ExecutionContext) {
+  const folder = temporaryFolder(t);
+  const { certificate, key } = localCertificate(folder, 'login');
+  const secretFile = join(folder, 'secret');
+  writeFileSync(secretFile, secret);
+  const [port, pair] = [await freePort(), await generateKeyPair('RS256')];
+  const issuer = `https://127.0.0.1:${port}`;
+  const state: { behaviour: Behaviour; lastRequest: Fields } = { behaviour: { claims: {} }, lastRequest: {} };
+  const grants = new Map<string, Fields>();
+  const keep = (request: Fields): string => {
+    const id = randomUUID();
+    grants.set(id, request);
+    state.lastRequest = request;
+    return id;
+  };
+
+  async function tokens(fields: Fields, authorization = ''): Promise<Reply> {
+    const { claims, refresh, omitsIdTokenAtRefresh, allowsOffline, wantsSecretInBody } = state.behaviour;
+    // As GitLab does, it does not percent-decode the header.
+    const sent = wantsSecretInBody ? fields.client_secret : atob(authorization.slice('Basic '.length)).split(':')[1];
+    if (sent !== secret) return [401, { error: 'invalid_client', error_description: 'wrong secret' }];
+    if (fields.refresh_token !== undefined && refresh !== undefined) return refresh;
+    const request = grants.get(fields.code ?? fields.device_code ?? fields.refresh_token ?? '');
+    if (request === undefined) return [400, { error: 'invalid_grant' }];
+    const token = new SignJWT({ nonce: request.nonce, ...claims }).setProtectedHeader({ alg: 'RS256' });
+    const idToken = await token
+      .setIssuer(issuer)
+      .setAudience('quorate')
+      .setIssuedAt()
+      .setExpirationTime('5m')
+      .sign(pair.privateKey);
+    return [
+      200,
+      {
+        token_type: 'Bearer',
+        access_token: 'any',
+        refresh_token: allowsOffline?.(request) === false ? undefined : keep(request),
+        id_token: fields.refresh_token !== undefined && omitsIdTokenAtRefresh ? undefined : idToken,
+      },
+    ];
+  }
+
+  const pages: Readonly<Record<string, (fields: Fields, authorization?: string) => Reply | Promise<Reply>>> = {
+    '/.well-known/openid-configuration': () => [
+      200,
+      {
+        issuer,
+        authorization_endpoint: `${issuer}/auth`,
+        token_endpoint: `${issuer}/token`,
+        userinfo_endpoint: `${issuer}/me`,
+        jwks_uri: `${issuer}/keys`,
+        device_authorization_endpoint: state.behaviour.device && `${issuer}/device`,
+        code_challenge_methods_supported: ['S256'],
+        scopes_supported: ['openid', 'profile', 'email'],
+      },
+    ],
+    '/keys': async () => [200, { keys: [await exportJWK(pair.publicKey)] }],
+    '/auth': (fields) => [302, `${fields.redirect_uri}?state=${fields.state}&code=${keep(fields)}`],
+    '/device': (fields) =>
+      fields.code_challenge === undefined
+        ? [400, { error: 'invalid_request' }]
+        : [
+            200,
+            {
+              device_code: keep(fields),
+              user_code: 'ABCD',
+              verification_url: `${issuer}/enter`,
+              expires_in: 60,
+              interval: 1,
+            },
+          ],
+    '/me': () => state.behaviour.userInfo ?? [200, { sub: state.behaviour.claims.sub }],
+    '/token': tokens,
+  };
+  const server = createServer(
+    { cert: readFileSync(certificate), key: readFileSync(key) },
+    async (request, response) => {
+      const { pathname, searchParams } = new URL(request.url ?? '/', issuer);
+      const fields = Object.fromEntries([...searchParams, ...new URLSearchParams(await text(request))]);
+      const [status, body] = (await pages[pathname]?.(fields, request.headers.authorization)) ?? [404, {}];
+      if (status === 302) response.writeHead(status, { location: String(body) }).end();
+      else if (typeof body === 'string') response.writeHead(status, { 'content-type': 'text/html' }).end(body);
+      else
+        response
+          .writeHead(status, {
+            'content-type': 'application/json',
+            ...(status === 401 && { 'www-authenticate': 'Basic realm="login"' }),
+          })
+          .end(JSON.stringify(body));
+    },
+  );
+  await once(server.listen(port, '127.0.0.1'), 'listening');
+  t.teardown(() => void server.close());
+  return {
+    state,
+    settings: { issuer, clientId: 'quorate', secretFile, caFile: certificate, roles: { dev: ['writer'] } },
+  };
+}

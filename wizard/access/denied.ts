@@ -1,0 +1,69 @@
+import { join } from 'node:path';
+import * as z from 'zod';
+import { intervalOf, within } from '#cluster';
+import { readClientFiles } from '#pki';
+import { mapConcurrent } from '../concurrent.js';
+import { parseJson } from '../input.js';
+import { clientUrl, type Plan, root } from '../plan/plan.js';
+import { fetchPage } from '../store/pages.js';
+import { kitFiles } from '../workspace/layout.js';
+import { intervalWords } from './words.js';
+
+const timeoutMs = 5_000;
+
+const rangeShape = z.object({ key: z.string(), end: z.string().optional() });
+
+const pageShape = z.array(
+  z.object({
+    time: z.string(),
+    user: z.string().optional(),
+    remote: z.string(),
+    method: z.string(),
+    ranges: z.array(rangeShape),
+    reason: z.string().optional(),
+    count: z.number(),
+  }),
+);
+
+export type DeniedRequest = Omit<z.infer<typeof pageShape>[number], 'ranges'> & {
+  readonly member: string;
+  /** `prefix /app/`, `key /one` */
+  readonly keys: readonly string[];
+};
+
+interface Denied {
+  /** The oldest first. */
+  readonly requests: readonly DeniedRequest[];
+  readonly unread: readonly { readonly member: string; readonly reason: string }[];
+}
+
+/** Members quote keys as in JSON, unless they are binary or truncated. */
+function rangeWords({ key, end }: z.infer<typeof rangeShape>): string {
+  const [from, to] = [key, end].map((text) => parseJson(z.string(), text));
+  if (from === undefined || (end !== undefined && to === undefined))
+    return end === undefined ? `key ${key}` : `${key} up to ${end}`;
+  return intervalWords(intervalOf({ key: Buffer.from(from), ...(to !== undefined && { end: Buffer.from(to) }) }));
+}
+
+/** Asks every member which requests it has rejected since it started. @throws PkiError if root's kit is unreadable */
+export async function deniedRequests(plan: Plan, dir: string, signal: AbortSignal): Promise<Denied> {
+  const files = kitFiles(root);
+  const [ca, certificate, key] = [files.ca, files.certificate, files.key].map((path) => join(dir, path));
+  const tls = await readClientFiles({ ca, certificate, key });
+  const requests: DeniedRequest[] = [];
+  const unread: Denied['unread'][number][] = [];
+  await mapConcurrent(plan.members, async (member) => {
+    try {
+      const url = `${clientUrl(member)}/quorate/denied`;
+      const { status, body } = await within(timeoutMs, signal, (late) => fetchPage(url, tls, late));
+      const found = parseJson(pageShape, body);
+      if (found === undefined) throw new Error(status === 404 ? 'its release does not record them' : body.trim());
+      for (const { ranges, ...each } of found)
+        requests.push({ ...each, member: member.name, keys: ranges.map(rangeWords) });
+    } catch (error) {
+      signal.throwIfAborted();
+      unread.push({ member: member.name, reason: error instanceof Error ? error.message : String(error) });
+    }
+  });
+  return { requests: requests.sort((a, b) => a.time.localeCompare(b.time)), unread };
+}

@@ -1,0 +1,78 @@
+// The access history: a set of events that only grows. DIR, the portal and the store each have a copy, and copies are merged, so a
+// restore loses nothing. Pure.
+
+import { randomBytes } from 'node:crypto';
+import * as z from 'zod';
+
+export type EventKind =
+  | 'invited'
+  | 'withdrawn'
+  | 'requested'
+  | 'approved'
+  | 'rejected'
+  | 'granted'
+  | 'revoked'
+  | 'expired'
+  | 'device-added'
+  | 'device-revoked'
+  | 'removed';
+
+/** What gives a role: the plan, an approved request, a group of single sign-on, or a change made directly in the store. */
+export type GrantSource = 'plan' | 'request' | 'sign-in' | 'store';
+
+/** Kinds and fields of later releases are kept. */
+export const eventShape = z.looseObject({
+  id: z.string().regex(/^[\w-]+$/),
+  at: z.iso.datetime(),
+  kind: z.string(),
+  user: z.string(),
+  by: z.string(),
+  role: z.string().optional(),
+  source: z.string().optional(),
+  until: z.iso.datetime().optional(),
+  /** The id of a device, and its name. */
+  device: z.string().optional(),
+  deviceName: z.string().optional(),
+  /** A digest of the invitation's id, which is part of its link. */
+  invitation: z.string().optional(),
+  reason: z.string().optional(),
+});
+
+export type AccessEvent = z.infer<typeof eventShape>;
+
+/** Sorted by time. */
+export type History = readonly AccessEvent[];
+
+export interface NewEvent
+  extends Pick<AccessEvent, 'user' | 'by' | 'role' | 'until' | 'device' | 'deviceName' | 'invitation' | 'reason'> {
+  readonly kind: EventKind;
+  readonly source?: GrantSource;
+  /** Set if several parties may record the same event. */
+  readonly id?: string;
+}
+
+/** The author of a change that Quorate only observed. */
+export const unknownAuthor = 'unknown';
+
+const compare = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);
+
+export function mergeHistories(...all: readonly History[]): History {
+  const byId = new Map<string, AccessEvent>();
+  for (const event of all.flat()) if (!byId.has(event.id)) byId.set(event.id, event);
+  return [...byId.values()].sort((a, b) => compare(a.at, b.at) || compare(a.id, b.id));
+}
+
+export function eventsMissingFrom(history: History, events: History): History {
+  const known = new Set(history.map(({ id }) => id));
+  return events.filter(({ id }) => !known.has(id));
+}
+
+/** Gives each event an id, and a time after the user's earlier events, which may have been recorded with another clock. */
+export function stampEvents(history: History, events: readonly NewEvent[], now: Date): History {
+  const latest = new Map(history.map(({ user, at }) => [user, at]));
+  return events.map(({ id = randomBytes(9).toString('base64url'), ...event }) => {
+    const at = new Date(Math.max(now.getTime(), Date.parse(latest.get(event.user) ?? '') + 1 || 0)).toISOString();
+    latest.set(event.user, at);
+    return { id, at, ...event };
+  });
+}

@@ -1,0 +1,69 @@
+import { join } from 'node:path';
+import pLimit from 'p-limit';
+import { isTaken, privateMode, readText, replaceFile } from '#pki';
+import { cached } from '../../cached.js';
+import { WizardError } from '../../errors.js';
+import { parseJson } from '../../input.js';
+import { historyFile } from '../../workspace/layout.js';
+import { withStateLock } from '../../workspace/lock.js';
+import { eventShape, eventsMissingFrom, type History, mergeHistories, type NewEvent, stampEvents } from './events.js';
+
+/** More than 200,000 events. */
+const maxBytes = 64 * 1024 * 1024;
+
+const parseHistory = cached((text: string, path: string): History => {
+  const events = text.split('\n').flatMap((line, index) => {
+    if (line.trim() === '') return [];
+    const event = parseJson(eventShape, line);
+    if (event !== undefined) return [event];
+    const hint =
+      'restore the file from a backup, or delete that line; events that the portal or the store has come back';
+    throw new WizardError('files-refused', `${path} is damaged in line ${index + 1}`, { path, hint });
+  });
+  return mergeHistories(events);
+});
+
+/** A copy of the history, with one line of JSON for each event. Methods throw WizardError `files-refused` if it is damaged. */
+export class HistoryFile {
+  readonly #path: string;
+  readonly #exclusively: (update: () => Promise<void>) => Promise<void>;
+
+  /** @param exclusively keeps other writers away */
+  constructor(folder: string, exclusively: (update: () => Promise<void>) => Promise<void> = pLimit(1)) {
+    this.#path = join(folder, historyFile);
+    this.#exclusively = exclusively;
+  }
+
+  exists(): Promise<boolean> {
+    return isTaken(this.#path);
+  }
+
+  async read(): Promise<History> {
+    return (await this.exists()) ? parseHistory(await readText(this.#path, { bytesMax: maxBytes }), this.#path) : [];
+  }
+
+  /** Adds the events that are missing. @returns the whole history, once it is on disk */
+  async merge(events: History): Promise<History> {
+    const before = await this.read();
+    if (eventsMissingFrom(before, events).length === 0) return before;
+    await this.#write(events);
+    return this.read();
+  }
+
+  async record(events: readonly NewEvent[], now: Date): Promise<History> {
+    return this.merge(stampEvents(await this.read(), events, now));
+  }
+
+  async create(): Promise<void> {
+    if (!(await this.exists())) await this.#write([]);
+  }
+
+  #write(events: History): Promise<void> {
+    return this.#exclusively(async () => {
+      const lines = mergeHistories(await this.read(), events).map((event) => `${JSON.stringify(event)}\n`);
+      await replaceFile(this.#path, lines.join(''), privateMode);
+    });
+  }
+}
+
+export const historyOf = (dir: string): HistoryFile => new HistoryFile(dir, (update) => withStateLock(dir, update));

@@ -1,0 +1,78 @@
+// Who had which role when, according to the history. Pure.
+
+import type { AccessEvent, History } from './events.js';
+
+/** A period in which a user had a role. Changing its end date or its source begins a new one. */
+export interface Grant {
+  readonly user: string;
+  readonly role: string;
+  readonly from: string;
+  readonly grantedBy: string;
+  readonly source: string;
+  readonly reason: string | undefined;
+  /** The planned end. */
+  readonly until: string | undefined;
+  /** The actual end; undefined while the user has the role. */
+  readonly to: string | undefined;
+  readonly endedBy: string | undefined;
+}
+
+/** Events of other sources only report what was observed, and may repeat what a decision has recorded. */
+const isDecision = ({ source }: AccessEvent): boolean => source === 'plan' || source === 'request';
+
+/** In the order in which they began. */
+export function grantsIn(history: History): readonly Grant[] {
+  const grants: Grant[] = [];
+  /** Positions in `grants`, by user and role. */
+  const open = new Map<string, Map<string, number>>();
+  for (const event of history) {
+    const { kind, user, role = '', at, by, source = '', reason, until } = event;
+    const held = open.get(user) ?? new Map<string, number>();
+    open.set(user, held);
+    const present = grants[held.get(role) ?? -1];
+    const end = (ended: string): void => {
+      const position = held.get(ended) ?? -1;
+      const grant = grants[position];
+      if (grant !== undefined) grants[position] = { ...grant, to: at, endedBy: by };
+      held.delete(ended);
+    };
+    if (kind === 'removed') for (const each of [...held.keys()]) end(each);
+    else if (kind === 'revoked' || (kind === 'expired' && present?.until === until)) end(role);
+    else if (kind === 'granted' && (present === undefined || isDecision(event))) {
+      end(role);
+      held.set(role, grants.length);
+      grants.push({ user, role, from: at, grantedBy: by, source, reason, until, to: undefined, endedBy: undefined });
+    }
+  }
+  return grants;
+}
+
+export function groupByUser<Item extends { readonly user: string }>(items: Iterable<Item>): Map<string, Item[]> {
+  const groups = new Map<string, Item[]>();
+  for (const item of items) {
+    const group = groups.get(item.user) ?? [];
+    group.push(item);
+    groups.set(item.user, group);
+  }
+  return groups;
+}
+
+export const openGrants = (history: History): readonly Grant[] =>
+  grantsIn(history).filter(({ to }) => to === undefined);
+
+export const isOverdue = ({ until, to }: Grant, now: Date): boolean =>
+  to === undefined && until !== undefined && Date.parse(until) <= now.getTime();
+
+/** Whether the user had the role at any time from `start` up to, but not including, `end`. */
+export const wasHeld = ({ from, to }: Grant, start: number, end: number): boolean =>
+  Date.parse(from) < end && (to === undefined || Date.parse(to) > start);
+
+/** The users who got access by a request, with its approval. One who was removed or added to the plan since is not among them. */
+export function approvedUsers(history: History): ReadonlyMap<string, AccessEvent> {
+  const approvals = new Map<string, AccessEvent>();
+  for (const event of history) {
+    if (event.kind === 'approved' && event.role !== undefined) approvals.set(event.user, event);
+    else if (event.kind === 'removed' || event.source === 'plan') approvals.delete(event.user);
+  }
+  return approvals;
+}

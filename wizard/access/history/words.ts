@@ -1,0 +1,23 @@
+import { shownTime } from '../../shown.js';
+import type { AccessEvent, EventKind } from './events.js';
+
+const deviceOf = ({ device = '', deviceName }: AccessEvent): string =>
+  deviceName === undefined ? device : `${deviceName} (${device})`;
+
+const descriptions: Readonly<Record<EventKind, (event: AccessEvent) => string>> = {
+  invited: () => 'invited',
+  withdrawn: () => 'invitation withdrawn',
+  requested: ({ role }) => `requested role ${role}`,
+  approved: ({ role }) => (role === undefined ? 'key approved' : 'request approved'),
+  rejected: ({ role }) => (role === undefined ? 'key rejected' : 'request rejected'),
+  granted: ({ role, until }) => `granted role ${role}${until === undefined ? '' : ` until ${shownTime(until)}`}`,
+  revoked: ({ role }) => `revoked role ${role}`,
+  expired: ({ role }) => `role ${role} expired`,
+  'device-added': (event) => `added device ${deviceOf(event)}`,
+  'device-revoked': (event) => `revoked device ${deviceOf(event)}`,
+  removed: () => 'removed',
+};
+
+/** `granted role app-writer until 2026-03-02 09:14` */
+export const describeEvent = (event: AccessEvent): string =>
+  Object.hasOwn(descriptions, event.kind) ? descriptions[event.kind as EventKind](event) : event.kind;

@@ -1,0 +1,41 @@
+import { deniedRequests } from '../../../access/denied.js';
+import { engineFor } from '../../../engine/engines.js';
+import { WizardError } from '../../../errors.js';
+import { printable, shownTime } from '../../../shown.js';
+import { usage } from '../../../usage.js';
+import type { Context } from '../command.js';
+import type { Options } from '../options.js';
+import { readPlan } from '../plan-file.js';
+
+/** `quorate access denied` */
+export async function denied(context: Context, given: Options): Promise<void> {
+  const { terminal, dir, flag, signal } = context;
+  const plan = await readPlan(context);
+  const engine = engineFor(plan);
+  if (!engine.recordsDenials)
+    throw usage(
+      `${engine.title} does not record rejected requests`,
+      `quorate access explain USER KEY${flag} checks a key; members with the setting log-level: debug log each request`,
+    );
+  const { requests: all, unread } = await deniedRequests(plan, dir, signal);
+  if (unread.length === plan.members.length)
+    throw new WizardError('not-running', `no member could be asked: ${unread[0]?.reason}`, {
+      hint: `quorate status${flag}`,
+    });
+  const requests = all.filter(({ user }) => given.user === undefined || user === given.user);
+  for (const { member, reason } of unread) terminal.warn(`${member} could not be asked: ${reason}`);
+  if (given.json === true) return terminal.json({ requests, unread });
+  if (requests.length === 0) return terminal.say('no request was rejected since the members started');
+  terminal.table([
+    ['LAST (UTC)', 'COUNT', 'USER', 'REQUEST', 'KEYS', 'REASON'],
+    ...requests.map(({ time, count, user, method, keys, reason = '' }) => [
+      shownTime(time),
+      String(count),
+      user ? printable(user) : '-',
+      printable(method.replace(/^.*\//, '')),
+      keys.join(', ') || '-',
+      reason.replace(/^.*etcdserver: /, ''),
+    ]),
+  ]);
+  terminal.say(`to allow a prefix: quorate role grant ROLE --read PREFIX${flag}`);
+}

@@ -1,0 +1,24 @@
+import { operator } from '#pki';
+import { portalUrl } from '../../../portal/contact.js';
+import { adminLinkMinutes, createAdminLink } from '../../../portal/records/admin-links.js';
+import { hasPortal, synchronizeHistory, withRecords } from '../../../portal/records/synchronize.js';
+import { usage } from '../../../usage.js';
+import type { Context } from '../command.js';
+import type { Options } from '../options.js';
+import { readPlan } from '../plan-file.js';
+
+/** `quorate portal admin` */
+export async function admin(context: Context, given: Options): Promise<void> {
+  const { terminal, dir, flag } = context;
+  const plan = await readPlan(context);
+  if (plan.portal === undefined || !(await hasPortal(plan, dir)))
+    throw usage('the cluster has no portal yet', `quorate portal${flag} starts one`);
+  await synchronizeHistory(plan, dir);
+  const token = await withRecords(plan, dir, (_records, store) => createAdminLink(store, operator(), context.now()));
+  const link = `${portalUrl(plan.portal)}/people/link#${token}`;
+  if (given.json === true) return terminal.json({ link });
+  terminal.result(link);
+  terminal.say(
+    `it opens once, within ${adminLinkMinutes} minutes; anyone who has it can approve requests, so do not send it`,
+  );
+}

@@ -1,0 +1,137 @@
+import { resolve } from 'node:path';
+import { createInterface } from 'node:readline';
+import { readText, readTextIfPresent } from '#pki';
+import { WizardError } from '../../../errors.js';
+import type { Plan, SignInSettings } from '../../../plan/plan.js';
+import { portalUrl } from '../../../portal/contact.js';
+import {
+  type Account,
+  callbackPath,
+  checkStatePrefix,
+  claimsOf,
+  groupsOf,
+  nameOf,
+  noAccess,
+  withoutRoles,
+} from '../../../portal/enrolment/sign-in/account.js';
+import { Provider } from '../../../portal/enrolment/sign-in/provider.js';
+import { rolesOfGroups } from '../../../portal/records/people.js';
+import { printable } from '../../../shown.js';
+import { usage } from '../../../usage.js';
+import { portalFiles, portalFolder, providerCaFile } from '../../../workspace/layout.js';
+import type { Context } from '../command.js';
+import type { Options } from '../options.js';
+import { readPlan } from '../plan-file.js';
+
+const waitMs = 10 * 60_000;
+
+/** `quorate portal check`: signs in with the plan's settings, whether or not they are applied. It changes nothing. */
+export async function check(context: Context, given: Options): Promise<void> {
+  const plan = await readPlan(context);
+  const settings = plan.portal?.signIn;
+  if (plan.portal === undefined || settings === undefined)
+    throw usage('the plan has no portal.signIn', 'docs/single-sign-on.md has recipes for the usual providers');
+  const callback = portalUrl(plan.portal) + callbackPath;
+  // The originals may have been deleted after they were copied.
+  const read = async (path: string | undefined, copy: string): Promise<string | undefined> => {
+    if (path === undefined) return undefined;
+    const [original, copied] = [
+      resolve(context.dir, path),
+      resolve(context.dir, portalFolder(plan.portal?.member), copy),
+    ];
+    return (
+      (await readTextIfPresent(original)) ??
+      (await readTextIfPresent(copied)) ??
+      (await readText(original))
+    ).trim();
+  };
+  const secret = await read(settings.secretFile, portalFiles.signInSecret);
+  const provider = new Provider({
+    settings,
+    secret,
+    ca: await read(settings.caFile, providerCaFile(settings.caFile ?? '')),
+    callback,
+  });
+  const input = createInterface({
+    input: process.stdin,
+    signal: AbortSignal.any([context.signal, AbortSignal.timeout(waitMs)]),
+  });
+  const lines = input[Symbol.asyncIterator]();
+  try {
+    context.terminal.say(`found the provider; scopes: ${(await provider.discover()).scope}`);
+    context.terminal.say(`this redirect URI has to be registered there: ${callback}`);
+    const account = await signIn(context, provider, lines, false);
+    await report(
+      context,
+      given,
+      plan,
+      settings,
+      provider,
+      account.needsConsent ? await signIn(context, provider, lines, true) : account,
+    );
+  } catch (error) {
+    // The reasons that the portal only logs are what this command is for.
+    if (!(error instanceof WizardError) || error.details.reason === undefined) throw error;
+    throw new WizardError(error.code, String(error.details.reason), {
+      hint: 'docs/single-sign-on.md lists the settings',
+      cause: error,
+    });
+  } finally {
+    input.close();
+    process.stdin.destroy();
+  }
+}
+
+async function signIn(
+  { terminal, signal }: Context,
+  provider: Provider,
+  lines: AsyncIterator<string>,
+  consent: boolean,
+): Promise<Account> {
+  const { address, checks } = await provider.start(consent, checkStatePrefix);
+  if (consent) terminal.say('the provider gave no refresh token; the portal would now ask once more, for consent');
+  terminal.say(
+    `open this address and sign in:\n${address}\nthen paste the address at which the browser ends, even if that page does not load:`,
+  );
+  const pasted = String((await lines.next()).value ?? '').trim();
+  signal.throwIfAborted();
+  if (!URL.canParse(pasted))
+    throw usage('no address was pasted', 'run the command again, and copy it from the address bar');
+  return provider.finish(new URL(pasted).search, checks);
+}
+
+async function report(
+  { terminal }: Context,
+  given: Options,
+  plan: Plan,
+  settings: SignInSettings,
+  provider: Provider,
+  account: Account,
+): Promise<void> {
+  const claims = claimsOf(account);
+  if (given.json !== true)
+    for (const [name, value] of Object.entries(claims))
+      terminal.result(`claim ${printable(name)}: ${JSON.stringify(value)}`);
+  const user = nameOf(account, { signIn: settings, ...(plan.pki.nameConstraints && { nameConstraints: true }) });
+  const told = groupsOf(account, settings);
+  if ('unknown' in told) throw noAccess(`the groups of ${user} are unknown: ${told.unknown}`);
+  const roles = rolesOfGroups(user, told.groups, settings);
+  const { subject, refreshToken } = account;
+  const refreshed =
+    refreshToken === undefined ? undefined : await provider.refresh(subject, refreshToken, async () => {});
+  const again = refreshed && groupsOf(refreshed, settings, told.from);
+  if (given.json === true) terminal.json({ claims, user, groups: told.groups, roles, renews: refreshed !== undefined });
+  else {
+    terminal.result(`user: ${user}`);
+    terminal.result(`groups: ${told.groups.map(printable).join(', ') || '(none)'}`);
+    terminal.result(`roles: ${roles.map(printable).join(', ') || '(none)'}`);
+    terminal.result(`renewal: ${refreshed === undefined ? 'not possible' : 'works'}`);
+  }
+  if (refreshed === undefined)
+    terminal.warn(
+      'without a working refresh token, users have to sign in again for each certificate; check portal.signIn.scopes and parameters',
+    );
+  if (again !== undefined && 'unknown' in again)
+    terminal.warn(`changes of groups count only from the next sign-in (${again.unknown}); set portal.signIn.maxDays`);
+  if (roles.length === 0) throw noAccess(withoutRoles(user, told.groups, settings));
+}

@@ -1,0 +1,59 @@
+import { presets } from '../../../plan/presets.js';
+import { type Catalogue, jsonOption } from '../command.js';
+import type { OptionTexts } from '../options.js';
+
+// The commands of the group `role`, in the order of its --help.
+
+const permissionOptions: OptionTexts = {
+  '--read <prefixes...>': "reading the keys with these prefixes; '' is every key",
+  '--write <prefixes...>': 'writing them',
+  '--readwrite <prefixes...>': 'reading and writing them',
+  '--preset <app>': `what an application needs: ${Object.keys(presets).join(', ')}`,
+  ...jsonOption,
+};
+
+const roleName = { '<name>': 'role name' };
+
+export const roleCommands: Catalogue = {
+  'role add': {
+    summary: 'create a role in the plan and the store',
+    arguments: roleName,
+    options: permissionOptions,
+    examples: {
+      'quorate role add shop --readwrite /shop/ --read /config/':
+        'then give it to a user: quorate user grant NAME shop',
+      'quorate role add dns --preset coredns': 'for the default keys of CoreDNS',
+    },
+    changesDir: true,
+    load: async () => (await import('./roles.js')).add,
+  },
+  'role list': {
+    summary: 'list the roles with their permissions and users',
+    options: jsonOption,
+    examples: { 'quorate role list': 'also shows where the store differs from the plan' },
+    load: async () => (await import('./roles.js')).list,
+  },
+  'role grant': {
+    summary: 'add permissions to a role',
+    arguments: roleName,
+    options: permissionOptions,
+    examples: { 'quorate role grant shop --read /prices/': 'in force at once, for every user with the role' },
+    changesDir: true,
+    load: async () => (await import('./roles.js')).grant,
+  },
+  'role revoke': {
+    summary: 'take permissions from a role',
+    arguments: roleName,
+    options: permissionOptions,
+    examples: { 'quorate role revoke shop --write /shop/': 'the role can still read these keys' },
+    changesDir: true,
+    load: async () => (await import('./roles.js')).revoke,
+  },
+  'role remove': {
+    summary: 'remove a role that no user has from the plan and the store',
+    arguments: roleName,
+    examples: { 'quorate role remove shop': 'after quorate user revoke NAME shop' },
+    changesDir: true,
+    load: async () => (await import('./roles.js')).remove,
+  },
+};

@@ -1,0 +1,32 @@
+import { hasTimer } from '../../operations/upkeep/timer.js';
+import type { Plan } from '../../plan/plan.js';
+import { endOf, parseDuration, untilRule } from '../../plan/until.js';
+import { shownTime } from '../../shown.js';
+import { usage } from '../../usage.js';
+import type { Context } from './command.js';
+import type { Options } from './options.js';
+
+/** `--until` as the plan has it. @throws WizardError `usage` */
+export function untilOption({ until }: Options, now: Date): string | undefined {
+  if (until === undefined) return undefined;
+  const duration = parseDuration(until);
+  const date = Number.isNaN(duration) ? until : new Date(now.getTime() + duration).toISOString().replace(/\.\d+/, '');
+  const finding = untilRule(date);
+  if (finding !== undefined) throw usage(`--until: ${finding.what}`, `${finding.hint}, 8h, 30d`);
+  if (endOf(date) <= now.getTime())
+    throw usage(`--until ${until} is in the past`, 'quorate user revoke ends a role now');
+  return date;
+}
+
+export const untilWords = (until: string): string => `until ${shownTime(new Date(endOf(until)).toISOString())} UTC`;
+
+/** Neither engine has grants that expire, so something has to run at that time. */
+export async function sayWhoEndsIt({ terminal, dir, flag }: Context, plan: Plan): Promise<void> {
+  if (plan.portal !== undefined)
+    terminal.say('at the end date the portal revokes the role; if it is not running, the next quorate upkeep does');
+  else if (await hasTimer(plan, dir)) terminal.say('the first run of the upkeep timer after that revokes it');
+  else
+    terminal.warn(
+      `only quorate upkeep or the portal revokes a role at its end date, and neither is set up: quorate upkeep --install${flag}`,
+    );
+}

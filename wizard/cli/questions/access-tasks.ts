@@ -1,0 +1,190 @@
+import { permissionOf, rightsOf } from '../../access/rights.js';
+import { rightsLines } from '../../access/words.js';
+import type { Finding } from '../../finding.js';
+import { withRole, withUser } from '../../plan/edit-text.js';
+import { type Plan, type Role, root } from '../../plan/plan.js';
+import { presets } from '../../plan/presets.js';
+import { parseDuration, untilRule } from '../../plan/until.js';
+import { rootExists } from './answers.js';
+import { type Answers, type Question, textAnswer } from './question.js';
+import { choice, findingAfter, present, type Task, text } from './task.js';
+
+// The wizard's tasks for users and roles.
+
+const grantsOf = ({ permissions }: Role): string =>
+  rightsLines(rightsOf(permissions.map(permissionOf))).join(', ') || 'no permissions yet';
+
+const roleQuestion = ({ access }: Plan): Question =>
+  choice('role', 'Role', [
+    ...access.roles.map((role) => [role.name, role.name, grantsOf(role)] as const),
+    [root, root, 'everything, including users, roles and members'],
+  ]);
+
+export function userTasks(plan: Plan): readonly Task[] {
+  const users = plan.access.users.filter(({ name }) => name !== root);
+  const nameFinding = (name: string): Finding | undefined =>
+    name === root ? rootExists : findingAfter(plan, (text) => withUser(text, { name, roles: [root] }));
+  const adding: Task = {
+    id: 'new-user',
+    label: 'add a user',
+    description: 'with a role, and a client kit to hand over: certificate, key and settings',
+    questions: [text('name', 'User name', 'ann', nameFinding), roleQuestion(plan)],
+    confirmation: 'here',
+    command: ({ name, role }) => ['user', 'add', String(name), '--role', String(role)],
+  };
+  const invitation: Task = {
+    id: 'invite-user',
+    label: 'invite a user',
+    description: 'by a link, with which they make the key themselves; quorate portal has to run',
+    questions: adding.questions,
+    confirmation: 'here',
+    command: ({ name, role }) => ['invite', String(name), '--role', String(role)],
+  };
+  const approval: Task = {
+    id: 'approve-user',
+    label: 'approve a certificate request',
+    description: 'adds a user who keeps the key, and made the request with quorate user request',
+    questions: [text('file', 'Request file', '', present), roleQuestion(plan)],
+    confirmation: 'by the command',
+    command: ({ file, role }) => ['user', 'approve', String(file), '--role', String(role)],
+  };
+  const removal: Task = {
+    id: 'remove-user',
+    label: 'remove a user',
+    description: 'revokes certificates, deletes the user, and moves the kit to retired/',
+    questions: [
+      choice(
+        'name',
+        'User',
+        users.map(({ name, roles }) => [name, name, roles.join(', ')]),
+      ),
+    ],
+    confirmation: 'by the command',
+    command: ({ name }) => ['user', 'remove', String(name)],
+  };
+  return users.length === 0 ? [adding, invitation, approval] : [adding, invitation, approval, removal];
+}
+
+const accessQuestion = choice('access', 'Access', [
+  ['readwrite', 'read and write', 'the usual choice for an application'],
+  ['read', 'read', 'including watches'],
+  ['write', 'write', 'without seeing the values'],
+]);
+
+const prefixQuestion = text('prefix', 'Key prefix', '/shop/', (prefix) =>
+  prefix.includes('*')
+    ? { what: 'etcd has no wildcards', hint: 'a prefix covers all keys that begin with it' }
+    : undefined,
+);
+
+const permissionWords = (answers: Answers): string[] => [
+  `--${textAnswer(answers, 'access')}=${textAnswer(answers, 'prefix')}`,
+];
+
+function grantTasks(plan: Plan): readonly Task[] {
+  const users = plan.access.users.filter(({ name }) => name !== root);
+  const grants = users.flatMap(({ name, roles }) =>
+    roles.map((role) => [`${name} ${role}`, `${name}: ${role}`, ''] as const),
+  );
+  const untilFinding = (until: string) =>
+    until === 'never' || !Number.isNaN(parseDuration(until)) ? undefined : untilRule(until);
+  const granting: Task = {
+    id: 'grant-role',
+    label: 'give a user a role',
+    description: 'for good, or until a date',
+    questions: [
+      choice(
+        'name',
+        'User',
+        users.map(({ name, roles }) => [name, name, roles.join(', ')]),
+      ),
+      roleQuestion(plan),
+      text('until', 'Ends (a date, a duration such as 30d, or never)', 'never', untilFinding),
+    ],
+    confirmation: 'here',
+    command: ({ name, role, until }) => [
+      'user',
+      'grant',
+      String(name),
+      String(role),
+      ...(until === 'never' ? [] : ['--until', String(until)]),
+    ],
+  };
+  const revoking: Task = {
+    id: 'revoke-role',
+    label: 'take a role from a user',
+    description: 'the user keeps their certificates and other roles',
+    questions: [choice('grant', 'User and role', grants)],
+    confirmation: 'here',
+    // A user name has no spaces.
+    command: (answers) => ['user', 'revoke', ...textAnswer(answers, 'grant').split(/ (.*)/s, 2)],
+  };
+  return [...(users.length === 0 ? [] : [granting]), ...(grants.length === 0 ? [] : [revoking])];
+}
+
+export function roleTasks(plan: Plan): readonly Task[] {
+  const { roles } = plan.access;
+  const nameQuestion = (proposal: string) =>
+    text('name', 'Role name', proposal, (name) =>
+      findingAfter(plan, (source) => withRole(source, { name, permissions: [] })),
+    );
+  const existing = choice(
+    'name',
+    'Role',
+    roles.map((role) => [role.name, role.name, grantsOf(role)]),
+  );
+  const task = (
+    id: string,
+    label: string,
+    description: string,
+    questions: readonly Question[],
+    more: (answers: Answers) => string[],
+  ): Task => ({
+    id: `role-${id}`,
+    label,
+    description,
+    questions,
+    confirmation: 'here',
+    command: (answers) => ['role', id.replace(/-.*/, ''), textAnswer(answers, 'name'), ...more(answers)],
+  });
+  const preset = choice(
+    'preset',
+    'For',
+    Object.entries(presets).map(([name, { summary }]) => [name, name, summary]),
+  );
+  const changes = [
+    task(
+      'grant',
+      'add a permission to a role',
+      'for every user with the role',
+      [existing, accessQuestion, prefixQuestion],
+      permissionWords,
+    ),
+    task(
+      'revoke',
+      'take a permission from a role',
+      'for every user with the role',
+      [existing, accessQuestion, prefixQuestion],
+      permissionWords,
+    ),
+    task('remove', 'remove a role', 'that no user has', [existing], () => []),
+  ];
+  return [
+    task(
+      'add',
+      'add a role',
+      'for the keys with a prefix',
+      [nameQuestion('shop'), accessQuestion, prefixQuestion],
+      permissionWords,
+    ),
+    task(
+      'add-preset',
+      'add a role from a preset',
+      'read-only, or for Patroni, CoreDNS or Traefik',
+      [preset, nameQuestion('reader')],
+      (answers) => ['--preset', textAnswer(answers, 'preset')],
+    ),
+    ...grantTasks(plan),
+    ...(roles.length === 0 ? [] : changes),
+  ];
+}

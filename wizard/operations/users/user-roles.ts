@@ -1,0 +1,94 @@
+// Grants and revokes a user's role: in the plan, or in the history for a user whose request was approved; and in the store.
+
+import { within } from '#cluster';
+import { operator } from '#pki';
+import { addUserAccess } from '../../access/bootstrap.js';
+import type { NewEvent } from '../../access/history/events.js';
+import { historyOf } from '../../access/history/file.js';
+import { approvedUsers, openGrants } from '../../access/history/grants.js';
+import { reconcileRoles } from '../../access/reconcile.js';
+import { didYouMean } from '../../nearest.js';
+import { withGrants } from '../../plan/edit-text.js';
+import { type Plan, root, type User, usersOf } from '../../plan/plan.js';
+import { endOf } from '../../plan/until.js';
+import { synchronizeHistory } from '../../portal/records/synchronize.js';
+import { quoted } from '../../shown.js';
+import { editPlan } from '../../workspace/plan-store.js';
+import { changeStore, roleOf } from '../roles.js';
+import { type AddOptions, refusedAnswer, refusedUser } from './add.js';
+import { updateGrants } from './grants.js';
+
+export interface RoleChange {
+  readonly user: string;
+  readonly role: string;
+  readonly kind: 'granted' | 'revoked';
+  /** As the plan has it. */
+  readonly until?: string | undefined;
+}
+
+const timeoutMs = 30_000;
+
+function changedUser(user: User, { role, kind, until }: RoleChange): User {
+  const others = Object.entries(user.until ?? {}).filter(([name]) => name !== role);
+  return {
+    ...user,
+    roles: kind === 'granted' ? [...new Set([...user.roles, role])] : user.roles.filter((name) => name !== role),
+    until: Object.fromEntries(until === undefined ? others : [...others, [role, until]]),
+  };
+}
+
+/** @throws WizardError `answer-refused` unless the user's request was approved */
+async function recordForRequested({ dir, now }: AddOptions, plan: Plan, change: RoleChange): Promise<void> {
+  const { user, role, kind } = change;
+  const { history } = await synchronizeHistory(plan, dir);
+  const open = openGrants(history).filter((grant) => grant.user === user);
+  if (!approvedUsers(history).has(user)) {
+    if (open.some(({ source }) => source === 'sign-in'))
+      throw refusedAnswer(
+        `the roles of ${user} follow their groups`,
+        'change the groups at the provider, or portal.signIn in the plan',
+      );
+    const names = [...usersOf(plan).map(({ name }) => name), ...approvedUsers(history).keys()];
+    throw refusedAnswer(
+      `there is no user ${quoted(user)}`,
+      didYouMean(user, names) ?? 'quorate user list shows all users',
+    );
+  }
+  const until = change.until && new Date(endOf(change.until)).toISOString();
+  const present = open.find((grant) => grant.role === role);
+  const isDone = kind === 'granted' ? present?.source === 'request' && present.until === until : present === undefined;
+  const event: NewEvent = { kind, user, role, until, by: operator(), source: 'request' };
+  if (!isDone) await historyOf(dir).record([event], now);
+}
+
+/**
+ * Safe to repeat. Needs DIR's lock.
+ * @returns the user's roles in the store afterwards
+ * @throws WizardError `answer-refused`, `not-running` · ClusterError
+ */
+export async function changeUserRole(
+  options: AddOptions,
+  before: Plan,
+  change: RoleChange,
+): Promise<readonly string[]> {
+  const { dir, now, signal, match } = options;
+  const { user: name, role, kind } = change;
+  if (name === root) throw refusedAnswer('root always has all permissions', 'choose another user');
+  const isKnown = (await historyOf(dir).read()).some((event) => event.user === name && event.role === role);
+  // A role that was granted directly in the store need not be in the plan.
+  if (role !== root && (kind === 'granted' || !isKnown)) roleOf(before, role);
+  const planned = before.access.users.find((each) => each.name === name);
+  const user = planned && changedUser(planned, change);
+  const plan = user === undefined ? before : await editPlan(dir, (text) => withGrants(text, user), refusedUser);
+  if (user === undefined) await recordForRequested(options, plan, change);
+  else await match(plan, [name]);
+  return changeStore(plan, dir, (client) =>
+    within(timeoutMs, signal, async (late) => {
+      if (kind === 'revoked')
+        await reconcileRoles(client.auth, name, (held) => held.filter((each) => each !== role), { signal: late });
+      else await addUserAccess(client, plan, { name, password: false, ...user, roles: [role] }, dir, late);
+      await updateGrants(client, { plan, dir, now, signal: late, names: [name] });
+      return client.auth.userGet(name, { signal: late });
+    }),
+  );
+}

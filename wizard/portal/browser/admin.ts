@@ -1,0 +1,7 @@
+// Exchanges the token of an administrator's link for a session.
+
+import { find, post, showProblem } from './page.js';
+
+const token = location.hash.slice(1);
+history.replaceState(null, '', location.pathname);
+post(location.pathname, { token }).then(() => location.replace(find('main').dataset.next ?? '/'), showProblem);

@@ -1,0 +1,63 @@
+// The key and the client kit. The private key is created here, and only put into the downloaded file.
+
+import { strToU8, zipSync } from 'fflate';
+import { find } from './page.js';
+
+/** In PEM. */
+export interface Keys {
+  readonly publicKey: string;
+  readonly privateKey: string;
+}
+
+export interface Kit {
+  readonly name: string;
+  readonly files: Readonly<Record<string, string>>;
+  readonly example: string;
+}
+
+function pem(label: string, der: ArrayBuffer): string {
+  const text = btoa(String.fromCharCode(...new Uint8Array(der)));
+  return `-----BEGIN ${label}-----\n${text.replace(/.{64}(?=.)/g, '$&\n')}\n-----END ${label}-----\n`;
+}
+
+export async function createKeys(): Promise<Keys> {
+  const pair = await crypto.subtle.generateKey({ name: 'ECDSA', namedCurve: 'P-256' }, true, ['sign', 'verify']);
+  return {
+    publicKey: pem('PUBLIC KEY', await crypto.subtle.exportKey('spki', pair.publicKey)),
+    privateKey: pem('PRIVATE KEY', await crypto.subtle.exportKey('pkcs8', pair.privateKey)),
+  };
+}
+
+/** `Firefox on Linux` */
+export function deviceName(): string {
+  const first = (names: readonly string[]): string | undefined =>
+    names.find((name) => navigator.userAgent.includes(name));
+  const browser = first(['Firefox', 'Edg', 'Chrome', 'Safari'])?.replace('Edg', 'Edge') ?? 'browser';
+  const system = first(['Windows', 'Android', 'iPhone', 'Mac', 'Linux']);
+  return system === undefined ? browser : `${browser} on ${system}`;
+}
+
+/** Offers the kit as a file, and shows the commands that install it. */
+export function presentKit({ name, files, example }: Kit, { privateKey }: Keys): HTMLAnchorElement {
+  const all = Object.entries({ ...files, [`${name}.key`]: privateKey });
+  // Unix, with modes: only their user can read the files.
+  const options = { os: 3, attrs: 0o100600 << 16 };
+  const zipped = zipSync(Object.fromEntries(all.map(([file, text]) => [`${name}/${file}`, [strToU8(text), options]])));
+  const link = find<HTMLAnchorElement>('[data-file]');
+  link.download = `${name}.zip`;
+  link.textContent = link.download;
+  link.href = URL.createObjectURL(new Blob([zipped as Uint8Array<ArrayBuffer>], { type: 'application/zip' }));
+  // Not in Downloads, which people clean up, and where macOS does not let scheduled jobs read.
+  const lines = {
+    sh: [`unzip ~/Downloads/${name}.zip -d ~ && cd ~/${name}`, `. ./${name}.env`],
+    powershell: [
+      `Expand-Archive ~\\Downloads\\${name}.zip ~; cd ~\\${name}`,
+      `Get-Content ${name}.ps1 -Raw | Invoke-Expression`,
+    ],
+  };
+  for (const [shell, first] of Object.entries(lines)) {
+    const block = find(`[data-lines=${shell}]`);
+    block.textContent = [...first, example, block.dataset.renewal].join('\n');
+  }
+  return link;
+}

@@ -1,0 +1,33 @@
+// What the scripts of the portal's pages share.
+
+export function find<E extends HTMLElement>(selector: string): E {
+  const element = document.querySelector<E>(selector);
+  if (element === null) throw new Error(`the page has no ${selector}`);
+  return element;
+}
+
+export const fill = (selector: string, text: string): void => {
+  find(selector).textContent = text;
+};
+
+/** The portal has answered, and would answer the same again. */
+export class Refusal extends Error {}
+
+export async function post<Result>(path: string, body: object): Promise<Result> {
+  const response = await fetch(path, {
+    method: 'POST',
+    headers: { 'content-type': 'application/json' },
+    body: JSON.stringify(body),
+  });
+  const value = (await response.json().catch(() => ({}))) as Result & { readonly error?: string };
+  if (response.ok) return value;
+  const message = value.error ?? `the portal answered with ${response.status}`;
+  throw response.status >= 500 || response.status === 429 || value.error === undefined
+    ? new Error(message)
+    : new Refusal(message);
+}
+
+export function showProblem(error: unknown): void {
+  const message = error instanceof Error ? error.message : String(error);
+  fill('#problem', error instanceof TypeError ? 'The portal does not answer. Try again in a moment.' : message);
+}

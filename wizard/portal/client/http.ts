@@ -1,0 +1,95 @@
+// Requests to the portal, from the machine of a user.
+
+import { X509Certificate } from 'node:crypto';
+import { type RequestOptions, request } from 'node:https';
+import type { TLSSocket } from 'node:tls';
+import { WizardError } from '../../errors.js';
+import { readAtMost } from '../../input.js';
+import { pinOf, type Target } from '../contact.js';
+import { proxyAgentFor } from '../proxy.js';
+
+const timeoutMs = 30_000;
+const maxResponseBytes = 1024 * 1024;
+const isRunningHint = 'ask the administrator whether quorate portal is running';
+
+interface Call extends Pick<RequestOptions, 'cert' | 'key' | 'signal'> {
+  readonly path: string;
+  readonly body?: object;
+  /** For a request without secrets, whose response is signed: any server may answer it. */
+  readonly isSigned?: boolean;
+}
+
+export interface Received {
+  readonly status: number;
+  readonly body: string;
+}
+
+/** Sends a request once the portal has proven that it has the key of the link. */
+export function call(
+  { url, pin }: Target,
+  { path, body = {}, isSigned = false, signal, ...tls }: Call,
+): Promise<Received> {
+  return new Promise((resolve, reject) => {
+    const timeout = AbortSignal.timeout(timeoutMs);
+    const options = {
+      ...tls,
+      method: 'POST',
+      headers: { 'content-type': 'application/json' },
+      signal: signal === undefined ? timeout : AbortSignal.any([signal, timeout]),
+      agent: proxyAgentFor(url),
+      // If its CA is not known here yet, the key is compared instead.
+      rejectUnauthorized: pin === undefined && !isSigned,
+    };
+    const fail = (cause: Error): void => {
+      const why = timeout.aborted ? `no response in ${timeoutMs / 1000} seconds` : cause.message;
+      const details = { url, hint: isRunningHint, cause };
+      const isOwn = cause instanceof WizardError || signal?.aborted;
+      reject(isOwn ? cause : new WizardError('not-running', `the portal ${url} does not answer: ${why}`, details));
+    };
+    const sent = request(url + path, options, (response) => {
+      readAtMost(response, maxResponseBytes, () => new Error('the response is too large')).then(
+        (bytes) => resolve({ status: response.statusCode ?? 0, body: bytes.toString() }),
+        fail,
+      );
+    });
+    sent.on('error', fail);
+    sent.on('socket', (socket) => {
+      socket.once('secureConnect', () => {
+        const { raw } = (socket as TLSSocket).getPeerCertificate();
+        if (pin === undefined || isSigned || (raw !== undefined && pinOf(new X509Certificate(raw)) === pin)) {
+          sent.end(JSON.stringify(body));
+          return;
+        }
+        const hint = 'nothing was sent; ask the administrator for a new link, another way';
+        sent.destroy(
+          new WizardError('not-running', `${url} is not the portal of this link: it has another key`, { url, hint }),
+        );
+      });
+    });
+  });
+}
+
+/** @throws WizardError `not-running` if it is not from a portal, such as from a proxy before it */
+export function parseResponse<Result>(
+  { url }: Target,
+  { status, body }: Received,
+): Result & { readonly error?: string } {
+  try {
+    return JSON.parse(body) as Result & { readonly error?: string };
+  } catch (cause) {
+    throw new WizardError('not-running', `${url} answered with ${status}, and not as a portal does`, {
+      hint: isRunningHint,
+      cause,
+    });
+  }
+}
+
+/** @throws WizardError `not-invited`, `busy` or `usage`, with the portal's message */
+export async function ask<Result>(target: Target, path: string, body: object, signal?: AbortSignal): Promise<Result> {
+  const received = await call(target, { path, body, signal });
+  const { status } = received;
+  const result = parseResponse<Result>(target, received);
+  if (status === 200) return result;
+  const code = status === 403 ? 'not-invited' : status === 503 || status === 429 ? 'busy' : 'usage';
+  throw new WizardError(code, result.error ?? `the portal answered with ${status}`);
+}

@@ -1,0 +1,19 @@
+import type { PortalFiles } from './files.js';
+import type { PortalHistory } from './history.js';
+import type { Register } from './register.js';
+import type { Connected } from './store-connection.js';
+
+/** Reports what happened, for the administrator. */
+export type Log = (event: string, details: Readonly<Record<string, unknown>>) => void;
+
+/** What the parts of a running portal share. */
+export interface PortalContext {
+  /** As they were read last. */
+  readonly files: PortalFiles;
+  readonly register: Register;
+  readonly history: PortalHistory;
+  /** Signed in as root. */
+  connection(): Promise<Connected>;
+  now(): Date;
+  readonly log: Log;
+}

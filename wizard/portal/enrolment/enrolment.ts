@@ -1,0 +1,194 @@
+import { createPublicKey, type KeyObject } from 'node:crypto';
+import { isKeyOf, PkiError, parseCertificate, spokenFingerprint } from '#pki';
+import { hashTicket, newTicket } from '../codes.js';
+import type { PortalContext } from '../context.js';
+import { issueFrom, storeAccessOf } from '../issuing.js';
+import { accessWords, kitTexts } from '../kit.js';
+import { deviceIdOf } from '../records/devices.js';
+import type { Invitation, IssuedCertificate } from '../records/invitations.js';
+import { timeout } from '../records/sealed.js';
+import { invitationEnded, Refused } from '../refused.js';
+import { expected, InvitationMethod, type Proof, userRemoved } from './invitation.js';
+import type { Admission } from './method.js';
+import { Turns } from './turns.js';
+
+/** What an invitation gives, for its holder. */
+export interface Offer {
+  readonly ticket: string;
+  readonly name: string;
+  readonly cluster: string;
+  readonly access: readonly string[];
+  readonly days: number;
+  /** Whether an administrator has to approve the key. */
+  readonly approve: boolean;
+  /** Whether a key has its certificate already. Only that key can fetch it again. */
+  readonly used?: boolean;
+  /** False if the provider gave no refresh token, so that the user has to sign in again when the certificate expires. */
+  readonly renewable?: boolean;
+  /** The portal's time. With a wrong clock, the user's machine would take certificates for expired, or not valid yet. */
+  readonly at: string;
+}
+
+/** A certificate with the files that it is used with, by name. */
+export interface JoinedKit {
+  readonly name: string;
+  readonly files: Readonly<Record<string, string>>;
+  /** A command that works with this access. */
+  readonly example: string;
+}
+
+/** The kit, or the fingerprint of the key that waits for an administrator. */
+export type Joined = JoinedKit | { readonly waiting: string };
+
+/** A device as it presents itself. */
+export interface NewDevice {
+  /** The public key, in PEM. */
+  readonly key: string;
+  readonly device?: string | undefined;
+}
+
+export function readPublicKey(pem: string): KeyObject {
+  try {
+    return createPublicKey(pem);
+  } catch (cause) {
+    const hint = 'send the public key in PEM: openssl pkey -in KEY -pubout';
+    throw new PkiError('key-unreadable', 'the public key is not readable', { hint, cause });
+  }
+}
+
+export const pemOf = (key: KeyObject): string => key.export({ type: 'spki', format: 'pem' }).toString();
+
+/** One line without invisible characters. */
+export const plainText = (text: string, maxLength: number): string =>
+  [...text.replace(/[\p{C}\p{Z}]+/gu, ' ').trim()].slice(0, maxLength).join('');
+
+export const deviceNameOf = ({ device = '' }: NewDevice): string | undefined => plainText(device, 64) || undefined;
+
+const alreadyUsed = (): Refused => invitationEnded('another key was used before', 'this invitation was used already');
+
+/** Issues the first certificate of a device, for an admission of any method. */
+export class Enrolment {
+  readonly #context: PortalContext;
+  readonly #invitations: InvitationMethod;
+  readonly turns = new Turns();
+
+  constructor(context: PortalContext) {
+    this.#context = context;
+    this.#invitations = new InvitationMethod(context, this.turns);
+  }
+
+  /** Checks the code of an invitation. @throws WizardError `not-invited`, `busy` */
+  async enter(id: string, code: string): Promise<Offer> {
+    const context = this.#context;
+    const ticket = newTicket();
+    const { store, records } = await context.connection();
+    const { name, approve, state, renewable = true } = await this.#invitations.authorize({ id, code });
+    const { rights } = await this.turns.take(async () => {
+      await records.change(id, async (known) => ({
+        next: { ...expected(known), ticket: hashTicket(ticket), tries: 0 },
+      }));
+      return storeAccessOf(context, name, userRemoved);
+    });
+    const { cluster, days } = context.files.settings;
+    const { enabled } = await store.client.auth.status(timeout);
+    const access = enabled ? accessWords(rights) : ['read and write all keys, because the cluster has auth disabled'];
+    return {
+      ticket,
+      name,
+      cluster,
+      access,
+      days,
+      approve,
+      used: state === 'joined',
+      renewable,
+      at: context.now().toISOString(),
+    };
+  }
+
+  /** Like `certify`, for the holder of a link. */
+  async join(id: string, proof: Proof, device: NewDevice): Promise<Joined> {
+    readPublicKey(device.key);
+    return this.certify(await this.#invitations.authorize({ ...proof, id }), device);
+  }
+
+  /**
+   * Issues a certificate for a public key, once. The same key gets the same certificate again, so that a lost response does no harm.
+   * @throws WizardError `not-invited`, `busy` · PkiError `request-refused` for a key that is too weak
+   */
+  async certify(admission: Admission, device: NewDevice): Promise<Joined> {
+    const context = this.#context;
+    const key = readPublicKey(device.key);
+    context.files.authority.checkKey(key);
+    if (context.register.isRevokedDevice(deviceIdOf(key)))
+      throw new Refused(`${admission.name} sent a revoked key`, 'this key was revoked', 'try again with a new key');
+    const { name, certificate, minutes, deviceName, by } = await this.turns.take(() =>
+      this.#advance(admission, key, deviceNameOf(device)),
+    );
+    if (certificate === undefined) return { waiting: spokenFingerprint(key) };
+    // Also enters it into the journal.
+    await context.register.validRecord(name, parseCertificate(certificate, 'an invitation').serial);
+    if (minutes === undefined) {
+      const id = deviceIdOf(key);
+      const event = {
+        id: `${id}-${admission.at.replace(/\D/g, '')}`,
+        kind: 'device-added',
+        user: name,
+        by,
+        device: id,
+        deviceName,
+      } as const;
+      await context.history.record([event], new Date(Math.max(context.now().getTime(), Date.parse(admission.at))));
+    }
+    const { files } = context;
+    const access = await storeAccessOf(context, name, userRemoved);
+    const { texts, example } = kitTexts(files, { name, ...access, renews: minutes === undefined });
+    return { name, files: { [`${name}.crt`]: certificate, 'ca.crt': files.trust, ...texts }, example };
+  }
+
+  /** Takes the admission as far as it can go with this key. */
+  async #advance(
+    { id, name, ...decided }: Admission,
+    key: KeyObject,
+    deviceName: string | undefined,
+  ): Promise<Invitation> {
+    const context = this.#context;
+    const pem = pemOf(key);
+    const { records } = await context.connection();
+    // A waiting page asks every few seconds, which must not write each time.
+    if (decided.state === 'waiting' && decided.key === pem && decided.tries === 0) return { name, ...decided };
+    let event: string | undefined;
+    const invitation = await records.change(id, async (stored) => {
+      const known = expected(stored);
+      const isSameKey = known.key === undefined || known.key === pem;
+      const next = { ...known, key: pem, tries: 0, deviceName: deviceName ?? known.deviceName };
+      event = undefined;
+      if (!isSameKey && (known.state === 'joined' || known.request !== undefined)) throw alreadyUsed();
+      if (known.state === 'joined') return { next };
+      // A restore reopens an invitation that was used after the snapshot.
+      if (context.register.issued.some((each) => each.invitation === id && !isKeyOf(key, { pem: each.certificate })))
+        throw alreadyUsed();
+      const isApproved =
+        isSameKey && (known.state === 'approved' || (known.request !== undefined && decided.state === 'approved'));
+      if (known.approve && !isApproved) {
+        // A user who has lost the waiting key may send another one, which needs its own approval.
+        if (known.state !== 'waiting' || !isSameKey) event = 'waiting for approval';
+        return { next: { ...next, state: 'waiting' } };
+      }
+      await storeAccessOf(context, name, userRemoved);
+      event = 'issued';
+      const issued = await this.#issue(id, next, key);
+      return {
+        next: { ...next, state: 'joined', certificate: issued.certificate + context.files.authority.certificate.pem },
+        issued,
+      };
+    });
+    if (event !== undefined) context.log(event, { name, key: spokenFingerprint(key) });
+    return invitation;
+  }
+
+  async #issue(invitation: string, origin: Invitation, key: KeyObject): Promise<IssuedCertificate> {
+    const { authority, trusts } = this.#context.files;
+    const issued = await issueFrom(this.#context, origin, key);
+    return { ...issued, invitation, chainedTo: authority.certificate.issuer, trusts: [...trusts], signsRequests: true };
+  }
+}

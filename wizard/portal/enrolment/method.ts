@@ -1,0 +1,28 @@
+import { newId, noCode } from '../codes.js';
+import type { PortalContext } from '../context.js';
+import type { Invitation, KnownInvitation } from '../records/invitations.js';
+import { timeAfterRemoval } from '../records/revocations.js';
+
+/**
+ * A way to get a first certificate: an invitation, an access request, single sign-on, or the token of a CI job. Each ends in the same
+ * record, an admission, for which `Enrolment` certifies one key.
+ */
+export interface EnrolmentMethod<Proof, Result extends Admission = Admission> {
+  /** @throws WizardError `not-invited` unless the proof admits a user */
+  authorize(proof: Proof): Promise<Result>;
+}
+
+/** Stored as an invitation. */
+export type Admission = KnownInvitation;
+
+type Terms = Pick<Invitation, 'name' | 'by'> & Partial<Invitation> & { readonly lifeMs: number; readonly id?: string };
+
+/** Records an admission that the portal has decided on. One that has the same id already is returned as it is. */
+export async function admit(context: PortalContext, { lifeMs, id = newId(), ...terms }: Terms): Promise<Admission> {
+  const now = context.now();
+  const { records } = await context.connection();
+  const at = timeAfterRemoval(terms.name, await context.register.revocations(), now);
+  const ends = new Date(now.getTime() + lifeMs).toISOString();
+  const fresh: Invitation = { code: noCode, approve: false, tries: 0, state: 'open', at, ends, ...terms };
+  return { ...(await records.change(id, async (known) => ({ next: known ?? fresh }))), id };
+}

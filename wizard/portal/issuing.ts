@@ -1,0 +1,60 @@
+import type { KeyObject } from 'node:crypto';
+import { ClusterError } from '#cluster';
+import { type Rights, rightsOfRoles } from '../access/rights.js';
+import type { WizardError } from '../errors.js';
+import { root } from '../plan/plan.js';
+import type { PortalContext } from './context.js';
+import { deviceIdOf } from './records/devices.js';
+import type { IssuedCertificate } from './records/invitations.js';
+import { enrolmentTime } from './records/revocations.js';
+import { sealIdOf, timeout } from './records/sealed.js';
+
+type Origin = Pick<IssuedCertificate, 'name' | 'at' | 'enrolledAt' | 'account' | 'deviceName'> & {
+  readonly minutes?: number | undefined;
+};
+
+/** Issues a certificate that derives from an invitation, or from an earlier certificate. The caller records it. */
+export async function issueFrom(context: PortalContext, origin: Origin, key: KeyObject): Promise<IssuedCertificate> {
+  const { authority, settings, seal } = context.files;
+  const { name, account, deviceName, minutes } = origin;
+  const now = context.now();
+  const { serial, notAfter, certificatePem } = await authority.issue({
+    commonName: name,
+    key,
+    days: settings.days,
+    minutes,
+    now,
+  });
+  return {
+    name,
+    serial,
+    at: now.toISOString(),
+    ends: notAfter.toISOString(),
+    certificate: certificatePem,
+    enrolledAt: enrolmentTime(origin),
+    account,
+    sealId: sealIdOf(seal),
+    device: deviceIdOf(key),
+    deviceName,
+    ...(minutes !== undefined && { ephemeral: true }),
+  };
+}
+
+/** What the store allows a user now. @throws what `refusal` returns, for a user who was removed */
+export async function storeAccessOf(
+  context: PortalContext,
+  name: string,
+  refusal: (reason: string) => WizardError,
+): Promise<{ readonly isRoot: boolean; readonly rights: Rights }> {
+  const { client } = (await context.connection()).store;
+  try {
+    const roles = await client.auth.userGet(name, timeout);
+    return {
+      isRoot: roles.includes(root),
+      rights: await rightsOfRoles(client, roles, AbortSignal.timeout(timeout.timeoutMs)),
+    };
+  } catch (error) {
+    if (error instanceof ClusterError && error.code === 'user-not-found') throw refusal(`${name} was removed`);
+    throw error;
+  }
+}

@@ -1,0 +1,109 @@
+// What an administrator decides about invitations and requests, in the browser or with a command.
+
+import type { History, NewEvent } from '../../access/history/events.js';
+import { WizardError } from '../../errors.js';
+import { root } from '../../plan/plan.js';
+import { reconcileRequested } from './enforce.js';
+import { invitationDigest, type KnownInvitation, maxCodeTries, PortalRecords } from './invitations.js';
+import { checkNameIsFree } from './names.js';
+import { type Revocations, timeAfterRemoval } from './revocations.js';
+import { type SealedClient, timeout } from './sealed.js';
+
+/** Where decisions are recorded. */
+export interface Desk {
+  readonly store: SealedClient;
+  readonly revocations: Revocations;
+  readonly now: Date;
+  readonly by: string;
+  /** @returns the whole history */
+  record(events: readonly NewEvent[], at: Date): Promise<History>;
+}
+
+/** The invitations as the history has decided them, which a restore may have undone in the store. */
+export function asDecided(invitations: readonly KnownInvitation[], history: History): readonly KnownInvitation[] {
+  const decisions = new Map<string, string>();
+  for (const { kind, invitation } of history)
+    if (invitation !== undefined && ['withdrawn', 'rejected', 'approved'].includes(kind))
+      decisions.set(invitation, kind);
+  return invitations.flatMap((each) => {
+    const decision = decisions.get(invitationDigest(each.id));
+    if (decision === undefined) return [each];
+    if (decision !== 'approved') return [];
+    // The key of a request never changes, unlike that of an invitation.
+    return each.request !== undefined && each.state === 'waiting' ? [{ ...each, state: 'approved' as const }] : [each];
+  });
+}
+
+export const isPending = ({ state, ends, tries }: KnownInvitation, now: Date): boolean =>
+  state !== 'joined' && (state !== 'open' || tries < maxCodeTries) && Date.parse(ends) > now.getTime();
+
+export const isWaiting = (invitation: KnownInvitation, now: Date): boolean =>
+  invitation.state === 'waiting' && isPending(invitation, now);
+
+/** A request enters the history when it is answered, so that strangers can't fill it. */
+const requestEvent = ({ id, name }: KnownInvitation, { role, reason }: { role: string; reason: string }): NewEvent => ({
+  id: `request-${invitationDigest(id)}`,
+  kind: 'requested',
+  user: name,
+  by: name,
+  role,
+  reason,
+});
+
+/**
+ * Approves the key that was shown. For a request it also creates the user.
+ * @param terms of a request: the roles that may be requested now, another role than the requested one, and the end of the grant
+ * @throws WizardError `answer-refused`
+ */
+export async function approve(
+  desk: Desk,
+  invitation: KnownInvitation,
+  terms: {
+    readonly offered: readonly string[];
+    readonly role?: string | undefined;
+    readonly until?: string | undefined;
+  },
+): Promise<void> {
+  const { store, revocations, now, by } = desk;
+  const { id, name: user, key, request } = invitation;
+  const records = new PortalRecords(store);
+  const event = { kind: 'approved', user, by, invitation: invitationDigest(id) } as const;
+  if (request === undefined) {
+    await records.approve(id, key);
+    await desk.record([event], now);
+    return;
+  }
+  const { role = request.role, until } = terms;
+  if (terms.role === undefined && !terms.offered.includes(role))
+    throw new WizardError('answer-refused', `the role ${role} can't be requested any more`, {
+      hint: 'reject this request',
+    });
+  await checkNameIsFree(store, user).catch((cause: unknown) => {
+    if (!(cause instanceof WizardError)) throw cause;
+    throw new WizardError('answer-refused', String(cause.details.reason), { hint: 'reject this request', cause });
+  });
+  if (role !== root && !(await store.client.auth.roleList(timeout)).includes(role))
+    throw new WizardError('answer-refused', `the store has no role ${role}`, {
+      hint: 'quorate role list shows the roles',
+    });
+  const granted = { kind: 'granted', user, role, until, by, source: 'request', reason: request.reason } as const;
+  // First: from the history, an interrupted approval is completed.
+  const history = await desk.record(
+    [requestEvent(invitation, request), { ...event, role }, granted],
+    new Date(timeAfterRemoval(user, revocations, now)),
+  );
+  await reconcileRequested(store, history, revocations, now);
+  await records.approve(id, key);
+}
+
+/** Withdraws an invitation, or rejects what waits for approval. */
+export async function withdraw(desk: Desk, invitation: KnownInvitation, reason?: string): Promise<void> {
+  const { id, name: user, state, request } = invitation;
+  const kind = state === 'waiting' ? 'rejected' : 'withdrawn';
+  const asked = request === undefined ? [] : [requestEvent(invitation, request)];
+  await desk.record(
+    [...asked, { kind, user, by: desk.by, role: request?.role, invitation: invitationDigest(id), reason }],
+    desk.now,
+  );
+  await new PortalRecords(desk.store).withdraw(id);
+}

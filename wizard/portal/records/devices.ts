@@ -1,0 +1,103 @@
+// A device is a key for which the portal issues certificates. Pure.
+
+import { type KeyObject, X509Certificate } from 'node:crypto';
+import { dayMs, spokenFingerprint } from '#pki';
+import type { History } from '../../access/history/events.js';
+import type { PortalSettings } from '../../plan/plan.js';
+import type { IssuedCertificate } from './invitations.js';
+import { predatesRemoval, type Revocations } from './revocations.js';
+
+/** The fingerprint that users read out, without its spaces. */
+export const deviceIdOf = (key: KeyObject): string => spokenFingerprint(key).replaceAll(' ', '');
+
+export const deviceOf = ({ device, certificate }: IssuedCertificate): string =>
+  device ?? deviceIdOf(new X509Certificate(certificate).publicKey);
+
+type Grace = Pick<PortalSettings, 'graceDays'>;
+
+/** The time up to which a certificate can be renewed, in milliseconds. */
+export const renewableUntil = ({ ends }: Pick<IssuedCertificate, 'ends'>, { graceDays = 0 }: Grace): number =>
+  Date.parse(ends) + graceDays * dayMs;
+
+/** Also longer than an invitation is valid: until then its first certificate proves that it was used. */
+const listedDays = 30;
+
+/** The last certificate of each device. */
+export function latestOfDevices(issued: readonly IssuedCertificate[]): ReadonlyMap<string, IssuedCertificate> {
+  const latest = new Map<string, IssuedCertificate>();
+  for (const each of issued) {
+    const device = deviceOf(each);
+    if (each.at >= (latest.get(device)?.at ?? '')) latest.set(device, each);
+  }
+  return latest;
+}
+
+/** The records that are no longer needed. A device's last one outlasts its certificate, so that the device can come back. */
+export function obsoleteRecords(
+  issued: readonly IssuedCertificate[],
+  grace: Grace,
+  now: Date,
+): readonly IssuedCertificate[] {
+  const latest = new Set(latestOfDevices(issued).values());
+  const keptUntil = (each: IssuedCertificate): number => {
+    const ends = Date.parse(each.ends);
+    if (each.ephemeral === true) return ends;
+    if (latest.has(each)) return Math.max(renewableUntil(each, grace), ends + listedDays * dayMs);
+    return each.invitation === undefined ? ends : Math.max(ends, Date.parse(each.at) + listedDays * dayMs);
+  };
+  return issued.filter((each) => keptUntil(each) < now.getTime());
+}
+
+export interface Device {
+  readonly id: string;
+  readonly user: string;
+  readonly name: string | undefined;
+  /** `expired`: it can still renew. `lapsed`: it needs a new invitation. */
+  readonly state: 'valid' | 'expired' | 'lapsed' | 'revoked';
+  readonly added: string | undefined;
+  readonly renewed: string | undefined;
+  readonly validUntil: string | undefined;
+  /** Whether its renewal fails when the portal's TLS key changes. */
+  readonly hasOldScript: boolean;
+}
+
+interface DeviceRecords {
+  readonly issued: readonly IssuedCertificate[];
+  readonly revocations: Revocations;
+  readonly history: History;
+}
+
+/** The devices of present users, by user and age. @param sealId of the portal's present key */
+export function listDevices(records: DeviceRecords, grace: Grace, sealId: string, now: Date): readonly Device[] {
+  const { issued, revocations, history } = records;
+  const latest = latestOfDevices(issued.filter(({ ephemeral }) => ephemeral !== true));
+  const additions = new Map(
+    history.flatMap((each) => (each.kind === 'device-added' ? [[each.device ?? '', each]] : [])),
+  );
+  const revoked = new Set(revocations.devices);
+  const stateOf = (id: string, last: IssuedCertificate | undefined): Device['state'] => {
+    if (revoked.has(id)) return 'revoked';
+    if (last === undefined || (last.sealId ?? sealId) !== sealId || renewableUntil(last, grace) < now.getTime())
+      return 'lapsed';
+    return Date.parse(last.ends) < now.getTime() ? 'expired' : 'valid';
+  };
+  const devices = [...new Set([...additions.keys(), ...latest.keys()])].flatMap((id): Device[] => {
+    const [last, addition] = [latest.get(id), additions.get(id)];
+    const enrolment = last ?? { name: addition?.user ?? '', at: addition?.at ?? '' };
+    if (predatesRemoval(enrolment, revocations)) return [];
+    return [
+      {
+        id,
+        user: enrolment.name,
+        name: last?.deviceName ?? addition?.deviceName,
+        state: stateOf(id, last),
+        added: addition?.at ?? last?.enrolledAt,
+        renewed: last?.at,
+        validUntil: last?.ends,
+        hasOldScript: last !== undefined && last.signsRequests !== true,
+      },
+    ];
+  });
+  const order = ({ user, added = '' }: Device): string => `${user} ${added}`;
+  return devices.sort((a, b) => (order(a) < order(b) ? -1 : 1));
+}

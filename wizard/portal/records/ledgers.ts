@@ -1,0 +1,49 @@
+import { type Ledger, recordIssued } from '#pki';
+import { withLedgerOf } from '../../workspace/authority.js';
+import { pkiFolder } from '../../workspace/layout.js';
+import { authorityFoldersOf } from '../../workspace/rotation-stage.js';
+import type { IssuedCertificate } from './invitations.js';
+import type { Revocations } from './revocations.js';
+
+/** A revoked certificate of the portal. Its key could otherwise get another one. */
+export interface LostDevice {
+  readonly issued: IssuedCertificate;
+  readonly by: string;
+}
+
+interface Revoked extends Pick<Revocations, 'certificates'> {
+  readonly lostDevices: readonly LostDevice[];
+}
+
+/**
+ * Records certificates in the ledger of each CA of a rotation, since all certify the portal's key. Those of an earlier key are not
+ * recorded for the newest CA, under which they are invalid.
+ * @returns what they have revoked, of the users with these names
+ */
+export async function updateLedgers(
+  dir: string,
+  issued: readonly IssuedCertificate[],
+  hasPresentKey: (issued: IssuedCertificate) => boolean,
+  names: ReadonlySet<string>,
+  now: Date,
+): Promise<Revoked> {
+  const certificates: Revocations['certificates'] = [];
+  const lostDevices: LostDevice[] = [];
+  for (const folder of await authorityFoldersOf(dir)) {
+    const update = async (ledger: Ledger): Promise<void> => {
+      await recordIssued(ledger, folder === pkiFolder ? issued.filter(hasPresentKey) : issued, now);
+      const revocations = ledger.revocations();
+      for (const serial of revocations.keys()) {
+        const entry = ledger.find(serial);
+        if (entry !== undefined && names.has(entry.subject)) certificates.push({ serial, ends: entry.notAfter });
+      }
+      for (const each of issued) {
+        const revocation = revocations.get(each.serial);
+        if (revocation !== undefined && revocation.reason !== 'superseded' && each.ephemeral !== true)
+          lostDevices.push({ issued: each, by: revocation.by });
+      }
+    };
+    await withLedgerOf({ dir }, update, folder);
+  }
+  return { certificates, lostDevices };
+}

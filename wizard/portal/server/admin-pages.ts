@@ -1,0 +1,222 @@
+// The portal's pages for administrators. They need no script, except to open a link.
+
+import { createPublicKey } from 'node:crypto';
+import { spokenFingerprint } from '#pki';
+import type { AccessEvent, History } from '../../access/history/events.js';
+import { groupByUser, openGrants } from '../../access/history/grants.js';
+import { describeEvent } from '../../access/history/words.js';
+import { roleRights, type UsersAndRoles } from '../../access/users-and-roles.js';
+import { html, type Markup } from '../../pages/page.js';
+import { root } from '../../plan/plan.js';
+import { counted, shownTime } from '../../shown.js';
+import { basePathOf } from '../contact.js';
+import type { PortalFiles } from '../files.js';
+import { accessWords } from '../kit.js';
+import type { Device } from '../records/devices.js';
+import type { KnownInvitation } from '../records/invitations.js';
+import { isRequested, type Person } from '../records/people.js';
+import { portalPage } from './pages.js';
+
+const rowsPerPage = 50;
+
+export interface AdminView {
+  readonly files: PortalFiles;
+  readonly administrator: string;
+  readonly hasSession: boolean;
+  /** Invitations and requests that are neither used nor expired. */
+  readonly pending: readonly KnownInvitation[];
+  readonly history: History;
+  readonly search: string;
+  readonly pageNumber: number;
+  readonly now: Date;
+}
+
+const pathOf = ({ files }: Pick<AdminView, 'files'>, path = ''): string => `${basePathOf(files.contact)}/people${path}`;
+
+const time = (at: string): Markup => html`<time datetime="${at}">${shownTime(at)}</time>`;
+
+/** Whether each word of the search is in one of the texts. */
+function matches({ search }: AdminView, texts: readonly (string | undefined)[]): boolean {
+  const all = texts.join('\n').toLowerCase();
+  return search
+    .toLowerCase()
+    .split(' ')
+    .every((word) => all.includes(word));
+}
+
+function layout(view: AdminView, path: string, content: Markup): string {
+  const { files, administrator, hasSession, pending, search } = view;
+  const { length: waiting } = pending.filter(({ state }) => state === 'waiting');
+  const tabs = {
+    '': `People${waiting === 0 ? '' : ` (${waiting} waiting)`}`,
+    '/roles': 'Roles',
+    '/history': 'History',
+  };
+  const title = `Access to ${files.settings.cluster}`;
+  return portalPage(
+    files,
+    title,
+    html`<main class="wide">
+<div class="top"><h1>${title}</h1>
+<form class="quiet" method="post" action="${pathOf(view, '/sign-out')}">${administrator} ${hasSession ? html`<button class="plain small">Sign out</button>` : ''}</form></div>
+<div class="bar">
+<nav aria-label="Sections">${Object.entries(tabs).map(([to, label]) => html`<a href="${pathOf(view, to)}"${to === path ? html` aria-current="page"` : ''}>${label}</a>`)}</nav>
+<form class="search" role="search" action="${pathOf(view, path)}"><input type="search" name="q" value="${search}" aria-label="Search" placeholder="Name, role, device…"><button class="plain">Search</button></form>
+</div>
+${content}
+<p class="quiet">Times are UTC.</p>
+</main>`,
+  );
+}
+
+/** One page of a table. On a phone each row becomes a block, with the names of the columns as labels. */
+function table<Row>(
+  view: AdminView,
+  columns: readonly string[],
+  rows: readonly Row[],
+  cellsOf: (row: Row) => readonly (Markup | string)[],
+): Markup {
+  if (rows.length === 0)
+    return html`<p>${view.search === '' ? 'Nothing yet.' : `Nothing matches “${view.search}”.`}</p>`;
+  const last = Math.ceil(rows.length / rowsPerPage);
+  const number = Math.min(Math.max(view.pageNumber, 1), last);
+  const link = (to: number, label: string): Markup | '' =>
+    to < 1 || to > last
+      ? ''
+      : html`<a href="?${String(new URLSearchParams({ q: view.search, page: String(to) }))}">${label}</a>`;
+  const rowOf = (row: Row): Markup => {
+    const [first = '', ...others] = cellsOf(row);
+    return html`<tr><th scope="row">${first}</th>${others.map((cell, at) => html`<td data-label="${columns[at + 1] ?? ''}"><div>${cell}</div></td>`)}</tr>\n`;
+  };
+  return html`<table><thead><tr>${columns.map((name) => html`<th scope="col">${name}</th>`)}</tr></thead><tbody>
+${rows.slice((number - 1) * rowsPerPage, number * rowsPerPage).map(rowOf)}</tbody></table>
+${last === 1 ? '' : html`<p class="pages">${link(number - 1, 'Previous')}<span>Page ${number} of ${last}</span>${link(number + 1, 'Next')}</p>`}`;
+}
+
+function waitingCard(view: AdminView, invitation: KnownInvitation, roles: readonly string[]): Markup {
+  const { id, name, key = '', request, deviceName, at, by } = invitation;
+  const what = request === undefined ? 'key' : 'request';
+  const origin = request === undefined ? `invited by ${by}` : `from ${request.from}`;
+  const today = view.now.toISOString().slice(0, 10);
+  return html`<article class="card">
+<h3>${name} ${request === undefined ? 'has' : 'asks for'} ${(request === undefined ? roles : [request.role]).map((role) => html`<span class="tag">${role}</span>`)}</h3>
+${request === undefined ? '' : html`<blockquote>${request.reason}</blockquote>`}
+<p class="quiet">${time(at)}, ${origin}${deviceName === undefined ? '' : `, ${deviceName}`}</p>
+<p>Ask ${name} whether the fingerprint is<br><strong><code>${spokenFingerprint(createPublicKey(key))}</code></strong></p>
+<form method="post" action="${pathOf(view)}"><input type="hidden" name="id" value="${id}"><input type="hidden" name="key" value="${key}">
+${request === undefined ? '' : html`<label>Last day of access (optional)<input type="date" name="until" min="${today}"></label>`}
+<div class="actions"><button name="action" value="approve" aria-label="Approve the ${what} of ${name}">Approve</button>
+<button name="action" value="reject" class="plain" aria-label="Reject the ${what} of ${name}">Reject</button></div>
+</form>
+</article>`;
+}
+
+function deviceLine({ id, name, state, renewed }: Device): Markup {
+  return html`<li>${name ?? 'unnamed'} <span class="${state}">${state}</span> <small><code>${id.slice(0, 8)}</code>${renewed === undefined ? '' : html`, renewed ${time(renewed)}`}</small></li>`;
+}
+
+const invitationLine = (view: AdminView, { id, name, state, ends }: KnownInvitation): Markup =>
+  state === 'waiting'
+    ? html`<li class="expired">waits for approval</li>`
+    : html`<li><form method="post" action="${pathOf(view)}">${state === 'open' ? 'invited' : state} <small>until ${time(ends)}</small>
+<input type="hidden" name="id" value="${id}"><button name="action" value="reject" class="plain small" aria-label="Withdraw the invitation of ${name}">Withdraw</button></form></li>`;
+
+interface People {
+  readonly access: UsersAndRoles;
+  readonly persons: readonly Person[];
+  readonly devices: readonly Device[];
+  /** What the administrator has just done. */
+  readonly last: AccessEvent | undefined;
+}
+
+export function peoplePage(view: AdminView, { access, persons, devices, last }: People): string {
+  const [devicesOf, grantsOf] = [groupByUser(devices), groupByUser(openGrants(view.history))];
+  const invitationsOf = groupByUser(
+    view.pending.flatMap((each) => (each.request ? [] : [{ ...each, user: each.name }])),
+  );
+  const origins = new Map(persons.map((person) => [person.name, isRequested(person) ? 'request' : 'single sign-on']));
+  const originOf = (name: string): string =>
+    origins.get(name) ?? (grantsOf.get(name)?.every(({ source }) => source === 'store') ? 'etcd API' : 'plan');
+  const waiting = view.pending
+    .filter(({ state, name, request }) => state === 'waiting' && matches(view, [name, request?.role, request?.reason]))
+    .toReversed();
+  const users = [...access.users].filter(([name, roles]) =>
+    matches(view, [
+      name,
+      originOf(name),
+      ...roles,
+      ...(devicesOf.get(name) ?? []).flatMap((each) => [each.name, each.id, each.state]),
+    ]),
+  );
+  const roleTag = (name: string, role: string): Markup => {
+    const until = grantsOf.get(name)?.find((grant) => grant.role === role)?.until;
+    return html`<span class="tag">${role}${until === undefined ? '' : html` <small>until ${time(until)}</small>`}</span>`;
+  };
+  const cellsOf = ([name, roles]: readonly [string, readonly string[]]) => [
+    html`<a href="${pathOf(view, '/history')}?q=${encodeURIComponent(name)}">${name}</a>`,
+    roles.length === 0 ? html`<small>none</small>` : html`${roles.map((role) => roleTag(name, role))}`,
+    originOf(name),
+    devicesOf.has(name) || invitationsOf.has(name)
+      ? html`<ul>${(devicesOf.get(name) ?? []).map(deviceLine)}${(invitationsOf.get(name) ?? []).map((each) => invitationLine(view, each))}</ul>`
+      : html`<small>none from the portal</small>`,
+  ];
+  return layout(
+    view,
+    '',
+    html`${last === undefined ? '' : html`<p role="status">${last.user}: ${describeEvent(last)}</p>`}
+${waiting.length === 0 ? '' : html`<h2>Waiting for approval</h2><div class="cards">${waiting.map((each) => waitingCard(view, each, access.users.get(each.name) ?? []))}</div>`}
+<h2>${counted(users.length, 'user')}</h2>
+${table(view, ['User', 'Roles', 'Source', 'Devices'], users, cellsOf)}
+<p class="quiet">To end access: <code>quorate device revoke ID</code>, <code>quorate user revoke NAME ROLE</code> or <code>quorate user remove NAME</code>.</p>`,
+  );
+}
+
+export function rolesPage(view: AdminView, access: UsersAndRoles): string {
+  const { requests, signIn } = view.files.settings;
+  const rows = [...new Set([root, ...access.roles.keys()])].map((name) => ({
+    name,
+    allows: accessWords(roleRights(access, name)),
+    holders: [...access.users.values()].filter((roles) => roles.includes(name)).length,
+    ways: [
+      ...(requests?.roles.includes(name) ? ['on request'] : []),
+      ...Object.entries(signIn?.roles ?? {}).flatMap(([group, roles]) =>
+        roles.includes(name) ? [`group ${group}`] : [],
+      ),
+    ],
+  }));
+  const shown = rows.filter(({ name, allows, ways }) => matches(view, [name, ...allows, ...ways]));
+  const content = table(view, ['Role', 'Allows', 'Users', 'Offered'], shown, ({ name, allows, holders, ways }) => [
+    name,
+    html`<ul>${allows.map((line) => html`<li>${line}</li>`)}</ul>`,
+    html`<a href="${pathOf(view)}?q=${encodeURIComponent(name)}">${counted(holders, 'user')}</a>`,
+    ways.join(', ') || 'by an administrator',
+  ]);
+  return layout(view, '/roles', html`<h2>${counted(shown.length, 'role')}</h2>${content}`);
+}
+
+export function historyPage(view: AdminView): string {
+  const events = view.history.filter((event) =>
+    matches(view, [event.user, event.by, event.at, describeEvent(event), event.reason]),
+  );
+  const content = table(view, ['Time', 'User', 'Event', 'By'], events.toReversed(), (event) => [
+    time(event.at),
+    event.user,
+    html`${describeEvent(event)}${event.reason === undefined ? '' : html`<br><small>${event.reason}</small>`}`,
+    event.by,
+  ]);
+  return layout(
+    view,
+    '/history',
+    html`<div class="top"><h2>${counted(events.length, 'event')}</h2><a href="${pathOf(view, '/history.csv')}">Download all grants as CSV</a></div>${content}`,
+  );
+}
+
+/** Its script sends the token, which is after the # so that no log has it. */
+export const linkPage = (files: PortalFiles): string =>
+  portalPage(
+    files,
+    `Access to ${files.settings.cluster}`,
+    html`<main data-next="${pathOf({ files })}"><h1>Access to ${files.settings.cluster}</h1><p id="problem" role="alert"></p>
+<noscript><p>This link needs JavaScript.</p></noscript></main>`,
+    'admin',
+  );

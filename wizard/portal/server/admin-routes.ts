@@ -1,0 +1,158 @@
+import type { TLSSocket } from 'node:tls';
+import * as z from 'zod';
+import { grantColumns, toCsv } from '../../access/history/csv.js';
+import { grantsIn } from '../../access/history/grants.js';
+import { readAccess } from '../../access/live.js';
+import { WizardError } from '../../errors.js';
+import { endOf } from '../../plan/until.js';
+import { basePathOf } from '../contact.js';
+import { plainText } from '../enrolment/enrolment.js';
+import { maxReasonLength } from '../enrolment/request.js';
+import { approve, asDecided, type Desk, isPending, withdraw } from '../records/decisions.js';
+import { listDevices } from '../records/devices.js';
+import type { KnownInvitation } from '../records/invitations.js';
+import { allPeople } from '../records/people.js';
+import { type AdminView, historyPage, linkPage, peoplePage, rolesPage } from './admin-pages.js';
+import { sessionLifeMs } from './administrators.js';
+import {
+  callerOf,
+  cookieHeader,
+  cookieOf,
+  json,
+  type PortalResponse,
+  page,
+  type Request,
+  type Routes,
+  redirect,
+} from './route.js';
+
+const cookie = 'administrator';
+const readTimeoutMs = 20_000;
+
+const decisionShape = z.object({
+  id: z.string(),
+  /** The one that was shown. */
+  key: z.string().default(''),
+  action: z.enum(['approve', 'reject']).default('approve'),
+  until: z.string().default(''),
+  reason: z.string().default(''),
+});
+
+/** @returns the administrator's name @throws WizardError `not-invited` */
+async function administratorOf(request: Request): Promise<string> {
+  const { administrators } = request.portal;
+  const ofSession = administrators.ofSession(cookieOf(request, cookie));
+  if (ofSession !== undefined) return ofSession;
+  if (!(request.message.socket as TLSSocket).authorized)
+    throw new WizardError('not-invited', 'this page is for administrators', {
+      hint: 'quorate portal admin prints a link that opens it',
+    });
+  const caller = callerOf(request);
+  await administrators.checkCertificate(caller);
+  return caller.name;
+}
+
+async function pendingInvitations({ portal }: Request): Promise<readonly KnownInvitation[]> {
+  const invitations = await (await portal.connection()).records.invitations();
+  return asDecided(invitations, await portal.history.synchronize()).filter(
+    (each) => isPending(each, portal.now()) && (each.method === undefined || each.state === 'waiting'),
+  );
+}
+
+async function viewOf(request: Request): Promise<AdminView> {
+  const { portal, query } = request;
+  const administrator = await administratorOf(request);
+  const pending = await pendingInvitations(request);
+  return {
+    files: portal.files,
+    administrator,
+    hasSession: cookieOf(request, cookie) !== '',
+    pending,
+    history: portal.history.events,
+    search: plainText(query.get('q') ?? '', 100),
+    pageNumber: Number.parseInt(query.get('page') ?? '', 10) || 1,
+    now: portal.now(),
+  };
+}
+
+const accessOf = async ({ portal }: Request) =>
+  readAccess((await portal.connection()).store.client, AbortSignal.timeout(readTimeoutMs));
+
+async function people(request: Request): Promise<PortalResponse> {
+  const { portal, query } = request;
+  const view = await viewOf(request);
+  const { store, records } = await portal.connection();
+  const [access, persons, stored, revocations] = await Promise.all([
+    accessOf(request),
+    allPeople(store),
+    records.certificates(),
+    portal.register.revocations(),
+  ]);
+  const known = { issued: [...stored, ...portal.register.issued], revocations, history: view.history };
+  const devices = listDevices(known, portal.files.settings, store.sealId, view.now);
+  const last = view.history.find(({ id }) => id === query.get('done'));
+  return page(peoplePage(view, { access, persons, devices, last }));
+}
+
+/** @throws WizardError `usage` */
+function parseUntil(text: string, now: Date): string | undefined {
+  if (text === '') return undefined;
+  if (endOf(text) > now.getTime()) return new Date(endOf(text)).toISOString();
+  throw new WizardError('usage', 'the last day of access has to be today or later', { hint: 'nothing was changed' });
+}
+
+async function decide(request: Request): Promise<PortalResponse> {
+  const { portal } = request;
+  const { id, key, action, until, reason } = decisionShape.parse(request.body);
+  const by = await administratorOf(request);
+  // One at a time: two administrators may answer the same request.
+  const { name } = await portal.enrolment.turns.take(async () => {
+    const invitation = (await pendingInvitations(request)).find((each) => each.id === id);
+    // Forms are sent with the line ends of Windows.
+    if (
+      invitation === undefined ||
+      (action === 'approve' && (invitation.state !== 'waiting' || invitation.key !== key.replaceAll('\r', '')))
+    )
+      throw new WizardError('answer-refused', 'this was answered or changed in the meantime', {
+        hint: 'load the page again',
+      });
+    const { store } = await portal.connection();
+    const desk: Desk = {
+      store,
+      by,
+      now: portal.now(),
+      revocations: await portal.register.revocations(),
+      record: (events, at) => portal.history.record(events, at),
+    };
+    if (action === 'reject') await withdraw(desk, invitation, plainText(reason, maxReasonLength) || undefined);
+    else
+      await approve(desk, invitation, {
+        offered: portal.files.settings.requests?.roles ?? [],
+        until: parseUntil(until, desk.now),
+      });
+    return invitation;
+  });
+  portal.log(action === 'approve' ? 'approved' : 'rejected', { name, by });
+  const done = portal.history.events.findLast((event) => event.user === name && event.by === by)?.id ?? '';
+  return redirect(`${basePathOf(portal.files.contact)}/people?done=${done}`);
+}
+
+export const adminRoutes: Routes = {
+  'GET /people': people,
+  'POST /people': decide,
+  'GET /people/roles': async (request) => page(rolesPage(await viewOf(request), await accessOf(request))),
+  'GET /people/history': async (request) => page(historyPage(await viewOf(request))),
+  'GET /people/history.csv': async (request) => ({
+    type: 'text/csv; charset=utf-8',
+    body: toCsv(grantsIn((await viewOf(request)).history), grantColumns),
+  }),
+  'GET /people/link': ({ portal }) => page(linkPage(portal.files)),
+  'POST /people/link': async ({ portal, body }) => {
+    const ticket = await portal.administrators.openSession(z.string().parse(body.token));
+    return { ...json({}), headers: { 'set-cookie': cookieHeader(cookie, ticket, sessionLifeMs / 1000) } };
+  },
+  'POST /people/sign-out': (request) => {
+    request.portal.administrators.closeSession(cookieOf(request, cookie));
+    return redirect(`${basePathOf(request.portal.files.contact)}/`, { 'set-cookie': cookieHeader(cookie, '', 0) });
+  },
+};

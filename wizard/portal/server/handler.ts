@@ -1,0 +1,169 @@
+// Turns an HTTP request into a call of its route, within limits, and an error into a response.
+
+import { hash, timingSafeEqual } from 'node:crypto';
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import { isIP } from 'node:net';
+import * as z from 'zod';
+import { ClusterError } from '#cluster';
+import { PkiError } from '#pki';
+import { WizardError } from '../../errors.js';
+import { readAtMost } from '../../input.js';
+import { basePathOf } from '../contact.js';
+import { exchangeToken, maxExchangeBytes } from '../records/exchange.js';
+import { pagePolicy, problemPage } from './pages.js';
+import type { Portal } from './portal.js';
+import { RateLimit, TooManyRequests } from './rate-limit.js';
+import { isJson, json, type PortalResponse, page, type Route, text } from './route.js';
+import { routes } from './routes.js';
+
+const maxBodyBytes = 32 * 1024;
+const minuteMs = 60_000;
+
+const isFromDir = ({ files }: Portal, { headers }: IncomingMessage): boolean =>
+  timingSafeEqual(
+    hash('sha256', headers.authorization ?? '', 'buffer'),
+    hash('sha256', `Bearer ${exchangeToken(files.seal)}`, 'buffer'),
+  );
+
+/** @throws WizardError `usage` for one that is too large, or from another site */
+async function readBody(portal: Portal, message: IncomingMessage): Promise<Buffer> {
+  if (message.method !== 'POST') return Buffer.alloc(0);
+  // A page of another site could use the certificate or the session that the browser has.
+  const { origin, host } = message.headers;
+  if (origin !== undefined && origin !== `https://${host}` && origin !== new URL(portal.files.contact.url).origin)
+    throw new WizardError('usage', 'from another site', { hint: 'behind a reverse proxy, set portal.url in the plan' });
+  const maxBytes = isFromDir(portal, message) ? maxExchangeBytes : maxBodyBytes;
+  return readAtMost(message, maxBytes, () => new WizardError('usage', `a request has at most ${maxBytes} bytes`));
+}
+
+function parseBody(message: IncomingMessage, bytes: Buffer): Record<string, unknown> {
+  if (bytes.length === 0 || message.headers['content-type'] === 'application/octet-stream') return {};
+  if (isJson(message)) return z.record(z.string(), z.unknown()).parse(JSON.parse(bytes.toString()));
+  return Object.fromEntries(new URLSearchParams(bytes.toString()));
+}
+
+const statusOf = (error: unknown): number => {
+  if (error instanceof z.ZodError || error instanceof SyntaxError || error instanceof PkiError) return 400;
+  if (error instanceof ClusterError) return 503;
+  if (error instanceof TooManyRequests) return 429;
+  if (!(error instanceof WizardError)) return 500;
+  const { code } = error;
+  if (code === 'signed-out') return 401;
+  return code === 'not-invited' ? 403 : code === 'busy' || code === 'not-running' ? 503 : 400;
+};
+
+function wordsOf(error: unknown, status: number): string {
+  if (error instanceof WizardError || error instanceof PkiError)
+    return `${error.message}${error.hint === undefined ? '' : `: ${error.hint}`}`;
+  if (status === 503) return 'the cluster does not answer now: try again in a moment';
+  return status === 400
+    ? 'the request is not valid'
+    : 'the portal has failed: ask its administrator to look at its log';
+}
+
+/** Requests are refused while the files are unusable, because they may contain a revocation. */
+const reloaded = (portal: Portal): Promise<void> =>
+  portal.reload().catch((cause: unknown) => {
+    const details = { reason: String(cause), hint: 'try again in a moment', cause };
+    throw new WizardError('busy', "the portal can't read its files", details);
+  });
+
+interface Match {
+  readonly route: Route;
+  /** Its key in `routes`, which does not contain the id. */
+  readonly name: string;
+  readonly id: string;
+}
+
+/** HEAD is answered like GET, except where GET starts or uses up a sign-in. */
+function matchRoute(method: string | undefined, path: string): Match | undefined {
+  const id = /^\/join\/([\w-]+)/.exec(path)?.[1] ?? '';
+  const name = `${method === 'HEAD' ? 'GET' : method} ${id === '' ? path : `/join/*${path.slice(`/join/${id}`.length)}`}`;
+  const route = routes[name];
+  if (route === undefined) return undefined;
+  const refusesHead = method === 'HEAD' && path.startsWith('/sign-in');
+  return { name, id, route: refusesHead ? () => ({ ...text('', 405), headers: { allow: 'GET' } }) : route };
+}
+
+/** A reverse proxy appends the address of its client. Without one, any client could send that header. */
+function clientAddress({ files }: Portal, { headers, socket }: IncomingMessage): string {
+  const forwarded =
+    String(headers['x-forwarded-for'] ?? '')
+      .split(',')
+      .at(-1)
+      ?.trim() ?? '';
+  return files.settings.url !== undefined && isIP(forwarded) !== 0 ? forwarded : (socket.remoteAddress ?? '');
+}
+
+export class RequestHandler {
+  readonly #portal: Portal;
+  readonly #failures = new RateLimit(60, minuteMs);
+  /** For the routes with which a stranger leaves state behind. */
+  readonly #limits: Readonly<Record<string, RateLimit>> = {
+    'POST /request': new RateLimit(20, 10 * minuteMs),
+    'GET /sign-in': new RateLimit(300, minuteMs),
+    'POST /sign-in/device': new RateLimit(30, 10 * minuteMs),
+  };
+
+  constructor(portal: Portal) {
+    this.#portal = portal;
+  }
+
+  async handle(message: IncomingMessage, response: ServerResponse): Promise<void> {
+    const { status = 200, type, body, headers } = await this.#respond(message);
+    response.writeHead(status, {
+      'content-type': type,
+      'content-security-policy': pagePolicy,
+      'cache-control': 'no-store',
+      'x-content-type-options': 'nosniff',
+      'referrer-policy': 'same-origin',
+      ...headers,
+    });
+    response.end(body);
+  }
+
+  async #respond(message: IncomingMessage): Promise<PortalResponse> {
+    const portal = this.#portal;
+    const { pathname, searchParams: query } = new URL(message.url ?? '/', 'https://portal');
+    // A reverse proxy may or may not remove the path under which the portal is.
+    const base = basePathOf(portal.files.contact);
+    const inner = `${pathname}/`.startsWith(`${base}/`) ? pathname.slice(base.length) || '/' : pathname;
+    const match = matchRoute(message.method, inner) ?? matchRoute(message.method, pathname);
+    if (match === undefined) return text('there is nothing here\n', 404);
+    const from = clientAddress(portal, message);
+    try {
+      this.#checkLimits(match.name, from);
+      await reloaded(portal);
+      const bytes = await readBody(portal, message);
+      return await match.route({ portal, id: match.id, query, body: parseBody(message, bytes), bytes, from, message });
+    } catch (error) {
+      return this.#failure(error, match.name, from, message);
+    }
+  }
+
+  /** Failures of others at the same address block guessing, and neither renewals nor administrators. @throws TooManyRequests */
+  #checkLimits(name: string, from: string): void {
+    const now = this.#portal.now();
+    const limit = this.#limits[name];
+    const takesSecret = /^POST \/(join|jobs|sign-in)/.test(name);
+    if (limit?.isReached(from, now) || (takesSecret && this.#failures.isReached(from, now)))
+      throw new TooManyRequests();
+    limit?.count(from, now);
+  }
+
+  #failure(error: unknown, name: string, from: string, message: IncomingMessage): PortalResponse {
+    const { files, log, now } = this.#portal;
+    const status = statusOf(error);
+    const path = name.slice(name.indexOf(' ') + 1);
+    const reason = error instanceof WizardError ? (error.details.reason ?? error.message) : String(error);
+    // This also limits how fast strangers can fill the log.
+    if (!this.#failures.isReached(from, now()))
+      log([401, 403, 429].includes(status) ? 'refused' : 'failed', { reason, from, path });
+    if (status < 500) this.#failures.count(from, now());
+    const words = wordsOf(error, status);
+    const isForBrowser =
+      message.method === 'POST' ? message.headers.accept?.includes('text/html') : path !== '/healthz';
+    if (isForBrowser) return { ...page(problemPage(files, words, name === 'POST /people' ? path : '/')), status };
+    return isJson(message) ? json({ error: words }, status) : text(`${words}\n`, status);
+  }
+}

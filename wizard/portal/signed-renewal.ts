@@ -1,0 +1,97 @@
+// The messages of a renewal. The kit signs the request and the portal signs the response, so neither depends on TLS: a renewal passes
+// a reverse proxy, and outlasts the portal's TLS certificate. templates/kit/renew.sh and renew-kit.ps1 implement the same format.
+
+import { createECDH, createPrivateKey, createPublicKey, hkdfSync, type KeyObject, sign, verify } from 'node:crypto';
+
+export const noncePath = '/renew/nonce';
+export const signedRenewalPath = '/renew/kit/signed';
+
+const digestFor = (key: KeyObject): string | null => (key.asymmetricKeyType === 'ed25519' ? null : 'sha256');
+
+export const signText = (text: string, key: KeyObject): string =>
+  sign(digestFor(key), Buffer.from(text), key).toString('base64');
+
+/** Accepts ECDSA signatures in DER, as OpenSSL writes them, and as the two numbers alone, as .NET does. */
+export function isSignedWith(key: KeyObject, text: string, signature: string): boolean {
+  return (['der', 'ieee-p1363'] as const).some((dsaEncoding) => {
+    try {
+      return verify(digestFor(key), Buffer.from(text), { key, dsaEncoding }, Buffer.from(signature, 'base64'));
+    } catch {
+      // The signature does not have the length of this encoding.
+      return false;
+    }
+  });
+}
+
+/** What a kit signs. The portal's nonce prevents a replay of the request, and the kit's challenge one of the response. */
+export const requestText = (nonce: string, challenge: string): string => `quorate-renewal ${nonce} ${challenge}`;
+
+/** The key with which the portal signs responses. It is P-256 for every kind of CA, since the kits' scripts can verify only that. */
+export interface SigningKey {
+  readonly privateKey: KeyObject;
+  /** In PEM: a kit's portal.pub. */
+  readonly publicKey: string;
+  /** The signature of the portal's CA, whose certificate every kit has. */
+  readonly endorsement: string;
+}
+
+const endorsementText = (publicKey: string): string => `quorate-portal-key\n${publicKey}`;
+
+/** It lasts as long as the key of the portal's CA. */
+export function deriveSigningKey(seal: Uint8Array, authorityKey: KeyObject): SigningKey {
+  const scalar = Buffer.from(hkdfSync('sha256', seal, '', 'signatures of the quorate portal', 32));
+  // Keeps it below the order of the curve.
+  scalar.writeUInt8(scalar.readUInt8(0) >> 1, 0);
+  const ecdh = createECDH('prime256v1');
+  ecdh.setPrivateKey(scalar);
+  const point = ecdh.getPublicKey();
+  const [d = '', x = '', y = ''] = [scalar, point.subarray(1, 33), point.subarray(33)].map((part) =>
+    part.toString('base64url'),
+  );
+  const privateKey = createPrivateKey({ format: 'jwk', key: { kty: 'EC', crv: 'P-256', d, x, y } });
+  const publicKey = createPublicKey(privateKey).export({ type: 'spki', format: 'pem' }).toString();
+  return { privateKey, publicKey, endorsement: signText(endorsementText(publicKey), authorityKey) };
+}
+
+/** The parts of a kit that change. */
+export interface KitUpdate {
+  readonly certificate: string;
+  readonly ca: string;
+  /** Separated by commas. */
+  readonly endpoints: string;
+  /** The portal's address, with its pin. */
+  readonly portal: string;
+}
+
+/** Lines of `NAME BASE64`. The last one has the signature of all others, in both encodings. */
+export function signResponse(
+  update: KitUpdate,
+  challenge: string,
+  { privateKey, publicKey, endorsement }: SigningKey,
+): string {
+  const fields = Object.entries({ challenge, ...update, key: publicKey, endorsement });
+  const body = fields.map(([name, value]) => `${name} ${Buffer.from(value).toString('base64')}\n`).join('');
+  const plain = sign('sha256', Buffer.from(body), { key: privateKey, dsaEncoding: 'ieee-p1363' }).toString('base64');
+  return `${body}signature ${signText(body, privateKey)} ${plain}\n`;
+}
+
+/** @returns undefined unless the portal whose CA has this key has signed it, for this challenge */
+export function verifyResponse(
+  text: string,
+  challenge: string,
+  authority: KeyObject,
+): (KitUpdate & { readonly key: string }) | undefined {
+  const [, body = '', signature = ''] = /^(.*\n)signature (\S+) \S+\n$/s.exec(text) ?? [];
+  const field = (name: string): string =>
+    Buffer.from(new RegExp(`^${name} (.*)$`, 'm').exec(body)?.[1] ?? '', 'base64').toString();
+  const key = field('key');
+  if (!isSignedWith(authority, endorsementText(key), field('endorsement'))) return undefined;
+  if (!isSignedWith(createPublicKey(key), body, signature) || field('challenge') !== challenge) return undefined;
+  return {
+    certificate: field('certificate'),
+    ca: field('ca'),
+    endpoints: field('endpoints'),
+    portal: field('portal'),
+    key,
+  };
+}

@@ -1,0 +1,27 @@
+import { request as requestPlain } from 'node:http';
+import { request as requestTls } from 'node:https';
+import { readAtMost } from '../input.js';
+import { hostOfUrl, httpsPortOf } from '../plan/address.js';
+import { tunnelOption } from './transport.js';
+
+const maxBytes = 8 * 1024 * 1024;
+
+export interface Tls {
+  readonly ca?: string;
+  readonly cert?: string;
+  readonly key?: string;
+}
+
+/** Fetches a page from a member's client port, such as its metrics. */
+export async function fetchPage(url: string, tls: Tls, signal: AbortSignal): Promise<{ status: number; body: string }> {
+  const tunnel = await tunnelOption(hostOfUrl(new URL(url)), httpsPortOf(new URL(url)));
+  return new Promise((resolve, reject) => {
+    const request = url.startsWith('https:') ? requestTls : requestPlain;
+    const asked = request(url, { ...tls, ...tunnel, agent: false, signal }, (response) => {
+      const body = readAtMost(response, maxBytes, () => new Error('response too large'));
+      resolve(body.then((bytes) => ({ status: response.statusCode ?? 0, body: String(bytes) })));
+    });
+    asked.once('error', reject);
+    asked.end();
+  });
+}
