@@ -89,6 +89,14 @@ export class Clients {
     this.ended.push(...kits.map((kit) => ({ ...kit, endedWith: 'user' as const })));
   }
 
+  /** Ends the kits that a user had before the present one. */
+  endEarlier(user: string): void {
+    const kit = this.current.get(user);
+    this.current.delete(user);
+    this.end(user);
+    if (kit !== undefined) this.use(kit);
+  }
+
   /** Every user waits for a new kit. */
   withdrawAll(): void {
     this.#superseded.push(...this.current.values());

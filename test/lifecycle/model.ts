@@ -16,6 +16,8 @@ export const bystander = 'service';
 export interface User {
   readonly role: Role;
   readonly invited: boolean;
+  /** Got access by a request, and so may not be in the plan. */
+  readonly requested?: boolean;
   /** Still a user of the store, but without a valid certificate. */
   readonly revoked: boolean;
 }

@@ -11,7 +11,7 @@ import { Violation } from './violation.js';
 /** The parts of the plan that steps edit. */
 export interface EditablePlan {
   cluster: { settings?: object };
-  portal?: { readonly member?: string | undefined; readonly host?: string };
+  portal?: { readonly member?: string | undefined; readonly host?: string; readonly requests?: object };
   access: {
     roles: { name: string; permissions: object[] }[];
     users: { name: string; roles: string[] }[];

@@ -1,6 +1,7 @@
 import { type Engine, initialModel, type Model, type Setup } from './model.js';
 import { certificateOperations } from './operations/certificates.js';
 import { events } from './operations/events.js';
+import { grantOperations } from './operations/grants.js';
 import { lostDirOperations } from './operations/lost-dir.js';
 import { maintenanceOperations } from './operations/maintenance.js';
 import { memberOperations } from './operations/members.js';
@@ -10,6 +11,7 @@ import type { SiteKind } from './site.js';
 
 const table = {
   ...userOperations,
+  ...grantOperations,
   ...certificateOperations,
   ...memberOperations,
   ...maintenanceOperations,

@@ -137,6 +137,10 @@ export class World {
     for (const name of new Set(kitsToSend(output)))
       if (clients.current.has(name) && !isInvited(name)) await clients.receiveKit(name);
     for (const name of toInvite) await this.invite(name, this.target.users[name]?.role ?? '');
+    const [, moved] = /renew\.sh --portal '(.*)'/.exec(output) ?? [];
+    if (moved !== undefined)
+      for (const name of [...clients.current.keys()].filter((each) => isInvited(each) && !toInvite.has(each)))
+        await this.renewKit(name, 'quorate', '--portal', moved);
     for (const name of new Set(kitsToRenew(output)))
       if (isInvited(name) && !toInvite.has(name)) await this.renewKit(name, 'quorate');
     // What these commands printed is not for others.
@@ -162,29 +166,36 @@ export class World {
 
   // Invited users.
 
-  async invite(name: string, role: string): Promise<void> {
+  /** Without a role, the user keeps theirs. */
+  async invite(name: string, role?: string): Promise<void> {
     const { operator, site, clients } = this;
-    const { portalFields } = site;
+    // The previous release can't deploy a portal beside etcd.
+    const portalFields = this.model.version === 'released' || site.kind === 'local' ? site.portalFields : undefined;
     if (!this.#hasPortal && portalFields !== undefined)
       await operator.editPlan((plan) => {
         plan.portal = portalFields;
       });
-    const { stdout, stderr } = await operator.complete(['invite', name, '--role', role, '--yes']);
+    const { stdout, stderr } = await operator.complete([
+      'invite',
+      name,
+      ...(role === undefined ? [] : ['--role', role]),
+      '--yes',
+    ]);
     if (!this.#hasPortal) await (portalFields === undefined ? operator.complete(site.deployArgs) : this.#startPortal());
     this.#hasPortal = true;
     const [link = ''] = /^https:\S+/m.exec(stdout) ?? [];
     const [, code] = /^code: (\S+)/m.exec(stderr) ?? [];
     const folder = clients.newFolder(name);
     const joining = ['join', link, '--code-env', 'CODE', '--out', folder];
-    await this.#usePortal(`${name} can't join`, () => operator.run(joining, { environment: { CODE: code } }));
+    await this.usePortal(`${name} can't join`, () => operator.run(joining, { environment: { CODE: code } }));
     clients.use({ user: name, folder, invited: true });
   }
 
   /** Renews a copy, so that the kit as it was can be tried later. */
-  async renewKit(name: string, by: 'script' | 'quorate' = 'script'): Promise<void> {
+  async renewKit(name: string, by: 'script' | 'quorate' = 'script', ...options: readonly string[]): Promise<void> {
     const kit = await this.clients.duplicate(this.clients.current.get(name) as Kit);
-    await this.#usePortal(`${name} can't renew`, () =>
-      by === 'script' ? this.runRenewalScript(kit) : this.operator.run(['user', 'renew', kit.folder]),
+    await this.usePortal(`${name} can't renew`, () =>
+      by === 'script' ? this.runRenewalScript(kit) : this.operator.run(['user', 'renew', kit.folder, ...options]),
     );
     this.clients.use(kit);
   }
@@ -193,14 +204,15 @@ export class World {
     execute(this.site.onAdminMachine('sh', join(kit.folder, 'renew.sh')));
 
   /** The portal may be on the host that is down, or be starting. */
-  async #usePortal(failure: string, request: () => Promise<Output>): Promise<void> {
+  async usePortal(failure: string, request: () => Promise<Output>): Promise<Output> {
     let output = await request();
     for (let attempt = 0; output.code !== 0 && attempt < 3; attempt += 1) {
       await this.repair();
       await new Promise((resolve) => setTimeout(resolve, 2_000));
       output = await request();
     }
-    if (output.code !== 0) throw new Violation('access', `${failure}: ${output.stderr.trim()}`);
+    if (output.code !== 0) throw new Violation('access', `${failure}: ${output.stderr.trim()} ${output.stdout}`);
+    return output;
   }
 
   async #startPortal(): Promise<void> {

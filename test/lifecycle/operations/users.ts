@@ -2,7 +2,9 @@ import { type Model, type Role, roles, userNames, usersWhere, without, withUser 
 import type { World } from '../world.js';
 import { combine, type Operation } from './operation.js';
 
-const freeNames = (model: Model): string[] => userNames.filter((name) => !(name in model.users));
+const inPlan = (model: Model): string[] => usersWhere(model, (user) => user.requested !== true);
+
+export const freeNames = (model: Model): string[] => userNames.filter((name) => !(name in model.users));
 
 const removed = (model: Model, name: string): Model => ({ ...model, users: without(model.users, name), copy: 'old' });
 
@@ -50,7 +52,7 @@ export const userOperations = {
   /** Deletes the user's entry from the plan. */
   'prune-user': {
     weight: 1,
-    choices: (model) => combine(usersWhere(model)),
+    choices: (model) => combine(inPlan(model)),
     next: (model, [name = '']) => removed(model, name),
     async run(world, [name = '']) {
       await world.operator.editPlan(({ access }) => {
@@ -65,7 +67,7 @@ export const userOperations = {
     weight: 2,
     scope: ['version', 'settings'],
     choices: (model) =>
-      combine(usersWhere(model), roles, ways).filter(([name = '', role]) => model.users[name]?.role !== role),
+      combine(inPlan(model), roles, ways).filter(([name = '', role]) => model.users[name]?.role !== role),
     next: (model, [name = '', role]) => withUser(model, name, { role: role as Role }),
     async run(world, [name = '', role = '', way = '']) {
       await world.operator.editPlan(({ access }) => {
