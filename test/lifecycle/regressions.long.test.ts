@@ -41,3 +41,8 @@ replay(
   'included 3: stop-host m2; remove-member m2; add-member m4',
 );
 replay('servers', 'a lost disk is recognised after a restore', 'included 3: restore; lose-disk m1; repair');
+replay(
+  'local',
+  'an approved user is told to renew during a rotation',
+  'included 1 portal: request cy writer; rotate; finish',
+);

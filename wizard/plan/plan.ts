@@ -89,3 +89,7 @@ export const serviceName = ({
   readonly engine: EngineName;
   readonly instance?: string | undefined;
 }): string => `${engine === 'etcd' ? 'etcd' : 'quorate'}${instance === undefined ? '' : `-${instance}`}`;
+
+/** The users of the plan who have kits from the portal. CI jobs get a new certificate for each run instead. */
+export const invitedUsersOf = ({ access, portal }: Plan): readonly User[] =>
+  access.users.filter(({ name, key }) => key === 'portal' && !portal?.jobs?.some(({ user }) => user === name));

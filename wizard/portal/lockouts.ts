@@ -3,6 +3,7 @@ import { authorityState, type Ledger, parseCertificate, readTrust } from '#pki';
 import { shellArgument } from '#templates';
 import { validOf } from '../operations/users/certificates.js';
 import type { Plan } from '../plan/plan.js';
+import { invitedUsersOf } from '../plan/plan.js';
 import { withLedgerOf } from '../workspace/authority.js';
 import { portalFolder } from '../workspace/layout.js';
 import { authorityFoldersOf } from '../workspace/rotation-stage.js';
@@ -45,11 +46,7 @@ export async function portalLockouts(plan: Plan, dir: string, now: Date, newCaFo
   const people = (view.store?.people ?? []).filter(
     (each) => each.roles.length > 0 && !predatesRemoval(each, view.revocations),
   );
-  const isJob = (name: string): boolean => portal.jobs?.some(({ user }) => user === name) === true;
-  const invited = [
-    ...plan.access.users.filter(({ name, key }) => key === 'portal' && !isJob(name)),
-    ...people.filter(isRequested),
-  ];
+  const invited = [...invitedUsersOf(plan), ...people.filter(isRequested)];
   const names = new Set(
     [...invited, ...people, ...(view.store === undefined ? view.renewable : [])].map(({ name }) => name),
   );
@@ -93,10 +90,11 @@ function notRenewed(
 /** What to tell the operator once the portal has new keys. */
 export function newPortalKeysLines({ portal }: Plan): readonly string[] {
   if (portal === undefined) return [];
-  const { key, signIn } = portal;
+  const { key, signIn, requests } = portal;
   return [
     'the portal has new keys: earlier links do not work, and earlier kits are not renewed and stop working with --finish',
     'every invited user needs a new invitation: quorate invite NAME',
+    ...(requests === undefined ? [] : ['so does every user whose request was approved']),
     ...(signIn === undefined ? [] : ['every user of single sign-on has to sign in again']),
     ...(key === undefined ? [] : [`${key} (portal.key) was not replaced: get a new certificate with a new key for it`]),
     ...(signIn?.secretFile === undefined

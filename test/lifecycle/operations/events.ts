@@ -16,6 +16,7 @@ const commandsOfOldCopy: Readonly<Record<string, (world: World) => readonly stri
   'access-apply': () => ['access', 'apply', '--prune', '--yes'],
   renew: () => ['cert', 'renew', '--all', '--yes'],
   'add-user': () => ['user', 'add', 'dan', '--role', 'root', '--yes'],
+  'grant-role': () => ['role', 'grant', 'reader', '--write', '/app/', '--yes'],
 };
 
 export const events = {

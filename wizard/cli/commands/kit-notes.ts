@@ -1,4 +1,6 @@
-import { type Plan, usersOf } from '../../plan/plan.js';
+import { approvedUsers } from '../../access/history/grants.js';
+import { invitedUsersOf, type Plan } from '../../plan/plan.js';
+import { synchronizeHistory } from '../../portal/records/synchronize.js';
 
 // What users have to do when their client kits have changed.
 
@@ -12,12 +14,14 @@ export const sendKitsLine = (users: readonly { readonly name: string }[]): strin
   lineFor('send the new client kits in users/ to', namesOf(users));
 
 /** @param change what the renewal fetches */
-export function renewalLines(plan: Plan, change: string): string[] {
+export async function renewalLines(plan: Plan, dir: string, change: string): Promise<string[]> {
   if (plan.portal === undefined) return [];
   const renew = `renew their kits, which fetches ${change} (quorate user renew . in the folder of the kit)`;
-  const invited = namesOf(usersOf(plan).filter(({ key }) => key === 'portal'));
+  const invited = namesOf(invitedUsersOf(plan));
+  const approved = [...approvedUsers((await synchronizeHistory(plan, dir)).history).keys()];
   return [
     ...lineFor(`invited users have to ${renew}`, invited),
+    ...lineFor(`approved users have to ${renew}`, approved),
     ...(plan.portal.signIn === undefined ? [] : [`single sign-on users have to ${renew}`]),
   ];
 }

@@ -2,7 +2,7 @@ import { ClusterError, type EtcdClient, within } from '#cluster';
 import { deleteUser } from '../../access/reconcile.js';
 import { forgetPerson } from '../../access/signed-in.js';
 import type { Revoked } from '../../certificates/revoking.js';
-import { usersOf } from '../../plan/plan.js';
+import { invitedUsersOf, usersOf } from '../../plan/plan.js';
 import { isRequested } from '../../portal/records/people.js';
 import { predatesRemoval } from '../../portal/records/revocations.js';
 import { type RemovedUser, readRoster } from '../../portal/records/roster.js';
@@ -152,11 +152,7 @@ async function unknownToPortal(job: UserJob, view: PortalView, missing: readonly
   const { plan, now } = job;
   const open = (view.store?.invitations ?? []).filter(({ state }) => state !== 'joined');
   const known = new Set([...view.renewable, ...open].map(({ name }) => name));
-  const names = plan.access.users
-    .filter(
-      ({ name, key }) => key === 'portal' && !known.has(name) && !plan.portal?.jobs?.some(({ user }) => user === name),
-    )
-    .map(({ name }) => name);
+  const names = invitedUsersOf(plan).flatMap(({ name }) => (known.has(name) ? [] : [name]));
   if (names.length === 0 || !view.journalRead) return [];
   return withLedgerOf(job, (ledger) =>
     names.filter((name) => missing.includes(name) || validOf(ledger, { name, plan }, now).length > 0),

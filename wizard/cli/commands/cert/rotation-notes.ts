@@ -49,7 +49,7 @@ export async function clientSteps(plan: Plan, place: Place): Promise<string[]> {
       namesOf(users.filter(({ key }) => key === 'elsewhere')),
     ),
     ...lineFor('these certificates are revoked, and were not replaced', [...revoked]),
-    ...(newKeys ? newKeyLines(plan, held) : renewalLines(plan, 'the new CA')),
+    ...(newKeys ? newKeyLines(plan, held) : await renewalLines(plan, dir, 'the new CA')),
     ...(await kubernetesSteps(plan, dir)),
     ...(others.length === 0 ? [] : [`${reissue}: ${abridged(others)}`]),
     `then run quorate cert rotate-ca --finish${flag}, after which certificates of the old CA are rejected`,

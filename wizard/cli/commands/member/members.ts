@@ -38,7 +38,7 @@ export async function add(context: Context, given: Options): Promise<ExitCode> {
   const member = parseMemberLine(`${String(given.name)} ${String(given.address)}`);
   const plan = await readPlan(context);
   const added = await addMember(openWorkspace(context, plan), member, membershipOptions(context, given));
-  sayNewEndpoints(context, plan);
+  await sayNewEndpoints(context, plan);
   return concludeAdding(context, given, member.name, added);
 }
 
@@ -48,9 +48,9 @@ const membershipOptions = (context: Context, given: Options): MembershipOptions 
 });
 
 /** Kits name the members: a client that is never told loses access once all members that it knows are gone. */
-function sayNewEndpoints({ terminal }: Context, plan: Plan): void {
+async function sayNewEndpoints({ terminal, dir }: Context, plan: Plan): Promise<void> {
   terminal.say('the endpoints have changed; a client keeps working while one of its old endpoints is a member');
-  for (const line of [...sendKitsLine(kitUsersOf(plan)), ...renewalLines(plan, 'the new endpoints')])
+  for (const line of [...sendKitsLine(kitUsersOf(plan)), ...(await renewalLines(plan, dir, 'the new endpoints'))])
     terminal.say(line);
 }
 
@@ -80,7 +80,7 @@ export async function remove(context: Context, given: Options): Promise<void> {
   const { revoked, data, wasLive } = removal;
   if (given.json === true) terminal.json({ name, wasLive, revoked, data });
   else for (const line of removalLines(name, removal)) terminal.say(line);
-  sayNewEndpoints(context, plan);
+  await sayNewEndpoints(context, plan);
   await deliverMembership(openWorkspace(context, removal.plan), options);
 }
 
@@ -115,7 +115,7 @@ export async function replace(context: Context, given: Options): Promise<ExitCod
     ...membershipOptions(context, given),
     agree,
   });
-  if (given.address !== undefined) sayNewEndpoints(context, plan);
+  if (given.address !== undefined) await sayNewEndpoints(context, plan);
   return concludeAdding(context, given, name, added);
 }
 
