@@ -103,8 +103,9 @@ export async function inspectHosts(context: HostContext, request: RolloutRequest
         ? await layout.portalRelease?.({ ...request.release, architecture: facts.architecture, signal, say, progress })
         : undefined;
     const portalRelease = wantedPortal?.id === facts.portalRelease ? undefined : wantedPortal;
-    // To the planner it is one more file that needs no restart of the member.
-    const portalChange = portalRelease && ({ path: layout.portalLink, scope: 'version', effect: 'live' } as const);
+    // To the planner it is one more file that needs no restart of the member. The first one comes with the unit that starts it.
+    const scope = facts.portalRelease === undefined ? 'settings' : 'version';
+    const portalChange = portalRelease && ({ path: layout.portalLink, scope, effect: 'live' } as const);
     const state: HostState = {
       isInstalled,
       isRunning: isForeign ? facts.foreign?.version !== undefined : facts.runs && !runsForeignEtcd(facts),
