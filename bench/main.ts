@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { begin, type Cluster, down, engines, project } from './clusters.js';
+import { measureHistory } from './history.js';
 import { measureIssuing } from './issuing.js';
 import { measureLarge } from './large.js';
 import { measureNeighbours } from './neighbours.js';
@@ -85,6 +86,7 @@ const sections: Readonly<Record<string, readonly [how: string, work: () => Promi
     async () => measureNeighbours(await beginBoth('neighbours', 23_800), seconds),
   ],
   people: ['One run', async () => measurePeople(await beginBoth('people', 24_000))],
+  history: ['Medians of 5 runs', async () => measureHistory(await beginBoth('history', 24_200))],
   large: [
     `One filling; medians of ${rounds} rounds`,
     async () => measureLarge(await beginBoth('large', 23_600), Number(options.keys), rounds),

@@ -1,0 +1,116 @@
+// Measures the commands that read users and their history, after a year in which 1,000 invited users have renewed every day.
+
+import { spawn } from 'node:child_process';
+import { createPublicKey, generateKeyPairSync } from 'node:crypto';
+import { once } from 'node:events';
+import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import { dayMs } from '#pki';
+import { newSerial } from '../pki/ledger/serials.js';
+import type { NewEvent } from '../wizard/access/history/events.js';
+import { historyOf } from '../wizard/access/history/file.js';
+import { mapConcurrent } from '../wizard/concurrent.js';
+import { issueFrom } from '../wizard/portal/issuing.js';
+import { journalFolderIn } from '../wizard/portal/records/journal.js';
+import { Portal } from '../wizard/portal/server/portal.js';
+import { withLedgerOf } from '../wizard/workspace/authority.js';
+import { type Cluster, quorate } from './clusters.js';
+import { median } from './figures.js';
+import { run, secondsOf } from './processes.js';
+import { measure, type Section, sectionOf } from './section.js';
+
+const [users, days, validDays] = [1_000, 365, 7];
+const names = Array.from({ length: users }, (_, n) => `u${n}`);
+
+const command = (dir: string, ...args: readonly string[]) => run(process.execPath, [quorate, ...args, '--dir', dir]);
+
+/** The portal issues the certificates that are still valid. The expired ones are only rows of the ledger, with one of them as content. */
+async function recordYear(dir: string): Promise<void> {
+  let now = new Date();
+  const portal = await Portal.open({
+    folder: join(dir, 'portal'),
+    journalFolder: journalFolderIn(dir),
+    now: () => now,
+    log: () => {},
+  });
+  const connection = await portal.connection();
+  portal.connection = async () => connection;
+  const [today, events] = [now.getTime(), [] as NewEvent[]];
+  const keys = names.map(() => createPublicKey(generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey));
+  for (let age = validDays - 1; age >= 0; age -= 1) {
+    now = new Date(today - age * dayMs);
+    await mapConcurrent([...keys.entries()], async ([n, key]) => {
+      const issued = await issueFrom(portal, { name: `u${n}`, at: now.toISOString(), deviceName: 'laptop' }, key);
+      await portal.register.record({ ...issued, signsRequests: true, trusts: [...portal.files.trusts] });
+      if (age === 0)
+        events.push({
+          kind: 'device-added',
+          user: issued.name,
+          by: 'admin',
+          device: issued.device,
+          deviceName: 'laptop',
+        });
+    });
+  }
+  const der = Buffer.from(portal.register.issued[0]?.certificate.replace(/-.*-/g, '') ?? '', 'base64');
+  await portal.close();
+  await withLedgerOf({ dir }, async (ledger) => {
+    for (let age = days; age >= validDays; age -= 1) {
+      const at = new Date(today - age * dayMs);
+      const period = {
+        notBefore: at.toISOString(),
+        notAfter: new Date(at.getTime() + validDays * dayMs).toISOString(),
+      };
+      const entryOf = (subject: string) => ({
+        serial: newSerial(at),
+        profile: 'client',
+        subject,
+        names: [],
+        fingerprint: '0'.repeat(64),
+        ...period,
+      });
+      await ledger.adoptAll(
+        names.map((name) => ({ entry: entryOf(name), der })),
+        at,
+      );
+    }
+  });
+  // Each user was invited, and had another role twice.
+  for (const kind of ['invited', 'granted', 'revoked', 'granted', 'revoked'] as const)
+    events.push(...names.map((user) => ({ kind, user, by: 'admin', role: 'root', source: 'plan' as const })));
+  await historyOf(dir).record(events, now);
+}
+
+async function measureCluster({ dir, engine }: Cluster): Promise<Record<string, number>> {
+  const plan = join(dir, 'quorate.yaml');
+  const lines = names.map((name) => `    - { name: ${name}, roles: [app-writer], key: portal }\n`).join('');
+  writeFileSync(plan, readFileSync(plan, 'utf8').replace(/^ {4}- \{ name: backup/m, `${lines}$&`));
+  appendFileSync(plan, `portal: { host: localhost, port: ${engine === 'etcd' ? 24_491 : 24_490}, graceDays: 30 }\n`);
+  await command(dir, 'apply');
+  await command(dir, 'access', 'apply');
+  await recordYear(dir);
+  const portal = spawn(process.execPath, [quorate, 'portal', '--dir', dir], { stdio: ['ignore', 'ignore', 'pipe'] });
+  try {
+    for await (const line of createInterface(portal.stderr)) if (line.includes(' is open')) break;
+    // The first command enters the week's certificates into the ledger.
+    const first = await secondsOf(() => command(dir, 'user', 'list'));
+    const time = async (...args: readonly string[]): Promise<number> => {
+      const seconds = [];
+      for (let round = 0; round < 5; round += 1) seconds.push(await secondsOf(() => command(dir, ...args)));
+      return median(seconds);
+    };
+    return {
+      'user list, s': await time('user', 'list'),
+      'first one of the week, s': first,
+      'device list, s': await time('device', 'list'),
+      'access history, s': await time('access', 'history'),
+    };
+  } finally {
+    portal.kill();
+    await once(portal, 'exit');
+  }
+}
+
+export const measureHistory = async (clusters: readonly Cluster[]): Promise<Section> =>
+  sectionOf(await measure(clusters, 1, { [`${users} users, ${users * days} certificates`]: measureCluster }));
