@@ -25,9 +25,9 @@ const names = Array.from({ length: users }, (_, n) => `u${n}`);
 
 const command = (dir: string, ...args: readonly string[]) => run(process.execPath, [quorate, ...args, '--dir', dir]);
 
-/** The portal issues the certificates that are still valid. The expired ones are only rows of the ledger, with one of them as content. */
+/** The portal issues the certificates that are still valid, all today: its CA is new. The expired ones are only rows of the ledger, with one of them as content. */
 async function recordYear(dir: string): Promise<void> {
-  let now = new Date();
+  const now = new Date();
   const portal = await Portal.open({
     folder: join(dir, 'portal'),
     journalFolder: journalFolderIn(dir),
@@ -39,7 +39,6 @@ async function recordYear(dir: string): Promise<void> {
   const [today, events] = [now.getTime(), [] as NewEvent[]];
   const keys = names.map(() => createPublicKey(generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey));
   for (let age = validDays - 1; age >= 0; age -= 1) {
-    now = new Date(today - age * dayMs);
     await mapConcurrent([...keys.entries()], async ([n, key]) => {
       const issued = await issueFrom(portal, { name: `u${n}`, at: now.toISOString(), deviceName: 'laptop' }, key);
       await portal.register.record({ ...issued, signsRequests: true, trusts: [...portal.files.trusts] });
