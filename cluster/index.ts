@@ -22,4 +22,10 @@ export { idText, type Revision, revision } from './numbers.js';
 export type { Access, Permission } from './operations/action.js';
 export { contains, covers, type Interval, type Intervals, intervalOf, minus, union } from './operations/intervals.js';
 export type { AnswerHeader, Compare, KeyRange, KeyValue, Operation, WatchEvent, WatchRange } from './operations/kv.js';
-export { type Bytes, everything, keysWithPrefix, put as putOperation } from './operations/kv.js';
+export {
+  type Bytes,
+  everything,
+  keysWithPrefix,
+  put as putOperation,
+  range as rangeOperation,
+} from './operations/kv.js';

@@ -111,8 +111,8 @@ export function readYamlHead(text: string, length: number): YamlText {
 /** Parses YAML. Never throws. */
 export const readYaml = cached(read);
 
-/** From this length on, `readYaml` takes half a second and more. */
-export const largeLength = 256 * 1024;
+/** From this length on, `readYaml` takes a noticeable time in a new process. */
+export const largeLength = 32 * 1024;
 
 /**
  * The value alone, without positions; undefined if there are errors. js-yaml reads a large text several times as fast. What it refuses,

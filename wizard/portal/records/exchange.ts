@@ -81,8 +81,8 @@ async function post(address: string, token: string, body: Uint8Array): Promise<U
   const headers = { 'content-type': 'application/octet-stream', authorization: `Bearer ${token}` };
   const signal = AbortSignal.timeout(timeoutMs);
   return new Promise((resolve, reject) => {
-    // The seal authenticates the portal.
-    const options = { ...tunnel, method: 'POST', headers, signal, agent: false, rejectUnauthorized: false };
+    // The seal authenticates the portal. An empty `ca` saves loading the system's.
+    const options = { ...tunnel, method: 'POST', headers, signal, agent: false, ca: [], rejectUnauthorized: false };
     request(url, options, (response) => resolve(readAtMost(response, maxExchangeBytes, () => new Error('too large'))))
       .on('error', reject)
       .end(body);

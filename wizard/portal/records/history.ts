@@ -2,19 +2,16 @@
 
 import { keysWithPrefix } from '#cluster';
 import { eventShape, type History } from '../../access/history/events.js';
-import { type SealedClient, timeout } from './sealed.js';
+import { maxOperations, type SealedClient, timeout } from './sealed.js';
 
 const historyPrefix = '/quorate/portal/history/';
-
-/** Few enough for any `max-txn-ops` in practice. */
-const eventsPerTransaction = 16;
 
 /** Records of an earlier key are unreadable, so each key has its own copy. */
 const prefixOf = ({ sealId }: SealedClient): string => `${historyPrefix}${sealId}/`;
 
 export async function storeEvents(store: SealedClient, events: History): Promise<void> {
-  for (let start = 0; start < events.length; start += eventsPerTransaction) {
-    const batch = events.slice(start, start + eventsPerTransaction);
+  for (let start = 0; start < events.length; start += maxOperations) {
+    const batch = events.slice(start, start + maxOperations);
     await store.client.txn(
       { success: batch.map((event) => store.putting(prefixOf(store) + event.id, event)) },
       timeout,

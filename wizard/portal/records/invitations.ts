@@ -161,10 +161,21 @@ export class PortalRecords {
     return (await this.#store.list(prefix, certificateShape)).map(({ value }) => value);
   }
 
+  /** The last certificate of each user. */
+  async latestCertificates(): Promise<readonly IssuedCertificate[]> {
+    // Serial numbers increase with time, so the last key of each user remains.
+    const latest = new Map((await this.#certificateKeys()).map((key) => [key.slice(0, key.lastIndexOf('/')), key]));
+    return (await this.#store.getAll([...latest.values()], certificateShape)).map(({ value }) => value);
+  }
+
   /** The serial numbers of all recorded certificates, without reading them. */
   async serials(): Promise<ReadonlySet<string>> {
+    return new Set((await this.#certificateKeys()).map((key) => key.slice(key.lastIndexOf('/') + 1)));
+  }
+
+  async #certificateKeys(): Promise<readonly string[]> {
     const { kvs } = await this.#store.client.range({ ...keysWithPrefix(certificatesFolder), keysOnly: true }, timeout);
-    return new Set(kvs.map(({ key }) => Buffer.from(key).toString().replace(/^.*\//s, '')));
+    return kvs.map(({ key }) => Buffer.from(key).toString());
   }
 
   async findCertificate(named: Named): Promise<IssuedCertificate | undefined> {

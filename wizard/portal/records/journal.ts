@@ -15,7 +15,7 @@ export const journalFolderFor = (folder: string): string => `${resolve(folder)}-
 /** The journal of a portal that runs from DIR. */
 export const journalFolderIn = (dir: string): string => journalFolderFor(join(dir, portalFolder()));
 
-const remedy = 'restore it from a backup; or delete it, and run quorate user list while portal and cluster run';
+const remedy = 'restore it from a backup; or delete it, and run quorate device list while portal and cluster run';
 
 /** What a portal has issued and must refuse, on its own disk, where a restore of the store does not roll it back. */
 export class Journal {

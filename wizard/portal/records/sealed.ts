@@ -1,8 +1,9 @@
 import { createCipheriv, createDecipheriv, createPrivateKey, hash, hkdfSync, randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import type * as z from 'zod';
-import { type EtcdClient, type KeyValue, keysWithPrefix, type Operation, putOperation } from '#cluster';
+import { type EtcdClient, type KeyValue, keysWithPrefix, type Operation, putOperation, rangeOperation } from '#cluster';
 import { readText } from '#pki';
+import { mapConcurrent } from '../../concurrent.js';
 import { portalFiles } from '../../workspace/layout.js';
 
 // What the portal records in the store is encrypted, and bound to its key. Otherwise users who may write every key could invite
@@ -10,6 +11,9 @@ import { portalFiles } from '../../workspace/layout.js';
 
 /** For each request of the portal to the store. */
 export const timeout = { timeoutMs: 5_000 } as const;
+
+/** Few enough for any `max-txn-ops` in practice. */
+export const maxOperations = 16;
 
 const algorithm = 'aes-256-gcm';
 const [ivLength, tagLength] = [12, 16];
@@ -52,6 +56,21 @@ export class SealedClient {
   async list<Value>(prefix: string, shape: z.ZodType<Value>): Promise<readonly Opened<Value>[]> {
     const { kvs } = await this.client.range(keysWithPrefix(prefix), timeout);
     return kvs.flatMap((kv) => this.#opened(kv, shape));
+  }
+
+  async getAll<Value>(keys: readonly string[], shape: z.ZodType<Value>): Promise<readonly Opened<Value>[]> {
+    const starts = Array.from({ length: Math.ceil(keys.length / maxOperations) }, (_, index) => index * maxOperations);
+    const responses = await mapConcurrent(starts, (start) =>
+      this.client.txn(
+        {
+          success: keys.slice(start, start + maxOperations).map((key) => rangeOperation({ key: Buffer.from(key) })),
+        },
+        timeout,
+      ),
+    );
+    return responses
+      .flatMap(({ results }) => results.flatMap((result) => (result.kind === 'range' ? result.kvs : [])))
+      .flatMap((kv) => this.#opened(kv, shape));
   }
 
   async put(key: string, value: object): Promise<void> {

@@ -98,6 +98,25 @@ export async function synchronizeHistory(plan: Plan, dir: string): Promise<{ his
   return { history, isComplete: report !== undefined || stored !== undefined };
 }
 
+/** What a list of users needs. `latest` has the last certificate of each, which the ledger may not know yet. */
+export type UsersView = Pick<PortalView, 'history' | 'store'> & { readonly latest: readonly IssuedCertificate[] };
+
+/** Much faster than `synchronizePortal` with many users, because it leaves the ledger as it is. */
+export async function readPortalUsers(plan: Plan, dir: string): Promise<UsersView> {
+  if (!(await hasPortal(plan, dir))) return { ...withoutPortal, history: await historyOf(dir).read(), latest: [] };
+  const earlierSeals = await rememberSeal(dir, await sealOf(plan, dir));
+  const [{ history }, stored] = await Promise.all([
+    synchronizeHistory(plan, dir),
+    withRecords(plan, dir, async (records, store) => {
+      await resealPeople(store, earlierSeals, plan);
+      return Promise.all([records.invitations(), allPeople(store), records.latestCertificates()]);
+    }).catch(unlessStoreFails),
+  ]);
+  if (stored === undefined) return { history, store: undefined, latest: [] };
+  const [invitations, people, latest] = stored;
+  return { history, store: { invitations: asDecided(invitations, history), people }, latest };
+}
+
 /** Enters what the portal has issued into the ledger, and sends revocations and removed users to the store and the portal. */
 export async function synchronizePortal(plan: Plan, dir: string, now: Date): Promise<PortalView> {
   if (plan.portal === undefined || !(await hasPortal(plan, dir)))

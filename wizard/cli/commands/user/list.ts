@@ -8,9 +8,9 @@ import { refusedAnswer, userOf } from '../../../operations/users/add.js';
 import { type Plan, usersOf } from '../../../plan/plan.js';
 import { activeRoles, endOf, untilOf } from '../../../plan/until.js';
 import { isPending, isWaiting } from '../../../portal/records/decisions.js';
-import type { KnownInvitation } from '../../../portal/records/invitations.js';
+import type { IssuedCertificate, KnownInvitation } from '../../../portal/records/invitations.js';
 import { isRequested } from '../../../portal/records/people.js';
-import { type PortalView, synchronizePortal } from '../../../portal/records/synchronize.js';
+import { type PortalView, readPortalUsers, synchronizePortal } from '../../../portal/records/synchronize.js';
 import { counted, printable, shownTime } from '../../../shown.js';
 import { usage } from '../../../usage.js';
 import { withLedgerOf } from '../../../workspace/authority.js';
@@ -26,7 +26,7 @@ export async function list(context: Context, given: Options): Promise<void> {
   const { terminal } = context;
   const now = context.now();
   const plan = await readPlan(context);
-  const view = await synchronizePortal(plan, context.dir, now);
+  const view = await readPortalUsers(plan, context.dir);
   if (view.store === undefined)
     terminal.say('the cluster does not answer: what the portal did since the last time is not shown');
   // The last one of each user.
@@ -36,10 +36,11 @@ export async function list(context: Context, given: Options): Promise<void> {
       .toReversed()
       .map((each) => [each.name, each]),
   );
+  const latest = new Map(view.latest.map((each) => [each.name, each]));
   const users = await withLedgerOf(context, (ledger) =>
     listedUsers(plan, view, now).map((user) => ({
       ...user,
-      validUntil: latestCertificate(ledger, user, now)?.notAfter,
+      validUntil: validUntilOf(ledger, user, latest.get(user.name), now),
       invitation: invitationOf(invitations.get(user.name), now),
     })),
   );
@@ -71,7 +72,11 @@ interface ListedUser {
 }
 
 /** The users of the plan, and those whom the portal manages. */
-function listedUsers(plan: Plan, { store, history }: PortalView, now: Date): readonly ListedUser[] {
+function listedUsers(
+  plan: Plan,
+  { store, history }: Pick<PortalView, 'store' | 'history'>,
+  now: Date,
+): readonly ListedUser[] {
   const planned = usersOf(plan).map((user): ListedUser => {
     const { name, key = 'here', password, until = {} } = user;
     const roles = activeRoles(user, now);
@@ -101,6 +106,18 @@ const rolesText = (user: ListedUser): string =>
       return until === undefined ? printable(role) : `${printable(role)} (until ${shownTime(until)})`;
     })
     .join(', ');
+
+/** @param issued the portal's last one for the user */
+function validUntilOf(
+  ledger: Ledger,
+  user: ListedUser,
+  issued: IssuedCertificate | undefined,
+  now: Date,
+): string | undefined {
+  const isOfPortal = user.key !== 'here' && user.key !== 'elsewhere';
+  if (isOfPortal && issued !== undefined && ledger.find(issued.serial)?.revocation === undefined) return issued.ends;
+  return latestCertificate(ledger, user, now)?.notAfter;
+}
 
 /** The one that is in use. */
 function latestCertificate(ledger: Ledger, { name, key }: ListedUser, now: Date): LedgerEntry | undefined {
