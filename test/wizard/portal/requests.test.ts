@@ -126,6 +126,7 @@ test.serial('requests are opt-in, limited, and give only what was offered and ap
   const key = newKey();
   const ask = (fields: object) => post('/request', { name: 'ann', role: 'writer', reason: 'work', key, ...fields });
   t.is((await ask({})).status, 403);
+  t.is((await call({ url, pin: undefined }, { path: '//', body: {}, isSigned: true })).status, 404);
   await here.configure({ requests });
   const refusals: readonly [object, RegExp][] = [
     [{ role: 'root' }, /requested the role "root", which is not offered/],

@@ -18,6 +18,7 @@ import { routes } from './routes.js';
 
 const maxBodyBytes = 32 * 1024;
 const minuteMs = 60_000;
+const notFound = text('there is nothing here\n', 404);
 
 const isFromDir = ({ files }: Portal, { headers }: IncomingMessage): boolean =>
   timingSafeEqual(
@@ -124,12 +125,14 @@ export class RequestHandler {
 
   async #respond(message: IncomingMessage): Promise<PortalResponse> {
     const portal = this.#portal;
-    const { pathname, searchParams: query } = new URL(message.url ?? '/', 'https://portal');
+    const target = [message.url ?? '/', 'https://portal'] as const;
+    if (!URL.canParse(...target)) return notFound;
+    const { pathname, searchParams: query } = new URL(...target);
     // A reverse proxy may or may not remove the path under which the portal is.
     const base = basePathOf(portal.files.contact);
     const inner = `${pathname}/`.startsWith(`${base}/`) ? pathname.slice(base.length) || '/' : pathname;
     const match = matchRoute(message.method, inner) ?? matchRoute(message.method, pathname);
-    if (match === undefined) return text('there is nothing here\n', 404);
+    if (match === undefined) return notFound;
     const from = clientAddress(portal, message);
     try {
       this.#checkLimits(match.name, from);
