@@ -119,7 +119,7 @@ const unknownFields = ({ code }: { readonly code: string }): boolean => code ===
  * @throws WizardError `plan-refused` for syntax errors, and for a large text whose beginning has unknown fields
  */
 export function readSource(text: string, file: string): PlanSource {
-  if (text.length > 2 * headLength) {
+  if (text.length > 8 * headLength) {
     const head = sourceOf(readYamlHead(text, headLength), file);
     if (head.broken.length === 0 && (typeof head.value !== 'object' || Array.isArray(head.value))) return head;
     const mistakes = [...head.broken, ...earlyMistakes(head)];

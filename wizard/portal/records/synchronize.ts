@@ -79,17 +79,25 @@ function unlessStoreFails(error: unknown): undefined {
   throw error;
 }
 
-/** Merges only the copies of the history. @returns it, and whether the portal or the store has answered */
-export async function synchronizeHistory(plan: Plan, dir: string): Promise<{ history: History; isComplete: boolean }> {
+/**
+ * Merges only the copies of the history. @returns it, and whether the portal or the store has answered
+ * @param mayLag skips the store if the portal answers, which exchanges events with the store every minute
+ */
+export async function synchronizeHistory(
+  plan: Plan,
+  dir: string,
+  { mayLag = false } = {},
+): Promise<{ history: History; isComplete: boolean }> {
   const file = historyOf(dir);
   const { portal } = plan;
   if (portal === undefined || !(await hasPortal(plan, dir))) return { history: await file.read(), isComplete: true };
   const [seal, own] = [await sealOf(plan, dir), await file.read()];
   const offer = { revocations: noRevocations, events: [], historyDigest: historyDigest(own) };
-  const [report, stored] = await Promise.all([
-    exchangeRecords(seal, portal, offer),
-    withRecords(plan, dir, (_records, store) => exchangeEvents(store, own)).catch(unlessStoreFails),
-  ]);
+  const report = await exchangeRecords(seal, portal, offer);
+  const stored =
+    mayLag && report !== undefined
+      ? []
+      : await withRecords(plan, dir, (_records, store) => exchangeEvents(store, own)).catch(unlessStoreFails);
   const local = report === undefined ? await new Journal(journalFolderIn(dir)).history.read() : [];
   const history = await file.merge([...(report?.history ?? []), ...(stored ?? []), ...local]);
   const events = report === undefined ? [] : eventsMissingFrom(report.history ?? own, history);
@@ -106,7 +114,7 @@ export async function readPortalUsers(plan: Plan, dir: string): Promise<UsersVie
   if (!(await hasPortal(plan, dir))) return { ...withoutPortal, history: await historyOf(dir).read(), latest: [] };
   const earlierSeals = await rememberSeal(dir, await sealOf(plan, dir));
   const [{ history }, stored] = await Promise.all([
-    synchronizeHistory(plan, dir),
+    synchronizeHistory(plan, dir, { mayLag: true }),
     withRecords(plan, dir, async (records, store) => {
       await resealPeople(store, earlierSeals, plan);
       return Promise.all([records.invitations(), allPeople(store), records.latestCertificates()]);
