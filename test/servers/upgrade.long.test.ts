@@ -86,11 +86,11 @@ onServers.test('Quorate is upgraded under load, and goes back, one member at a t
       for (const { run } of restarts) t.true(run.startsWith(`/opt/quorate/${now}-`), run);
     }
   });
-  // Both are kept, and the command is that of the members.
+  // All three are kept, the archive by its own digest, and the command is that of the members.
   const [h1] = servers;
   t.regex(
     await h1.run('ls /opt/quorate; quorate version'),
-    new RegExp(`^${version()}-.*\n${newerVersion}-.*\n${version()}`),
+    new RegExp(`^(${version()}-.*\n){2}${newerVersion}-.*\n${version()}`),
   );
 });
 
