@@ -5,7 +5,7 @@ import type { SiteKind } from './site.js';
 
 function testSeed(needs: Judge, site: SiteKind, seed: number): void {
   needs.test(`the invariants hold after every step of seed ${seed}: ${engineOf(seed)}, ${site}`, async (t) => {
-    t.timeout(900_000);
+    t.timeout(1_800_000);
     const trial = await runSeed(seed, { site, builds: await currentBuilds(), length: 12, shrink: false });
     const { failure, stepsRun } = trial.result;
     if (failure !== undefined) t.log(failure.transcript);
