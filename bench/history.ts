@@ -92,8 +92,6 @@ async function measureCluster({ dir, engine }: Cluster): Promise<Record<string, 
   const portal = spawn(process.execPath, [quorate, 'portal', '--dir', dir], { stdio: ['ignore', 'ignore', 'pipe'] });
   try {
     for await (const line of createInterface(portal.stderr)) if (line.includes(' is open')) break;
-    // The first command enters the week's certificates into the ledger.
-    const first = await secondsOf(() => command(dir, 'user', 'list'));
     const time = async (...args: readonly string[]): Promise<number> => {
       const seconds = [];
       for (let round = 0; round < 5; round += 1) seconds.push(await secondsOf(() => command(dir, ...args)));
@@ -101,7 +99,8 @@ async function measureCluster({ dir, engine }: Cluster): Promise<Record<string, 
     };
     return {
       'user list, s': await time('user', 'list'),
-      'first one of the week, s': first,
+      // It enters the week's certificates into the ledger.
+      'first device list of the week, s': await secondsOf(() => command(dir, 'device', 'list')),
       'device list, s': await time('device', 'list'),
       'access history, s': await time('access', 'history'),
     };
