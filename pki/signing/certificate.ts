@@ -9,9 +9,8 @@ import {
   NameConstraints,
 } from '@peculiar/asn1-x509';
 import type { Extension, GeneralNameType, KeyUsageFlags, Name } from '@peculiar/x509';
+import { IA5String } from 'asn1js';
 import type { Validity } from '../policy/policy.js';
-import { contextTag, derTags } from '../x509/der.js';
-import { der, derBits, derInteger, derSequence, derTime } from '../x509/der-write.js';
 import { networkOctets, type Subtree } from '../x509/name-constraints.js';
 import type { NameKind, SubjectName } from '../x509/names.js';
 import { toPem } from '../x509/pem.js';
@@ -48,27 +47,30 @@ export interface Grant extends Validity, Subject, Usages {
 }
 
 /**
- * Signs a certificate (RFC 5280 4.1); self-signed without an issuer. The library's generator takes ten times as long: it
- * parses what it has written.
+ * Signs a certificate (RFC 5280 4.1); self-signed without an issuer.
  * @returns the certificate in PEM
  */
-export function certificateOf(grant: Grant, { identifier, sign }: SigningKey, issuer?: Signer): string {
-  const subject = Buffer.from(subjectOf(grant).toArrayBuffer());
-  const extensions = [...extensionsOf(grant), ...(issuer === undefined ? [] : [issuer.authorityKeyId])];
-  const content = derSequence(
-    der(contextTag(0, true), derInteger(version3)),
-    derInteger(Buffer.from(grant.serial, 'hex')),
-    identifier,
-    issuer?.name ?? subject,
-    derSequence(derTime(grant.notBefore), derTime(grant.notAfter)),
-    subject,
-    grant.publicKey,
-    der(contextTag(3, true), derSequence(...extensions.map(({ rawData }) => new Uint8Array(rawData)))),
+export async function certificateOf(grant: Grant, signing: SigningKey, issuer?: Signer): Promise<string> {
+  const subject = subjectOf(grant);
+  const certificate = await x509.X509CertificateGenerator.create(
+    {
+      serialNumber: grant.serial,
+      subject,
+      issuer: issuer?.certificate.subjectName ?? subject,
+      notBefore: wholeSeconds(grant.notBefore),
+      notAfter: wholeSeconds(grant.notAfter),
+      publicKey: grant.publicKey,
+      extensions: [...extensionsOf(grant), ...(issuer === undefined ? [] : [issuer.authorityKeyId])],
+      signingKey: signing.key,
+      signingAlgorithm: signing.algorithm,
+    },
+    signing.crypto,
   );
-  return toPem('CERTIFICATE', derSequence(content, identifier, derBits(sign(content))));
+  return toPem('CERTIFICATE', new Uint8Array(certificate.rawData));
 }
 
-const version3 = Buffer.from([2]);
+/** RFC 5280 4.1.2.5 allows no fractions of a second. */
+export const wholeSeconds = (time: Date): Date => new Date(Math.floor(time.getTime() / 1000) * 1000);
 
 const extensionsOf = (grant: Grant): Extension[] => [
   ...usageExtensions(grant),
@@ -79,7 +81,7 @@ const extensionsOf = (grant: Grant): Extension[] => [
 
 /** An nsComment extension: text that all tools show and no verifier checks. */
 const comment = (text: string): Extension =>
-  new x509.Extension('2.16.840.1.113730.1.13', false, der(derTags.ia5String, Buffer.from(text)));
+  new x509.Extension('2.16.840.1.113730.1.13', false, new IA5String({ value: text }).toBER());
 
 /** Uses UTF8String explicitly: in plain text the generator would interpret `#` and quotes. */
 export function subjectOf({ commonName, organization }: Subject): Name {

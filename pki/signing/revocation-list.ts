@@ -14,6 +14,7 @@ import type { Extension } from '@peculiar/x509';
 import type { Revocation, Updates } from '../ledger/revocations.js';
 import { toPem } from '../x509/pem.js';
 import { reasonCodes } from '../x509/revocation-reasons.js';
+import { wholeSeconds } from './certificate.js';
 import type { Signer } from './signer.js';
 import { x509 } from './x509.js';
 
@@ -45,7 +46,8 @@ export async function revocationListOf(
     },
     signer.crypto,
   );
-  const der = revocations.length === 0 ? new Uint8Array(empty.rawData) : filled(empty.rawData, revocations, signer);
+  const der =
+    revocations.length === 0 ? new Uint8Array(empty.rawData) : await filled(empty.rawData, revocations, signer);
   // The library's PEM has the label `CRL`, which OpenSSL does not read (RFC 7468 6).
   return { der, pem: toPem('X509 CRL', der) };
 }
@@ -54,11 +56,16 @@ export async function revocationListOf(
  * Adds the entries to an empty list and signs it again. The generator would write an empty list of extensions for
  * entries without a reason, which is invalid (RFC 5280 5.1), and compares each serial with all previous ones.
  */
-function filled(empty: ArrayBuffer, revocations: readonly Revocation[], signer: Signer): Uint8Array {
+async function filled(
+  empty: ArrayBuffer,
+  revocations: readonly Revocation[],
+  { crypto, algorithm, key }: Signer,
+): Promise<Uint8Array> {
   const list = AsnConvert.parse(empty, CertificateList);
   list.tbsCertList.revokedCertificates = revocations.map(entryOf);
-  const signature = signer.sign(Buffer.from(AsnConvert.serialize(list.tbsCertList)));
-  list.signature = new Uint8Array(signature).buffer;
+  const signature = await crypto.subtle.sign(algorithm, key, AsnConvert.serialize(list.tbsCertList));
+  // ECDSA signatures have another format in X.509 (RFC 3279 2.2.3).
+  list.signature = new x509.AsnEcSignatureFormatter().toAsnSignature(algorithm, signature) ?? signature;
   return new Uint8Array(AsnConvert.serialize(list));
 }
 
@@ -73,8 +80,6 @@ function entryOf({ serial, revokedAt, reason }: Revocation): RevokedCertificate 
   entry.crlEntryExtensions = [new Asn1Extension({ extnID: id_ce_cRLReasons, critical: false, extnValue })];
   return entry;
 }
-
-const wholeSeconds = (time: Date): Date => new Date(Math.floor(time.getTime() / 1000) * 1000);
 
 const crlNumber = (number: number): Extension =>
   new x509.Extension(id_ce_cRLNumber, false, AsnConvert.serialize(new CRLNumber(number)));

@@ -4,8 +4,8 @@ import test from 'ava';
 import fc from 'fast-check';
 import { type FieldFinding, PkiError, parseCertificateRequest } from '#pki';
 import { contextTag, derTags } from '../../pki/x509/der.js';
-import { der, derBits, derOid, derSequence } from '../../pki/x509/der-write.js';
 import { publicKeyDer } from '../../pki/x509/keys.js';
+import { der, derBits, derOid, derSequence } from './der-write.js';
 import { bench, now } from './setting.js';
 
 const { privateKey } = generateKeyPairSync('ed25519');

@@ -1,7 +1,7 @@
 import test from 'ava';
 import fc from 'fast-check';
 import { DerError, derTags, readOid, readValue, readValues } from '../../pki/x509/der.js';
-import { der, derOid } from '../../pki/x509/der-write.js';
+import { der, derOid } from './der-write.js';
 
 const octets = fc.uint8Array({ maxLength: 400 }).map((bytes) => Buffer.from(bytes));
 const tags = fc.constantFrom(derTags.octetString, derTags.sequence, derTags.utf8String, 0x80, 0xa3);

@@ -50,6 +50,38 @@ openssl.test('a CA of openssl is imported with its key, and signs certificates',
   });
 });
 
+/** openssl's `string_mask` by the type of string that it then writes. */
+const stringMasks = { PrintableString: 0x2, TeletexString: 0x4, BMPString: 0x800, UTF8String: 0x2000 };
+
+for (const [type, mask] of Object.entries(stringMasks))
+  openssl.test(`the issuer is encoded as in a CA whose name is a ${type}, since Go compares the bytes`, async (t) => {
+    const { path } = await workshop(t);
+    const name = type === 'PrintableString' ? 'Zoe' : 'Zoë #1, "Söhne"';
+    writeFileSync(path('cnf'), `[req]\nstring_mask=MASK:${mask}\ndistinguished_name=dn\n[dn]\n`);
+    const old = { certificate: path('old.crt'), key: path('old.key') };
+    const subject = [
+      '-utf8',
+      '-multivalue-rdn',
+      '-subj',
+      `/DC=org/O=${name}+OU=a/CN=${name}/emailAddress=a@example.org`,
+    ];
+    const extensions = authority.flatMap((line) => ['-addext', line]);
+    const files = ['-nodes', '-keyout', old.key, '-out', old.certificate];
+    await ask('openssl', 'req', '-x509', '-config', path('cnf'), '-newkey', ...ec, ...subject, ...extensions, ...files);
+    const folder = path('pki');
+    await importAuthority({ folder, certificates: await chainOf(old.certificate), key: keyOf(old), now: new Date() });
+    const opened = await openAuthority(folder);
+    writeFileSync(path('ann.crt'), (await opened.issue({ ...request, now: new Date() })).chainPem);
+    await opened.close();
+    const dump = ['-noout', '-nameopt', 'dump_all,dump_der,sep_comma_plus'];
+    const expected = (await ask('openssl', 'x509', '-in', old.certificate, '-subject', ...dump)).replace(
+      'subject',
+      'issuer',
+    );
+    t.is(await ask('openssl', 'x509', '-in', path('ann.crt'), '-issuer', ...dump), expected);
+    t.is(await ask('openssl', 'crl', '-in', path('pki/ca.crl'), '-issuer', ...dump), expected);
+  });
+
 openssl.test('an intermediate CA is imported with its issuers, in any order', async (t) => {
   const { make, path } = await workshop(t);
   const root = make('root', { extensions: authority });

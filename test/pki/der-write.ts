@@ -1,5 +1,5 @@
-// Writes DER (X.690).
-import { derTags } from './der.js';
+// Writes DER (X.690), for inputs that no library would produce.
+import { derTags } from '../../pki/x509/der.js';
 
 /** A value with these contents. */
 export function der(tag: number, ...contents: readonly Uint8Array[]): Buffer {
@@ -20,13 +20,6 @@ export const derSequence = (...contents: readonly Uint8Array[]): Buffer => der(d
 export const derBits = (octets: Uint8Array, unused = 0): Buffer =>
   der(derTags.bitString, Buffer.from([unused]), octets);
 
-/** A positive integer of these octets, without leading zeros except for the sign. */
-export function derInteger(octets: Uint8Array): Buffer {
-  const from = octets.findIndex((octet) => octet !== 0);
-  const value = octets.subarray(from < 0 ? octets.length - 1 : from);
-  return der(derTags.integer, Buffer.from((value[0] ?? 0) > 0x7f ? [0] : []), value);
-}
-
 /** @param dotted such as `2.5.4.3` */
 export function derOid(dotted: string): Buffer {
   const [root = 0, second = 0, ...rest] = dotted.split('.').map(Number);
@@ -37,12 +30,4 @@ function base128(arc: number): number[] {
   const octets = [arc % 128];
   for (let left = Math.floor(arc / 128); left > 0; left = Math.floor(left / 128)) octets.unshift(0x80 | (left % 128));
   return octets;
-}
-
-/** In whole seconds. RFC 5280 4.1.2.5 prescribes the shorter form for years before 2050. */
-export function derTime(time: Date): Buffer {
-  const digits = `${time.toISOString().slice(0, 19).replace(/\D/g, '')}Z`;
-  return time.getUTCFullYear() < 2050
-    ? der(derTags.utcTime, Buffer.from(digits.slice(2)))
-    : der(derTags.generalizedTime, Buffer.from(digits));
 }
