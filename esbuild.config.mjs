@@ -52,7 +52,7 @@ const { outputFiles: parts, metafile } = await build({
   minifyWhitespace: true,
   lineLimit: 200,
   // Native, loaded only where the program waits for a person, or not at all.
-  external: ['lmdb', 'bcrypt', '@node-rs/crc32-*', '*.node', '@inquirer/prompts', '@grpc/proto-loader'],
+  external: ['lmdb', 'bcrypt', '@node-rs/crc32-*', '*.node', 'inquirer', '@grpc/proto-loader'],
   // Bundled CommonJS packages ask for Node's own modules with require().
   banner: {
     js: "import { createRequire as requireOf } from 'node:module'; const require = requireOf(import.meta.url);",

@@ -40,7 +40,7 @@ test('the archive brings a program that runs without the Node.js and the package
     execFileSync(join(home, 'bin/node'), args, { cwd: home, env: {}, encoding: 'utf8' });
   t.regex(run('bin/quorate', 'serve', '--version'), new RegExp(`^Quorate Version: ${version()}$`, 'm'));
   // Members and commands load these when they first need them.
-  const late = "await import('bcrypt'); await import('@inquirer/prompts'); console.log('loaded')";
+  const late = "await import('bcrypt'); await import('inquirer'); console.log('loaded')";
   t.is(run('--input-type=module', '--eval', late), 'loaded\n');
 });
 

@@ -1,4 +1,4 @@
-import type { select } from '@inquirer/prompts';
+import type { DistinctQuestion } from 'inquirer';
 import { WizardError } from '../../errors.js';
 import type { Finding } from '../../finding.js';
 import { questionColumns, wrapQuestion } from '../wrap.js';
@@ -7,11 +7,14 @@ import { type Answer, back, type ChoiceQuestion, hasNumericLabels, type Prompter
 
 // The only file that knows inquirer, which is loaded once a person is asked. Prompts go to stderr: stdout is for results.
 
-type Context = NonNullable<Parameters<typeof select>[1]>;
+type Prompt = DistinctQuestion<{ answer: Answer }> & { readonly type: string };
+type PromptFunction = (config: object, context: object) => Promise<unknown>;
 type Judged = Question & { check(value: string): Promise<Finding | undefined> };
 
 /** `> `, before what is said to a wrong answer. */
 const margin = 2;
+/** Of the answer in inquirer's result. */
+const name = 'answer';
 
 const validator = (question: Judged) => async (value: string) => {
   const finding = await question.check(question.kind === 'secret' ? value : value.trim());
@@ -31,38 +34,63 @@ function fitted({ message, default: proposal }: Question): string {
 /** Lines of a menu besides its choices, and the line above it. */
 const frameRows = 6;
 
-async function choose(question: ChoiceQuestion, context: Context): Promise<string> {
-  const { search, select } = await import('@inquirer/prompts');
+function menuOf(question: ChoiceQuestion): Prompt {
   const message = wrapQuestion(question.message, margin);
   const choices = question.choices.map(({ value, label, description }) => ({
-    ...{ value, name: label, description: wrapQuestion(description) },
+    value,
+    name: label,
+    description: wrapQuestion(description),
     // What is shown once it is chosen.
     short: fitsBeside(message, label) ? label : `\n  ${label}`,
   }));
   const pageSize = Math.max(7, (process.stderr.rows ?? 24) - frameRows);
-  const menu = { message, default: question.default, pageSize };
-  if (!hasNumericLabels(question)) return select({ ...menu, choices }, context);
+  const menu = { name, message, default: question.default, pageSize } as const;
+  if (!hasNumericLabels(question)) return { type: 'select', ...menu, choices };
   // A select would take a typed digit for the number of a line.
   const source = (typed = '') => choices.filter(({ name }) => name.toLowerCase().startsWith(typed.toLowerCase()));
-  return search({ ...menu, source }, context);
+  return { type: 'search', ...menu, source };
 }
 
-async function put(question: Question, context: Context): Promise<Answer> {
-  const { confirm, input, password } = await import('@inquirer/prompts');
-  const message = fitted(question);
+function promptOf(question: Question): Prompt {
   switch (question.kind) {
     case 'text':
-      return input({ message, default: question.default, validate: validator(question) }, context);
+      return {
+        type: 'input',
+        name,
+        message: fitted(question),
+        default: question.default,
+        validate: validator(question),
+      };
     case 'choice':
-      return choose(question, context);
+      return menuOf(question);
     case 'yes-no':
-      return confirm({ message, default: question.default }, context);
+      return { type: 'confirm', name, message: fitted(question), default: question.default };
     case 'secret':
-      return password(
-        { message: wrapQuestion(question.message, margin), mask: true, validate: validator(question) },
-        context,
-      );
+      return {
+        type: 'password',
+        name,
+        message: wrapQuestion(question.message, margin),
+        mask: true,
+        validate: validator(question),
+      };
   }
+}
+
+/** A prompt that is aborted does not stay on the screen. */
+async function prompt(question: Prompt, signal: AbortSignal): Promise<Answer> {
+  const { createPromptModule } = await import('inquirer');
+  const ask = createPromptModule({ output: process.stderr, signal });
+  const builtIn = ask.prompts[question.type] as PromptFunction;
+  // inquirer copies its options before a prompt starts, but whether to clear it is only known when it ends.
+  const clearing: PromptFunction = (config, context) =>
+    builtIn(config, {
+      ...context,
+      get clearPromptOnDone() {
+        return signal.aborted;
+      },
+    });
+  ask.registerPrompt(question.type, clearing);
+  return (await ask([question]))[name];
 }
 
 /** inquirer ends with this when Ctrl-C or Ctrl-D is typed. */
@@ -75,15 +103,8 @@ async function askOnScreen(question: Question, mayGoBack: boolean): Promise<Answ
     if (mayGoBack && key?.name === 'escape') goingBack.abort();
   };
   process.stdin.on('keypress', onKey);
-  const context: Context = {
-    ...{ output: process.stderr, signal },
-    // Read when the prompt ends: one that was left does not stay on the screen.
-    get clearPromptOnDone() {
-      return signal.aborted;
-    },
-  };
   try {
-    const answer = await put(question, context);
+    const answer = await prompt(promptOf(question), signal);
     return typeof answer === 'string' && question.kind !== 'secret' ? answer.trim() : answer;
   } catch (error) {
     if (signal.aborted) return back;
