@@ -19,7 +19,8 @@ for (const engine of engines) {
     await underLoad(t, servers, dir, async () => {
       await done('cert', 'renew', '--all', '--yes');
       await done('deploy', '--restart', '--yes');
-      await done('member', 'replace', 'm2', '--yes');
+      // A removed member answers for another second, which the next step may or may not see.
+      for (const name of ['m2', 'm1', 'm2']) await done('member', 'replace', name, '--yes');
       await done('cert', 'rotate-ca');
       await done('cert', 'rotate-ca', '--finish');
     });

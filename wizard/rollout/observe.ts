@@ -33,6 +33,9 @@ async function statusOf(client: EtcdClient, member: Member, signal: AbortSignal)
   return status?.leader === 0n ? undefined : status;
 }
 
+const isLeader = (status: MemberStatus | undefined): boolean =>
+  status !== undefined && status.leader === status.header.memberId;
+
 /** The plan's members as if none served, for a rollout that starts none. */
 export const withoutCluster = ({ plan }: Workspace, facts: readonly MemberFacts[]): Observation => ({
   members: plan.members.map(({ name }) => ({
@@ -58,8 +61,9 @@ export async function observeCluster(
       Promise.all(members.map((member) => statusOf(client, member, signal))),
     );
   const statuses = await ask(addresses);
-  // A learner does not list the members.
-  const voters = addresses.filter((_, at) => statuses[at]?.learner === false);
+  // A learner does not list the members, and a member that was just removed has an old list.
+  const leaders = addresses.filter((_, at) => isLeader(statuses[at]));
+  const voters = leaders.length > 0 ? leaders : addresses.filter((_, at) => statuses[at]?.learner === false);
   const live =
     voters.length === 0
       ? []
@@ -71,13 +75,15 @@ export async function observeCluster(
     name,
     role: entry?.learner === true ? ('learner' as const) : ('voter' as const),
     isServing: status !== undefined,
-    isLeader: status !== undefined && status.leader === status.header.memberId,
+    isLeader: isLeader(status),
   });
   const planned = plan.members.map((member, at): ObservedMember => {
     const entry = entryOf(member);
+    // The member that it replaces still answers at its address for a moment.
+    const status = entry === undefined || statuses[at]?.header.memberId === entry.id ? statuses[at] : undefined;
     return {
-      ...describe(member.name, entry, statuses[at]),
-      ...(isJoining(live, member) && statuses[at] === undefined && { role: 'joining' }),
+      ...describe(member.name, entry, status),
+      ...(isJoining(live, member) && status === undefined && { role: 'joining' }),
       hasOtherPeerUrl: entry !== undefined && !entry.peerUrls.includes(peerUrl(member)),
       host: facts.find((each) => each.member === member)?.host,
     };
