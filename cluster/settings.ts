@@ -2,3 +2,4 @@
 
 export { checkSettings, describeSetting } from './config/checks/settings.js';
 export { flagNames, variableOf } from './config/flags/flags.js';
+export { cipherSuiteNames } from './tls/protocol.js';

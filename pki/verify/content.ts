@@ -111,7 +111,7 @@ export function nameFindings(leaf: Certificate, path: string, expected: Expected
     findings.push(errorFinding(path, 'name-forbidden', `it has the forbidden name ${forbidden.join(', ')}`, again));
   if (names === undefined) return findings;
   const wanted = names.map(normalised);
-  const missing = wanted.filter((name) => !has.includes(name));
+  const missing = wanted.filter((name) => !has.includes(name) && !has.includes(name.replace(/^[^.]+/, '*')));
   if (missing.length > 0)
     findings.push(errorFinding(path, 'names-missing', `missing names: ${missing.join(', ')}`, again));
   const surplus = [...has.filter((name) => !wanted.includes(name)), ...leaf.otherNames];

@@ -10,6 +10,7 @@ export const findingReasons = {
   'key-exposed': 'anyone who can read the key can impersonate its owner',
   'file-writable': 'others can replace the file',
   'authority-unreadable': 'a certificate cannot be checked without its CA',
+  'authority-skipped': 'etcd starts without trusting that CA, and rejects its certificates',
   'wrong-authority':
     'clients and servers that trust this CA reject the certificate: "certificate signed by unknown authority"',
   'authority-expired': 'all certificates of an expired CA are rejected, and new connections fail',

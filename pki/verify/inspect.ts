@@ -16,7 +16,8 @@ export interface InspectedCertificate extends Expected {
   readonly certificate: string;
   /** Absent if the key is elsewhere. */
   readonly key?: string | undefined;
-  readonly ca: string;
+  /** Without it, the chain is not checked. */
+  readonly ca: string | undefined;
   readonly list?: ReadList | undefined;
   readonly register?: Register | undefined;
   readonly now: Date;
@@ -30,7 +31,7 @@ export async function inspectCertificate(options: InspectedCertificate): Promise
   const { findings, served, trusted } = await readServed(certificate, ca);
   const leaf = served === undefined ? undefined : leafOf(served);
   if (served !== undefined && leaf !== undefined) {
-    findings.push(...servedFindings({ served, path: certificate, trusted, caPath: ca, now }, options));
+    findings.push(...servedFindings({ served, path: certificate, trusted, caPath: ca ?? '', now }, options));
     findings.push(...(await writableFindings(certificate)));
   }
   if (key !== undefined) findings.push(...(await keyFindings(leaf, key)));
@@ -121,27 +122,26 @@ interface Served {
 }
 
 /** Reads a certificate file and its CA file. */
-export async function readServed(certificate: string, ca: string): Promise<Served> {
-  const [served, trusted] = await Promise.all([attempt(certificate), attempt(ca)]);
+export async function readServed(certificate: string, ca: string | undefined): Promise<Served> {
+  const [served, trusted] = await Promise.all([
+    readFile(certificate, 'certificate'),
+    ca === undefined ? undefined : readFile(ca, 'authority'),
+  ]);
   return {
-    findings: [
-      ...(served instanceof PkiError
-        ? [unreadable(served, certificate, 'certificate')]
-        : await serverPemFindings(certificate, 'certificate')),
-      ...(trusted instanceof PkiError
-        ? [unreadable(trusted, ca, 'authority')]
-        : await serverPemFindings(ca, 'certificate')),
-    ],
-    ...(served instanceof PkiError ? {} : { served }),
-    ...(trusted instanceof PkiError ? {} : { trusted }),
+    findings: [...served.findings, ...(trusted?.findings ?? [])],
+    ...(served.certificates && { served: served.certificates }),
+    ...(trusted?.certificates && { trusted: trusted.certificates }),
   };
 }
 
-async function attempt(path: string): Promise<ChainOptions['served'] | PkiError> {
+async function readFile(
+  path: string,
+  what: 'certificate' | 'authority',
+): Promise<{ readonly certificates?: ChainOptions['served']; readonly findings: Finding[] }> {
   try {
-    return await readCertificates(path);
+    return { certificates: await readCertificates(path), findings: await serverPemFindings(path, what) };
   } catch (error) {
-    if (error instanceof PkiError) return error;
+    if (error instanceof PkiError) return { findings: [unreadable(error, path, what)] };
     throw error;
   }
 }

@@ -55,12 +55,14 @@ export function unreadable(error: PkiError, path: string, what: 'certificate' | 
 // line of its own, without a byte-order mark.
 
 const sizeMax = 4 * 1024 ** 2;
-const found = /(^|\n)-----BEGIN (?:CERTIFICATE|[A-Z ]*PRIVATE KEY)-----[ \t\r]*\n/;
+const begins = /-----BEGIN (?:CERTIFICATE|[A-Z ]*PRIVATE KEY)-----/g;
+const blocks = /^-----BEGIN (?:CERTIFICATE|[A-Z ]*PRIVATE KEY)-----[ \t\r]*\n[^-]*^-----END [A-Z ]+-----[ \t\r]*$/gm;
 
 /** Returns at most one finding about a file that exists and was read. */
-export async function serverPemFindings(path: string, what: 'certificate' | 'key'): Promise<Finding[]> {
+export async function serverPemFindings(path: string, file: 'certificate' | 'key' | 'authority'): Promise<Finding[]> {
   const bytes = await readBytes(path, sizeMax);
-  const code = `${what}-unreadable` as const;
+  const what = file === 'key' ? file : 'certificate';
+  const code = file === 'authority' ? 'authority-skipped' : (`${file}-unreadable` as const);
   if (bytes.toString('hex', 0, 3) === 'efbbbf') {
     const message = `it begins with a byte-order mark, so servers find no ${what} in it`;
     return [{ code, severity: 'error', message, path, hint: `sed -i '1s/^\\xef\\xbb\\xbf//' ${path}` }];
@@ -69,8 +71,16 @@ export async function serverPemFindings(path: string, what: 'certificate' | 'key
     const hint = `iconv -f UTF-16 -t UTF-8 ${path} >NEW && mv NEW ${path}`;
     return [{ code, severity: 'error', message: 'it is text in UTF-16, which servers do not read', path, hint }];
   }
-  if (found.test(bytes.toString('latin1'))) return [];
+  const text = bytes.toString('latin1');
+  const count = (pattern: RegExp): number => text.match(pattern)?.length ?? 0;
+  if (count(blocks) > 0 && count(blocks) === count(begins)) return [];
+  if (count(begins) > 0) {
+    const hint = `sed -E 's/^[[:space:]]+//; s/(-----)(-----BEGIN)/\\1\\n\\2/g' ${path} >NEW`;
+    return [
+      errorFinding(path, code, 'a BEGIN or END marker is not on a line of its own, so etcd skips that block', hint),
+    ];
+  }
   const convert = { certificate: 'openssl x509', key: 'openssl pkey' }[what];
   const hint = `convert it with ${convert} -in ${path} -out NEW; PKCS#7 with openssl pkcs7 -print_certs`;
-  return [{ code, severity: 'warning', message: 'it is not PEM, the only form that etcd reads', path, hint }];
+  return [errorFinding(path, code, 'it is not PEM, the only form that etcd reads', hint)];
 }

@@ -1,11 +1,10 @@
 import { ClusterError, type EtcdClient, idText, type MemberInfo, type MemberStatus } from '#cluster';
-import { isLoopback, isUnspecified } from '../plan/address.js';
+import { hostOfUrl, isLoopback, isUnspecified } from '../plan/address.js';
 import type { Plan } from '../plan/plan.js';
 import { majorityOf } from '../plan/plan.js';
 import { quoted } from '../shown.js';
 import { hintOf, isOfAccess } from '../store-hints.js';
 import { type DoctorFinding, error, note, warning } from './finding.js';
-import { hostOf } from './settings/read.js';
 
 // Checks the status of members and the member list.
 
@@ -206,3 +205,5 @@ export async function hashFindings(
   const words = unequal.map(({ endpoint, hash }) => `${endpoint} ${hash.toString(16)}`).join(', ');
   return [error('hashes-differ', 'the cluster', `different hashes at revision ${at}: ${words}`)];
 }
+
+const hostOf = (url: string): string => (URL.canParse(url) ? hostOfUrl(new URL(url)) : '');

@@ -54,8 +54,8 @@ export const etcd: Engine = {
     (await import('./etcd-restore.js')).restoreWithEtcd(order, summary, signal),
 };
 
-/** Of etcd: `[3, 6]`. */
-export type EtcdRelease = readonly [major: number, minor: number];
+/** Of etcd: `[3, 6]`. Without a patch number it stands for the latest release of that version. */
+export type EtcdRelease = readonly [major: number, minor: number, patch?: number];
 
 const versionTimeoutMs = 5_000;
 

@@ -101,9 +101,16 @@ const catalogue: Catalogue = {
   doctor: {
     summary: 'find mistakes in DIR, on this machine and in the running cluster, and say how to fix them',
     arguments: {
-      '[files...]': 'check these etcd units, manifests, configuration files or scripts instead of DIR and its cluster',
+      '[files...]':
+        'check these units, environment, configuration or Compose files, manifests or scripts instead of DIR',
     },
-    options: { ...connectionOptions, '--fix': 'fix what quorate apply can fix; nothing is deleted', ...jsonOption },
+    options: {
+      ...connectionOptions,
+      '--fix': 'fix what quorate apply can fix; nothing is deleted',
+      '--etcd-version <version>':
+        'check the files for this version; by default that of the image, or the installed one',
+      ...jsonOption,
+    },
     examples: {
       'quorate doctor': 'exit code 1 for errors, 2 for warnings only',
       'quorate doctor --endpoints https://10.0.0.1:2379 --cacert ca.crt --cert root.crt --key root.key':

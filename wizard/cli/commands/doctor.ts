@@ -1,13 +1,11 @@
 import { ClusterError } from '#cluster';
-import { decodeText, isMarkedUtf16, readBytes } from '#pki';
-import { shellArgument } from '#templates';
 import { examineForeign, examinePlan, type Surroundings } from '../../doctor/examine.js';
-import { type DoctorFinding, findingJson, sorted, whyOf } from '../../doctor/finding.js';
+import { type DoctorFinding, findingJson, whyOf } from '../../doctor/finding.js';
 import { otherEndpoints } from '../../doctor/members.js';
-import { writtenFindings } from '../../doctor/settings/findings.js';
+import type { MemberVerdict } from '../../doctor/settings/findings.js';
 import type { EtcdRelease } from '../../engine/etcd.js';
 import { installedEtcd } from '../../engine/etcd.js';
-import { type ExitCode, exitCodes, WizardError } from '../../errors.js';
+import { type ExitCode, exitCodes } from '../../errors.js';
 import { counted } from '../../shown.js';
 import { usage } from '../../usage.js';
 import type { Terminal } from '../terminal.js';
@@ -20,6 +18,11 @@ import { endpointsOf, type OpenStore, openStore } from './store-connection.js';
 /** `quorate doctor`: exit code 1 for errors, 2 for warnings only. */
 export async function doctor(context: Context, given: Options): Promise<ExitCode> {
   const { terminal } = context;
+  const paths = given.files ?? [];
+  refuseMixtures(paths.length > 0, endpointsOf(given).length > 0, given.fix === true);
+  if (paths.length > 0) return doctorOfFiles(context, paths, given);
+  if (given.etcdVersion !== undefined)
+    throw usage('--etcd-version is only for files', 'running members report their version');
   let found = await examine(context, given);
   if (given.fix === true && found.some(({ fixedByApply }) => fixedByApply)) {
     terminal.say('running quorate apply');
@@ -33,13 +36,7 @@ export async function doctor(context: Context, given: Options): Promise<ExitCode
 }
 
 async function examine(context: Context, given: Options): Promise<readonly DoctorFinding[]> {
-  const paths = given.files ?? [];
-  const { now, terminal } = context;
-  refuseMixtures(paths.length > 0, endpointsOf(given).length > 0, given.fix === true);
-  if (paths.length > 0) {
-    const here = await installedEtcd();
-    return sorted((await Promise.all(paths.map((path) => ofSettings(path, here, now())))).flat());
-  }
+  const { terminal } = context;
   const around: Surroundings = { ...context, note: terminal.say };
   if (given.endpoints === undefined) return examinePlan(await readPlan(context), around);
   return withWholeStore(context, given, (store) => examineForeign(store, around));
@@ -77,19 +74,31 @@ async function withStore<Result>(context: Context, given: Options, work: (store:
   return work(store).finally(() => store.client.close());
 }
 
-const settingsBytesMax = 1024 * 1024;
+function parseRelease(version: string | undefined): EtcdRelease | undefined {
+  if (version === undefined) return undefined;
+  const [, minor, patch] = /^v?3\.(\d{1,2})(?:\.(\d{1,3}))?$/.exec(version) ?? [];
+  if (minor === undefined)
+    throw usage(`--etcd-version ${version} is not a version of etcd 3`, 'use one such as 3.5 or 3.6.4');
+  return patch === undefined ? [3, Number(minor)] : [3, Number(minor), Number(patch)];
+}
 
-async function ofSettings(file: string, here: EtcdRelease | undefined, now: Date): Promise<DoctorFinding[]> {
-  const bytes = await readBytes(file, settingsBytesMax);
-  const refused = (what: string, hint?: string): WizardError =>
-    new WizardError('files-refused', `${file} is ${what}`, { hint });
-  if (bytes.length > settingsBytesMax) throw refused('too large for a systemd unit, manifest or configuration file');
-  if (isMarkedUtf16(bytes) && !/\.ya?ml$/.test(file))
-    throw refused(
-      'encoded in UTF-16, which etcd reads in YAML files only',
-      `save it as UTF-8: iconv -f UTF-16 -t UTF-8 ${shellArgument(file)}`,
-    );
-  return writtenFindings(decodeText(bytes, file), file, here, now);
+function describeMember({ where, program, starts, anonymousUrls }: MemberVerdict): string {
+  if (starts === false) return `${where}: ${program} does not start`;
+  const open = anonymousUrls.length === 0 ? '' : `; clients need no certificate at ${anonymousUrls.join(', ')}`;
+  return `${where}: ${program} ${starts === true ? 'accepts these settings' : 'was checked in part'}${open}`;
+}
+
+async function doctorOfFiles({ terminal, now }: Context, paths: readonly string[], given: Options): Promise<ExitCode> {
+  const { examineFiles } = await import('../../doctor/settings/findings.js');
+  const release = parseRelease(given.etcdVersion);
+  const { read, members, found } = await examineFiles(paths, { release, installed: await installedEtcd(), now: now() });
+  if (given.json === true) terminal.json({ found: found.map(findingJson), read, members });
+  else {
+    for (const path of read) terminal.say(`read ${path}`);
+    for (const member of members) terminal.say(describeMember(member));
+    sayFound(terminal, found);
+  }
+  return conclude(terminal, found);
 }
 
 const colors = { error: 'red', warning: 'yellow', info: 'cyan' } as const;

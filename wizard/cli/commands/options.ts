@@ -84,6 +84,7 @@ type TextName =
   | 'endpoint'
   | 'engine'
   | 'etcd'
+  | 'etcdVersion'
   | 'expiresWithin'
   | 'file'
   | 'fingerprint'

@@ -1,43 +1,155 @@
+// `quorate doctor FILE…`: finds the members that the files start, and checks the effective settings of each.
+
 import type { EtcdRelease } from '../../engine/etcd.js';
-import { type DoctorFinding, note } from '../finding.js';
+import { type DoctorCode, type DoctorFinding, error, note, sorted, warning } from '../finding.js';
+import { clientFindings } from './clients.js';
+import { effectiveSettings } from './effective.js';
+import { isBefore } from './etcd-flags.js';
+import { type ConfiguredMember, listenUrls } from './member.js';
 import { namedFileFindings } from './named-files.js';
 import { podRule } from './pods.js';
-import type { Rule, Written } from './read.js';
-import { settingsIn } from './read.js';
-import { addressRules, certificateRules, flagRules, unitRule } from './rules.js';
-import { startFindings } from './start.js';
+import { anonymousUrls, rules } from './rules.js';
+import { SourceFiles } from './sources/files.js';
+import type { Launch } from './sources/launch.js';
+import { launchesOf } from './sources/read.js';
+import { startRule } from './start.js';
+import { isKnown, placeholdersIn } from './values.js';
 
-const rules: readonly Rule[] = [...addressRules, ...certificateRules, ...flagRules, podRule, unitRule];
-
-/** Checks the settings in a text. @param here version of the installed etcd; undefined if there is none */
-export function settingsFindings(text: string, where: string, here?: EtcdRelease): DoctorFinding[] {
-  return findingsOf(readWritten(text, where, here));
+export interface MemberVerdict {
+  readonly where: string;
+  /** What it was checked as: `etcd 3.5`, `etcd`, `quorate serve`. */
+  readonly program: string;
+  /** Null if the files do not tell. */
+  readonly starts: boolean | null;
+  /** Where it accepts clients without a certificate. */
+  readonly anonymousUrls: readonly string[];
 }
 
-/** Also checks the files that the settings refer to, if they exist on this machine. */
-export async function writtenFindings(
-  text: string,
-  where: string,
-  here: EtcdRelease | undefined,
-  now: Date,
-): Promise<DoctorFinding[]> {
-  const written = readWritten(text, where, here);
-  const found = [...findingsOf(written), ...(await startFindings(written)), ...(await namedFileFindings(written, now))];
-  if (found.length > 0 || written.settings.size > 0) return found;
-  const hint = 'use the systemd unit, manifest or configuration file that starts etcd';
-  return [note('no-settings', where, 'no etcd settings found', hint)];
+export interface FileReport {
+  readonly read: readonly string[];
+  readonly members: readonly MemberVerdict[];
+  readonly found: readonly DoctorFinding[];
 }
 
-const findingsOf = (written: Written): DoctorFinding[] => rules.flatMap((rule) => rule(written));
+export interface FileOptions {
+  /** The version of etcd on this machine, for members that do not run in a container. */
+  readonly installed?: EtcdRelease | undefined;
+  /** The version to check all members for. */
+  readonly release?: EtcdRelease | undefined;
+  readonly now: Date;
+}
 
-const readWritten = (text: string, where: string, here: EtcdRelease | undefined): Written => ({
-  ...{ settings: settingsIn(text), text, where },
-  etcd: imageRelease(text) ?? here,
-});
+const fatalCodes: readonly DoctorCode[] = [
+  'settings-refused',
+  'unit-refused',
+  'yaml-invalid',
+  'flag-gone',
+  'flags-exclude',
+  'pod-files',
+  'pod-refers',
+  'certificate-missing',
+  'certificate-unreadable',
+  'authority-unreadable',
+  'key-missing',
+  'key-unreadable',
+  'key-mismatch',
+];
 
-/** The version of etcd in the image of a manifest. */
-function imageRelease(text: string): EtcdRelease | undefined {
-  const [, major, minor] =
-    /\bimage:[ \t]*["']?[\w.:/@-]{0,200}etcd[\w.-]{0,40}:v?(\d{1,3})\.(\d{1,3})\b/.exec(text) ?? [];
-  return major === undefined ? undefined : [Number(major), Number(minor)];
+/** The included store has rules of its own for what it starts with. */
+async function includedRefusals({
+  launch,
+  where,
+  settings,
+  gaps,
+  isFromFile,
+}: ConfiguredMember): Promise<DoctorFinding[]> {
+  if (gaps.length > 0 || ![...settings.values()].every(isKnown)) return [];
+  const { ClusterError, readMemberConfig } = await import('#cluster/server');
+  const flags = [...settings].map(([name, value]) => `--${name}=${value}`);
+  try {
+    if (isFromFile) readMemberConfig([`--advertise-client-urls=http://localhost:2379`, ...flags], {});
+    else readMemberConfig(launch.args, Object.fromEntries(launch.environment));
+    return [];
+  } catch (cause) {
+    if (!(cause instanceof ClusterError && Array.isArray(cause.details.findings))) throw cause;
+    return cause.details.findings.map(({ message, hint = 'correct it' }) =>
+      error('settings-refused', where, message, hint),
+    );
+  }
+}
+
+/** Reports what was left unchecked, so that such a file never passes. */
+function uncheckedFindings(member: ConfiguredMember): DoctorFinding[] {
+  const { settings, where, gaps, release } = member;
+  const placeholders = new Set([...settings.values()].flatMap(placeholdersIn));
+  const open = [...settings].filter(([, value]) => !isKnown(value)).map(([name]) => `--${name}`);
+  const isSchemeOpen = [...listenUrls(member, ''), ...listenUrls(member, 'peer-')].some(
+    ({ scheme, text }) => !isKnown(scheme || text),
+  );
+  return [
+    ...gaps.map((gap) => warning('settings-incomplete', where, gap)),
+    ...[...placeholders].map((name) => error('placeholder', where, `placeholder ${name}`)),
+    ...(open.length === 0
+      ? []
+      : [(isSchemeOpen ? warning : note)('values-unknown', where, `only known when it starts: ${open.join(', ')}`)]),
+    ...(release !== undefined && isBefore(release, [3, 4])
+      ? [warning('version-unsupported', where, `etcd ${release.join('.')} is older than 3.4`)]
+      : []),
+  ];
+}
+
+async function checkMember(
+  launch: Launch,
+  files: SourceFiles,
+  options: FileOptions,
+): Promise<[MemberVerdict, DoctorFinding[]]> {
+  const isEtcd = launch.program === 'etcd';
+  const release = isEtcd ? (options.release ?? (launch.image ? launch.image.release : options.installed)) : undefined;
+  const { member, findings: syntax } = await effectiveSettings(launch, release, files);
+  const isSupported = release === undefined || !isBefore(release, [3, 4]);
+  const isEtcdOnly = ({ code }: DoctorFinding): boolean => code === 'settings-refused';
+  const refusals = isEtcd
+    ? [...syntax, ...startRule(member)]
+    : [...syntax.filter((each) => !isEtcdOnly(each)), ...(await includedRefusals(member))];
+  const findings = [
+    ...refusals.filter((each) => isSupported || !isEtcdOnly(each)),
+    ...[...rules, podRule].flatMap((rule) => rule(member)),
+    ...(await namedFileFindings(member, files, options.now)),
+    ...uncheckedFindings(member),
+  ];
+  const own = files.findings.filter(({ where }) => where === launch.where || where === member.where);
+  const fails = [...own, ...findings].some(({ code, severity }) => severity === 'error' && fatalCodes.includes(code));
+  const isCertain = isSupported && member.gaps.length === 0 && [...member.settings.values()].every(isKnown);
+  const verdict = {
+    where: launch.where,
+    program: release === undefined ? launch.program : `etcd ${release.slice(0, 2).join('.')}`,
+    starts: fails ? false : isCertain || null,
+    anonymousUrls: anonymousUrls(member).map(({ text }) => text),
+  };
+  return [verdict, findings];
+}
+
+/** @throws WizardError `files-refused`, PkiError for a given file that can't be read */
+export async function examineFiles(paths: readonly string[], options: FileOptions): Promise<FileReport> {
+  const files = await SourceFiles.open(paths);
+  const members: MemberVerdict[] = [];
+  const found: DoctorFinding[] = [];
+  const withoutLaunch = new Set<string>();
+  for (let file = files.next(); file !== undefined; file = files.next()) {
+    const launches = await launchesOf(file, files);
+    if (launches.length > 0) withoutLaunch.delete(file.container ?? '');
+    else if (file.container === undefined) withoutLaunch.add(file.name);
+    for (const launch of launches) {
+      const isMember = launch.program === 'etcd' || launch.program === 'quorate serve';
+      const [verdict, findings] = isMember
+        ? await checkMember(launch, files, options)
+        : [undefined, await clientFindings(launch, files, options.now)];
+      if (verdict !== undefined) members.push(verdict);
+      found.push(...findings);
+    }
+  }
+  const unread = [...withoutLaunch]
+    .filter((name) => !files.findings.some(({ where, severity }) => where === name && severity === 'error'))
+    .map((name) => warning('no-settings', name, 'it starts no etcd, or its format is not supported'));
+  return { read: files.read, members, found: sorted([...files.findings, ...found, ...unread]) };
 }

@@ -1,5 +1,7 @@
+// Checks the certificates, keys and revocation lists that a member's settings name, if they are on this machine.
+
 import { stat } from 'node:fs/promises';
-import { isAbsolute } from 'node:path';
+import { dirname } from 'node:path';
 import {
   type Certificate,
   type CertificateUse,
@@ -10,131 +12,134 @@ import {
   readBytes,
   readCertificates,
 } from '#pki';
-import { mapConcurrent } from '../../concurrent.js';
 import { isUnspecified } from '../../plan/address.js';
 import { quoted } from '../../shown.js';
-import { type DoctorFinding, error, fromVerified, warning } from '../finding.js';
-import { hostOf, isFrom, type Settings, urlsOf, type Written } from './read.js';
+import { type DoctorFinding, error, fromVerified, note, warning } from '../finding.js';
+import { isBefore } from './etcd-flags.js';
+import { type ConfiguredMember, isSecure, type Prefix, prefixes, urlsOf } from './member.js';
+import type { SourceFiles } from './sources/files.js';
+import type { Launch } from './sources/launch.js';
+import { loadsCertificates } from './start.js';
+import { isKnown } from './values.js';
 
-// Checks the certificates, keys and revocation lists that settings refer to, if they exist on this machine.
-
-interface Named {
-  readonly title: string;
+/** A certificate as a command line names it. */
+export interface NamedCertificate {
+  readonly flag: string;
   readonly use: CertificateUse;
   readonly certificate: string;
   readonly key: string | undefined;
-  readonly ca: string;
-  readonly names: readonly string[];
+  readonly ca: string | undefined;
+  readonly names?: readonly string[];
 }
 
-function namedBy(settings: Settings, prefix: '' | 'peer-', use: CertificateUse, urlFlags: readonly string[]): Named[] {
-  const [certificate, key, ca] = ['cert-file', 'key-file', 'trusted-ca-file'].map((flag) =>
-    settings.get(prefix + flag),
-  );
-  if (certificate === undefined || ca === undefined) return [];
-  const names = new Set(urlFlags.flatMap((flag) => urlsOf(settings.get(flag)).map(hostOf)));
-  const title = `certificate of --${prefix}cert-file`;
-  return [
-    { title, use, certificate, key, ca, names: [...names].filter((name) => name !== '' && !isUnspecified(name)) },
-  ];
+export const localPath = (path: string | undefined, { locate }: Launch): string | undefined =>
+  path === undefined || !isKnown(path) ? undefined : locate(path);
+
+/** Whether the files of a certificate have to be on this machine: the launch is installed here, or some of them are. */
+async function areExpectedHere(paths: readonly string[], { isInstalled }: Launch): Promise<boolean> {
+  const [certificate = ''] = paths;
+  const beside = paths.filter((path) => dirname(path) === dirname(certificate));
+  // Units create their files in /run when they start.
+  return (isInstalled && !certificate.startsWith('/run/')) || (await Promise.all(beside.map(isTaken))).includes(true);
 }
 
-/** Ignores missing files: the settings may be for another machine. */
-export async function namedFileFindings(written: Written, now: Date): Promise<DoctorFinding[]> {
-  const { settings } = written;
-  const named = [
-    ...namedBy(settings, '', 'server', ['listen-client-urls', 'advertise-client-urls']),
-    ...namedBy(settings, 'peer-', 'peer', ['initial-advertise-peer-urls']),
-  ];
-  const [found, lists, proxy] = await Promise.all([
-    mapConcurrent(named, (each) => certificateFindings(each, written, now)),
-    listFindings(written),
-    proxyFindings(written),
-  ]);
-  return [...found.flat(), ...lists, ...proxy];
-}
-
-async function certificateFindings(
-  { title, key, ...files }: Named,
-  written: Written,
+export async function certificateFindings(
+  named: NamedCertificate,
+  launch: Launch,
+  files: SourceFiles,
   now: Date,
 ): Promise<DoctorFinding[]> {
-  const { certificate } = files;
-  if (!isAbsolute(certificate) || !(await isTaken(certificate))) return [];
-  const irregular = await irregularFiles([certificate, key, files.ca]);
+  const [certificate, key, ca] = [named.certificate, named.key, named.ca].map((path) => localPath(path, launch));
+  const paths = [certificate, key, ca].filter((path) => path !== undefined);
+  if (certificate === undefined || !(await areExpectedHere(paths, launch)))
+    return [note('files-elsewhere', launch.where, `${named.certificate} is not on this machine`)];
+  const irregular = await irregularFiles(paths);
   if (irregular.length > 0) return irregular;
+  for (const path of paths) if (await isTaken(path)) files.noteRead(path);
+  const { use, names } = named;
+  const found = await inspectCertificate({ certificate, key, ca, use, now, ...(names && { names }) });
   // Additional names in the certificate may be for other purposes.
-  const findings = (await inspectCertificate({ ...files, key, now })).filter(({ code }) => code !== 'names-surplus');
-  return [...fromVerified([{ title, where: certificate, findings }]), ...(await suiteFindings(certificate, written))];
+  const findings = found.filter(({ code }) => code !== 'names-surplus');
+  return fromVerified([{ title: `certificate of --${named.flag}`, where: certificate, findings }]);
+}
+
+function namedBy(member: ConfiguredMember, prefix: Prefix): NamedCertificate | undefined {
+  const [certificate, key, ca] = ['cert-file', 'key-file', 'trusted-ca-file'].map((flag) =>
+    member.settings.get(prefix + flag),
+  );
+  if (certificate === undefined || !loadsCertificates(member, prefix)) return undefined;
+  const urls =
+    prefix === ''
+      ? urlsOf(member, 'listen-client-urls', 'advertise-client-urls')
+      : urlsOf(member, 'initial-advertise-peer-urls');
+  const hosts = urls.filter(isSecure).map(({ host }) => host);
+  const names = [...new Set(hosts)].filter((name) => name !== '' && isKnown(name) && !isUnspecified(name));
+  return { flag: `${prefix}cert-file`, use: prefix === '' ? 'server' : 'peer', certificate, key, ca, names };
+}
+
+export async function namedFileFindings(
+  member: ConfiguredMember,
+  files: SourceFiles,
+  now: Date,
+): Promise<DoctorFinding[]> {
+  const findings = await listFindings(member);
+  for (const named of prefixes.map((prefix) => namedBy(member, prefix))) {
+    if (named === undefined) continue;
+    findings.push(
+      ...(await certificateFindings(named, member.launch, files, now)),
+      ...(await suiteFindings(named.certificate, member)),
+    );
+  }
+  return findings;
 }
 
 /** Finds devices and pipes, which could be read forever. */
-async function irregularFiles(paths: readonly (string | undefined)[]): Promise<DoctorFinding[]> {
-  const checked = paths.map(async (path) => {
-    const found = path === undefined || !isAbsolute(path) ? undefined : await stat(path).catch(() => undefined);
-    return path === undefined || found === undefined || found.isFile()
-      ? []
-      : [error('certificate-unreadable', path, `${quoted(path)} is not a regular file`)];
+async function irregularFiles(paths: readonly string[]): Promise<DoctorFinding[]> {
+  const checked = paths.map(async (path) =>
+    (await stat(path).catch(() => undefined))?.isFile() === false
+      ? [error('certificate-unreadable', path, `${quoted(path)} is not a regular file`)]
+      : [],
+  );
+  return (await Promise.all(checked)).flat();
+}
+
+/** The first line of a list in PEM. RFC 7468 allows other text before it. */
+const pemStart = Buffer.from('-----BEGIN X509 CRL-----');
+const maxListBytes = 64 * 1024;
+
+/** Finds revocation lists in PEM, which only etcd up to 3.5 reads. If the file is missing, its name decides. */
+async function listFindings({ settings, where, release, launch }: ConfiguredMember): Promise<DoctorFinding[]> {
+  const checked = ['client-crl-file', 'peer-crl-file'].map(async (flag) => {
+    const path = settings.get(flag);
+    if (path === undefined || launch.program !== 'etcd') return [];
+    const local = localPath(path, launch);
+    const irregular = await irregularFiles(local === undefined ? [] : [local]);
+    if (irregular.length > 0) return irregular;
+    const bytes = local !== undefined && (await isTaken(local)) ? await readBytes(local, maxListBytes) : undefined;
+    if (bytes === undefined ? !/\.(pem|crl)$/.test(path) : !bytes.includes(pemStart)) return [];
+    const report = bytes !== undefined && release !== undefined && !isBefore(release, [3, 6]) ? error : warning;
+    return [
+      report('list-format', where, `--${flag}=${path}`, 'use the list in DER, which every etcd reads: pki/ca.crl.der'),
+    ];
   });
   return (await Promise.all(checked)).flat();
 }
 
-const derLists = [3, 6] as const;
-/** The first line of a list in PEM. RFC 7468 allows other text before it. */
-const pemStart = Buffer.from('-----BEGIN X509 CRL-----');
-
-/** Finds revocation lists in PEM, which only etcd up to 3.5 reads. If the file is missing, its name decides. */
-async function listFindings({ settings, where, etcd }: Written): Promise<DoctorFinding[]> {
-  const named = ['client-crl-file', 'peer-crl-file'].flatMap((flag) => {
-    const path = settings.get(flag);
-    return path === undefined ? [] : [{ flag, path }];
-  });
-  const found = await mapConcurrent(named, async ({ flag, path }) => {
-    const irregular = await irregularFiles([path]);
-    if (irregular.length > 0) return irregular;
-    const bytes = isAbsolute(path) && (await isTaken(path)) ? await readBytes(path, listBytesMax) : undefined;
-    if (bytes === undefined ? !/\.(pem|crl)$/.test(path) : !bytes.includes(pemStart)) return [];
-    const say = bytes !== undefined && etcd !== undefined && isFrom(etcd, derLists) ? error : warning;
-    return [
-      say('list-format', where, `--${flag}=${path}`, 'use the list in DER, which every etcd reads: pki/ca.crl.der'),
-    ];
-  });
-  return found.flat();
-}
-
-const listBytesMax = 64 * 1024;
-
 /** Finds TLS 1.2 suites that don't match the type of the key, which is part of their names. */
-async function suiteFindings(certificate: string, { settings, where }: Written): Promise<DoctorFinding[]> {
+async function suiteFindings(path: string, { settings, where, launch }: ConfiguredMember): Promise<DoctorFinding[]> {
   const suites = settings.get('cipher-suites')?.split(',') ?? [];
   const kinds = new Set(suites.flatMap((suite) => /_(ECDSA|RSA)_WITH_/.exec(suite)?.[1] ?? []));
-  if (kinds.size === 0) return [];
-  const kind = await keyKindOf(certificate);
-  if (kind === undefined || kinds.has(kind)) return [];
-  const what = `all --cipher-suites are for ${[...kinds].join()} keys, but ${certificate} has an ${kind} key`;
+  const certificate = kinds.size === 0 ? undefined : await readIfThere(localPath(path, launch));
+  const key = certificate && publicKeyOf(certificate);
+  const kind = key?.asymmetricKeyType === 'rsa' ? 'RSA' : 'ECDSA';
+  if (key === undefined || kinds.has(kind)) return [];
+  const what = `all --cipher-suites are for ${[...kinds].join()} keys, but ${path} has an ${kind} key`;
   return [error('suites-key', where, what, `use suites with ${kind} in their names, or remove --cipher-suites`)];
 }
 
-/** Finds a gRPC proxy whose certificate has a common name: all its clients would sign in as that user. */
-async function proxyFindings({ settings, text, where }: Written): Promise<DoctorFinding[]> {
-  const path = /\bgrpc-proxy\b/.test(text) ? settings.get('cert') : undefined;
-  if (path === undefined || !isAbsolute(path) || (await irregularFiles([path])).length > 0) return [];
-  const { commonName = '' } = (await readIfThere(path)) ?? {};
-  if (commonName === '') return [];
-  const what = `the certificate of etcd grpc-proxy, ${path}, has the common name ${quoted(commonName)}`;
-  return [error('proxy-named', where, what)];
-}
-
-/** The key type as in the names of cipher suites; undefined if the file can't be read, which another check reports. */
-async function keyKindOf(path: string): Promise<'RSA' | 'ECDSA' | undefined> {
-  const certificate = await readIfThere(path);
-  const key = certificate && publicKeyOf(certificate);
-  if (key === undefined) return undefined;
-  return key.asymmetricKeyType === 'rsa' ? 'RSA' : 'ECDSA';
-}
-
-/** The first certificate of a file; undefined if it can't be read, which another check reports. */
-async function readIfThere(path: string): Promise<Certificate | undefined> {
+/** The first certificate of a file; undefined if it can't be read. */
+export async function readIfThere(path: string | undefined): Promise<Certificate | undefined> {
+  if (path === undefined || (await irregularFiles([path])).length > 0) return undefined;
   try {
     return (await readCertificates(path))[0];
   } catch (cause) {

@@ -1,96 +1,54 @@
-import { posix } from 'node:path';
-import { parseAllDocuments } from 'yaml';
+// Checks the pod that a member runs in.
+
 import { fieldsOf } from '../../input.js';
 import { type DoctorFinding, error, warning } from '../finding.js';
-import { isOn, prefixes, type Rule, type Settings } from './read.js';
+import { isBefore } from './etcd-flags.js';
+import { type ConfiguredMember, prefixes, type Rule, requiresCertificate } from './member.js';
+import { mountOf } from './sources/container.js';
+import type { PodContainer } from './sources/launch.js';
+import { mountsOf } from './sources/manifest.js';
+import { loadsCertificates } from './start.js';
+import { isKnown } from './values.js';
 
-// Checks manifests of static pods, which the kubelet starts without an API server.
+type PodRule = (pod: PodContainer, member: ConfiguredMember) => DoctorFinding[];
 
-type Fields = ReturnType<typeof fieldsOf>;
-
-interface Mount {
-  readonly path: string;
-  /** The mounted volume; undefined if the pod does not define it. */
-  readonly volume: Fields | undefined;
-}
-
-// Allows anchors in handwritten files, but no expansion attack.
-const aliasesMax = 64;
-
-const listOf = (value: unknown): readonly Fields[] => (Array.isArray(value) ? value.map(fieldsOf) : []);
-const isPod = (text: string): boolean => /^kind:\s*["']?Pod["']?\s*$/m.test(text);
-
-export const podRule: Rule = ({ settings, text, where }) => {
-  if (!isPod(text)) return [];
-  const documents = parseAllDocuments(text);
-  try {
-    const [broken] = documents.flatMap(({ errors }) => errors);
-    if (broken !== undefined) throw broken;
-    return documents
-      .map((document) => fieldsOf(document.toJS({ maxAliasCount: aliasesMax })))
-      .filter(({ kind }) => kind === 'Pod')
-      .flatMap(({ spec }) => podFindings(fieldsOf(spec), settings, where));
-  } catch (cause) {
-    const [what = ''] = (cause instanceof Error ? cause.message : String(cause)).split('\n', 1);
-    return [error('pod-unreadable', where, what)];
-  }
+const data: PodRule = (pod, { settings, where, gaps }) => {
+  const given = settings.get('data-dir');
+  const path = given ?? `${pod.container.workingDir ?? ''}/${settings.get('name') ?? 'default'}.etcd`;
+  if ((given === undefined && gaps.length > 0) || !isKnown(given?.split('/', 2).join('') ?? '')) return [];
+  const mount = mountOf(path, mountsOf(pod));
+  const hint = pod.isStatic
+    ? 'mount a hostPath of type DirectoryOrCreate there'
+    : 'mount a PersistentVolumeClaim there';
+  const report = (what: string): DoctorFinding[] => [error('pod-forgets', where, `${path} is ${what}`, hint)];
+  if (mount === undefined) return report('not on a volume');
+  if (mount.volume === undefined) return report('on a volume that the pod does not define');
+  return 'emptyDir' in mount.volume ? report('on an emptyDir') : [];
 };
 
-function podFindings(spec: Fields, settings: Settings, where: string): DoctorFinding[] {
-  const containers = listOf(spec.containers);
-  const volumes = listOf(spec.volumes);
-  const mounts = containers
-    .flatMap(({ volumeMounts }) => listOf(volumeMounts))
-    .map(({ mountPath, name }) => ({
-      path: String(mountPath),
-      volume: volumes.find((volume) => volume.name === name),
-    }));
-  return [
-    ...dataFindings(mounts, settings, where),
-    ...fileFindings(mounts, settings, where),
-    ...referenceFindings(spec, volumes, where),
-    ...networkFindings(spec, where),
-    ...watchFindings(spec, containers, where),
-    ...probeFindings(containers, settings, where),
-  ];
-}
+const certificateFiles: PodRule = (pod, member) => {
+  const outside = prefixes
+    .filter((prefix) => loadsCertificates(member, prefix))
+    .flatMap((prefix) => ['cert-file', 'key-file', 'trusted-ca-file'].map((flag) => prefix + flag))
+    .flatMap((flag) => {
+      const path = member.settings.get(flag);
+      return path === undefined || !isKnown(path) || mountOf(path, mountsOf(pod)) !== undefined
+        ? []
+        : [`--${flag}=${path}`];
+    });
+  return outside.length === 0 ? [] : [error('pod-files', member.where, `not on a volume: ${outside.join(', ')}`)];
+};
 
-/** The innermost mount that contains a path. */
-const mountOf = (path: string, mounts: readonly Mount[]): Mount | undefined =>
-  mounts
-    .filter((mount) => `${posix.normalize(path)}/`.startsWith(`${posix.normalize(mount.path).replace(/\/$/, '')}/`))
-    .sort((a, b) => b.path.length - a.path.length)[0];
+const probes: PodRule = ({ container }, member) =>
+  ['startupProbe', 'livenessProbe', 'readinessProbe']
+    .filter(
+      (probe) => requiresCertificate(member, '') && fieldsOf(fieldsOf(container[probe]).httpGet).scheme === 'HTTPS',
+    )
+    .map((probe) =>
+      error('probe-refused', member.where, `${probe} uses HTTPS, and the member requires client certificates`),
+    );
 
-function dataFindings(mounts: readonly Mount[], settings: Settings, where: string): DoctorFinding[] {
-  const data = settings.get('data-dir') ?? '/var/lib/etcd';
-  const mount = mountOf(data, mounts);
-  const what =
-    mount === undefined
-      ? 'not on a volume'
-      : mount.volume === undefined
-        ? 'on a volume that the pod does not define'
-        : 'emptyDir' in mount.volume
-          ? 'on an emptyDir'
-          : undefined;
-  if (what === undefined) return [];
-  return [error('pod-forgets', where, `${data} is ${what}`)];
-}
-
-const fileFlags = prefixes.flatMap((prefix) =>
-  ['cert-file', 'key-file', 'trusted-ca-file'].map((flag) => `${prefix}${flag}`),
-);
-
-function fileFindings(mounts: readonly Mount[], settings: Settings, where: string): DoctorFinding[] {
-  const outside = fileFlags.flatMap((flag) => {
-    const path = settings.get(flag);
-    return path === undefined || mountOf(path, mounts) !== undefined ? [] : [`--${flag}=${path}`];
-  });
-  if (outside.length === 0) return [];
-  const what = `not on a volume: ${outside.join(', ')}`;
-  return [error('pod-files', where, what)];
-}
-
-function referenceFindings(spec: Fields, volumes: readonly Fields[], where: string): DoctorFinding[] {
+const apiObjects: PodRule = ({ spec, volumes }, { where }) => {
   const written = JSON.stringify(spec);
   const referred = [
     ['Secret', volumes.some(({ secret }) => secret !== undefined) || /"secret(Key)?Ref":/.test(written)],
@@ -98,26 +56,25 @@ function referenceFindings(spec: Fields, volumes: readonly Fields[], where: stri
     ['ServiceAccount', spec.serviceAccountName !== undefined],
   ] as const;
   return referred.filter(([, isThere]) => isThere).map(([kind]) => error('pod-refers', where, `refers to a ${kind}`));
-}
+};
 
-const networkFindings = ({ hostNetwork }: Fields, where: string): DoctorFinding[] =>
-  hostNetwork === true ? [] : [warning('pod-network', where, 'hostNetwork: true is missing')];
+const network: PodRule = ({ spec }, { where }) =>
+  spec.hostNetwork === true ? [] : [warning('pod-network', where, 'hostNetwork: true is missing')];
 
-function watchFindings(spec: Fields, containers: readonly Fields[], where: string): DoctorFinding[] {
+const supervision: PodRule = ({ spec, container }, { where, release }) => {
   const missing = [
-    ...['livenessProbe', 'readinessProbe'].filter((probe) => containers.every((each) => each[probe] === undefined)),
+    ...(container.livenessProbe === undefined ? ['livenessProbe'] : []),
     ...(spec.priorityClassName === undefined ? ['priorityClassName'] : []),
   ];
   if (missing.length === 0) return [];
-  const hint = 'probe /livez and /readyz on http://127.0.0.1:2381, and set priorityClassName: system-node-critical';
+  const path = release !== undefined && isBefore(release, [3, 5, 11]) ? '/health' : '/livez';
+  const hint = `probe ${path} on http://127.0.0.1:2381, and set priorityClassName: system-node-critical`;
   return [warning('pod-unwatched', where, `missing: ${missing.join(', ')}`, hint)];
-}
+};
 
-function probeFindings(containers: readonly Fields[], settings: Settings, where: string): DoctorFinding[] {
-  if (!isOn(settings.get('client-cert-auth'))) return [];
-  return containers.flatMap((container) =>
-    ['startupProbe', 'livenessProbe', 'readinessProbe']
-      .filter((probe) => fieldsOf(fieldsOf(container[probe]).httpGet).scheme === 'HTTPS')
-      .map((probe) => error('probe-refused', where, `${probe} uses HTTPS together with --client-cert-auth`)),
-  );
-}
+export const podRule: Rule = (member) => {
+  const { pod } = member.launch;
+  if (pod === undefined) return [];
+  const staticRules = pod.isStatic ? [apiObjects, network, supervision] : [];
+  return [data, certificateFiles, probes, ...staticRules].flatMap((rule) => rule(pod, member));
+};

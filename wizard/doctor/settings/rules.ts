@@ -1,169 +1,156 @@
-import type { EtcdRelease } from '../../engine/etcd.js';
+// Mistakes with which a member starts, but is open, unreachable, or does not survive an upgrade.
+
 import { isLoopback, isUnspecified } from '../../plan/address.js';
 import { type DoctorFinding, error, note, warning } from '../finding.js';
-import { hostOf, isFrom, isOn, prefixes, type Rule, urlsOf } from './read.js';
+import { etcdFlags, hasFlag } from './etcd-flags.js';
+import { removalHint } from './flag-values.js';
+import {
+  type ConfiguredMember,
+  initialCluster,
+  isOn,
+  isSecure,
+  listenUrls,
+  type MemberUrl,
+  type Prefix,
+  prefixes,
+  type Rule,
+  requiresCertificate,
+  urlsOf,
+  usesAutoTls,
+} from './member.js';
 
-/** The flags for listening and advertised URLs. */
-const ports = [
-  { prefix: '', listen: 'listen-client-urls', advertise: 'advertise-client-urls' },
-  { prefix: 'peer-', listen: 'listen-peer-urls', advertise: 'initial-advertise-peer-urls' },
-] as const;
+const advertiseFlags = { '': 'advertise-client-urls', 'peer-': 'initial-advertise-peer-urls' } as const;
 
-const deadAddresses: Rule = ({ settings, where }) => {
-  const members = urlsOf(settings.get('initial-cluster'));
-  const isAlone = members.every((member) => isLoopback(hostOf(member.replace(/^[^=]*=/, ''))));
-  return ports.flatMap(({ advertise }) =>
-    urlsOf(settings.get(advertise))
-      .filter((url) => isUnspecified(hostOf(url)) || (!isAlone && isLoopback(hostOf(url))))
-      .map((url) =>
-        error(
-          'dead-address',
-          where,
-          `--${advertise}=${url}`,
-          'use an address that other hosts can reach and that its certificate contains; 0.0.0.0 is for --listen-… only',
-        ),
-      ),
+const isPlain = ({ scheme }: MemberUrl): boolean => scheme === 'http';
+const isRemote = ({ host }: MemberUrl): boolean => !isLoopback(host);
+
+/** The URLs at which a client needs no certificate. It can then read all keys, unless auth is enabled in the store. */
+export const anonymousUrls = (member: ConfiguredMember): MemberUrl[] =>
+  listenUrls(member, '').filter(
+    (url) => isPlain(url) || (isSecure(url) && member.gaps.length === 0 && !requiresCertificate(member, '')),
   );
+
+const deadAddresses: Rule = (member) => {
+  const hasRemotePeers = initialCluster(member).some(
+    ({ url }) => isRemote(url) && !isUnspecified(url.host) && url.host !== '',
+  );
+  const isCluster = new Set(initialCluster(member).map(({ name }) => name)).size > 1;
+  const hint =
+    'use an address that other hosts can reach and that its certificate contains; 0.0.0.0 is for --listen-… only';
+  return Object.values(advertiseFlags).flatMap((flag) => {
+    const urls = member.settings.has(flag) ? urlsOf(member, flag) : [];
+    const dead = urls.filter(({ host }) => isUnspecified(host) || (isCluster && hasRemotePeers && isLoopback(host)));
+    const report = isCluster && dead.length === urls.length ? error : warning;
+    return dead.map(({ text }) => report('dead-address', member.where, `--${flag}=${text}`, hint));
+  });
 };
 
-const plainUrls: Rule = ({ settings, where }) =>
-  ports.flatMap(({ prefix, listen, advertise }) => {
-    const plain = [listen, advertise].flatMap((flag) =>
-      urlsOf(settings.get(flag))
-        .filter((url) => url.startsWith('http:'))
-        .map((url) => ({ flag, url })),
+function plainFindings(member: ConfiguredMember, prefix: Prefix): DoctorFinding[] {
+  const { settings, where } = member;
+  const listened = listenUrls(member, prefix);
+  const describe = ({ flag, text }: MemberUrl): string =>
+    `--${flag}=${text}${settings.has(flag) ? '' : ' (the default)'}`;
+  const certificate = `${prefix}cert-file`;
+  if (!settings.has(certificate)) {
+    const open = listened.find((url) => isPlain(url) && isRemote(url));
+    const code = prefix === 'peer-' && settings.has('cert-file') ? 'peers-bare' : 'without-tls';
+    return open === undefined ? [] : [error(code, where, describe(open))];
+  }
+  const advertised = settings.has(advertiseFlags[prefix]) ? urlsOf(member, advertiseFlags[prefix]) : [];
+  return [...listened, ...advertised]
+    .filter(isPlain)
+    .map((url) =>
+      (isRemote(url) ? error : warning)(
+        'plain-url',
+        where,
+        `${describe(url)} together with --${certificate}`,
+        `use https:// in --${url.flag}`,
+      ),
     );
-    const certificate = `${prefix}cert-file`;
-    if (settings.has(certificate))
-      return plain.map(({ flag, url }) =>
-        error('plain-url', where, `--${flag}=${url} together with --${certificate}`, `use https:// in --${flag}`),
-      );
-    const [open] = plain.filter(({ url }) => !isLoopback(hostOf(url)));
-    if (open === undefined) return [];
-    const what = `--${open.flag}=${open.url} without --${certificate}`;
-    return [error('without-tls', where, what)];
-  });
+}
 
-const metrics: Rule = ({ settings, where }) =>
-  urlsOf(settings.get('listen-metrics-urls'))
-    .filter((url) => url.startsWith('https:'))
-    .map((url) => warning('metrics-guarded', where, `--listen-metrics-urls=${url}`));
+function clientAuthFindings(member: ConfiguredMember, prefix: Prefix): DoctorFinding[] {
+  const { settings, where, gaps } = member;
+  const secure = listenUrls(member, prefix).find(isSecure);
+  if (secure === undefined || gaps.length > 0 || usesAutoTls(member, prefix)) return [];
+  const [auth, ca] = [`${prefix}client-cert-auth`, `${prefix}trusted-ca-file`];
+  const hint = `set both --${auth} and --${ca}`;
+  if (!requiresCertificate(member, prefix))
+    return [
+      (isRemote(secure) ? error : warning)(
+        'client-auth-missing',
+        where,
+        `--${secure.flag}=${secure.text} without --${ca}`,
+        hint,
+      ),
+    ];
+  if (isOn(settings.get(auth)) && !settings.has(ca) && !settings.has(`${prefix}ca-file`))
+    return [error('authority-missing', where, `--${auth} without --${ca}`, hint)];
+  const isUnnamed = prefix === '' && (settings.get(auth) ?? 'false') === 'false';
+  return isUnnamed ? [note('common-name-ignored', where, `--${ca} without --${auth}`, hint)] : [];
+}
+
+const ports: Rule = (member) =>
+  prefixes.flatMap((prefix) => [...plainFindings(member, prefix), ...clientAuthFindings(member, prefix)]);
+
+const metrics: Rule = (member) =>
+  urlsOf(member, 'listen-metrics-urls')
+    .filter((url) => isSecure(url) && requiresCertificate(member, ''))
+    .map(({ text }) => warning('metrics-guarded', member.where, `--listen-metrics-urls=${text}`));
 
 const discovery: Rule = ({ settings, where }) => {
   const domain = settings.get('discovery-srv');
-  if (domain === undefined) return [];
+  if (domain === undefined || !settings.has('peer-cert-file')) return [];
   const hint = `add ${domain} to the names of all server and peer certificates`;
   return [warning('srv-name', where, `--discovery-srv=${domain}`, hint)];
 };
 
-export const addressRules: readonly Rule[] = [deadAddresses, plainUrls, metrics, discovery];
-
-const clientAuth: Rule = ({ settings, where }) =>
-  prefixes.flatMap((prefix) => {
-    const demands = isOn(settings.get(`${prefix}client-cert-auth`));
-    const both = `set both --${prefix}client-cert-auth and --${prefix}trusted-ca-file`;
-    const found: DoctorFinding[] = [];
-    if (demands && !settings.has(`${prefix}trusted-ca-file`))
-      found.push(
-        error('authority-missing', where, `--${prefix}client-cert-auth without --${prefix}trusted-ca-file`, both),
-      );
-    if (settings.has(`${prefix}cert-file`) && !demands)
-      found.push(error('client-auth-missing', where, `--${prefix}cert-file without --${prefix}client-cert-auth`, both));
-    return found;
-  });
-
-const peers: Rule = ({ settings, where }) => {
-  const several = urlsOf(settings.get('initial-cluster')).length > 1;
-  if (!several || !settings.has('cert-file') || settings.has('peer-cert-file')) return [];
-  return [error('peers-bare', where, 'certificates for clients, but none for peers')];
-};
-
-const allowed: Rule = ({ settings, where }) =>
-  ['client', 'peer']
-    .map((side) => [`${side}-cert-allowed-cn`, `${side}-cert-allowed-hostname`])
-    .filter((names) => names.every((name) => settings.has(name)))
-    .map((names) => error('flags-exclude', where, `--${names.join(' and --')}`));
-
-const gateway: Rule = ({ settings, where }) =>
-  settings.has('client-cert-allowed-hostname')
+const allowedNames: Rule = ({ settings, where }) => [
+  ...(settings.has('peer-cert-allowed-cn') &&
+  settings.has('peer-cert-allowed-hostname') &&
+  settings.has('peer-cert-file')
+    ? [error('flags-exclude', where, '--peer-cert-allowed-cn and --peer-cert-allowed-hostname')]
+    : []),
+  ...(settings.has('client-cert-allowed-hostname')
     ? [warning('gateway-refused', where, '--client-cert-allowed-hostname')]
-    : [];
+    : []),
+];
 
-const selfMade: Rule = ({ settings, where }) =>
+const autoTls: Rule = (member) =>
   prefixes
-    .map((prefix) => `${prefix}auto-tls`)
-    .filter((flag) => isOn(settings.get(flag)))
-    .map((flag) => error('auto-tls', where, `--${flag}`));
+    .filter((prefix) => usesAutoTls(member, prefix))
+    .map((prefix) =>
+      (listenUrls(member, prefix).some(isSecure) ? error : warning)('auto-tls', member.where, `--${prefix}auto-tls`),
+    );
 
 const suites: Rule = ({ settings, where }) => {
   const named = settings.get('cipher-suites')?.split(',') ?? [];
-  const isNew = (suite: string): boolean => /^TLS_(AES|CHACHA20)_/.test(suite);
-  if (named.length === 0 || !named.every(isNew)) return [];
+  if (named.length === 0 || !named.every((suite) => /^TLS_(AES|CHACHA20)_/.test(suite))) return [];
   return [error('suites-tls13', where, `--cipher-suites=${named.join(',')}`)];
 };
 
-export const certificateRules: readonly Rule[] = [clientAuth, peers, allowed, gateway, selfMade, suites];
+const newCluster: Rule = ({ settings, where }) =>
+  isOn(settings.get('force-new-cluster')) ? [warning('forces-new-cluster', where, '--force-new-cluster')] : [];
 
-interface Gone {
-  /** As `flag=value`. */
-  readonly flag: RegExp;
-  readonly since: EtcdRelease;
-  /** What to do instead. */
-  readonly instead: string;
-}
-
-/** The first match counts. */
-const gone: readonly Gone[] = [
-  { flag: /^debug=/, since: [3, 5], instead: 'use --log-level=debug' },
-  { flag: /^log-package-levels=/, since: [3, 5], instead: 'use --log-level' },
-  { flag: /^log-output=/, since: [3, 5], instead: 'use --log-outputs' },
-  { flag: /^logger=capnslog$/, since: [3, 5], instead: 'use --logger=zap' },
-  { flag: /^(enable-v2|experimental-enable-v2v3)=/, since: [3, 6], instead: 'only the v3 API is left' },
-  { flag: /^proxy(-\w+)*=/, since: [3, 6], instead: 'use etcd grpc-proxy or etcd gateway' },
-  { flag: /^discovery(-fallback|-proxy)?=/, since: [3, 7], instead: 'use --initial-cluster' },
-  { flag: /^experimental-/, since: [3, 7], instead: 'use the flag without experimental-, or a feature gate' },
-  { flag: /^max-snapshots=/, since: [3, 8], instead: 'there is no replacement' },
-];
-
-const goneFlags: Rule = ({ settings, where, etcd }) =>
-  [...settings].flatMap(([flag, value]) => {
-    const found = gone.find((each) => each.flag.test(`${flag}=${value}`));
-    return found === undefined ? [] : [goneFlag(`--${flag}`, found, where, etcd)];
+/** Keys of a configuration file are left out: later versions ignore them. */
+const deprecatedFlags: Rule = ({ settings, where, release, isFromFile, launch }) =>
+  [...(isFromFile || launch.program !== 'etcd' ? [] : settings)].flatMap(([name, value]) => {
+    if (name === 'logger' && value === 'capnslog' && (release?.[1] ?? 4) < 5)
+      return [warning('flag-deprecated', where, '--logger=capnslog', 'removed in etcd 3.5: use --logger=zap')];
+    const flag = etcdFlags.get(name);
+    if (flag === undefined || !Number.isFinite(flag.until) || !hasFlag(flag, release)) return [];
+    const report = release === undefined || release[1] === flag.until ? warning : note;
+    return [report('flag-deprecated', where, `--${name}`, removalHint(name, flag.until))];
   });
 
-function goneFlag(flag: string, { since, instead }: Gone, where: string, etcd: EtcdRelease | undefined): DoctorFinding {
-  const hint = `removed in etcd ${since.join('.')}: ${instead}`;
-  if (etcd !== undefined && isFrom(etcd, since))
-    return error('flag-gone', where, `${flag} does not exist in etcd ${etcd.join('.')}`, hint);
-  const isNear = etcd === undefined || isFrom([etcd[0], etcd[1] + 1], since);
-  return (isNear ? warning : note)('flag-deprecated', where, flag, hint);
-}
-
-const kubeadm: Rule = ({ text, where }) =>
-  /kubeadm\s+init\b[^\n]*--etcd-(servers|cafile|certfile|keyfile)/.test(text.replace(/\\\n/g, ' '))
-    ? [error('flag-unknown', where, 'kubeadm init --etcd-…')]
-    : [];
-
-const placeholders: Rule = ({ text, where }) =>
-  [...new Set(text.match(/<[A-Z][A-Z0-9_ -]+>|\bYOUR[-_][A-Z0-9_-]+|\$\{[A-Z_]+\}(?=:\d)/g) ?? [])].map((found) =>
-    error('placeholder', where, `placeholder ${found}`),
-  );
-
-export const flagRules: readonly Rule[] = [goneFlags, kubeadm, placeholders];
-
-// Checks the syntax of systemd units. systemd ignores a wrong line, and starts etcd without it.
-
-const hasOpenQuote = (line: string): boolean => (line.replace(/\\./g, '').match(/"/g) ?? []).length % 2 === 1;
-
-export const unitRule: Rule = ({ text, where }) => {
-  if (!/^\[Service\]/m.test(text)) return [];
-  const found: DoctorFinding[] = [];
-  for (const [at, line] of text.split('\n').entries()) {
-    const say = (what: string, hint: string): void =>
-      void found.push(error('unit-syntax', where, `line ${at + 1}: ${what}`, hint));
-    if (/^Environment=/.test(line) && hasOpenQuote(line))
-      say('a quote is not closed', 'add a " at the end of the line');
-    if (/\\\\\s*$/.test(line)) say('it ends with two backslashes, so the command ends there', 'use one backslash');
-  }
-  return found;
-};
+export const rules: readonly Rule[] = [
+  deadAddresses,
+  ports,
+  metrics,
+  discovery,
+  allowedNames,
+  autoTls,
+  suites,
+  newCluster,
+  deprecatedFlags,
+];

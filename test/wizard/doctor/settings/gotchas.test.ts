@@ -4,10 +4,10 @@ import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import type { DoctorCode } from '../../../../wizard/doctor/finding.js';
 import { whyOf } from '../../../../wizard/doctor/finding.js';
-import { writtenFindings } from '../../../../wizard/doctor/settings/findings.js';
 import type { EtcdRelease } from '../../../../wizard/engine/etcd.js';
 import { judge } from '../../../judges.js';
 import { temporaryFolder } from '../../apply/folder.js';
+import { examine } from './examine.js';
 
 // What people do wrong with etcd and its certificates, each made with openssl and a line of settings, and found on a machine that has
 // nothing of ours. What is only seen on members that run is in live.test.ts, strangers.test.ts and certificates/live.test.ts.
@@ -55,7 +55,7 @@ function workshop(t: ExecutionContext) {
   const files = (prefix: string, name: string): string =>
     `--${prefix}cert-file=${at(`${name}.crt`)} --${prefix}key-file=${at(`${name}.key`)} --${prefix}trusted-ca-file=${at('ca.crt')} --${prefix}client-cert-auth`;
   const urls =
-    '--advertise-client-urls=https://10.0.0.1:2379 --initial-advertise-peer-urls=https://10.0.0.1:2380 --initial-cluster=m1=https://10.0.0.1:2380,m2=https://10.0.0.2:2380';
+    '--name=m1 --listen-client-urls=https://0.0.0.0:2379 --listen-peer-urls=https://0.0.0.0:2380 --advertise-client-urls=https://10.0.0.1:2379 --initial-advertise-peer-urls=https://10.0.0.1:2380 --initial-cluster=m1=https://10.0.0.1:2380,m2=https://10.0.0.2:2380';
   return { at, make, authority, line: `etcd ${files('', 'server')} ${files('peer-', 'peer')} ${urls}` };
 }
 
@@ -106,7 +106,7 @@ const rows: Readonly<Record<string, Row>> = {
   },
   '8 an authority without client authentication': {
     plant: changed(/ --client-cert-auth/, ''),
-    code: 'client-auth-missing',
+    code: 'common-name-ignored',
   },
   '9 http beside certificates': {
     plant: changed(/advertise-client-urls=https:/, 'advertise-client-urls=http:'),
@@ -121,7 +121,10 @@ const rows: Readonly<Record<string, Row>> = {
     code: 'list-format',
     here: [3, 6],
   },
-  '12 certificates that etcd makes itself': { plant: plus('--peer-auto-tls'), code: 'auto-tls' },
+  '12 certificates that etcd makes itself': {
+    plant: changed(/ --peer-cert-file.* --peer-client-cert-auth/, ' --peer-auto-tls'),
+    code: 'auto-tls',
+  },
   '13 a certificate that has ended': { plant: ({ line }) => line, code: 'expired', now: 400 * day },
   '13 a certificate that ends soon': { plant: ({ line }) => line, code: 'expires-soon', now: 350 * day },
   '14 a certificate of another authority with the same name: "bad certificate"': {
@@ -184,8 +187,27 @@ const rows: Readonly<Record<string, Row>> = {
     },
     code: 'names-missing',
   },
+  'two CAs that are joined without a line break': {
+    plant: (shop) => {
+      const ca = readFileSync(shop.at('ca.crt'), 'utf8');
+      writeFileSync(shop.at('ca.crt'), ca.trimEnd() + ca);
+      return shop.line;
+    },
+    code: 'authority-skipped',
+  },
+  'a certificate with an indented first line': {
+    plant: (shop) => {
+      writeFileSync(shop.at('server.crt'), ` ${readFileSync(shop.at('server.crt'))}`);
+      return shop.line;
+    },
+    code: 'certificate-unreadable',
+  },
+  'a key that is missing beside its certificate': { plant: changed(/server\.key/, 'other.key'), code: 'key-missing' },
   'a tutorial: certificates without names': { plant: madeAgain('server', { names: '' }), code: 'no-names' },
-  'a tutorial: no certificates for peers': { plant: changed(/ --peer-\S+/g, ''), code: 'peers-bare' },
+  'a tutorial: no certificates for peers': {
+    plant: ({ line }) => line.replace(/ --peer-\S+/g, '').replace(/https(?=:[^ ,]*2380)/g, 'http'),
+    code: 'peers-bare',
+  },
   'a tutorial: a placeholder': { plant: plus('--name <NODE_NAME>'), code: 'placeholder' },
   'a tutorial: a flag that kubeadm has not': {
     plant: plus('\nkubeadm init --etcd-servers=https://10.0.0.1:2379'),
@@ -195,17 +217,21 @@ const rows: Readonly<Record<string, Row>> = {
   'a flag that the next etcd has no more': { plant: plus('--enable-v2'), code: 'flag-deprecated', here: [3, 4] },
 };
 
-const look = (text: string, { now = 0, here }: Partial<Row> = {}) =>
-  writtenFindings(text, 'a unit', here, new Date(Date.now() + now));
+const look = async (t: ExecutionContext, text: string, { now = 0, here }: Partial<Row> = {}) =>
+  (await examine(t, text, { installed: here, now: new Date(Date.now() + now) })).found;
 
 const openssl = judge('openssl');
 
 openssl.test('nothing is wrong with what is right, for either kind of key', async (t) => {
   const shop = workshop(t);
-  t.deepEqual(await look(shop.line), []);
+  t.deepEqual(await look(t, shop.line), []);
   for (const name of ['server', 'peer']) shop.make(name, { key: 'rsa' });
-  t.deepEqual(await look(`${shop.line} --cipher-suites=TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256`), []);
-  t.deepEqual(await look(shop.line.replaceAll(shop.at(''), '/nowhere/')), [], 'files of another machine');
+  t.deepEqual(await look(t, `${shop.line} --cipher-suites=TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256`), []);
+  const elsewhere = await look(t, shop.line.replaceAll(shop.at(''), '/nowhere/'));
+  t.deepEqual(
+    elsewhere.map(({ code, severity }) => `${severity} ${code}`),
+    ['info files-elsewhere', 'info files-elsewhere'],
+  );
 });
 
 openssl.test('what has no end, or waits for somebody, is not read', async (t) => {
@@ -213,17 +239,18 @@ openssl.test('what has no end, or waits for somebody, is not read', async (t) =>
   execFileSync('mkfifo', [at('fifo')]);
   for (const path of ['/dev/zero', at('fifo'), at('')]) {
     const found = await look(
-      `etcd --cert-file=${path} --key-file=${path} --trusted-ca-file=${path} --client-cert-auth`,
+      t,
+      `etcd --listen-client-urls=https://[::1]:2379 --advertise-client-urls=https://[::1]:2379 --cert-file=${path} --key-file=${path} --trusted-ca-file=${path} --client-cert-auth`,
     );
     t.true(found.length > 0);
     t.deepEqual([...new Set(found.map(({ code }) => code))], ['certificate-unreadable']);
-    t.deepEqual(await look(`etcd grpc-proxy start --cert=${path}`), []);
+    t.deepEqual(await look(t, `etcd grpc-proxy start --cert=${path}`), []);
   }
 });
 
 for (const [what, row] of Object.entries(rows))
   openssl.test(`row ${what}: ${row.code}`, async (t) => {
-    const found = await look(row.plant(workshop(t)), row);
+    const found = await look(t, row.plant(workshop(t)), row);
     t.true(
       found.some(({ code }) => code === row.code),
       JSON.stringify(found),

@@ -1,11 +1,14 @@
 import test from 'ava';
 import type { DoctorCode } from '../../../../wizard/doctor/finding.js';
-import { settingsFindings } from '../../../../wizard/doctor/settings/findings.js';
-import { settingsIn } from '../../../../wizard/doctor/settings/read.js';
+import { examine, problemsOf } from './examine.js';
 
-const tls = '--cert-file=a.crt --key-file=a.key --client-cert-auth --trusted-ca-file=ca.crt';
-const peers = '--peer-cert-file=p.crt --peer-key-file=p.key --peer-client-cert-auth --peer-trusted-ca-file=ca.crt';
-const cluster = '--initial-cluster=m1=https://10.0.0.1:2380,m2=https://10.0.0.2:2380';
+const listens = '--listen-client-urls=https://0.0.0.0:2379';
+const tls =
+  '--listen-client-urls=https://0.0.0.0:2379 --cert-file=a.crt --key-file=a.key --client-cert-auth --trusted-ca-file=ca.crt';
+const peers =
+  '--listen-peer-urls=https://0.0.0.0:2380 --peer-cert-file=p.crt --peer-key-file=p.key --peer-client-cert-auth --peer-trusted-ca-file=ca.crt';
+const cluster =
+  '--name=m1 --initial-advertise-peer-urls=https://10.0.0.1:2380 --initial-cluster=m1=https://10.0.0.1:2380,m2=https://10.0.0.2:2380';
 const healthy = `${tls} ${peers} ${cluster} --advertise-client-urls=https://10.0.0.1:2379`;
 
 /** A manifest, and what is changed in it. */
@@ -20,6 +23,8 @@ spec:
       command:
         - etcd
         - --data-dir=/var/lib/etcd
+        - --listen-client-urls=https://0.0.0.0:2379
+        - --advertise-client-urls=https://10.0.0.1:2379
         - --cert-file=/pki/server.crt
         - --key-file=/pki/server.key
         - --trusted-ca-file=/pki/ca.crt
@@ -47,9 +52,17 @@ const mistakes: readonly (readonly [what: string, text: string, code: DoctorCode
     'dead-address',
   ],
   ['http beside a certificate', `ETCD_CERT_FILE=a.crt\nETCD_ADVERTISE_CLIENT_URLS=http://10.0.0.1:2379\n`, 'plain-url'],
-  ['a certificate and no client authentication', 'etcd --cert-file=a.crt --key-file=a.key', 'client-auth-missing'],
-  ['client authentication without an authority', 'etcd --cert-file a.crt --client-cert-auth', 'authority-missing'],
-  ['peers without certificates', `etcd ${tls} ${cluster}`, 'peers-bare'],
+  [
+    'a certificate and no client authentication',
+    `etcd ${listens} --cert-file=a.crt --key-file=a.key`,
+    'client-auth-missing',
+  ],
+  [
+    'client authentication without an authority',
+    `etcd ${listens} --cert-file a.crt --client-cert-auth`,
+    'authority-missing',
+  ],
+  ['peers without certificates', `etcd ${tls} --listen-peer-urls=http://0.0.0.0:2380`, 'peers-bare'],
   [
     'a name and a host name allowed',
     `etcd ${healthy} --peer-cert-allowed-cn=a --peer-cert-allowed-hostname=b`,
@@ -62,9 +75,9 @@ const mistakes: readonly (readonly [what: string, text: string, code: DoctorCode
   ['suites of TLS 1.3 alone', `etcd ${healthy} --cipher-suites=TLS_AES_128_GCM_SHA256`, 'suites-tls13'],
   ['a flag that is gone', `etcd ${healthy} --enable-v2=true`, 'flag-deprecated'],
   ['an experimental flag', `etcd ${healthy} --experimental-initial-corrupt-check`, 'flag-deprecated'],
-  ['a placeholder', `ExecStart=etcd --name <NODE_NAME> ${healthy}`, 'placeholder'],
+  ['a placeholder', `[Service]\nExecStart=etcd ${healthy} --name <NODE_NAME>`, 'placeholder'],
   ['nothing but http', 'etcd --listen-client-urls=http://0.0.0.0:2379', 'without-tls'],
-  ['peers by http alone', `etcd ${tls} --initial-advertise-peer-urls=http://10.0.0.1:2380`, 'without-tls'],
+  ['peers by http alone', 'etcd --listen-peer-urls=http://10.0.0.1:2380', 'without-tls'],
   ['an old logger', `etcd ${healthy} --logger=capnslog`, 'flag-deprecated'],
   ['a proxy of the v2 API', `etcd ${healthy} --proxy-dial-timeout 1000`, 'flag-deprecated'],
   ['a service of the v2 API', `etcd ${healthy} --discovery=https://discovery.example.org/x`, 'flag-deprecated'],
@@ -120,13 +133,16 @@ const mistakes: readonly (readonly [what: string, text: string, code: DoctorCode
         'plain-url',
       ],
     ] as const
-  ).map(([text, code]) => [`etcd's file: ${text.slice(0, 50)}`, `name: m1\n${text}\n`, code] as const),
+  ).map(
+    ([text, code]) =>
+      [`etcd's file: ${text.slice(0, 50)}`, `listen-client-urls: https://0.0.0.0:2379\n${text}\n`, code] as const,
+  ),
   ['the same on a line of its own', 'kubeadm init \\\n  --etcd-servers=https://10.0.0.1:2379', 'flag-unknown'],
 ];
 
 for (const [what, text, code] of mistakes) {
-  test(`${what}: ${code}`, (t) => {
-    const found = settingsFindings(text, 'a file');
+  test(`${what}: ${code}`, async (t) => {
+    const { found } = await examine(t, text);
     t.true(
       found.some((each) => each.code === code),
       JSON.stringify(found),
@@ -139,38 +155,24 @@ for (const [what, text] of [
   ['a command line', `etcd ${healthy}`],
   [
     'a member of one machine',
-    'etcd --initial-cluster=m1=http://127.0.0.1:2380 --advertise-client-urls=http://127.0.0.1:2379',
+    'etcd --name=m1 --initial-cluster=m1=http://localhost:2380 --advertise-client-urls=http://127.0.0.1:2379',
   ],
   ['a pod', pod()],
-  ['nothing', ''],
+  [
+    'a pod with a Secret, which is not static',
+    pod(/.*hostNetwork.*\n.*\n/).replace(/hostPath: .*Directory \}/, 'secret: { secretName: a }'),
+  ],
+  ['empty variables', 'ETCD_NAME=m1\nETCD_CERT_FILE=""\nETCD_KEY_FILE=\n'],
+  ['a boolean in capitals', 'etcd --auto-tls=FALSE'],
 ] as const) {
-  test(`nothing is wrong with ${what}`, (t) => t.deepEqual(settingsFindings(text, 'a file'), []));
+  test(`nothing is wrong with ${what}`, async (t) => t.deepEqual(problemsOf(await examine(t, text)), []));
 }
 
-for (const [what, text] of [
-  ['a unit', 'ExecStart=/usr/bin/etcd \\\n  --data-dir=/d \\\n  --name m1\n'],
-  ['a manifest in lines', 'command:\n  - etcd\n  - --data-dir=/d\n  - --name=m1\n'],
-  ['a manifest in one line', 'command: ["etcd", "--data-dir=/d", "--name", "m1"]'],
-  ['an environment file', '# ETCD_NAME=old\nETCD_NAME="m1"\nETCD_DATA_DIR=/d\n'],
-  ['variables of a pod', 'env:\n  - name: ETCD_DATA_DIR\n    value: /d\n  - name: ETCD_NAME\n    value: "m1"\n'],
-  ["etcd's configuration file", 'name: m1\ndata-dir: /d\n'],
-] as const) {
-  test(`settings are found in ${what}`, (t) => {
-    const settings = settingsIn(text);
-    t.deepEqual([settings.get('name'), settings.get('data-dir')], ['m1', '/d']);
-  });
-}
-
-test('a hostile file takes no time', (t) => {
-  const began = performance.now();
-  for (const text of [
-    '--a '.repeat(100_000),
-    `ETCD_${'A'.repeat(500_000)}`,
-    '"'.repeat(500_000),
-    `name: ETCD_A\n${' '.repeat(500_000)}`,
-    `image: ${'etcd'.repeat(125_000)}`,
-    `kind: Pod\n${'- '.repeat(2_000)}`,
-  ])
-    settingsFindings(text, 'a file');
-  t.true(performance.now() - began < 3_000);
+test('the hint for a missing probe names a path that the version of the image serves', async (t) => {
+  const hintFor = async (version: string) =>
+    (await examine(t, pod(/ *livenessProbe.*\n/).replace('3.5.15', version))).found.find(
+      ({ code }) => code === 'pod-unwatched',
+    )?.hint;
+  t.regex((await hintFor('3.5.10')) ?? '', /^probe \/health /);
+  t.regex((await hintFor('3.5.11')) ?? '', /^probe \/livez /);
 });

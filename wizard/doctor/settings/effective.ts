@@ -1,0 +1,145 @@
+// Computes a member's settings as etcd does: from its configuration file, or else from its flags and variables.
+
+import { describeSetting, variableOf } from '#cluster/settings';
+import type { EtcdRelease } from '../../engine/etcd.js';
+import { didYouMean } from '../../nearest.js';
+import { quoted } from '../../shown.js';
+import { type DoctorFinding, error, warning } from '../finding.js';
+import { readConfiguration } from './configuration-file.js';
+import { type EtcdFlag, etcdFlags, hasFlag } from './etcd-flags.js';
+import { missingFlag, parseValue } from './flag-values.js';
+import type { ConfiguredMember } from './member.js';
+import type { SourceFiles } from './sources/files.js';
+import type { Launch } from './sources/launch.js';
+import { startsUnknown } from './values.js';
+
+/** ETCD_* variables of distributions, images and Kubernetes services, which are not meant for etcd. */
+const foreignVariables =
+  /^ETCD_(VERSION|VERIFY|UNSUPPORTED_ARCH|(\w+_)?(PORT|SERVICE)(_\w+)?|OPTS|ARGS|ROOT_PASSWORD|USER|IMAGE\w*)$/;
+
+class SettingsReader {
+  readonly settings = new Map<string, string>();
+  readonly findings: DoctorFinding[] = [];
+  readonly gaps: string[] = [];
+  readonly #onCommandLine = new Set<string>();
+  readonly #launch: Launch;
+  readonly #release: EtcdRelease | undefined;
+
+  constructor(launch: Launch, release: EtcdRelease | undefined) {
+    this.#launch = launch;
+    this.#release = release;
+  }
+
+  #flag(name: string): EtcdFlag | undefined {
+    const isOwn = this.#launch.program === 'quorate serve' && describeSetting(name) !== undefined;
+    return etcdFlags.get(name) ?? (isOwn ? { type: 'text', since: 0, until: Number.POSITIVE_INFINITY } : undefined);
+  }
+
+  #refuse(what: string, hint: string): void {
+    this.findings.push(error('settings-refused', this.#launch.where, what, hint));
+  }
+
+  #set(name: string, { type }: EtcdFlag, text: string, source: string): void {
+    const { value, expected } = parseValue(name, type, text);
+    if (expected !== undefined) this.#refuse(`${source} has the invalid value ${quoted(text)}`, `use ${expected}`);
+    if (value === '') this.settings.delete(name);
+    else this.settings.set(name, value);
+  }
+
+  /** By the rules of Go's `flag` package: one dash or two, and booleans only take a value after `=`. */
+  readArguments(): void {
+    const { args, where } = this.#launch;
+    for (let at = 0; at < args.length; at++) {
+      const word = args[at] ?? '';
+      const [, name, given] = /^--?([^-=][^=]*)(?:=(.*))?$/s.exec(word) ?? [];
+      if (startsUnknown(word)) this.gaps.push(`the arguments in ${word} are not known`);
+      else if (name === undefined) this.#refuse(`${quoted(word)} is not a valid flag`, strayHint(word));
+      else {
+        const flag = this.#flag(name);
+        const takesNext =
+          given === undefined && (flag === undefined ? !args[at + 1]?.startsWith('-') : flag.type !== 'boolean');
+        const text = takesNext ? args[++at] : (given ?? 'true');
+        this.#onCommandLine.add(name);
+        if (flag === undefined || !hasFlag(flag, this.#release))
+          this.findings.push(missingFlag(name, where, this.#release));
+        if (flag === undefined) continue;
+        if (text === undefined) this.#refuse(`--${name} has no value`, 'add one');
+        else this.#set(name, flag, text, `--${name}`);
+      }
+    }
+  }
+
+  readEnvironment(): void {
+    const { environment, where, defaults = {} } = this.#launch;
+    for (const [variable, text] of environment) {
+      if (!variable.startsWith('ETCD_')) continue;
+      const name = variable.slice('ETCD_'.length).toLowerCase().replaceAll('_', '-');
+      const flag = this.#flag(name);
+      if (this.#onCommandLine.has(name))
+        this.#refuse(`${variable} and --${name} are both set`, 'remove one of them, even if their values are the same');
+      else if (flag !== undefined && hasFlag(flag, this.#release)) {
+        if (text !== '') this.#set(name, flag, text, variable);
+      } else if (text !== '' && !this.#isForOthers(variable, text)) {
+        const hint = flag === undefined ? didYouMean(variable, [...etcdFlags.keys()].map(variableOf)) : undefined;
+        const what = `${variable} is not a setting of ${flag === undefined ? 'etcd' : 'this version of etcd'}`;
+        this.findings.push(warning('settings-ignored', where, what, hint ?? 'remove it'));
+      }
+    }
+    for (const [name, value] of Object.entries(defaults)) if (!this.settings.has(name)) this.settings.set(name, value);
+  }
+
+  #isForOthers(variable: string, text: string): boolean {
+    const { args, defaults } = this.#launch;
+    return foreignVariables.test(variable) || defaults !== undefined || args.some((word) => word.includes(text));
+  }
+}
+
+function strayHint(word: string): string {
+  if (/^(true|false)$/i.test(word)) return `join it to its flag: --FLAG=${word}`;
+  return /^\w+=/.test(word) ? 'remove the backslash before this line' : 'remove it, or put its flag before it';
+}
+
+export interface Effective {
+  readonly member: ConfiguredMember;
+  readonly findings: readonly DoctorFinding[];
+}
+
+export async function effectiveSettings(
+  launch: Launch,
+  release: EtcdRelease | undefined,
+  files: SourceFiles,
+): Promise<Effective> {
+  const reader = new SettingsReader(launch, release);
+  const { where } = launch;
+  reader.readArguments();
+  const path = reader.settings.get('config-file') ?? launch.environment.get('ETCD_CONFIG_FILE');
+  if (!path) {
+    reader.readEnvironment();
+    const gaps = [...launch.gaps, ...reader.gaps];
+    return {
+      member: { launch, where, settings: reader.settings, isFromFile: false, release, gaps },
+      findings: reader.findings,
+    };
+  }
+  const ignored = [...reader.settings.keys()].filter((name) => name !== 'config-file').map((name) => `--${name}`);
+  const variables = [...launch.environment].filter(
+    ([name, text]) => /^ETCD_(?!CONFIG_FILE|NAME|DATA_DIR)/.test(name) && text !== '',
+  );
+  ignored.push(...variables.map(([name]) => name).filter((name) => !foreignVariables.test(name)));
+  const findings = [...reader.findings];
+  if (ignored.length > 0)
+    findings.push(
+      warning('settings-ignored', where, `ignored because of ${path}: ${ignored.join(', ')}`, `move them into ${path}`),
+    );
+  const file = await files.follow(path, 'configuration', launch);
+  if ('text' in file) {
+    const read = readConfiguration(file, files, launch, release);
+    return { member: read.member, findings: [...findings, ...read.findings] };
+  }
+  if (file.isMissing && launch.isInstalled)
+    findings.push(error('settings-refused', where, `${path} does not exist`, 'create it'));
+  return {
+    member: { launch, where, settings: new Map(), isFromFile: true, release, gaps: [`${path} ${file.reason}`] },
+    findings,
+  };
+}

@@ -1,0 +1,110 @@
+// Which flags and values etcd accepts.
+
+import { cipherSuiteNames } from '#cluster/settings';
+import type { EtcdRelease } from '../../engine/etcd.js';
+import { didYouMean } from '../../nearest.js';
+import { type DoctorFinding, error } from '../finding.js';
+import { etcdFlags, type FlagType } from './etcd-flags.js';
+import { type MemberUrl, parseUrl } from './member.js';
+import { isKnown } from './values.js';
+
+const choices: Readonly<Record<string, readonly string[]>> = {
+  'initial-cluster-state': ['new', 'existing'],
+  'auto-compaction-mode': ['periodic', 'revision', ''],
+  'tls-min-version': ['TLS1.2', 'TLS1.3', ''],
+  'tls-max-version': ['TLS1.2', 'TLS1.3', ''],
+  'log-level': ['debug', 'info', 'warn', 'error', 'dpanic', 'panic', 'fatal', ''],
+  'discovery-fallback': ['exit', 'proxy'],
+  proxy: ['off', 'on', 'readonly'],
+};
+
+const duration = /^[-+]?(0|((\d+(\.\d*)?|\.\d+)(ns|us|µs|ms|s|m|h))+)$/;
+
+/** Go also has insecure suites, which the included store lacks. */
+const isCipherSuite = (name: string): boolean =>
+  cipherSuiteNames.includes(name) || /^TLS_\w+_WITH_(RC4_128|3DES_EDE_CBC)_SHA$/.test(name);
+
+export const isValidUrl = ({ text, scheme, port, path }: MemberUrl): boolean =>
+  !isKnown(text) ||
+  /^unixs?:/.test(text) ||
+  (/^https?$/.test(scheme) && /^\d+$/.test(port) && path === '' && !/[\s"'${}]/.test(text));
+
+/** What the value should be; undefined if it is valid. */
+function expectedOf(name: string, type: FlagType, text: string): string | undefined {
+  const unless = (isValid: boolean, expected: string): string | undefined => (isValid ? undefined : expected);
+  const words = choices[name];
+  if (words !== undefined)
+    return unless(
+      words.includes(name === 'log-level' ? text.toLowerCase() : text),
+      `one of ${words.filter(Boolean).join(', ')}`,
+    );
+  if (name === 'auto-compaction-retention')
+    return unless(/^\d*$/.test(text) || duration.test(text), 'a number, or a duration such as 1h');
+  if (name === 'cipher-suites')
+    return unless(
+      text === '' || text.split(',').every(isCipherSuite),
+      "the names of Go's cipher suites, separated by commas",
+    );
+  switch (type) {
+    case 'boolean':
+      return unless(/^(1|0|t|f|T|F|true|false|TRUE|FALSE|True|False)$/.test(text), 'true or false');
+    case 'number':
+      return unless(/^[-+]?(\d[\d_]*|0x[\da-f]+)$/i.test(text), 'a whole number without a unit');
+    case 'duration':
+      return unless(duration.test(text), 'a duration such as 5s');
+    case 'urls':
+      return unless(
+        text === '' || text.split(',').every((url) => isValidUrl(parseUrl(name, url.trim()))),
+        'URLs such as https://10.0.0.1:2379, separated by commas',
+      );
+    default:
+      return undefined;
+  }
+}
+
+/** @returns the value as `Settings` has it, and what it should be if etcd rejects it */
+export function parseValue(
+  name: string,
+  type: FlagType,
+  text: string,
+): { value: string; expected: string | undefined } {
+  if (!isKnown(text)) return { value: text, expected: undefined };
+  return { value: type === 'boolean' ? String(/^[1tT]/.test(text)) : text, expected: expectedOf(name, type, text) };
+}
+
+/** What replaces a flag that was removed. The first match counts. */
+const replacements: readonly (readonly [RegExp, string])[] = [
+  [/^(peer-)?ca-file$/, 'use --trusted-ca-file and --peer-trusted-ca-file'],
+  [/^debug$/, 'use --log-level=debug'],
+  [/^log-package-levels$/, 'use --log-level'],
+  [/^log-output$/, 'use --log-outputs'],
+  [/v2/, 'only the v3 API is left'],
+  [/^proxy/, 'use etcd grpc-proxy or etcd gateway'],
+  [/^discovery/, 'use --initial-cluster'],
+  [/^experimental-/, 'use the flag without experimental-, or a feature gate'],
+];
+
+export const removalHint = (name: string, until: number): string =>
+  `removed in etcd 3.${until + 1}: ${replacements.find(([pattern]) => pattern.test(name))?.[1] ?? 'remove it'}`;
+
+/** For a flag on the command line that this version of etcd does not have. */
+export function missingFlag(name: string, where: string, release: EtcdRelease | undefined): DoctorFinding {
+  const flag = etcdFlags.get(name);
+  if (flag === undefined) {
+    const hint = didYouMean(
+      `--${name}`,
+      [...etcdFlags.keys()].map((each) => `--${each}`),
+    );
+    return error('settings-refused', where, `etcd has no flag --${name}`, hint ?? 'remove it');
+  }
+  const what = `--${name} does not exist in etcd ${release?.slice(0, 2).join('.') ?? '3.4 and later'}`;
+  const isNewer = release !== undefined && release[1] < flag.since;
+  return error(
+    'flag-gone',
+    where,
+    what,
+    isNewer
+      ? `it needs etcd 3.${flag.since}; --etcd-version checks for another version`
+      : removalHint(name, flag.until),
+  );
+}

@@ -1,0 +1,83 @@
+import type { EtcdRelease } from '../../engine/etcd.js';
+import type { DoctorFinding } from '../finding.js';
+import type { Launch } from './sources/launch.js';
+
+/** Values by the name of etcd's flag. Booleans are `true` or `false`; empty values are left out. */
+export type Settings = ReadonlyMap<string, string>;
+
+/** A member with its effective settings. */
+export interface ConfiguredMember {
+  readonly launch: Launch;
+  readonly where: string;
+  readonly settings: Settings;
+  /** Whether they come from a configuration file. */
+  readonly isFromFile: boolean;
+  /** Undefined if it is unknown, and for the included store. */
+  readonly release: EtcdRelease | undefined;
+  /** Why there may be more settings. With a gap, nothing follows from a setting that is absent. */
+  readonly gaps: readonly string[];
+}
+
+export type Rule = (member: ConfiguredMember) => readonly DoctorFinding[];
+
+export const isOn = (value: string | undefined): boolean => value === 'true';
+
+/** Prefixes of the flags for the client port and the peer port. */
+export const prefixes = ['', 'peer-'] as const;
+
+export type Prefix = (typeof prefixes)[number];
+
+export interface MemberUrl {
+  readonly flag: string;
+  readonly text: string;
+  /** Empty if it has none. */
+  readonly scheme: string;
+  readonly host: string;
+  readonly port: string;
+  readonly path: string;
+}
+
+/** Splits a URL that may contain unknown values, which `URL` would reject. */
+export function parseUrl(flag: string, text: string): MemberUrl {
+  const [, scheme = '', address = '', path = ''] = /^(?:([^:/]*):\/\/)?([^/]*)(.*)$/s.exec(text) ?? [];
+  const [, host = address, port = ''] = /^\[?(.*?)\]?:([^:\]]*)$/s.exec(address) ?? [];
+  return { flag, text, scheme: scheme.toLowerCase(), host, port, path };
+}
+
+const defaultUrls: Readonly<Record<string, string>> = {
+  'listen-client-urls': 'http://localhost:2379',
+  'advertise-client-urls': 'http://localhost:2379',
+  'listen-peer-urls': 'http://localhost:2380',
+  'initial-advertise-peer-urls': 'http://localhost:2380',
+};
+
+/** The URLs of these flags. Defaults only count if all settings were read. */
+export const urlsOf = ({ settings, gaps }: ConfiguredMember, ...flags: readonly string[]): MemberUrl[] =>
+  flags.flatMap((flag) => {
+    const value = settings.get(flag) ?? (gaps.length === 0 ? defaultUrls[flag] : undefined);
+    return value?.split(',').map((url) => parseUrl(flag, url.trim())) ?? [];
+  });
+
+export const listenUrls = (member: ConfiguredMember, prefix: Prefix): MemberUrl[] =>
+  prefix === '' ? urlsOf(member, 'listen-client-urls', 'listen-client-http-urls') : urlsOf(member, 'listen-peer-urls');
+
+export const isSecure = ({ scheme }: MemberUrl): boolean => scheme === 'https' || scheme === 'unixs';
+
+export const initialCluster = ({ settings }: ConfiguredMember): { name: string; url: MemberUrl }[] =>
+  (settings.get('initial-cluster')?.split(',') ?? [])
+    .filter((entry) => entry !== '')
+    .map((entry) => {
+      const [name = '', ...url] = entry.split('=');
+      return { name, url: parseUrl('initial-cluster', url.join('=').trim()) };
+    });
+
+/** etcd only generates a certificate if it is given none. It then drops all other TLS settings of that port. */
+export const usesAutoTls = ({ settings }: ConfiguredMember, prefix: Prefix): boolean =>
+  isOn(settings.get(`${prefix}auto-tls`)) && !settings.has(`${prefix}cert-file`);
+
+/** etcd requires client certificates as soon as it has a CA for them. `--ca-file` is the old name. */
+export function requiresCertificate(member: ConfiguredMember, prefix: Prefix): boolean {
+  const { settings } = member;
+  const hasCa = ['trusted-ca-file', 'ca-file'].some((flag) => settings.has(prefix + flag));
+  return !usesAutoTls(member, prefix) && (hasCa || (settings.get(`${prefix}client-cert-auth`) ?? 'false') !== 'false');
+}

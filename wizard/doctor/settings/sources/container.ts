@@ -1,0 +1,90 @@
+// What images of etcd do, and the options of `docker run`.
+
+import { isAbsolute, join, posix } from 'node:path';
+import type { EtcdRelease } from '../../../engine/etcd.js';
+import { isKnown } from '../values.js';
+import { type LaunchContext, withGap } from './launch.js';
+
+export interface Mount {
+  /** In the container. */
+  readonly target: string;
+  /** On this machine; undefined for a volume. */
+  readonly source: string | undefined;
+}
+
+/** The innermost mount that contains a path. */
+export const mountOf = <Each extends Pick<Mount, 'target'>>(path: string, mounts: readonly Each[]): Each | undefined =>
+  mounts
+    .filter(({ target }) => `${posix.normalize(path)}/`.startsWith(`${posix.normalize(target).replace(/\/$/, '')}/`))
+    .sort((a, b) => b.target.length - a.target.length)[0];
+
+/** Parses `SOURCE:TARGET[:OPTIONS]`. A source that is no path is the name of a volume. */
+export function parseMount(text: string, folder: string): Mount {
+  const [source = '', target = source] = text.split(':');
+  if (!text.includes(':') || !/^[./]/.test(source)) return { target, source: undefined };
+  return { target, source: isAbsolute(source) ? source : join(folder, source) };
+}
+
+function releaseOf(image: string): EtcdRelease | undefined {
+  const [, major, minor, patch] = /etcd[\w.-]{0,40}:v?(\d{1,3})\.(\d{1,3})(?:\.(\d{1,3}))?/.exec(image) ?? [];
+  if (major === undefined) return undefined;
+  return patch === undefined ? [Number(major), Number(minor)] : [Number(major), Number(minor), Number(patch)];
+}
+
+const repositoryOf = (image: string): string => image.replace(/@.*/, '').replace(/:[^/]*$/, '');
+const isEtcd = (image: string): boolean => /(^|[/-])etcd(-amd64|-arm64)?$/.test(repositoryOf(image));
+const isOfficial = (image: string): boolean =>
+  /(coreos[/-]|etcd-development\/|k8s\.io\/|k8s\.gcr\.io\/|google_containers\/)etcd/.test(image);
+const isBitnami = (image: string): boolean => /bitnami\w*\/etcd/.test(image);
+
+/** What the entry point of Bitnami's image sets, unless the environment does. */
+const bitnamiDefaults = {
+  'listen-client-urls': 'http://0.0.0.0:2379',
+  'advertise-client-urls': 'http://127.0.0.1:2379',
+  'data-dir': '/bitnami/etcd/data',
+};
+
+export interface Container {
+  readonly image: string;
+  /** Empty for that of the image. */
+  readonly command: readonly string[];
+  readonly mounts: readonly Mount[];
+}
+
+/** The command that a container runs, and its context. The variables of `outer` are those of the container. */
+export function enterContainer({ image, command, mounts }: Container, outer: LaunchContext): [string[], LaunchContext] {
+  const locate = (path: string): string | undefined => {
+    const { source, target = '' } = mountOf(path, mounts) ?? {};
+    return source === undefined ? undefined : outer.locate(join(source, posix.relative(target, path)));
+  };
+  const context: LaunchContext = { ...outer, locate, image: { release: releaseOf(image) } };
+  const usesEntryPoint = command[0]?.startsWith('-') ?? true;
+  const hasSettings = [...outer.environment.keys()].some((name) => /^ETCD_(LISTEN|ADVERTISE)_/.test(name));
+  if (!usesEntryPoint || !(isEtcd(image) || hasSettings)) return [[...command], context];
+  const etcd = ['etcd', ...command];
+  if (isBitnami(image)) return [etcd, { ...context, defaults: bitnamiDefaults }];
+  const name = isKnown(image) && image !== '' ? `the image ${image}` : 'the image';
+  return [etcd, isOfficial(image) ? context : withGap(context, `the entry point of ${name} is unknown`)];
+}
+
+/** The options of `docker run` and `podman run` that take no value. */
+const switches =
+  /^(-[ditPq]+|--(detach|interactive|tty|rm|init|privileged|read-only|publish-all|replace|no-healthcheck|quiet))$/;
+
+export interface DockerRun {
+  readonly options: readonly (readonly [name: string, value: string])[];
+  readonly image: string;
+  readonly command: readonly string[];
+}
+
+/** @param args those after `run` */
+export function parseDockerRun(args: readonly string[]): DockerRun {
+  const options: [string, string][] = [];
+  let at = 0;
+  for (; args[at]?.startsWith('-'); at++) {
+    const word = args[at] ?? '';
+    const [, name = word, value] = /^(--[^=]+)=(.*)$/s.exec(word) ?? /^(-[evp])=?(.+)$/s.exec(word) ?? [];
+    if (!switches.test(word)) options.push([name, value ?? args[++at] ?? '']);
+  }
+  return { options, image: args[at] ?? '', command: args.slice(at + 1) };
+}

@@ -1,0 +1,148 @@
+// The files of one run of `quorate doctor`: those that were given, and those that they name.
+
+import { stat } from 'node:fs/promises';
+import { basename, resolve } from 'node:path';
+import { decodeText, isMarkedUtf16, PkiError, readBytes } from '#pki';
+import { shellArgument } from '#templates';
+import { WizardError } from '../../../errors.js';
+import type { DoctorFinding } from '../../finding.js';
+import { markOpenValues } from '../values.js';
+import { type Format, formatOf, formats } from './format.js';
+import type { LaunchContext } from './launch.js';
+
+export interface SourceFile {
+  /** For messages. */
+  readonly name: string;
+  /** Absolute. Of an embedded file: where it is written to. */
+  readonly path: string;
+  readonly text: string;
+  readonly format: Format;
+  /** Why the text may lack settings. */
+  readonly gaps: readonly string[];
+  /** The file that it is embedded in. */
+  readonly container?: string;
+}
+
+const maxFileBytes = 1024 * 1024;
+const maxFiles = 500;
+
+function sourceOf(name: string, path: string, content: string): SourceFile {
+  const { text, hasTemplateLogic } = markOpenValues(content.replaceAll('\r\n', '\n'));
+  const gaps = hasTemplateLogic ? [`${name} is a template with conditions or loops`] : [];
+  return { name, path: resolve(path), text, format: formatOf(path, text), gaps };
+}
+
+async function readSource(path: string): Promise<SourceFile> {
+  const bytes = await readBytes(path, maxFileBytes);
+  const refused = (what: string, hint?: string): WizardError =>
+    new WizardError('files-refused', `${path} is ${what}`, { hint });
+  if (bytes.length > maxFileBytes) throw refused('too large for a systemd unit, manifest or configuration file');
+  if (isMarkedUtf16(bytes) && !/\.ya?ml$/.test(path))
+    throw refused(
+      'encoded in UTF-16, which etcd reads in YAML files only',
+      `save it as UTF-8: iconv -f UTF-16 -t UTF-8 ${shellArgument(path)}`,
+    );
+  return sourceOf(path, path, decodeText(bytes, path));
+}
+
+export class SourceFiles {
+  /** Mistakes in the syntax of the files. */
+  readonly findings: DoctorFinding[] = [];
+  readonly #given: SourceFile[];
+  readonly #used = new Set<SourceFile>();
+  readonly #read = new Set<string>();
+
+  private constructor(given: SourceFile[]) {
+    this.#given = given;
+    for (const { name } of given) this.#read.add(name);
+  }
+
+  /** @throws WizardError `files-refused`, PkiError for a file that can't be read */
+  static async open(paths: readonly string[]): Promise<SourceFiles> {
+    return new SourceFiles(await Promise.all([...new Set(paths)].map(readSource)));
+  }
+
+  /** The names of all files that were read. */
+  get read(): readonly string[] {
+    return [...this.#read];
+  }
+
+  noteRead(path: string): void {
+    this.#read.add(path);
+  }
+
+  /** The next given file that no other one has named. */
+  next(): SourceFile | undefined {
+    // Drop-ins come after the units that they belong to.
+    const rank = ({ format, path }: SourceFile): number => 2 * formats.indexOf(format) + Number(path.endsWith('.conf'));
+    const [file] = this.#unused().sort((a, b) => rank(a) - rank(b));
+    if (file !== undefined) this.#used.add(file);
+    return file;
+  }
+
+  /**
+   * Adds a file that a script writes or a ConfigMap contains.
+   * @param use `named`: it is only read if a setting names it
+   */
+  embed(container: string, path: string, content: string, use: 'always' | 'named'): void {
+    if (this.#given.length >= maxFiles) return;
+    const file = { ...sourceOf(`${container} (${basename(path)})`, path, content), container };
+    this.#given.push(file);
+    const isRelevant = file.format === 'configuration' || /\betcd\b|^ETCD_/m.test(content);
+    if (use === 'named' || !isRelevant) this.#used.add(file);
+  }
+
+  /** The file at exactly this path; undefined if it can't be read. */
+  async at(path: string): Promise<SourceFile | undefined> {
+    const file = this.#given.find((each) => each.path === path) ?? (await this.#readLocal(path));
+    if (!('text' in file)) return undefined;
+    this.#used.add(file);
+    return file;
+  }
+
+  /**
+   * Finds a file that a setting names. Given files come first, because they may be copies from another machine.
+   * @returns the file, or why it can't be read
+   */
+  async follow(path: string, format: Format, { locate }: Pick<LaunchContext, 'locate'>): Promise<SourceFile | Unread> {
+    const local = locate(path);
+    const alike = this.#given.filter((file) => file.format === format);
+    const named =
+      this.#given.find((file) => local !== undefined && file.path === resolve(local)) ??
+      alike.find((file) => basename(file.path) === basename(path));
+    const [only, ...others] = this.#unused().filter((file) => file.format === format);
+    const given = named ?? (others.length === 0 && format !== 'script' ? only : undefined);
+    const found = named !== undefined || local === undefined ? missing : await this.#readLocal(local);
+    // An installed package has a file of that name too, with nothing but comments.
+    if (given === undefined || ('text' in found && found.format === format)) return found;
+    this.#used.add(given);
+    return given;
+  }
+
+  async #readLocal(path: string): Promise<SourceFile | Unread> {
+    if (this.#read.size >= maxFiles) return { isMissing: false, reason: `is not read after ${maxFiles} other files` };
+    try {
+      if (!(await stat(path)).isFile()) return { isMissing: false, reason: 'is not a regular file' };
+      const file = await readSource(path);
+      this.#read.add(path);
+      return file;
+    } catch (cause) {
+      const { code } = cause as NodeJS.ErrnoException;
+      if (code === 'ENOENT' || code === 'ENOTDIR') return missing;
+      if (code === undefined && !(cause instanceof PkiError)) throw cause;
+      return { isMissing: false, reason: `can't be read: ${(cause as Error).message}` };
+    }
+  }
+
+  #unused(): SourceFile[] {
+    return this.#given.filter((file) => !this.#used.has(file));
+  }
+}
+
+export interface Unread {
+  readonly isMissing: boolean;
+  /** Follows the path in a sentence. */
+  readonly reason: string;
+}
+
+const missing: Unread = { isMissing: true, reason: 'was not found' };

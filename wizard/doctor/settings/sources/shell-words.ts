@@ -1,0 +1,63 @@
+// Expands the words of a shell script, without running anything.
+
+import { parse, type Word, type WordPart } from 'unbash';
+import { limited, unknown } from '../values.js';
+
+/** The value of a variable; undefined if the script does not set it. */
+export type Lookup = (name: string) => string | undefined;
+
+/** Separates the words that one word expands to. Files with this character are refused as binary. */
+export const wordBreak = '\0';
+
+function expandParameter(part: Extract<WordPart, { type: 'ParameterExpansion' }>, lookup: Lookup): string {
+  const { parameter, operation, prefix } = part;
+  const value = lookup(parameter);
+  if (prefix !== undefined) return unknown(parameter);
+  if (operation === undefined) return value ?? unknown(parameter);
+  if (operation.type !== 'Default') return unknown(parameter);
+  const isSet = value !== undefined && !(value === '' && operation.operator.startsWith(':'));
+  if (operation.operator.endsWith('+')) return isSet ? expandText(operation.operand, lookup) : '';
+  if (isSet) return value;
+  return operation.operator.endsWith('?') ? unknown(parameter) : expandText(operation.operand, lookup);
+}
+
+function expandPart(part: WordPart, lookup: Lookup, splits: boolean): string {
+  const split = (value: string): string => (splits ? value.replace(/\s+/g, wordBreak) : value);
+  switch (part.type) {
+    case 'Literal':
+    case 'SingleQuoted':
+    case 'AnsiCQuoted':
+    case 'Glob':
+      return part.value;
+    case 'DoubleQuoted':
+    case 'LocaleString':
+      return expandParts(part.parts, lookup, false);
+    case 'SimpleExpansion':
+      return split(lookup(part.text.slice(1)) ?? unknown(part.text));
+    case 'ParameterExpansion':
+      return split(expandParameter(part, lookup));
+    default:
+      return unknown(part.text);
+  }
+}
+
+export const expandParts = (parts: readonly WordPart[], lookup: Lookup, splits: boolean): string =>
+  parts.reduce((text, part) => limited(text + expandPart(part, lookup, splits)), '');
+
+/** As in an assignment: one text. */
+export const expandText = ({ parts, value }: Word, lookup: Lookup): string =>
+  parts === undefined ? value : expandParts(parts, lookup, false);
+
+/** As in a command: any number of words. */
+export function expandWord({ parts, value, text }: Word, lookup: Lookup): string[] {
+  if (parts === undefined) return [value];
+  const expanded = expandParts(parts, lookup, true);
+  const isQuoted = /["']/.test(text) && !text.includes('@');
+  return expanded === '' && isQuoted ? [''] : expanded.split(wordBreak).filter((word) => word !== '');
+}
+
+/** Splits a command as Compose does: by the shell's quotes, without expanding anything. */
+export function splitCommand(text: string): string[] {
+  const { command } = parse(`: ${text.replaceAll('\\\n', '').replaceAll('\n', ' ')}`).commands[0] ?? {};
+  return command?.type === 'Command' ? command.args.map((word) => (word.type === 'Word' ? word.value : word.text)) : [];
+}
