@@ -111,6 +111,7 @@ export {
   readCertificate,
   servedFindings,
 } from './verify/inspect.js';
+export { Inventory, type InventoryFile } from './verify/inventory.js';
 export { inspectList, type ReadList, type Register, readRevocationList } from './verify/revocation.js';
 export { anchorsOf, type Bundle, type BundlePaths, parseServed, readBundle, readCertificates } from './x509/bundle.js';
 export type { Certificate } from './x509/certificate.js';

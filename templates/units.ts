@@ -4,7 +4,7 @@ import { execWord, unitText } from './quoting.js';
 /** The differences between the units of the two engines. */
 export interface MemberUnit {
   readonly description: string;
-  readonly documentation: string;
+  readonly documentation?: string;
   /** The program and its arguments; systemd looks up a name without a path. */
   readonly command: readonly [program: string, ...args: string[]];
   /** The exit code after which systemd must not restart the member. */
@@ -73,8 +73,7 @@ export function memberUnit(unit: MemberUnit): string {
   const mounts = unit.dataFolder === undefined ? '' : `RequiresMountsFor=${unitText(unit.dataFolder)}\n`;
   return `[Unit]
 Description=${unitText(unit.description)}
-Documentation=${unitText(unit.documentation)}
-Wants=network-online.target ${certificates}.service ${certificates}.path
+${unit.documentation === undefined ? '' : `Documentation=${unitText(unit.documentation)}\n`}Wants=network-online.target ${certificates}.service ${certificates}.path
 After=network-online.target ${certificates}.service
 ${mounts}StartLimitIntervalSec=0
 

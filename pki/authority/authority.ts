@@ -107,7 +107,7 @@ export class Authority implements AuthorityChain {
     const certified = await this.#certify(request, now, csr.publicKey);
     return {
       ...certified,
-      notes: [...csrNotes(csr, profileOf(request.profile), organizationOf(request)), ...certified.notes],
+      notes: [...csrNotes(csr, profileOf(request.profile), organizationOf(request), request.names), ...certified.notes],
     };
   }
 

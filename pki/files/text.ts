@@ -22,7 +22,7 @@ export function decodeText(bytes: Buffer, where: string): string {
   if (utf16 !== undefined) return fromUtf16(bytes, utf16, where);
   const body = bytes.toString('hex', 0, 3) === 'efbbbf' ? bytes.subarray(3) : bytes;
   if (hasZeroInEachPair(body.subarray(0, 4)))
-    throw unreadable(where, 'is text in UTF-16 without a byte-order mark', 'UTF-16LE');
+    throw unreadable(where, 'is text in UTF-16 without a byte-order mark', body[0] === 0 ? 'UTF-16BE' : 'UTF-16LE');
   if (body.includes(0)) {
     const hint = body[0] === 0x30 ? derKeyHint(where) : 'use another file';
     throw new PkiError('text-unreadable', `${where} is a binary file, not text`, { where, hint });
@@ -66,7 +66,10 @@ function notUtf8(bytes: Buffer, where: string): PkiError {
 }
 
 function unreadable(where: string, what: string, encoding: string, cause?: unknown): PkiError {
-  const hint = `save it as UTF-8: iconv -f ${encoding} -t UTF-8 ${where}`;
+  // Nothing in a file tells one legacy encoding from another.
+  const guess =
+    encoding === 'WINDOWS-1252' ? ' (the encoding is a guess; iconv -l lists others, such as SHIFT_JIS)' : '';
+  const hint = `save it as UTF-8${guess}: iconv -f ${encoding} -t UTF-8 ${where}`;
   return new PkiError('text-unreadable', `${where} ${what}`, { where, encoding, hint, cause });
 }
 

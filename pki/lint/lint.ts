@@ -2,14 +2,9 @@
 
 import { PkiError } from '../errors.js';
 import { readBytes } from '../files/read-files.js';
+import { describeItems, itemsOf } from '../x509/contents.js';
 import { DerError } from '../x509/der.js';
-import {
-  type CertificateFields,
-  looksLikeRevocationList,
-  readCertificateFields,
-  readRevocationListFields,
-} from '../x509/fields.js';
-import { blocksOf, type PemBlock } from '../x509/pem.js';
+import { type CertificateFields, readCertificateFields, readRevocationListFields } from '../x509/fields.js';
 import { authorityRules } from './authority-rules.js';
 import { certificateRules } from './certificate-rules.js';
 import { altNameRules, extensionRules } from './extension-rules.js';
@@ -42,13 +37,6 @@ export interface Linted {
 
 /** A hundred thousand revoked certificates take five megabytes. */
 const lintSizeMax = 67_108_864;
-const kinds: Readonly<Record<string, 'certificate' | 'revocation list'>> = {
-  CERTIFICATE: 'certificate',
-  'X509 CERTIFICATE': 'certificate',
-  'TRUSTED CERTIFICATE': 'certificate',
-  'X509 CRL': 'revocation list',
-  CRL: 'revocation list',
-};
 
 /**
  * Checks all certificates and revocation lists in a file, in PEM or DER. Ignores other blocks such as keys.
@@ -71,28 +59,20 @@ export function lintBytes(bytes: Buffer, where: string): readonly Linted[] {
     labels: ['CERTIFICATE'],
     where,
   } as const;
-  const blocks = blocksOf(bytes, wanted);
-  if (blocks.length === 0) return [{ place: 1, ...lintDer(bytes) }];
-  const known = blocks.filter(({ label }) => kinds[label] !== undefined);
-  if (known.length > 0) return known.map((block, index) => ({ place: index + 1, ...lintBlock(block) }));
-  const held = [...new Set(blocks.map(({ label }) => label.toLowerCase()))].join(', ');
+  const items = itemsOf(bytes, wanted);
+  const known = items.filter(({ kind }) => kind === 'certificate' || kind === 'revocation list');
+  if (known.length > 0)
+    return known.map(({ kind, der }, index) => ({
+      place: index + 1,
+      ...(kind === 'certificate' ? lintCertificate(der) : lintList(der)),
+    }));
+  const held = describeItems(items);
   const hint =
     'only certificates and revocation lists are checked; certificate requests are checked by quorate cert issue --csr';
   throw new PkiError('certificate-unreadable', `${where} contains no certificate or revocation list, only: ${held}`, {
     where,
     hint,
   });
-}
-
-const lintBlock = ({ label, der }: PemBlock): Omit<Linted, 'place'> =>
-  kinds[label] === 'certificate' ? lintCertificate(der) : lintList(der);
-
-function lintDer(der: Buffer): Omit<Linted, 'place'> {
-  try {
-    return looksLikeRevocationList(der) ? lintList(der) : lintCertificate(der);
-  } catch (error) {
-    return unreadable('certificate', error);
-  }
 }
 
 const lintCertificate = (der: Buffer): Omit<Linted, 'place'> =>

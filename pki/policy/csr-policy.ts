@@ -20,7 +20,10 @@ function csrFindings(csr: CertificateRequest, request: Pick<Request, 'commonName
   return [
     ...about('csr', csr.unproven === undefined ? [] : [csr.unproven], again),
     ...about('commonName', commonNameReasons(csr, request.commonName)),
-    ...askedNameFindings(request.names.length === 0 ? otherNames(csr, request.commonName) : csr.names, request.names),
+    ...askedNameFindings(
+      csr.names.filter((name) => !isLeftOut(name, request.names) && !isCommonName(name, request)),
+      request.names,
+    ),
     ...about('csr', authorityReasons(csr), again),
   ];
 }
@@ -33,9 +36,15 @@ function commonNameReasons(csr: CertificateRequest, granted: string): string[] {
     .map((name) => `the request is for ${quote(name)}, not for ${quote(granted)}`);
 }
 
-/** Common tools repeat the common name among the names. A certificate without names, as for users, has it in its subject. */
-const otherNames = ({ names }: CertificateRequest, commonName: string): AskedName[] =>
-  names.filter(({ kind, value }) => kind === 'other' || value.toLowerCase() !== commonName.toLowerCase());
+/** cfssl writes an empty name for `"hosts": [""]`. Users have no names in their certificates, but tools add their mail address. */
+const isLeftOut = ({ kind, value }: AskedName, granted: readonly string[]): boolean =>
+  value === '' || (granted.length === 0 && kind === 'email');
+
+/** Common tools repeat the common name among the names. A certificate without names has it in its subject. */
+const isCommonName = (
+  { kind, value }: AskedName,
+  { names, commonName }: Pick<Request, 'commonName' | 'names'>,
+): boolean => names.length === 0 && kind !== 'other' && value.toLowerCase() === commonName.toLowerCase();
 
 function askedNameFindings(asked: readonly AskedName[], granted: readonly string[]): FieldFinding[] {
   const refusal = (reason: string, hint = again): FieldFinding => ({ field: 'names', reason, hint });
@@ -88,12 +97,22 @@ export function assertCertifiable(request: CertifyRequest, authority: Certificat
 }
 
 /** Lists what the CSR asks for but does not get, for the user. */
-export function csrNotes(csr: CertificateRequest, profile: Profile, organization: string | undefined): string[] {
+export function csrNotes(
+  csr: CertificateRequest,
+  profile: Profile,
+  organization: string | undefined,
+  names: readonly string[] = [],
+): string[] {
+  const commonNames = subjectValues(csr, 'CN').map((name) => name.toLowerCase());
   const usages: readonly string[] = [...profile.keyUsages, 'keyEncipherment'];
   const extended: readonly string[] = profile.extendedUsages;
   const fields = csr.subject.filter(({ name, value }) => name !== 'CN' && !(name === 'O' && value === organization));
   const left = [
     ...fields.map(({ name, value }) => `${name} ${quote(value)} of its subject`),
+    ...csr.names
+      .slice(0, namesMax)
+      .filter((name) => isLeftOut(name, names) && !commonNames.includes(name.value.toLowerCase()))
+      .map(({ value }) => `the name ${quote(value)}`),
     ...csr.keyUsages.filter((usage) => !usages.includes(usage)).map((usage) => `the key usage ${usage}`),
     ...csr.extendedUsages.filter((usage) => !extended.includes(usage)).map((usage) => `the usage ${usage}`),
     ...csr.otherExtensions.map(({ name }) => `the extension ${name}`),

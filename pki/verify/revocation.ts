@@ -4,7 +4,7 @@ import { PkiError } from '../errors.js';
 import { readBytes } from '../files/read-files.js';
 import type { LedgerEntry } from '../ledger/entry.js';
 import { type Certificate, openCertificate, signedBy } from '../x509/certificate.js';
-import { DerError, readValue } from '../x509/der.js';
+import { DerError, readable, readValue } from '../x509/der.js';
 import { extension } from '../x509/extensions.js';
 import { type RevocationListFields, readRevocationListFields } from '../x509/fields.js';
 import { blocksOf, derOf } from '../x509/pem.js';
@@ -108,6 +108,12 @@ function hasSigned({ pem }: Certificate, { algorithm, signed, signature }: Revoc
   } catch {
     return false;
   }
+}
+
+/** @param der a revocation list, which may be damaged */
+export function isListSignedBy(der: Buffer, authority: Certificate): boolean {
+  const fields = readable(() => readRevocationListFields(der));
+  return fields !== undefined && hasSigned(authority, fields);
 }
 
 export function revocationFindings({ serial }: Certificate, path: string, list: ReadList | undefined): Finding[] {

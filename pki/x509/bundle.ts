@@ -4,9 +4,9 @@ import type { KeyObject } from 'node:crypto';
 import { PkiError } from '../errors.js';
 import { readBytes } from '../files/read-files.js';
 import { type Certificate, isKeyOf, parseCertificate, signedBy } from './certificate.js';
-import { contextTag, DerError, derTags, expectTag, readInside, readOid, readValue } from './der.js';
+import { describeItems, type Item, itemsOf } from './contents.js';
 import { keyFromPem, keyToPem } from './keys.js';
-import { blocksOf, toPem } from './pem.js';
+import { toPem } from './pem.js';
 
 export interface BundlePaths {
   /** The certificate in PEM or DER, optionally followed by intermediates. */
@@ -49,40 +49,24 @@ export async function readCertificates(path: string): Promise<readonly [Certific
 /** Like readCertificates, for the content of a file. @throws PkiError `certificate-unreadable` */
 export function parseCertificates(bytes: Buffer, path: string): readonly [Certificate, ...Certificate[]] {
   const code = 'certificate-unreadable';
-  const labels = ['CERTIFICATE', 'TRUSTED CERTIFICATE', 'X509 CERTIFICATE'] as const;
-  const blocks = blocksOf(bytes, { code, what: 'certificate', labels, where: path });
-  if (blocks.length === 0 && isPkcs12(bytes)) {
-    const hint = `take its certificates: openssl pkcs12 -nokeys -in ${path} -out NEW; its key: openssl pkcs12 -nocerts -nodes -in ${path} -out NEW`;
-    throw new PkiError(code, `${path} is PKCS#12 (.pfx, .p12), not a certificate`, { where: path, hint });
-  }
-  const certificates = blocks.filter(({ label }) => label === 'PKCS7' || labels.some((each) => each === label));
-  const all = (blocks.length === 0 ? [bytes] : certificates.map(({ der }) => der)).flatMap((der) =>
-    certificatesIn(der),
-  );
-  const parsed = all.map((der) => parseCertificate(toPem(labels[0], der), path));
-  const [first, ...rest] = all.length > Math.max(1, certificates.length) ? leafFirst(parsed) : parsed;
+  const items = itemsOf(bytes, { code, what: 'certificate', labels: ['CERTIFICATE'], where: path });
+  const [first, ...rest] = certificatesOf(items, path);
   if (first !== undefined) return [first, ...rest];
-  const held = [...new Set(blocks.map(({ label }) => label.toLowerCase()))].join(', ');
-  throw new PkiError(code, `${path} contains no certificate, only: ${held}`, { where: path });
+  throw new PkiError(code, `${path} contains no certificate, only: ${describeItems(items)}`, { where: path });
 }
 
-/** RFC 7292 4: begins with the version 3. A certificate begins with its signed part. */
-const isPkcs12 = (bytes: Buffer): boolean => /^30(?:80|8[1-4]..(?:..){0,3}|..)020103/.test(bytes.toString('hex', 0, 9));
+/** @throws PkiError `certificate-unreadable` */
+export function certificatesOf(items: readonly Item[], path: string): readonly Certificate[] {
+  const parsed = items
+    .filter(({ kind }) => kind === 'certificate')
+    .map(({ der }) => parseCertificate(toPem('CERTIFICATE', der), path));
+  return items.some(({ isUnordered }) => isUnordered) ? leafFirst(parsed) : parsed;
+}
 
 /** PKCS #7 has no order: the leaf is the one that signed none of the others. */
 function leafFirst(certificates: readonly Certificate[]): readonly Certificate[] {
   const isLeaf = (each: Certificate): boolean => !certificates.some((other) => other !== each && signedBy(other, each));
   return [...certificates.filter(isLeaf), ...certificates.filter((each) => !isLeaf(each))];
-}
-
-/** Of a PKCS #7 file, or the certificate itself. What is neither fails where it is parsed. */
-function certificatesIn(der: Buffer): Buffer[] {
-  try {
-    return pkcs7Certificates(der) ?? [der];
-  } catch (error) {
-    if (error instanceof DerError) return [der];
-    throw error;
-  }
 }
 
 /** Parses the chain that a server presented, in DER. @throws PkiError `certificate-unreadable` */
@@ -150,21 +134,4 @@ export function chainOf(
   const last = way.findLastIndex((each) => trusted.some(({ fingerprint }) => fingerprint === each.fingerprint));
   const authority = way[last];
   return authority === undefined ? undefined : { intermediates: way.slice(0, last), authority };
-}
-
-// Reads the certificates in PKCS #7 files (RFC 2315), which Windows CAs write with the ending .p7b.
-
-const signedData = '1.2.840.113549.1.7.2';
-
-/** Returns the certificates in DER; undefined if the file is not PKCS #7. @throws DerError if it is damaged */
-function pkcs7Certificates(der: Buffer): Buffer[] | undefined {
-  const [type, content] = readInside(readValue(der), derTags.sequence, 'the file');
-  if (type?.tag !== derTags.oid || readOid(type, 'its type') !== signedData) return undefined;
-  const [data] = readInside(content, contextTag(0, true), 'its content');
-  const parts = readInside(data, derTags.sequence, 'its signed data');
-  const certificates = parts.find(({ tag }) => tag === contextTag(0, true));
-  if (certificates === undefined) throw new DerError('it contains no certificates');
-  return readInside(certificates, certificates.tag, 'its certificates').map(
-    (each) => expectTag(each, derTags.sequence, 'a certificate').whole,
-  );
 }

@@ -336,6 +336,6 @@ openssl.test('the certificates of a PKCS#7 file are read, and servers do not rea
       ['m1', 'root'],
     );
     const findings = await inspectCertificate({ certificate: piece.certificate, ca: file, now: new Date() });
-    t.deepEqual(codes(findings), ['certificate-unreadable'], JSON.stringify(findings));
+    t.deepEqual(codes(findings), ['authority-skipped'], JSON.stringify(findings));
   }
 });

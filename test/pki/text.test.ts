@@ -26,7 +26,8 @@ for (const [title, bytes, said, encoding] of [
 ] as const) {
   test(`a text is refused instead of decoded wrongly: ${title}`, (t) => {
     const error = t.throws(() => decodeText(bytes, 'plan.yaml'), { message: said, code: 'text-unreadable' });
-    t.like(error, { hint: `save it as UTF-8: iconv -f ${encoding} -t UTF-8 plan.yaml` });
+    t.regex(error?.hint ?? '', new RegExp(`^save it as UTF-8.*: iconv -f ${encoding} -t UTF-8 plan.yaml$`));
+    t.is(error?.hint?.includes('guess'), encoding === 'WINDOWS-1252');
   });
 }
 

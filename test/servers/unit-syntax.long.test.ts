@@ -8,7 +8,7 @@ import { writeFiles } from '../wizard/doctor/settings/examine.js';
 import { bootServers, onServers } from './servers.js';
 
 const files = {
-  'etc/systemd/system/store.service': String.raw`[Service]
+  'etc/systemd/system/store.service': `[Service]
 Type=oneshot
 Environment=ETCD_A=1 "ETCD_B=two words" ETCD_C="in the middle" ETCD_OLD=unit
 Environment='ETCD_ARGS=--x "y z"'

@@ -4,8 +4,10 @@ import { join } from 'node:path';
 import {
   authorityState,
   changePassphrase,
+  createAuthority,
   importAuthority,
   installAuthority,
+  isTaken,
   openAuthority,
   PkiError,
   requestAuthority,
@@ -14,7 +16,7 @@ import { authorityOf } from '../artifacts/desired.js';
 import type { Plan } from '../plan/plan.js';
 import type { Session } from '../session.js';
 import { protectFromGit } from '../workspace/gitignore.js';
-import { pkiFolder } from '../workspace/layout.js';
+import { issuedFolder, pkiFolder } from '../workspace/layout.js';
 import { withLock } from '../workspace/lock.js';
 import { authorityFoldersOf } from '../workspace/rotation-stage.js';
 
@@ -30,6 +32,18 @@ const changeCa = <Result>({ dir, signal }: CaSession, change: (folder: string) =
 /** Imports a CA that was created elsewhere. @returns notes about its limits */
 export const importCa = (session: CaSession, ca: ForeignCa): Promise<readonly string[]> =>
   changeCa(session, (folder) => importAuthority({ ...ca, folder, now: session.now() }));
+
+/** Creates a root CA for certificates that belong to no cluster, unless DIR has one. @returns whether it did */
+export const ensureCa = (session: CaSession, plan: Plan): Promise<boolean> =>
+  changeCa(session, async (folder) => {
+    // Certificates without their CA mean that it was lost, which opening it reports.
+    if ((await authorityState(folder)).state !== 'absent' || (await isTaken(join(session.dir, issuedFolder('')))))
+      return false;
+    const { commonName, keyType, days } = authorityOf(plan);
+    const passphrase = await session.passphrases.forNew();
+    await (await createAuthority({ folder, commonName, keyType, days, passphrase, now: session.now() })).close();
+    return true;
+  });
 
 /** Creates a key and a CSR for an offline root to sign, unless they exist. */
 export const requestCa = (session: CaSession, plan: Plan): Promise<void> =>

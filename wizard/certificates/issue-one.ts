@@ -1,21 +1,21 @@
 import { join } from 'node:path';
 import {
   type Authority,
+  type CertificateRequest,
   type Certified,
+  checkName,
   type Issued,
   isTaken,
   type KeyType,
   PkiError,
   type ProfileChoice,
-  parseCertificateRequest,
-  readBytes,
-  requestSizeMax,
   writeNewCertificate,
 } from '#pki';
 import type { Finding } from '../finding.js';
 import { skeleton } from '../plan/look-alikes.js';
 import { type Plan, usersOf } from '../plan/plan.js';
-import { memberNameRule, userNameRule } from '../plan/rules.js';
+import { userNameRule } from '../plan/rules.js';
+import { quoted } from '../shown.js';
 
 /** A certificate to issue. */
 export interface SingleRequest {
@@ -36,7 +36,7 @@ interface IssueOneOptions {
   readonly authority: Authority;
   readonly request: SingleRequest;
   /** A certificate signing request, instead of a new key. */
-  readonly csrFile?: string | undefined;
+  readonly csr?: CertificateRequest | undefined;
   /** Absolute. */
   readonly folder: string;
   readonly now: Date;
@@ -55,10 +55,9 @@ interface IssuedOne {
  *
  * @throws PkiError `file-exists`, `request-unreadable`, `request-refused` with all reasons, or a file system error
  */
-export async function issueOne({ authority, request, csrFile, folder, now }: IssueOneOptions): Promise<IssuedOne> {
+export async function issueOne({ authority, request, csr, folder, now }: IssueOneOptions): Promise<IssuedOne> {
   const certificatePath = join(folder, `${request.fileName}.crt`);
-  if (csrFile !== undefined) {
-    const csr = parseCertificateRequest(await readBytes(csrFile, requestSizeMax), csrFile);
+  if (csr !== undefined) {
     await refuseTaken(certificatePath);
     const certified = await authority.certify({ ...request, csr, now });
     await writeNewCertificate({ certificate: certificatePath }, certified);
@@ -84,12 +83,21 @@ async function refuseTaken(...paths: readonly string[]): Promise<void> {
  */
 export type Holder = 'member' | 'user' | 'none';
 
+function hostNameRule(name: string): Finding | undefined {
+  const hint = 'use the host name or IP address that clients connect to';
+  if (name === '') return { what: 'the name is missing', hint };
+  const verdict = checkName(name);
+  if (verdict.accepted && ['dns', 'ip'].includes(verdict.name.kind)) return undefined;
+  const reasons = verdict.accepted ? '' : `: ${verdict.reasons.join(', ')}`;
+  return { what: `${quoted(name)} is not a host name or IP address${reasons}`, hint };
+}
+
 /**
  * Refuses names that are too similar to another user's or member's. With auth enabled, members' and users' certificates both sign in
  * as the user with their common name.
  */
 export function nameFinding(holder: Holder, name: string, plan: Plan): Finding | undefined {
-  const rule = holder === 'user' ? userNameRule : memberNameRule;
+  const rule = holder === 'user' ? userNameRule : hostNameRule;
   const finding = rule(name);
   if (finding !== undefined || holder === 'none') return finding;
   const users = usersOf(plan).map((user) => ({ name: user.name, what: 'user' }));

@@ -10,11 +10,12 @@ import {
 } from '#pki';
 import { memberNames } from '../artifacts/members.js';
 import type { Finding } from '../finding.js';
-import { type Plan, usersOf } from '../plan/plan.js';
+import { hasCluster, type Plan, usersOf } from '../plan/plan.js';
 import { findProfile, profileNames } from '../plan/profiles.js';
 import { noSuch, numberFinding, usageOf } from '../usage.js';
 import type { SingleRequest } from './issue-one.js';
 import { type Holder, nameFinding } from './issue-one.js';
+import { fileNameOf, parseNames } from './typed-names.js';
 
 /** What a person asks for, unchecked. */
 export interface Asked {
@@ -30,21 +31,26 @@ export interface Asked {
 }
 
 const help = 'quorate cert issue --help has examples';
+/** RFC 5280 appendix A.1. Clients verify the alternative names, which may be longer. */
+const commonNameLengthMax = 64;
 
 /** Checks what is asked for by the plan and the profile. @throws WizardError `usage` with all mistakes */
 export function parseSingleRequest(asked: Asked, plan: Plan): SingleRequest {
   const found = findProfile(plan, asked.profile);
   const profile = found && profileOf(found.choice);
   const holder = profile === undefined ? 'none' : holderOf(profile);
-  const name = asked.name ?? profile?.commonNameDefault ?? '';
+  const allowsUris = profile?.nameKinds.includes('uri') === true;
+  const typed = asked.name ?? profile?.commonNameDefault ?? '';
+  const [name = '', ...more] = holder === 'user' ? [typed] : parseNames([typed], false);
+  const names = [...more, ...parseNames(asked.names ?? [], allowsUris)];
   const mistakes = [
     found === undefined ? noSuch('profile', asked.profile, profileNames(plan)) : nameFinding(holder, name, plan),
     ...keyFindings(asked),
     numberFinding('--days', asked.days, 1, profile?.daysMax ?? leafDaysMax),
-    ...(found === undefined || found.choice === 'peer' ? [] : markFindings([name, ...(asked.names ?? [])])),
+    ...(found === undefined || found.choice === 'peer' ? [] : markFindings([name, ...names])),
   ];
   if (found === undefined || mistakes.some((mistake) => mistake !== undefined)) throw usageOf(mistakes, help);
-  return complete({ asked, plan, found, name, holder });
+  return complete({ asked: { ...asked, names }, plan, found, name, holder });
 }
 
 const keyFindings = ({ keyType, hasKey }: Asked): readonly (Finding | undefined)[] =>
@@ -85,14 +91,20 @@ function complete({ asked, plan, found, name, holder }: Checked): SingleRequest 
   const own =
     member !== undefined && (choice === 'server' || choice === 'peer') ? memberNames(plan, member, choice) : [];
   const keyType = keyTypes.find((type) => type === asked.keyType);
+  // In `cert issue server lb --san lb.example.org`, a CA with name constraints could not sign the name lb.
+  const isLabel =
+    holder === 'member' && names.length > 0 && Boolean(plan.pki.nameConstraints) && !/[.:]|^localhost$/.test(name);
   return {
     profile: choice,
-    commonName: holder === 'none' ? '' : name,
-    names: [...(holder === 'none' ? [name] : own), ...names],
+    commonName: holder === 'none' ? '' : name.slice(0, commonNameLengthMax),
+    names: [...own, ...(holder !== 'user' && !isLabel ? [name] : []), ...names],
     days: days === undefined ? daysOf(choice, plan) : Number(days),
     keyType: keyType ?? found.keyType ?? member?.keyType ?? user?.keyType ?? plan.pki.keyType,
-    fileName: name,
-    notes: holder === 'user' && user === undefined && choice !== 'metrics-client' ? [unknownUser(name)] : [],
+    fileName: holder === 'user' ? name : fileNameOf(name),
+    notes:
+      holder === 'user' && user === undefined && choice !== 'metrics-client' && hasCluster(plan)
+        ? [unknownUser(name)]
+        : [],
     ...(organization === undefined ? {} : { organization }),
   };
 }

@@ -1,8 +1,10 @@
+import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { CommanderError, Option, Command as Parser } from 'commander';
 import { type ExitCode, exitCodes, WizardError } from '../errors.js';
 import { nearest } from '../nearest.js';
 import { version } from '../version.js';
+import { pkiFolder, planFile } from '../workspace/layout.js';
 import { commands, groups, otherNames, otherSecondNames } from './commands/catalogue.js';
 import {
   type CliCommand,
@@ -38,7 +40,8 @@ async function contextOf(invocation: Invocation, given: Options): Promise<Contex
     descriptor: given.caPassphraseFd,
     askForNew: given.yes !== true,
   });
-  const folder = resolve(dir ?? (environment.QUORATE_DIR || defaultDir));
+  const isInside = !existsSync(defaultDir) && existsSync(planFile) && existsSync(pkiFolder);
+  const folder = resolve(dir ?? (environment.QUORATE_DIR || (isInside ? '.' : defaultDir)));
   const run = (words: readonly string[]): Promise<ExitCode> =>
     runParsed({ ...invocation, args: [...words, ...(dir === undefined ? [] : ['--dir', dir])] });
   const flag = dir === undefined ? '' : ` --dir ${(await import('#templates')).shellArgument(dir)}`;

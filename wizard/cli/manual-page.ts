@@ -71,7 +71,7 @@ export const manualPage = (version: string): string =>
     '.SH EXIT STATUS',
     ...items(exitCodes),
     '.SH FILES',
-    'DIR is given by \\-\\-dir, else by QUORATE_DIR, else it is ./quorate.',
+    'DIR is given by \\-\\-dir, else by QUORATE_DIR, else it is ./quorate, or the current folder if that has a plan and a CA.',
     ...items(files),
     '.SH SEE ALSO',
     `${bold('etcdctl')}(1), ${bold('systemctl')}(1)`,

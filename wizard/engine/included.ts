@@ -26,7 +26,6 @@ export const included: Engine = {
   command: ['quorate', 'serve'],
   unit: {
     product: 'Quorate',
-    documentation: 'https://www.npmjs.com/package/quorate',
     finalExitCode: exitCodes.removed,
   },
   reloadsCa: true,

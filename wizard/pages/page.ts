@@ -37,14 +37,14 @@ h1 { font-size: 1.4rem; margin-bottom: .2rem; } h2 { font-size: 1.1rem; margin: 
 table { border-collapse: collapse; }
 th, td { padding: .35rem .7rem; border-bottom: 1px solid #8884; text-align: left; vertical-align: top; }
 thead th { position: sticky; top: 0; background: Canvas; font-weight: 600; font-size: .85rem; }
-tbody th { position: sticky; left: 0; background: Canvas; font-weight: 600; overflow-wrap: anywhere; max-width: 16rem; }
+tbody th { position: sticky; left: 0; background: Canvas; font-weight: 600; overflow-wrap: break-word; max-width: 16rem; }
 tbody th small { display: block; font-weight: 400; opacity: .7; }
-code { font-family: ui-monospace, monospace; overflow-wrap: anywhere; }
+code { font-family: ui-monospace, monospace; overflow-wrap: break-word; }
 td.all { background: #2e9e5b33; } td.part { background: #d9a40033; } td.none { opacity: .45; }
 .quiet { opacity: .75; }
 .badge { display: inline-block; border-radius: .3rem; padding: 0 .45rem; color: #fff; background: #6b7280; }
 .badge.good { background: var(--good); } .badge.bad { background: var(--bad); }
-.cards { display: grid; grid-template-columns: repeat(auto-fill, minmax(17rem, 1fr)); gap: .8rem; }
+.cards { display: grid; grid-template-columns: repeat(auto-fit, minmax(min(21rem, 100%), 1fr)); gap: .8rem; }
 .card { border: 1px solid #8886; border-radius: .5rem; padding: .6rem .9rem; }
 .card h3 { margin: 0 0 .4rem; font-size: 1rem; display: flex; justify-content: space-between; gap: .5rem; overflow-wrap: anywhere; }
 dl { display: grid; grid-template-columns: auto 1fr; gap: .1rem .8rem; margin: 0; }

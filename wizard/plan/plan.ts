@@ -35,7 +35,8 @@ export function usersOf(plan: Plan): readonly User[] {
 }
 
 /** The users whose certificates are in DIR. */
-export const kitUsersOf = (plan: Plan): readonly User[] => usersOf(plan).filter(({ key }) => key !== 'portal');
+export const kitUsersOf = (plan: Plan): readonly User[] =>
+  hasCluster(plan) ? usersOf(plan).filter(({ key }) => key !== 'portal') : [];
 
 /** The plan's settings for backups, with defaults. */
 export const backupsOf = ({ upkeep }: Plan) => ({ keep: 14, everyHours: 24, ...upkeep?.backups });
@@ -63,6 +64,16 @@ export const defaultPlan: Plan = {
     users: [{ name: 'app', roles: ['app-writer'], password: false }],
   },
 };
+
+/** Stands for the plan in a DIR that only has a CA and the certificates of `cert issue`. */
+export const standalonePlan: Plan = {
+  ...defaultPlan,
+  cluster: { ...defaultPlan.cluster, name: 'Quorate' },
+  members: [],
+  access: { roles: [], users: [] },
+};
+
+export const hasCluster = ({ members }: Plan): boolean => members.length > 0;
 
 /** The port for metrics and probes, without TLS, on the host's loopback address: client port + 2, as in kubeadm. */
 export const metricsPort = (member: Member): number => member.clientPort + 2;

@@ -1,13 +1,24 @@
 // Finds the files of the certificate that WHAT names on the command line.
 
 import { basename, dirname, extname, join, resolve } from 'node:path';
-import { authorityFiles, type Bundle, type BundlePaths, isTaken, profiles, readBundle } from '#pki';
+import {
+  authorityFiles,
+  type Bundle,
+  type BundlePaths,
+  Inventory,
+  type InventoryFile,
+  isTaken,
+  listFolder,
+  profiles,
+  readBundle,
+} from '#pki';
 import { WizardError } from '../../errors.js';
 import { didYouMean } from '../../nearest.js';
-import { type Plan, usersOf } from '../../plan/plan.js';
+import { hasCluster, type Plan, usersOf } from '../../plan/plan.js';
 import { issuedFolder, pkiFolder } from '../../workspace/layout.js';
 import { trustFileOf } from '../../workspace/rotation-stage.js';
 import { plannedCertificates } from '../planned.js';
+import { fileNameOf } from '../typed-names.js';
 import { type ExportedFile, type KubeadmUse, kubeadmFiles } from './formats.js';
 
 /** A certificate to export. */
@@ -24,25 +35,59 @@ export interface OtherFiles {
 }
 
 /** Whether WHAT is a path, not a name in the plan. */
-export const isPath = (what: string): boolean => /^[./~]|\.(crt|pem|cer|der)$/.test(what);
+export const isPath = (what: string): boolean => /^[./~]|\.(crt|pem|cer|der|p7b|crl|key)$/.test(what);
 
-/** Finds key and CA of any certificate: by default in the same folder, the CA also in DIR. */
-export async function sourceAt(what: string, dir: string, { key, ca }: OtherFiles): Promise<Source> {
-  const certificate = resolve(what);
+/**
+ * Finds the key and the CA of a certificate by their content. Failing that it takes those with the usual names, and last the CA of
+ * DIR, so that checks can say why they do not match.
+ */
+export async function pairedSource(
+  file: InventoryFile,
+  inventory: Inventory,
+  dir: string,
+  others: OtherFiles,
+): Promise<Source> {
+  const { path: certificate } = file;
   const name = basename(certificate, extname(certificate));
-  const beside = (file: string): string => join(dirname(certificate), file);
-  const keyPath = key ?? ((await isTaken(beside(`${name}.key`))) ? beside(`${name}.key`) : undefined);
-  const authority = join(dir, pkiFolder, authorityFiles.certificate);
-  const hasOwn = beside('ca.crt') !== authority && (await isTaken(beside('ca.crt')));
-  const caPath = ca ?? (hasOwn ? beside('ca.crt') : await trustFileOf(dir));
-  const keyAt = keyPath === undefined ? undefined : resolve(keyPath);
-  return { name, paths: { certificate, ca: resolve(caPath), key: keyAt } };
+  const beside = async (...names: readonly string[]): Promise<string | undefined> => {
+    for (const path of names.map((each) => join(dirname(certificate), each))) if (await isTaken(path)) return path;
+    return undefined;
+  };
+  const key = others.key ?? inventory.keyOf(file)?.path ?? (await beside(`${name}.key`, `${name}-key.pem`));
+  const found = others.ca ?? inventory.authorityOf(file)?.path ?? (await beside('ca.crt', 'ca.pem'));
+  // During a rotation, DIR trusts more than its signing CA.
+  const isOwn = others.ca === undefined && found === join(dir, pkiFolder, authorityFiles.certificate);
+  const ca = found === undefined || isOwn ? await trustFileOf(dir) : found;
+  return { name, paths: { certificate, ca: resolve(ca), key: key === undefined ? undefined : resolve(key) } };
 }
 
-/** Finds the files of a user (`app`) or of a member's certificate (`m1/server`). @throws WizardError `usage` */
-export function sourceOf(what: string, plan: Plan, dir: string, others: OtherFiles): Source {
-  const found = plannedCertificates(plan, dir, usersOf(plan)).find(({ name }) => name === what);
-  if (found === undefined) throw unknown(what, plan);
+/** Finds the key and the CA of the certificate in a file. @throws WizardError `usage` */
+export async function sourceAt(what: string, dir: string, others: OtherFiles): Promise<Source> {
+  const inventory = await Inventory.scan([what]);
+  const [file] = inventory.files;
+  if (file?.path !== resolve(what))
+    throw new WizardError('usage', `${what} is a folder`, { hint: 'name a certificate in it' });
+  return pairedSource(file, inventory, dir, others);
+}
+
+/** The file of the certificate that `cert issue` has made for this name. @throws WizardError `usage` if there are several */
+export async function issuedPath(name: string, dir: string): Promise<string | undefined> {
+  const profiles = await listFolder(join(dir, issuedFolder('')));
+  const candidates = profiles.map((profile) => join(dir, issuedFolder(profile), `${fileNameOf(name)}.crt`));
+  const taken = await Promise.all(candidates.map(isTaken));
+  const paths = candidates.filter((_, at) => taken[at]);
+  if (paths.length <= 1) return paths[0];
+  throw new WizardError('usage', `${name} has ${paths.length} certificates`, { hint: `use ${paths.join(' or ')}` });
+}
+
+/** Finds the files of a user (`app`), a member's certificate (`m1/server`), or one of `cert issue`. @throws WizardError `usage` */
+export async function sourceOf(what: string, plan: Plan, dir: string, others: OtherFiles): Promise<Source> {
+  const found = plannedCertificates(plan, dir, hasCluster(plan) ? usersOf(plan) : []).find(({ name }) => name === what);
+  if (found === undefined) {
+    const issued = await issuedPath(what, dir);
+    if (issued === undefined) throw unknown(what, plan);
+    return sourceAt(issued, dir, others);
+  }
   const { certificate, ca } = found;
   const key = others.key ?? found.key;
   return {

@@ -1,4 +1,4 @@
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import {
   type AuthorityState,
   authorityState,
@@ -24,6 +24,7 @@ import { findProfile } from '../../plan/profiles.js';
 import { withLedgersOf } from '../../workspace/authority.js';
 import { issuedFolder, pkiFolder } from '../../workspace/layout.js';
 import { plannedCertificates } from '../planned.js';
+import { fileNameOf } from '../typed-names.js';
 
 /** A certificate of the plan, which may be missing in DIR, or one that `cert issue` made there. */
 export interface Listed {
@@ -170,17 +171,23 @@ export const dueOf = (held: readonly ManagedCertificate[]): readonly ManagedCert
 
 /**
  * Selects the named certificates.
- * @param names users, members (both certificates), `MEMBER/server`, `MEMBER/peer`
+ * @param names users, members (both certificates), `MEMBER/server`, `MEMBER/peer`, names that were given to `cert issue`
  * @throws WizardError `usage` with all unknown names
  */
 export function choose(held: readonly Listed[], names: readonly string[]): readonly Listed[] {
-  const isNamed = ({ name }: Listed): boolean =>
-    names.some((wanted) => name === wanted || name.startsWith(`${wanted}/`));
-  const unknown = names.filter((wanted) => !held.some(({ name }) => name === wanted || name.startsWith(`${wanted}/`)));
+  const isPlanned = (name: string, wanted: string): boolean => name === wanted || name.startsWith(`${wanted}/`);
+  const matching = (wanted: string): readonly Listed[] => {
+    const planned = held.filter(({ name }) => isPlanned(name, wanted));
+    return planned.length > 0
+      ? planned
+      : held.filter(({ name }) => name.startsWith(issuedFolder('')) && basename(name) === fileNameOf(wanted));
+  };
+  const unknown = names.filter((wanted) => matching(wanted).length === 0);
   if (unknown.length > 0) {
     const known = held.map(({ name }) => name);
     const hint = didYouMean(unknown[0] ?? '', known) ?? `certificates: ${known.slice(0, 20).join(', ')}`;
     throw new WizardError('usage', `the plan has no certificate ${unknown.join(', ')}`, { unknown, hint });
   }
-  return held.filter(isNamed);
+  const chosen = new Set(names.flatMap(matching));
+  return held.filter((each) => chosen.has(each));
 }

@@ -1,22 +1,20 @@
-// Lists the certificates to verify, with what the plan expects of them.
-
-import { readdir } from 'node:fs/promises';
-import { basename, dirname, extname, join, resolve } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
 import {
   authorityFiles,
   type CertificateUse,
   type Expected,
-  isFolder,
+  Inventory,
+  type InventoryFile,
+  isTaken,
   listFolder,
   peerName,
-  readCertificates,
 } from '#pki';
 import { memberNames } from '../../artifacts/members.js';
 import { mapConcurrent } from '../../concurrent.js';
 import type { Plan } from '../../plan/plan.js';
 import { pkiFolder } from '../../workspace/layout.js';
 import { trustFileOf } from '../../workspace/rotation-stage.js';
-import { type OtherFiles, sourceAt } from '../export/source.js';
+import { isPath, issuedPath, type OtherFiles, pairedSource } from '../export/source.js';
 import { plannedCertificates } from '../planned.js';
 
 /** Which command creates it: apply, for a name in the plan; `cert issue`, for a profile; or another tool. */
@@ -93,51 +91,45 @@ export const trustPaths = (plan: Plan, dir: string): string[] => [
 
 // Finds the certificates and revocation lists in the paths given on the command line.
 
-const certificateFile = /\.(crt|pem|cer|der)$/i;
-const listFile = /\.crl(\.der|\.pem)?$/i;
-
-/** Whether a file contains CA certificates only. */
-const hasOnlyAuthorities = async (path: string): Promise<boolean> =>
-  (await readCertificates(path).catch(() => undefined))?.every(({ isAuthority }) => isAuthority) === true;
-
 interface Collected {
   readonly subjects: readonly Subject[];
   readonly authorities: readonly string[];
-  readonly lists: readonly string[];
+  /** Each with the file of the CA that has signed it, if that was found. */
+  readonly lists: readonly { readonly path: string; readonly ca: string | undefined }[];
 }
 
-/** Searches folders recursively. Certificates of the plan are checked against it. */
+/** Searches folders recursively. Certificates of the plan are checked against it. A key stands for its certificate. */
 export async function collect(
   paths: readonly string[],
   known: readonly Subject[],
   dir: string,
   others: OtherFiles,
 ): Promise<Collected> {
-  const files = (await mapConcurrent(paths, filesOf)).flat();
-  const lists = files.filter((path) => listFile.test(path));
-  const rest = files.filter((path) => !lists.includes(path));
-  const isCa = await mapConcurrent(rest, hasOnlyAuthorities);
-  const authorities = rest.filter((_, index) => isCa[index]);
-  const certificates = rest.filter((path) => !authorities.includes(path));
-  const subjects = await mapConcurrent(
-    certificates,
-    async (path) => known.find((each) => each.certificate === path) ?? subjectAt(path, dir, others),
+  const located = await mapConcurrent(paths, async (path) =>
+    (await isTaken(path)) || isPath(path) ? path : ((await issuedPath(path, dir)) ?? path),
   );
-  return { subjects, authorities, lists };
-}
-
-async function filesOf(path: string): Promise<string[]> {
-  const absolute = resolve(path);
-  if (!(await isFolder(absolute))) return [absolute];
-  const entries = await readdir(absolute, { recursive: true, withFileTypes: true });
-  return entries
-    .filter((entry) => !entry.isDirectory() && (certificateFile.test(entry.name) || listFile.test(entry.name)))
-    .map((entry) => join(entry.parentPath, entry.name))
-    .filter((file) => !/\.key\.pem$/.test(file))
-    .sort();
-}
-
-async function subjectAt(path: string, dir: string, others: OtherFiles): Promise<Subject> {
-  const { name, paths } = await sourceAt(path, dir, others);
-  return { ...paths, title: `certificate ${name}${extname(path)}`, maker: 'other' };
+  const inventory = await Inventory.scan(located);
+  const named = new Set(located.map((path) => resolve(path)));
+  const isDamagedList = ({ kind, path }: InventoryFile): boolean =>
+    kind === 'unreadable' && /\.crl(\.der|\.pem)?$/i.test(path);
+  const files = inventory.files.flatMap((file) => {
+    if (file.kind !== 'key' && file.kind !== 'request') return [file];
+    return named.has(file.path) ? [inventory.certificateOf(file) ?? file] : [];
+  });
+  const unique = [...new Map(files.map((file) => [file.path, file])).values()];
+  const lists = unique.filter((file) => file.kind === 'revocation list' || isDamagedList(file));
+  const subjects = await mapConcurrent(
+    unique.filter((file) => file.kind !== 'authority' && !lists.includes(file)),
+    async (file): Promise<Subject> =>
+      known.find((each) => each.certificate === file.path) ?? {
+        ...(await pairedSource(file, inventory, dir, others)).paths,
+        title: `certificate ${basename(file.path)}`,
+        maker: 'other',
+      },
+  );
+  return {
+    subjects,
+    authorities: unique.filter(({ kind }) => kind === 'authority').map(({ path }) => path),
+    lists: lists.map((file) => ({ path: file.path, ca: inventory.authorityOf(file)?.path })),
+  };
 }

@@ -3,9 +3,9 @@ import { isTaken, modeOf, readTextIfPresent } from '#pki';
 import { shellArgument } from '#templates';
 import { WizardError } from '../../errors.js';
 import { parsePlanText } from '../../plan/parse.js';
-import type { Plan } from '../../plan/plan.js';
+import { type Plan, standalonePlan } from '../../plan/plan.js';
 import { currentSshPool } from '../../runtime/hosts/ssh-pool.js';
-import { planFile } from '../../workspace/layout.js';
+import { kitsFolder, membersFolder, pkiFolder, planFile } from '../../workspace/layout.js';
 import { sayFinding } from '../report.js';
 import type { Context } from './command.js';
 
@@ -25,6 +25,20 @@ export async function readPlan(context: Context): Promise<Plan> {
   const plan = await findPlan(context);
   if (plan === undefined) throw await missing(context);
   return plan;
+}
+
+/**
+ * For commands that also work in a DIR without a cluster.
+ * @param needsCa false if the command creates it
+ * @throws like `readPlan`, also if DIR has lost the plan of its members
+ */
+export async function readPlanOrStandalone(context: Context, needsCa = true): Promise<Plan> {
+  const plan = await findPlan(context);
+  if (plan !== undefined) return plan;
+  const has = (folder: string): Promise<boolean> => isTaken(join(context.dir, folder));
+  if ((await has(membersFolder)) || (await has(kitsFolder)) || (needsCa && !(await has(pkiFolder))))
+    throw await missing(context);
+  return standalonePlan;
 }
 
 /** Checks that DIR has a plan, without reading it. @throws WizardError `plan-missing` */

@@ -11,10 +11,11 @@ export const certCommands: Catalogue = {
     summary: 'issue a certificate, for a new key or for a certificate signing request',
     arguments: {
       '<profile>': `${profiles}, or one of the plan's own`,
-      '[name]': "member, user or proxy host; kubeadm's profiles have a name of their own",
+      '[name]': "host name, IP address, member or user; kubeadm's profiles have a name of their own",
+      '[names...]': 'more host names and IP addresses',
     },
     options: {
-      '--san <names...>': 'additional DNS names and IP addresses',
+      '--san <names...>': 'the same as [names...]',
       '--days <n>': "validity; by default the profile's, at most the plan's certDays",
       '--key-type <type>': 'type of the new key; by default that of the plan for this profile, member or user',
       '--organization <text>': 'the organization in its subject',
@@ -23,8 +24,8 @@ export const certCommands: Catalogue = {
       ...jsonOption,
     },
     examples: {
+      'quorate cert issue server db.example.org 10.0.0.6': 'in an empty folder, this also creates a CA',
       'quorate cert issue client ci --days 30': 'writes ci.crt and ci.key to DIR/issued/client',
-      'quorate cert issue server lb --san lb.example.org 10.0.0.9': 'for a load balancer',
       'quorate cert issue apiserver-etcd-client':
         'for the Kubernetes API server; its permissions are those of its user in the plan',
       'quorate cert issue proxy-client proxy1.example.org': "for etcd's gRPC proxy: without a common name",
@@ -56,14 +57,17 @@ export const certCommands: Catalogue = {
     load: async () => (await import('./list.js')).list,
   },
   'cert show': {
-    summary: 'show one issued certificate',
-    arguments: { '<certificate>': 'serial number, or the user or member whose valid certificates are shown' },
+    summary: 'show a certificate, or all certificates, keys and revocation lists in a folder',
+    arguments: {
+      '<certificate>': 'a file, a folder, a serial number, a name whose valid certificates are shown, or ca',
+    },
     options: { '--pem': 'print the certificate in PEM', ...jsonOption },
     examples: {
+      'quorate cert show /etc/kubernetes/pki': 'what each file is, with its key and its CA',
       'quorate cert show app': 'who issued it, when, and when it expires',
       'quorate cert show 41:BC:2F:12:2E:00:5E:EA:B4:C1:7F:86:03:00:4F:7D': 'a serial number as openssl prints it',
     },
-    load: async () => (await import('./list.js')).show,
+    load: async () => (await import('./show.js')).show,
   },
   'cert revoke': {
     summary: 'revoke certificates and give members the new revocation list',
@@ -97,7 +101,7 @@ export const certCommands: Catalogue = {
   },
   'cert renew': {
     summary: 'renew certificates: those named, or all that are due, 30 days before they expire',
-    arguments: { '[names...]': 'users, members, MEMBER/server, MEMBER/peer' },
+    arguments: { '[names...]': 'users, members, MEMBER/server, MEMBER/peer, names given to cert issue' },
     options: {
       '--all': 'renew all certificates whose keys are in DIR, even if they are not due; revoked ones are skipped',
       '--days <n>': "validity; by default the plan's certDays",
@@ -137,7 +141,9 @@ export const certCommands: Catalogue = {
   },
   'cert export': {
     summary: 'write a certificate with its key and chain in the format that another program needs',
-    arguments: { '<what>': 'a user, MEMBER/server, MEMBER/peer, a member (for kubeadm), or the path of a certificate' },
+    arguments: {
+      '<what>': 'a user, MEMBER/server, MEMBER/peer, a member (for kubeadm), a name given to cert issue, or a path',
+    },
     options: {
       '--format <format>': 'pem, fullchain, combined, pkcs12, truststore, k8s-secret or kubeadm',
       '--out <path>': 'output file, or folder for pem and kubeadm; - is stdout',
@@ -246,7 +252,7 @@ export const certCommands: Catalogue = {
   },
   'cert lint': {
     summary: 'check certificates and revocation lists of any CA for compliance with RFC 5280',
-    arguments: { '<files...>': 'PEM or DER; a file may contain several' },
+    arguments: { '<files...>': 'files or folders; a file may contain several' },
     options: { '--strict': 'exit code 1 for warnings (SHOULD rules) as well', ...jsonOption },
     examples: {
       'quorate cert lint server.crt ca.crl': 'prints each violation with its rule and section',

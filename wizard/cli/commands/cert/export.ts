@@ -22,7 +22,7 @@ import { readSecret } from '../../secret-input.js';
 import type { Terminal } from '../../terminal.js';
 import type { Context } from '../command.js';
 import type { Options } from '../options.js';
-import { readPlan } from '../plan-file.js';
+import { readPlan, readPlanOrStandalone } from '../plan-file.js';
 
 /** `quorate cert export` */
 export async function exportCertificate(context: Context, given: Options): Promise<void> {
@@ -67,7 +67,7 @@ async function filesOf(
   const others = { key: given.key, ca: given.ca };
   const { name, paths } = isPath(what)
     ? await sourceAt(what, dir, others)
-    : sourceOf(what, await readPlan(context), dir, others);
+    : await sourceOf(what, await readPlanOrStandalone(context), dir, others);
   // Checked before asking for a password.
   const names = format === 'k8s-secret' ? secretNames(name, given) : undefined;
   const bundle = await readBundle(paths);
@@ -132,7 +132,12 @@ function formatOf(given: Options, terminal: Terminal): ExportFormat {
 
 /** The name of a Secret: as given, or that of the certificate. @throws WizardError `usage` with all mistakes */
 function secretNames(certificate: string, given: Options): SecretNames {
-  const name = given.secretName ?? certificate.toLowerCase().replaceAll('_', '-');
+  const name =
+    given.secretName ??
+    certificate
+      .toLowerCase()
+      .replace(/[^a-z0-9.]+/g, '-')
+      .replace(/^-|-$/g, '');
   const namespace = given.namespace;
   const wrong = [
     ...(isSecretName(name) ? [] : [`${JSON.stringify(name)} is not a valid name for a Secret`]),

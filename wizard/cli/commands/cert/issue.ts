@@ -1,39 +1,119 @@
 import { join } from 'node:path';
-import { profileName } from '#pki';
-import { issueOne } from '../../../certificates/issue-one.js';
+import {
+  type CertificateRequest,
+  checkName,
+  parseCertificate,
+  parseCertificateRequest,
+  profileName,
+  profileOf,
+  readBytes,
+  requestSizeMax,
+  subjectValues,
+} from '#pki';
+import { shellArgument } from '#templates';
+import { ensureCa } from '../../../certificates/ca.js';
+import { issueOne, type SingleRequest } from '../../../certificates/issue-one.js';
 import { parseSingleRequest } from '../../../certificates/single-request.js';
+import { WizardError } from '../../../errors.js';
+import { hasCluster } from '../../../plan/plan.js';
 import { openAuthorityOf } from '../../../workspace/authority.js';
 import { issuedFolder } from '../../../workspace/layout.js';
 import { forOwner } from '../../../workspace/ownership.js';
+import { trustFileOf } from '../../../workspace/rotation-stage.js';
+import { Passphrases } from '../../passphrases.js';
+import { confirmChange } from '../../questions/ask.js';
 import type { Context, Operands } from '../command.js';
 import { type Options, pathOf } from '../options.js';
-import { readPlan } from '../plan-file.js';
+import { readPlanOrStandalone } from '../plan-file.js';
+
+const normalized = (text: string): string | undefined => {
+  const verdict = checkName(text);
+  return verdict.accepted ? verdict.name.value : undefined;
+};
+
+/** Grants the further names of a CSR if the user confirms them. --yes does not: the CSR's author chooses them. */
+async function withNamesOf(
+  csr: CertificateRequest,
+  request: SingleRequest,
+  { terminal, flag }: Context,
+  given: Options,
+): Promise<SingleRequest> {
+  const granted = new Set(request.names.map(normalized));
+  const more = csr.names.flatMap(({ value }) => normalized(value) ?? []).filter((name) => !granted.has(name));
+  if (more.length === 0 || request.names.length === 0) return request;
+  const what = `${csr.where} also asks for ${more.join(', ')}`;
+  if (terminal.interactive && given.yes !== true && (await confirmChange(`${what}. Add to the certificate?`)))
+    return { ...request, names: [...request.names, ...more] };
+  const valued = { days: given.days, organization: given.organization, out: given.out, csr: given.csr };
+  const options = Object.entries(valued).flatMap(([name, value]) => (value === undefined ? [] : [`--${name}`, value]));
+  const names = [request.commonName, ...(given.names ?? []), ...(given.san ?? []), ...more].filter(
+    (name) => name !== '',
+  );
+  const line = [profileName(request.profile), ...names, ...options].map(shellArgument).join(' ');
+  throw new WizardError('answer-refused', what, { hint: `to grant them: quorate cert issue ${line}${flag}` });
+}
 
 /** `quorate cert issue` */
 export async function issue(context: Context, given: Options, [wanted]: Operands): Promise<void> {
-  const { terminal, dir, now } = context;
-  const csrFile = given.csr;
-  const asked = {
-    ...{ profile: String(wanted), name: given.name, names: given.san ?? [], days: given.days },
-    ...{ keyType: given.keyType, organization: given.organization, hasKey: csrFile !== undefined },
-  };
-  const request = parseSingleRequest(asked, await readPlan(context));
-  const authority = await openAuthorityOf(context);
+  const { terminal, dir, now, environment } = context;
+  const plan = await readPlanOrStandalone(context, false);
+  const parse = (name: string | undefined): SingleRequest =>
+    parseSingleRequest(
+      {
+        ...given,
+        profile: String(wanted),
+        name,
+        names: [...(given.names ?? []), ...(given.san ?? [])],
+        hasKey: given.csr !== undefined,
+      },
+      plan,
+    );
+  const takesNameOfCsr =
+    given.name === undefined && given.csr !== undefined && ['server', 'peer'].includes(String(wanted));
+  // Mistakes in the command line come before those in a file.
+  const checked = takesNameOfCsr ? undefined : parse(given.name);
+  const csr =
+    given.csr === undefined
+      ? undefined
+      : parseCertificateRequest(await readBytes(given.csr, requestSizeMax), given.csr);
+  const typed = checked ?? parse(csr && subjectValues(csr, 'CN')[0]);
+  const request = csr === undefined ? typed : await withNamesOf(csr, typed, context, given);
+  // As for a cluster on this machine, no passphrase is asked for: `cert passphrase` sets one at any time.
+  const passphrases = hasCluster(plan)
+    ? context.passphrases
+    : new Passphrases({ terminal, environment, descriptor: given.caPassphraseFd, askForNew: false });
+  const isNewCa = !hasCluster(plan) && (await ensureCa({ ...context, passphrases }, plan));
+  const authority = await openAuthorityOf({ dir, passphrases });
   const profile = profileName(request.profile);
   const folder = pathOf(given.out) ?? join(dir, issuedFolder(profile));
   const { certified, certificatePath, keyPath } = await forOwner(dir, () =>
-    issueOne({ authority, request, csrFile, folder, now: now() }).finally(() => authority.close()),
+    issueOne({ authority, request, csr, folder, now: now() }).finally(() => authority.close()),
   );
+  const ca = await trustFileOf(dir);
+  if (isNewCa) terminal.say(`created a CA in ${dir}; keep its key, pki/ca.key, secret`);
   for (const note of [...request.notes, ...certified.notes]) terminal.say(`note: ${note}`);
   const { serial, fingerprint, notBefore, notAfter } = certified;
+  const names = parseCertificate(certified.certificatePem, certificatePath).names.map(({ value }) => value);
   const { commonName, fileName } = request;
-  if (given.json === true) {
-    const made = { profile, commonName, serial, fingerprint, notBefore, notAfter };
-    return terminal.json({ ...made, certificate: certificatePath, key: keyPath });
-  }
+  if (given.json === true)
+    return terminal.json({
+      profile,
+      commonName,
+      names,
+      serial,
+      fingerprint,
+      notBefore,
+      notAfter,
+      certificate: certificatePath,
+      key: keyPath,
+      ca,
+    });
   terminal.result(certificatePath);
   if (keyPath !== undefined) terminal.result(keyPath);
   terminal.say(
-    `issued a ${profile} certificate for ${fileName}, serial ${serial}, valid until ${notAfter.toISOString()}`,
+    `issued a ${profile} certificate for ${commonName || fileName}, serial ${serial}, valid until ${notAfter.toISOString()}`,
   );
+  if (names.length > 0) terminal.say(`its names: ${names.join(', ')}`);
+  if (profileOf(request.profile).extendedUsages.includes('serverAuth'))
+    terminal.say(`clients trust it with --cacert ${shellArgument(ca)}`);
 }

@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
-import { type Linted, lintFile, PkiError } from '#pki';
-import { type ExitCode, exitCodes } from '../../../errors.js';
+import { Inventory, isFolder, type Linted, lintFile, PkiError } from '#pki';
+import { type ExitCode, exitCodes, WizardError } from '../../../errors.js';
 import { counted } from '../../../shown.js';
 import type { Terminal } from '../../terminal.js';
 import type { Context } from '../command.js';
@@ -23,11 +23,20 @@ async function lintOne(path: string): Promise<LintedFile> {
   }
 }
 
+async function filesIn(path: string): Promise<readonly string[]> {
+  if (!(await isFolder(path))) return [path];
+  const found = (await Inventory.scan([path])).files.filter(({ kind }) => kind !== 'key' && kind !== 'request');
+  if (found.length === 0)
+    throw new WizardError('no-such-certificate', `${path} contains no certificates or revocation lists`);
+  return found.map((file) => file.path);
+}
+
 /** `quorate cert lint`: exit code 1 for violations and unreadable files. */
 export async function lint({ terminal }: Context, given: Options): Promise<ExitCode> {
   const files: LintedFile[] = [];
   // One after the other, because a revocation list may have a million entries.
-  for (const path of given.files ?? []) files.push(await lintOne(resolve(path)));
+  for (const named of given.files ?? [])
+    for (const path of await filesIn(resolve(named))) files.push(await lintOne(path));
   const linted = files.flatMap((file) => file.linted);
   const findings = linted.flatMap((each) => each.findings);
   const refused = files.filter((file) => file.refused !== undefined).length;

@@ -9,13 +9,13 @@ import {
   type Reservation,
   stateOf,
 } from '#pki';
-import { certificateIn, findEntries, nameOf, selectIn } from '../../../certificates/find.js';
+import { nameOf, selectIn } from '../../../certificates/find.js';
 import type { Finding } from '../../../finding.js';
 import { matchPortalOf } from '../../../portal/records/administration.js';
 import { counted } from '../../../shown.js';
 import { noSuch, usageOf } from '../../../usage.js';
 import { withLedgersOf } from '../../../workspace/authority.js';
-import type { Cell, Terminal } from '../../terminal.js';
+import type { Cell } from '../../terminal.js';
 import type { Context } from '../command.js';
 import type { Options } from '../options.js';
 
@@ -139,66 +139,23 @@ function mistakesIn(given: Options): readonly Finding[] {
   ];
 }
 
-/** `quorate cert show` */
-export async function show(context: Context, given: Options): Promise<void> {
-  const { terminal } = context;
-  const now = context.now();
-  const found = await withLedgersOf(context, (ledgers) =>
-    findEntries(ledgers, String(given.certificate), now).map((entry) => ({
-      entry,
-      pem: certificateIn(ledgers, entry.serial),
-    })),
-  );
-  if (given.json === true)
-    return terminal.json({ certificates: found.map(({ entry, pem }) => ({ ...entryJson(entry, now), pem })) });
-  if (given.pem === true) {
-    for (const { entry, pem } of found) {
-      if (pem !== undefined) terminal.result(pem.trimEnd());
-      else terminal.say(`the ledger has no copy of ${entry.serial}, because an early version issued it`);
-    }
-    return;
-  }
-  for (const [index, { entry }] of found.entries()) {
-    if (index > 0) terminal.result('');
-    sayEntry(terminal, entry, now);
-  }
-  const current = found.filter(({ entry }) => stateOf(entry, now) === 'issued').length;
-  if (found.length > 1) terminal.say(`${found.length} certificates, ${current} of them valid`);
-}
-
-function sayEntry(terminal: Terminal, entry: LedgerEntry, now: Date): void {
-  const { serial, profile, organization, names, by, at, notBefore, notAfter, fingerprint, revocation } = entry;
-  terminal.table([
-    ['serial', serial],
-    ['subject', organization === undefined ? nameOf(entry) : `${nameOf(entry)} (${organization})`],
-    ['profile', profile],
-    ['state', stateCell(entry, now)],
-    ...(revocation === undefined ? [] : [['revoked', `${revocation.at} by ${revocation.by}: ${revocation.reason}`]]),
-    ['left', leftCell(entry, now)],
-    ['valid', `${notBefore} to ${notAfter}`],
-    ['issued', `${at}${by === undefined ? '' : ` by ${by}`}`],
-    ...(names.length === 0 ? [] : [['names', names.join(', ')]]),
-    ['sha-256', fingerprint],
-  ]);
-}
-
 /** Below these limits the remaining days are shown in yellow and in red. */
 const [yellowDays, redDays] = [30, 7];
 
-const entryJson = (entry: LedgerEntry, now: Date): object => ({
+export const entryJson = (entry: LedgerEntry, now: Date): object => ({
   ...entry,
   state: stateOf(entry, now),
   daysLeft: daysLeft({ notAfter: new Date(entry.notAfter) }, now),
 });
 
-function stateCell(entry: LedgerEntry, now: Date): Cell {
+export function stateCell(entry: LedgerEntry, now: Date): Cell {
   const state = stateOf(entry, now);
   if (state === 'issued') return { text: state, style: 'green' };
   if (state === 'expired') return { text: state, style: 'dim' };
   return { text: `revoked ${entry.revocation?.at.slice(0, 10)}`, style: 'red' };
 }
 
-function leftCell(entry: LedgerEntry, now: Date): Cell {
+export function leftCell(entry: LedgerEntry, now: Date): Cell {
   const days = daysLeft({ notAfter: new Date(entry.notAfter) }, now);
   if (stateOf(entry, now) === 'revoked') return { text: '-', style: 'dim' };
   if (days < 0) return { text: `${-days} days ago`, style: 'dim' };

@@ -16,12 +16,12 @@ import { usage } from '../../../usage.js';
 import { membersFolder } from '../../../workspace/layout.js';
 import type { Context } from '../command.js';
 import { type Options, pathOf } from '../options.js';
-import { readPlan } from '../plan-file.js';
+import { readPlanOrStandalone } from '../plan-file.js';
 
 /** `quorate cert renew` */
 export async function renew(context: Context, given: Options): Promise<ExitCode> {
   const { terminal, dir, now, passphrases, signal } = context;
-  const plan = await readPlan(context);
+  const plan = await readPlanOrStandalone(context);
   const names = given.names ?? [];
   const listed = await listCertificates(plan, dir);
   const held = await readCertificates(names.length === 0 ? listed : choose(listed, names), dir, now());

@@ -31,7 +31,7 @@ import { kitFiles, memberFiles, memberFolder } from '../../../workspace/layout.j
 import type { Context } from '../command.js';
 import { confirmed } from '../confirm.js';
 import type { Options } from '../options.js';
-import { readPlan } from '../plan-file.js';
+import { readPlanOrStandalone } from '../plan-file.js';
 
 const title = (entry: LedgerEntry): string => `${entry.serial}, ${entry.profile} certificate of ${nameOf(entry)}`;
 
@@ -117,7 +117,7 @@ export async function revoke(context: Context, given: Options): Promise<void> {
   const { terminal, dir, passphrases } = context;
   const now = context.now();
   const reason = parseReason(given);
-  const plan = await readPlan(context);
+  const plan = await readPlanOrStandalone(context);
   const { issued, renewable } = await synchronizePortal(plan, dir, now);
   const { chosen, spared } = await withLedgersOf(context, (ledgers) => {
     const found = choose(ledgers, given.names ?? [], reason, now);
@@ -188,7 +188,7 @@ function rowsOf({ list, revoked, copies }: Shown, now: Date): string[][] {
 export async function crl(context: Context, given: Options): Promise<void> {
   const { terminal, dir } = context;
   const days = parseDays(given);
-  const plan = await readPlan(context);
+  const plan = await readPlanOrStandalone(context);
   if (given.renew === true) {
     const job = { ...context, plan, now: context.now(), days };
     const { listed, delivered } = await updateCrl(job, async () => undefined, true);

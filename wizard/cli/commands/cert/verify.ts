@@ -17,13 +17,13 @@ import {
 } from '../../../certificates/verify/verify.js';
 import { verifyDir, withRegister } from '../../../certificates/verify/whole.js';
 import { mapConcurrent } from '../../../concurrent.js';
-import type { ExitCode } from '../../../errors.js';
+import { type ExitCode, WizardError } from '../../../errors.js';
 import type { Plan } from '../../../plan/plan.js';
 import { usage } from '../../../usage.js';
 import type { Terminal } from '../../terminal.js';
 import type { Context } from '../command.js';
 import { type Options, pathOf } from '../options.js';
-import { findPlan, readPlan } from '../plan-file.js';
+import { checkPlanIsThere, findPlan, readPlanOrStandalone } from '../plan-file.js';
 import { sayTotal } from './lint.js';
 
 /** `quorate cert verify`: exit code 1 for errors. */
@@ -32,7 +32,9 @@ export async function verify(context: Context, given: Options): Promise<ExitCode
   const options = { dir, flag, now: now() };
   const paths = given.paths ?? [];
   const live = given.live === true || given.endpoint !== undefined;
-  const plan = paths.length > 0 || given.endpoint !== undefined ? await findPlan(context) : await readPlan(context);
+  if (given.live === true && paths.length === 0) await checkPlanIsThere(context);
+  const plan =
+    paths.length > 0 || given.endpoint !== undefined ? await findPlan(context) : await readPlanOrStandalone(context);
   const verified = await withRegister(dir, terminal.say, async (register) => [
     ...(paths.length > 0 ? await verifyPaths(paths, plan, register, options, given) : []),
     ...(live ? await verifyEndpoints(context, plan, register, given) : []),
@@ -55,13 +57,28 @@ async function verifyPaths(
     ca: given.ca,
   });
   const authority = authorityPaths(dir);
-  const [ca = authority.certificate, asked] = [pathOf(given.ca), pathOf(given.crl)];
-  const { verified, list } = await verifyLists(asked === undefined ? lists : [asked, ...lists], ca, options);
-  const own = list ?? (await verifyLists(authority.lists, authority.certificate, options)).list;
+  const [ca, asked] = [pathOf(given.ca), pathOf(given.crl)];
+  const checked = await mapConcurrent(
+    asked === undefined ? lists : [{ path: asked, ca: subjects[0]?.ca }, ...lists],
+    async (list) => ({
+      ca: ca ?? list.ca,
+      ...(await verifyLists([list.path], ca ?? list.ca ?? authority.certificate, options)),
+    }),
+  );
+  const own = (await verifyLists(authority.lists, authority.certificate, options)).list;
+  // Serial numbers are only unique within a CA.
+  const listOf = (subject: Subject) =>
+    checked.find((each) => each.list !== undefined && (each.ca ?? subject.ca) === subject.ca)?.list ?? own;
+  if (authorities.length + checked.length + subjects.length === 0)
+    throw new WizardError('no-such-certificate', `${paths.join(', ')} contains no certificates or revocation lists`);
   return [
     ...(await mapConcurrent(authorities, (path) => verifyAuthority(path, options))),
-    ...verified,
-    ...(await verifySubjects(subjects, { list: own, register }, options)),
+    ...checked.flatMap(({ verified }) => verified),
+    ...(
+      await mapConcurrent(subjects, (subject) =>
+        verifySubjects([subject], { list: listOf(subject), register }, options),
+      )
+    ).flat(),
   ];
 }
 

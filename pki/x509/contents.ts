@@ -1,0 +1,84 @@
+// Recognises certificates, revocation lists, keys and requests by their content, in any of the usual containers.
+
+import { PkiError } from '../errors.js';
+import { contextTag, DerError, derTags, expectTag, readInside, readOid, readValue } from './der.js';
+import { looksLikeRevocationList } from './fields.js';
+import { blocksOf, type PemBlock, type Wanted } from './pem.js';
+
+export type ItemKind = 'certificate' | 'revocation list' | 'key' | 'request' | 'other';
+
+export interface Item extends PemBlock {
+  readonly kind: ItemKind;
+  /** Whether it came from PKCS #7, which has no order. */
+  readonly isUnordered?: true;
+}
+
+function kindOf(label: string): ItemKind {
+  if (/^((TRUSTED|X509) )?CERTIFICATE$/.test(label)) return 'certificate';
+  if (/^(X509 )?CRL$/.test(label)) return 'revocation list';
+  if (label.endsWith('PRIVATE KEY')) return 'key';
+  return label.endsWith('CERTIFICATE REQUEST') ? 'request' : 'other';
+}
+
+/** `-----BEGIN` in base64, as in Kubernetes Secrets and kubeconfig files. Lines of 76 or 64 characters may continue. */
+const encodedPem = /LS0tLS1CRUdJT(?:[A-Za-z0-9+/]|(?<=^[A-Za-z0-9+/]{64}(?:[A-Za-z0-9+/]{12})?)\r?\n)+={0,2}/gm;
+
+/** RFC 7292 4: begins with the version 3. A certificate begins with its signed part. */
+const isPkcs12 = (bytes: Buffer): boolean => /^30(?:80|8[1-4]..(?:..){0,3}|..)020103/.test(bytes.toString('hex', 0, 9));
+
+/**
+ * Returns all that a file contains: in PEM, DER, PKCS #7, or PEM within base64. DER that is damaged counts as a certificate.
+ * @throws PkiError with the wanted code
+ */
+export function itemsOf(bytes: Buffer, wanted: Wanted): Item[] {
+  const text = bytes.toString('latin1');
+  const encoded = text.includes('-----BEGIN ') ? [] : [...text.matchAll(encodedPem)];
+  const decoded = encoded.map(([base64]) => `${Buffer.from(base64, 'base64').toString('latin1')}\n`).join('');
+  const blocks = blocksOf(encoded.length > 0 ? Buffer.from(decoded, 'latin1') : bytes, wanted);
+  if (blocks.length > 0) return blocks.flatMap(unpack);
+  const { code, where } = wanted;
+  if (isPkcs12(bytes)) {
+    const hint = `take its certificates: openssl pkcs12 -nokeys -in ${where} -out NEW; its key: openssl pkcs12 -nocerts -nodes -in ${where} -out NEW`;
+    throw new PkiError(code, `${where} is PKCS#12 (.pfx, .p12), not a certificate`, { where, hint });
+  }
+  return unpack({
+    label: unlessDamaged(() => looksLikeRevocationList(bytes)) ? 'X509 CRL' : 'CERTIFICATE',
+    der: bytes,
+  });
+}
+
+function unpack({ label, der }: PemBlock): Item[] {
+  const kind = label === 'PKCS7' ? 'certificate' : kindOf(label);
+  const packed = kind === 'certificate' ? unlessDamaged(() => pkcs7Certificates(der)) : undefined;
+  return (
+    packed?.map((each) => ({ kind, label: 'CERTIFICATE', der: each, isUnordered: true })) ?? [{ kind, label, der }]
+  );
+}
+
+function unlessDamaged<Value>(read: () => Value): Value | undefined {
+  try {
+    return read();
+  } catch (error) {
+    if (error instanceof DerError) return undefined;
+    throw error;
+  }
+}
+
+const signedData = '1.2.840.113549.1.7.2';
+
+/** The certificates of PKCS #7 (RFC 2315), which Windows writes as .p7b; undefined for other DER. @throws DerError */
+function pkcs7Certificates(der: Buffer): Buffer[] | undefined {
+  const [type, content] = readInside(readValue(der), derTags.sequence, 'the file');
+  if (type?.tag !== derTags.oid || readOid(type, 'its type') !== signedData) return undefined;
+  const [data] = readInside(content, contextTag(0, true), 'its content');
+  const parts = readInside(data, derTags.sequence, 'its signed data');
+  const certificates = parts.find(({ tag }) => tag === contextTag(0, true));
+  if (certificates === undefined) throw new DerError('it contains no certificates');
+  return readInside(certificates, certificates.tag, 'its certificates').map(
+    (each) => expectTag(each, derTags.sequence, 'a certificate').whole,
+  );
+}
+
+/** For messages: `private key, certificate request`. */
+export const describeItems = (items: readonly Item[]): string =>
+  [...new Set(items.map(({ label }) => label.toLowerCase()))].join(', ');

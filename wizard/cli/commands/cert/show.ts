@@ -1,0 +1,131 @@
+import { join } from 'node:path';
+import {
+  authorityFiles,
+  daysLeft,
+  Inventory,
+  type InventoryFile,
+  isTaken,
+  type LedgerEntry,
+  PkiError,
+  pemOf,
+  stateOf,
+} from '#pki';
+import { isPath } from '../../../certificates/export/source.js';
+import { certificateIn, findEntries, nameOf } from '../../../certificates/find.js';
+import { WizardError } from '../../../errors.js';
+import { counted, printable } from '../../../shown.js';
+import { withLedgersOf } from '../../../workspace/authority.js';
+import { pkiFolder } from '../../../workspace/layout.js';
+import type { Terminal } from '../../terminal.js';
+import type { Context } from '../command.js';
+import type { Options } from '../options.js';
+import { entryJson, leftCell, stateCell } from './list.js';
+
+/** `quorate cert show`. A word that is both a name in the ledger and a file means the name. */
+export async function show(context: Context, given: Options): Promise<void> {
+  const wanted = String(given.certificate);
+  if (isPath(wanted)) return showFiles(context, wanted, given);
+  try {
+    await showIssued(context, given);
+  } catch (error) {
+    const isUnknown =
+      (error instanceof WizardError || error instanceof PkiError) &&
+      ['no-such-certificate', 'authority-absent'].includes(error.code);
+    const path = wanted === 'ca' ? join(context.dir, pkiFolder, authorityFiles.certificate) : wanted;
+    if (!isUnknown || !(await isTaken(path))) throw error;
+    await showFiles(context, path, given);
+  }
+}
+
+async function showIssued(context: Context, given: Options): Promise<void> {
+  const { terminal } = context;
+  const now = context.now();
+  const found = await withLedgersOf(context, (ledgers) =>
+    findEntries(ledgers, String(given.certificate), now).map((entry) => ({
+      entry,
+      pem: certificateIn(ledgers, entry.serial),
+    })),
+  );
+  if (given.json === true)
+    return terminal.json({ certificates: found.map(({ entry, pem }) => ({ ...entryJson(entry, now), pem })) });
+  if (given.pem === true) {
+    for (const { entry, pem } of found) {
+      if (pem !== undefined) terminal.result(pem.trimEnd());
+      else terminal.say(`the ledger has no copy of ${entry.serial}, because an early version issued it`);
+    }
+    return;
+  }
+  for (const [index, { entry }] of found.entries()) {
+    if (index > 0) terminal.result('');
+    sayEntry(terminal, entry, now);
+  }
+  const current = found.filter(({ entry }) => stateOf(entry, now) === 'issued').length;
+  if (found.length > 1) terminal.say(`${found.length} certificates, ${current} of them valid`);
+}
+
+function sayEntry(terminal: Terminal, entry: LedgerEntry, now: Date): void {
+  const { serial, profile, organization, names, by, at, notBefore, notAfter, fingerprint, revocation } = entry;
+  terminal.table([
+    ['serial', serial],
+    ['subject', organization === undefined ? nameOf(entry) : `${nameOf(entry)} (${organization})`],
+    ['profile', profile],
+    ['state', stateCell(entry, now)],
+    ...(revocation === undefined ? [] : [['revoked', `${revocation.at} by ${revocation.by}: ${revocation.reason}`]]),
+    ['left', leftCell(entry, now)],
+    ['valid', `${notBefore} to ${notAfter}`],
+    ['issued', `${at}${by === undefined ? '' : ` by ${by}`}`],
+    ...(names.length === 0 ? [] : [['names', names.join(', ')]]),
+    ['sha-256', fingerprint],
+  ]);
+}
+
+/** A file, with the other files that belong to it. */
+function describeFile(file: InventoryFile, inventory: Inventory) {
+  const { path, kind, certificates, error } = file;
+  return {
+    path,
+    kind,
+    certificates,
+    key: inventory.keyOf(file)?.path,
+    certificate: kind === 'key' ? inventory.certificateOf(file)?.path : undefined,
+    ca: inventory.authorityOf(file)?.path,
+    error: error?.message,
+  };
+}
+
+function fileRows(file: ReturnType<typeof describeFile>, now: Date): string[][] {
+  const { path, kind, certificates, key, certificate, ca, error } = file;
+  const rows = [
+    ['file', `${path}: ${error ?? (kind === 'authority' ? 'CA' : kind)}`],
+    ...certificates.flatMap((each) => [
+      ['subject', each.organization === undefined ? each.commonName : `${each.commonName} (${each.organization})`],
+      ['  names', [...each.names.map(({ value }) => value), ...each.otherNames].join(', ')],
+      ['  usages', each.extendedUsages.join(', ')],
+      ['  issuer', each.issuer],
+      ['  valid', `${each.notBefore.toISOString()} to ${each.notAfter.toISOString()}`],
+      ['  left', each.notAfter > now ? counted(daysLeft(each, now), 'day') : 'expired'],
+      ['  serial', each.serial],
+      ['  sha-256', each.fingerprint],
+    ]),
+    ['key', key ?? ''],
+    ['key of', certificate ?? ''],
+    ['CA', ca === path ? '' : (ca ?? '')],
+  ];
+  return rows.filter(([, value]) => value !== '').map((row) => row.map(printable));
+}
+
+async function showFiles({ terminal, now }: Context, path: string, given: Options): Promise<void> {
+  const inventory = await Inventory.scan([path]);
+  const [first, ...more] = inventory.files;
+  if (first === undefined) throw new WizardError('no-such-certificate', `${path} contains no certificates or keys`);
+  if (first.error !== undefined && more.length === 0) throw first.error;
+  const files = inventory.files.map((file) => describeFile(file, inventory));
+  if (given.json === true) return terminal.json({ files });
+  if (given.pem === true) return terminal.result(pemOf(files.flatMap(({ certificates }) => certificates)).trimEnd());
+  // Keys are shown with their certificates.
+  const shown = files.filter((file) => file.kind !== 'key' || !files.some(({ key }) => key === file.path));
+  for (const [index, file] of shown.entries()) {
+    if (index > 0) terminal.result('');
+    terminal.table(fileRows(file, now()));
+  }
+}
