@@ -1,7 +1,7 @@
 import { templateFile } from './files.js';
 
 /** The scripts in host/ that can be run. The others are parts of these. */
-export type HostScript = 'systemd' | 'static-pod' | 'installer';
+export type HostScript = 'systemd' | 'static-pod' | 'installer' | 'kubeadm' | 'files';
 
 const read = (name: string): string => templateFile(`host/${name}.sh`);
 

@@ -34,6 +34,7 @@ export {
   typedArgument,
   type Variables,
 } from './quoting.js';
+export { statefulSetManifests, statefulSetSecret } from './statefulset.js';
 export {
   type CertificateUnits,
   certificateUnits,

@@ -113,7 +113,7 @@ const environmentRow = ({ environmentFile }: Kit): string =>
 const passwordText = ({ passwordFile }: Kit): string =>
   passwordFile === undefined
     ? ''
-    : `\nThe file ${markdownCode(fileName(passwordFile))} contains your password, for clients that can't use a certificate. Protect it like the key.\n`;
+    : `\nThe file ${markdownCode(fileName(passwordFile))} contains your password, for clients that sign in by name and password. They still need the certificate to connect. Protect it like the key.\n`;
 
 /** The commands that set up automatic renewal, in the kit's folder. */
 export const dailyRenewal = {

@@ -18,23 +18,33 @@ export interface StaticPod {
 }
 
 /** Quotes a value, because YAML parsers differ on what needs quotes. */
-function quoted(value: string): Scalar {
+export function quoted(value: string): Scalar {
   const scalar = new Scalar(value);
   scalar.type = Scalar.QUOTE_DOUBLE;
   return scalar;
 }
 
-const probe = (path: string, port: number, timing: object): object => ({
-  httpGet: { host: '127.0.0.1', path, port, scheme: 'HTTP' },
+/** Kubernetes parses YAML 1.1, in which yes, on and 1:20 are no strings. This version quotes them. */
+export const yamlDocuments = (documents: readonly object[]): string =>
+  documents.map((document) => stringify(document, { version: '1.1', lineWidth: 0 })).join('---\n');
+
+/** Without a host, the kubelet probes the address of the pod. */
+interface ProbeTarget {
+  readonly host?: string;
+  readonly port: number;
+}
+
+const probe = (path: string, { host, port }: ProbeTarget, timing: object): object => ({
+  httpGet: { host, path, port, scheme: 'HTTP' },
   timeoutSeconds: 15,
   ...timing,
 });
 
 // The timings of kubeadm's etcd pod, which tolerate slow disks.
-const probes = (port: number): object => ({
-  startupProbe: probe('/readyz', port, { periodSeconds: 10, failureThreshold: 24 }),
-  livenessProbe: probe('/livez', port, { periodSeconds: 10, failureThreshold: 8 }),
-  readinessProbe: probe('/readyz', port, { periodSeconds: 1, failureThreshold: 3 }),
+export const probes = (target: ProbeTarget): object => ({
+  startupProbe: probe('/readyz', target, { periodSeconds: 10, failureThreshold: 24 }),
+  livenessProbe: probe('/livez', target, { periodSeconds: 10, failureThreshold: 8 }),
+  readinessProbe: probe('/readyz', target, { periodSeconds: 1, failureThreshold: 3 }),
 });
 
 /** The manifest for the kubelet's staticPodPath. */
@@ -51,6 +61,8 @@ export function staticPod(pod: StaticPod): string {
     spec: {
       hostNetwork: true,
       priorityClassName: 'system-node-critical',
+      // Without an API server, nothing translates the class into its number.
+      priority: 2_000_001_000,
       securityContext: { seccompProfile: { type: 'RuntimeDefault' } },
       containers: [
         {
@@ -60,7 +72,7 @@ export function staticPod(pod: StaticPod): string {
           command: pod.command.map(quoted),
           env: Object.entries(pod.variables).map(([name, value]) => ({ name, value: quoted(value) })),
           resources: { requests: { cpu: '100m', memory: '100Mi' } },
-          ...probes(pod.metricsPort),
+          ...probes({ host: '127.0.0.1', port: pod.metricsPort }),
           securityContext: {
             // The host's keys belong to root. The data may belong to another user, from an etcd that ran there before.
             runAsUser: 0,
@@ -82,8 +94,7 @@ export function staticPod(pod: StaticPod): string {
       ],
     },
   };
-  // Kubernetes parses YAML 1.1, in which yes, on and 1:20 are no strings. This version quotes them.
-  return stringify(manifest, { version: '1.1', lineWidth: 0 });
+  return yamlDocuments([manifest]);
 }
 
 /** A certificate as a Kubernetes Secret. */
@@ -97,6 +108,8 @@ export interface TlsSecret {
   readonly certificatePem?: string;
   readonly keyPem?: string;
   readonly caPem: string;
+  /** Further keys, such as `endpoints`. */
+  readonly extra?: Readonly<Record<string, string>>;
 }
 
 const label = '[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?';
@@ -111,7 +124,7 @@ export const isNamespaceName = (text: string): boolean => new RegExp(`^${label}$
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
 
 /** The manifest for kubectl apply. @throws TemplateError for invalid names, or if kubernetes.io/tls has no key */
-export function tlsSecret({ name, namespace, type, certificatePem, keyPem, caPem }: TlsSecret): string {
+export function tlsSecret({ name, namespace, type, certificatePem, keyPem, caPem, extra = {} }: TlsSecret): string {
   if (!isSecretName(name))
     throw new TemplateError(`${JSON.stringify(name)} is not a valid name for a Secret`, { name });
   if (namespace !== undefined && !isNamespaceName(namespace)) {
@@ -129,10 +142,10 @@ export function tlsSecret({ name, namespace, type, certificatePem, keyPem, caPem
       'ca.crt': base64(caPem),
       ...(certificatePem === undefined ? {} : { 'tls.crt': base64(certificatePem) }),
       ...(keyPem === undefined ? {} : { 'tls.key': base64(keyPem) }),
+      ...Object.fromEntries(Object.entries(extra).map(([key, value]) => [key, base64(value)])),
     },
   };
-  // Kubernetes parses YAML 1.1, in which yes, on and 1:20 are no strings. This version quotes them.
-  return stringify(manifest, { version: '1.1', lineWidth: 0 });
+  return yamlDocuments([manifest]);
 }
 
 export const kubeadmVersions = ['v1beta4', 'v1beta3'] as const;
@@ -155,5 +168,5 @@ export function kubeadmConfiguration({ apiVersion, ...external }: ExternalEtcd):
     kind: 'ClusterConfiguration',
     etcd: { external },
   };
-  return stringify(configuration, { version: '1.1', lineWidth: 0 });
+  return yamlDocuments([configuration]);
 }

@@ -111,6 +111,16 @@ export class Authority implements AuthorityChain {
     };
   }
 
+  /**
+   * Certifies the key of an earlier certificate again. The caller has to have checked that certificate.
+   * @throws PkiError `request-refused` with every reason
+   */
+  async recertify(request: Request, key: KeyObject, now: Date): Promise<Certified> {
+    const reasons = requestFindings(request, this.certificate, now, key);
+    if (reasons.length > 0) refuse(`${profileName(request.profile)} ${quote(request.commonName)}`, reasons);
+    return this.#certify(request, now, key);
+  }
+
   /** @internal Used by renewRevocationList, which writes the files. */
   async signRevocationList({ revocations, number, updates }: NextList): Promise<RevocationList> {
     const { signRevocationList } = await signing();

@@ -2,6 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
+import type { PkiError } from '#pki';
 import { decodeText, readText } from '#pki';
 import { temporaryFolder } from '../wizard/apply/folder.js';
 
@@ -26,8 +27,9 @@ for (const [title, bytes, said, encoding] of [
 ] as const) {
   test(`a text is refused instead of decoded wrongly: ${title}`, (t) => {
     const error = t.throws(() => decodeText(bytes, 'plan.yaml'), { message: said, code: 'text-unreadable' });
-    t.regex(error?.hint ?? '', new RegExp(`^save it as UTF-8.*: iconv -f ${encoding} -t UTF-8 plan.yaml$`));
-    t.is(error?.hint?.includes('guess'), encoding === 'WINDOWS-1252');
+    const { hint = '' } = error as PkiError;
+    t.regex(hint, new RegExp(`^save it as UTF-8.*: iconv -f ${encoding} -t UTF-8 plan.yaml$`));
+    t.is(hint.includes('guess'), encoding === 'WINDOWS-1252');
   });
 }
 

@@ -26,13 +26,16 @@ onServers.test('a deploy ends when a host gets unreachable, and names it; the ne
     t.regex(stderr, /^error: .*\bm2\b/m);
   };
   // While it looks, and while it copies.
-  for (const ms of [500, 5000]) {
+  for (const ms of [500, 2000]) {
     await cutAfter(ms);
     await link('up');
   }
   await done('deploy', '--yes');
   // While members restart. The others serve.
-  for (const ms of [4000, 7000]) {
+  const from = performance.now();
+  await done('deploy', '--restart', '--yes');
+  const restartMs = performance.now() - from;
+  for (const ms of [0.2, 0.35].map((share) => Math.round(share * restartMs))) {
     await cutAfter(ms, '--restart');
     t.is((await quorate('kv', 'put', '/app/x', `${ms}`)).code, 0);
     await link('up');
@@ -46,9 +49,9 @@ onServers.test('a host that is four fifths of the time busy with something else 
   const booted = await bootServers(t, 3);
   const { dir, done, quorate } = await adminOf(t, booted, 'included');
   const [, h2] = booted.servers;
-  // All of its processes but the first are stopped and go on, again and again.
-  const busy = 'while :; do kill -STOP -1; sleep 0.2; kill -CONT -1; sleep 0.05; done';
-  await h2.run(`systemd-run --quiet sh -c '${busy}'`);
+  // Its processes are stopped and continued, again and again. Not those of the user sshd, whose sandbox does not survive that.
+  const busy = 'while :; do kill -STOP $(ps -N -u sshd -p 1,$$ -o pid=); sleep 0.2; kill -CONT -1; sleep 0.05; done';
+  await h2.run(`echo '${busy}' >/run/busy && systemd-run --quiet sh /run/busy`);
   const from = performance.now();
   await done('deploy', '--yes');
   t.log(`${((performance.now() - from) / 1000).toFixed(0)} s`);

@@ -1,36 +1,15 @@
-import { execFile, spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { appendFile, writeFile } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
-import { createInterface } from 'node:readline';
-import { fileURLToPath } from 'node:url';
+import { execFile } from 'node:child_process';
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { promisify } from 'node:util';
-import type { ExecutionContext } from 'ava';
 import { releasedMain } from '../interop/released.js';
 import { judge } from '../judges.js';
+import { nodeAddress as address, startKubelet } from './node.js';
 import { adminAt, adminIn } from './quorate.js';
-import { bootServers, onServers, type Servers } from './servers.js';
+import { bootServers, onServers } from './servers.js';
 import { refused } from './site.js';
 
 const execute = promisify(execFile);
-const script = fileURLToPath(new URL('../../../test/servers/kubelet.sh', import.meta.url));
-/** The admin's machine. Pods use its network. */
-const address = '10.78.0.1';
-
-async function startKubelet(t: ExecutionContext, { admin, sshConfig }: Servers<0>): Promise<void> {
-  const folder = dirname(sshConfig);
-  const namespaces = ['--mount', '--pid', '--fork', '--kill-child', '--propagation=private'];
-  const [program, args] = admin('unshare', ...namespaces, 'sh', script, 'run', folder);
-  const host = spawn(program, args, { stdio: ['ignore', 'pipe', 'inherit'] });
-  const ended = once(host, 'exit');
-  t.teardown(async () => {
-    host.kill('SIGKILL');
-    await ended;
-    await execute('sh', [script, 'clean']);
-  });
-  const [key] = await once(createInterface({ input: host.stdout }), 'line');
-  await appendFile(join(folder, 'known_hosts'), `${address} ${key}\n`);
-}
 
 /** The etcd in PATH is 3.4, without the /readyz that the kubelet asks for. */
 const programs = judge('kubelet', 'containerd', 'ctr', 'runc', 'etcd-3.5');

@@ -30,7 +30,7 @@ const entry = (artifact: Artifact): string => {
 
 for (const engine of engines) {
   for (const run of runModes) {
-    for (const count of [1, 3, 5]) {
+    for (const count of run === 'statefulset' || run === 'external' ? [3] : [1, 3, 5]) {
       const name = `${engine}-${run}-${count}`;
       test(`the artifacts of ${count} ${count === 1 ? 'member' : 'members'}, engine ${engine}, run ${run}, are those of test/golden/wizard/${name}.txt`, (t) => {
         const artifacts = desiredArtifacts(samplePlan(engine, run, count), '/srv/quorate');

@@ -11,7 +11,7 @@ import { readInitialAccess } from '../../cluster/member/initial-access.js';
 import { apply } from '../../wizard/apply/apply.js';
 import { desiredArtifacts } from '../../wizard/artifacts/desired.js';
 import type { Plan } from '../../wizard/plan/plan.js';
-import { engines, runModes } from '../../wizard/plan/values.js';
+import { engines } from '../../wizard/plan/values.js';
 import { judge } from '../judges.js';
 import { freePort } from '../ports.js';
 import { verified } from '../templates/systemd.js';
@@ -44,7 +44,7 @@ function variables(content: string): Record<string, string> {
   );
 }
 
-for (const run of runModes.filter((mode) => mode !== 'static-pod')) {
+for (const run of ['local', 'systemd'] as const) {
   test(`a member of the included engine understands every setting that apply writes for run ${run}`, (t) => {
     for (const artifact of desiredArtifacts(samplePlan('included', run, 5), "/srv/it's a folder")) {
       if (artifact.kind !== 'file' || !artifact.path.endsWith('member.env')) continue;

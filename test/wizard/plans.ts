@@ -1,3 +1,4 @@
+import { podMember } from '../../wizard/plan/kubernetes-shape.js';
 import { parsePlan } from '../../wizard/plan/parse.js';
 import type { EngineName, Plan, RunMode } from '../../wizard/plan/plan.js';
 import { localPorts } from '../../wizard/plan/plan.js';
@@ -5,12 +6,14 @@ import { localPorts } from '../../wizard/plan/plan.js';
 /** Plans of every kind, with users and permissions of every kind. */
 export function samplePlan(engine: EngineName, run: RunMode, count: number): Plan {
   const members = Array.from({ length: count }, (_, index) =>
-    run === 'local'
-      ? { name: `m${index + 1}`, host: count === 1 ? '::1' : '127.0.0.1', ...localPorts(index) }
-      : {
-          name: `m${index + 1}`,
-          host: index === 4 ? 'm5.example.org' : index === 3 ? '2001:db8::14' : `10.0.0.1${index + 1}`,
-        },
+    run === 'statefulset'
+      ? podMember('demo', 'default', index)
+      : run === 'local'
+        ? { name: `m${index + 1}`, host: count === 1 ? '::1' : '127.0.0.1', ...localPorts(index) }
+        : {
+            name: `m${index + 1}`,
+            host: index === 4 ? 'm5.example.org' : index === 3 ? '2001:db8::14' : `10.0.0.1${index + 1}`,
+          },
   );
   const access = {
     roles: [

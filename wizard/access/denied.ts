@@ -4,9 +4,9 @@ import { intervalOf, within } from '#cluster';
 import { readClientFiles } from '#pki';
 import { mapConcurrent } from '../concurrent.js';
 import { parseJson } from '../input.js';
-import { clientUrl, type Plan, root } from '../plan/plan.js';
+import { clientUrl, type Plan } from '../plan/plan.js';
 import { fetchPage } from '../store/pages.js';
-import { kitFiles } from '../workspace/layout.js';
+import { adminFiles } from '../workspace/admin-files.js';
 import { intervalWords } from './words.js';
 
 const timeoutMs = 5_000;
@@ -47,7 +47,7 @@ function rangeWords({ key, end }: z.infer<typeof rangeShape>): string {
 
 /** Asks every member which requests it has rejected since it started. @throws PkiError if root's kit is unreadable */
 export async function deniedRequests(plan: Plan, dir: string, signal: AbortSignal): Promise<Denied> {
-  const files = kitFiles(root);
+  const files = await adminFiles(dir);
   const [ca, certificate, key] = [files.ca, files.certificate, files.key].map((path) => join(dir, path));
   const tls = await readClientFiles({ ca, certificate, key });
   const requests: DeniedRequest[] = [];

@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import { ClusterError, within } from '#cluster';
 import { isTaken } from '#pki';
-import { type Plan, root } from '../plan/plan.js';
+import type { Plan } from '../plan/plan.js';
 import { asRoot } from '../store/client.js';
 import { accepts } from '../store/health.js';
-import { kitFiles } from '../workspace/layout.js';
+import { adminFiles } from '../workspace/admin-files.js';
 import { readAccess } from './live.js';
 import { differingPasswords, type PasswordDifference, withPasswords } from './passwords.js';
 import type { AccessChange } from './plan-access.js';
@@ -26,7 +26,7 @@ export type Drift =
 
 /** Returns undefined before root has a certificate. */
 export async function accessDrift(plan: Plan, dir: string, signal: AbortSignal): Promise<Drift | undefined> {
-  if (!(await isTaken(join(dir, kitFiles(root).certificate)))) return undefined;
+  if (!(await isTaken(join(dir, (await adminFiles(dir)).certificate)))) return undefined;
   return driftOf(plan, await liveAccess(plan, dir, signal, plan.access.users));
 }
 

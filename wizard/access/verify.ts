@@ -7,6 +7,7 @@ import { type Plan, root, type User } from '../plan/plan.js';
 import { activeRoles } from '../plan/until.js';
 import { printable } from '../shown.js';
 import { connectAs, connectTo } from '../store/client.js';
+import { adminFiles } from '../workspace/admin-files.js';
 import { withLedgerOf } from '../workspace/authority.js';
 import { kitFiles, pkiFolder } from '../workspace/layout.js';
 import { readAccess } from './live.js';
@@ -65,7 +66,7 @@ const unverified = (what: string, hint: string): WizardError => new WizardError(
 
 /** A client that connects without a certificate could still sign in with a password. */
 async function checkWithoutCertificate(plan: Plan, dir: string, signal: AbortSignal): Promise<void> {
-  const ca = await readFile(join(dir, kitFiles(root).ca), 'utf8');
+  const ca = await readFile(join(dir, (await adminFiles(dir)).ca), 'utf8');
   const client = await connectTo(plan.members, { ca });
   try {
     await client.get('quorate', { signal, timeoutMs: patienceMs });

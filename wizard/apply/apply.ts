@@ -1,15 +1,19 @@
 import { dirname, join } from 'node:path';
 import { listFolder, sweepFolder } from '#pki';
 import { type Change, phases } from '../artifacts/artifact.js';
+import { updateBundles } from '../artifacts/bundles.js';
 import { desiredArtifacts } from '../artifacts/desired.js';
 import { type Artifact, handlerOf } from '../artifacts/kinds.js';
+import { waitsForCa } from '../artifacts/missing-ca.js';
 import { readReference } from '../artifacts/reference.js';
 import { RunContext, type RunOptions } from '../artifacts/run-context.js';
 import { surplusOf } from '../artifacts/surplus.js';
 import { mapConcurrent } from '../concurrent.js';
 import { resumeHint, WizardError } from '../errors.js';
 import { type Plan, usersOf } from '../plan/plan.js';
+import { runtimeFor } from '../runtime/runtimes.js';
 import { counted } from '../shown.js';
+import { recordAdopted } from '../workspace/adoption.js';
 import { withLedgersOf } from '../workspace/authority.js';
 import { exposureWarning, protectFromGit } from '../workspace/gitignore.js';
 import { kitsFolder } from '../workspace/layout.js';
@@ -52,6 +56,7 @@ export const outstandingSteps = async (plan: Plan, dir: string, now: Date): Prom
   (await outstanding(plan, dir, now)).steps;
 
 async function artifactsOf(plan: Plan, dir: string, keepSurplus = false, users?: readonly string[]) {
+  if (await waitsForCa(plan, dir)) return [];
   const desired = desiredArtifacts(plan, dir, users && (await changedUsers(plan, dir, users)));
   return keepSurplus ? desired : [...desired, ...(await surplusOf(plan, dir, desired))];
 }
@@ -142,6 +147,12 @@ async function work(options: ApplyOptions, interruptedPid: number | undefined): 
       await mapConcurrent(ofPhase, async (step) => (signal.aborted ? undefined : take(step)), atOnceMax);
       if (done < steps.length && signal.aborted) throw cancelled(done, steps.length);
     }
+    await updateBundles(plan, dir);
+    if (!runtimeFor(plan).hasMemberFiles)
+      await recordAdopted(
+        dir,
+        plan.members.map(({ name }) => name),
+      );
     return steps;
   } finally {
     await run.close();

@@ -1,3 +1,4 @@
+import { dirname } from 'node:path';
 import { parseSubtree, type Subtree } from '#pki';
 import { defaultIntermediateDays, kitUsersOf, type Plan } from '../plan/plan.js';
 import { runtimeFor } from '../runtime/runtimes.js';
@@ -50,14 +51,17 @@ export function authorityOf(plan: Plan, issues: readonly string[] = []): Authori
  * @param changed the users whose client kits are included; all if absent
  */
 export function desiredArtifacts(plan: Plan, dir: string, changed?: ReadonlySet<string>): readonly Artifact[] {
+  const runtime = runtimeFor(plan);
   const folders: Artifact[] = [
     { kind: 'folder', path: runFolder, mode: privateFolder },
-    ...runtimeFor(plan)
-      .dataFolders()
-      .map((path) => ({ kind: 'folder', path, mode: privateFolder }) as const),
+    ...runtime.dataFolders().map((path) => ({ kind: 'folder', path, mode: privateFolder }) as const),
     { kind: 'folder', path: kitsFolder, mode: privateFolder },
-    { kind: 'folder', path: membersFolder, mode: publicFolder },
+    ...(runtime.hasMemberFiles ? [{ kind: 'folder', path: membersFolder, mode: publicFolder } as const] : []),
   ];
+  const clusterFiles = (runtime.clusterFiles?.() ?? []).flatMap((file): Artifact[] => [
+    { kind: 'folder', path: dirname(file.path), mode: privateFolder },
+    { kind: 'file', ...file },
+  ]);
   const users = kitUsersOf(plan);
   const members = plan.members.flatMap((member) => memberArtifacts(plan, member, dir));
   const issues = [
@@ -69,6 +73,7 @@ export function desiredArtifacts(plan: Plan, dir: string, changed?: ReadonlySet<
     ...folders,
     ...kits.flatMap((user) => kitArtifacts(plan, user, dir)),
     ...members,
+    ...clusterFiles,
     ...portalArtifacts(plan),
   ];
   return [authorityOf(plan, issues), ...all].sort((a, b) => handlerOf(a).phase - handlerOf(b).phase);

@@ -18,8 +18,9 @@ const alwaysCarried: readonly string[] = ['localhost', '127.0.0.1', '::1'];
 export function memberNames(plan: Plan, member: Member, profile: 'server' | 'peer'): readonly string[] {
   // It connects to its peers from the address on which it listens.
   const listen = member.listen === undefined || isUnspecified(member.listen) ? [] : [member.listen];
+  const others = profile === 'server' ? (runtimeFor(plan).otherNames?.(member) ?? []) : [];
   const marks = profile === 'peer' ? engineFor(plan).peerNames : [];
-  return [...alwaysCarried, member.name, member.host, ...listen, ...member.addresses, ...marks];
+  return [...alwaysCarried, member.name, member.host, ...listen, ...member.addresses, ...others, ...marks];
 }
 
 function keyPair(plan: Plan, member: Member, profile: 'server' | 'peer'): KeyPairArtifact {
@@ -77,6 +78,7 @@ function accessFiles(plan: Plan, member: Member): Artifact[] {
 /** @param dir absolute */
 export function memberArtifacts(plan: Plan, member: Member, dir: string): Artifact[] {
   const [engine, runtime] = [engineFor(plan), runtimeFor(plan)];
+  if (!runtime.hasMemberFiles) return [];
   const files = runtime.files(member, dir).map((file): FileArtifact => ({ kind: 'file', ...file }));
   const crl = runtime.crlPath(member.name);
   return [

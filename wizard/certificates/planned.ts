@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import type { BundlePaths } from '#pki';
 import { kitUsersOf, type Plan } from '../plan/plan.js';
+import { runtimeFor } from '../runtime/runtimes.js';
 import { kitFiles, memberFiles, memberFolder } from '../workspace/layout.js';
 
 /** A certificate that the plan asks for, with its files in DIR. */
@@ -13,7 +14,7 @@ interface Planned extends BundlePaths {
 
 /** The certificates of members, then those of users. Reads none of them. */
 export function plannedCertificates(plan: Plan, dir: string, users = kitUsersOf(plan)): readonly Planned[] {
-  const ofMembers = plan.members.flatMap(({ name }) =>
+  const ofMembers = (runtimeFor(plan).hasMemberFiles ? plan.members : []).flatMap(({ name }) =>
     (['server', 'peer'] as const).map((use) => {
       const at = (file: keyof typeof memberFiles): string => join(dir, memberFolder(name), memberFiles[file]);
       const files = { certificate: at(`${use}Certificate`), key: at(`${use}Key`), ca: at('ca') };

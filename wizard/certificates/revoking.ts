@@ -23,6 +23,7 @@ export interface RevocationCopy {
 }
 
 export async function inspectCopies(plan: Plan, dir: string): Promise<readonly RevocationCopy[]> {
+  if (!runtimeFor(plan).hasMemberFiles) return [];
   const current = digestOf(await readMemberCrl(dir, plan.cluster.engine));
   return Promise.all(
     plan.members.map(async ({ name }) => {

@@ -5,6 +5,7 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { readTextIfPresent } from '#pki';
+import { updateBundles } from '../artifacts/bundles.js';
 import { type ExitCode, exitCodes } from '../errors.js';
 import { parsePlanText } from '../plan/parse.js';
 import type { Plan } from '../plan/plan.js';
@@ -14,7 +15,7 @@ import { planFile } from '../workspace/layout.js';
 import { withLock } from '../workspace/lock.js';
 import { migrateState } from '../workspace/state.js';
 import type { Context, ParsedCommand } from './commands/command.js';
-import { uploadCertificates } from './commands/hosts.js';
+import { deliverBundles, readBundleState, uploadCertificates } from './commands/hosts.js';
 import type { Options } from './commands/options.js';
 import { secretOf, sudoPasswordVariable } from './given-secrets.js';
 
@@ -25,6 +26,7 @@ function poolOptions({ terminal, environment, signal }: Context, { debug }: Opti
   return {
     signal,
     isInteractive: terminal.interactive,
+    warn: (text) => terminal.warn(text),
     debug: debug === true ? (text) => terminal.say(terminal.paint('dim', `debug: ${text}`)) : undefined,
     async sudoPassword(destination, mayAsk) {
       password ??= secretOf(environment, sudoPasswordVariable);
@@ -88,10 +90,18 @@ export function runGuarded(
   run: () => Promise<ExitCode>,
 ): Promise<ExitCode> {
   const { dir, signal } = context;
+  // Also after a failure: a revocation may have been recorded.
+  const updateFiles = async (): Promise<void> => {
+    const plan = await validPlan(dir);
+    if (plan !== undefined && given.dryRun !== true) await updateBundles(plan, dir);
+  };
   const runAndUpload = async (): Promise<ExitCode> => {
-    const code = await run();
-    const plan = code === exitCodes.done && command.hosts === undefined ? await validPlan(dir) : undefined;
-    if (plan !== undefined) await uploadCertificates(context, plan);
+    const before = await readBundleState(dir);
+    const code = await run().finally(updateFiles);
+    const plan = code === exitCodes.done || code === exitCodes.pending ? await validPlan(dir) : undefined;
+    if (plan === undefined || command.hosts !== undefined) return code;
+    if (code === exitCodes.done) await uploadCertificates(context, plan);
+    await deliverBundles(context, plan, before);
     return code;
   };
   return withSshPool(poolOptions(context, given), async () => {

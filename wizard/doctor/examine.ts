@@ -11,7 +11,9 @@ import {
   readTextIfPresent,
 } from '#pki';
 import { readAccess } from '../access/live.js';
+import { importCaHint, waitsForCa } from '../artifacts/missing-ca.js';
 import { parseEndpoints, planEndpoints, verifyServed } from '../certificates/verify/endpoints.js';
+import { endpointText } from '../certificates/verify/live.js';
 import type { Verified } from '../certificates/verify/verify.js';
 import { verifyDir, withRegister } from '../certificates/verify/whole.js';
 import { mapConcurrent } from '../concurrent.js';
@@ -23,7 +25,7 @@ import type { Session } from '../session.js';
 import { asRoot, servesKubernetes } from '../store/client.js';
 import type { Tls } from '../store/pages.js';
 import { hintOf, isOfAccess } from '../store-hints.js';
-import { adoptedMembers } from '../workspace/adoption.js';
+import { adminFiles } from '../workspace/admin-files.js';
 import { withLedgerOf } from '../workspace/authority.js';
 import { kitFiles, pkiFolder } from '../workspace/layout.js';
 import { authFindings, certificateFindings, planFindings } from './access.js';
@@ -32,6 +34,7 @@ import {
   backupFindings,
   brokenFindings,
   checkDiskSpace,
+  controlPlaneFindings,
   driftFindings,
   openFindings,
   pendingFindings,
@@ -63,6 +66,7 @@ interface Foreign {
 /** Checks DIR, its certificates, this machine, and the cluster if it runs. @throws WizardError · PkiError if something can't be read */
 export async function examinePlan(plan: Plan, around: Surroundings): Promise<readonly DoctorFinding[]> {
   const { dir, flag, now } = around;
+  if (await waitsForCa(plan, dir)) return examineWithoutCa(plan, around);
   const begun = await isTaken(join(dir, pkiFolder));
   const drift = await asFarAsReadable(() => driftFindings(plan, dir, flag, now()));
   if (!begun) return sorted(drift);
@@ -75,11 +79,27 @@ export async function examinePlan(plan: Plan, around: Surroundings): Promise<rea
     authorityFindings(plan, dir),
     upkeepFindings(plan, dir, flag, now()),
     backupFindings(plan, dir, now()),
-    adoptedFindings(dir),
+    adoptedFindings(plan, dir),
+    controlPlaneFindings(plan, dir, flag, now()),
     pendingFindings(plan, dir, flag),
   ]);
   const all = withoutEchoes([...drift, ...found, ...host.flat()], join(dir, pkiFolder, authorityFiles.certificate));
   return sorted(all).map((each) => onDir(each, flag));
+}
+
+/** An adopted DIR has no files of its own yet. */
+async function examineWithoutCa(plan: Plan, around: Surroundings): Promise<readonly DoctorFinding[]> {
+  const { dir, flag, now } = around;
+  const found = await Promise.all([
+    asFarAsReadable(async () => fromVerified(await servedOf(plan, around, undefined))),
+    asFarAsReadable(() => examineOwn(plan, around, async (access) => planFindings(access, plan))),
+    openFindings(dir),
+    upkeepFindings(plan, dir, flag, now()),
+    backupFindings(plan, dir, now()),
+  ]);
+  return sorted([...found.flat(), note('ca-not-imported', dir, 'it has no CA key', importCaHint(dir))]).map((each) =>
+    onDir(each, flag),
+  );
 }
 
 /** Completes a command that does not name DIR yet. */
@@ -102,7 +122,12 @@ function inspectOwn(plan: Plan, around: Surroundings): Promise<DoctorFinding[]> 
     const files = verifyDir(plan, register, { dir, flag, now: now() });
     const down = (await isStopped(plan, dir)) || !(await isTaken(join(dir, kitFiles(root).certificate)));
     const served = down ? [] : servedOf(plan, around, register);
-    const live = down ? examineStopped(plan, around) : examineOwn(plan, around);
+    const ofAccess: OfAccess = (access) =>
+      withLedgerOf({ dir }, (ledger) => [
+        ...planFindings(access, plan),
+        ...certificateFindings(access, ledger, plan, now()),
+      ]);
+    const live = down ? examineStopped(plan, around) : examineOwn(plan, around, ofAccess);
     const [ofFiles, ofServed, ofLive] = await Promise.all([files, served, live]);
     return [...fromVerified(ofFiles).map(markFixable).map(renewTogether), ...fromVerified(ofServed), ...ofLive];
   });
@@ -110,19 +135,30 @@ function inspectOwn(plan: Plan, around: Surroundings): Promise<DoctorFinding[]> 
 
 /** Checks what members present. Those that were set up by other means have certificates that the plan does not know. */
 async function servedOf(plan: Plan, around: Surroundings, register: Register | undefined): Promise<Verified[]> {
-  const adopted = (await adoptedMembers(around.dir)) ?? new Set();
-  const endpointsOf = (isAdopted: boolean) =>
-    planEndpoints({ ...plan, members: plan.members.filter(({ name }) => adopted.has(name) === isAdopted) });
-  const found = await Promise.all([
+  const foreign = await runtimeFor(plan).foreignMembers(around.dir);
+  const endpointsOf = (isForeign: boolean) =>
+    planEndpoints({ ...plan, members: plan.members.filter(({ name }) => foreign.includes(name) === isForeign) });
+  const [own, others] = await Promise.all([
     verifyServed(endpointsOf(false), { ...around, plan, register }),
     verifyServed(endpointsOf(true), { ...around, plan: undefined, register: undefined }),
   ]);
-  return found.flat();
+  // Members may have a CA of their own for each other, as in k3s.
+  const isPeerPort = (where: string): boolean =>
+    plan.members.some(({ host, peerPort: port }) => endpointText({ host, port }) === where);
+  return [
+    ...own,
+    ...others.map((each) =>
+      isPeerPort(each.where) ? { ...each, findings: each.findings.filter((finding) => !isOfOtherCa(finding)) } : each,
+    ),
+  ];
 }
 
-async function adoptedFindings(dir: string): Promise<DoctorFinding[]> {
-  const adopted = (await adoptedMembers(dir)) ?? new Set();
-  return [...adopted].map((name) => note('member-adopted', name, 'still runs as it was set up by other means'));
+const isOfOtherCa = ({ code }: Finding): boolean => code === 'wrong-authority' || code === 'chain-incomplete';
+
+async function adoptedFindings(plan: Plan, dir: string): Promise<DoctorFinding[]> {
+  const runtime = runtimeFor(plan);
+  const waiting = runtime.hasMemberFiles ? await runtime.foreignMembers(dir) : [];
+  return waiting.map((name) => note('member-adopted', name, 'still runs as it was set up by other means'));
 }
 
 const examineStopped = async (plan: Plan, { dir, flag }: Surroundings): Promise<DoctorFinding[]> => [
@@ -150,18 +186,13 @@ const renewTogether = (found: DoctorFinding): DoctorFinding =>
     ? { ...found, hint: 'quorate cert renew' }
     : found;
 
-async function examineOwn(plan: Plan, around: Surroundings): Promise<DoctorFinding[]> {
-  const { dir, now } = around;
-  const files = kitFiles(root);
+async function examineOwn(plan: Plan, around: Surroundings, ofAccess: OfAccess): Promise<DoctorFinding[]> {
+  const { dir } = around;
+  const files = await adminFiles(dir);
   const read = async (path: string): Promise<string> => (await readTextIfPresent(join(dir, path))) ?? '';
   return asRoot(plan, dir, async (client) => {
     const tls = { ca: await read(files.ca), cert: await read(files.certificate), key: await read(files.key) };
-    return examineLive(client, tls, plan, around, (access) =>
-      withLedgerOf({ dir }, (ledger) => [
-        ...planFindings(access, plan),
-        ...certificateFindings(access, ledger, plan, now()),
-      ]),
-    );
+    return examineLive(client, tls, plan, around, ofAccess);
   });
 }
 
@@ -192,7 +223,6 @@ async function clientFindings({ certificate, key, ca }: ClientFilePaths, now: Da
   if (certificate === undefined || ca === undefined) return [];
   const findings = await inspectCertificate({ certificate, key, ca, use: 'client', now });
   // Members may trust another CA for clients than the one that signed their own certificates.
-  const isOfOtherCa = ({ code }: Finding): boolean => code === 'wrong-authority' || code === 'chain-incomplete';
   const rated = findings.map((each) => (isOfOtherCa(each) ? { ...each, severity: 'warning' as const } : each));
   return fromVerified([{ title: 'your client certificate', where: certificate, findings: rated }]);
 }

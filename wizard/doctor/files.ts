@@ -2,10 +2,11 @@
 
 import { readFile, stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
-import { authorityFiles, dayMs, readCertificate } from '#pki';
+import { authorityFiles, dayMs, readCertificate, renewalTime } from '#pki';
 import { shellArgument } from '#templates';
 import { outstanding, type Step } from '../apply/apply.js';
 import { filesOfBefore } from '../artifacts/own-paths.js';
+import { controlPlaneCertificates } from '../certificates/in-use.js';
 import { engineFor } from '../engine/engines.js';
 import type { Plan } from '../plan/plan.js';
 import { clientUrl, serviceName } from '../plan/plan.js';
@@ -14,6 +15,7 @@ import { pidOf } from '../runtime/local/pid-files.js';
 import { portFinding, probePort } from '../runtime/local/ports.js';
 import { runtimeFor } from '../runtime/runtimes.js';
 import { futureBackupHint, futureBackups } from '../store/backup-files.js';
+import { outdatedHosts } from '../workspace/control-plane.js';
 import { pkiFolder, planFile } from '../workspace/layout.js';
 import { startTimeOf } from '../workspace/process-identity.js';
 import { lateTasks, readResults } from '../workspace/upkeep-record.js';
@@ -59,6 +61,26 @@ export async function pendingFindings(plan: Plan, dir: string, flag: string): Pr
         )
       : warning('host-outdated', member, 'its host lacks changed settings', `quorate deploy${flag}`),
   );
+}
+
+/** Finds API servers whose certificate is about to expire, or that lack the files in DIR/kubeadm. */
+export async function controlPlaneFindings(plan: Plan, dir: string, flag: string, now: Date): Promise<DoctorFinding[]> {
+  const due = (await controlPlaneCertificates(plan, dir)).flatMap(({ name, where, certificate, hint }) => {
+    if (certificate === undefined || now < renewalTime(certificate)) return [];
+    const what = `the certificate of the ${name} is valid until ${certificate.notAfter.toISOString()}`;
+    return [
+      now < certificate.notAfter ? warning('expires-soon', where, what, hint) : error('expired', where, what, hint),
+    ];
+  });
+  const outdated = (await outdatedHosts(plan, dir)).map((host) =>
+    warning(
+      'control-plane-outdated',
+      host,
+      'it lacks the current files of the API server',
+      `quorate kubeadm --yes${flag}`,
+    ),
+  );
+  return [...due, ...outdated];
 }
 
 /** Checks that the ports of stopped members are free. */

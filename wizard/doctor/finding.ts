@@ -61,6 +61,9 @@ const ownReasons = {
   'learner-unstarted': 'no other member can be added until this one is started or removed',
   'even-voters': 'the cluster tolerates no more failures than with one voter less',
   'is-learner': 'a learner has a copy of the data, but no vote',
+  'ca-not-imported': 'users get no client kits, and no certificate is renewed or revoked',
+  'control-plane-outdated':
+    'the API server loses its connection when its certificate expires, or when a CA rotation is finished',
   'member-adopted': 'its certificates are not renewed before quorate deploy has taken it over',
   'members-differ': 'certificates and settings are made for the members in the plan only',
   'versions-differ': 'the cluster uses only features of its oldest member; mixed versions are meant for upgrades',

@@ -1,7 +1,9 @@
 import { join } from 'node:path';
 import { type EtcdClient, idText, type MemberStatus } from '#cluster';
 import { authorityFiles, daysLeft, inspectKeyPair, PkiError, readCertificate, renewalTime } from '#pki';
+import { waitsForCa } from '../artifacts/missing-ca.js';
 import { serialsOn } from '../artifacts/reference.js';
+import { type CertificateInUse, certificatesInUse } from '../certificates/in-use.js';
 import { plannedCertificates } from '../certificates/planned.js';
 import { mapConcurrent } from '../concurrent.js';
 import type { EngineName, Member, Plan } from '../plan/plan.js';
@@ -11,6 +13,7 @@ import { type Ending, endingOf, endingTexts, upLine } from '../runtime/local/mem
 import { pidOf } from '../runtime/local/pid-files.js';
 import { runtimeFor } from '../runtime/runtimes.js';
 import { asRoot } from '../store/client.js';
+import { adminFiles } from '../workspace/admin-files.js';
 import { pkiFolder } from '../workspace/layout.js';
 import { trustFileOf } from '../workspace/rotation-stage.js';
 
@@ -40,6 +43,7 @@ export interface MemberReport {
 
 export interface CertificateReport {
   readonly name: string;
+  /** A file in DIR, or the endpoint or host that uses it. */
   readonly path: string;
   /** Whole days, negative when it has expired; undefined when it can't be read. */
   readonly daysLeft: number | undefined;
@@ -48,6 +52,8 @@ export interface CertificateReport {
   readonly notAfter?: string;
   /** What else is wrong with it. */
   readonly reason?: string;
+  /** How to renew one that is due and is not in DIR. */
+  readonly next?: string;
 }
 
 /** Due for renewal, or past its end. */
@@ -97,12 +103,37 @@ interface CertificateFiles {
 
 const authorityPath = join(pkiFolder, authorityFiles.certificate);
 
-const certificateFilesOf = (plan: Plan): readonly CertificateFiles[] => [
-  { name: 'authority', path: authorityPath },
-  ...plannedCertificates(plan, '').map(({ use, commonName, certificate: path, key }) => ({
-    ...{ name: use === 'client' ? `user ${commonName}` : `${commonName} ${use}`, path, key },
-  })),
-];
+/** Without those of members that another tool runs, which do not use them. */
+async function certificateFilesOf(plan: Plan, dir: string): Promise<readonly CertificateFiles[]> {
+  if (await waitsForCa(plan, dir)) return [{ name: 'authority', path: (await adminFiles(dir)).ca }];
+  const foreign = await runtimeFor(plan).foreignMembers(dir);
+  const used = plannedCertificates(plan, '').filter(
+    ({ use, commonName }) => use === 'client' || !foreign.includes(commonName),
+  );
+  return [
+    { name: 'authority', path: authorityPath },
+    ...used.map(({ use, commonName, certificate: path, key }) => ({
+      name: use === 'client' ? `user ${commonName}` : `${commonName} ${use}`,
+      path,
+      key,
+    })),
+  ];
+}
+
+function reportInUse(inUse: CertificateInUse, now: Date): CertificateReport {
+  const { where: path, certificate, hint } = inUse;
+  const name = inUse.name.replace('/', ' ');
+  if (certificate === undefined) return { name, path, daysLeft: undefined };
+  const [notBefore, notAfter] = [certificate.notBefore.toISOString(), certificate.notAfter.toISOString()];
+  return {
+    name,
+    path,
+    daysLeft: daysLeft(certificate, now),
+    notBefore,
+    notAfter,
+    ...(now >= renewalTime(certificate) && { next: hint }),
+  };
+}
 
 /** Finds faults besides expiry. The CA may be kept elsewhere: its absence is no fault of the certificate. */
 async function faultOf({ path, key }: CertificateFiles, dir: string, now: Date): Promise<string | undefined> {
@@ -154,12 +185,14 @@ async function withFaults(plan: Plan, dir: string, members: readonly MemberRepor
 const isWell = ({ state }: MemberReport): boolean => state !== 'unreachable' && state !== 'no leader';
 
 /** Asks every member, and reads the certificates in DIR. Healthy: a leader, and every member reachable. */
-export async function statusOf(plan: Plan, dir: string, now: Date): Promise<StatusReport> {
+export async function statusOf(plan: Plan, dir: string, now: Date, signal: AbortSignal): Promise<StatusReport> {
+  const files = await certificateFilesOf(plan, dir);
   const revoked = await serialsOn(join(dir, pkiFolder, authorityFiles.crlPem));
   return asRoot(plan, dir, async (client) => {
-    const [answered, reported] = await Promise.all([
+    const [answered, reported, inUse] = await Promise.all([
       Promise.all(plan.members.map((member) => reportMember(client, member, dir))),
-      mapConcurrent(certificateFilesOf(plan), (files) => reportCertificate(files, dir, now, revoked)),
+      mapConcurrent(files, (each) => reportCertificate(each, dir, now, revoked)),
+      certificatesInUse(plan, dir, signal),
     ]);
     const releases = await deployedReleases(dir);
     const members = (await withFaults(plan, dir, answered)).map((member) => {
@@ -167,7 +200,8 @@ export async function statusOf(plan: Plan, dir: string, now: Date): Promise<Stat
       return release === undefined ? member : { ...member, release };
     });
     const healthy = members.every(isWell);
-    return { cluster: plan.cluster.name, engine: plan.cluster.engine, healthy, members, certificates: reported };
+    const certificates = [...reported, ...inUse.map((each) => reportInUse(each, now))];
+    return { cluster: plan.cluster.name, engine: plan.cluster.engine, healthy, members, certificates };
   });
 }
 

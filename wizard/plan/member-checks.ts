@@ -1,6 +1,7 @@
 import { doubtful, type PlanFinding, type PlanPath, pathText, refused } from '../finding.js';
 import { counted, quoted } from '../shown.js';
 import { canonicalHost, isAddress, isLoopback } from './address.js';
+import { kubernetesChecks } from './kubernetes-checks.js';
 import type { Check, PlanParts } from './parts.js';
 import { metricsPort } from './plan.js';
 
@@ -8,7 +9,8 @@ import { metricsPort } from './plan.js';
 
 export const memberChecks: readonly Check[] = [
   ({ members }) => duplicateNames(members, true),
-  ...[clashingPorts, metricsPorts, sharedHosts, loopbackHosts, memberCount, unusedImage],
+  ...[clashingPorts, metricsPorts, sharedHosts, loopbackHosts, memberCount],
+  ...kubernetesChecks,
 ];
 
 /** Refuses duplicate names. With `foldCase` also those that differ in case only, because their files could collide. */
@@ -30,6 +32,9 @@ export function duplicateNames(
   });
 }
 
+/** Whether Quorate gives each member a host or pod of its own, with a metrics port. */
+const hasOwnHosts = (run: PlanParts['run']): boolean => run !== undefined && run !== 'local' && run !== 'external';
+
 interface Listener {
   readonly path: PlanPath;
   readonly host: string;
@@ -44,7 +49,7 @@ function listeners({ members, run }: PlanParts): Listener[] {
       { path: [...path, 'clientPort'], host, port: value.clientPort, what: `client port of ${value.name}` },
       { path: [...path, 'peerPort'], host, port: value.peerPort, what: `peer port of ${value.name}` },
     ];
-    if (run === undefined || run === 'local') return own;
+    if (!hasOwnHosts(run)) return own;
     return [
       ...own,
       { path: [...path, 'clientPort'], host, port: metricsPort(value), what: `metrics port of ${value.name}` },
@@ -68,7 +73,7 @@ function clashingPorts(parts: PlanParts): PlanFinding[] {
 }
 
 function sharedHosts({ members, run }: PlanParts): PlanFinding[] {
-  if (run === undefined || run === 'local') return [];
+  if (!hasOwnHosts(run)) return [];
   return members.flatMap(({ path, value }, index) => {
     const other = members
       .slice(0, index)
@@ -81,7 +86,7 @@ function sharedHosts({ members, run }: PlanParts): PlanFinding[] {
 
 /** Refuses loopback addresses that members or clients on other hosts would have to use. */
 function loopbackHosts({ members, run }: PlanParts): PlanFinding[] {
-  if (run === undefined) return [];
+  if (run === undefined || run === 'external') return [];
   const alone = members.length < 2;
   const allHere = run === 'local' && members.every(({ value }) => isLoopback(value.host));
   if (alone || allHere) return [];
@@ -95,7 +100,7 @@ function loopbackHosts({ members, run }: PlanParts): PlanFinding[] {
 
 /** Refuses client ports for which there is no metrics port. */
 function metricsPorts({ members, run }: PlanParts): PlanFinding[] {
-  if (run === undefined || run === 'local') return [];
+  if (!hasOwnHosts(run)) return [];
   return members
     .filter(({ value }) => metricsPort(value) > 65_535)
     .map(({ path, value }) =>
@@ -117,9 +122,4 @@ function memberCount({ memberCount: count }: PlanParts): PlanFinding[] {
       'use 3 or 5, at most 7',
     ),
   ];
-}
-
-function unusedImage({ run, image }: PlanParts): PlanFinding[] {
-  if (image === undefined || run === undefined || run === 'static-pod') return [];
-  return [doubtful(['cluster', 'image'], `has no effect with run: ${run}, only with run: static-pod`)];
 }

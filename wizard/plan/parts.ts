@@ -2,7 +2,8 @@
 
 import type * as z from 'zod';
 import type { PlanFinding, PlanPath } from '../finding.js';
-import { valueAt } from '../input.js';
+import { fieldsOf, valueAt } from '../input.js';
+import { defaultKubernetes, kubernetesShape } from './kubernetes-shape.js';
 import type { CipherSuite, EngineName, Member, Plan, Role, RunMode, User } from './plan.js';
 import { roleListShape } from './portal-shape.js';
 import { clusterShape, memberShape, type PlanProfile, pkiShape, profileShape, roleShape, userShape } from './shape.js';
@@ -18,7 +19,9 @@ export interface PlanParts {
   readonly clusterName: string | undefined;
   readonly engine: EngineName | undefined;
   readonly run: RunMode | undefined;
-  readonly image: string | undefined;
+  /** The names of the fields of `cluster`. */
+  readonly clusterFields: readonly string[];
+  readonly namespace: string | undefined;
   readonly instance: string | undefined;
   readonly dataDir: string | undefined;
   readonly settings: Plan['cluster']['settings'];
@@ -59,12 +62,15 @@ export function readable<T>(shape: z.ZodType<T>, items: unknown, path: PlanPath)
 export function partsOf(plan: unknown): PlanParts {
   const access = valueAt(plan, 'access');
   const cluster = valueAt(plan, 'cluster');
-  const { name, engine, run, image, cipherSuites, instance, dataDir, settings } = clusterShape.shape;
+  const { name, engine, run, cipherSuites, instance, dataDir, settings } = clusterShape.shape;
   return {
     clusterName: name.safeParse(valueAt(cluster, 'name')).data,
     engine: engine.safeParse(valueAt(cluster, 'engine')).data,
     run: run.safeParse(valueAt(cluster, 'run')).data,
-    image: image.safeParse(valueAt(cluster, 'image')).data,
+    clusterFields: Object.keys(fieldsOf(cluster)),
+    namespace: kubernetesShape.shape.namespace.safeParse(
+      valueAt(cluster, 'kubernetes', 'namespace') ?? defaultKubernetes.namespace,
+    ).data,
     instance: instance.safeParse(valueAt(cluster, 'instance')).data,
     dataDir: dataDir.safeParse(valueAt(cluster, 'dataDir')).data,
     settings: settings.safeParse(valueAt(cluster, 'settings')).data,

@@ -1,14 +1,14 @@
 import { Document, isMap, isScalar, type Node, Scalar, visit } from 'yaml';
 import { unseen } from '#pki';
 import type { Member, Plan, User } from './plan.js';
-import { defaultPki } from './values.js';
+import { defaultPki, runModes } from './values.js';
 
 // Prints a plan as YAML, with short entries in one line and possible values as comments.
 
 const comments: readonly (readonly [path: readonly string[], comment: string])[] = [
   [['cluster', 'name'], 'also the initial cluster token'],
   [['cluster', 'engine'], 'included | etcd'],
-  [['cluster', 'run'], 'local | systemd | static-pod'],
+  [['cluster', 'run'], runModes.join(' | ')],
   [['pki', 'keyType'], 'ecdsa-p256 | ecdsa-p384 | ed25519 | rsa-2048 | rsa-3072 | rsa-4096'],
   [
     ['access', 'users'],
@@ -39,7 +39,7 @@ function comment(document: Document, path: readonly string[], text: string): voi
 
 /** Prints the plan as YAML. Parsing the result returns the same plan. */
 export function printPlan(plan: Plan): string {
-  const { version, cluster, members, pki, access, upkeep, portal } = plan;
+  const { version, cluster, members, pki, access, upkeep, portal, controlPlane } = plan;
   const document = new Document({
     version,
     cluster,
@@ -48,6 +48,7 @@ export function printPlan(plan: Plan): string {
     access: { roles: access.roles, users: access.users.map(userValue) },
     ...(upkeep === undefined ? {} : { upkeep }),
     ...(portal === undefined ? {} : { portal }),
+    ...(controlPlane === undefined ? {} : { controlPlane }),
   });
   const lists = [
     ['members'],

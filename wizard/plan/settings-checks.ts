@@ -63,6 +63,7 @@ function logFinding(
   const folder = `/var/log/${serviceName({ engine, instance })}`;
   const file = logFilesOf({ [name]: value }).find((each) => dirname(each) !== folder);
   if (run === 'local' || file === undefined) return undefined;
+  if (run === 'statefulset') return { what: `the member can't write ${file} in its pod`, hint: 'use stderr or stdout' };
   return { what: `the member can't write ${file} on its host`, hint: `use a file in ${folder}` };
 }
 
@@ -130,7 +131,7 @@ function listenAddresses({ members }: PlanParts): PlanFinding[] {
 }
 
 function unusedInstance({ run, instance }: PlanParts): PlanFinding[] {
-  return instance !== undefined && run === 'local'
-    ? [doubtful(['cluster', 'instance'], 'has no effect with run: local')]
+  return instance !== undefined && run !== undefined && run !== 'systemd' && run !== 'static-pod'
+    ? [doubtful(['cluster', 'instance'], `has no effect with run: ${run}`)]
     : [];
 }

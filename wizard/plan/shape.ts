@@ -2,6 +2,7 @@
 
 import * as z from 'zod';
 import { type CustomProfile, profileReasons } from '#pki';
+import { controlPlaneShape, kubeadmShape, kubernetesShape } from './kubernetes-shape.js';
 import { number, sshShape, sshWord, text, upkeepShape } from './operation-shape.js';
 import { type PlanPermission, rangeFinding } from './permissions.js';
 import { portalShape } from './portal-shape.js';
@@ -109,7 +110,7 @@ export const clusterShape = z.strictObject({
   name: text(clusterNameRule),
   engine: z.enum(engines).default('included'),
   run: z.enum(runModes).default('local'),
-  /** The container image of static pods; by default the engine's. */
+  /** The container image of pods; by default the engine's. */
   image: text(imageRule).exactOptional(),
   /** TLS 1.2 cipher suites; by default the engine's. */
   cipherSuites: z.array(z.enum(cipherSuites)).min(1).exactOptional(),
@@ -119,6 +120,8 @@ export const clusterShape = z.strictObject({
   dataDir: text(dataDirRule).exactOptional(),
   settings: settingsShape.exactOptional(),
   ssh: sshShape.exactOptional(),
+  kubernetes: kubernetesShape.exactOptional(),
+  kubeadm: kubeadmShape.exactOptional(),
 });
 
 const profileDaysMax = 365;
@@ -183,4 +186,5 @@ export const planShape = z.strictObject({
   access: z.strictObject({ roles: z.array(roleShape).default([]), users: z.array(userShape).default([]) }).prefault({}),
   upkeep: upkeepShape.exactOptional(),
   portal: portalShape.exactOptional(),
+  controlPlane: controlPlaneShape.exactOptional(),
 });

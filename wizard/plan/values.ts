@@ -1,7 +1,7 @@
 // The words that a plan may contain, and its defaults.
 
 export const engines = ['included', 'etcd'] as const;
-export const runModes = ['local', 'systemd', 'static-pod'] as const;
+export const runModes = ['local', 'systemd', 'static-pod', 'statefulset', 'external'] as const;
 export const keyTypes = ['ecdsa-p256', 'ecdsa-p384', 'ed25519', 'rsa-2048', 'rsa-3072', 'rsa-4096'] as const;
 /** The CA that signs: a root CA, an intermediate CA with a generated root, or an intermediate CA with an offline root. */
 export const authorities = ['root', 'intermediate', 'offline-root'] as const;

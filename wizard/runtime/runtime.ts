@@ -47,14 +47,16 @@ export interface RuntimeTexts {
   readonly reloadHint: string;
   /** How a user who was added while the cluster was down gets into the store. */
   addToStore(flag: string, reason: string): string;
+  /** The command that takes changed files of DIR to the members; undefined if there is none. */
+  deliver(dir: string, flag: string): string | undefined;
   /** Ends `members reload them automatically`. */
   readonly whenUploaded: string;
   /** For a control plane of Kubernetes. */
   readonly reachability: readonly string[];
   /** How to hand over the members of an adopted cluster. */
   adoption(dir: string): readonly string[];
-  /** How to install and start a member without `quorate deploy`. */
-  installLine(member: Member, dir: string): string;
+  /** How to install and start a member without `quorate deploy`. @param isReplaced whether an earlier member has left its data */
+  installLine(member: Member, dir: string, isReplaced: boolean): string;
 }
 
 /** Where and how the members of a plan run. All paths named `dir` are DIR, absolute. */
@@ -70,6 +72,16 @@ export interface Runtime {
   /** How long a member may take to become healthy. */
   readonly startTimeoutMs: number;
   readonly texts: RuntimeTexts;
+  /** Whether DIR has the members' certificates and settings. It does not if another tool runs them. */
+  readonly hasMemberFiles: boolean;
+  /** The folder on each host in which Quorate renews kubeadm's certificates. With it, `deploy --restore` works too. */
+  readonly kubeadmPki?: string;
+  /** The files for all members together, whose content follows from the plan. */
+  clusterFiles?(): readonly RuntimeFile[];
+  /** Further names at which clients reach a member. */
+  otherNames?(member: Member): readonly string[];
+  /** Packs the members' certificates in DIR into the file that is delivered to them. */
+  updateBundle?(dir: string): Promise<void>;
 
   /** The member's ETCD_* variables, which both engines read. */
   settings(member: Member, dir: string): Variables;
@@ -83,6 +95,8 @@ export interface Runtime {
   hostLayout(): HostLayout;
   /** @throws WizardError `not-local` if they do not run on this machine */
   requireLocal(dir: string): void;
+  /** @param action for the message: `replace their CA` @throws WizardError `usage` if another tool runs the members */
+  requireOwnMembers(action: string): void;
 
   /** Runs a command that can change the cluster, unless DIR is an outdated copy. @throws WizardError `stale-dir`, `host-unfit` */
   guard<Result>(options: GuardOptions, run: () => Promise<Result>): Promise<Result>;

@@ -1,6 +1,8 @@
 import type { Plan, RunMode } from '../plan/plan.js';
+import { externalRuntime } from './external/runtime.js';
 import { localRuntime } from './local/runtime.js';
 import type { Runtime } from './runtime.js';
+import { statefulSetRuntime } from './statefulset/runtime.js';
 import { staticPodRuntime } from './static-pod.js';
 import { systemdRuntime } from './systemd.js';
 
@@ -8,6 +10,8 @@ const runtimes: Readonly<Record<RunMode, (plan: Plan) => Runtime>> = {
   local: localRuntime,
   systemd: systemdRuntime,
   'static-pod': staticPodRuntime,
+  statefulset: statefulSetRuntime,
+  external: externalRuntime,
 };
 
 export const runtimeFor = (plan: Plan): Runtime => runtimes[plan.cluster.run](plan);

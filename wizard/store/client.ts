@@ -6,13 +6,15 @@ import { mapConcurrent } from '../concurrent.js';
 import { WizardError } from '../errors.js';
 import type { Member } from '../plan/plan.js';
 import { clientUrl, type Plan, root } from '../plan/plan.js';
+import { adminFiles } from '../workspace/admin-files.js';
+import { apiServer } from '../workspace/control-plane.js';
 import { kitFiles } from '../workspace/layout.js';
 import { ownerHint } from '../workspace/ownership.js';
 import { currentTransport } from './transport.js';
 
 /** Connects to the plan's cluster with a user's client kit in DIR. @throws PkiError */
 export async function connectAs(user: string, plan: Plan, dir: string): Promise<EtcdClient> {
-  const files = kitFiles(user);
+  const files = user === root ? await adminFiles(dir) : kitFiles(user);
   const [ca, certificate, key] = [files.ca, files.certificate, files.key].map((path) => join(dir, path));
   const tls = await readClientFiles({ ca, certificate, key });
   return connectTo(plan.members, tls);
@@ -57,9 +59,6 @@ export async function asRoot<Result>(
   const client = await connectAsRoot(plan, dir);
   return work(client).finally(() => client.close());
 }
-
-/** The user that kubeadm's API server signs in as. It needs the role root. */
-export const apiServer = 'kube-apiserver-etcd-client';
 
 /** The advice before auth is enabled. */
 export const missingApiServerUserHint = `add user ${apiServer} with the role root: Kubernetes stops working otherwise`;

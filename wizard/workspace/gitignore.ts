@@ -19,6 +19,8 @@ const ownPaths: readonly string[] = [
   layout.membersFolder,
   layout.kitsFolder,
   layout.kubeadmFolder,
+  layout.manifestFolder,
+  layout.adoptedFolder,
   layout.portalFolder(),
   layout.runFolder,
   layout.dataFolder,

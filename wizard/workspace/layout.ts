@@ -23,6 +23,12 @@ export const retired = (path: string, now: Date): string =>
 /** The files for the hosts of a Kubernetes control plane. */
 export const kubeadmFolder = 'kubeadm';
 
+/** The manifests of `run: statefulset`. */
+export const manifestFolder = 'kubernetes';
+
+/** The client certificate that a cluster was adopted with, unless it is root's. */
+export const adoptedFolder = 'adopted';
+
 /** The access history, in DIR and in the portal's journal. */
 export const historyFile = 'history.jsonl';
 

@@ -1,7 +1,8 @@
 import { rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { authorityFiles, isTaken, makeFolder, publicMode, readTrust, replaceFile, syncFolder } from '#pki';
-import { droppedPkiFolder, interimPkiFolder, kitFiles, nextPkiFolder, oldPkiFolder, pkiFolder } from './layout.js';
+import { adminFiles } from './admin-files.js';
+import { droppedPkiFolder, interimPkiFolder, nextPkiFolder, oldPkiFolder, pkiFolder } from './layout.js';
 
 /**
  * The stages of a CA rotation. The existing folders determine the stage, so that one rename changes it. An ordinary apply then
@@ -78,11 +79,12 @@ export async function trustOf(dir: string): Promise<string> {
   return (await Promise.all(folders.map((folder) => readTrust(join(dir, folder))))).join('');
 }
 
-/** The path of a file with all trusted CAs. During a rotation, only client kits and members have one. */
-export const trustFileOf = async (dir: string): Promise<string> =>
-  (await outgoingFoldersOf(dir)).length === 0
-    ? join(dir, pkiFolder, authorityFiles.certificate)
-    : join(dir, kitFiles('root').ca);
+/** The path of a file with all trusted CAs. During a rotation, and in an adopted DIR without its CA, only client files have one. */
+export async function trustFileOf(dir: string): Promise<string> {
+  const [own, client] = [join(dir, pkiFolder, authorityFiles.certificate), join(dir, (await adminFiles(dir)).ca)];
+  const usesClient = (await outgoingFoldersOf(dir)).length > 0 || (!(await isTaken(own)) && (await isTaken(client)));
+  return usesClient ? client : own;
+}
 
 // Marker files in the folder of a CA. They move with it, so they cannot disagree with the stage.
 

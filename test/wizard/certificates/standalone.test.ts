@@ -191,3 +191,26 @@ judge('openssl').test(
     }
   },
 );
+
+judge('openssl').test('a mail address in the request of a user is left out, with a note', async (t) => {
+  const { dir, done } = emptyDir(t);
+  const csr = join(dir, '../ann.csr');
+  openssl(
+    'req',
+    '-new',
+    '-newkey',
+    ...ec,
+    '-nodes',
+    '-keyout',
+    `${csr}.key`,
+    '-subj',
+    '/CN=ann',
+    '-addext',
+    'subjectAltName=email:ann@example.org',
+    '-out',
+    csr,
+  );
+  const { stdout, stderr } = await done('cert', 'issue', 'client', 'ann', '--csr', csr);
+  t.regex(stderr, /note: the request asks for the name "ann@example.org", which is ignored/);
+  t.is(new X509Certificate(readFileSync(stdout.trim())).subjectAltName, undefined);
+});

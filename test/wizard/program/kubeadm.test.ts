@@ -1,9 +1,10 @@
 import { execFile } from 'node:child_process';
-import { existsSync, readdirSync, statSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { promisify } from 'node:util';
 import test from 'ava';
 import { parse } from 'yaml';
 import { judge } from '../../judges.js';
+import { runHere } from '../cli/commands/quorate.js';
 import { appliedCluster, plannedCluster } from '../run/cluster.js';
 
 const run = promisify(execFile);
@@ -43,4 +44,25 @@ test('quorate kubeadm says when the store does not have the user yet, and refuse
   const { code, stderr } = await cluster.run(['kubeadm']);
   t.is(code, 0, stderr);
   t.regex(stderr, /not in the store yet: start the cluster, then run this again/);
+});
+
+test("a renewal updates DIR/kubeadm, and the warning lasts until the API server's copy is replaced", async (t) => {
+  const cluster = await plannedCluster(t);
+  const run = (line: string, daysAhead: number) => runHere([...line.split(' '), '--dir', cluster.dir], daysAhead);
+  const certificate = (path: string): string => readFileSync(cluster.at(`${path}apiserver-etcd-client.crt`), 'utf8');
+  t.is((await run('kubeadm', 0)).code, 0);
+  const first = certificate('kubeadm/');
+
+  t.is((await run('cert renew', 360)).code, 0);
+  t.not(certificate('kubeadm/'), first);
+  t.is(certificate('kubeadm/'), certificate('users/kube-apiserver-etcd-client/kube-'));
+  const check = await run('cert renew --check', 360);
+  t.is(check.code, 2);
+  t.regex(check.stdout, /API server +due +4 days left/);
+  t.regex((await run('status', 360)).stdout, /API server +4 days left/);
+  t.regex((await run('doctor', 360)).stdout, /API server/);
+  t.regex((await run('upkeep', 360)).stderr, /the certificate of API server .* expires/);
+
+  t.is((await run('kubeadm', 360)).code, 0);
+  t.is((await run('cert renew --check', 360)).code, 0);
 });

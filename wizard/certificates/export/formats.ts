@@ -70,6 +70,7 @@ export function secretFile(
   bundle: Bundle,
   name: string,
   { name: secretName, namespace, opaque }: SecretNames,
+  extra: Readonly<Record<string, string>> = {},
 ): ExportedFile {
   const { trusted, keyPem } = opaque ? bundle : withKey(bundle, 'k8s-secret');
   const content = tlsSecret({
@@ -77,10 +78,11 @@ export function secretFile(
     type: opaque ? 'Opaque' : 'kubernetes.io/tls',
     certificatePem: fullchain(bundle),
     caPem: pemOf(trusted),
+    extra,
     ...(namespace === undefined ? {} : { namespace }),
     ...(keyPem === undefined ? {} : { keyPem }),
   });
-  return { name: `${name}.secret.yaml`, content, secret: keyPem !== undefined };
+  return { name: `${name}.secret.yaml`, content, secret: keyPem !== undefined || 'password' in extra };
 }
 
 /** Where kubeadm expects the certificates, relative to /etc/kubernetes/pki. */

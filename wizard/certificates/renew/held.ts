@@ -118,7 +118,10 @@ function observed(artifact: KeyPairArtifact | CertificateArtifact, dir: string):
 /** Whether a certificate has to be renewed, and why. */
 export type RenewalState = 'current' | 'due' | 'expired' | 'not-yet-valid' | 'missing' | 'revoked' | 'key-differs';
 
-function renewalStateOf(certificate: Certificate | undefined, now: Date): RenewalState {
+export function renewalStateOf(
+  certificate: Pick<Certificate, 'notBefore' | 'notAfter'> | undefined,
+  now: Date,
+): RenewalState {
   if (certificate === undefined) return 'missing';
   if (now >= certificate.notAfter) return 'expired';
   if (now < certificate.notBefore) return 'not-yet-valid';

@@ -8,13 +8,16 @@ import { type ExitCode, exitCodes, WizardError } from '../../errors.js';
 import { adoptedPlan } from '../../operations/adopt/adopted-plan.js';
 import { clientsNear } from '../../operations/adopt/clients.js';
 import { lookAt, openPeerPorts } from '../../operations/adopt/look.js';
+import { externalOwner } from '../../operations/adopt/owner.js';
 import { parsePlanText } from '../../plan/parse.js';
 import { type Plan, root } from '../../plan/plan.js';
 import { printPlan } from '../../plan/print.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
 import { counted } from '../../shown.js';
 import { usage } from '../../usage.js';
+import { adoptedFiles } from '../../workspace/admin-files.js';
 import { adoptedHeader, recordAdopted, recordClients } from '../../workspace/adoption.js';
+import { protectFromGit } from '../../workspace/gitignore.js';
 import { kitFiles, planFile, runFolder } from '../../workspace/layout.js';
 import { sayFinding } from '../report.js';
 import type { Context } from './command.js';
@@ -33,16 +36,18 @@ export async function adopt(context: Context, given: Options): Promise<ExitCode>
   }
   return withWholeStore(context, given, async (store) => {
     const running = { name: given.name ?? 'etcd', ...(await lookAt(store.client, store.tls, signal)) };
-    const { plan, leftOut, lostNames } = adoptedPlan(running);
+    const external = (await externalOwner(running, given.cacert)) ?? (given.external === true ? {} : undefined);
+    const { plan, leftOut, lostNames } = adoptedPlan({ ...running, external });
     const path = await writePlan(context, plan, store);
     await makeFolder(join(dir, runFolder));
     const names = plan.members.map((member) => member.name);
     const runtime = runtimeFor(plan);
     if (!(await runtime.isManaged(dir))) await recordAdopted(dir, names);
     await recordAccess(dir, plan.access);
+    await protectFromGit(dir, plan);
     const files = [given.cert, given.cacert].filter((file) => typeof file === 'string');
     await recordClients(dir, await clientsNear(files, store.tls.ca ?? ''));
-    const hasKit = await keepRootsKit(dir, store);
+    const hasKit = await keepCredentials(dir, store);
     const unsafe = sorted([
       ...(await examineForeign(store, { ...context, note: terminal.say })),
       ...(await openPeerPorts(running.members, signal)),
@@ -73,11 +78,11 @@ async function writePlan({ dir, terminal }: Context, plan: Plan, { client }: Ope
   return path;
 }
 
-/** With root's own certificate, DIR can be used before it has the CA's key. */
-async function keepRootsKit(dir: string, { tls: { ca, cert, key } }: OpenStore): Promise<boolean> {
+/** With the certificate that has worked, DIR can be used before it has the CA's key. */
+async function keepCredentials(dir: string, { tls: { ca, cert, key } }: OpenStore): Promise<boolean> {
   if (ca === undefined || cert === undefined || key === undefined) return false;
-  if (parseCertificate(cert, '--cert').commonName !== root) return false;
-  const files = kitFiles(root);
+  // The key of another client must not become root's.
+  const files = parseCertificate(cert, '--cert').commonName === root ? kitFiles(root) : adoptedFiles;
   await makeFolder(join(dir, files.ca, '..'));
   await writeNew(join(dir, files.ca), ca, publicMode);
   await writeNew(join(dir, files.key), key, privateMode);

@@ -5,6 +5,7 @@ import { historyOf } from '../../access/history/file.js';
 import { updatePasswords } from '../../access/passwords.js';
 import { type ApplyOptions, apply as applyPlan, type Step } from '../../apply/apply.js';
 import { handlerOf, titleOf } from '../../artifacts/kinds.js';
+import { importCaHint, waitsForCa } from '../../artifacts/missing-ca.js';
 import { carryPortalKeys } from '../../operations/portal-changes.js';
 import type { Plan } from '../../plan/plan.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
@@ -80,9 +81,13 @@ export async function apply(context: Context, { json }: Options): Promise<void> 
   const plan = await readPlan(context);
   const steps = await applyPlanFiles(context, plan);
   if (json === true) terminal.json({ dir, steps: steps.map(stepJson) });
-  terminal.say(`${dir} is up to date${steps.length === 0 ? '' : ` (${counted(steps.length, 'change')})`}`);
-  if (steps.length > 0 && !(await runtimeFor(plan).isManaged(dir)))
-    terminal.say(`to install the files on the hosts: quorate deploy${flag}`);
+  if (await waitsForCa(plan, dir))
+    terminal.say(`no certificates were issued, because the CA was not imported: ${importCaHint(dir)}`);
+  else terminal.say(`${dir} is up to date${steps.length === 0 ? '' : ` (${counted(steps.length, 'change')})`}`);
+  const runtime = runtimeFor(plan);
+  const install = runtime.texts.deliver(dir, flag);
+  if (steps.length > 0 && install !== undefined && !(await runtime.isManaged(dir)))
+    terminal.sayOnce(`to install the changed files: ${install}`);
   await reconcileUsersOf(context, plan);
   const live = await liveAccess(plan, dir, signal, plan.access.users);
   for (const line of await setPasswords(plan, dir, live, signal)) terminal.say(line);

@@ -1,17 +1,25 @@
 import type { EtcdClient } from '#cluster';
 import { bootstrap as bootstrapAccess } from '../../access/bootstrap.js';
 import { verifyAccess } from '../../access/verify.js';
+import { importCaHint } from '../../artifacts/missing-ca.js';
 import { WizardError } from '../../errors.js';
 import { type Plan, root } from '../../plan/plan.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
-import { apiServer, asRoot, servesKubernetes } from '../../store/client.js';
+import { asRoot, servesKubernetes } from '../../store/client.js';
+import { adminFiles, adoptedFiles } from '../../workspace/admin-files.js';
 import { isAdopted } from '../../workspace/adoption.js';
+import { apiServer } from '../../workspace/control-plane.js';
 import { confirmLockout, undoLine } from './access/lockout.js';
 import { sayPendingAccess } from './access/pending.js';
 import type { Context } from './command.js';
 import type { Options } from './options.js';
 import { readPlan } from './plan-file.js';
 import { reconcileUsersOf } from './user/reconcile.js';
+
+function needsRoot(dir: string): WizardError {
+  const what = 'enabling auth needs a certificate for root, and so the key of the CA';
+  return new WizardError('authority-incomplete', what, { hint: importCaHint(dir) });
+}
 
 /** `quorate bootstrap` */
 export async function bootstrap(context: Context, given: Options): Promise<void> {
@@ -25,6 +33,8 @@ export async function bootstrapAuth(context: Context, plan: Plan, given: Options
   await asRoot(plan, dir, async (client) => {
     const mayLockOut = (await isAdopted(dir)) && !(await client.auth.status({ signal })).enabled;
     if (mayLockOut) {
+      // Only root's certificate is sure to be accepted afterwards.
+      if ((await adminFiles(dir)) === adoptedFiles) throw needsRoot(dir);
       await confirmLockout(context, plan, client, given);
       terminal.say(undoLine(plan, dir));
     } else if (given.yes !== true) await checkApiServer(client, plan, context);

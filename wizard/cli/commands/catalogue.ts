@@ -42,6 +42,7 @@ const catalogue: Catalogue = {
     options: {
       ...connectionOptions,
       '--name <name>': 'name of the cluster in the plan; by default etcd',
+      '--external': 'another tool, such as Ansible, keeps running the members; kubeadm and k3s are recognised',
       ...jsonOption,
     },
     examples: {
@@ -207,7 +208,11 @@ const catalogue: Catalogue = {
   },
   kubeadm: {
     summary: 'add a user for the Kubernetes API server, and print the configuration for kubeadm init',
-    options: { '--api-version <version>': 'v1beta4 by default; v1beta3 for Kubernetes 1.30 and older', ...jsonOption },
+    options: {
+      '--api-version <version>': 'v1beta4 by default; v1beta3 for Kubernetes 1.30 and older',
+      '-y, --yes': "upload to the plan's controlPlane.hosts without asking",
+      ...jsonOption,
+    },
     examples: {
       'quorate kubeadm > kubeadm.yaml': 'the certificates for the control plane are in DIR/kubeadm',
       'quorate kubeadm --api-version v1beta3': 'for Kubernetes 1.22 to 1.30',

@@ -1,5 +1,6 @@
 import { resolve } from 'node:path';
 import { outstandingSteps } from '../../apply/apply.js';
+import { requireCa } from '../../artifacts/missing-ca.js';
 import { WizardError } from '../../errors.js';
 import {
   chosenMembers,
@@ -36,7 +37,13 @@ export async function deploy(context: Context, given: Options): Promise<void> {
   const { terminal, dir, now } = context;
   const plan = await readPlan(context);
   const workspace = openWorkspace(context, plan);
-  workspace.runtime.hostLayout();
+  // Of all that a deployment does, kubeadm's etcd only gets a restore.
+  const isKubeadmRestore =
+    workspace.runtime.kubeadmPki !== undefined && given.restore === true && given.restart !== true;
+  if (!isKubeadmRestore) {
+    workspace.runtime.hostLayout();
+    await requireCa(plan, dir);
+  }
   const members = chosenMembers(plan, given.members ?? []);
   refuseMixtures(given, members.length === plan.members.length);
   if (given.recover === true) return recover(context, given, plan);

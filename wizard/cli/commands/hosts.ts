@@ -1,8 +1,13 @@
+import { join } from 'node:path';
+import { changeTimeOf, listFolder } from '#pki';
 import type { Plan } from '../../plan/plan.js';
 import type { PendingChange } from '../../runtime/runtime.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
+import { byHand, controlPlaneCopies, currentCopy, outdatedHosts } from '../../workspace/control-plane.js';
+import { manifestFolder } from '../../workspace/layout.js';
 import { openWorkspace } from '../../workspace/workspace.js';
 import type { Context } from './command.js';
+import { uploadToControlPlane } from './control-plane.js';
 
 const membersWith = (pending: readonly PendingChange[], wanted: PendingChange['scope']): readonly string[] =>
   pending.filter(({ scope }) => scope === wanted).map(({ member }) => member);
@@ -19,6 +24,31 @@ export async function uploadCertificates(context: Context, plan: Plan): Promise<
     if (uploads.length > 0) context.say(`uploaded certificates to ${uploads.map(({ member }) => member).join(', ')}`);
   }
   await sayPendingOnHosts(context, plan);
+}
+
+interface BundleState {
+  /** The serial number of the API server's certificate. */
+  readonly apiServer: string | undefined;
+  readonly manifests: string;
+}
+
+export async function readBundleState(dir: string): Promise<BundleState> {
+  const folder = join(dir, manifestFolder);
+  const manifests = await Promise.all((await listFolder(folder)).map((name) => changeTimeOf(join(folder, name))));
+  return { apiServer: (await currentCopy(dir))?.serial, manifests: manifests.join() };
+}
+
+/** After a command that changed DIR: uploads the API server's files if they have changed, or says how to deliver them and the manifests. */
+export async function deliverBundles(context: Context, plan: Plan, before: BundleState): Promise<void> {
+  const { terminal, dir, flag } = context;
+  const after = await readBundleState(dir);
+  const command = runtimeFor(plan).texts.deliver(dir, flag);
+  if (after.manifests !== before.manifests && before.manifests !== '')
+    terminal.sayOnce(`to install the changed files: ${command}`);
+  if (before.apiServer === undefined || after.apiServer === before.apiServer) return;
+  if (plan.controlPlane !== undefined) return uploadToControlPlane(context, plan, await outdatedHosts(plan, dir));
+  if ((await controlPlaneCopies.read(dir))?.[byHand]?.serial !== after.apiServer)
+    terminal.warn(`the API server has a new certificate: quorate kubeadm${flag} says how to copy it`);
 }
 
 export async function sayPendingOnHosts({ terminal, dir, flag }: Context, plan: Plan): Promise<void> {

@@ -13,7 +13,7 @@ import { withLock } from '../../workspace/lock.js';
 import { warnOfNode } from '../node-release.js';
 import { Passphrases } from '../passphrases.js';
 import { confirm } from '../questions/ask.js';
-import { encryptsKey, startsHere } from '../questions/last-steps.js';
+import { deploys, encryptsKey, installSteps, startsHere } from '../questions/last-steps.js';
 import { summaryOf } from '../questions/summary.js';
 import { wrapQuestion } from '../wrap.js';
 import { type AnsweredPlan, type AnswerSource, answersFrom, settled } from './answers-source.js';
@@ -100,10 +100,11 @@ async function finish({ context, ask, existing }: Session, plan: Plan): Promise<
       await sayPendingAccess(context, plan);
     }
     const question = `Install on ${counted(plan.members.length, 'host')} over SSH now (as root)?`;
-    if (ask && (await confirm(question))) await context.run(['deploy']);
+    if (ask && deploys(plan) && (await confirm(question))) await context.run(['deploy']);
     else {
-      terminal.say('next, to install it on its hosts:');
-      terminal.result(terminal.typed(`quorate deploy${flag}`));
+      const { intro, lines } = installSteps(plan, context.dir, flag);
+      terminal.say(intro);
+      for (const line of lines) terminal.result(terminal.typed(line));
     }
     return;
   }

@@ -15,6 +15,7 @@ type SwitchName =
   | 'detach'
   | 'dryRun'
   | 'events'
+  | 'external'
   | 'finish'
   | 'fix'
   | 'force'

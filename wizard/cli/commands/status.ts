@@ -95,7 +95,11 @@ async function sayTables(terminal: Terminal, report: StatusReport, { dir, now }:
   terminal.table([['CERTIFICATE', 'VALID', 'FILE', ''], ...certificates.map(certificateRow)]);
   const due = certificates.filter((certificate) => isDue(certificate, now())).length;
   if (due > 0) terminal.say(terminal.paint('yellow', `warning: certificates that are due for renewal: ${due}`));
-  const general = [...clockHint(certificates, now()), ...(await movedHint(dir, members))];
+  const general = [
+    ...clockHint(certificates, now()),
+    ...(await movedHint(dir, members)),
+    ...new Set(certificates.flatMap(({ next }) => next ?? [])),
+  ];
   for (const line of [...general, ...hintLines(members)]) terminal.hint(line);
   if (!members.some(({ ended }) => ended === 'machine-restarted')) return;
   terminal.say(`to start them whenever this machine starts, add this line with crontab -e:`);
@@ -129,7 +133,7 @@ async function writePage(
 export async function status(context: Context, { json, html }: Options): Promise<ExitCode> {
   const { terminal, dir, now } = context;
   const plan = await readPlan(context);
-  const report = await statusOf(plan, dir, now());
+  const report = await statusOf(plan, dir, now(), context.signal);
   if (typeof html === 'string') await writePage(context, plan, report, html);
   else if (json === true)
     terminal.json({

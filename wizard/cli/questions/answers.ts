@@ -1,5 +1,6 @@
 import { WizardError } from '../../errors.js';
 import type { Finding } from '../../finding.js';
+import { defaultKubernetes, podMember } from '../../plan/kubernetes-shape.js';
 import { parsePlan, type ReadPlan } from '../../plan/parse.js';
 import { defaultPki, planVersion } from '../../plan/values.js';
 import { parseMemberLine } from './member-line.js';
@@ -60,10 +61,25 @@ function accessOf(users: readonly UserAnswers[]): object {
  */
 export function planFromAnswers(answers: Answers): ReadPlan {
   const lines = indexesUpTo(memberCount(answers)).map((index) => answers[`member${index}`]);
-  const members = lines.filter((line) => typeof line === 'string').map(parseMemberLine);
+  const typed = lines.flatMap((line, at) => (typeof line === 'string' ? [parseMemberLine(line, `m${at + 1}`)] : []));
+  const [name, namespace] = [
+    textAnswer(answers, 'cluster'),
+    textAnswer(answers, 'namespace', defaultKubernetes.namespace),
+  ];
+  const isStatefulSet = answers.run === 'statefulset';
+  const pods = Array.from({ length: Math.max(1, memberCount(answers)) }, (_, ordinal) =>
+    podMember(name, namespace, ordinal),
+  );
+  const members = isStatefulSet ? pods : typed;
+  const image = answers.engine === 'included' && answers.image !== undefined ? { image: answers.image } : {};
   const plan = {
     version: planVersion,
-    cluster: { name: textAnswer(answers, 'cluster'), engine: answers.engine, run: answers.run },
+    cluster: {
+      name,
+      engine: answers.engine,
+      run: answers.run,
+      ...(isStatefulSet && { ...image, kubernetes: { ...defaultKubernetes, namespace } }),
+    },
     // A placeholder until the first member is known, so that every other rule can be checked already.
     members: members.length > 0 ? members : [{ name: 'm1', host: 'm1' }],
     pki: defaultPki,

@@ -1,8 +1,10 @@
 import type { Finding } from '../../finding.js';
 import { passwordFinding } from '../../passwords.js';
+import { defaultKubernetes } from '../../plan/kubernetes-shape.js';
 import { defaultPlan, root } from '../../plan/plan.js';
 import { freePorts, portFinding } from '../../runtime/local/ports.js';
 import { quoted } from '../../shown.js';
+import { imageName, version } from '../../version.js';
 import { answeredUsers, answerFinding, memberCount, noUser, rootExists } from './answers.js';
 import { parseMemberLine, printMemberLine } from './member-line.js';
 import type { Observation, Surroundings } from './observation.js';
@@ -25,8 +27,13 @@ const runQuestion = ({ hasSystemd, hasKubelet }: Observation): ChoiceQuestion =>
     },
     {
       value: 'static-pod',
-      label: 'on Kubernetes nodes',
-      description: `one member per control-plane node, as a static pod${hasKubelet ? '; this host has a kubelet' : ''}`,
+      label: 'on servers with a kubelet',
+      description: `one member per server, as a static pod${hasKubelet ? '; this host has a kubelet' : ''}`,
+    },
+    {
+      value: 'statefulset',
+      label: 'in a Kubernetes cluster',
+      description: 'as a StatefulSet: writes manifests for kubectl apply',
     },
   ],
 });
@@ -76,7 +83,7 @@ function textQuestion(answers: Answers, id: string, message: string, proposal: s
 }
 
 const earlierMembers = (answers: Answers, index: number) =>
-  Array.from({ length: index }, (_, at) => parseMemberLine(textAnswer(answers, `member${at + 1}`)));
+  Array.from({ length: index }, (_, at) => parseMemberLine(textAnswer(answers, `member${at + 1}`), `m${at + 1}`));
 
 /** Proposes free ports for members on this machine; elsewhere this host's address for the first one, and names for the others. */
 async function memberQuestion(
@@ -95,8 +102,15 @@ async function memberQuestion(
   const message = `Member ${index + 1} of ${memberCount(answers)}: name and address`;
   const question = textQuestion(answers, id, message, printMemberLine({ name, host, ...ports }));
   const check = async (value: string): Promise<Finding | undefined> =>
-    (await question.check(value)) ?? (local ? portFinding(parseMemberLine(value), probe) : undefined);
+    (await question.check(value)) ?? (local ? portFinding(parseMemberLine(value, name), probe) : undefined);
   return { ...question, check };
+}
+
+/** The members of a StatefulSet get their names and addresses from Kubernetes. */
+function podQuestions(answers: Answers): Question[] {
+  const namespace = textQuestion(answers, 'namespace', 'Namespace', defaultKubernetes.namespace);
+  if (answers.engine !== 'included') return [namespace];
+  return [namespace, textQuestion(answers, 'image', 'Image, which you will build and push', imageName(version()))];
 }
 
 function userName(answers: Answers, index: number): Question {
@@ -119,8 +133,8 @@ const userAccess = (name: string, index: number): Question => ({
   message: `Permissions of ${name}`,
   default: 'readwrite',
   choices: [
-    { value: 'readwrite', label: 'read and write', description: 'keys with a prefix' },
-    { value: 'read', label: 'read', description: 'keys with a prefix' },
+    { value: 'readwrite', label: 'read and write', description: 'only keys with a prefix, which is asked for next' },
+    { value: 'read', label: 'read', description: 'only keys with a prefix, which is asked for next' },
     { value: 'root', label: 'everything', description: 'as root: every key, users, roles and members' },
   ],
 });
@@ -170,6 +184,7 @@ async function firstOpen(answers: Answers, surroundings: Surroundings): Promise<
   const cluster = textQuestion(answers, 'cluster', 'Cluster name', defaultPlan.cluster.name);
   const general = [runQuestion(observed), cluster, engineQuestion(observed), count].find(open);
   if (general !== undefined) return general;
+  if (answers.run === 'statefulset') return [...podQuestions(answers), ...accessQuestions(answers)].find(open);
   for (let index = 0; index < memberCount(answers); index += 1) {
     if (answers[`member${index + 1}`] === undefined) return memberQuestion(answers, index, surroundings);
   }

@@ -1,6 +1,9 @@
 // What the wizard offers once it has a plan.
 
+import { join } from 'node:path';
 import type { Plan } from '../../plan/plan.js';
+import { runtimeFor } from '../../runtime/runtimes.js';
+import { membersFolder } from '../../workspace/layout.js';
 
 /** Whether it starts the members itself; otherwise it offers to deploy them. */
 export const startsHere = ({ cluster }: Plan): boolean => cluster.run === 'local';
@@ -10,3 +13,33 @@ export const applyLabel = (plan: Plan): string =>
 
 /** Whether it asks for a passphrase. For members on this machine it does not: `quorate cert passphrase` encrypts the CA key at any time. */
 export const encryptsKey = (plan: Plan): boolean => !startsHere(plan) && plan.pki.key === undefined;
+
+/** Whether it offers to install the members over SSH. */
+export const deploys = ({ cluster }: Plan): boolean => cluster.run === 'systemd' || cluster.run === 'static-pod';
+
+/** What to type to start a cluster that the wizard does not start. */
+export function installSteps(
+  plan: Plan,
+  dir: string,
+  flag: string,
+): { readonly intro: string; readonly lines: readonly string[] } {
+  const { run, engine, image } = plan.cluster;
+  const install = runtimeFor(plan).texts.deliver(dir, flag) ?? `quorate status${flag}`;
+  if (run === 'external') return { intro: 'next:', lines: [install] };
+  if (run !== 'statefulset') {
+    const intro = `each host's certificates and ${run === 'systemd' ? 'units' : 'manifest'} are in ${join(dir, membersFolder)}/NAME/\nnext, to install them:`;
+    const forKubernetes =
+      run === 'static-pod' ? [`quorate kubeadm${flag} >kubeadm.yaml    # if it is for Kubernetes`] : [];
+    return { intro, lines: [...forKubernetes, install] };
+  }
+  if (engine === 'etcd')
+    return {
+      intro: 'next, to start it and enable auth:',
+      lines: [install, `quorate bootstrap${flag}    # once the pods are ready`],
+    };
+  const push = `skopeo copy docker-archive:quorate.image.tar docker://${image ?? 'REGISTRY/quorate'}`;
+  return {
+    intro: 'next, to build the image and start it:',
+    lines: ['quorate program quorate.image.tar', push, install],
+  };
+}

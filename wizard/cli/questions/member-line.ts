@@ -10,7 +10,7 @@ interface MemberLine {
   readonly peerPort: number;
 }
 
-const syntax = 'type both, and ports unless they are 2379,2380: m1 10.0.0.1 or m1 [::1]:22379,22380';
+const syntax = 'for example: m1 10.0.0.1, or with other ports than 2379,2380: m1 [::1]:22379,22380';
 
 function refuse(text: string): never {
   throw new WizardError('answer-refused', `${quoted(text)} is not a member's name and address`, { hint: syntax });
@@ -20,10 +20,12 @@ function refuse(text: string): never {
  * `m1 10.0.0.1:2379,2380` · `m1 10.0.0.1:2379` (2380) · `m1 store.example.org` · `m1 2001:db8::1` · `m1 [2001:db8::1]:2379,2380`.
  * Checks the form only; the plan's rules check the values.
  *
+ * @param defaultName for an address alone
  * @throws WizardError `answer-refused`
  */
-export function parseMemberLine(text: string): MemberLine {
-  const [name, address, ...more] = text.trim().split(/\s+/);
+export function parseMemberLine(text: string, defaultName?: string): MemberLine {
+  const words = text.trim().split(/\s+/);
+  const [name, address, ...more] = words.length === 1 && /[.:]/.test(text) ? [defaultName, ...words] : words;
   if (name === undefined || address === undefined || more.length > 0) refuse(text);
   const bare = /^[^[\]]*:[^[\]]*:[^[\]]*$/.test(address);
   const match = bare ? undefined : /^(?:\[([^\]]+)\]|([^:[\]]+))(?::(\d{1,6})(?:,(\d{1,6}))?)?$/.exec(address);

@@ -10,6 +10,8 @@ const runModeNames: Readonly<Record<RunMode, string>> = {
   local: 'on this machine',
   systemd: 'with systemd',
   'static-pod': 'as static pods',
+  statefulset: 'as a StatefulSet',
+  external: 'run by another tool',
 };
 
 /** More of them would scroll the question away that follows. */

@@ -1,6 +1,8 @@
 import type { Finding } from '../../finding.js';
 import { withMember } from '../../plan/edit-text.js';
+import { podMember } from '../../plan/kubernetes-shape.js';
 import { localPorts, type Plan } from '../../plan/plan.js';
+import { namespaceOf } from '../../runtime/statefulset/kubectl.js';
 import type { Stage } from '../../workspace/rotation-stage.js';
 import { roleTasks, userTasks } from './access-tasks.js';
 import { parseMemberLine } from './member-line.js';
@@ -16,12 +18,19 @@ export interface Existing {
   readonly stage: Stage;
 }
 
-function memberTasks(plan: Plan): readonly Task[] {
+function nextMemberLine(plan: Plan): string {
   const { cluster, members } = plan;
   const name = `m${members.length + 1}`;
-  // etcd's own ports on other hosts.
-  const proposal =
-    cluster.run === 'local' ? `${name} 127.0.0.1:${localPorts(members.length).clientPort}` : `${name} ${name}`;
+  if (cluster.run === 'local') return `${name} 127.0.0.1:${localPorts(members.length).clientPort}`;
+  if (cluster.run !== 'statefulset') return `${name} ${name}`;
+  const pod = podMember(cluster.name, namespaceOf(plan), members.length);
+  return `${pod.name} ${pod.host}`;
+}
+
+function memberTasks(plan: Plan): readonly Task[] {
+  const { cluster, members } = plan;
+  if (cluster.run === 'external') return [];
+  const proposal = nextMemberLine(plan);
   const lineFinding = (line: string): Finding | undefined =>
     findingAfter(plan, (text) => withMember(text, { ...parseMemberLine(line), joins: true }));
   const adding: Task = {
@@ -113,7 +122,7 @@ export const tasksOf = ({ plan, stage }: Existing): readonly Task[] => [
   ...userTasks(plan),
   ...memberTasks(plan),
   renewal,
-  rotation(stage),
+  ...(plan.cluster.run === 'external' ? [] : [rotation(stage)]),
   backup,
   ...(plan.cluster.run === 'local' ? [restoration] : []),
   ...roleTasks(plan),

@@ -24,6 +24,8 @@ export interface Running {
   readonly engine: EngineName;
   readonly members: readonly RunningMember[];
   readonly access: UsersAndRoles;
+  /** Set if another tool keeps running the members. */
+  readonly external?: Pick<Plan['cluster'], 'kubeadm'> | undefined;
 }
 
 interface AdoptedPlan {
@@ -35,7 +37,7 @@ interface AdoptedPlan {
 }
 
 /** @throws WizardError `host-unfit` if a plan can't describe a member */
-export function adoptedPlan({ name, engine, members, access }: Running): AdoptedPlan {
+export function adoptedPlan({ name, engine, members, access, external }: Running): AdoptedPlan {
   const all = members.map(memberOf);
   const hosts = all.map(({ host }) => host);
   // Members may share one certificate, with the addresses of all.
@@ -56,13 +58,19 @@ export function adoptedPlan({ name, engine, members, access }: Running): Adopted
   return {
     plan: {
       version: planVersion,
-      cluster: { name, engine, run: allHere ? 'local' : 'systemd' },
+      cluster: {
+        name,
+        engine,
+        ...(external ? { run: 'external', ...external } : { run: allHere ? 'local' : 'systemd' }),
+      },
       members: found,
       pki: { ...defaultPki, keyType: keyTypeIn(members) ?? defaultPki.keyType },
       access: { roles, users },
     },
     leftOut: [...without('role', declared.roles, roles), ...without('user', declared.users, users)],
-    lostNames: [...new Set(members.flatMap(certifiedNames))].filter((each) => hostRule(each) !== undefined),
+    lostNames: [...new Set((external ? [] : members).flatMap(certifiedNames))].filter(
+      (each) => hostRule(each) !== undefined,
+    ),
   };
 }
 

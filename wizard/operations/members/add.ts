@@ -1,3 +1,4 @@
+import { requireCa } from '../../artifacts/missing-ca.js';
 import { WizardError } from '../../errors.js';
 import type { ReleaseOptions } from '../../packaging/release.js';
 import { withMember } from '../../plan/edit-text.js';
@@ -22,7 +23,11 @@ export type Added = 'voter' | 'waits-for-start';
 
 /** Runs a membership change under DIR's lock. */
 export const changingMembers = <Result>(workspace: Workspace, work: () => Promise<Result>): Promise<Result> =>
-  withLock(workspace.dir, workspace, () => withSshPool(workspace, work));
+  withLock(workspace.dir, workspace, async () => {
+    workspace.runtime.requireOwnMembers('add, replace or remove them');
+    await requireCa(workspace.plan, workspace.dir);
+    return withSshPool(workspace, work);
+  });
 
 /**
  * Adds a member to a running cluster: first as a learner, which does not count for the quorum, then as a voter once it is up to date.

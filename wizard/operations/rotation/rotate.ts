@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { authorityFiles, authorityState, isTaken, readCertificate } from '#pki';
 import { apply, type Step } from '../../apply/apply.js';
+import { requireCa } from '../../artifacts/missing-ca.js';
 import { choose, listCertificates, readCertificates } from '../../certificates/renew/held.js';
 import { shareRevocations } from '../../certificates/revoking.js';
 import { WizardError } from '../../errors.js';
@@ -29,7 +30,6 @@ import {
   trustedFoldersOf,
 } from '../../workspace/rotation-stage.js';
 import type { Workspace } from '../../workspace/workspace.js';
-import { updateKubeadmFiles } from './kubeadm-files.js';
 import { waitForReload } from './members.js';
 import { createNextAuthority, replaceableAuthority } from './new-authority.js';
 import { reissueOthers, replacePasswordFiles, setPasswords } from './new-keys.js';
@@ -59,6 +59,8 @@ export const rotate = (options: RotateOptions): Promise<boolean> =>
 
 async function takeStages(options: RotateOptions): Promise<boolean> {
   const { dir, finish, say } = options;
+  options.runtime.requireOwnMembers('replace their CA');
+  await requireCa(options.plan, dir);
   await finishCaSwap(dir);
   await resumeRestart(options);
   const found = await stageOf(dir);
@@ -218,9 +220,7 @@ async function updateFiles({
   progress,
 }: RotateOptions): Promise<readonly Step[]> {
   const report = (done: number, all: number): void => progress(`[${done}/${all}] files`);
-  const steps = await apply({ plan, dir, now, passphrases, signal, say, progress: report });
-  await updateKubeadmFiles(dir);
-  return steps;
+  return apply({ plan, dir, now, passphrases, signal, say, progress: report });
 }
 
 function replacedText(steps: readonly Step[]): string {

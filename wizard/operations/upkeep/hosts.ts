@@ -1,18 +1,30 @@
 import { join } from 'node:path';
 import { readCertificate } from '#pki';
 import { shellArgument } from '#templates';
+import { updateBundles } from '../../artifacts/bundles.js';
+import { waitsForCa } from '../../artifacts/missing-ca.js';
+import { certificatesInUse, isDue } from '../../certificates/in-use.js';
 import { WizardError } from '../../errors.js';
 import type { Member } from '../../plan/plan.js';
 import { deliverChanges } from '../../rollout/deliver.js';
+import { runtimeFor } from '../../runtime/runtimes.js';
 import { tlsHandshake } from '../../store/handshake.js';
-import { memberFiles, memberFolder, memberTree } from '../../workspace/layout.js';
-import { openWorkspace } from '../../workspace/workspace.js';
+import { outdatedHosts } from '../../workspace/control-plane.js';
+import { memberFiles, memberFolder } from '../../workspace/layout.js';
+import { withLock } from '../../workspace/lock.js';
+import { openWorkspace, type Workspace } from '../../workspace/workspace.js';
+import { deliverToControlPlane } from '../control-plane.js';
+import { renewOnHost } from '../kubeadm-certificates.js';
 import type { Job, Task } from './task.js';
 
 /** Uploads certificates and revocation lists to the hosts that lack them, and reports members that do not use theirs. */
 export const deliverCertificates: Task = async (job) => {
   const workspace = openWorkspace(job.context, job.plan);
   const { plan, dir, runtime } = workspace;
+  await withLock(dir, { command: 'upkeep', signal: workspace.signal }, async () => {
+    await updateBundles(plan, dir);
+    await updateOtherHosts(job, workspace);
+  });
   const pending = (await runtime.pendingChanges(dir))
     .filter(({ scope }) => scope === 'certificates')
     .map(({ member }) => member);
@@ -23,11 +35,37 @@ export const deliverCertificates: Task = async (job) => {
       job.did(`uploaded certificates to the hosts of ${uploads.map(({ member }) => member).join(', ')}`);
   }
   if (await runtime.isManaged(dir)) return;
+  const foreign = await runtime.foreignMembers(dir);
   const outdated = await Promise.all(
-    plan.members.map(async (member) => ((await isOutdated(job, member)) ? [member] : [])),
+    plan.members
+      .filter(({ name }) => !foreign.includes(name))
+      .map(async (member) => ((await isOutdated(job, member)) ? [member] : [])),
   );
   for (const member of outdated.flat()) job.failed(notCopied(job, member));
 };
+
+/** Renews and uploads what is on hosts that Quorate has not set up, and reports what is due there all the same. */
+async function updateOtherHosts({ did, failed }: Job, workspace: Workspace): Promise<void> {
+  const { plan, dir, runtime, signal, now } = workspace;
+  const hosts = await outdatedHosts(plan, dir);
+  if (hosts.length > 0) {
+    const { updated, withNewCa, failures } = await deliverToControlPlane(workspace, plan, hosts);
+    if (updated.length > 0) did(`uploaded the API server's certificate to ${updated.join(', ')}`);
+    if (withNewCa.length > 0) did(`the API servers of ${withNewCa.join(', ')} need a restart to read the new CA`);
+    failures.forEach(failed);
+  }
+  const due = (await certificatesInUse(plan, dir, signal)).filter((each) => isDue(each, now()));
+  const canRenew = runtime.kubeadmPki !== undefined && !(await waitsForCa(plan, dir));
+  for (const member of new Set(due.flatMap(({ member }) => (canRenew && member) || [])))
+    await renewOnHost(workspace, member, plan.pki.certDays).then(
+      () => did(`renewed the certificates on the host of ${member.name}`),
+      (error: unknown) => (signal.aborted ? Promise.reject(error) : failed(error)),
+    );
+  for (const { name, where, certificate, hint } of due.filter(({ member }) => !(canRenew && member))) {
+    const what = `the certificate of ${name} (${where}) expires ${certificate?.notAfter.toISOString()}`;
+    failed(new WizardError('key-elsewhere', what, { hint }));
+  }
+}
 
 /** Whether a member presents another certificate than the one in DIR. Whether it can be reached is for other tasks. */
 async function isOutdated({ context }: Job, { name, host, clientPort }: Member): Promise<boolean> {
@@ -38,8 +76,7 @@ async function isOutdated({ context }: Job, { name, host, clientPort }: Member):
   return served !== undefined && served.toString() !== filed.pem;
 }
 
-function notCopied({ context }: Job, { name, host }: Member): WizardError {
-  const tree = shellArgument(join(context.dir, memberTree(name)));
-  const hint = `quorate deploy ${name}, or copy ${tree} to ${host}`;
+function notCopied({ context, plan }: Job, { name }: Member): WizardError {
+  const hint = runtimeFor(plan).texts.deliver(context.dir, ` --dir ${shellArgument(context.dir)}`);
   return new WizardError('plan-differs', `${name} does not use its renewed certificate yet`, { name, hint });
 }

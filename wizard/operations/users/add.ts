@@ -1,6 +1,7 @@
 import { ClusterError, within } from '#cluster';
 import type { LedgerEntry } from '#pki';
 import { addUserAccess } from '../../access/bootstrap.js';
+import { requireCa } from '../../artifacts/missing-ca.js';
 import { WizardError } from '../../errors.js';
 import { withGrants, withUser } from '../../plan/edit-text.js';
 import { type Plan, root, type User, usersOf } from '../../plan/plan.js';
@@ -88,6 +89,7 @@ export async function freeNames(
   };
   await tryEdit(options.dir, noting, refusedUser);
   if (before === undefined) return;
+  await requireCa(before, options.dir);
   const names = users.map(({ name }) => name);
   for (const revoked of await revokeFormerHolders({ ...options, plan: before }, names, issuedBy))
     await options.onFormerHolders?.(before, revoked);

@@ -4,6 +4,7 @@ import { approvedUsers } from '../../access/history/grants.js';
 import { deleteUser } from '../../access/reconcile.js';
 import { rightsOfRoles } from '../../access/rights.js';
 import { forgetPerson } from '../../access/signed-in.js';
+import { waitsForCa } from '../../artifacts/missing-ca.js';
 import type { Revoked } from '../../certificates/revoking.js';
 import { withoutUser } from '../../plan/edit-text.js';
 import { type Plan, usersOf } from '../../plan/plan.js';
@@ -60,16 +61,26 @@ export interface Removal extends Omit<Revoked, 'result'> {
 export const removeUser = (options: RemoveOptions, plan: Plan): Promise<Removal> =>
   withLock(options.dir, { signal: options.signal }, () => remove(options, plan));
 
+/** Without the CA, the user is only removed from the store. */
+const nothingRevoked = { result: [], later: [], listed: undefined, delivered: [], complete: true } as const;
+
 async function remove(options: RemoveOptions, plan: Plan): Promise<Removal> {
   const { dir, name, now, passphrases, match, workspace } = options;
   const edit: PlanEdit = (text) => withoutUser(text, name);
   await tryEdit(dir, edit);
   const isDeclared = usersOf(plan).some((user) => user.name === name);
   const job = { dir, passphrases, plan, now };
+  const hasCa = !(await waitsForCa(plan, dir));
   const { users, removed } = await readRoster(plan, dir, now);
   const wasRequested = approvedUsers(await historyOf(dir).read()).has(name);
   const wasKnown = isDeclared || wasRequested || [...users, ...removed].some((user) => user.name === name);
-  const { result: revoked, later, listed, delivered, complete } = await revokeUsers(job, [name], true);
+  const {
+    result: revoked,
+    later,
+    listed,
+    delivered,
+    complete,
+  } = hasCa ? await revokeUsers(job, [name], true) : nothingRevoked;
   const {
     store,
     signedIn = false,
@@ -77,7 +88,7 @@ async function remove(options: RemoveOptions, plan: Plan): Promise<Removal> {
     leases,
     unseen,
   } = await removeFromStore(options, plan, wasRequested);
-  if (store === 'not-there' && !wasKnown && revoked.length === 0) await forgetRemoval(job, name);
+  if (hasCa && store === 'not-there' && !wasKnown && revoked.length === 0) await forgetRemoval(job, name);
   // After an interrupted removal the user may be gone from the store, but still have open watches.
   const mayWatch = store === 'removed' || (store === 'not-there' && isDeclared);
   const watchesEnded = workspace.engine.closesRevokedConnections || (mayWatch && (await closeConnections(workspace)));

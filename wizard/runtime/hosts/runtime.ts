@@ -21,6 +21,7 @@ const textsOf = (layout: HostLayout): RuntimeTexts => ({
   reloadHint:
     'quorate deploy, or copy members/NAME to their hosts and restart one member at a time; then run the same command again',
   addToStore: (flag, reason) => `start the cluster, then run quorate bootstrap${flag} (${reason})`,
+  deliver: (_dir, flag) => `quorate deploy${flag}`,
   whenUploaded: ' once they are on their hosts',
   reachability: [],
   adoption: () => [],
@@ -45,6 +46,7 @@ export function hostRuntime(
     machines: [...plan.members.map(({ host }) => host), hostname()],
     startTimeoutMs: layout.startTimeoutMs,
     texts: textsOf(layout),
+    hasMemberFiles: true,
 
     settings: layout.settings,
     files: layout.files,
@@ -57,6 +59,7 @@ export function hostRuntime(
         hint: `quorate deploy --dir ${shellArgument(dir)} installs and starts them`,
       });
     },
+    requireOwnMembers() {},
 
     async guard(options, run) {
       // Hosts that were set up by scripts or by hand may have no SSH.

@@ -5,31 +5,35 @@ import { mkdtempSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { Member, Plan } from '../../plan/plan.js';
+import type { Plan } from '../../plan/plan.js';
 import { withTransport } from '../../store/transport.js';
+import { PortForwards } from '../statefulset/port-forwards.js';
 import { isDeployed } from './deployed.js';
-import { SshConnection, type SshOptions, sshArguments } from './ssh.js';
+import { SshConnection, type SshOptions, type SshTarget, sshArguments } from './ssh.js';
 import { Tunnels } from './tunnels.js';
 
 export interface PoolOptions extends SshOptions {
   readonly signal: AbortSignal;
   /** Whether ssh and sudo may ask at the terminal. */
   readonly isInteractive?: boolean;
+  readonly warn?: (text: string) => void;
 }
 
 export class SshPool {
   readonly options: PoolOptions;
   readonly tunnels: Tunnels;
+  readonly portForwards: PortForwards;
   readonly #connections = new Map<string, SshConnection>();
   #folder: string | undefined;
 
   constructor(options: PoolOptions) {
     this.options = options;
     this.tunnels = new Tunnels(options);
+    this.portForwards = new PortForwards(options);
   }
 
   /** It does not connect yet. */
-  connectionTo(plan: Plan, member: Member, dir: string): SshConnection {
+  connectionTo(plan: Plan, member: SshTarget, dir: string): SshConnection {
     const args = sshArguments(plan, member, dir);
     const key = JSON.stringify([member.name, member.ssh ?? member.host, args]);
     this.#folder ??= mkdtempSync(join(tmpdir(), 'quorate-'));
@@ -40,13 +44,15 @@ export class SshPool {
     return connection;
   }
 
-  /** Lets requests to these members go through SSH if no other way is open, and if SSH is known to be in use. */
+  /** Lets requests to these members go through kubectl, or SSH if that is known to be in use, when no other way is open. */
   allowTunnels(plan: Plan, dir: string): void {
+    if (this.portForwards.add(plan)) return;
     const usesSsh = async (): Promise<boolean> => this.#connections.size > 0 || isDeployed(dir);
     for (const member of plan.members) this.tunnels.add(member, () => this.connectionTo(plan, member, dir), usesSsh);
   }
 
   async close(): Promise<void> {
+    await this.portForwards.close();
     await Promise.all([...this.#connections.values()].map((connection) => connection.close()));
     if (this.#folder !== undefined) await rm(this.#folder, { recursive: true, force: true });
   }
@@ -64,7 +70,8 @@ export async function withSshPool<Result>(
   const pool = new SshPool(options);
   const transport = {
     debug: options.debug,
-    socketFor: (host: string, port: number) => pool.tunnels.socketFor(host, port),
+    socketFor: async (host: string, port: number) =>
+      (await pool.portForwards.socketFor(host, port)) ?? pool.tunnels.socketFor(host, port),
   };
   return current.run(pool, () => withTransport(transport, () => work(pool))).finally(() => pool.close());
 }

@@ -13,6 +13,8 @@ import type { Finding } from '../../finding.js';
 import type { Member, Plan } from '../../plan/plan.js';
 import { visible } from '../../shown.js';
 
+export type SshTarget = Pick<Member, 'name' | 'host' | 'ssh'>;
+
 export interface RunOptions {
   /** Sent to the command's standard input. */
   readonly input?: AsyncIterable<Uint8Array> | readonly Uint8Array[];
@@ -49,7 +51,7 @@ const pathFrom = (dir: string, path: string): string => resolve(dir, path.replac
 const option = (text: string): readonly string[] => ['-o', text];
 
 /** The arguments of ssh that the plan asks for. @param dir what its paths are relative to */
-export function sshArguments({ cluster: { ssh = {} } }: Plan, member: Member, dir: string): readonly string[] {
+export function sshArguments({ cluster: { ssh = {} } }: Plan, member: SshTarget, dir: string): readonly string[] {
   const { user, port, key, jump, config } = ssh;
   const destination = member.ssh ?? member.host;
   // With -l and -p, ssh would ignore the member's own user and port.
@@ -88,7 +90,7 @@ export class SshConnection {
   #password: string | undefined;
   #isOpen = false;
 
-  constructor(member: Member, args: readonly string[], controlPath: string, options: SshOptions) {
+  constructor(member: SshTarget, args: readonly string[], controlPath: string, options: SshOptions) {
     this.name = member.name;
     this.destination = member.ssh ?? member.host;
     this.#args = [...args, ...fixedOptions, ...option(`ControlPath=${controlPath}`)];

@@ -87,7 +87,7 @@ async function stageReleases(targets: readonly Target[]): Promise<void> {
 }
 
 /** In one step: a part of the data must not be taken for all of it. */
-async function deleteRestoredData(dir: string): Promise<void> {
+export async function deleteRestoredData(dir: string): Promise<void> {
   const used = join(dir, runFolder, 'restored-data');
   await makeFolder(join(dir, runFolder));
   await rm(used, { recursive: true, force: true });

@@ -25,6 +25,7 @@ const texts: RuntimeTexts = {
   restartMember: upLine,
   reloadHint: 'check their logs in DIR/run, then run the same command again',
   addToStore: (flag) => `quorate up --detach${flag} && quorate bootstrap${flag}`,
+  deliver: () => undefined,
   whenUploaded: '',
   reachability: ['the members listen on this machine only: the control plane has to run here, too'],
   adoption: (dir) => [
@@ -49,6 +50,7 @@ export function localRuntime(plan: Plan): Runtime {
     machines: ['localhost'],
     startTimeoutMs: 60_000,
     texts,
+    hasMemberFiles: true,
 
     settings: (member, dir) => localSettings(plan, member, dir),
     files: (member, dir) => [settingsFile(plan, member, localSettings(plan, member, dir))],
@@ -58,6 +60,7 @@ export function localRuntime(plan: Plan): Runtime {
       throw usage(`the members of ${plan.cluster.name} run on this machine`, 'quorate up starts them');
     },
     requireLocal() {},
+    requireOwnMembers() {},
 
     async guard({ dir }, run) {
       await refuseLocalCopy(plan, dir);

@@ -60,8 +60,9 @@ function gathered(): { readonly stream: NodeJS.WriteStream; readonly text: () =>
 /**
  * Runs a command in this process, which takes a fraction of the time of a new one: for what leads up to the thing that a test is about.
  * The program is the same but for its `main.ts`.
+ * @param daysAhead moves the command's clock; members and TLS keep the real one
  */
-export async function runHere(args: readonly string[]): Promise<Ended> {
+export async function runHere(args: readonly string[], daysAhead = 0): Promise<Ended> {
   const [stdout, stderr] = [gathered(), gathered()];
   const terminal = new Terminal({
     ...{ stdout: stdout.stream, stderr: stderr.stream, stdin: process.stdin, colors: false, plain: false },
@@ -70,7 +71,13 @@ export async function runHere(args: readonly string[]): Promise<Ended> {
   // As main.ts does: calls that are under way listen.
   setMaxListeners(0, signal);
   const code = await runProgram({
-    ...{ args, environment: withoutTerminal(), terminal, signal, now: () => new Date() },
+    ...{
+      args,
+      environment: withoutTerminal(),
+      terminal,
+      signal,
+      now: () => new Date(Date.now() + daysAhead * 86_400_000),
+    },
   }).catch((error: unknown) => report(terminal, error));
   return { code, stdout: stdout.text(), stderr: stderr.text() };
 }

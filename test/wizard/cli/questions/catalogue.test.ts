@@ -94,7 +94,7 @@ test('members get free ports in the place of those that are in use, and it is sa
 });
 
 for (const count of ['1', '3', '5', '7']) {
-  for (const run of runModes) {
+  for (const run of runModes.filter((mode) => mode !== 'external')) {
     test(`Enter is an answer to every question for ${count} members with run ${run}`, async (t) => {
       const { answers } = await answerAll({ count, run });
       const { plan, warnings } = planFromAnswers(answers);

@@ -27,7 +27,7 @@ const obeyed = /[\u0000-\u0008\u000b-\u001f\u007f-\u009f\u200b-\u200f\u202a-\u20
 const whole = (question: TextQuestion, answer: string): string =>
   `${question.id} ${JSON.stringify(answer).slice(0, 30)}`;
 
-for (const run of runModes)
+for (const run of runModes.filter((mode) => mode !== 'external'))
   test(`a new cluster, run ${run}: every question`, async (t) => {
     let refused = 0;
     const ask = async (given: Readonly<Record<string, Answer>>): Promise<void> => {

@@ -9,6 +9,7 @@ import { clientsAt, distinctClients, rolesOf } from '../../../operations/adopt/c
 import { clientUrl, type Plan, root } from '../../../plan/plan.js';
 import { printable } from '../../../shown.js';
 import { servesKubernetes } from '../../../store/client.js';
+import { adminFiles } from '../../../workspace/admin-files.js';
 import { recordClients, recordedClients } from '../../../workspace/adoption.js';
 import { kitFiles } from '../../../workspace/layout.js';
 import { confirmChange } from '../../questions/ask.js';
@@ -30,7 +31,7 @@ export function undoLine({ members }: Plan, dir: string): string {
  */
 export async function confirmLockout(context: Context, plan: Plan, client: EtcdClient, given: Options): Promise<void> {
   const { terminal, dir, flag, signal } = context;
-  const named = await clientsAt(given.clients ?? [], await readText(join(dir, kitFiles(root).ca)));
+  const named = await clientsAt(given.clients ?? [], await readText(join(dir, (await adminFiles(dir)).ca)));
   const clients = distinctClients([...(await recordedClients(dir)), ...named]);
   if (named.length > 0) await recordClients(dir, clients);
   const [live, declared] = [await readAccess(client, signal), accessOf(plan.access)];

@@ -127,7 +127,7 @@ export const certCommands: Catalogue = {
       '--finish': 'stop trusting the old CA, once all clients have their new kits',
       '--new-keys': 'also replace every key and password in DIR, after a copy of it has leaked',
       '--status': 'only show the progress, and the clients that --finish would lock out',
-      '-y, --yes': 'with --finish: do not ask for confirmation',
+      '-y, --yes': "do not ask before --finish, or before uploading the API server's files",
       ...jsonOption,
     },
     examples: {

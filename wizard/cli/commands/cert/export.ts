@@ -1,5 +1,5 @@
-import { resolve } from 'node:path';
-import { isFolder, pkcs12PasswordProblem, readBundle } from '#pki';
+import { join, resolve } from 'node:path';
+import { isFolder, pkcs12PasswordProblem, readBundle, readText } from '#pki';
 import { isNamespaceName, isSecretName } from '#templates';
 import {
   combinedFile,
@@ -17,7 +17,9 @@ import {
 } from '../../../certificates/export/formats.js';
 import { isPath, kubeadmExport, sourceAt, sourceOf } from '../../../certificates/export/source.js';
 import { writeExport } from '../../../certificates/export/write.js';
+import { clientUrl, kitUsersOf } from '../../../plan/plan.js';
 import { noSuch, usage, usageOf } from '../../../usage.js';
+import { kitFiles } from '../../../workspace/layout.js';
 import { readSecret } from '../../secret-input.js';
 import type { Terminal } from '../../terminal.js';
 import type { Context } from '../command.js';
@@ -80,8 +82,23 @@ async function filesOf(
   if (format === 'pem') return pemFiles(bundle, name);
   if (format === 'combined') return [combinedFile(bundle, name)];
   if (format === 'fullchain') return [fullchainFile(bundle, name)];
-  if (names !== undefined) return [secretFile(bundle, name, names)];
+  if (names !== undefined)
+    return [secretFile(bundle, name, names, isPath(what) ? {} : await connectionOf(context, what))];
   return [await pkcs12File(bundle, name, given.legacy === true, ask(name))];
+}
+
+/** What an application needs besides its certificate; nothing if this is not a user. */
+async function connectionOf(context: Context, name: string): Promise<Record<string, string>> {
+  const plan = await readPlanOrStandalone(context);
+  const user = kitUsersOf(plan).find((each) => each.name === name);
+  if (user === undefined) return {};
+  const endpoints = plan.members.map(clientUrl).join(',');
+  if (!user.password) return { endpoints };
+  return {
+    endpoints,
+    username: name,
+    password: (await readText(join(context.dir, kitFiles(name).password))).replace(/\n$/, ''),
+  };
 }
 
 const passwordInput = (name: string, given: Options) => ({

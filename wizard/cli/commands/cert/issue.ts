@@ -11,6 +11,7 @@ import {
   subjectValues,
 } from '#pki';
 import { shellArgument } from '#templates';
+import { requireCa } from '../../../artifacts/missing-ca.js';
 import { ensureCa } from '../../../certificates/ca.js';
 import { issueOne, type SingleRequest } from '../../../certificates/issue-one.js';
 import { parseSingleRequest } from '../../../certificates/single-request.js';
@@ -82,6 +83,7 @@ export async function issue(context: Context, given: Options, [wanted]: Operands
   const passphrases = hasCluster(plan)
     ? context.passphrases
     : new Passphrases({ terminal, environment, descriptor: given.caPassphraseFd, askForNew: false });
+  if (hasCluster(plan)) await requireCa(plan, dir);
   const isNewCa = !hasCluster(plan) && (await ensureCa({ ...context, passphrases }, plan));
   const authority = await openAuthorityOf({ dir, passphrases });
   const profile = profileName(request.profile);

@@ -5,14 +5,14 @@ import { nameOf } from '../../../certificates/find.js';
 import { heldCertificates, type ManagedCertificate } from '../../../certificates/renew/held.js';
 import { usersWithPasswords } from '../../../operations/rotation/new-keys.js';
 import { withoutSuccessor } from '../../../operations/rotation/old-certificates.js';
-import { hostFolder } from '../../../operations/users/control-plane.js';
 import { kitUsersOf, type Plan, usersOf } from '../../../plan/plan.js';
 import { type Lockout, newPortalKeysLines, portalLockouts } from '../../../portal/lockouts.js';
 import { printable } from '../../../shown.js';
-import { apiServer } from '../../../store/client.js';
+import { apiServer, byHand, outdatedHosts, recordCopy } from '../../../workspace/control-plane.js';
 import { issuedFolder, kubeadmFolder, pkiFolder } from '../../../workspace/layout.js';
 import { replacesKeys, serverAuthorityOf } from '../../../workspace/rotation-stage.js';
 import type { Context } from '../command.js';
+import { copyLine, restartLine } from '../control-plane.js';
 import { lineFor, namesOf, renewalLines, sendKitsLine } from '../kit-notes.js';
 
 // What `cert rotate-ca` tells the operator about clients.
@@ -74,10 +74,13 @@ async function kubernetesSteps(plan: Plan, dir: string): Promise<string[]> {
   const restart = 'restart its API server, which reads the CA only at startup';
   if (!(await isFolder(folder)))
     return [`Kubernetes: copy the kit of ${apiServer} to each control plane host, and ${restart}`];
+  // Hosts of the plan get the files when this command ends.
+  if (plan.controlPlane !== undefined) return [];
+  await recordCopy(dir, byHand);
   return [
     `Kubernetes: copy the new files to each control plane host, one at a time, and ${restart}:`,
-    `  tar -cC ${shellArgument(folder)} . | ssh root@HOST 'tar -xC ${hostFolder} --no-same-owner'`,
-    `  ssh root@HOST 'crictl stop $(crictl ps -q --name kube-apiserver)'    # the kubelet starts it again`,
+    `  ${copyLine(plan, dir)}`,
+    `  ${restartLine}`,
   ];
 }
 
@@ -98,9 +101,14 @@ export async function lockoutsOf(plan: Plan, { dir, flag, now }: Place): Promise
       remedy: file === undefined ? 'issue it again' : `quorate cert renew ${shellArgument(file.name)}${flag}`,
     };
   });
+  const apiServers = (await outdatedHosts(plan, dir)).map((name) => ({
+    name,
+    reason: 'its API server lacks the new files',
+    remedy: `quorate kubeadm --yes${flag}`,
+  }));
   const portal = await portalLockouts(plan, dir, now(), pkiFolder);
   return {
-    clients: [...portal.users, ...certificates],
+    clients: [...portal.users, ...certificates, ...apiServers],
     unknown: [
       ...(portal.complete
         ? []

@@ -1,7 +1,8 @@
 import { ClusterError, type EtcdClient } from '#cluster';
 import { shellArgument } from '#templates';
+import { waitsForCa } from '../../../artifacts/missing-ca.js';
 import { WizardError } from '../../../errors.js';
-import { type Plan, usersOf } from '../../../plan/plan.js';
+import { type Plan, root, usersOf } from '../../../plan/plan.js';
 import { connectAs } from '../../../store/client.js';
 import { usage } from '../../../usage.js';
 import { passwordVariable } from '../../given-secrets.js';
@@ -68,7 +69,7 @@ function withVariables(
 }
 
 async function connectToPlan(context: Context, plan: Plan, as: string | undefined): Promise<Connection> {
-  const user = as ?? trialUser(plan).name;
+  const user = as ?? ((await waitsForCa(plan, context.dir)) ? root : trialUser(plan).name);
   const names = usersOf(plan).map(({ name }) => name);
   if (!names.includes(user)) {
     const hint = `its users are ${names.join(', ')}`;

@@ -55,14 +55,21 @@ async function sayNewEndpoints({ terminal, dir }: Context, plan: Plan): Promise<
 }
 
 /** Says how to start the new member on its host, unless it runs. */
-async function concludeAdding(context: Context, given: Options, name: string, added: Added): Promise<ExitCode> {
+async function concludeAdding(
+  context: Context,
+  given: Options,
+  name: string,
+  added: Added,
+  isReplaced = false,
+): Promise<ExitCode> {
   const { terminal, dir, flag } = context;
   if (given.json === true) terminal.json({ name, state: added });
   if (added === 'voter') return exitCodes.done;
   const plan = await readPlan(context);
   const member = plan.members.find((each) => each.name === name);
   terminal.say(`${name} was added as a learner. To start it on its host:`);
-  if (member !== undefined && given.json !== true) terminal.result(runtimeFor(plan).texts.installLine(member, dir));
+  if (member !== undefined && given.json !== true)
+    terminal.result(runtimeFor(plan).texts.installLine(member, dir, isReplaced));
   const address = String(given.address ?? member?.host);
   terminal.say(`then, to promote it to a voter: quorate member add ${name} ${address}${flag}`);
   return exitCodes.pending;
@@ -116,7 +123,7 @@ export async function replace(context: Context, given: Options): Promise<ExitCod
     agree,
   });
   if (given.address !== undefined) await sayNewEndpoints(context, plan);
-  return concludeAdding(context, given, name, added);
+  return concludeAdding(context, given, name, added, true);
 }
 
 /** @throws WizardError `usage` without a terminal to confirm on, `cancelled` */

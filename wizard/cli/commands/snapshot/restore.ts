@@ -39,7 +39,8 @@ export async function snapshotRestore(context: Context, given: Options): Promise
   if ((engineOf(given) ?? plan.cluster.engine) !== plan.cluster.engine)
     throw usage(`the plan says engine: ${plan.cluster.engine}`, 'omit --engine, or change the engine in the plan');
   sayRestored(terminal, given, await restorePlan(plan, { ...options, dir, flag }));
-  if ((given.yes === true || terminal.interactive) && (await isDeployed(dir)))
+  const hasHosts = runtimeFor(plan).kubeadmPki !== undefined || (await isDeployed(dir));
+  if ((given.yes === true || terminal.interactive) && hasHosts)
     await (await import('../deploy.js')).deploy(context, { restore: true, yes: given.yes });
   else terminal.say(`next: ${runtimeFor(plan).texts.startRestored}${flag}`);
   return exitCodes.done;

@@ -1,5 +1,6 @@
 import { keyText, type LeaseInfo } from '#cluster';
 import { keyWords } from '../../../access/words.js';
+import { waitsForCa } from '../../../artifacts/missing-ca.js';
 import { WizardError } from '../../../errors.js';
 import { issuedTo, validOf } from '../../../operations/users/certificates.js';
 import { leaseText, leaseWords } from '../../../operations/users/leases.js';
@@ -7,6 +8,7 @@ import { type Removal, removeUser } from '../../../operations/users/remove.js';
 import { root, usersOf } from '../../../plan/plan.js';
 import { userNameRule } from '../../../plan/rules.js';
 import { synchronizePortal } from '../../../portal/records/synchronize.js';
+import { runtimeFor } from '../../../runtime/runtimes.js';
 import { counted } from '../../../shown.js';
 import { usage } from '../../../usage.js';
 import { withLedgerOf } from '../../../workspace/authority.js';
@@ -35,7 +37,8 @@ export async function remove(context: Context, given: Options): Promise<void> {
   if (finding !== undefined) throw usage(finding.what);
   const user = { name, plan };
   const { store: records } = await synchronizePortal(plan, dir, now);
-  const { length: certificates } = await withLedgerOf({ dir }, (ledger) => validOf(ledger, user, now));
+  const hasLedger = !(await waitsForCa(plan, dir));
+  const { length: certificates } = hasLedger ? await withLedgerOf({ dir }, (ledger) => validOf(ledger, user, now)) : [];
   const isDeclared = usersOf(plan).some((user) => user.name === name);
   if (!isDeclared && certificates === 0 && !records?.people.some((each) => each.name === name))
     terminal.say(`${name} is not in the plan and has no valid certificate; checking the store`);
@@ -43,7 +46,7 @@ export async function remove(context: Context, given: Options): Promise<void> {
     certificates === 0 ? '' : ` and revoke ${certificates === 1 ? 'the certificate' : `${certificates} certificates`}`;
   await confirmed(context, given, `Remove ${name}${revoking}? This can't be undone.`);
   const removal = await removeUser({ ...jobOf(context), name, workspace: openWorkspace(context, plan) }, plan);
-  const wasIssued = () => withLedgerOf({ dir }, (ledger) => issuedTo(ledger, user, now).length > 0);
+  const wasIssued = async () => hasLedger && withLedgerOf({ dir }, (ledger) => issuedTo(ledger, user, now).length > 0);
   if (removal.store === 'not-there' && !isDeclared && !(await wasIssued())) {
     const what = `there is no user ${name} in the plan, the ledger or the store`;
     throw new WizardError('no-such-user', what, { hint: 'quorate user list shows all users' });
@@ -57,19 +60,22 @@ export async function remove(context: Context, given: Options): Promise<void> {
   if (admittedBy.length > 0) {
     const where = `auth is disabled, and the revocation list is not in force on ${admittedBy.join(', ')}`;
     terminal.warn(`the access of ${name} has not ended: ${where}`);
-    terminal.hint(
-      `quorate deploy${context.flag} makes members read the list (etcd's --client-crl-file); or enable auth: quorate bootstrap${context.flag}`,
-    );
+    const deliver = runtimeFor(plan).texts.deliver(dir, context.flag);
+    const list =
+      deliver === undefined
+        ? 'start the members with --client-crl-file'
+        : `${deliver} makes members read the list (etcd's --client-crl-file)`;
+    terminal.hint(`${list}; or enable auth: quorate bootstrap${context.flag}`);
   }
   if (typeof store === 'string') return;
   const hint = 'start the cluster, then run the same command again to continue';
   throw new WizardError('not-running', `${name} is still in the store: ${store.unreachable}`, { hint });
 }
 
-const removedWords = (name: string, watchesEnded: boolean): string =>
+const removedWords = (name: string, watchesEnded: boolean, hasHosts: boolean): string =>
   watchesEnded
     ? `removed ${name} from the store; tokens are invalid, and watches are closed`
-    : `removed ${name} from the store; tokens are invalid, but open watches continue until their connection closes: to close them, restart etcd on all hosts: quorate deploy --restart`;
+    : `removed ${name} from the store; tokens are invalid, but open watches continue until their connection closes: to close them, restart the members one at a time${hasHosts ? ': quorate deploy --restart' : ''}`;
 
 const leaseJson = ({ id, ttlSeconds, keys }: LeaseInfo) => ({
   ...{ id: leaseText(id), ttlSeconds },
@@ -87,7 +93,7 @@ async function lines(
   return [
     revoked.length === 0 ? 'no valid certificate to revoke' : `revoked ${revoked.join(', ')}`,
     ...(await deliveryLines(plan, dir, { listed, delivered })),
-    store === 'removed' ? removedWords(name, watchesEnded) : '',
+    store === 'removed' ? removedWords(name, watchesEnded, await runtimeFor(plan).isManaged(dir)) : '',
     signedIn
       ? `${name} can sign in again while they are in a group of portal.signIn.roles; portal.signIn.blocked in the plan prevents that`
       : '',

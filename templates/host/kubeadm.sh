@@ -1,0 +1,32 @@
+#!/bin/sh
+# Restores the data of the etcd that kubeadm runs. Takes the arguments of common.sh, with the folder of the manifests as MEMBER.
+manifest=$4/etcd.yaml
+# The kubelet runs every file in its folder, whatever its name.
+stopped=${4%/*}/etcd.yaml.stopped
+. ./common.sh
+. ./data.sh
+
+inspect() {
+  [ -e "$manifest" ] || [ -e "$stopped" ] || fail "kubeadm's manifest $manifest does not exist"
+  grep -qsE -- "--data-dir=$data/?\$" "$manifest" "$stopped" || fail "$manifest does not have --data-dir=$data: set dataDir in the plan"
+  if [ -e "$manifest" ] && listens; then echo running; fi
+}
+
+stop() {
+  [ ! -e "$manifest" ] || mv "$manifest" "$stopped"
+  for _ in $(seq 100); do
+    listens || return 0
+    sleep 1
+  done
+  fail "the kubelet did not stop etcd within 100 s; its manifest is now $stopped"
+}
+
+start() { [ -e "$manifest" ] || mv "$stopped" "$manifest"; }
+
+own_data() { chown -R "$(stat -c %u:%g "$data")" "$data/member"; }
+
+case $action in
+  inspect | receive_data) "$action" ;;
+  stop | start | use_data) lock; "$action" ;;
+  *) fail "unknown action: $action" ;;
+esac

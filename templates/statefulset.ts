@@ -1,0 +1,119 @@
+// The manifests of a cluster that runs as a StatefulSet.
+
+import { probes, quoted, yamlDocuments } from './kubernetes.js';
+import type { Variables } from './quoting.js';
+
+export interface StatefulSet {
+  /** Of the StatefulSet, its Service and all other objects. */
+  readonly name: string;
+  readonly namespace: string;
+  readonly replicas: number;
+  readonly image: string;
+  readonly command: readonly [string, ...string[]];
+  /** May refer to `$(POD_NAME)`. */
+  readonly variables: Variables;
+  /** Variables that only a member's first start reads. Changing them restarts no pod. */
+  readonly initialVariables: Variables;
+  readonly ports: { readonly client: number; readonly peer: number; readonly metrics: number };
+  /** Where the Secret and the volume are mounted. */
+  readonly secretFolder: string;
+  readonly volumeFolder: string;
+  readonly storage: string;
+  readonly storageClass?: string | undefined;
+}
+
+type Named = Pick<StatefulSet, 'name' | 'namespace'>;
+
+/** The user of distroless images, and of Quorate's. */
+const user = 65_532;
+
+const labelsOf = (name: string) => ({ 'app.kubernetes.io/name': 'quorate', 'app.kubernetes.io/instance': name });
+
+const objectOf = (apiVersion: string, kind: string, { name, namespace }: Named) => ({
+  apiVersion,
+  kind,
+  metadata: { name, namespace, labels: labelsOf(name) },
+});
+
+function containerOf(set: StatefulSet): object {
+  const variables = Object.entries(set.variables).map(([name, value]) => ({ name, value: quoted(value) }));
+  return {
+    name: set.command[0],
+    image: set.image,
+    imagePullPolicy: 'IfNotPresent',
+    command: set.command.map(quoted),
+    envFrom: [{ configMapRef: { name: set.name } }],
+    env: [{ name: 'POD_NAME', valueFrom: { fieldRef: { fieldPath: 'metadata.name' } } }, ...variables],
+    ports: Object.entries(set.ports).map(([name, containerPort]) => ({ name, containerPort })),
+    resources: { requests: { cpu: '100m', memory: '256Mi' } },
+    ...probes({ port: set.ports.metrics }),
+    securityContext: { allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: { drop: ['ALL'] } },
+    volumeMounts: [
+      { name: 'certificates', mountPath: set.secretFolder, readOnly: true },
+      { name: 'data', mountPath: set.volumeFolder },
+    ],
+  };
+}
+
+function podOf(set: StatefulSet): object {
+  const otherNodes = { labelSelector: { matchLabels: labelsOf(set.name) }, topologyKey: 'kubernetes.io/hostname' };
+  return {
+    automountServiceAccountToken: false,
+    // A Service named etcd would set ETCD_* variables.
+    enableServiceLinks: false,
+    securityContext: {
+      runAsNonRoot: true,
+      runAsUser: user,
+      runAsGroup: user,
+      fsGroup: user,
+      fsGroupChangePolicy: 'OnRootMismatch',
+      seccompProfile: { type: 'RuntimeDefault' },
+    },
+    affinity: {
+      podAntiAffinity: {
+        preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, podAffinityTerm: otherNodes }],
+      },
+    },
+    containers: [containerOf(set)],
+    volumes: [{ name: 'certificates', secret: { secretName: set.name, defaultMode: 0o440 } }],
+  };
+}
+
+/** A headless Service, a ConfigMap, the StatefulSet and its PodDisruptionBudget. They contain no secrets. */
+export function statefulSetManifests(set: StatefulSet): string {
+  const { name, replicas, ports, storage, storageClass } = set;
+  const selector = () => ({ matchLabels: labelsOf(name) });
+  const service = {
+    clusterIP: 'None',
+    // Members have to find each other before any of them is ready.
+    publishNotReadyAddresses: true,
+    selector: labelsOf(name),
+    ports: Object.entries(ports).map(([name, port]) => ({ name, port })),
+  };
+  const claim = {
+    accessModes: ['ReadWriteOnce'],
+    storageClassName: storageClass,
+    resources: { requests: { storage } },
+  };
+  const spec = {
+    serviceName: name,
+    replicas,
+    // No member is ready without a majority.
+    podManagementPolicy: 'Parallel',
+    selector: selector(),
+    template: { metadata: { labels: labelsOf(name) }, spec: podOf(set) },
+    volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: claim }],
+  };
+  return yamlDocuments([
+    { ...objectOf('v1', 'Service', set), spec: service },
+    { ...objectOf('v1', 'ConfigMap', set), data: set.initialVariables },
+    { ...objectOf('apps/v1', 'StatefulSet', set), spec },
+    { ...objectOf('policy/v1', 'PodDisruptionBudget', set), spec: { maxUnavailable: 1, selector: selector() } },
+  ]);
+}
+
+/** The Secret that the pods mount. */
+export function statefulSetSecret(set: Named, files: ReadonlyMap<string, Buffer>): string {
+  const data = Object.fromEntries([...files].map(([name, content]) => [name, content.toString('base64')]));
+  return yamlDocuments([{ ...objectOf('v1', 'Secret', set), type: 'Opaque', data }]);
+}

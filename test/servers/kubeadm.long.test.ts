@@ -1,0 +1,121 @@
+// A control plane that kubeadm has set up, with its own etcd and with one of Quorate's.
+
+import { appendFile, readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { ExecutionContext } from 'ava';
+import { parse } from 'yaml';
+import { engines } from '../../wizard/plan/values.js';
+import { temporaryFolder } from '../certificates.js';
+import { eventually, type KubernetesNode, nodeAddress, onKubernetes, startNode, whileWriting } from './node.js';
+import { type Admin, adminIn, adminOf, programOf } from './quorate.js';
+import { bootServers } from './servers.js';
+
+const pki = '/etc/kubernetes/pki';
+
+/** After a restore, lists come from the API server's cache, and single objects from the store. Both have to agree. */
+async function checkRestore(t: ExecutionContext, { shell }: KubernetesNode, { dir, done }: Admin): Promise<void> {
+  await shell('kubectl create secret generic before');
+  await done('snapshot', 'save', join(dir, 'backup.db'));
+  await shell('kubectl create secret generic after && kubectl delete secret before');
+  await done('snapshot', 'restore', join(dir, 'backup.db'), '--yes');
+  const cached = `kubectl get --raw '/api/v1/namespaces/default/secrets?resourceVersion=0' >${dir}/list`;
+  await eventually(() =>
+    shell(`${cached}; grep -q '"before"' ${dir}/list; if grep -q '"after"' ${dir}/list; then exit 1; fi`),
+  );
+  t.regex(await shell('kubectl get secret before && kubectl create secret generic after'), /before/);
+}
+
+onKubernetes.serial("kubeadm's etcd is backed up, renewed and restored in its own folders", async (t) => {
+  t.timeout(900_000);
+  const servers = await bootServers(t, 0);
+  const node = await startNode(t, servers);
+  await node.init();
+  const admin = await adminIn(t, servers);
+  const { dir, quorate, done } = admin;
+  const copy = await temporaryFolder(t);
+  await node.shell(`ssh ${nodeAddress} tar -cC ${pki} . | tar -xC ${copy}`);
+  const [ca, client] = [`${copy}/etcd/ca`, `${copy}/etcd/healthcheck-client`];
+  const adopted = await quorate(
+    'adopt',
+    '--endpoints',
+    `https://${nodeAddress}:2379`,
+    '--cacert',
+    `${ca}.crt`,
+    '--cert',
+    `${client}.crt`,
+    '--key',
+    `${client}.key`,
+  );
+  t.regex(adopted.stderr, /kubeadm keeps running the members/);
+  // The node has the address of the admin's machine, which would otherwise be taken for it.
+  const plan = join(dir, 'quorate.yaml');
+  await writeFile(plan, (await readFile(plan, 'utf8')).replace('cluster:\n', 'cluster:\n  ssh: { user: root }\n'));
+  t.regex(await done('cert', 'verify', copy), /0 errors/);
+  await done('upkeep');
+  await checkRestore(t, node, admin);
+
+  await done('cert', 'ca-import', `${ca}.crt`, `${ca}.key`);
+  await done('apply');
+  const keys = () => node.run(`sha256sum ${pki}/etcd/*.key ${pki}/apiserver-etcd-client.key`);
+  const before = await keys();
+  t.deepEqual(await whileWriting(node, () => done('cert', 'renew', 'node1', '--days', '20', '--yes')), []);
+  t.regex((await quorate('status')).stdout, /node1 server +19 days left/);
+  t.regex(
+    await node.run('kubeadm certs check-expiration --config /run/kubeadm.yaml'),
+    /^apiserver-etcd-client .* 19d /m,
+  );
+  t.is(await keys(), before);
+
+  t.regex((await quorate('bootstrap')).stderr, /would be locked out: kube-apiserver-etcd-client/);
+  await done('user', 'add', 'kube-apiserver-etcd-client', '--role', 'root');
+  t.deepEqual(await whileWriting(node, () => done('bootstrap', '--yes')), []);
+  await node.restartApiServer();
+  await node.shell('kubectl create configmap last');
+  const { code, stdout } = await quorate('doctor');
+  t.not(code, 1, stdout);
+});
+
+for (const engine of engines)
+  onKubernetes.serial(`an API server keeps serving through renewal, CA rotation and restore: ${engine}`, async (t) => {
+    t.timeout(1_200_000);
+    const servers = await bootServers(t, 3);
+    const node = await startNode(t, servers);
+    const admin = await adminOf(t, servers, engine);
+    const { dir, quorate, done } = admin;
+    await appendFile(join(dir, 'quorate.yaml'), `controlPlane: { hosts: [root@${nodeAddress}] }\n`);
+    // Kubernetes 1.34 needs etcd 3.5 or later.
+    const etcd =
+      engine === 'etcd'
+        ? ['--etcd', (await node.shell('readlink -f "$(command -v etcd-3.5)"')).trim()]
+        : programOf(engine);
+    await done('deploy', '--yes', ...etcd);
+    await node.init(parse((await quorate('kubeadm', '--yes')).stdout).etcd);
+    const serial = () => node.run(`openssl x509 -noout -serial -in ${pki}/etcd/apiserver-etcd-client.crt`);
+
+    const first = await serial();
+    t.deepEqual(await whileWriting(node, () => done('cert', 'renew', '--all', '--yes')), []);
+    t.not(await serial(), first);
+    let said = '';
+    const rotate = async (): Promise<void> => {
+      said = await done('cert', 'rotate-ca', '--yes');
+    };
+    t.deepEqual(await whileWriting(node, rotate), []);
+    t.regex(said, /restart the API servers of root@/);
+    await node.restartApiServer();
+    t.deepEqual(await whileWriting(node, () => done('cert', 'rotate-ca', '--finish', '--yes')), []);
+    t.deepEqual(await whileWriting(node, () => done('deploy', '--restart', '--yes')), []);
+    await checkRestore(t, node, admin);
+    t.notRegex((await quorate('doctor')).stdout, /API server/);
+
+    // A static pod has to be valid too, although no API server checks it.
+    const pods = await adminIn(t, servers);
+    await writeFile(
+      join(pods.dir, 'quorate.yaml'),
+      `version: 1\ncluster: { name: a, run: static-pod, engine: ${engine} }\nmembers: [{ name: m1, host: m1 }]\n`,
+    );
+    await pods.done('apply');
+    await done('cert', 'export', 'app', '--format', 'k8s-secret', '--out', join(pods.dir, 'app.yaml'));
+    await node.shell(
+      `kubectl create --dry-run=server --validate=strict -f ${pods.dir}/members/m1/etc/kubernetes/manifests -f ${pods.dir}/app.yaml`,
+    );
+  });

@@ -1,0 +1,121 @@
+// A Kubernetes node in the network of the admin's machine: a real kubelet, and if wanted a control plane that kubeadm sets up.
+
+import { execFile, execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { appendFile, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { createInterface } from 'node:readline';
+import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
+import type { ExecutionContext } from 'ava';
+import pRetry from 'p-retry';
+import { shellArgument } from '#templates';
+import { judge } from '../judges.js';
+import { onServers, type Servers } from './servers.js';
+
+const execute = promisify(execFile);
+const script = fileURLToPath(new URL('../../../test/servers/kubelet.sh', import.meta.url));
+
+export const nodeAddress = '10.78.0.1';
+
+type Network = Pick<Servers<0>, 'admin' | 'sshConfig'>;
+
+/** @param version of Kubernetes; without it the kubelet runs without an API server */
+export async function startKubelet(t: ExecutionContext, { admin, sshConfig }: Network, version = ''): Promise<void> {
+  const folder = dirname(sshConfig);
+  const namespaces = ['--mount', '--pid', '--fork', '--kill-child', '--propagation=private'];
+  const [program, args] = admin('unshare', ...namespaces, 'sh', script, 'run', folder, version);
+  const host = spawn(program, args, { stdio: ['ignore', 'pipe', 'inherit'] });
+  const ended = once(host, 'exit');
+  t.teardown(async () => {
+    host.kill('SIGKILL');
+    await ended;
+    await execute('sh', [script, 'clean']);
+  });
+  const [key] = await once(createInterface({ input: host.stdout }), 'line');
+  await appendFile(join(folder, 'known_hosts'), `${nodeAddress} ${key}\n`);
+}
+
+const components = ['kubeadm', 'kubectl', 'kube-apiserver', 'kube-controller-manager', 'kube-scheduler'];
+const programs = judge('kubelet', 'containerd', 'ctr', 'runc', 'etcd-3.5', 'coredns', 'busybox', ...components);
+
+/** Also needs the CNI plugins in /usr/lib/cni: Debian's containernetworking-plugins. */
+export const onKubernetes = programs.present ? onServers : programs;
+
+export interface KubernetesNode {
+  /** Runs a shell command as root on the node. */
+  run(command: string): Promise<string>;
+  /** Runs a shell command on the admin's machine, where kubectl reaches this cluster. */
+  shell(command: string): Promise<string>;
+  /** Runs kubeadm's phases, and waits until the node is ready. @param etcd the section of kubeadm's configuration */
+  init(etcd?: object): Promise<void>;
+  /** Does what `crictl stop` does to the API server's container, and waits for the next one. */
+  restartApiServer(): Promise<void>;
+}
+
+export const eventually = <Result>(attempt: () => Promise<Result>, seconds = 180): Promise<Result> =>
+  pRetry(attempt, { retries: Number.POSITIVE_INFINITY, factor: 1, maxRetryTime: seconds * 1000 });
+
+export async function startNode(t: ExecutionContext, network: Network): Promise<KubernetesNode> {
+  const version = execFileSync('kubeadm', ['version', '-o', 'short'], { encoding: 'utf8' }).trim();
+  await startKubelet(t, network, version);
+  const kubeconfig = join(dirname(network.sshConfig), 'kubeconfig');
+  // Inherited by quorate, too.
+  process.env.KUBECONFIG = kubeconfig;
+  process.env.KUBECACHEDIR = `${kubeconfig}-cache`;
+  const run = async (command: string) => (await execute(...network.admin('ssh', nodeAddress, command))).stdout;
+  const shell = async (command: string) => (await execute(...network.admin('sh', '-ec', command))).stdout;
+  const apiServerPid = 'for p in /proc/[0-9]*; do if grep -qsx kube-apiserver $p/comm; then basename $p; fi; done';
+  return {
+    run,
+    shell,
+    async init(etcd = { local: { imageRepository: 'localhost', imageTag: '3.5' } }) {
+      const apiVersion = 'kubeadm.k8s.io/v1beta4';
+      const documents = [
+        {
+          apiVersion,
+          kind: 'InitConfiguration',
+          localAPIEndpoint: { advertiseAddress: nodeAddress },
+          nodeRegistration: { name: 'node1' },
+        },
+        { apiVersion, kind: 'ClusterConfiguration', kubernetesVersion: version, imageRepository: 'localhost', etcd },
+      ];
+      const text = documents.map((document) => JSON.stringify(document)).join('\n---\n');
+      const phases = ['certs all', 'kubeconfig all', 'etcd local', 'control-plane all'].map(
+        (phase) => `kubeadm init phase ${phase} --config /run/kubeadm.yaml`,
+      );
+      await run([`printf %s ${shellArgument(text)} >/run/kubeadm.yaml`, ...phases, 'touch /run/join'].join(' && '));
+      await writeFile(kubeconfig, await run('cat /etc/kubernetes/super-admin.conf'));
+      await eventually(() =>
+        shell('kubectl wait --for=condition=Ready node/node1 && kubectl get serviceaccount default'),
+      ).catch(async (error) => {
+        t.log(await run('tail -n 15 /var/log/kubelet.log /var/log/pods/*/*/*.log | cut -c-300'));
+        throw error;
+      });
+    },
+    async restartApiServer() {
+      const pid = (await run(apiServerPid)).trim();
+      await run(`kill -KILL ${pid}`);
+      await eventually(() => run(`! test -e /proc/${pid}`).then(() => shell('kubectl get --raw /readyz')));
+    },
+  };
+}
+
+/** Creates and reads an object every 200 ms while `work` runs. @returns the errors */
+export async function whileWriting({ shell }: KubernetesNode, work: () => Promise<unknown>): Promise<string[]> {
+  const errors: string[] = [];
+  let isDone = false;
+  const writing = (async () => {
+    while (!isDone) {
+      const name = `load-${Date.now()}`;
+      await shell(`kubectl create configmap ${name} && kubectl get configmap ${name} && sleep 0.2`).catch(
+        ({ stderr }) => errors.push(stderr),
+      );
+    }
+  })();
+  await work().finally(() => {
+    isDone = true;
+    return writing;
+  });
+  return errors;
+}

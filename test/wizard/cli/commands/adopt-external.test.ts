@@ -1,0 +1,120 @@
+// Members that another tool runs. test/servers/kubeadm.long.test.ts has the real kubeadm.
+
+import { execFile, spawn } from 'node:child_process';
+import { X509Certificate } from 'node:crypto';
+import { once } from 'node:events';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { copyFile, mkdir, rename, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import type { ExecutionContext } from 'ava';
+import { temporaryFolder } from '../../../certificates.js';
+import { opensslFiles } from '../../../hand-made-etcd.js';
+import { judge } from '../../../judges.js';
+import { freePorts } from '../../../ports.js';
+import { runHere } from './quorate.js';
+
+const execute = promisify(execFile);
+const judges = judge('etcd', 'etcdctl', 'openssl');
+const ownNames = 'DNS:node1,DNS:localhost,IP:127.0.0.1';
+
+/** One etcd with kubeadm's layout. @param isK3s peers have a CA of their own, and the member's certificate has k3s's name */
+async function startMember(t: ExecutionContext, isK3s: boolean) {
+  const folder = await temporaryFolder(t);
+  const [pki, peerCa] = [join(folder, 'pki/etcd'), join(folder, 'peer-ca')];
+  await Promise.all([pki, peerCa, join(folder, 'manifests')].map((each) => mkdir(each, { recursive: true })));
+  await writeFile(join(folder, 'manifests/etcd.yaml'), '');
+  const name = isK3s ? 'etcd-server' : 'node1';
+  await opensslFiles(pki, { [name]: ownNames, health: 'DNS:health', api: 'DNS:api' });
+  if (isK3s) await opensslFiles(peerCa, { [name]: ownNames });
+  for (const end of ['crt', 'key']) {
+    await copyFile(join(isK3s ? peerCa : pki, `${name}.${end}`), join(pki, `peer.${end}`));
+    await rename(join(pki, `${name}.${end}`), join(pki, `server.${end}`));
+    await rename(join(pki, `health.${end}`), join(pki, `healthcheck-client.${end}`));
+    await rename(join(pki, `api.${end}`), join(pki, `../apiserver-etcd-client.${end}`));
+  }
+  const [endpoint, peerUrl] = (await freePorts(2)).map((port) => `https://127.0.0.1:${port}`);
+  const flags = `--name node1 --data-dir ${folder}/data --initial-cluster node1=${peerUrl}
+    --listen-client-urls ${endpoint} --advertise-client-urls ${endpoint}
+    --listen-peer-urls ${peerUrl} --initial-advertise-peer-urls ${peerUrl}
+    --cert-file server.crt --key-file server.key --trusted-ca-file ca.crt --client-cert-auth
+    --peer-cert-file peer.crt --peer-key-file peer.key --peer-trusted-ca-file ${isK3s ? peerCa : pki}/ca.crt --peer-client-cert-auth`;
+  const member = spawn('etcd', flags.split(/\s+/), { cwd: pki, stdio: 'ignore' });
+  const ended = once(member, 'exit');
+  t.teardown(async () => {
+    member.kill('SIGKILL');
+    await ended;
+  });
+  const as = (client: string): string[] =>
+    `--endpoints ${endpoint} --cacert ${pki}/ca.crt --cert ${pki}/${client}.crt --key ${pki}/${client}.key`.split(' ');
+  const etcdctl = (client: string, ...args: string[]) =>
+    execute('etcdctl', [...as(client), ...args], { env: { ...process.env, ETCDCTL_API: '3' } });
+  await etcdctl('healthcheck-client', 'endpoint', 'health', '--command-timeout=30s');
+  const dir = join(folder, 'dir');
+  const run = (line: string, daysAhead = 0) => runHere([...line.split(' '), '--dir', dir], daysAhead);
+  const done = async (line: string): Promise<string> => {
+    const { code, stdout, stderr } = await run(line);
+    t.is(code, 0, `${line}: ${stdout}${stderr}`);
+    return stdout + stderr;
+  };
+  return { pki, dir, run, done, etcdctl, adopt: `adopt ${as('healthcheck-client').join(' ')}` };
+}
+
+judges.test('status, backups and access work without the CA key, and no CA is created', async (t) => {
+  const { dir, run, done, etcdctl, adopt } = await startMember(t, true);
+  t.regex((await run(`${adopt} --external`)).stderr, /another tool keeps running the members/);
+  t.regex(await done('status'), /node1 server +364 days left/);
+  await done('upkeep');
+  t.is(readdirSync(join(dir, 'backups')).filter((name) => name.endsWith('.db')).length, 1);
+  await done('role add reader --read /app/');
+  t.regex((await etcdctl('healthcheck-client', 'role', 'get', 'reader')).stdout, /prefix \/app\//);
+  t.deepEqual((await run('doctor')).stdout.match(/^error .*/gm), ['error the cluster: auth is disabled']);
+
+  t.regex(await done('apply'), /no certificates were issued/);
+  for (const line of ['user add ann --role reader', 'cert renew --all', 'cert issue client ann']) {
+    const { code, stderr } = await run(line);
+    t.is(code, 1, `${line}: ${stderr}`);
+    t.regex(stderr, /quorate cert ca-import/, line);
+  }
+  for (const line of ['up', 'deploy --yes', 'member add node2 127.0.0.2', 'cert rotate-ca'])
+    t.not((await run(line)).code, 0, line);
+  t.false(existsSync(join(dir, 'pki/ca.key')));
+
+  t.is((await run('cert renew --check', 340)).code, 2);
+  const late = await run('upkeep', 340);
+  t.is(late.code, 1);
+  t.regex(late.stderr, /the certificate of node1\/server \(127\.0\.0\.1:\d+\) expires/);
+});
+
+judges.test("kubeadm's certificates are renewed in its folder, with their keys and names", async (t) => {
+  const { pki, dir, run, done, etcdctl, adopt } = await startMember(t, false);
+  t.regex((await run(adopt)).stderr, /kubeadm keeps running the members/);
+  await done(`cert ca-import ${pki}/ca.crt ${pki}/ca.key`);
+  await done('apply');
+  t.false(existsSync(join(dir, 'members/node1/etc/quorate/server.key')));
+  const read = () =>
+    ['server', 'peer', 'healthcheck-client', '../apiserver-etcd-client'].map(
+      (name) => new X509Certificate(readFileSync(join(pki, `${name}.crt`))),
+    );
+  const identity = ({ subject, publicKey }: X509Certificate) => [subject, publicKey.export({ format: 'jwk' })];
+  const serials = () => read().map(({ serialNumber }) => serialNumber);
+  const [identities, first] = [read().map(identity), serials()];
+
+  t.is((await run('cert renew node1')).code, 2);
+  t.deepEqual(serials(), first);
+  await done('cert renew node1 --days 100 --yes');
+  t.deepEqual(read().map(identity), identities);
+  t.false(serials().some((serial) => first.includes(serial)));
+  t.regex(await done('status'), /node1 server +99 days left/);
+  t.is((await etcdctl('../apiserver-etcd-client', 'put', '/registry/a', '1')).stdout, 'OK\n');
+
+  const { stderr } = await run('bootstrap');
+  for (const client of ['api', 'health']) t.regex(stderr, new RegExp(`would be locked out: ${client} `));
+
+  const second = serials();
+  await done('upkeep');
+  t.deepEqual(serials(), second);
+  const due = await run('upkeep', 90);
+  t.regex(due.stdout + due.stderr, /renewed the certificates on the host of node1/);
+  t.false(serials().some((serial) => second.includes(serial)));
+});

@@ -1,0 +1,88 @@
+// The Kubernetes API server as a user of the store, and its files on the hosts of the control plane.
+
+import { join } from 'node:path';
+import { makeFolder, readText } from '#pki';
+import { type KubeadmVersion, kubeadmConfiguration } from '#templates';
+import { WizardError } from '../errors.js';
+import { clientUrl, type Plan, root } from '../plan/plan.js';
+import { hostFailure } from '../runtime/hosts/host.js';
+import { openRootShell, readHostFiles, writeHostFiles } from '../runtime/hosts/root-shell.js';
+import type { Session } from '../session.js';
+import {
+  apiServer,
+  controlPlaneFiles,
+  controlPlaneFolder,
+  recordCopy,
+  updateKubeadmFiles,
+} from '../workspace/control-plane.js';
+import { kubeadmFolder } from '../workspace/layout.js';
+import { type AddedUser, type AddOptions, addUsers } from './users/add.js';
+
+interface ControlPlane extends Pick<AddedUser, 'plan' | 'store'> {
+  /** With the certificates, absolute. */
+  readonly folder: string;
+  readonly files: readonly string[];
+  /** For `kubeadm init`. */
+  readonly configuration: string;
+}
+
+/** Adds the API server's user, and writes its certificates to DIR/kubeadm. Safe to repeat. @throws like `addUsers` */
+export async function addControlPlane(options: AddOptions, apiVersion: KubeadmVersion): Promise<ControlPlane> {
+  const { dir } = options;
+  const [{ plan, store }] = await addUsers(options, [{ name: apiServer, roles: [root], password: false }]);
+  const folder = join(dir, kubeadmFolder);
+  await makeFolder(folder);
+  await updateKubeadmFiles(dir);
+  const [caFile = '', keyFile = '', certFile = ''] = controlPlaneFiles.map(({ name }) =>
+    join(controlPlaneFolder(plan), name),
+  );
+  const configuration = kubeadmConfiguration({
+    apiVersion,
+    endpoints: plan.members.map(clientUrl),
+    caFile,
+    certFile,
+    keyFile,
+  });
+  return { plan, store, folder, files: controlPlaneFiles.map(({ name }) => join(folder, name)).sort(), configuration };
+}
+
+export interface Delivery {
+  readonly updated: readonly string[];
+  /** Those whose API server has to be restarted, because it reads the CA only at startup. */
+  readonly withNewCa: readonly string[];
+  readonly failures: readonly WizardError[];
+}
+
+/** Uploads DIR/kubeadm to these hosts. One that fails does not hold up the others. */
+export async function deliverToControlPlane(
+  session: Pick<Session, 'dir' | 'signal'>,
+  plan: Plan,
+  hosts: readonly string[],
+): Promise<Delivery> {
+  const { dir, signal } = session;
+  const folder = controlPlaneFolder(plan);
+  const files = await Promise.all(
+    controlPlaneFiles.map(async ({ name, mode }) => ({
+      name,
+      mode,
+      content: await readText(join(dir, kubeadmFolder, name)),
+    })),
+  );
+  const delivery = { updated: [] as string[], withNewCa: [] as string[], failures: [] as WizardError[] };
+  async function deliver(host: string): Promise<void> {
+    const shell = await openRootShell(plan, { name: host, host, ssh: host }, session);
+    const present = await readHostFiles(shell, folder, ['ca.crt', 'server.crt'], signal);
+    if (present.has('server.crt')) {
+      const what = `${host}: ${folder} has the certificates of an etcd that kubeadm runs there`;
+      throw new WizardError('host-failed', what, { hint: 'set controlPlane.folder in the plan to another folder' });
+    }
+    await writeHostFiles(shell, folder, files, signal);
+    await recordCopy(dir, host);
+    delivery.updated.push(host);
+    const ca = present.get('ca.crt')?.toString();
+    if (ca !== undefined && !files.some(({ content }) => content === ca)) delivery.withNewCa.push(host);
+  }
+  // One at a time, because ssh may ask at the terminal.
+  for (const host of hosts) await deliver(host).catch((error: unknown) => delivery.failures.push(hostFailure(error)));
+  return delivery;
+}

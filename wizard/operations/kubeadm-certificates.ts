@@ -1,0 +1,113 @@
+// Renews the certificates of the etcd that kubeadm runs, in its own folder. The keys stay on the host, and nothing restarts.
+
+import assert from 'node:assert';
+import pRetry from 'p-retry';
+import { type Authority, type LeafProfile, parseCertificate, profileOf, publicKeyOf, publicMode, signedBy } from '#pki';
+import { requireCa } from '../artifacts/missing-ca.js';
+import { servedBy } from '../certificates/in-use.js';
+import { WizardError } from '../errors.js';
+import type { Member } from '../plan/plan.js';
+import { openRootShell, readHostFiles, writeHostFiles } from '../runtime/hosts/root-shell.js';
+import { withAuthorityOf } from '../workspace/authority.js';
+import { pkiFolder } from '../workspace/layout.js';
+import type { Workspace } from '../workspace/workspace.js';
+
+/** By their paths in kubeadm's folder. A host that only runs etcd may lack the API server's. */
+const profiles: Readonly<Record<string, LeafProfile>> = {
+  'etcd/server.crt': 'server',
+  'etcd/peer.crt': 'peer',
+  'etcd/healthcheck-client.crt': 'healthcheck-client',
+  'apiserver-etcd-client.crt': 'apiserver-etcd-client',
+};
+
+export interface RenewedOnHost {
+  /** `MEMBER/PROFILE` */
+  readonly name: string;
+  /** On the host. */
+  readonly path: string;
+  readonly serial: string;
+  readonly notAfter: Date;
+}
+
+async function reissue(
+  { dir, now }: Workspace,
+  authority: Authority,
+  profile: LeafProfile,
+  pem: Buffer,
+  where: string,
+  days: number,
+) {
+  const old = parseCertificate(pem, where);
+  const key = publicKeyOf(old);
+  // The names come from the host, so only the CA's signature says that they are right.
+  if (key === undefined || !signedBy(old, authority.certificate))
+    throw new WizardError('authority-differs', `${where} was not issued by the CA in ${dir}`, {
+      hint: 'renew it with kubeadm certs renew',
+    });
+  if (authority.ledger.revocationOf(old.serial) !== undefined)
+    throw new WizardError('key-compromised', `${where} is revoked`, { hint: 'replace it and its key with kubeadm' });
+  const { commonName, organization } = old;
+  // etcd identifies a client by its common name alone.
+  const names = profile.endsWith('-client') ? [] : old.names.map(({ value }) => value);
+  const request = {
+    profile,
+    commonName,
+    names,
+    days: Math.min(days, profileOf(profile).daysMax),
+    ...(organization && { organization }),
+  };
+  return authority.recertify(request, key, now());
+}
+
+/**
+ * Renews all certificates of etcd's CA on a member's host, and waits until a running member presents them.
+ * @throws WizardError `host-failed`, `host-unfit`, `authority-differs`, `authority-incomplete`, `unhealthy` · PkiError
+ */
+export async function renewOnHost(
+  workspace: Workspace,
+  member: Member,
+  days: number,
+): Promise<readonly RenewedOnHost[]> {
+  const { plan, dir, runtime, signal } = workspace;
+  const folder = runtime.kubeadmPki;
+  assert(folder, 'kubeadm runs the members');
+  await requireCa(plan, dir);
+  const shell = await openRootShell(plan, member, workspace);
+  const files = await readHostFiles(shell, folder, Object.keys(profiles), signal);
+  if (!files.has('etcd/server.crt'))
+    throw new WizardError('host-unfit', `${member.name}: ${folder}/etcd/server.crt does not exist`, {
+      hint: 'set cluster.kubeadm.pki in the plan',
+    });
+  const issued = await withAuthorityOf(workspace, pkiFolder, async (authority) => {
+    const made = [];
+    for (const [name, profile] of Object.entries(profiles)) {
+      const pem = files.get(name);
+      const where = `${folder}/${name} on ${member.name}`;
+      if (pem !== undefined)
+        made.push({ ...(await reissue(workspace, authority, profile, pem, where, days)), name, profile });
+    }
+    return made;
+  });
+  await writeHostFiles(
+    shell,
+    folder,
+    issued.map(({ name, chainPem }) => ({ name, mode: publicMode, content: chainPem })),
+    signal,
+  );
+  const verify = async (): Promise<void> => {
+    const served = await servedBy(member, '', signal);
+    const old = served.find(
+      ({ certificate }) => certificate !== undefined && !issued.some(({ serial }) => serial === certificate.serial),
+    );
+    if (old === undefined) return;
+    const hint = `check that its etcd reads ${folder}/etcd, or restart it`;
+    throw new WizardError('unhealthy', `${member.name} still presents its old certificate at ${old.where}`, { hint });
+  };
+  await pRetry(verify, { retries: 5, factor: 1, signal });
+  return issued.map(({ name, profile, serial, notAfter }) => ({
+    name: `${member.name}/${profile}`,
+    path: `${folder}/${name}`,
+    serial,
+    notAfter,
+  }));
+}

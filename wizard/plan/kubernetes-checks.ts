@@ -1,0 +1,48 @@
+import { doubtful, type PlanFinding, refused } from '../finding.js';
+import { quoted } from '../shown.js';
+import { podMember } from './kubernetes-shape.js';
+import type { Check, PlanParts } from './parts.js';
+
+/** The name of a Service. Kubernetes appends a hash of 10 characters to it in a label, which has at most 63. */
+const statefulSetName = /^[a-z]([a-z0-9-]{0,50}[a-z0-9])?$/;
+
+/** All pods of a StatefulSet have one template. */
+function statefulSetMembers({ run, clusterName, namespace, members, memberCount }: PlanParts): PlanFinding[] {
+  if (run !== 'statefulset' || clusterName === undefined || namespace === undefined) return [];
+  if (!statefulSetName.test(clusterName)) {
+    const hint = 'use at most 52 characters of a-z, 0-9 and -, beginning with a letter';
+    return [refused(['cluster', 'name'], `${quoted(clusterName)} is not a valid name for a StatefulSet`, hint)];
+  }
+  const pods = Array.from({ length: memberCount }, (_, ordinal) => podMember(clusterName, namespace, ordinal));
+  const [first] = members;
+  return members.flatMap(({ path, value }) => {
+    if (!pods.some(({ name, host }) => name === value.name && host === value.host)) {
+      const free =
+        pods.find(({ name }) => name === value.name) ??
+        pods.find(({ name }) => members.every((each) => each.value.name !== name));
+      const hint = `pods are numbered from 0 without gaps: use { name: ${free?.name}, host: ${free?.host} }`;
+      return [refused(path, `${value.name} at ${value.host} is not a pod of the StatefulSet`, hint)];
+    }
+    const own = [
+      ...(['listen', 'dataDir', 'settings'] as const).filter((field) => value[field] !== undefined),
+      ...(['clientPort', 'peerPort'] as const).filter((field) => value[field] !== first?.value[field]),
+    ];
+    return own.map((field) => refused([...path, field], "the pods of a StatefulSet can't differ in this", 'remove it'));
+  });
+}
+
+const runModesOf = {
+  kubernetes: ['statefulset'],
+  kubeadm: ['external'],
+  image: ['static-pod', 'statefulset'],
+  settings: ['local', 'systemd', 'static-pod', 'statefulset'],
+} as const;
+
+const unusedFields: Check = ({ run, clusterFields }) =>
+  Object.entries<readonly string[]>(runModesOf)
+    .filter(([field, modes]) => run !== undefined && clusterFields.includes(field) && !modes.includes(run))
+    .map(([field, modes]) =>
+      doubtful(['cluster', field], `has no effect with run: ${run}, only with run: ${modes.join(' or ')}`),
+    );
+
+export const kubernetesChecks: readonly Check[] = [statefulSetMembers, unusedFields];

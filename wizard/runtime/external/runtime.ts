@@ -1,0 +1,54 @@
+import { join } from 'node:path';
+import { authorityFiles } from '#pki';
+import type { Plan } from '../../plan/plan.js';
+import { usage } from '../../usage.js';
+import { pkiFolder } from '../../workspace/layout.js';
+import type { Runtime, RuntimeTexts } from '../runtime.js';
+import { unmanagedRuntime } from '../unmanaged.js';
+
+const otherTool = 'the tool that runs the members';
+
+const textsOf = (isKubeadm: boolean): RuntimeTexts => ({
+  start: `use ${otherTool}`,
+  afterMove: undefined,
+  startRestored: isKubeadm
+    ? 'quorate deploy --restore'
+    : "stop all members, replace the folder member in each one's data folder by the one above, start them, and run quorate access apply",
+  restartMember: () => `check it with ${otherTool}`,
+  reloadHint: `check them with ${otherTool}`,
+  addToStore: (flag, reason) => `start the cluster, then run quorate access apply${flag} (${reason})`,
+  deliver: () => undefined,
+  whenUploaded: '',
+  reachability: [],
+  adoption: () => [`${isKubeadm ? 'kubeadm' : 'another tool'} keeps running the members (run: external)`],
+  installLine: () => '',
+});
+
+/** Members that kubeadm, k3s, Ansible or another tool runs. */
+export function externalRuntime(plan: Plan): Runtime {
+  const { kubeadm } = plan.cluster;
+  const crl = join(pkiFolder, authorityFiles.crlDer);
+  return {
+    ...unmanagedRuntime(plan, `use ${otherTool}`),
+    texts: textsOf(kubeadm !== undefined),
+    hasMemberFiles: false,
+    ...(kubeadm && {
+      kubeadmPki: kubeadm.pki,
+      openDriver: async (session, request) =>
+        new (await import('./kubeadm-driver.js')).KubeadmDriver({ ...session, plan }, kubeadm.manifests, request),
+    }),
+    settings: () => ({}),
+    files: () => [],
+    crlPath: () => crl,
+    requireOwnMembers(action) {
+      throw usage(
+        `Quorate can't ${action}: another tool runs the members (run: external)`,
+        'use that tool, then adopt the cluster again',
+      );
+    },
+    describeCrlCopies: async (dir) => [
+      `the members only reject these certificates if their --client-crl-file is a copy of ${join(dir, crl)}`,
+    ],
+    foreignMembers: async () => plan.members.map(({ name }) => name),
+  };
+}

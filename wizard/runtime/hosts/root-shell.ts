@@ -1,0 +1,87 @@
+// Runs scripts as root on hosts that Quorate has not set up: over SSH, or directly if the host is this machine.
+
+import assert from 'node:assert';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { networkInterfaces } from 'node:os';
+import { text } from 'node:stream/consumers';
+import { pipeline } from 'node:stream/promises';
+import { hostScript } from '#templates';
+import { WizardError } from '../../errors.js';
+import type { Plan } from '../../plan/plan.js';
+import type { Session } from '../../session.js';
+import { visible } from '../../shown.js';
+import type { RunOptions, SshConnection, SshTarget } from './ssh.js';
+import { currentSshPool } from './ssh-pool.js';
+
+export type RootShell = Pick<SshConnection, 'destination' | 'run'>;
+
+const defaultTimeoutMs = 120_000;
+
+function localShell(name: string): RootShell {
+  async function run(script: string, args: readonly string[], options: RunOptions): Promise<string> {
+    const { input = [], signal, timeoutMs: timeout = defaultTimeoutMs } = options;
+    const child = spawn('sh', ['-c', script, 'quorate', ...args], { signal, timeout });
+    // A script that ends early says why on stderr.
+    void pipeline(input, child.stdin).catch(() => undefined);
+    const [output, errors, [code]] = await Promise.all([text(child.stdout), text(child.stderr), once(child, 'close')]);
+    if (code === 0) return output;
+    throw new WizardError('host-failed', `${name}: ${visible(errors.trim()) || `exited with ${code}`}`);
+  }
+  return { destination: 'this machine', run };
+}
+
+const isThisMachine = ({ host, ssh }: SshTarget): boolean =>
+  ssh === undefined && Object.values(networkInterfaces()).some((each) => each?.some(({ address }) => address === host));
+
+/** Has to run within `withSshPool`. @throws WizardError `host-failed` */
+export async function openRootShell(
+  plan: Plan,
+  target: SshTarget,
+  { dir, signal }: Pick<Session, 'dir' | 'signal'>,
+): Promise<RootShell> {
+  if (isThisMachine(target) && plan.cluster.ssh === undefined) return localShell(target.name);
+  const pool = currentSshPool();
+  assert(pool, 'hosts are reached within withSshPool');
+  const connection = pool.connectionTo(plan, target, dir);
+  await connection.connect(signal).catch((error: unknown) => {
+    if (!(error instanceof WizardError && error.details.mayAsk === true && pool.options.isInteractive === true))
+      throw error;
+    return connection.connectAsking(signal, error);
+  });
+  return connection;
+}
+
+/** The contents of those of these files that exist. */
+export async function readHostFiles(
+  shell: RootShell,
+  folder: string,
+  names: readonly string[],
+  signal: AbortSignal,
+): Promise<ReadonlyMap<string, Buffer>> {
+  const lines = (await shell.run(hostScript('files'), ['read', folder, ...names], { signal })).split('\n');
+  return new Map(
+    lines
+      .map((line) => line.split(' '))
+      .flatMap(([name = '', content = '']) => (names.includes(name) ? [[name, Buffer.from(content, 'base64')]] : [])),
+  );
+}
+
+export interface HostFile {
+  readonly name: string;
+  /** For a new file. */
+  readonly mode: number;
+  readonly content: string;
+}
+
+export async function writeHostFiles(
+  shell: RootShell,
+  folder: string,
+  files: readonly HostFile[],
+  signal: AbortSignal,
+): Promise<void> {
+  const lines = files.map(
+    ({ name, mode, content }) => `${name} ${mode.toString(8)} ${Buffer.from(content).toString('base64')}\n`,
+  );
+  await shell.run(hostScript('files'), ['write', folder], { signal, input: [Buffer.from(`${lines.join('')}.\n`)] });
+}

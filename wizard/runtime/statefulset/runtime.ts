@@ -1,0 +1,140 @@
+import assert from 'node:assert';
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { isFolder, privateMode, publicMode, readTextIfPresent, replaceFile } from '#pki';
+import { shellArgument, statefulSetManifests, statefulSetSecret, type Variables } from '#templates';
+import { engineFor } from '../../engine/engines.js';
+import { defaultKubernetes } from '../../plan/kubernetes-shape.js';
+import { type Member, metricsPort, type Plan } from '../../plan/plan.js';
+import { manifestFolder, memberFiles, memberFolder, revocationFile } from '../../workspace/layout.js';
+import { memberSettings } from '../member-settings.js';
+import type { Runtime, RuntimeTexts } from '../runtime.js';
+import { unmanagedRuntime } from '../unmanaged.js';
+import { contextOptions, kubectlOptions, namespaceOf } from './kubectl.js';
+
+const secretFolder = '/etc/quorate';
+const volumeFolder = '/var/lib/quorate';
+/** The files that differ between members. In the Secret they have the member's name as a prefix. */
+const ownFiles = [
+  memberFiles.serverCertificate,
+  memberFiles.serverKey,
+  memberFiles.peerCertificate,
+  memberFiles.peerKey,
+];
+
+function settingsOf(plan: Plan, member: Member): Variables {
+  // A volume may be mounted with lost+found, and with a mode that etcd warns about.
+  const placement = {
+    certificates: secretFolder,
+    revocations: secretFolder,
+    data: `${volumeFolder}/data`,
+    hasOwnHost: true,
+  };
+  const ownPaths = new Map(
+    ownFiles.map((file) => [`${secretFolder}/${file}`, `${secretFolder}/${member.name}.${file}`]),
+  );
+  const variables = Object.entries(memberSettings(plan, member, placement)).map(([name, value]) => [
+    name,
+    ownPaths.get(value) ?? value,
+  ]);
+  return {
+    ...Object.fromEntries(variables),
+    ETCD_LISTEN_METRICS_URLS: `http://0.0.0.0:${metricsPort(member)}`,
+    // Members with data ignore this.
+    ETCD_INITIAL_CLUSTER_STATE: plan.members.some(({ joins }) => joins) ? 'existing' : 'new',
+  };
+}
+
+function manifestsOf(plan: Plan): string {
+  const { cluster, members } = plan;
+  const [first] = members;
+  assert(first, 'a plan has members');
+  const engine = engineFor(plan);
+  const pod = { ...first, name: '$(POD_NAME)', host: first.host.replace(first.name, '$(POD_NAME)') };
+  const { ETCD_INITIAL_CLUSTER = '', ETCD_INITIAL_CLUSTER_STATE = '', ...variables } = settingsOf(plan, pod);
+  return statefulSetManifests({
+    name: cluster.name,
+    namespace: namespaceOf(plan),
+    replicas: members.length,
+    image: cluster.image ?? engine.defaultImage('quorate'),
+    command: engine.command,
+    variables,
+    initialVariables: { ETCD_INITIAL_CLUSTER, ETCD_INITIAL_CLUSTER_STATE },
+    ports: { client: first.clientPort, peer: first.peerPort, metrics: metricsPort(first) },
+    secretFolder,
+    volumeFolder,
+    storage: cluster.kubernetes?.storage ?? defaultKubernetes.storage,
+    storageClass: cluster.kubernetes?.storageClass,
+  });
+}
+
+/** Leaves the Secret as it is while a member's files are incomplete. */
+async function updateSecret(plan: Plan, dir: string): Promise<void> {
+  const shared = [memberFiles.ca, revocationFile, ...(engineFor(plan).readsInitialAccess ? [memberFiles.access] : [])];
+  const sources = plan.members.flatMap(({ name }, at) => [
+    ...(at === 0 ? shared : []).map((file) => [file, join(memberFolder(name), file)] as const),
+    ...ownFiles.map((file) => [`${name}.${file}`, join(memberFolder(name), file)] as const),
+  ]);
+  const files = await Promise.all(
+    sources.map(async ([key, path]) => [key, await readFile(join(dir, path))] as const),
+  ).catch((error: NodeJS.ErrnoException) => (error.code === 'ENOENT' ? undefined : Promise.reject(error)));
+  if (files === undefined || !(await isFolder(join(dir, manifestFolder)))) return;
+  const path = join(dir, manifestFolder, 'secret.yaml');
+  const content = statefulSetSecret({ name: plan.cluster.name, namespace: namespaceOf(plan) }, new Map(files));
+  if (content !== (await readTextIfPresent(path))) await replaceFile(path, content, privateMode);
+}
+
+function textsOf(plan: Plan): RuntimeTexts {
+  const kubectl = ['kubectl', ...kubectlOptions(plan)].join(' ');
+  const apply = (folder: string): string =>
+    ['kubectl', ...contextOptions(plan), 'apply -f', shellArgument(join(folder, manifestFolder))].join(' ');
+  const restart = engineFor(plan).reloadsCa ? '' : ` && ${kubectl} rollout restart statefulset/${plan.cluster.name}`;
+  return {
+    start: apply('DIR'),
+    afterMove: undefined,
+    startRestored: 'copy these folders into the volumes, as docs/statefulset.md describes, then run quorate bootstrap',
+    restartMember: () => `${kubectl} describe statefulset/${plan.cluster.name}`,
+    reloadHint: `${apply('DIR')}${restart}; run the same command again when the pods have the Secret, which can take two minutes`,
+    addToStore: (flag, reason) => `start the cluster, then run quorate bootstrap${flag} (${reason})`,
+    deliver: apply,
+    whenUploaded: ' once the Secret is applied',
+    reachability: ['the members have names that only resolve inside their Kubernetes cluster'],
+    adoption: () => [],
+    // In this order: a pod that starts with the old ConfigMap and an empty volume would begin a cluster of its own.
+    installLine: ({ name }, dir, isReplaced) =>
+      `${apply(dir)}${isReplaced ? ` && ${kubectl} delete --wait=false pvc/data-${name} pod/${name}` : ''}`,
+  };
+}
+
+/** Members as the pods of a StatefulSet. Quorate renders the manifests, and the administrator applies them. */
+export function statefulSetRuntime(plan: Plan): Runtime {
+  const texts = textsOf(plan);
+  const service = `${plan.cluster.name}.${namespaceOf(plan)}.svc`;
+  return {
+    ...unmanagedRuntime(plan, `quorate apply, then ${texts.start}`),
+    texts,
+    hasMemberFiles: true,
+    clusterFiles: () => [
+      {
+        path: join(manifestFolder, 'statefulset.yaml'),
+        mode: publicMode,
+        title: 'manifests of the StatefulSet',
+        content: manifestsOf(plan),
+      },
+    ],
+    updateBundle: (dir) => updateSecret(plan, dir),
+    otherNames: ({ host }) => [
+      `${host}.cluster.local`,
+      plan.cluster.name,
+      service.replace(/\.svc$/, ''),
+      service,
+      `${service}.cluster.local`,
+    ],
+    settings: (member) => settingsOf(plan, member),
+    files: () => [],
+    crlPath: (member) => join(memberFolder(member), revocationFile),
+    requireOwnMembers() {},
+    describeCrlCopies: async () => [],
+    foreignMembers: async () => [],
+  };
+}

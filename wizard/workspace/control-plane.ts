@@ -1,0 +1,112 @@
+// DIR/kubeadm, which has the API server's files, and the record of its copies on the hosts of the control plane.
+
+import { join } from 'node:path';
+import * as z from 'zod';
+import {
+  isFolder,
+  PkiError,
+  privateMode,
+  publicMode,
+  readCertificates,
+  readText,
+  readTextIfPresent,
+  replaceFile,
+} from '#pki';
+import type { Plan } from '../plan/plan.js';
+import { kitFiles, kubeadmFolder } from './layout.js';
+import { StateSection } from './state.js';
+
+/** The user that kubeadm's API server signs in as. It needs the role root. */
+export const apiServer = 'kube-apiserver-etcd-client';
+
+/** Where the files go on the hosts. kubeadm puts none of its own there when the store is external. */
+export const controlPlaneFolder = ({ controlPlane }: Plan): string =>
+  controlPlane?.folder ?? '/etc/kubernetes/pki/etcd';
+
+const kit = kitFiles(apiServer);
+export const controlPlaneFiles = [
+  { from: kit.ca, name: 'ca.crt', mode: publicMode },
+  { from: kit.key, name: 'apiserver-etcd-client.key', mode: privateMode },
+  { from: kit.certificate, name: 'apiserver-etcd-client.crt', mode: publicMode },
+] as const;
+
+const copySchema = z.object({
+  serial: z.string(),
+  notBefore: z.iso.datetime(),
+  notAfter: z.iso.datetime(),
+  /** The fingerprints of the trusted CAs. */
+  trusts: z.array(z.string()),
+});
+
+export type ControlPlaneCopy = z.infer<typeof copySchema>;
+
+/** Stands for the hosts that the administrator copies the files to. */
+export const byHand = '*';
+
+/** By host. */
+export const controlPlaneCopies = new StateSection('controlPlane', z.record(z.string(), copySchema));
+
+/** What DIR/kubeadm contains; undefined if it has no readable certificate. */
+export async function currentCopy(dir: string): Promise<ControlPlaneCopy | undefined> {
+  const read = (name: string) => readCertificates(join(dir, kubeadmFolder, name));
+  try {
+    const [[{ serial, notBefore, notAfter }], trusted] = await Promise.all([
+      read('apiserver-etcd-client.crt'),
+      read('ca.crt'),
+    ]);
+    return {
+      serial,
+      notBefore: notBefore.toISOString(),
+      notAfter: notAfter.toISOString(),
+      trusts: trusted.map(({ fingerprint }) => fingerprint),
+    };
+  } catch (error) {
+    if (error instanceof PkiError) return undefined;
+    throw error;
+  }
+}
+
+/** Records that a host has what DIR/kubeadm contains now. */
+export async function recordCopy(dir: string, host: string): Promise<void> {
+  const copy = await currentCopy(dir);
+  if (copy !== undefined) await controlPlaneCopies.update(dir, (copies) => ({ ...copies, [host]: copy }));
+}
+
+/** Updates DIR/kubeadm, if `quorate kubeadm` has created it, from the API server's client kit. */
+export async function updateKubeadmFiles(dir: string): Promise<void> {
+  if (
+    !(await isFolder(join(dir, kubeadmFolder))) ||
+    (await readTextIfPresent(join(dir, kit.certificate))) === undefined
+  )
+    return;
+  // Earlier releases recorded nothing. What they wrote here is what was handed out.
+  if ((await controlPlaneCopies.read(dir)) === undefined) await recordCopy(dir, byHand);
+  for (const { from, name, mode } of controlPlaneFiles) {
+    const [path, content] = [join(dir, kubeadmFolder, name), await readText(join(dir, from))];
+    if (content !== (await readTextIfPresent(path))) await replaceFile(path, content, mode);
+  }
+}
+
+/** The copies that are in use, as far as DIR knows. A host of the plan that has got none yet has the one that was copied by hand. */
+export async function copiesInUse(
+  plan: Plan,
+  dir: string,
+): Promise<readonly (readonly [host: string, ControlPlaneCopy])[]> {
+  if (!plan.access.users.some(({ name }) => name === apiServer)) return [];
+  const copies = (await controlPlaneCopies.read(dir)) ?? {};
+  return (plan.controlPlane?.hosts ?? [byHand]).flatMap((host) => {
+    const copy = copies[host] ?? copies[byHand];
+    return copy === undefined ? [] : [[host, copy] as const];
+  });
+}
+
+/** The hosts of the plan that lack what DIR/kubeadm contains. */
+export async function outdatedHosts(plan: Plan, dir: string): Promise<readonly string[]> {
+  const hosts = plan.access.users.some(({ name }) => name === apiServer) ? plan.controlPlane?.hosts : undefined;
+  const current = hosts && (await currentCopy(dir));
+  if (hosts === undefined || current === undefined) return [];
+  const copies = (await controlPlaneCopies.read(dir)) ?? {};
+  return hosts.filter(
+    (host) => copies[host]?.serial !== current.serial || copies[host].trusts.join() !== current.trusts.join(),
+  );
+}
