@@ -5,7 +5,7 @@ import { historyOf } from '../../access/history/file.js';
 import { updatePasswords } from '../../access/passwords.js';
 import { type ApplyOptions, apply as applyPlan, type Step } from '../../apply/apply.js';
 import { handlerOf, titleOf } from '../../artifacts/kinds.js';
-import { importCaHint, waitsForCa } from '../../artifacts/missing-ca.js';
+import { requireCa } from '../../artifacts/missing-ca.js';
 import { carryPortalKeys } from '../../operations/portal-changes.js';
 import type { Plan } from '../../plan/plan.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
@@ -79,11 +79,10 @@ export const jobOf = (context: Context) => ({
 export async function apply(context: Context, { json }: Options): Promise<void> {
   const { terminal, dir, flag, signal } = context;
   const plan = await readPlan(context);
+  await requireCa(plan, dir);
   const steps = await applyPlanFiles(context, plan);
   if (json === true) terminal.json({ dir, steps: steps.map(stepJson) });
-  if (await waitsForCa(plan, dir))
-    terminal.say(`no certificates were issued, because the CA was not imported: ${importCaHint(dir)}`);
-  else terminal.say(`${dir} is up to date${steps.length === 0 ? '' : ` (${counted(steps.length, 'change')})`}`);
+  terminal.say(`${dir} is up to date${steps.length === 0 ? '' : ` (${counted(steps.length, 'change')})`}`);
   const runtime = runtimeFor(plan);
   const install = runtime.texts.deliver(dir, flag);
   if (steps.length > 0 && install !== undefined && !(await runtime.isManaged(dir)))

@@ -25,10 +25,10 @@ import { applyPlanFiles } from './apply.js';
 import { bootstrapAuth } from './bootstrap.js';
 import { type Context, releaseOf } from './command.js';
 import { confirmed } from './confirm.js';
+import { recover } from './deploy-recover.js';
 import { sayPendingOnHosts } from './hosts.js';
 import type { Options } from './options.js';
 import { readPlan } from './plan-file.js';
-import { recover } from './recover.js';
 import { rolloutJson } from './rollout-json.js';
 import { reconcileUsersOf } from './user/reconcile.js';
 

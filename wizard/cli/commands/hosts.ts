@@ -1,9 +1,16 @@
 import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { changeTimeOf, listFolder } from '#pki';
 import type { Plan } from '../../plan/plan.js';
 import type { PendingChange } from '../../runtime/runtime.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
-import { byHand, controlPlaneCopies, currentCopy, outdatedHosts } from '../../workspace/control-plane.js';
+import {
+  byHand,
+  type ControlPlaneCopy,
+  controlPlaneCopies,
+  currentCopy,
+  outdatedHosts,
+} from '../../workspace/control-plane.js';
 import { manifestFolder } from '../../workspace/layout.js';
 import { openWorkspace } from '../../workspace/workspace.js';
 import type { Context } from './command.js';
@@ -27,15 +34,14 @@ export async function uploadCertificates(context: Context, plan: Plan): Promise<
 }
 
 interface BundleState {
-  /** The serial number of the API server's certificate. */
-  readonly apiServer: string | undefined;
+  readonly apiServer: ControlPlaneCopy | undefined;
   readonly manifests: string;
 }
 
 export async function readBundleState(dir: string): Promise<BundleState> {
   const folder = join(dir, manifestFolder);
   const manifests = await Promise.all((await listFolder(folder)).map((name) => changeTimeOf(join(folder, name))));
-  return { apiServer: (await currentCopy(dir))?.serial, manifests: manifests.join() };
+  return { apiServer: await currentCopy(dir), manifests: manifests.join() };
 }
 
 /** After a command that changed DIR: uploads the API server's files if they have changed, or says how to deliver them and the manifests. */
@@ -45,9 +51,9 @@ export async function deliverBundles(context: Context, plan: Plan, before: Bundl
   const command = runtimeFor(plan).texts.deliver(dir, flag);
   if (after.manifests !== before.manifests && before.manifests !== '')
     terminal.sayOnce(`to install the changed files: ${command}`);
-  if (before.apiServer === undefined || after.apiServer === before.apiServer) return;
+  if (before.apiServer === undefined || isDeepStrictEqual(after.apiServer, before.apiServer)) return;
   if (plan.controlPlane !== undefined) return uploadToControlPlane(context, plan, await outdatedHosts(plan, dir));
-  if ((await controlPlaneCopies.read(dir))?.[byHand]?.serial !== after.apiServer)
+  if ((await controlPlaneCopies.read(dir))?.[byHand]?.serial !== after.apiServer?.serial)
     terminal.warn(`the API server has a new certificate: quorate kubeadm${flag} says how to copy it`);
 }
 

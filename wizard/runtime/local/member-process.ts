@@ -6,6 +6,7 @@ import { makeFolder, privateMode } from '#pki';
 import { WizardError } from '../../errors.js';
 import { runFolder } from '../../workspace/layout.js';
 import { chownTree, foreignOwner, type Owner } from '../../workspace/ownership.js';
+import { identityOf, mayBeAlive, type ProcessIdentity } from '../../workspace/process-identity.js';
 import type { Launch } from './launch.js';
 import { logPath, readExitReason } from './member-log.js';
 import { forgetPid, pidsToActOn, pidToActOn, recordedNames, recordPid, recordStarting } from './pid-files.js';
@@ -115,9 +116,9 @@ function sendSignal(name: string, pid: number, signal: NodeJS.Signals): boolean 
   }
 }
 
-async function hasEnded(dir: string, name: string, withinMs: number): Promise<boolean> {
+async function hasEnded(identity: ProcessIdentity, withinMs: number): Promise<boolean> {
   const deadline = performance.now() + withinMs;
-  while ((await pidToActOn(dir, name)) !== undefined) {
+  while (mayBeAlive(identity)) {
     if (performance.now() > deadline) return false;
     await delay(pollMs);
   }
@@ -130,9 +131,16 @@ async function hasEnded(dir: string, name: string, withinMs: number): Promise<bo
  */
 export async function stopMember(dir: string, name: string): Promise<boolean> {
   const pid = await pidToActOn(dir, name);
-  if (pid !== undefined && sendSignal(name, pid, 'SIGTERM') && !(await hasEnded(dir, name, askedMs))) {
+  // A process without a pid file is found by its environment, which is gone before the process has ended.
+  const identity = pid === undefined ? undefined : identityOf(pid);
+  if (
+    pid !== undefined &&
+    identity !== undefined &&
+    sendSignal(name, pid, 'SIGTERM') &&
+    !(await hasEnded(identity, askedMs))
+  ) {
     sendSignal(name, pid, 'SIGKILL');
-    if (!(await hasEnded(dir, name, killedMs)))
+    if (!(await hasEnded(identity, killedMs)))
       throw new WizardError('member-failed', `member ${name}, process ${pid}, does not end although it was killed`, {
         name,
         pid,

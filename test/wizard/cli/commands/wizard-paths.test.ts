@@ -66,8 +66,8 @@ terminal.test('static pods, line by line: 3 is three members, and nothing on the
   const pane = openPane(t, `${command(dir)} --plain`);
   const { take, end } = film(t, pane, 'static-pod-plain', dir);
   const steps: readonly (readonly [shown: RegExp, typed: string])[] = [
-    [/Where will the cluster run\? \[[^\]]*\]: $/m, '4'],
-    [/is not a number from 1 to 3[\s\S]*: $/m, '3'],
+    [/Where will the cluster run\? \[[^\]]*\]: $/m, '5'],
+    [/is not a number from 1 to 4[\s\S]*: $/m, '3'],
     [/Cluster name \[.*: $/m, '<'],
     [/Cluster name .*<[\s\S]*cluster run\? \[a number, Enter: 3\]: $/m, ''],
     [/cluster run[\s\S]*cluster run[\s\S]*cluster run.*\s+Cluster name \[.*: $/m, 'k8s'],
