@@ -13,6 +13,7 @@ export {
   type LeaseInfo,
   type MemberInfo,
   type MemberStatus,
+  type RaisedAlarm,
   type SnapshotPiece,
 } from './client/client.js';
 export { within } from './deadline.js';

@@ -19,6 +19,7 @@ import {
   type WatchRange,
 } from '../operations/kv.js';
 import { fromId, toCount, toId } from '../wire/fields.js';
+import { etcdserverpb } from '../wire/generated/messages.js';
 import { deleteRangeMessage, putMessage, rangeMessage, txnMessage } from '../wire/requests.js';
 import { deleteRangeResultOf, headerOf, putResultOf, rangeResultOf, txnResultOf } from '../wire/responses.js';
 import { clusterMethods, healthMethods, kvMethods, leaseMethods, maintenanceMethods } from '../wire/services.js';
@@ -50,6 +51,19 @@ export interface MemberStatus {
   readonly appliedIndex: number;
   readonly learner: boolean;
   readonly errors: readonly string[];
+  /** Those of the whole cluster. */
+  readonly alarms: readonly RaisedAlarm[];
+}
+
+export interface RaisedAlarm {
+  readonly member: MemberId;
+  readonly kind: 'NOSPACE' | 'CORRUPT';
+}
+
+/** The status lists alarms among its errors, as text. Unlike the Alarm method, it works without a leader. */
+function alarmIn(error: string): RaisedAlarm[] {
+  const [, id = '0', kind] = /^(?:memberID:(\d{1,20}) +)?alarm:(\w+)/.exec(error) ?? [];
+  return kind === 'NOSPACE' || kind === 'CORRUPT' ? [{ member: memberId(BigInt.asUintN(64, BigInt(id))), kind }] : [];
 }
 
 export interface MemberInfo {
@@ -183,6 +197,7 @@ export class EtcdClient implements AsyncDisposable {
       appliedIndex: toCount(response.raftAppliedIndex),
       learner: response.isLearner,
       errors: response.errors,
+      alarms: response.errors.flatMap(alarmIn),
     };
   }
 
@@ -256,6 +271,13 @@ export class EtcdClient implements AsyncDisposable {
   /** Returns a member's unused space to its file system. The member answers no other request meanwhile. */
   async defragment(endpoint: string, options?: CallOptions): Promise<void> {
     await this.#calls.at(endpoint, maintenanceMethods.defragment, {}, options);
+  }
+
+  /** Clears an alarm of `MemberStatus.alarms`. A member raises it again if its cause remains. */
+  async disarm({ member, kind }: RaisedAlarm, options?: CallOptions): Promise<void> {
+    const action = etcdserverpb.AlarmRequest.AlarmAction.DEACTIVATE;
+    const request = { action, memberID: fromId(member), alarm: etcdserverpb.AlarmType[kind] };
+    await this.#calls.anywhere(maintenanceMethods.alarm, request, 'repeatable', options);
   }
 
   /** Checksum of one member's keys and their history up to a revision, which is equal on all members. */

@@ -128,7 +128,7 @@ run_action() {
     # These take the lock once their input is complete.
     record | upload_release | upload_portal | upload_files | take_over | receive_data) "$action" "$@" ;;
     inspect | set_new_cluster | switch_release | roll_back | confirm | stop | remove_portal) lock; "$action" "$@" ;;
-    retire_data | archive_data | use_data | remove | remove_data) lock; "$action" "$@" ;;
+    retire_data | archive_data | use_data | send_data | start_alone | remove | remove_data) lock; "$action" "$@" ;;
     start | restart) lock; start "$action"; rm -f "$due" "$left" "$left".* ;;
     *) fail "unknown action: $action" ;;
   esac

@@ -28,6 +28,10 @@ receive_data() {
   tar -xzof - -C "$data/restored"
 }
 
+# Writes the data of the stopped member to standard output.
+# shellcheck disable=SC2046 # The engines' file names have no spaces.
+send_data() { tar -cC "$data" -f - $(used_data) | gzip -1; }
+
 # Puts restored data in place of the present one.
 use_data() {
   retire_data

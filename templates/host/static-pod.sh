@@ -67,7 +67,7 @@ log_file() {
 
 process() { echo "invocation $(log_file)"; }
 
-log() { log_file | xargs -r tail -n 10; }
+log() { log_file | xargs -r tail -n "${1:-10}"; }
 
 is_enabled() { [ -e "$active_manifest" ]; }
 

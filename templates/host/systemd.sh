@@ -157,6 +157,16 @@ start() {
   launch "$1"
 }
 
+# Starts the member as the only one of its cluster. Only this process gets the setting.
+start_alone() {
+  forced=/run/systemd/system/$unit.service.d/force-new-cluster.conf
+  public_folder "${forced%/*}"
+  trap 'rm -f "$forced"; systemctl daemon-reload' EXIT
+  printf '[Service]\nEnvironment=ETCD_FORCE_NEW_CLUSTER=true\n' >"$forced"
+  systemctl daemon-reload
+  start restart
+}
+
 launch() {
   systemctl enable --quiet "$unit"
   systemctl "$1" "$unit" || { log >&2; exit 1; }
@@ -191,6 +201,6 @@ uninstall() {
   rmdir "/opt/$unit/bin" "/opt/$unit" 2>/dev/null || true
 }
 
-log() { journalctl --unit="$unit" --lines=10 --no-pager --output=cat || true; }
+log() { journalctl --unit="$unit" --lines="${1:-10}" --no-pager --output=cat || true; }
 
 run_action "$@"

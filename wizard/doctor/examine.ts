@@ -282,7 +282,9 @@ const versionFindings = (plan: Plan, seen: readonly Seen[]): DoctorFinding[] =>
     .map(({ what, hint }) => note('version-flawed', 'the cluster', what, hint));
 
 const withStartHint = (found: DoctorFinding, plan: Plan): DoctorFinding =>
-  found.code === 'no-quorum' ? { ...found, hint: `start the others: ${runtimeFor(plan).texts.start}` } : found;
+  found.code === 'no-quorum'
+    ? { ...found, hint: `start the others: ${runtimeFor(plan).texts.start}; if they are lost: quorate recover` }
+    : found;
 
 const withoutMetrics = (endpoint: string): DoctorFinding =>
   note('figures-unread', endpoint, 'metrics are not available', `check ${endpoint}/metrics`);

@@ -154,7 +154,7 @@ const advice: Readonly<Partial<Record<DoctorCode, string>>> = {
   'even-voters': 'add or remove one',
   'plain-url': 'use https:// in --advertise-client-urls and --initial-advertise-peer-urls',
   'dead-address': 'set --advertise-client-urls to an address that others can reach and that its certificate contains',
-  'hashes-differ': 'save a snapshot of the correct member, then replace the others',
+  'hashes-differ': 'quorate recover replaces the members that differ from the majority',
   'access-differs': 'quorate access apply',
   'disk-low': 'free some disk space',
   'metrics-guarded': 'use http://127.0.0.1:2381',

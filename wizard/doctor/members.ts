@@ -88,8 +88,8 @@ export const statusFindings = (seen: readonly Seen[]): DoctorFinding[] => [
 
 const alarmFix = (text: string): string =>
   /corrupt/i.test(text)
-    ? 'find the member that differs with etcdctl endpoint hashkv --cluster, remove it, and add it again without data'
-    : 'compact and defragment, then etcdctl alarm disarm; or raise --quota-backend-bytes';
+    ? 'quorate recover replaces the member that differs; without a plan, find it with etcdctl endpoint hashkv --cluster'
+    : 'quorate recover; without a plan: quorate compact, quorate defrag, then etcdctl alarm disarm';
 
 /** The form of etcd's version numbers. */
 const versionPattern = /^\d{1,3}\.\d{1,3}\.\d{1,3}(-[\w.]{1,32})?$/;

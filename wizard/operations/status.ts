@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { type EtcdClient, idText, type MemberStatus } from '#cluster';
+import { type EtcdClient, idText, type MemberStatus, type RaisedAlarm } from '#cluster';
 import { authorityFiles, daysLeft, inspectKeyPair, PkiError, readCertificate, renewalTime } from '#pki';
 import { waitsForCa } from '../artifacts/missing-ca.js';
 import { serialsOn } from '../artifacts/reference.js';
@@ -13,6 +13,7 @@ import { type Ending, endingOf, endingTexts, upLine } from '../runtime/local/mem
 import { pidOf } from '../runtime/local/pid-files.js';
 import { runtimeFor } from '../runtime/runtimes.js';
 import { asRoot } from '../store/client.js';
+import { alarmKinds } from '../store/maintenance.js';
 import { adminFiles } from '../workspace/admin-files.js';
 import { pkiFolder } from '../workspace/layout.js';
 import { trustFileOf } from '../workspace/rotation-stage.js';
@@ -39,6 +40,8 @@ export interface MemberReport {
   /** Of the store's file, in bytes. */
   readonly dbSize?: number;
   readonly revision?: number;
+  /** Absent if there are none. */
+  readonly alarms?: readonly RaisedAlarm['kind'][];
 }
 
 export interface CertificateReport {
@@ -84,7 +87,15 @@ async function reportMember(client: EtcdClient, member: Member, dir: string): Pr
     const { version, term, index, appliedIndex, dbSize, header } = status;
     const { memberId, revision } = header;
     const figures = { id: idText(memberId), version, term, index, appliedIndex, dbSize, revision };
-    return { name: member.name, endpoint, pid, state: stateOf(status), ...figures };
+    const alarms = alarmKinds([{ status }]);
+    return {
+      name: member.name,
+      endpoint,
+      pid,
+      state: stateOf(status),
+      ...figures,
+      ...(alarms.length > 0 && { alarms }),
+    };
   } catch (error) {
     const what = error instanceof Error ? error.message : String(error);
     const waits = pid !== undefined && what.endsWith('connection refused');
@@ -184,7 +195,7 @@ async function withFaults(plan: Plan, dir: string, members: readonly MemberRepor
 
 const isWell = ({ state }: MemberReport): boolean => state !== 'unreachable' && state !== 'no leader';
 
-/** Asks every member, and reads the certificates in DIR. Healthy: a leader, and every member reachable. */
+/** Asks every member, and reads the certificates in DIR. Healthy: a leader, every member reachable, and no alarm. */
 export async function statusOf(plan: Plan, dir: string, now: Date, signal: AbortSignal): Promise<StatusReport> {
   const files = await certificateFilesOf(plan, dir);
   const revoked = await serialsOn(join(dir, pkiFolder, authorityFiles.crlPem));
@@ -199,7 +210,7 @@ export async function statusOf(plan: Plan, dir: string, now: Date, signal: Abort
       const release = releases.get(member.name);
       return release === undefined ? member : { ...member, release };
     });
-    const healthy = members.every(isWell);
+    const healthy = members.every((member) => isWell(member) && member.alarms === undefined);
     const certificates = [...reported, ...inUse.map((each) => reportInUse(each, now))];
     return { cluster: plan.cluster.name, engine: plan.cluster.engine, healthy, members, certificates };
   });

@@ -1,5 +1,5 @@
-import { createReadStream } from 'node:fs';
-import { readdir, readFile, stat } from 'node:fs/promises';
+import { createReadStream, createWriteStream } from 'node:fs';
+import { mkdir, readdir, readFile, stat } from 'node:fs/promises';
 import { dirname, join, relative } from 'node:path';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
@@ -87,6 +87,26 @@ export async function privateEntries(folder: string): Promise<Entry[]> {
   return entries.sort((a, b) => (a.path < b.path ? -1 : 1));
 }
 
+function safePath(name: string): string {
+  const path = name.replace(/^\.\//, '');
+  if (path.startsWith('/') || path.split('/').includes('..')) throw new Error(`the path ${name} leads out of it`);
+  return path;
+}
+
+/** Writes the files and folders of a .tar.gz to a new folder, for their owner only. @throws Error if it is damaged or unsafe */
+export async function unpackStream(source: AsyncIterable<Uint8Array>, folder: string): Promise<void> {
+  const archive = extract();
+  // A failure also ends the iteration below.
+  pipeline(source, createGunzip(), archive).catch(() => undefined);
+  for await (const stream of archive) {
+    const { name, type } = stream.header;
+    const path = join(folder, safePath(name));
+    await mkdir(type === 'directory' ? path : dirname(path), { recursive: true, mode: 0o700 });
+    if (type === 'file') await pipeline(stream, createWriteStream(path, { flags: 'wx', mode: 0o600, flush: true }));
+    else stream.resume();
+  }
+}
+
 const maxUnpackedBytes = 1024 ** 3;
 
 /** Reads the files and links of a tar archive, which may be compressed with gzip. @throws Error if it is damaged or unsafe */
@@ -100,8 +120,7 @@ export async function readArchive(bytes: Uint8Array, isWanted = (_path: string):
   let total = 0;
   for await (const stream of archive) {
     const { name, type, mode = 0o644, size = 0, linkname } = stream.header;
-    const path = name.replace(/^\.\//, '');
-    if (path.startsWith('/') || path.split('/').includes('..')) throw new Error(`the path ${name} leads out of it`);
+    const path = safePath(name);
     total += size;
     if (total > maxUnpackedBytes) throw new Error('it unpacks to more than 1 GB');
     if (type === 'file' && isWanted(path)) entries.push({ path, mode: mode & 0o777, content: await buffer(stream) });

@@ -49,6 +49,13 @@ export function withPortal(text: string, portal: PortalSettings): string {
   return firstRight([() => withField(text, path, value)], wanted, "can't add the portal to the plan");
 }
 
+/** Moves the portal to the host of another member. @throws WizardError `answer-refused` */
+export function withPortalMember(text: string, name: string): string {
+  const path = ['portal', 'member'];
+  const wanted = changed(readYamlValue(text), path, () => name);
+  return firstRight([() => withField(text, path, name)], wanted, "can't move the portal in the plan");
+}
+
 /** Returns the text unchanged if there is no such entry. @throws WizardError `answer-refused` */
 export const withoutUser = (text: string, name: string): string => withoutItem(text, ['access', 'users'], name);
 export const withoutRole = (text: string, name: string): string => withoutItem(text, ['access', 'roles'], name);

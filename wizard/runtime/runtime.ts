@@ -4,6 +4,7 @@ import type { Member, Plan } from '../plan/plan.js';
 import type { Session } from '../session.js';
 import type { Driver, RolloutRequest } from './driver.js';
 import type { HostLayout } from './hosts/layout.js';
+import type { MemberControl } from './member-control.js';
 import type { RuntimeFile } from './runtime-file.js';
 
 /** Why a member is unavailable. */
@@ -108,6 +109,8 @@ export interface Runtime {
   /** What became of a new revocation list, or how to deliver it by hand. */
   describeCrlCopies(dir: string, members: readonly string[]): Promise<readonly string[]>;
   openDriver(session: Session, request: RolloutRequest): Promise<Driver>;
+  /** Undefined if something else starts the members. */
+  openControl(session: Session): Promise<MemberControl | undefined>;
 
   /** The members that are known to have no process, without asking any. */
   stoppedMembers(dir: string): Promise<readonly string[]>;

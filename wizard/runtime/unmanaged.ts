@@ -33,6 +33,7 @@ export function unmanagedRuntime(plan: Plan, hint: string) {
     pendingChanges: async () => [],
     confirmChange: async () => false,
     openDriver: () => assert.fail('members that are not managed have no rollouts'),
+    openControl: async () => undefined,
     stoppedMembers: async () => [],
     diagnose: async () => [],
     prepareMember: async () => {},

@@ -42,7 +42,7 @@ export async function checkQuorumWithout(
   if (healthy >= needed) return;
   const what = `the cluster would lose quorum: ${healthy} of the other ${rest.length} voters respond, ${needed} are needed`;
   throw new WizardError('unhealthy', what, {
-    hint: `start the stopped members with ${startCommand}, then run the same command again`,
+    hint: `start the stopped members with ${startCommand}, then run the same command again; if they are lost: quorate recover`,
   });
 }
 

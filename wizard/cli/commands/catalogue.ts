@@ -184,6 +184,48 @@ const catalogue: Catalogue = {
     changesCluster: ({ status, uninstall }) => status !== true && uninstall !== true,
     load: async () => (await import('./upkeep.js')).upkeep,
   },
+  recover: {
+    summary: 'find out why the cluster does not work, explain the repair and what it may lose, ask, and repair it',
+    options: {
+      '--replace <members...>': 'give up these members, and create new ones: NAME on the same host, or NAME=ADDRESS',
+      '--drop <members...>': 'give up these members, and continue without them',
+      '--backup <path>': 'give up the data of all members, and restore this backup, or the newest one in this folder',
+      '--identity <file>': 'your age key, for an encrypted backup',
+      '--dry-run': 'stop after the explanation; exit code 2 if there is a problem',
+      '-y, --yes': 'do not ask',
+      ...releaseOptions,
+      ...jsonOption,
+    },
+    examples: {
+      'quorate recover': 'for stopped, lost or diverged members, a full store, and expired certificates',
+      'quorate recover --replace m2=10.0.0.4 m3=10.0.0.5': 'two hosts are gone for good; continues from the third',
+      'quorate recover --backup /mnt/backups --identity key.txt': 'all data is gone',
+    },
+    changesDir: ({ dryRun }) => dryRun !== true,
+    changesCluster: true,
+    hosts: ({ dryRun }) => (dryRun === true ? 'read' : 'check'),
+    load: async () => (await import('./recover/recover.js')).recover,
+  },
+  logs: {
+    summary: "print the end of the members' logs",
+    arguments: { '[members...]': 'names of members; by default all' },
+    options: { '--lines <n>': 'number of lines of each member; by default 20' },
+    examples: { 'quorate logs m2 --lines 200': 'over SSH, if it runs on a host' },
+    load: async () => (await import('./maintenance.js')).logs,
+  },
+  compact: {
+    summary: 'delete the history of keys; their current values stay',
+    arguments: { '[revision]': 'the oldest revision to keep; by default the current one' },
+    options: { ...connectionOptions, '-y, --yes': 'do not ask', ...jsonOption },
+    examples: { 'quorate compact': 'clients that watch from an older revision have to read their keys again' },
+    load: async () => (await import('./maintenance.js')).compact,
+  },
+  defrag: {
+    summary: 'return unused space to the disks: one member at a time, the leader last',
+    options: { ...connectionOptions, ...jsonOption },
+    examples: { 'quorate defrag': 'all members have to be healthy' },
+    load: async () => (await import('./maintenance.js')).defrag,
+  },
   monitoring: {
     summary: 'write a configuration and alert rules for Prometheus, and a dashboard for Grafana',
     arguments: { '<folder>': 'where to write them, with a client certificate for Prometheus' },
@@ -290,6 +332,12 @@ export const otherNames: Readonly<Record<string, string>> = {
   put: 'kv put',
   set: 'kv put',
   watch: 'kv watch',
+  del: 'kv del',
+  alarm: 'recover',
+  auth: 'bootstrap',
+  endpoint: 'status',
+  compaction: 'compact',
+  destroy: 'deploy --remove',
 };
 
 export const otherSecondNames: Readonly<Record<string, string>> = {

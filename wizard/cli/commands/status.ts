@@ -17,6 +17,7 @@ import { upLine } from '../../runtime/local/member-faults.js';
 import { isLeftBehind } from '../../runtime/local/pid-files.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
 import { inMegabytes } from '../../shown.js';
+import { alarmTexts } from '../../store/maintenance.js';
 import { program } from '../../version.js';
 import { stageOf } from '../../workspace/rotation-stage.js';
 import { lateTasks } from '../../workspace/upkeep-record.js';
@@ -86,7 +87,7 @@ function healthOf({ healthy, members }: StatusReport, terminal: Terminal): strin
   return terminal.paint('red', members.every(({ ended }) => ended !== undefined) ? 'not running' : 'not healthy');
 }
 
-async function sayTables(terminal: Terminal, report: StatusReport, { dir, now }: Context): Promise<void> {
+async function sayTables(terminal: Terminal, report: StatusReport, { dir, now, flag }: Context): Promise<void> {
   const { cluster, engine, members, certificates } = report;
   terminal.result(`${cluster} (${engine}): ${healthOf(report, terminal)}`);
   terminal.result('');
@@ -100,7 +101,12 @@ async function sayTables(terminal: Terminal, report: StatusReport, { dir, now }:
     ...(await movedHint(dir, members)),
     ...new Set(certificates.flatMap(({ next }) => next ?? [])),
   ];
-  for (const line of [...general, ...hintLines(members)]) terminal.hint(line);
+  const alarms = new Set(members.flatMap((member) => member.alarms ?? []));
+  for (const kind of alarms) terminal.warn(`alarm ${kind}: ${alarmTexts[kind]}`);
+  const hints = [...general, ...hintLines(members)];
+  if (!report.healthy && members.every(({ next }) => next === undefined))
+    hints.push(`quorate recover${flag} finds the cause, and offers a repair`);
+  for (const line of hints) terminal.hint(line);
   if (!members.some(({ ended }) => ended === 'machine-restarted')) return;
   terminal.say(`to start them whenever this machine starts, add this line with crontab -e:`);
   terminal.say(await bootLine(engine, dir));

@@ -35,6 +35,16 @@ export async function withStore<Result>(
   return working().finally(() => client.close());
 }
 
+/** Like `withStore`, without a first request, which would need a quorum. */
+export async function withClient<Result>(
+  context: Context,
+  given: Options,
+  work: (client: EtcdClient) => Promise<Result>,
+): Promise<Result> {
+  const { client } = await (endpointsOf(given).length === 0 ? ownStore(context) : openStore(context, given));
+  return work(client).finally(() => client.close());
+}
+
 async function ownStore(context: Context): Promise<Pick<OpenStore, 'client' | 'user'>> {
   const { dir } = context;
   const plan = await findPlan(context);

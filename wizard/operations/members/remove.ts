@@ -25,13 +25,21 @@ export interface MemberRemoval extends Eviction {
   readonly plan: Plan;
 }
 
-const profiles: readonly string[] = ['server', 'peer'];
+interface EvictOptions {
+  /**
+   * Whether its host may come back together with a majority of the old members. Its peer certificate then stays valid, so that it can
+   * learn of its removal, and exits instead of serving old data.
+   */
+  readonly mayReturn?: boolean;
+}
 
 /** The valid certificates of the member. */
-const certificatesOf = (ledger: Ledger, name: string, now: Date): readonly LedgerEntry[] =>
-  [...ledger.select({ now, subject: name })].filter(
+export function certificatesOf(ledger: Ledger, name: string, now: Date, mayReturn = false): readonly LedgerEntry[] {
+  const profiles = mayReturn ? ['server'] : ['server', 'peer'];
+  return [...ledger.select({ now, subject: name })].filter(
     (entry) => profiles.includes(entry.profile) && stateOf(entry, now) === 'issued',
   );
+}
 
 /** Finds a member that never started by its address, because the cluster doesn't know its name yet. */
 function unstarted(members: readonly MemberInfo[], { members: planned }: Plan, name: string): MemberInfo | undefined {
@@ -56,7 +64,7 @@ export const removalLines = (name: string, { wasLive, revoked, data }: Eviction)
 ];
 
 /** Evicts a member, and removes it from its host and, last, from the plan: a repeated call completes an interrupted one. */
-export async function retire(workspace: Workspace, name: string): Promise<MemberRemoval> {
+export async function retire(workspace: Workspace, name: string, options: EvictOptions = {}): Promise<MemberRemoval> {
   const { plan, dir, runtime } = workspace;
   const edit: PlanEdit = (text) => withoutMember(text, name);
   // A plan without members is invalid, but checkQuorumWithout has the better message for the last one.
@@ -64,7 +72,7 @@ export async function retire(workspace: Workspace, name: string): Promise<Member
     refusePortalHost(plan, name);
     await tryEdit(dir, edit);
   }
-  const eviction = await evict(workspace, name);
+  const eviction = await evict(workspace, name, options);
   const member = plan.members.find((each) => each.name === name);
   if (member !== undefined) await runtime.uninstall(workspace, member);
   return { ...eviction, plan: await editPlan(dir, edit) };
@@ -82,7 +90,7 @@ export function refusePortalHost({ portal }: Plan, name: string): void {
  * Removes a member from the cluster, then revokes its certificates and moves its data away. Safe to repeat.
  * @throws WizardError `unhealthy` if the cluster would lose quorum, `busy` · ClusterError · PkiError
  */
-export async function evict(workspace: Workspace, name: string): Promise<Eviction> {
+export async function evict(workspace: Workspace, name: string, { mayReturn }: EvictOptions = {}): Promise<Eviction> {
   const { plan, dir, runtime, passphrases, signal, progress } = workspace;
   const now = workspace.now();
   let wasLive = false;
@@ -109,7 +117,7 @@ export async function evict(workspace: Workspace, name: string): Promise<Evictio
     );
   });
   const job = { dir, passphrases, plan, now };
-  const { result: revoked } = await revokeEverywhere(job, (ledger) => certificatesOf(ledger, name, now));
+  const { result: revoked } = await revokeEverywhere(job, (ledger) => certificatesOf(ledger, name, now, mayReturn));
   const data = await runtime.stopRemoved(workspace, name);
   await forgetAdopted(dir, name);
   return { wasLive, revoked, data };

@@ -8,9 +8,10 @@ import { setAside } from '../../workspace/set-aside.js';
 import type { Workspace } from '../../workspace/workspace.js';
 import { openWorkspace } from '../../workspace/workspace.js';
 import type { MembershipOptions } from './add.js';
-import { type Added, addition, addMember, changingMembers, joinCluster } from './add.js';
-import { evict, refusePortalHost, removalLines, retire } from './remove.js';
-import { ensureQuorum, type Survivor, startNewCluster, survivorOf } from './survivor.js';
+import { type Added, addition, changingMembers, joinCluster } from './add.js';
+import { rebuild } from './rebuild.js';
+import { evict, refusePortalHost, removalLines } from './remove.js';
+import { ensureQuorum, type Survivor, survivorOf } from './survivor.js';
 
 interface ReplaceOptions extends MembershipOptions {
   /** Asked before a new cluster is made from the data of one member, because a majority has lost its data. */
@@ -39,11 +40,16 @@ export const replaceMember = (workspace: Workspace, wanted: NewMember, options: 
     } catch (error) {
       const survivor = await survivorOf(plan, dir, name);
       if (survivor === undefined) throw error;
-      return recover(workspace, survivor, member, options);
+      await options.agree(survivor);
+      const joining = plan.members
+        .filter((each) => each !== survivor.member)
+        .map((each) => (each === existing ? member : each));
+      await rebuild(workspace, { survivor: survivor.member, joining, unreachable: [] }, options);
+      return 'voter';
     }
     for (const line of removalLines(name, await evict(workspace, name))) say(line);
     if (left !== undefined) await runtime.uninstall(workspace, left);
-    for (const file of keyPairFiles) await setAside(dir, join(memberFolder(name), file), now());
+    await setKeysAside(dir, name, now());
     return joinCluster(openWorkspace(workspace, await editPlan(dir, edit)), member, options);
   });
 
@@ -55,31 +61,7 @@ const keyPairFiles = [
   memberFiles.peerKey,
 ];
 
-/** Creates a new cluster from the data of one member, which all others join as new members. */
-async function recover(
-  workspace: Workspace,
-  survivor: Survivor,
-  replacement: NewMember,
-  options: ReplaceOptions,
-): Promise<Added> {
-  const { plan, dir, say, progress } = workspace;
-  const { name } = survivor.member;
-  await options.agree(survivor);
-  await startNewCluster(workspace, survivor);
-  say(`created a new cluster from the data of ${name}`);
-  // Removes all others from the plan first, so that after an interruption the plan matches the cluster.
-  const others = plan.members.filter((member) => member.name !== name);
-  let next = plan;
-  for (const other of others) {
-    const removal = await retire(openWorkspace(workspace, next), other.name);
-    next = removal.plan;
-    for (const line of removalLines(other.name, removal)) say(line);
-  }
-  await options.applyPlan(next);
-  for (const member of others) {
-    progress(`adding ${member.name}`);
-    await addMember(openWorkspace(workspace, next), member.name === replacement.name ? replacement : member, options);
-    next = await tryEdit(dir, (text) => text);
-  }
-  return 'voter';
+/** The next apply creates new keys for the member. */
+export async function setKeysAside(dir: string, name: string, now: Date): Promise<void> {
+  for (const file of keyPairFiles) await setAside(dir, join(memberFolder(name), file), now);
 }

@@ -5,13 +5,10 @@ import { WizardError } from '../../errors.js';
 import type { Member, Plan } from '../../plan/plan.js';
 import { majorityOf } from '../../plan/plan.js';
 import { nothingLeft } from '../../runtime/local/checks.js';
-import { launchOf } from '../../runtime/local/launch.js';
 import { lastEntryOf } from '../../runtime/local/member-data.js';
 import { faultsOf, replaceLine } from '../../runtime/local/member-faults.js';
-import { startMember, stopMember, stopMembers } from '../../runtime/local/member-process.js';
+import { stopMembers } from '../../runtime/local/member-process.js';
 import type { MemberFault } from '../../runtime/runtime.js';
-import { asRoot } from '../../store/client.js';
-import { healthyWithinMs, waitUntilHealthy } from '../../store/health.js';
 import type { Workspace } from '../../workspace/workspace.js';
 import { up } from '../up.js';
 
@@ -46,26 +43,6 @@ export async function survivorOf(plan: Plan, dir: string, replaced: string): Pro
   const what = `${replaced} has the most recent data of all members: replace another one`;
   const next = lost[0]?.name ?? '';
   throw new WizardError('member-failed', what, { hint: replaceLine(next, dir) });
-}
-
-/**
- * Starts the survivor as a cluster of one. All others have to be stopped, and join again as new members.
- * @throws WizardError `member-failed`, `unhealthy` · ClusterError
- */
-export async function startNewCluster({ plan, dir, signal, progress }: Workspace, { member }: Survivor): Promise<void> {
-  const command = await launchOf(plan, member, dir);
-  progress(`creating a new cluster from the data of ${member.name}`);
-  const environment = { ...command.environment, ETCD_FORCE_NEW_CLUSTER: 'true' };
-  const { ended } = await startMember(dir, member.name, { ...command, environment });
-  try {
-    await asRoot({ ...plan, members: [member] }, dir, (client) => {
-      const healthy = waitUntilHealthy(client, [member], { dir, timeoutMs: healthyWithinMs, signal });
-      return Promise.race([healthy, ended.then((error) => Promise.reject(error))]);
-    });
-  } catch (error) {
-    await stopMember(dir, member.name);
-    throw error;
-  }
 }
 
 /**

@@ -43,7 +43,8 @@ type ScriptAction =
   | 'receive_data'
   | 'use_data'
   | 'remove'
-  | 'remove_data';
+  | 'remove_data'
+  | 'start_alone';
 
 /** Copies may take long on a slow line. */
 const uploadTimeoutMs = 30 * 60_000;
@@ -77,6 +78,12 @@ export class Host {
     const isUpload = input !== undefined && action !== 'record';
     const options = { signal: this.#signal, input: input ?? [], ...(isUpload && { timeoutMs: uploadTimeoutMs }) };
     return this.connection.run(this.#script, [...this.#args, action, ...args], options);
+  }
+
+  /** Runs an action whose output is a file. */
+  async download(action: 'send_data', output: NonNullable<RunOptions['output']>): Promise<void> {
+    const options = { signal: this.#signal, output, timeoutMs: uploadTimeoutMs };
+    await this.connection.run(this.#script, [...this.#args, action], options);
   }
 
   /** Runs an action that verifies its input by the SHA-256 in its first argument. */

@@ -97,7 +97,7 @@ export function lostData({ members }: Plan, layout: HostLayout, lost: readonly M
   const hint =
     others.length >= majorityOf(members.length)
       ? `quorate deploy ${others.join(' ')}; then quorate member replace ${names[0]}`
-      : 'quorate snapshot restore FILE restores a backup; for a new, empty cluster: quorate deploy --remove, then quorate deploy';
+      : 'quorate recover continues from a survivor or a backup; for a new, empty cluster: quorate deploy --remove, then quorate deploy';
   const folders = [...new Set(lost.map(layout.dataFolder))].join(', ');
   return new WizardError(
     'host-unfit',

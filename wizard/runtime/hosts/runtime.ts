@@ -78,6 +78,10 @@ export function hostRuntime(
       const { HostDriver } = await import('./driver.js');
       return new HostDriver({ ...session, plan, layout }, request);
     },
+    async openControl(session) {
+      if (!(await isDeployed(session.dir))) return undefined;
+      return (await import('./member-control.js')).hostControl({ ...session, plan, layout });
+    },
 
     stoppedMembers: async () => [],
     foreignMembers: async (dir) => [...((await adoptedMembers(dir)) ?? [])],

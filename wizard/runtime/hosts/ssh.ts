@@ -18,6 +18,8 @@ export type SshTarget = Pick<Member, 'name' | 'host' | 'ssh'>;
 export interface RunOptions {
   /** Sent to the command's standard input. */
   readonly input?: AsyncIterable<Uint8Array> | readonly Uint8Array[];
+  /** Consumes the output of a script, which may then have any size and is not returned. */
+  readonly output?: (chunks: AsyncIterable<Buffer>) => Promise<void>;
   readonly timeoutMs?: number;
   readonly signal: AbortSignal;
 }
@@ -197,7 +199,7 @@ export class SshConnection {
   /** @param shown the command for `--debug`. Secrets are only ever in its input */
   async #run(
     command: string,
-    { input = [], signal, timeoutMs = commandMs }: RunOptions,
+    { input = [], output: consume, signal, timeoutMs = commandMs }: RunOptions,
     shown = command,
   ): Promise<string> {
     const { debug } = this.#options;
@@ -205,7 +207,10 @@ export class SshConnection {
     const began = performance.now();
     const limit = AbortSignal.timeout(timeoutMs);
     const child = this.#spawn([command], option('BatchMode=yes'), 'pipe', AbortSignal.any([signal, limit]));
-    const [output, errors] = [collect(child.stdout), collect(child.stderr)];
+    const output = consume?.(afterMarker(child.stdout)).then(() => '') ?? collect(child.stdout);
+    const errors = collect(child.stderr);
+    // It is awaited below, unless the command fails.
+    output.catch(() => undefined);
     const ended = new Promise<number | null>((resolve, reject) => {
       child.once('exit', resolve);
       child.once('error', reject);
@@ -219,6 +224,8 @@ export class SshConnection {
     });
     debug?.(`${this.name}: exit code ${code} after ${Math.round(performance.now() - began)} ms`);
     if (code === 0) return output;
+    // The consumer may have failed first, as on a full disk.
+    if ((await errors) === '') await output;
     throw this.#failed(await errors, code);
   }
 
@@ -243,6 +250,21 @@ export class SshConnection {
       stdio,
       ...(signal && { signal }),
     });
+  }
+}
+
+/** Leaves out what the login shell has printed. */
+async function* afterMarker(stream: Readable | null): AsyncGenerator<Buffer> {
+  let head: Buffer | undefined = Buffer.alloc(0);
+  for await (const part of stream ?? []) {
+    if (head === undefined) {
+      yield part;
+      continue;
+    }
+    const text: Buffer = Buffer.concat([head, part]);
+    const start = text.indexOf(`${marker}\n`);
+    head = start === -1 ? text.subarray(-marker.length) : undefined;
+    if (start !== -1) yield text.subarray(start + marker.length + 1);
   }
 }
 

@@ -18,11 +18,11 @@ export interface ExitReason {
 }
 
 /** @param from where the log of this run begins: earlier runs have written to the same file */
-async function textSince(path: string, from: number): Promise<string> {
+async function textSince(path: string, from: number, maxBytes = tailBytes): Promise<string> {
   const file = await open(path);
   try {
     const { size } = await file.stat();
-    const start = Math.max(from, size - tailBytes);
+    const start = Math.max(from, size - maxBytes);
     const { buffer, bytesRead } = await file.read(Buffer.alloc(Math.max(0, size - start)), { position: start });
     return buffer.toString('utf8', 0, bytesRead);
   } finally {
@@ -84,6 +84,14 @@ async function linesSince(dir: string, name: string, from: number): Promise<read
     .trimEnd()
     .split('\n')
     .filter((line) => line !== '');
+}
+
+/** Enough for the longest lines that members usually write. */
+const lineBytes = 4096;
+
+export async function lastLines(dir: string, name: string, count: number): Promise<string> {
+  const text = await textSince(logPath(dir, name), 0, count * lineBytes).catch(() => '');
+  return text.trimEnd().split('\n').slice(-count).join('\n');
 }
 
 /** The error that the member ended with, or else the end of its log. */

@@ -71,6 +71,7 @@ export function localRuntime(plan: Plan): Runtime {
     confirmChange: async () => true,
     describeCrlCopies: async () => ['members on this machine use the new list'],
     openDriver: async (session, request) => new (await import('./driver.js')).LocalDriver(session, plan, request),
+    openControl: async ({ dir }) => (await import('./member-control.js')).localControl(plan, dir),
 
     stoppedMembers,
     foreignMembers: async (dir) => ((await isAdopted(dir)) ? stoppedMembers(dir) : []),

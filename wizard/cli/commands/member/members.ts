@@ -5,7 +5,7 @@ import { type Added, addMember, deliverMembership } from '../../../operations/me
 import { removalLines, removeMember } from '../../../operations/members/remove.js';
 import { replaceMember } from '../../../operations/members/replace.js';
 import type { Survivor } from '../../../operations/members/survivor.js';
-import { kitUsersOf, type Plan } from '../../../plan/plan.js';
+import { kitUsersOf, type NewMember, type Plan } from '../../../plan/plan.js';
 import { memberNameRule } from '../../../plan/rules.js';
 import { runtimeFor } from '../../../runtime/runtimes.js';
 import { quoted } from '../../../shown.js';
@@ -48,7 +48,7 @@ const membershipOptions = (context: Context, given: Options): MembershipOptions 
 });
 
 /** Kits name the members: a client that is never told loses access once all members that it knows are gone. */
-async function sayNewEndpoints({ terminal, dir }: Context, plan: Plan): Promise<void> {
+export async function sayNewEndpoints({ terminal, dir }: Context, plan: Plan): Promise<void> {
   terminal.say('the endpoints have changed; a client keeps working while one of its old endpoints is a member');
   for (const line of [...sendKitsLine(kitUsersOf(plan)), ...(await renewalLines(plan, dir, 'the new endpoints'))])
     terminal.say(line);
@@ -97,16 +97,20 @@ function checkName(name: string): void {
   if (finding !== undefined) throw usage(finding.what);
 }
 
-/** `quorate member replace` */
-export async function replace(context: Context, given: Options): Promise<ExitCode> {
-  const name = String(given.name);
-  const plan = await readPlan(context);
+/** The member with another address, if one is given. Undefined if the plan lacks it and none is. */
+export function replacementOf(plan: Plan, name: string, address: string | undefined): NewMember | undefined {
   const existing = plan.members.find((each) => each.name === name);
   // What does not depend on its address.
   const { keyType, dataDir, settings } = existing ?? {};
   const kept = { ...(keyType && { keyType }), ...(dataDir && { dataDir }), ...(settings && { settings }) };
-  const member =
-    given.address === undefined ? existing : { ...parseMemberLine(`${name} ${String(given.address)}`), ...kept };
+  return address === undefined ? existing : { ...parseMemberLine(`${name} ${address}`), ...kept };
+}
+
+/** `quorate member replace` */
+export async function replace(context: Context, given: Options): Promise<ExitCode> {
+  const name = String(given.name);
+  const plan = await readPlan(context);
+  const member = replacementOf(plan, name, given.address);
   if (member === undefined) {
     const names = plan.members.map((each) => each.name).join(', ');
     throw usage(

@@ -1,0 +1,241 @@
+// For each problem: what `quorate recover` says before it asks, and what it then does.
+
+import assert from 'node:assert';
+import { resolve } from 'node:path';
+import { WizardError } from '../../../errors.js';
+import { addMember, deliverMembership, type MembershipOptions } from '../../../operations/members/add.js';
+import { continueRebuild, rebuild } from '../../../operations/members/rebuild.js';
+import { removeMember } from '../../../operations/members/remove.js';
+import { replaceMember } from '../../../operations/members/replace.js';
+import { chooseBackup } from '../../../operations/recovery/backup.js';
+import type { Casualty, Problem } from '../../../operations/recovery/diagnose.js';
+import {
+  clearAlarms,
+  freeSpace,
+  mostRecent,
+  renewExpired,
+  restartSilent,
+  saveCopy,
+  stopAndCopy,
+  writeOff,
+} from '../../../operations/recovery/repair.js';
+import { restorePlan } from '../../../operations/restore.js';
+import { readIdentity } from '../../../packaging/age.js';
+import type { Member } from '../../../plan/plan.js';
+import type { MemberControl } from '../../../runtime/member-control.js';
+import { counted } from '../../../shown.js';
+import { backupFolder } from '../../../store/backup-files.js';
+import { openWorkspace, type Workspace } from '../../../workspace/workspace.js';
+import type { Context } from '../command.js';
+import { deploy } from '../deploy.js';
+import type { Options } from '../options.js';
+import { readPlan } from '../plan-file.js';
+import { start } from '../up.js';
+import { type Replacements, replacementsFor } from './replacements.js';
+
+export interface Recovery {
+  /** Its questions are answered with yes: a repair is confirmed as a whole. */
+  readonly context: Context;
+  readonly given: Options;
+  readonly workspace: Workspace;
+  readonly control: MemberControl | undefined;
+  readonly replacements: Replacements;
+  readonly options: MembershipOptions;
+}
+
+export interface Repair {
+  readonly steps: readonly string[];
+  /** What may be lost. */
+  readonly loss: string;
+  run(): Promise<void>;
+}
+
+const namesOf = (members: readonly Pick<Member, 'name'>[]): string => members.map(({ name }) => name).join(', ');
+
+export function describeProblem(problem: Problem): readonly string[] {
+  const reasons = 'lost' in problem ? problem.lost.map(({ member, why }) => `  ${member.name}: ${why}`) : [];
+  switch (problem.kind) {
+    case 'interrupted':
+      return ['an earlier recovery was interrupted'];
+    case 'expired':
+      return [`certificates have expired: ${problem.names.join(', ')}`];
+    case 'stopped':
+      return [`members have their data, but do not serve: ${namesOf(problem.members)}`];
+    case 'all-lost':
+      return ['no member has usable data', ...reasons];
+    case 'majority-lost':
+      return [`a majority of the members is lost; these are left: ${namesOf(problem.survivors)}`, ...reasons];
+    case 'minority-lost':
+      return ['the cluster has a quorum, but members are lost', ...reasons];
+    case 'diverged':
+      return [
+        problem.members.length === 0
+          ? 'the alarm CORRUPT is raised, but all members have the same data'
+          : `the data of ${namesOf(problem.members)} differs from that of the others`,
+      ];
+    case 'full':
+      return ['the store has reached its quota, and rejects writes'];
+  }
+}
+
+const replacementSteps = (replacements: Replacements): readonly string[] =>
+  [...replacements].map(([name, member]) =>
+    member === undefined
+      ? `remove ${name} from the plan`
+      : `replace ${name} by a member with new keys on ${member.host}`,
+  );
+
+/** Checks the new hosts before anything is changed. */
+async function checkNewHosts({ workspace, options }: Recovery, replacements: Replacements): Promise<void> {
+  const { plan, runtime } = workspace;
+  for (const member of replacements.values())
+    if (member !== undefined && !plan.members.some(({ host }) => host === member.host))
+      await runtime.prepareMember(workspace, { addresses: [], ...member }, options.release ?? {});
+}
+
+async function replaceAll({ context, options }: Recovery, replacements: Replacements): Promise<void> {
+  const current = async (): Promise<Workspace> => openWorkspace(context, await readPlan(context));
+  const agree = () =>
+    Promise.reject(new WizardError('unhealthy', 'the cluster has lost its quorum', { hint: 'quorate recover' }));
+  // A cluster accepts no new member while another one is missing.
+  const [last, ...others] = [...replacements].sort(([, a], [, b]) => Number(a === undefined) - Number(b === undefined));
+  assert(last);
+  for (const [name] of others) await removeMember(await current(), name, options);
+  const [name, member] = last;
+  if (member === undefined) {
+    await removeMember(await current(), name, options);
+    return deliverMembership(await current(), options);
+  }
+  await replaceMember(await current(), member, { ...options, agree });
+  for (const [, other] of others) if (other !== undefined) await addMember(await current(), other, options);
+}
+
+/** Those whose data is still there, and which may run. */
+async function withData(control: MemberControl, lost: readonly Casualty[]): Promise<readonly Member[]> {
+  const reachable = lost.filter(({ state }) => state === 'lost').map(({ member }) => member);
+  const facts = await Promise.all(reachable.map((member) => control.inspect(member)));
+  return reachable.filter((_, at) => facts[at]?.state === 'present');
+}
+
+function fromSurvivor(
+  recovery: Recovery,
+  control: MemberControl,
+  lost: readonly Casualty[],
+  survivors: readonly Member[],
+): Repair {
+  const { workspace, options } = recovery;
+  const replacements = replacementsFor(lost, recovery.replacements);
+  if (control.startAlone === undefined)
+    throw new WizardError('unhealthy', "a static pod can't continue alone", {
+      hint: 'quorate snapshot save FILE, then quorate recover --backup FILE. If the member is stopped, run the first on its host',
+    });
+  const unreachable = lost.filter(({ state }) => state === 'unreachable').map(({ member }) => member.name);
+  const which = survivors.length === 1 ? namesOf(survivors) : 'the one with the most recent data';
+  return {
+    steps: [
+      `stop ${namesOf(survivors)}, and save a copy of the data in DIR/retired`,
+      `start ${which} as the only member of the cluster${survivors.length === 1 ? '' : ', and let the others join it again'}`,
+      ...replacementSteps(replacements),
+    ],
+    loss: `writes that had not reached ${namesOf(survivors)}`,
+    async run() {
+      await checkNewHosts(recovery, replacements);
+      for (const member of await withData(control, lost)) await control.stop(member);
+      const survivor = await mostRecent(workspace, await stopAndCopy(workspace, control, survivors));
+      const joining = [...survivors.filter((each) => each !== survivor), ...replacements.values()].filter(
+        (each) => each !== undefined,
+      );
+      await rebuild(workspace, { survivor, joining, unreachable }, options);
+      if (unreachable.length > 0)
+        workspace.say(
+          `if the old hosts of ${unreachable.join(', ')} come back, their members learn of their removal from ${survivor.name}, and exit. Their peer certificates stay valid for that: revoke them once the hosts are wiped, or if they were stolen (quorate cert list)`,
+        );
+    },
+  };
+}
+
+async function fromBackup(recovery: Recovery, lost: readonly Casualty[]): Promise<Repair> {
+  const { context, given, workspace, options } = recovery;
+  const { plan, dir, runtime, signal } = workspace;
+  const replacements = replacementsFor(lost, recovery.replacements);
+  const identity = given.identity === undefined ? undefined : await readIdentity(resolve(given.identity));
+  const backup = await chooseBackup(workspace, resolve(given.backup ?? backupFolder(plan, dir)), identity);
+  return {
+    steps: [
+      ...replacementSteps(replacements),
+      `restore ${backup.path} (revision ${backup.revision}, ${counted(backup.keys, 'key')}; verified); data that is still there is moved aside`,
+      "start the members, and apply the plan's users and roles",
+    ],
+    loss: 'all writes since that backup',
+    async run() {
+      await checkNewHosts(recovery, replacements);
+      for (const { name } of plan.members) await runtime.stopRemoved(workspace, name);
+      const next = await writeOff(workspace, replacements);
+      await options.applyPlan(next);
+      const order = { file: backup.snapshot, skipHashCheck: false, bump: undefined, progress: () => {} };
+      await restorePlan(next, { ...order, dir, signal, flag: context.flag });
+      if (runtime.sharesAddresses) await start(next, context);
+      else
+        await deploy(context, { restore: true, yes: true, etcd: given.etcd, program: given.program, node: given.node });
+    },
+  };
+}
+
+/** Changes nothing yet. @throws WizardError `usage` if a decision or a backup is missing, `files-refused` */
+export async function repairFor(problem: Problem, recovery: Recovery): Promise<Repair> {
+  const { workspace, control, options } = recovery;
+  if (problem.kind === 'full')
+    return {
+      steps: [
+        'save a snapshot in DIR/retired',
+        'compact the store, defragment one member at a time, and clear the alarm',
+      ],
+      loss: 'the history of keys, but no current value',
+      run: () => saveCopy(workspace).then(() => freeSpace(workspace)),
+    };
+  assert(control, 'only a full store is found without it');
+  switch (problem.kind) {
+    case 'interrupted':
+      return { steps: ['continue it'], loss: 'nothing more', run: () => continueRebuild(workspace, options) };
+    case 'expired':
+      return {
+        steps: ['renew the certificates that are due, and give them to the members'],
+        loss: 'nothing',
+        run: () => renewExpired(workspace),
+      };
+    case 'stopped':
+      return {
+        steps: ['restart them'],
+        loss: 'nothing',
+        run: () => restartSilent(workspace, control, problem.members),
+      };
+    case 'all-lost':
+      return fromBackup(recovery, problem.lost);
+    case 'majority-lost':
+      return fromSurvivor(recovery, control, problem.lost, problem.survivors);
+    case 'minority-lost': {
+      const replacements = replacementsFor(problem.lost, recovery.replacements);
+      return {
+        steps: replacementSteps(replacements),
+        loss: 'nothing: the others have all data',
+        run: () => replaceAll(recovery, replacements),
+      };
+    }
+    case 'diverged': {
+      const replacements = new Map(problem.members.map((member) => [member.name, member]));
+      return {
+        steps: [
+          'save a snapshot of the majority in DIR/retired',
+          ...replacementSteps(replacements),
+          'clear the alarm CORRUPT, if it is raised',
+        ],
+        loss: 'nothing that a majority has; replaced data is moved aside',
+        async run() {
+          await saveCopy(workspace, problem.members);
+          if (replacements.size > 0) await replaceAll(recovery, replacements);
+          await clearAlarms(workspace, 'CORRUPT');
+        },
+      };
+    }
+  }
+}

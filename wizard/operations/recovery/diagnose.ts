@@ -1,0 +1,120 @@
+// Finds the most urgent problem of a cluster. Changes nothing.
+
+import { type EtcdClient, revision } from '#cluster';
+import { servedBy } from '../../certificates/in-use.js';
+import { heldCertificates } from '../../certificates/renew/held.js';
+import { mapConcurrent } from '../../concurrent.js';
+import { WizardError } from '../../errors.js';
+import { clientUrl, type Member, majorityOf, root } from '../../plan/plan.js';
+import type { DataFacts, MemberControl } from '../../runtime/member-control.js';
+import { asRoot } from '../../store/client.js';
+import { answerMs } from '../../store/health.js';
+import { alarmKinds, type EndpointStatus, respondingMembers } from '../../store/maintenance.js';
+import type { Workspace } from '../../workspace/workspace.js';
+import { unfinishedRebuild } from '../members/rebuild.js';
+
+export interface Casualty extends DataFacts {
+  readonly member: Member;
+}
+
+export type Problem =
+  | { readonly kind: 'interrupted' }
+  | { readonly kind: 'expired'; readonly names: readonly string[] }
+  | { readonly kind: 'stopped'; readonly members: readonly Member[] }
+  | { readonly kind: 'all-lost'; readonly lost: readonly Casualty[] }
+  | { readonly kind: 'majority-lost'; readonly lost: readonly Casualty[]; readonly survivors: readonly Member[] }
+  | { readonly kind: 'minority-lost'; readonly lost: readonly Casualty[] }
+  | { readonly kind: 'diverged'; readonly members: readonly Member[] }
+  | { readonly kind: 'full' };
+
+export interface DiagnosisOptions {
+  /** Undefined if something else starts the members: then only a full store is found. */
+  readonly control: MemberControl | undefined;
+  /** The members that the administrator has given up. */
+  readonly givenUp: readonly string[];
+}
+
+/** The certificates without which the cluster can't work or be administered: in DIR, or as members present them. */
+async function expiredCertificates({ plan, dir, now, signal }: Workspace): Promise<readonly string[]> {
+  const isNeeded = (name: string): boolean =>
+    name === root || plan.members.some((member) => name.startsWith(`${member.name}/`));
+  const held = (await heldCertificates(plan, dir, now())).filter(({ name }) => isNeeded(name));
+  const served = (await mapConcurrent(plan.members, (member) => servedBy(member, '', signal))).flat();
+  const expired = [...held, ...served].filter(({ certificate }) => certificate && certificate.notAfter <= now());
+  return [...new Set(expired.map(({ name }) => name))];
+}
+
+/** The members whose keys differ from those of a majority. @throws WizardError `unhealthy` if no majority agrees */
+async function divergedMembers(
+  { plan, signal }: Workspace,
+  client: EtcdClient,
+  serving: readonly EndpointStatus[],
+): Promise<readonly Member[]> {
+  const at = revision(Math.min(...serving.map(({ status }) => status.header.revision)));
+  // A member that is compacting has no hash for that revision.
+  const asked = await Promise.allSettled(
+    serving.map(async ({ endpoint }) => ({ endpoint, ...(await client.hashKeys(endpoint, at, { signal })) })),
+  );
+  const hashes = asked.flatMap((each) => (each.status === 'fulfilled' ? [each.value] : []));
+  const comparable = new Set(hashes.map(({ compactRevision }) => compactRevision)).size === 1;
+  const agreeing = (hash: number): number => hashes.filter((each) => each.hash === hash).length;
+  const odd = comparable ? hashes.filter(({ hash }) => agreeing(hash) < hashes.length) : [];
+  const outvoted = odd.filter(({ hash }) => agreeing(hash) < majorityOf(plan.members.length));
+  if (odd.length > 0 && outvoted.length === hashes.length)
+    throw new WizardError('unhealthy', `members have different data at revision ${at}, and no majority agrees`, {
+      hint: 'name those with wrong data: quorate recover --replace NAME…; or restore a backup: quorate recover --backup FILE',
+    });
+  const accused = serving.filter(({ status }) =>
+    status.alarms.some(({ kind, member }) => kind === 'CORRUPT' && member === status.header.memberId),
+  );
+  const wrong = odd.length > 0 ? outvoted : accused;
+  return plan.members.filter((member) => wrong.some(({ endpoint }) => endpoint === clientUrl(member)));
+}
+
+/** Hosts that only this machine can't reach are not lost: a second cluster would run beside theirs. */
+async function refuseIfCutOff(client: EtcdClient, lost: readonly Casualty[], signal: AbortSignal): Promise<void> {
+  const names = lost.filter(({ state }) => state === 'unreachable').map(({ member }) => member.name);
+  const hasQuorum = (): Promise<boolean> =>
+    client.get('quorate/recover', { signal, timeoutMs: answerMs }).then(
+      () => true,
+      () => false,
+    );
+  if (names.length > 0 && (await hasQuorum()))
+    throw new WizardError('host-failed', `the cluster has a quorum, but this machine can't reach ${names.join(', ')}`, {
+      hint: 'check the network to their hosts',
+    });
+}
+
+/** @returns undefined for a healthy cluster @throws WizardError `unhealthy` · ClusterError */
+export async function diagnose(
+  workspace: Workspace,
+  { control, givenUp }: DiagnosisOptions,
+): Promise<Problem | undefined> {
+  const { plan, dir, signal } = workspace;
+  if ((await unfinishedRebuild.read(dir)) !== undefined) return { kind: 'interrupted' };
+  const names = control === undefined ? [] : await expiredCertificates(workspace);
+  if (names.length > 0) return { kind: 'expired', names };
+  return asRoot(plan, dir, async (client) => {
+    const serving = (await respondingMembers(client, signal)).filter(({ status }) => status.leader !== 0n);
+    const alarms = alarmKinds(serving);
+    if (control === undefined) return alarms.includes('NOSPACE') ? { kind: 'full' } : undefined;
+    const serves = (member: Member): boolean => serving.some(({ endpoint }) => endpoint === clientUrl(member));
+    const found = await mapConcurrent(plan.members, async (member): Promise<Casualty> => {
+      const facts: DataFacts = serves(member) ? { state: 'present' } : await control.inspect(member);
+      const isDiscarded = facts.state === 'present' && givenUp.includes(member.name);
+      return isDiscarded ? { member, state: 'lost', why: 'you have given it up' } : { member, ...facts };
+    });
+    const lost = found.filter(({ state }) => state !== 'present');
+    const survivors = found.filter(({ state }) => state === 'present').map(({ member }) => member);
+    if (survivors.length < majorityOf(plan.members.length) && serving.length > 0)
+      await refuseIfCutOff(client, lost, signal);
+    if (survivors.length === 0) return { kind: 'all-lost', lost };
+    if (survivors.length < majorityOf(plan.members.length)) return { kind: 'majority-lost', lost, survivors };
+    const stopped = survivors.filter((member) => !serves(member));
+    if (stopped.length > 0) return { kind: 'stopped', members: stopped };
+    if (lost.length > 0) return { kind: 'minority-lost', lost };
+    const members = await divergedMembers(workspace, client, serving);
+    if (members.length > 0 || alarms.includes('CORRUPT')) return { kind: 'diverged', members };
+    return alarms.includes('NOSPACE') ? { kind: 'full' } : undefined;
+  });
+}

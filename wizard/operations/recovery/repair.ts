@@ -1,0 +1,139 @@
+// The repairs of `quorate recover`. Each needs DIR's lock, and saves the data that it discards.
+
+import { join } from 'node:path';
+import type { RaisedAlarm } from '#cluster';
+import { makeFolder } from '#pki';
+import { dueOf, heldCertificates } from '../../certificates/renew/held.js';
+import { renew } from '../../certificates/renew/renew.js';
+import { revokeEverywhere } from '../../certificates/revoking.js';
+import { mapConcurrent } from '../../concurrent.js';
+import { WizardError } from '../../errors.js';
+import { withMember, withoutMember } from '../../plan/edit-text.js';
+import { clientUrl, type Member, type NewMember, type Plan } from '../../plan/plan.js';
+import { deliverChanges } from '../../rollout/deliver.js';
+import type { MemberControl } from '../../runtime/member-control.js';
+import { inMegabytes } from '../../shown.js';
+import { asRoot } from '../../store/client.js';
+import { pollHealth } from '../../store/health.js';
+import { compactTo, currentRevision, defragmentInTurn, respondingMembers } from '../../store/maintenance.js';
+import { saveSnapshot, snapshotName, snapshotSource } from '../../store/snapshot-save.js';
+import { retired } from '../../workspace/layout.js';
+import { editPlan } from '../../workspace/plan-store.js';
+import type { Workspace } from '../../workspace/workspace.js';
+import { certificatesOf } from '../members/remove.js';
+import { setKeysAside } from '../members/replace.js';
+
+async function newCopyFolder({ dir, now }: Workspace): Promise<string> {
+  const folder = join(dir, retired('recovery', now()));
+  await makeFolder(folder);
+  return folder;
+}
+
+export async function renewExpired(workspace: Workspace): Promise<void> {
+  const { plan, dir, now, say } = workspace;
+  const held = dueOf(await heldCertificates(plan, dir, now()));
+  await renew({ ...workspace, held, days: undefined, newKey: false, progress: () => {} });
+  if (held.length > 0) say(`renewed ${held.map(({ name }) => name).join(', ')}`);
+  await deliverChanges(workspace, ['certificates']);
+}
+
+/** @throws WizardError `unhealthy` for those that do not serve afterwards */
+export async function restartSilent(
+  workspace: Workspace,
+  control: MemberControl,
+  members: readonly Member[],
+): Promise<void> {
+  const { plan, dir, runtime, signal, say } = workspace;
+  await mapConcurrent(members, (member) => control.restart(member));
+  const silent = await asRoot(plan, dir, (client) =>
+    pollHealth(client, members, { signal, timeoutMs: runtime.startTimeoutMs }),
+  );
+  const names = [...silent.keys()].join(' ');
+  if (silent.size > 0)
+    throw new WizardError('unhealthy', `these members do not serve after a restart: ${names}`, {
+      hint: `quorate logs shows why. If their data is damaged: quorate recover --replace ${names}`,
+    });
+  say(`started ${members.map(({ name }) => name).join(', ')}`);
+}
+
+/** Stops members, and copies their data to DIR. @returns the copies' folders */
+export async function stopAndCopy(
+  workspace: Workspace,
+  control: MemberControl,
+  members: readonly Member[],
+): Promise<readonly { readonly member: Member; readonly folder: string }[]> {
+  if (members.length === 0) return [];
+  const parent = await newCopyFolder(workspace);
+  await mapConcurrent(members, (member) => control.stop(member));
+  const copies = members.map((member) => ({ member, folder: join(parent, member.name) }));
+  await mapConcurrent(copies, ({ member, folder }) => control.copyData(member, folder));
+  workspace.say(`saved the data of ${members.map(({ name }) => name).join(', ')} in ${parent}`);
+  return copies;
+}
+
+/** The member whose log goes furthest (Raft §5.4.1). @throws WizardError `member-failed` if no copy can be read */
+export async function mostRecent(
+  { engine }: Workspace,
+  copies: Awaited<ReturnType<typeof stopAndCopy>>,
+): Promise<Member> {
+  const read = await mapConcurrent(copies, async ({ member, folder }) => {
+    const last = await engine.lastEntry(folder).catch(() => undefined);
+    return last === undefined ? [] : [{ member, ...last }];
+  });
+  const [best] = read.flat().sort((a, b) => b.term - a.term || b.index - a.index);
+  if (best !== undefined) return best.member;
+  throw new WizardError('member-failed', 'the data of the remaining members is damaged', {
+    hint: 'restore a backup: quorate recover --backup FILE',
+  });
+}
+
+/** Saves a snapshot of a running cluster in DIR. @param without members that are not asked */
+export async function saveCopy(workspace: Workspace, without: readonly Member[] = []): Promise<void> {
+  const { plan, dir, signal, now, say } = workspace;
+  const path = join(await newCopyFolder(workspace), snapshotName(plan.cluster.name, now()));
+  await asRoot({ ...plan, members: plan.members.filter((each) => !without.includes(each)) }, dir, async (client) => {
+    const { endpoint } = await snapshotSource(client, signal);
+    await saveSnapshot({ client, endpoint, path, force: false, signal, progress: () => {} });
+  });
+  say(`saved a snapshot: ${path}`);
+}
+
+export async function clearAlarms({ plan, dir, signal }: Workspace, kind: RaisedAlarm['kind']): Promise<void> {
+  await asRoot(plan, dir, async (client) => {
+    const alarms = (await respondingMembers(client, signal)).flatMap(({ status }) => status.alarms);
+    for (const member of new Set(alarms.filter((each) => each.kind === kind).map((each) => each.member)))
+      await client.disarm({ member, kind }, { signal });
+  });
+}
+
+/** Deletes all history, and returns the space to the file systems. */
+export async function freeSpace(workspace: Workspace): Promise<void> {
+  const { plan, dir, signal, say } = workspace;
+  await asRoot(plan, dir, async (client) => {
+    await compactTo(client, await currentRevision(client, signal), signal);
+    const members = await respondingMembers(client, signal);
+    for await (const { endpoint, freedBytes } of defragmentInTurn(client, members, signal))
+      say(
+        `defragmented ${plan.members.find((each) => clientUrl(each) === endpoint)?.name}: ${inMegabytes(freedBytes)} freed`,
+      );
+  });
+  await clearAlarms(workspace, 'NOSPACE');
+}
+
+/**
+ * Before a restore onto other hosts: revokes the certificates of lost members, and changes or removes them in the plan.
+ * @param lost each with what takes its place, if anything does
+ */
+export async function writeOff(workspace: Workspace, lost: ReadonlyMap<string, NewMember | undefined>): Promise<Plan> {
+  const { dir } = workspace;
+  const now = workspace.now();
+  const names = [...lost.keys()];
+  await revokeEverywhere({ ...workspace, now }, (ledger) => names.flatMap((name) => certificatesOf(ledger, name, now)));
+  for (const name of names) await setKeysAside(dir, name, now);
+  return editPlan(dir, (text) =>
+    [...lost].reduce((next, [name, member]) => {
+      const without = withoutMember(next, name);
+      return member === undefined ? without : withMember(without, member);
+    }, text),
+  );
+}

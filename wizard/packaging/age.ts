@@ -1,0 +1,60 @@
+// Encrypts and decrypts streams with age, for the administrators' keys.
+
+import { Readable } from 'node:stream';
+import { Decrypter, Encrypter } from 'age-encryption';
+import { readText } from '#pki';
+import { WizardError } from '../errors.js';
+
+const webStream = (chunks: AsyncIterable<Uint8Array>): ReadableStream<Uint8Array> =>
+  Readable.toWeb(Readable.from(chunks, { objectMode: false })) as ReadableStream<Uint8Array>;
+
+export async function* encrypted(
+  chunks: AsyncIterable<Uint8Array>,
+  recipients: readonly string[],
+): AsyncGenerator<Uint8Array> {
+  const encrypter = new Encrypter();
+  for (const recipient of recipients) encrypter.addRecipient(recipient);
+  yield* await encrypter.encrypt(webStream(chunks));
+}
+
+/** A file of age-keygen. */
+export interface Identity {
+  readonly path: string;
+  readonly keys: readonly string[];
+  /** Its comments, which may have the fingerprints of clusters. */
+  readonly comments: string;
+}
+
+/** @throws WizardError `files-refused` · PkiError */
+export async function readIdentity(path: string): Promise<Identity> {
+  const lines = (await readText(path)).split('\n').map((line) => line.trim());
+  const keys = lines.filter((line) => /^AGE-SECRET-KEY-(PQ-)?1[0-9A-Z]+$/.test(line));
+  if (keys.length > 0) return { path, keys, comments: lines.filter((line) => line.startsWith('#')).join('\n') };
+  throw new WizardError('files-refused', `${path} contains no secret key of age`, {
+    hint: 'name the file that age-keygen has written; decrypt it first if it has a passphrase',
+  });
+}
+
+/** @param where for messages @throws WizardError `files-refused` for a wrong key, and for damaged data when it is reached */
+export async function* decrypted(
+  chunks: AsyncIterable<Uint8Array>,
+  { path, keys }: Identity,
+  where: string,
+): AsyncGenerator<Uint8Array> {
+  try {
+    const decrypter = new Decrypter();
+    for (const key of keys) decrypter.addIdentity(key);
+    yield* await decrypter.decrypt(webStream(chunks));
+  } catch (cause) {
+    if (cause instanceof Error && cause.message.includes('no identity matched'))
+      throw new WizardError('files-refused', `${where} was not encrypted for the key in ${path}`, {
+        hint: "use the key of somebody who was in the plan's admins when it was saved",
+      });
+    const reason = cause instanceof Error ? cause.message : String(cause);
+    throw new WizardError(
+      'files-refused',
+      `${where} can't be decrypted, because it is truncated or damaged: ${reason}`,
+      { cause },
+    );
+  }
+}

@@ -1,0 +1,43 @@
+import { WizardError } from '../../errors.js';
+import { unpackStream } from '../../packaging/tar.js';
+import type { Member } from '../../plan/plan.js';
+import type { DataFacts, MemberControl } from '../member-control.js';
+import { judgeHosts } from './conflicts.js';
+import { connectAll, Host, type HostContext, hostFailure, requireAll } from './host.js';
+
+/** Has to run within `withSshPool`. */
+export function hostControl(context: HostContext): MemberControl {
+  const { signal, layout } = context;
+  async function hostOf(member: Member): Promise<Host> {
+    const host = new Host(context, member);
+    await requireAll([host], signal);
+    return host;
+  }
+  const act = (action: 'stop' | 'restart' | 'start_alone') => async (member: Member) => {
+    await (await hostOf(member)).run(action);
+  };
+
+  async function inspect(member: Member): Promise<DataFacts> {
+    const host = new Host(context, member);
+    const facts = (await connectAll([host], signal, false)).get(host) ?? (await host.inspect().catch(hostFailure));
+    if (facts instanceof WizardError)
+      return { state: 'unreachable', why: facts.message.replace(`${member.name}: `, '') };
+    const [judged] = await judgeHosts([{ member, installation: facts.installation }], context);
+    // Nothing may be done on a host that another cluster has now.
+    if (judged?.conflict !== undefined) return { state: 'unreachable', why: judged.conflict.what };
+    return facts.data.length > 0
+      ? { state: 'present' }
+      : { state: 'lost', why: `${layout.dataFolder(member)} is empty` };
+  }
+
+  return {
+    inspect,
+    log: async (member, lines) => (await hostOf(member)).run('log', [String(lines)]),
+    stop: act('stop'),
+    restart: act('restart'),
+    copyData: async (member, folder) =>
+      (await hostOf(member)).download('send_data', (chunks) => unpackStream(chunks, folder)),
+    // The kubelet would keep the setting for later restarts, each of which would remove the other members again.
+    ...(layout.script === 'systemd' && { startAlone: act('start_alone') }),
+  };
+}

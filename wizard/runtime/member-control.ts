@@ -1,0 +1,20 @@
+import type { Member } from '../plan/plan.js';
+
+export interface DataFacts {
+  /** `unreachable`: its host does not answer. `lost`: it had data, which is missing or unusable now. */
+  readonly state: 'present' | 'lost' | 'unreachable';
+  readonly why?: string;
+}
+
+/** Works on single members without asking the cluster, which may have no quorum. Methods throw WizardError. */
+export interface MemberControl {
+  inspect(member: Member): Promise<DataFacts>;
+  /** The last lines of its log. */
+  log(member: Member, lines: number): Promise<string>;
+  stop(member: Member): Promise<void>;
+  restart(member: Member): Promise<void>;
+  /** Copies the data of a stopped member to a new folder on this machine. */
+  copyData(member: Member, folder: string): Promise<void>;
+  /** Starts a stopped member, which removes all others from its cluster. Absent where that is not possible. */
+  readonly startAlone?: (member: Member) => Promise<void>;
+}

@@ -1,0 +1,43 @@
+// What upkeep on the hosts has done last. Each host keeps its report in the store, where every administrator finds it without SSH.
+
+import * as z from 'zod';
+import { type EtcdClient, keysWithPrefix } from '#cluster';
+import { parseJson } from '../input.js';
+import { answerMs } from './health.js';
+
+export const upkeepPrefix = '/quorate/upkeep/';
+
+/** It also tells whose backup a snapshot is. */
+export const upkeepPrefixOf = (cluster: string): string => `${upkeepPrefix}${cluster}/`;
+
+const reportSchema = z.object({
+  member: z.string(),
+  /** When it saved its last backup that was verified and, if the plan says so, copied off the host. */
+  backupAt: z.iso.datetime().exactOptional(),
+  errors: z.array(z.string()),
+});
+
+export type UpkeepReport = z.infer<typeof reportSchema>;
+
+/** Works without a leader. @throws ClusterError */
+export async function readReports(client: EtcdClient, cluster: string, signal: AbortSignal): Promise<UpkeepReport[]> {
+  const range = { ...keysWithPrefix(upkeepPrefixOf(cluster)), serializable: true, limit: 100 };
+  const { kvs } = await client.range(range, { signal, timeoutMs: answerMs });
+  return kvs.flatMap(({ value }) => parseJson(reportSchema, Buffer.from(value).toString()) ?? []);
+}
+
+/** @throws ClusterError */
+export async function writeReport(
+  client: EtcdClient,
+  cluster: string,
+  report: UpkeepReport,
+  signal: AbortSignal,
+): Promise<void> {
+  await client.put(`${upkeepPrefixOf(cluster)}${report.member}`, JSON.stringify(report), { signal });
+}
+
+/** In ms since 1970; undefined if no host has saved a backup. */
+export function lastBackupTime(reports: readonly UpkeepReport[]): number | undefined {
+  const times = reports.flatMap(({ backupAt }) => (backupAt === undefined ? [] : [Date.parse(backupAt)]));
+  return times.length === 0 ? undefined : Math.max(...times);
+}
