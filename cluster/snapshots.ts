@@ -9,6 +9,6 @@ export {
   summarizeSnapshot,
   writeBumpedSnapshot,
 } from './maintenance/index.js';
-export { clusterOfData, type LastEntry, lastEntryOfData } from './member/data/inspection.js';
+export { clusterOfData, type LastEntry, lastEntryOfData, snapshotOfData } from './member/data/inspection.js';
 export { checkFree, fillFolders } from './member/restore/folders.js';
 export { type Restored, type RestoreOrder, restoreSnapshot, withoutDigest } from './member/restore/restore.js';

@@ -102,7 +102,7 @@ export { assertCertifiable, type CertifyRequest, csrNotes } from './policy/csr-p
 export type { FieldFinding, Request } from './policy/policy.js';
 export { isTokenUri, tokenUriReasons } from './token/uri.js';
 export type { CertificateUse, Expected } from './verify/content.js';
-export { daysLeft, renewalTime } from './verify/dates.js';
+export { daysLeft, earlyRenewalTime, renewalTime } from './verify/dates.js';
 export { type Finding, type FindingCode, findingReasons } from './verify/finding.js';
 export {
   inspectAuthority,

@@ -38,6 +38,7 @@ export { statefulSetManifests, statefulSetSecret } from './statefulset.js';
 export {
   type CertificateUnits,
   certificateUnits,
+  hostUpkeepUnits,
   type MemberUnit,
   memberUnit,
   portalUnit,

@@ -238,6 +238,40 @@ WantedBy=timers.target
   };
 }
 
+interface HostUpkeepUnits extends Pick<UpkeepUnits, 'cluster' | 'command'> {
+  /** The first part of their names. */
+  readonly prefix: string;
+}
+
+/** The units, by file name, that maintain the store on a member's host. Without a sandbox: the plan's command may need any file. */
+export const hostUpkeepUnits = ({ prefix, cluster, command }: HostUpkeepUnits): Readonly<Record<string, string>> => ({
+  [`${prefix}-upkeep.service`]: `[Unit]
+Description=Backups, compaction and defragmentation of ${unitText(cluster)}
+Wants=network-online.target
+After=network-online.target
+StartLimitIntervalSec=0
+
+[Service]
+Type=oneshot
+ExecStart=${command.map(execWord).join(' ')}
+User=root
+Nice=10
+UMask=0077
+KillSignal=SIGINT
+TimeoutStartSec=1d
+`,
+  [`${prefix}-upkeep.timer`]: `[Unit]
+Description=Hourly upkeep of ${unitText(cluster)}
+
+[Timer]
+OnCalendar=hourly
+RandomizedDelaySec=600
+
+[Install]
+WantedBy=timers.target
+`,
+});
+
 interface PortalUnit {
   /** Of the unit, and of its folder in /var/lib. */
   readonly name: string;

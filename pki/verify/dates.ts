@@ -17,6 +17,10 @@ export function renewalTime({ notBefore, notAfter }: Pick<Certificate, 'notBefor
   return new Date(notAfter.getTime() - Math.min(renewalDaysMax * dayMs, life / 3));
 }
 
+/** When unattended renewal begins: once a third of the lifetime is left, so that failures are noticed long before they matter. */
+export const earlyRenewalTime = ({ notBefore, notAfter }: Pick<Certificate, 'notBefore' | 'notAfter'>): Date =>
+  new Date(notAfter.getTime() - (notAfter.getTime() - notBefore.getTime()) / 3);
+
 /** Checks the validity period. */
 export function dateFindings(leaf: Certificate, path: string, now: Date): Finding[] {
   const left = daysLeft(leaf, now);

@@ -118,16 +118,17 @@ await_upgrade() {
     if process | grep -qE '^crashes ([3-9]|..)'; then break; fi
     sleep 1
   done
-  log >&2
+  log 10 >&2
   return 1
 }
 
 run_action() {
   case $action in
     log | identify | process | listens | probe_host | probe_peers | test_release | await_upgrade | await_data) "$action" "$@" ;;
+    lease | end_lease | copy_header) "$action" "$@" ;;
     # These take the lock once their input is complete.
-    record | upload_release | upload_portal | upload_files | take_over | receive_data) "$action" "$@" ;;
-    inspect | set_new_cluster | switch_release | roll_back | confirm | stop | remove_portal) lock; "$action" "$@" ;;
+    record | upload_release | upload_tools | upload_files | take_over | receive_data | store_copy) "$action" "$@" ;;
+    inspect | set_new_cluster | switch_release | roll_back | confirm | stop | remove_portal | remove_upkeep) lock; "$action" "$@" ;;
     retire_data | archive_data | use_data | send_data | start_alone | remove | remove_data) lock; "$action" "$@" ;;
     start | restart) lock; start "$action"; rm -f "$due" "$left" "$left".* ;;
     *) fail "unknown action: $action" ;;

@@ -111,9 +111,11 @@ if [ "$(value joins)" != true ] && has "started before" && ! has "data .*"; then
 fi
 
 [ -z "$release" ] || install_release
+[ ! -e "$files/tools" ] || send upload_tools tools "$(value tools)"
 host record <"$files/record"
 echo "installing settings and certificates"
 if [ "$(value portal)" != true ] && has "file .*-portal.service"; then host remove_portal; fi
+if [ "$(value upkeep)" != true ] && has "file .*-upkeep.timer"; then host remove_upkeep; fi
 send upload_files tree.tar settings
 if ! { host restart && host await_upgrade "$(value start-seconds)"; }; then
   [ -n "$release" ] || exit 1

@@ -15,6 +15,7 @@ previous=$ready/.previous
 . ./facts.sh
 . ./data.sh
 . ./owner.sh
+. ./dir-copy.sh
 
 runtime_tools() { echo xargs; }
 

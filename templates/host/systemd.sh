@@ -4,6 +4,9 @@ run=systemd
 . ./common.sh
 units=/etc/systemd/system
 portal=$prefix-portal
+upkeep=$prefix-upkeep
+# Beside etcd: the release of Quorate for the portal and for upkeep.
+tools=/opt/$prefix-tools
 # Where the release's commands are linked. Those of an instance are not in PATH, so that clusters are upgraded separately.
 if [ -z "$suffix" ]; then bin=/usr/local/bin; else bin=/opt/$unit/bin; fi
 # While an upgrade is unconfirmed: the commands in $bin as they were before it.
@@ -11,6 +14,7 @@ previous=/opt/$unit/.previous
 . ./facts.sh
 . ./data.sh
 . ./owner.sh
+. ./dir-copy.sh
 . ./take-over.sh
 
 runtime_tools() { echo install systemd-sysusers; }
@@ -29,14 +33,14 @@ runtime_facts() {
   # Settings may have been installed since it started.
   tr '\0' '\n' 2>/dev/null <"/proc/$(main_pid 2>/dev/null)/environ" |
     sed -n 's/^ETCD_\(INITIAL_\)*ADVERTISE_\(.*\)_URLS=/runs-at \2 /p' || true
-  file_facts "$units/$unit.service" "$units/$portal.service" "$units/$prefix-certificates"*
+  file_facts "$units/$unit.service" "$units/$portal.service" "$units/$prefix-certificates"* "$units/$upkeep".*
   if [ -z "$suffix" ]; then program=$(command -v "$command" || true); else program=$bin/$command; fi
   if [ -x "$program" ]; then
     echo "program $(readlink -f "$program")"
     echo "version $(version_of "$program")"
   fi
   for home in "/opt/$unit"/*; do [ ! -d "$home/bin" ] || echo "stored $home"; done
-  [ ! -d "/opt/$portal/current" ] || echo "portal-release $(readlink "/opt/$portal/current")"
+  [ ! -d "$tools/current" ] || echo "tools-release $(readlink "$tools/current")"
   [ "$command" != etcd ] || foreign_facts
 }
 
@@ -117,6 +121,7 @@ install_files() {
   if was_installed "^$etc/[^/]*[.](crt|key)\$" && systemctl is-active --quiet "$prefix-certificates.path"; then
     systemctl restart "$prefix-certificates.service" 2>/dev/null || true
   fi
+  if was_installed "/$upkeep.timer\$"; then systemctl enable --quiet --now "$upkeep.timer"; fi
   # The portal reads its files when it starts.
   if [ -e "$units/$portal.service" ] && was_installed "^$etc/portal/|/$portal.service\$"; then
     systemctl enable --quiet "$portal"
@@ -124,19 +129,30 @@ install_files() {
   fi
 }
 
-# Beside etcd, the portal has a release of its own. It is on standard input; $1 is its SHA-256, and $2 its folder.
-upload_portal() {
+# The release is on standard input; $1 is its SHA-256, and $2 its folder.
+upload_tools() {
   receive "$1" /var/tmp
   store_release "$received" "$2"
   (command=quorate && test_release "$2")
-  ln -sfn "$2" "/opt/$portal/current"
+  ln -sfn "$2" "$tools/current"
+  public_folder "$bin"
+  [ -e "$bin/quorate" ] || ln -sf "$tools/current/bin/quorate" "$bin/quorate"
   systemctl try-restart "$portal" 2>/dev/null || true
-  for home in "/opt/$portal"/*-????????; do [ "$home" = "$2" ] || rm -rf "$home"; done
+  for home in "$tools"/*-????????; do [ "$home" = "$2" ] || rm -rf "$home"; done
 }
 
 remove_portal() {
   systemctl disable --quiet --now "$portal" 2>/dev/null || true
   rm -rf "$units/$portal.service" "$etc/portal" "/opt/${portal:?}"
+  systemctl daemon-reload
+}
+
+# Its backups stay.
+remove_upkeep() {
+  systemctl disable --quiet --now "$upkeep.timer" 2>/dev/null || true
+  systemctl stop "$upkeep.service" 2>/dev/null || true
+  rm -rf "$units/$upkeep".* "$etc/upkeep.json" "$etc/admin.crt" "$etc/admin.key" "/var/lib/${upkeep:?}"
+  rm -f "/var/lib/prometheus/node-exporter/$prefix-host.prom"
   systemctl daemon-reload
 }
 
@@ -169,7 +185,7 @@ start_alone() {
 
 launch() {
   systemctl enable --quiet "$unit"
-  systemctl "$1" "$unit" || { log >&2; exit 1; }
+  systemctl "$1" "$unit" || { log 10 >&2; exit 1; }
 }
 
 stop() { systemctl stop "$unit"; }
@@ -189,6 +205,9 @@ uninstall() {
   rm -f "$units/$prefix-certificates"* "$units/$unit.service.d/kept.conf"
   rmdir "$units/$unit.service.d" 2>/dev/null || true
   remove_portal
+  remove_upkeep
+  case $(readlink "$bin/quorate" || true) in "$tools"/*) rm "$bin/quorate" ;; esac
+  rm -rf "$tools"
   # VERSION-HASH is ours: others may have put something beside it.
   for home in "/opt/$unit"/*-????????; do
     [ -d "$home/bin" ] || continue

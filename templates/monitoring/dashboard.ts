@@ -37,7 +37,7 @@ function figures(monitored: Monitored): readonly Panel[] {
     },
     {
       title: 'Next certificate expires in',
-      description: 'quorate upkeep renews certificates 30 days before they expire.',
+      description: 'quorate upkeep renews certificates when a third of their lifetime is left.',
       unit: 's',
       queries: { 'time left': `min(quorate_certificate_not_after_timestamp_seconds${own}) - time()` },
     },

@@ -6,6 +6,7 @@ import { lostDirOperations } from './operations/lost-dir.js';
 import { maintenanceOperations } from './operations/maintenance.js';
 import { memberOperations } from './operations/members.js';
 import type { Args, Operation } from './operations/operation.js';
+import { recoveryOperations } from './operations/recovery.js';
 import { userOperations } from './operations/users.js';
 import type { SiteKind } from './site.js';
 
@@ -17,6 +18,7 @@ const table = {
   ...maintenanceOperations,
   ...events,
   ...lostDirOperations,
+  ...recoveryOperations,
 };
 
 export type OperationName = keyof typeof table;

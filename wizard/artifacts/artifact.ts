@@ -74,6 +74,7 @@ export function handler<Artifact extends { readonly path: string }, Seen>(
   return {
     phase,
     called,
+    modes,
     title: kind.title(artifact),
     /** Reads what exists in DIR. @returns the comparison with it */
     observe: async (dir: string) => {

@@ -1,9 +1,9 @@
 import { dirname, join } from 'node:path';
 import { engineFor } from '../engine/engines.js';
 import { isUnspecified } from '../plan/address.js';
-import { type Member, type Plan, usersOf } from '../plan/plan.js';
+import { hasHostUpkeep, type Member, type Plan, root, usersOf } from '../plan/plan.js';
 import { runtimeFor } from '../runtime/runtimes.js';
-import { kitFiles, memberFiles, memberFolder, memberTree } from '../workspace/layout.js';
+import { kitFiles, memberFiles, memberFolder, memberTree, upkeepFiles } from '../workspace/layout.js';
 import { privateFolder, publicFolder } from './artifact.js';
 import { initialAccess } from './kinds/access.js';
 import type { KeyPairArtifact } from './kinds/certificate.js';
@@ -39,6 +39,23 @@ function keyPair(plan: Plan, member: Member, profile: 'server' | 'peer'): KeyPai
       days: plan.pki.certDays,
     },
   };
+}
+
+/** Tells the certificates of root on different hosts apart, so that each is revoked with its member. */
+export const adminName = (member: string): string => `quorate://host/${member}`;
+
+function adminKeyPair(plan: Plan, { name }: Member): KeyPairArtifact[] {
+  if (!hasHostUpkeep(plan)) return [];
+  return [
+    {
+      kind: 'key-pair',
+      path: join(memberFolder(name), upkeepFiles.certificate),
+      keyPath: join(memberFolder(name), upkeepFiles.key),
+      title: `certificate of root on the host of ${name}`,
+      keyType: plan.pki.keyType,
+      request: { profile: 'client', commonName: root, names: [adminName(name)], days: plan.pki.certDays },
+    },
+  ];
 }
 
 /** All parent folders of a path up to the tree, from the top. */
@@ -87,6 +104,7 @@ export function memberArtifacts(plan: Plan, member: Member, dir: string): Artifa
     { kind: 'crl', path: crl, engine: engine.name },
     keyPair(plan, member, 'server'),
     keyPair(plan, member, 'peer'),
+    ...adminKeyPair(plan, member),
     ...accessFiles(plan, member),
     ...files,
   ];

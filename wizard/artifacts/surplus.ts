@@ -70,18 +70,30 @@ const portalsElsewhere = (plan: Plan): Candidate[] =>
     ...plan.members.flatMap(({ name }) => [portalFolder(name), portalUnitFile(plan, name)]),
   ].map((path) => ({ path, title: 'files of the portal', because: 'the plan has no portal there' }));
 
-/** The files that a member would need with another engine or run mode. */
+/** The files that a member would need with another engine or run mode, or with upkeep on its host. */
 function otherwiseNeeded(plan: Plan, member: Member, dir: string): Candidate[] {
   const { instance, ...withoutInstance } = plan.cluster;
   const clusters = instance === undefined ? [plan.cluster] : [plan.cluster, withoutInstance];
   const variants = engines.flatMap((engine) =>
-    runModes.flatMap((run) => clusters.map((cluster) => ({ ...plan, cluster: { ...cluster, engine, run } }))),
+    runModes.flatMap((run) =>
+      clusters.map((cluster) => ({
+        ...plan,
+        upkeep: { onHosts: run === 'systemd' },
+        cluster: { ...cluster, engine, run },
+      })),
+    ),
   );
   const files = variants
     .flatMap((variant) => memberArtifacts(variant, member, dir))
     .filter(({ kind }) => kind !== 'folder');
   const because = 'only needed with another engine or run mode';
-  return [...new Set(files.map(({ path }) => path))].map((path) => ({
-    ...{ path, title: `file of member ${member.name}`, because },
-  }));
+  const paths = files.flatMap((file) => (file.kind === 'key-pair' ? [file.path, file.keyPath] : [file.path]));
+  const ownKeys = memberArtifacts(plan, member, dir).flatMap((file) =>
+    file.kind === 'key-pair' ? [file.keyPath] : [],
+  );
+  return [...new Set(paths)]
+    .filter((path) => !ownKeys.includes(path))
+    .map((path) => ({
+      ...{ path, title: `file of member ${member.name}`, because },
+    }));
 }

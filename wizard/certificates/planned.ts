@@ -1,12 +1,12 @@
 import { join } from 'node:path';
 import type { BundlePaths } from '#pki';
-import { kitUsersOf, type Plan } from '../plan/plan.js';
+import { hasHostUpkeep, kitUsersOf, type Plan, root } from '../plan/plan.js';
 import { runtimeFor } from '../runtime/runtimes.js';
-import { kitFiles, memberFiles, memberFolder } from '../workspace/layout.js';
+import { kitFiles, memberFiles, memberFolder, upkeepFiles } from '../workspace/layout.js';
 
 /** A certificate that the plan asks for, with its files in DIR. */
 interface Planned extends BundlePaths {
-  /** A user, `MEMBER/server` or `MEMBER/peer`. */
+  /** A user, `MEMBER/server`, `MEMBER/peer` or `MEMBER/admin`. */
   readonly name: string;
   readonly use: 'server' | 'peer' | 'client';
   readonly commonName: string;
@@ -30,5 +30,11 @@ export function plannedCertificates(plan: Plan, dir: string, users = kitUsersOf(
     };
     return { ...files, name, use: 'client', commonName: name } as const;
   });
-  return [...ofMembers, ...ofUsers];
+  const ofHosts = (hasHostUpkeep(plan) ? plan.members : []).map(({ name }) => {
+    const [certificate = '', key, ca = ''] = [upkeepFiles.certificate, upkeepFiles.key, memberFiles.ca].map((file) =>
+      join(dir, memberFolder(name), file),
+    );
+    return { certificate, key, ca, name: `${name}/admin`, use: 'client', commonName: root } as const;
+  });
+  return [...ofMembers, ...ofHosts, ...ofUsers];
 }

@@ -19,7 +19,7 @@ import { deliverBundles, readBundleState, uploadCertificates } from './commands/
 import type { Options } from './commands/options.js';
 import { secretOf, sudoPasswordVariable } from './given-secrets.js';
 
-type Effects = Pick<ParsedCommand, 'name' | 'changesDir' | 'changesCluster' | 'hosts'>;
+type Effects = Pick<ParsedCommand, 'name' | 'changesDir' | 'changesCluster' | 'changesLedger' | 'hosts'>;
 
 function poolOptions({ terminal, environment, signal }: Context, { debug }: Options): PoolOptions {
   let password: string | undefined;
@@ -75,11 +75,22 @@ async function fromCurrentDir(
     warn: (text: string) => terminal.warn(text),
     readPlan: () => validPlan(dir),
   };
-  return runtimeFor(plan).guard(options, async () => {
-    // Stopping members has to work with damaged state, too.
-    if (given.dryRun !== true && command.name !== 'down') await migrateState(dir);
-    return hosts === 'none' ? run() : checked.run(true, run);
-  });
+  const guarded = (): Promise<ExitCode> =>
+    runtimeFor(plan).guard(options, async () => {
+      // Stopping members has to work with damaged state, too.
+      if (given.dryRun !== true && command.name !== 'down') await migrateState(dir);
+      return hosts === 'none' ? run() : checked.run(true, run);
+    });
+  if (plan.admins === undefined || hosts === 'none') return guarded();
+  const { withSharedDir, overruleCopies } = await import('../operations/sharing/share.js');
+  if (options.replaceCa) await overruleCopies(dir);
+  const sharing = {
+    command: command.name,
+    isDeployment: hosts === 'deploy',
+    isReadOnly: given.dryRun === true,
+    readPlan: options.readPlan,
+  };
+  return withSharedDir(context, plan, sharing, guarded);
 }
 
 /** @throws WizardError `busy`, `stale-dir`, `host-unfit`, and what `run` throws */
@@ -110,7 +121,8 @@ export function runGuarded(
       return withLock(dir, { command: command.name, signal }, () =>
         fromCurrentDir(command, context, given, runAndUpload),
       );
-    return applies(command.changesCluster, given) || applies(command.changesDir, given)
+    const isShared = command.changesLedger === true && (await validPlan(dir))?.admins !== undefined;
+    return isShared || applies(command.changesCluster, given) || applies(command.changesDir, given)
       ? fromCurrentDir(command, context, given, run)
       : run();
   });

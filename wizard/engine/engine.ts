@@ -72,6 +72,8 @@ export interface Engine {
   clusterId(folder: string): Promise<string | undefined>;
   /** How far the log of a stopped member goes. @throws if the data is damaged */
   lastEntry(folder: string): Promise<LastEntry | undefined>;
+  /** A snapshot of a stopped member's store. @param scratch a folder for temporary files */
+  snapshotOfData(folder: string, scratch: string): AsyncIterable<Uint8Array>;
   /** @returns what the snapshot had, or the path of the tool that restored it */
   restoreSnapshot(order: RestoreOrder, summary: SnapshotSummary, options: RestoreProgress): Promise<Restored | string>;
 }

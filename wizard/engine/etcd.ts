@@ -1,5 +1,7 @@
 import { execFile } from 'node:child_process';
-import { dirname } from 'node:path';
+import { createHash } from 'node:crypto';
+import { createReadStream } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { peerName } from '#pki';
 import { WizardError } from '../errors.js';
@@ -50,6 +52,14 @@ export const etcd: Engine = {
   hasData: async (folder) => (await walFiles(folder)).length > 0,
   clusterId: clusterOfWal,
   lastEntry: lastEntryOfWal,
+  async *snapshotOfData(folder) {
+    const digest = createHash('sha256');
+    for await (const chunk of createReadStream(join(folder, 'member/snap/db'))) {
+      digest.update(chunk);
+      yield chunk;
+    }
+    yield digest.digest();
+  },
   restoreSnapshot: async (order, summary, { signal }) =>
     (await import('./etcd-restore.js')).restoreWithEtcd(order, summary, signal),
 };

@@ -52,5 +52,8 @@ export const included: Engine = {
     (await listFolder(join(folder, 'log'))).length > 0 || isTaken(join(folder, 'store', 'data.mdb')),
   clusterId: async (folder) => (await loadSnapshots()).clusterOfData(folder),
   lastEntry: async (folder) => (await loadSnapshots()).lastEntryOfData(folder),
+  async *snapshotOfData(folder, scratch) {
+    yield* (await loadSnapshots()).snapshotOfData(folder, scratch);
+  },
   restoreSnapshot: async (order, _summary, options) => (await loadSnapshots()).restoreSnapshot(order, options),
 };

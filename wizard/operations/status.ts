@@ -6,17 +6,20 @@ import { serialsOn } from '../artifacts/reference.js';
 import { type CertificateInUse, certificatesInUse } from '../certificates/in-use.js';
 import { plannedCertificates } from '../certificates/planned.js';
 import { mapConcurrent } from '../concurrent.js';
-import type { EngineName, Member, Plan } from '../plan/plan.js';
-import { clientUrl } from '../plan/plan.js';
+import type { EngineName, Plan } from '../plan/plan.js';
+import { clientUrl, hasHostUpkeep } from '../plan/plan.js';
 import { deployedReleases } from '../runtime/hosts/deployed.js';
 import { type Ending, endingOf, endingTexts, upLine } from '../runtime/local/member-faults.js';
 import { pidOf } from '../runtime/local/pid-files.js';
 import { runtimeFor } from '../runtime/runtimes.js';
 import { asRoot } from '../store/client.js';
+import { answerMs } from '../store/health.js';
 import { alarmKinds } from '../store/maintenance.js';
+import { lastBackupTime, readReports } from '../store/upkeep-reports.js';
 import { adminFiles } from '../workspace/admin-files.js';
 import { pkiFolder } from '../workspace/layout.js';
 import { trustFileOf } from '../workspace/rotation-stage.js';
+import { certificatePaths, type Installation } from './on-host/installation.js';
 
 export interface MemberReport {
   readonly name: string;
@@ -71,6 +74,8 @@ export interface StatusReport {
   readonly healthy: boolean;
   readonly members: readonly MemberReport[];
   readonly certificates: readonly CertificateReport[];
+  /** With `upkeep.onHosts`. */
+  readonly hostUpkeep?: { readonly lastBackup?: string; readonly errors: readonly string[] };
 }
 
 function stateOf(status: MemberStatus): MemberReport['state'] {
@@ -79,9 +84,11 @@ function stateOf(status: MemberStatus): MemberReport['state'] {
   return status.leader === status.header.memberId ? 'leader' : 'follower';
 }
 
-async function reportMember(client: EtcdClient, member: Member, dir: string): Promise<MemberReport> {
-  const pid = await pidOf(dir, member.name);
-  const endpoint = clientUrl(member);
+async function reportMember(
+  client: EtcdClient,
+  member: Pick<MemberReport, 'name' | 'endpoint' | 'pid'>,
+): Promise<MemberReport> {
+  const { pid, endpoint } = member;
   try {
     const status = await client.status(endpoint, { timeoutMs: 3000 });
     const { version, term, index, appliedIndex, dbSize, header } = status;
@@ -123,8 +130,8 @@ async function certificateFilesOf(plan: Plan, dir: string): Promise<readonly Cer
   );
   return [
     { name: 'authority', path: authorityPath },
-    ...used.map(({ use, commonName, certificate: path, key }) => ({
-      name: use === 'client' ? `user ${commonName}` : `${commonName} ${use}`,
+    ...used.map(({ name, commonName, certificate: path, key }) => ({
+      name: name === commonName ? `user ${name}` : name.replace('/', ' '),
       path,
       key,
     })),
@@ -195,13 +202,20 @@ async function withFaults(plan: Plan, dir: string, members: readonly MemberRepor
 
 const isWell = ({ state }: MemberReport): boolean => state !== 'unreachable' && state !== 'no leader';
 
+const areHealthy = (members: readonly MemberReport[]): boolean =>
+  members.every((member) => isWell(member) && member.alarms === undefined);
+
 /** Asks every member, and reads the certificates in DIR. Healthy: a leader, every member reachable, and no alarm. */
 export async function statusOf(plan: Plan, dir: string, now: Date, signal: AbortSignal): Promise<StatusReport> {
   const files = await certificateFilesOf(plan, dir);
   const revoked = await serialsOn(join(dir, pkiFolder, authorityFiles.crlPem));
   return asRoot(plan, dir, async (client) => {
     const [answered, reported, inUse] = await Promise.all([
-      Promise.all(plan.members.map((member) => reportMember(client, member, dir))),
+      Promise.all(
+        plan.members.map(async (member) =>
+          reportMember(client, { name: member.name, endpoint: clientUrl(member), pid: await pidOf(dir, member.name) }),
+        ),
+      ),
       mapConcurrent(files, (each) => reportCertificate(each, dir, now, revoked)),
       certificatesInUse(plan, dir, signal),
     ]);
@@ -210,10 +224,66 @@ export async function statusOf(plan: Plan, dir: string, now: Date, signal: Abort
       const release = releases.get(member.name);
       return release === undefined ? member : { ...member, release };
     });
-    const healthy = members.every((member) => isWell(member) && member.alarms === undefined);
+    const healthy = areHealthy(members);
+    const hostUpkeep = hasHostUpkeep(plan) ? await hostUpkeepIn(client, plan.cluster.name, members, signal) : undefined;
     const certificates = [...reported, ...inUse.map((each) => reportInUse(each, now))];
-    return { cluster: plan.cluster.name, engine: plan.cluster.engine, healthy, members, certificates };
+    return {
+      cluster: plan.cluster.name,
+      engine: plan.cluster.engine,
+      healthy,
+      members,
+      certificates,
+      ...(hostUpkeep && { hostUpkeep }),
+    };
   });
+}
+
+/** Without a plan. @param installation the member on this machine, if it is of that cluster */
+export async function statusOfEndpoints(
+  client: EtcdClient,
+  installation: Installation | undefined,
+  now: Date,
+  signal: AbortSignal,
+): Promise<StatusReport> {
+  const [listed, answered] = await Promise.all([
+    client.memberList({ signal, timeoutMs: answerMs }).catch(() => []),
+    Promise.all(client.endpoints.map((endpoint) => reportMember(client, { name: '-', endpoint, pid: undefined }))),
+  ]);
+  const members = answered.map((member) => {
+    const found = listed.find(({ id, clientUrls }) => idText(id) === member.id || clientUrls.includes(member.endpoint));
+    const own = member.endpoint === installation?.endpoint ? installation.member : undefined;
+    return { ...member, name: found?.name || own || member.name };
+  });
+  const paths = Object.entries(installation === undefined ? {} : certificatePaths(installation));
+  const certificates = await mapConcurrent(paths, ([name, path]) =>
+    reportCertificate({ name, path }, '/', now, new Set()),
+  );
+  const hostUpkeep = installation?.upkeep && (await hostUpkeepIn(client, installation.cluster, members, signal));
+  return {
+    cluster: installation?.cluster ?? 'the cluster',
+    engine: installation?.engine ?? 'etcd',
+    healthy: areHealthy(members),
+    members,
+    certificates,
+    ...(hostUpkeep && { hostUpkeep }),
+  };
+}
+
+/** Undefined if no member answers. */
+async function hostUpkeepIn(
+  client: EtcdClient,
+  cluster: string,
+  members: readonly MemberReport[],
+  signal: AbortSignal,
+): Promise<StatusReport['hostUpkeep']> {
+  const reports = await readReports(client, cluster, signal).catch(() => undefined);
+  if (reports === undefined) return undefined;
+  const time = lastBackupTime(reports);
+  const current = reports.filter(({ member }) => members.some(({ name }) => name === member));
+  return {
+    ...(time !== undefined && { lastBackup: new Date(time).toISOString() }),
+    errors: current.flatMap(({ member, errors }) => errors.map((error) => `${member}: ${error}`)),
+  };
 }
 
 export function leftWords({ daysLeft }: Pick<CertificateReport, 'daysLeft'>): string {

@@ -94,12 +94,19 @@ function safePath(name: string): string {
 }
 
 /** Writes the files and folders of a .tar.gz to a new folder, for their owner only. @throws Error if it is damaged or unsafe */
-export async function unpackStream(source: AsyncIterable<Uint8Array>, folder: string): Promise<void> {
+export async function unpackStream(
+  source: AsyncIterable<Uint8Array>,
+  folder: string,
+  maxBytes = Number.POSITIVE_INFINITY,
+): Promise<void> {
   const archive = extract();
   // A failure also ends the iteration below.
   pipeline(source, createGunzip(), archive).catch(() => undefined);
+  let total = 0;
   for await (const stream of archive) {
-    const { name, type } = stream.header;
+    const { name, type, size = 0 } = stream.header;
+    total += size;
+    if (total > maxBytes) throw new Error(`it unpacks to more than ${maxBytes} bytes`);
     const path = join(folder, safePath(name));
     await mkdir(type === 'directory' ? path : dirname(path), { recursive: true, mode: 0o700 });
     if (type === 'file') await pipeline(stream, createWriteStream(path, { flags: 'wx', mode: 0o600, flush: true }));

@@ -1,5 +1,6 @@
 // The schema of what the plan says about operation: how hosts are reached, and `quorate upkeep`.
 
+import { bech32 } from '@scure/base';
 import * as z from 'zod';
 import { quoted } from '../shown.js';
 import { matching, portRule, type Rule, wholeNumber } from './rules.js';
@@ -52,6 +53,8 @@ const commandRule = matching(/^(?=.*\S)[^\0]*$/s, 'is not a command', "example: 
 
 /** Settings of `quorate upkeep`. */
 export const upkeepShape = z.strictObject({
+  /** Whether timers on the members' hosts back up, compact and defragment the store. */
+  onHosts: z.boolean().exactOptional(),
   backups: z
     .strictObject({
       /** Relative to DIR; by default `backups`, which is created. */
@@ -61,8 +64,27 @@ export const upkeepShape = z.strictObject({
       everyHours: number(everyHoursRule).exactOptional(),
       /** A shell command that reads each backup from its standard input; `{name}` is the name of the file. */
       command: text(commandRule).exactOptional(),
+      /** Whether the command gets the backups encrypted to the keys of `admins`. */
+      encrypt: z.boolean().exactOptional(),
+      /** With `onHosts`; by default /var/backups/quorate. */
+      hostFolder: text(matching(/^(\/[\w.+-]+)+$/, 'is not an absolute path')).exactOptional(),
     })
     .exactOptional(),
   /** Never compacts the store. */
   keepHistory: z.boolean().exactOptional(),
 });
+
+const recipientRule: Rule<string> = (value) => {
+  // Without its value, which may be the secret key.
+  const finding = { what: 'is not a public key of age', hint: 'age-keygen -y FILE prints it; it begins with age1' };
+  return /^age1(pq1[02-9ac-hj-np-z]{1000,3000}|[02-9ac-hj-np-z]{58})$/.test(value) &&
+    bech32.decodeUnsafe(value, false) !== undefined
+    ? undefined
+    : finding;
+};
+
+/** Those who can decrypt the copies of DIR. */
+export const adminsShape = z
+  .array(z.strictObject({ name: text(matching(/^\P{C}{1,100}$/u, 'is not a name')), key: text(recipientRule) }))
+  .min(1)
+  .max(100);

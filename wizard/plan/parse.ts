@@ -9,6 +9,7 @@ import { portalChecks } from './portal-check.js';
 import { settingsChecks } from './settings-checks.js';
 import { planShape } from './shape.js';
 import { checked, type PlanSource, planRefused, readSource, valueSource } from './source.js';
+import { upkeepChecks } from './upkeep-checks.js';
 import { planVersion } from './values.js';
 
 /** A valid plan and its warnings. */
@@ -26,6 +27,7 @@ const checks: readonly Check[] = [
   ...accessChecks,
   ...userChecks,
   ...portalChecks,
+  ...upkeepChecks,
 ];
 
 function versionFinding(value: unknown): PlanFinding | undefined {

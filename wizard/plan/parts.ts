@@ -4,6 +4,7 @@ import type * as z from 'zod';
 import type { PlanFinding, PlanPath } from '../finding.js';
 import { fieldsOf, valueAt } from '../input.js';
 import { defaultKubernetes, kubernetesShape } from './kubernetes-shape.js';
+import { upkeepShape } from './operation-shape.js';
 import type { CipherSuite, EngineName, Member, Plan, Role, RunMode, User } from './plan.js';
 import { roleListShape } from './portal-shape.js';
 import { clusterShape, memberShape, type PlanProfile, pkiShape, profileShape, roleShape, userShape } from './shape.js';
@@ -37,6 +38,8 @@ export interface PlanParts {
   readonly users: readonly AtPath<User>[];
   /** The roles that the portal gives: for each group, and on request. */
   readonly portalRoles: readonly AtPath<readonly string[]>[];
+  readonly upkeep: Plan['upkeep'];
+  readonly hasAdmins: boolean;
   /** Fields of the portal that depend on others. */
   readonly portal: {
     readonly member?: unknown;
@@ -84,6 +87,8 @@ export function partsOf(plan: unknown): PlanParts {
       .map((role) => valueAt(role, 'name'))
       .filter((name) => typeof name === 'string'),
     users: readable(userShape, valueAt(access, 'users'), ['access', 'users']),
+    upkeep: upkeepShape.safeParse(valueAt(plan, 'upkeep')).data,
+    hasAdmins: valueAt(plan, 'admins') !== undefined,
     portal: valueAt(plan, 'portal') ?? {},
     portalRoles: portalRolesOf(plan),
   };

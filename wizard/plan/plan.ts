@@ -41,6 +41,12 @@ export const kitUsersOf = (plan: Plan): readonly User[] =>
 /** The plan's settings for backups, with defaults. */
 export const backupsOf = ({ upkeep }: Plan) => ({ keep: 14, everyHours: 24, ...upkeep?.backups });
 
+export const hasHostUpkeep = ({ upkeep }: Plan): boolean => upkeep?.onHosts === true;
+
+/** The age keys that backups are encrypted to before they leave their machine; none if they are not encrypted. */
+export const backupRecipients = ({ upkeep, admins = [] }: Plan): readonly string[] =>
+  upkeep?.backups?.encrypt === true ? admins.map(({ key }) => key) : [];
+
 /** The ports of the n-th member (from 0) on one machine, as in etcd's examples: 2379, 22379, 32379 … */
 export function localPorts(index: number): { readonly clientPort: number; readonly peerPort: number } {
   // 62379 is the last of these below 65536. Further members get 2389, 2399 …

@@ -9,6 +9,7 @@ const comments: readonly (readonly [path: readonly string[], comment: string])[]
   [['cluster', 'name'], 'also the initial cluster token'],
   [['cluster', 'engine'], 'included | etcd'],
   [['cluster', 'run'], runModes.join(' | ')],
+  [['upkeep', 'onHosts'], 'timers on the hosts back up, compact and defragment the store'],
   [['pki', 'keyType'], 'ecdsa-p256 | ecdsa-p384 | ed25519 | rsa-2048 | rsa-3072 | rsa-4096'],
   [
     ['access', 'users'],
@@ -39,7 +40,7 @@ function comment(document: Document, path: readonly string[], text: string): voi
 
 /** Prints the plan as YAML. Parsing the result returns the same plan. */
 export function printPlan(plan: Plan): string {
-  const { version, cluster, members, pki, access, upkeep, portal, controlPlane } = plan;
+  const { version, cluster, members, pki, access, upkeep, admins, portal, controlPlane } = plan;
   const document = new Document({
     version,
     cluster,
@@ -47,6 +48,7 @@ export function printPlan(plan: Plan): string {
     pki: pkiValue({ ...defaultPki, ...pki }),
     access: { roles: access.roles, users: access.users.map(userValue) },
     ...(upkeep === undefined ? {} : { upkeep }),
+    ...(admins === undefined ? {} : { admins }),
     ...(portal === undefined ? {} : { portal }),
     ...(controlPlane === undefined ? {} : { controlPlane }),
   });

@@ -3,7 +3,7 @@
 import * as z from 'zod';
 import { type CustomProfile, profileReasons } from '#pki';
 import { controlPlaneShape, kubeadmShape, kubernetesShape } from './kubernetes-shape.js';
-import { number, sshShape, sshWord, text, upkeepShape } from './operation-shape.js';
+import { adminsShape, number, sshShape, sshWord, text, upkeepShape } from './operation-shape.js';
 import { type PlanPermission, rangeFinding } from './permissions.js';
 import { portalShape } from './portal-shape.js';
 import {
@@ -185,6 +185,7 @@ export const planShape = z.strictObject({
   pki: pkiShape.prefault({}),
   access: z.strictObject({ roles: z.array(roleShape).default([]), users: z.array(userShape).default([]) }).prefault({}),
   upkeep: upkeepShape.exactOptional(),
+  admins: adminsShape.exactOptional(),
   portal: portalShape.exactOptional(),
   controlPlane: controlPlaneShape.exactOptional(),
 });

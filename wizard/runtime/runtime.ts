@@ -2,6 +2,7 @@ import type { Variables } from '#templates';
 import type { ReleaseOptions } from '../packaging/release.js';
 import type { Member, Plan } from '../plan/plan.js';
 import type { Session } from '../session.js';
+import type { CopyHeader } from '../workspace/dir-copy.js';
 import type { Driver, RolloutRequest } from './driver.js';
 import type { HostLayout } from './hosts/layout.js';
 import type { MemberControl } from './member-control.js';
@@ -32,6 +33,16 @@ export interface GuardOptions extends Pick<Session, 'dir' | 'signal'> {
   readonly warn: (text: string) => void;
   /** The plan after the command; undefined if it is invalid. */
   readonly readPlan: () => Promise<Plan | undefined>;
+}
+
+/** The hosts that keep the copy of DIR for the plan's `admins`. */
+export interface SharedHosts {
+  /** Keeps other administrators from changing the cluster meanwhile. @throws WizardError `busy` */
+  withLease<Result>(who: string, work: () => Promise<Result>): Promise<Result>;
+  /** For each member whose host answers: the header of its copy, if it has one. */
+  readHeaders(): Promise<ReadonlyMap<string, CopyHeader | undefined>>;
+  /** @returns why that failed on some of these members' hosts */
+  storeCopy(copy: Buffer, members: readonly string[]): Promise<readonly Error[]>;
 }
 
 /** Parts of messages that depend on where members run. Commands have no `--dir` yet. */
@@ -109,6 +120,8 @@ export interface Runtime {
   /** What became of a new revocation list, or how to deliver it by hand. */
   describeCrlCopies(dir: string, members: readonly string[]): Promise<readonly string[]>;
   openDriver(session: Session, request: RolloutRequest): Promise<Driver>;
+  /** Absent if members have no hosts that Quorate reaches. */
+  openSharedHosts?(session: Session): Promise<SharedHosts>;
   /** Undefined if something else starts the members. */
   openControl(session: Session): Promise<MemberControl | undefined>;
 

@@ -1,10 +1,11 @@
 import { join } from 'node:path';
-import { publicMode } from '#pki';
-import { certificateUnits, memberUnit } from '#templates';
+import { privateMode, publicMode } from '#pki';
+import { certificateUnits, hostUpkeepUnits, memberUnit } from '#templates';
 import { engineFor, enginesByName } from '../engine/engines.js';
-import { type Member, type Plan, settingsOf } from '../plan/plan.js';
+import { hasHostUpkeep, type Member, type Plan, settingsOf } from '../plan/plan.js';
 import { logFilesOf } from '../plan/settings-checks.js';
-import { memberFiles, memberTree } from '../workspace/layout.js';
+import { memberFiles, memberFolder, memberTree, upkeepFiles } from '../workspace/layout.js';
+import { hostUpkeepOf } from './host-upkeep.js';
 import { commonLayout, type HostLayout, unitFolder, unprivilegedPortMin } from './hosts/layout.js';
 import { hostRuntime } from './hosts/runtime.js';
 import { memberSettings, settingsFile } from './member-settings.js';
@@ -22,6 +23,9 @@ export function systemdRuntime(plan: Plan): Runtime {
   const copies = `/run/${prefix}`;
   const executable = (name: string): string => (suffix === '' ? name : `/opt/${service}/bin/${name}`);
 
+  const hasOwnRelease = (plan.portal?.member !== undefined || hasHostUpkeep(plan)) && engine.command[0] !== 'quorate';
+  const quorate = hasOwnRelease ? `${common.toolsLink}/bin/quorate` : executable('quorate');
+
   const settings = (member: Member) =>
     memberSettings(plan, member, {
       certificates: copies,
@@ -29,6 +33,19 @@ export function systemdRuntime(plan: Plan): Runtime {
       data: common.dataFolder(member),
       hasOwnHost: true,
     });
+
+  // Private, because the command may contain a secret.
+  const upkeepSettings = ({ name }: Member): RuntimeFile[] =>
+    hasHostUpkeep(plan)
+      ? [
+          {
+            path: join(memberFolder(name), upkeepFiles.settings),
+            mode: privateMode,
+            title: `upkeep settings of ${name}`,
+            content: `${JSON.stringify(hostUpkeepOf(plan), undefined, 2)}\n`,
+          },
+        ]
+      : [];
 
   function units(member: Member): RuntimeFile[] {
     const { environment, access, ...certificates } = memberFiles;
@@ -54,6 +71,8 @@ export function systemdRuntime(plan: Plan): Runtime {
         to: copies,
         files: [...Object.values(certificates), ...(engine.readsInitialAccess ? [access] : [])],
       }),
+      ...(hasHostUpkeep(plan) &&
+        hostUpkeepUnits({ prefix, cluster: plan.cluster.name, command: [quorate, 'upkeep', '--dir', etc] })),
     };
     return Object.entries(texts).map(([file, content]) => ({
       path: join(memberTree(member.name), unitFolder, file),
@@ -63,21 +82,20 @@ export function systemdRuntime(plan: Plan): Runtime {
     }));
   }
 
-  const hasOwnRelease = plan.portal?.member !== undefined && engine.command[0] !== 'quorate';
   const layout: HostLayout = {
     ...common,
     script: 'systemd',
     crlFolder: 'etc/quorate-crl',
     startTimeoutMs: 60_000,
-    portalCommand: hasOwnRelease ? `${common.portalLink}/bin/quorate` : executable('quorate'),
+    portalCommand: quorate,
     ...(hasOwnRelease && {
-      portalRelease: (request) =>
-        enginesByName.included.release({ ...request, etcd: undefined, service: `${prefix}-portal` }),
+      toolsRelease: (request) =>
+        enginesByName.included.release({ ...request, etcd: undefined, service: `${prefix}-tools` }),
     }),
     settings,
-    files: (member) => [settingsFile(plan, member, settings(member)), ...units(member)],
+    files: (member) => [settingsFile(plan, member, settings(member)), ...units(member), ...upkeepSettings(member)],
     startFiles: () => [join(etc, memberFiles.environment), `${unitFolder}/${service}.service`],
-    // `--program` and `--node` are then for the portal.
+    // `--program` and `--node` are then for the portal and for upkeep.
     release: (request) =>
       engine.release({ ...request, ...(hasOwnRelease && { program: undefined, node: undefined }), service }),
     checkHost({ systemd }) {

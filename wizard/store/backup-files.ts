@@ -15,22 +15,21 @@ export const backupFolder = (plan: Plan, dir: string): string => resolve(dir, ba
 
 /** The backups of this cluster, the latest first, without those that a wrong clock has dated in the future. */
 export const savedBackups = async (plan: Plan, dir: string, now: Date): Promise<readonly Backup[]> =>
-  (await allBackups(plan, dir)).filter(({ savedAt }) => !isInFuture(savedAt, now));
+  (await backupsIn(backupFolder(plan, dir), plan.cluster.name)).filter(({ savedAt }) => !isInFuture(savedAt, now));
 
 /** These are never removed: it may be the present clock that is wrong. */
 export const futureBackups = async (plan: Plan, dir: string, now: Date): Promise<readonly Backup[]> =>
-  (await allBackups(plan, dir)).filter(({ savedAt }) => isInFuture(savedAt, now));
+  (await backupsIn(backupFolder(plan, dir), plan.cluster.name)).filter(({ savedAt }) => isInFuture(savedAt, now));
 
 export const futureBackupHint = (path: string): string =>
   `if the clock of this machine is correct, rename or delete it: rm ${shellArgument(path)}`;
 
-/** Other files in their folder are left alone. */
-async function allBackups(plan: Plan, dir: string): Promise<readonly Backup[]> {
-  const folder = backupFolder(plan, dir);
+/** The latest first. Other files in the folder are left alone. */
+export async function backupsIn(folder: string, cluster: string): Promise<readonly Backup[]> {
   const names = await readdir(folder).catch(() => []);
   return names
     .flatMap((name) => {
-      const savedAt = snapshotTime(plan.cluster.name, name);
+      const savedAt = snapshotTime(cluster, name);
       return savedAt === undefined ? [] : [{ path: join(folder, name), savedAt }];
     })
     .sort((a, b) => b.savedAt - a.savedAt);

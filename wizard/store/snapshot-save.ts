@@ -1,4 +1,4 @@
-import { type FileHandle, link, open, rename, rm } from 'node:fs/promises';
+import { link, open, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { ClusterError, type EtcdClient } from '#cluster';
 import { type SnapshotStatus, snapshotStatus } from '#cluster/snapshots';
@@ -36,8 +36,28 @@ const pieceWithinMs = 300_000;
  * Saves a snapshot of a member to a file that appears complete, verified and synced, or not at all.
  * @throws WizardError files-refused, ClusterError
  */
-export async function saveSnapshot(options: SaveOptions): Promise<SnapshotStatus> {
-  const { path, force, signal } = options;
+export function saveSnapshot({ client, endpoint, progress, ...target }: SaveOptions): Promise<SnapshotStatus> {
+  async function* download(): AsyncGenerator<Uint8Array> {
+    let done = 0;
+    progress(done, undefined);
+    for await (const { bytes, remaining } of client.snapshot(endpoint, {
+      signal: target.signal,
+      timeoutMs: pieceWithinMs,
+    })) {
+      yield bytes;
+      done += bytes.length;
+      progress(done, done + remaining);
+    }
+  }
+  return writeSnapshot(download(), endpoint, target);
+}
+
+/** The same for any source. @param source for messages @throws WizardError files-refused, ClusterError */
+export async function writeSnapshot(
+  chunks: AsyncIterable<Uint8Array>,
+  source: string,
+  { path, force, signal }: Pick<SaveOptions, 'path' | 'force' | 'signal'>,
+): Promise<SnapshotStatus> {
   if (!force && (await isTaken(path))) throw exists(path);
   // The rename would replace a device or a pipe.
   if (await isSpecial(path)) throw notAFile(path);
@@ -45,13 +65,14 @@ export async function saveSnapshot(options: SaveOptions): Promise<SnapshotStatus
   try {
     const file = await open(part, 'wx', privateMode);
     try {
-      await download(file, options);
+      for await (const bytes of chunks)
+        for (let written = 0; written < bytes.length; ) written += (await file.write(bytes, written)).bytesWritten;
       await file.sync();
     } finally {
       await file.close();
     }
     const status = await snapshotStatus(part, { signal });
-    if (!status.hasDigest) throw withoutDigest(options.endpoint);
+    if (!status.hasDigest) throw withoutDigest(source);
     await (force ? rename(part, path) : moveToFree(part, path));
     await syncFolder(dirname(path));
     return status;
@@ -59,18 +80,6 @@ export async function saveSnapshot(options: SaveOptions): Promise<SnapshotStatus
     throw failureOf(error, path);
   } finally {
     await rm(part, { force: true });
-  }
-}
-
-async function download(file: FileHandle, { client, endpoint, signal, progress }: SaveOptions): Promise<void> {
-  let done = 0;
-  progress(done, undefined);
-  for await (const { bytes, remaining } of client.snapshot(endpoint, { signal, timeoutMs: pieceWithinMs })) {
-    for (let written = 0; written < bytes.length; ) {
-      written += (await file.write(bytes, written)).bytesWritten;
-    }
-    done += bytes.length;
-    progress(done, done + remaining);
   }
 }
 

@@ -10,7 +10,7 @@ import * as layout from './layout.js';
 const fileName = '.gitignore';
 
 /** What quorate creates at the top of DIR, besides the plan. */
-const ownPaths: readonly string[] = [
+export const ownPaths: readonly string[] = [
   layout.pkiFolder,
   layout.nextPkiFolder,
   layout.oldPkiFolder,
@@ -31,6 +31,7 @@ const ownPaths: readonly string[] = [
   'backups',
   layout.stateFile,
   layout.historyFile,
+  layout.signingKeyFile,
 ];
 
 const isTemporary = (name: string): boolean => /^\..+\.tmp$/.test(name);

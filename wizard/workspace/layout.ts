@@ -29,6 +29,9 @@ export const manifestFolder = 'kubernetes';
 /** The client certificate that a cluster was adopted with, unless it is root's. */
 export const adoptedFolder = 'adopted';
 
+/** Signs the copies of DIR. */
+export const signingKeyFile = 'signing.key';
+
 /** The access history, in DIR and in the portal's journal. */
 export const historyFile = 'history.jsonl';
 
@@ -88,6 +91,9 @@ export const memberFiles = {
   environment: 'member.env',
   access: 'initial-access.json',
 } as const;
+
+/** Further files in a member's folder, with `upkeep.onHosts`. Only root on the host can read them. */
+export const upkeepFiles = { settings: 'upkeep.json', certificate: 'admin.crt', key: 'admin.key' } as const;
 
 /** The files of a user's kit, relative to DIR. */
 export const kitFiles = (user: string) => {

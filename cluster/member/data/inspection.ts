@@ -1,6 +1,9 @@
+import { join } from 'node:path';
 import { Log } from '../../log/log.js';
 import { nodeDisk } from '../../log/node-disk.js';
-import { idText } from '../../numbers.js';
+import { Maintenance } from '../../maintenance/index.js';
+import { idText, term as toTerm } from '../../numbers.js';
+import { Backend } from '../../store/index.js';
 import { type DataDir, dataDir, decodeIdentity } from './folder.js';
 import { FolderLock } from './lock.js';
 
@@ -39,5 +42,27 @@ async function lastEntry(dir: DataDir): Promise<LastEntry> {
     return { index, term: log.term(index) ?? log.mark().term };
   } finally {
     await log.close();
+  }
+}
+
+/**
+ * A snapshot of the store, followed by its SHA-256. It lacks the last writes of a member that crashed, which only its log has.
+ * @param scratch a folder for a temporary file of that size
+ * @throws ClusterError `data-dir-refused` when another process uses the data; `store-damaged`
+ */
+export async function* snapshotOfData(root: string, scratch: string): AsyncGenerator<Uint8Array> {
+  const lock = await FolderLock.take(root);
+  try {
+    const { term } = await lastEntry(dataDir(root));
+    const backend = await Backend.open({ path: join(dataDir(root).store, 'data.mdb'), inline: true });
+    const maintenance = new Maintenance({ view: () => backend.view(), term: () => toTerm(term), folder: scratch });
+    const file = await maintenance.snapshot().finally(() => backend.close());
+    try {
+      yield* file.chunks();
+    } finally {
+      await file.close();
+    }
+  } finally {
+    lock.release();
   }
 }

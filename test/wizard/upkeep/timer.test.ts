@@ -1,14 +1,17 @@
 import { execFile } from 'node:child_process';
+import { X509Certificate } from 'node:crypto';
 import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import test from 'ava';
+import { dayMs } from '#pki';
 import { upkeepUnits } from '../../../templates/units.js';
 import { cronLine } from '../../../wizard/operations/upkeep/timer.js';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
 import { judge } from '../../judges.js';
 import { temporaryFolder } from '../apply/folder.js';
-import { plannedCluster } from '../run/cluster.js';
+import { quorate } from '../cli/commands/quorate.js';
+import { appliedCluster, plannedCluster } from '../run/cluster.js';
 import { readState } from '../state.js';
 
 const run = promisify(execFile);
@@ -44,13 +47,20 @@ judge('systemd-analyze').test('systemd accepts the units, for any path and inter
 });
 
 test('the line for cron runs as it stands in a folder with special characters, and reads the passphrase', async (t) => {
-  const cluster = await plannedCluster(t, { dir: join(temporaryFolder(t), "50% of 'it'") });
+  const cluster = await appliedCluster(t, {
+    dir: join(temporaryFolder(t), "50% of 'it'"),
+    now: new Date(Date.now() - 250 * dayMs),
+  });
   const passphraseFile = cluster.at('pass phrase');
   writeFileSync(passphraseFile, 'correct horse\n', { mode: 0o600 });
-  const environment = { QUORATE_CA_PASSPHRASE: 'correct horse' };
-  t.is((await cluster.run(['apply'], environment)).code, 0);
+  const encrypted = await quorate(
+    ['cert', 'passphrase', '--new-passphrase-fd', '0', '--dir', cluster.dir],
+    'correct horse\n',
+  );
+  t.is(encrypted.code, 0, encrypted.stderr);
   const { plan } = parsePlanText(readFileSync(cluster.at('quorate.yaml'), 'utf8'), 'a plan');
-  t.is((await cluster.run(['cert', 'renew', '--all', '--days', '1'], environment)).code, 0);
+  const serial = (): string => new X509Certificate(readFileSync(cluster.at('users/app/app.crt'))).serialNumber;
+  const before = serial();
   const line = cronLine({ plan, dir: cluster.dir, passphraseFile });
   const [, command = ''] = /^17 3 \* \* \* (.*)$/.exec(line) ?? [];
   t.notRegex(command, /(?<!\\)%/);
@@ -61,6 +71,7 @@ test('the line for cron runs as it stands in a folder with special characters, a
   const { backups, certificates } = readState(cluster.dir, 'upkeep');
   t.is(backups.errors.length, 1);
   t.deepEqual(certificates.errors, []);
+  t.not(serial(), before);
 });
 
 test('a passphrase file that others can read, or with another passphrase, is refused', async (t) => {

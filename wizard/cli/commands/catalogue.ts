@@ -91,7 +91,11 @@ const catalogue: Catalogue = {
   },
   status: {
     summary: 'show health, leader, Raft and store status of the members, and when certificates expire',
-    options: { ...jsonOption, '--html <file>': 'write an HTML page, with users and their permissions' },
+    options: {
+      ...connectionOptions,
+      ...jsonOption,
+      '--html <file>': 'write an HTML page, with users and their permissions',
+    },
     examples: {
       'quorate status': 'exit code 1 if a member or the leader is missing',
       'quorate status --html status.html': 'a single file without external resources',
@@ -205,6 +209,22 @@ const catalogue: Catalogue = {
     changesCluster: true,
     hosts: ({ dryRun }) => (dryRun === true ? 'read' : 'check'),
     load: async () => (await import('./recover/recover.js')).recover,
+  },
+  pull: {
+    summary: "fetch the newest copy of DIR from the hosts or from the backups; needs a key of the plan's admins",
+    options: {
+      '--identity <file>': 'your age key',
+      '--fingerprint <hash>': "of the cluster's signing key; by default from a comment in your key file, or from DIR",
+      '--host <host>': "a member's host, as for ssh; by default those of the plan in DIR",
+      '--from <path>': 'a copy, or a folder with copies, instead of hosts',
+      ...jsonOption,
+    },
+    examples: {
+      'quorate pull --identity key.txt': 'after another administrator has changed the cluster',
+      'quorate pull --identity key.txt --host admin@10.0.0.1': 'on a new machine, or in a CI job',
+      'quorate pull --identity key.txt --from backups': 'after all hosts were lost; then quorate recover',
+    },
+    load: async () => (await import('./pull.js')).pull,
   },
   logs: {
     summary: "print the end of the members' logs",

@@ -42,6 +42,8 @@ export interface ParsedCommand extends Described {
   readonly changesDir?: true | ((given: Options) => boolean);
   /** Whether it can change the cluster without `changesDir`. An outdated copy of DIR is refused for both. */
   readonly changesCluster?: true | ((given: Options) => boolean);
+  /** Whether it only adds to the ledger, which needs no lock. Only with `admins` does that count as a change. */
+  readonly changesLedger?: true;
   /**
    * How it deals with hosts. By default they are asked whether DIR is outdated, and afterwards get changed certificates.
    * `deploy`: it changes them itself. `none`: it needs none, or has to work although DIR is outdated or has no CA.

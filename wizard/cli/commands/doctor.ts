@@ -1,7 +1,6 @@
 import { ClusterError } from '#cluster';
 import { examineForeign, examinePlan, type Surroundings } from '../../doctor/examine.js';
 import { type DoctorFinding, findingJson, whyOf } from '../../doctor/finding.js';
-import { otherEndpoints } from '../../doctor/members.js';
 import type { MemberVerdict } from '../../doctor/settings/findings.js';
 import type { EtcdRelease } from '../../engine/etcd.js';
 import { installedEtcd } from '../../engine/etcd.js';
@@ -13,7 +12,7 @@ import { applyPlanFiles } from './apply.js';
 import type { Context } from './command.js';
 import type { Options } from './options.js';
 import { readPlan } from './plan-file.js';
-import { endpointsOf, type OpenStore, openStore } from './store-connection.js';
+import { connectionOf, endpointsOf, type OpenStore, openStore, othersOf } from './store-connection.js';
 
 /** `quorate doctor`: exit code 1 for errors, 2 for warnings only. */
 export async function doctor(context: Context, given: Options): Promise<ExitCode> {
@@ -38,7 +37,7 @@ export async function doctor(context: Context, given: Options): Promise<ExitCode
 async function examine(context: Context, given: Options): Promise<readonly DoctorFinding[]> {
   const { terminal } = context;
   const around: Surroundings = { ...context, note: terminal.say };
-  if (given.endpoints === undefined) return examinePlan(await readPlan(context), around);
+  if ((await connectionOf(context, given)).endpoints === undefined) return examinePlan(await readPlan(context), around);
   return withWholeStore(context, given, (store) => examineForeign(store, around));
 }
 
@@ -48,10 +47,10 @@ export async function withWholeStore<Result>(
   given: Options,
   work: (store: OpenStore) => Promise<Result>,
 ): Promise<Result> {
-  const { terminal, signal } = context;
-  const others = await withStore(context, given, ({ client }) => otherEndpoints(client, signal));
+  const { terminal } = context;
+  const [options, others] = [await connectionOf(context, given), await othersOf(context, given)];
   if (others.length > 0) terminal.say(`also checking the other members of the cluster: ${others.join(', ')}`);
-  return withStore(context, { ...given, endpoints: [...endpointsOf(given), ...others] }, work);
+  return withStore(context, { ...options, endpoints: [...endpointsOf(options), ...others] }, work);
 }
 
 /** Refuses combinations of options that would otherwise be ignored. */

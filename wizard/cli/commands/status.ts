@@ -4,6 +4,7 @@ import { accessMatrix } from '../../access/matrix.js';
 import { accessOf } from '../../access/users-and-roles.js';
 import { enginesByName } from '../../engine/engines.js';
 import { type ExitCode, exitCodes } from '../../errors.js';
+import type { Installation } from '../../operations/on-host/installation.js';
 import {
   type CertificateReport,
   isDue,
@@ -11,14 +12,18 @@ import {
   type MemberReport,
   type StatusReport,
   statusOf,
+  statusOfEndpoints,
 } from '../../operations/status.js';
-import type { EngineName, Plan } from '../../plan/plan.js';
+import { backupsOf, type EngineName, hasHostUpkeep, type Plan } from '../../plan/plan.js';
 import { upLine } from '../../runtime/local/member-faults.js';
 import { isLeftBehind } from '../../runtime/local/pid-files.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
-import { inMegabytes } from '../../shown.js';
+import { counted, inMegabytes, shownTime, visible } from '../../shown.js';
+import { savedBackups } from '../../store/backup-files.js';
 import { alarmTexts } from '../../store/maintenance.js';
+import { usage } from '../../usage.js';
 import { program } from '../../version.js';
+import { ownFingerprint } from '../../workspace/dir-copy.js';
 import { stageOf } from '../../workspace/rotation-stage.js';
 import { lateTasks } from '../../workspace/upkeep-record.js';
 import { writeOutput } from '../output.js';
@@ -26,8 +31,10 @@ import type { Terminal } from '../terminal.js';
 import { pendingAccess, sayPendingAccess } from './access/pending.js';
 import type { Context } from './command.js';
 import { sayPendingOnHosts } from './hosts.js';
+import { installationFor } from './on-host.js';
 import type { Options } from './options.js';
 import { readPlan } from './plan-file.js';
+import { withClient } from './store-connection.js';
 
 const shown = (value: number | string | undefined): string => (value === undefined ? '-' : String(value));
 
@@ -87,6 +94,11 @@ function healthOf({ healthy, members }: StatusReport, terminal: Terminal): strin
   return terminal.paint('red', members.every(({ ended }) => ended !== undefined) ? 'not running' : 'not healthy');
 }
 
+function sayAlarms(terminal: Terminal, { members }: StatusReport): void {
+  for (const kind of new Set(members.flatMap(({ alarms = [] }) => alarms)))
+    terminal.warn(`alarm ${kind}: ${alarmTexts[kind]}`);
+}
+
 async function sayTables(terminal: Terminal, report: StatusReport, { dir, now, flag }: Context): Promise<void> {
   const { cluster, engine, members, certificates } = report;
   terminal.result(`${cluster} (${engine}): ${healthOf(report, terminal)}`);
@@ -101,8 +113,7 @@ async function sayTables(terminal: Terminal, report: StatusReport, { dir, now, f
     ...(await movedHint(dir, members)),
     ...new Set(certificates.flatMap(({ next }) => next ?? [])),
   ];
-  const alarms = new Set(members.flatMap((member) => member.alarms ?? []));
-  for (const kind of alarms) terminal.warn(`alarm ${kind}: ${alarmTexts[kind]}`);
+  sayAlarms(terminal, report);
   const hints = [...general, ...hintLines(members)];
   if (!report.healthy && members.every(({ next }) => next === undefined))
     hints.push(`quorate recover${flag} finds the cause, and offers a repair`);
@@ -135,20 +146,75 @@ async function writePage(
   await writeOutput(terminal, file, statusPage(report, { matrix: accessMatrix(access), source }, now()), privateMode);
 }
 
+function sayBackup(
+  { terminal, now }: Context,
+  { hostUpkeep }: StatusReport,
+  last: string | undefined,
+  everyHours: number,
+): void {
+  if (last === undefined && hostUpkeep === undefined) return;
+  const hours = Math.floor((now().getTime() - Date.parse(last ?? '')) / 3_600_000);
+  terminal.result('');
+  terminal.result(
+    `last good backup: ${last === undefined ? 'none yet' : `${shownTime(last)} UTC, ${counted(hours, 'hour')} ago`}`,
+  );
+  if (hostUpkeep !== undefined && hours >= 2 * everyHours)
+    terminal.warn('the hosts have stopped saving backups: journalctl --unit=quorate-upkeep there shows why');
+  for (const error of hostUpkeep?.errors ?? []) terminal.warn(`upkeep on the host of ${visible(error)}`);
+}
+
+async function statusWithoutPlan(
+  context: Context,
+  given: Options,
+  installation: Installation | undefined,
+): Promise<ExitCode> {
+  const { terminal, now, signal } = context;
+  if (given.html !== undefined) throw usage('--html needs the plan in DIR');
+  const report = await withClient(context, given, (client) => statusOfEndpoints(client, installation, now(), signal));
+  const { engine, cluster, ...known } = report;
+  if (given.json === true) terminal.json(installation === undefined ? known : report);
+  else {
+    terminal.result(`${cluster}: ${healthOf(report, terminal)}`);
+    terminal.result('');
+    terminal.table(memberRows(report.members));
+    if (installation !== undefined) {
+      terminal.result('');
+      terminal.table([['CERTIFICATE', 'VALID', 'FILE', ''], ...report.certificates.map(certificateRow)]);
+    }
+    sayBackup(context, report, report.hostUpkeep?.lastBackup, installation?.upkeep?.backups.everyHours ?? 0);
+    sayAlarms(terminal, report);
+    if (!report.healthy && installation !== undefined) terminal.hint('on the machine with DIR: quorate recover');
+  }
+  return report.healthy ? exitCodes.done : exitCodes.failed;
+}
+
 /** `quorate status`: exit code 1 when a member is not reachable or there is no leader. */
-export async function status(context: Context, { json, html }: Options): Promise<ExitCode> {
+export async function status(context: Context, given: Options): Promise<ExitCode> {
   const { terminal, dir, now } = context;
+  const { json, html } = given;
+  const installation = await installationFor(context, given);
+  if (installation !== undefined || given.endpoints !== undefined)
+    return statusWithoutPlan(context, given, installation);
   const plan = await readPlan(context);
   const report = await statusOf(plan, dir, now(), context.signal);
+  const [local] = await savedBackups(plan, dir, now());
+  const lastBackup = hasHostUpkeep(plan)
+    ? report.hostUpkeep?.lastBackup
+    : local && new Date(local.savedAt).toISOString();
+  const fingerprint = await ownFingerprint(dir);
   if (typeof html === 'string') await writePage(context, plan, report, html);
   else if (json === true)
     terminal.json({
       ...report,
+      lastBackup,
+      fingerprint,
       pendingOnHosts: await runtimeFor(plan).pendingChanges(dir),
       pendingAccess: report.healthy ? await pendingAccess(context, plan) : [],
     });
   else {
     await sayTables(terminal, report, context);
+    sayBackup(context, report, lastBackup, backupsOf(plan).everyHours);
+    if (fingerprint !== undefined) terminal.result(`fingerprint for quorate pull: ${fingerprint}`);
     await sayPendingOnHosts(context, plan);
     if (report.healthy) await sayPendingAccess(context, plan);
     for (const late of await lateTasks(plan, dir, now()))

@@ -1,13 +1,15 @@
 import { EtcdClient } from '#cluster';
 import { type ClientFilePaths, type ClientFiles, parseCertificate, readClientFiles } from '#pki';
+import { otherEndpoints } from '../../doctor/members.js';
 import { WizardError } from '../../errors.js';
 import { root } from '../../plan/plan.js';
 import { connectAsRoot } from '../../store/client.js';
 import { usage } from '../../usage.js';
 import { passwordVariable, secretOf } from '../given-secrets.js';
 import type { Context } from './command.js';
+import { connectionTo, installationFor } from './on-host.js';
 import { type Options, pathOf } from './options.js';
-import { findPlan } from './plan-file.js';
+import { checkPlanIsThere, findPlan } from './plan-file.js';
 
 // Connections to any etcd v3 endpoint, with or without a plan.
 
@@ -35,13 +37,31 @@ export async function withStore<Result>(
   return working().finally(() => client.close());
 }
 
-/** Like `withStore`, without a first request, which would need a quorum. */
+/** The options, or on a member's host without DIR those that connect to its member. */
+export async function connectionOf(context: Context, given: Options): Promise<Options> {
+  const installation = await installationFor(context, given);
+  return installation === undefined ? given : { ...given, ...connectionTo(installation) };
+}
+
+/** The endpoints of the other members; on a member's host also if the cluster can't list them. */
+export async function othersOf(context: Context, given: Options): Promise<readonly string[]> {
+  const { client } = await openStore(context, await connectionOf(context, given));
+  const listed = await otherEndpoints(client, context.signal).finally(() => client.close());
+  return listed.length > 0 ? listed : ((await installationFor(context, given))?.likelyEndpoints ?? []);
+}
+
+/** Like `withStore`, with the endpoints of all members, and without a first request, which would need a quorum. */
 export async function withClient<Result>(
   context: Context,
   given: Options,
   work: (client: EtcdClient) => Promise<Result>,
 ): Promise<Result> {
-  const { client } = await (endpointsOf(given).length === 0 ? ownStore(context) : openStore(context, given));
+  const options = await connectionOf(context, given);
+  const named = endpointsOf(options);
+  if (named.length === 0) await checkPlanIsThere(context);
+  const { client } = await (named.length === 0
+    ? ownStore(context)
+    : openStore(context, { ...options, endpoints: [...named, ...(await othersOf(context, given))] }));
   return work(client).finally(() => client.close());
 }
 

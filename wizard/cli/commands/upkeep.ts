@@ -5,6 +5,7 @@ import { ClusterError } from '#cluster';
 import { authorityState, openAuthority, PkiError } from '#pki';
 import { shellArgument } from '#templates';
 import { type ExitCode, exitCodes, WizardError } from '../../errors.js';
+import type { Installation } from '../../operations/on-host/installation.js';
 import {
   cronLine,
   hasSystemd,
@@ -14,6 +15,7 @@ import {
   stopsAtSignOut,
   timerOf,
 } from '../../operations/upkeep/timer.js';
+import { refusedWithoutAgent } from '../../operations/upkeep/timer-login.js';
 import { keepUp, timeText } from '../../operations/upkeep/upkeep.js';
 import type { Plan } from '../../plan/plan.js';
 import { hintOf } from '../../store-hints.js';
@@ -23,12 +25,15 @@ import { forgetResults, lateTasks, type Result, type Results, readResults } from
 import { readDescriptor } from '../given-secrets.js';
 import { report } from '../report.js';
 import type { Context } from './command.js';
+import { installationFor } from './on-host.js';
 import { type Options, pathOf } from './options.js';
 import { readPlan } from './plan-file.js';
 
 /** `quorate upkeep`: exit code 1 if a task failed. */
 export async function upkeep(context: Context, given: Options): Promise<ExitCode> {
   refuseMixtures(given);
+  const installation = await installationFor(context, given);
+  if (installation !== undefined) return upkeepOnHost(context, given, installation);
   const plan = await readPlan(context);
   if (given.install === true) return install(context, given, plan);
   if (given.uninstall === true) return uninstall(context, plan);
@@ -49,6 +54,25 @@ export async function upkeep(context: Context, given: Options): Promise<ExitCode
   if (isJson) terminal.json({ tasks: results });
   else if (isQuiet) terminal.result('nothing is due');
   return codeOf(results);
+}
+
+async function upkeepOnHost(context: Context, given: Options, installation: Installation): Promise<ExitCode> {
+  const { terminal } = context;
+  const settings = installation.upkeep;
+  if (settings === undefined || given.install || given.uninstall || given.status || given.json)
+    throw usage(
+      "this is a member's host, whose upkeep quorate deploy installs with upkeep.onHosts; it takes no options",
+      'quorate status shows its results',
+    );
+  const { keepUpHost } = await import('../../operations/on-host/upkeep.js');
+  const job = {
+    ...context,
+    installation,
+    settings,
+    did: (text: string) => terminal.result(text),
+    failed: (error: unknown) => void report(terminal, error),
+  };
+  return (await keepUpHost(job)) ? exitCodes.done : exitCodes.failed;
 }
 
 /** Says which task it was. Mistakes of our own stay as they are. */
@@ -79,6 +103,13 @@ async function install(context: Context, given: Options, plan: Plan): Promise<Ex
   } else {
     terminal.say('this machine does not run systemd; add this line with crontab -e:');
     terminal.result(cronLine(options));
+  }
+  const refused = await refusedWithoutAgent(context, plan);
+  if (refused.length > 0) {
+    terminal.warn(
+      `the timer has no SSH agent, and can't log in to ${refused.join(', ')} without one, so it can't deliver renewed certificates`,
+    );
+    terminal.hint('set cluster.ssh.key in the plan to a key without a passphrase');
   }
   const authority = await authorityState(join(dir, pkiFolder));
   if (passphraseFile === undefined && authority.state === 'whole' && authority.keyIsEncrypted) {

@@ -84,6 +84,7 @@ export function planFromAnswers(answers: Answers): ReadPlan {
     members: members.length > 0 ? members : [{ name: 'm1', host: 'm1' }],
     pki: defaultPki,
     access: accessOf(answeredUsers(answers)),
+    ...(answers.run === 'systemd' && { upkeep: { onHosts: true } }),
   };
   return parsePlan(plan, 'the answers');
 }

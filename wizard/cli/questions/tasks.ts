@@ -110,6 +110,15 @@ const restoration: Task = {
   command: (answers) => ['snapshot', 'restore', textAnswer(answers, 'file')],
 };
 
+const recovery: Task = {
+  id: 'recover',
+  label: 'repair the cluster',
+  description: 'lost members, a full store, expired certificates; explains, then asks',
+  questions: [],
+  confirmation: 'by the command',
+  command: () => ['recover'],
+};
+
 /** Runs a command that only reads. */
 const reading = (id: string, label: string, description: string): Task => ({
   ...{ id, label, description, questions: [], confirmation: 'not needed' },
@@ -127,4 +136,5 @@ export const tasksOf = ({ plan, stage }: Existing): readonly Task[] => [
   ...(plan.cluster.run === 'local' ? [restoration] : []),
   ...roleTasks(plan),
   reading('doctor', 'find problems', 'checks files, members and access, and says how to fix them'),
+  recovery,
 ];

@@ -2,7 +2,7 @@ import coerce from 'semver/functions/coerce.js';
 import { makeFolder } from '#pki';
 import { WizardError } from '../../errors.js';
 import type { ReleaseOptions } from '../../packaging/release.js';
-import type { Member, Plan } from '../../plan/plan.js';
+import { hasHostUpkeep, type Member, type Plan } from '../../plan/plan.js';
 import { blockedSteps, type PlannedRollout, type RolloutOptions, rollOut, unfinished } from '../../rollout/rollout.js';
 import type { Scope } from '../../runtime/driver.js';
 import { writeInstaller } from '../../runtime/hosts/installer.js';
@@ -103,17 +103,15 @@ export async function writeInstallers(
   if (members.some(({ name }) => adopted?.has(name)))
     throw usage('an etcd that was set up by other means can only be taken over by ssh', 'quorate deploy');
   const layout = runtime.hostLayout();
-  if (layout.portalRelease !== undefined && members.some(({ name }) => name === plan.portal?.member))
-    throw usage(
-      "a script can't install the portal beside etcd",
-      'delete portal.member from the plan, and run quorate portal',
-    );
   await makeFolder(folder);
-  const release = await layout.release({ ...options, architecture: undefined, signal, say, progress });
+  const request = { ...options, architecture: undefined, signal, say, progress };
+  const [release, toolsRelease] = [await layout.release(request), await layout.toolsRelease?.(request)];
   const lineage = await advanceLineage(plan, dir);
   const paths: string[] = [];
-  for (const member of members)
-    paths.push(await writeInstaller(member, { plan, dir, layout, folder, release, lineage }));
+  for (const member of members) {
+    const tools = hasHostUpkeep(plan) || member.name === plan.portal?.member ? toolsRelease : undefined;
+    paths.push(await writeInstaller(member, { plan, dir, layout, folder, release, tools, lineage }));
+  }
   return paths;
 }
 

@@ -14,6 +14,7 @@ import { withSshPool } from '../../runtime/hosts/ssh-pool.js';
 import { knownAuthorities, missingSerials, type RevocationList, readList } from '../../workspace/authority-history.js';
 import { kitFiles, memberFiles, memberFolder } from '../../workspace/layout.js';
 import type { Workspace } from '../../workspace/workspace.js';
+import { overruleCopies } from '../sharing/share.js';
 
 const identify = (workspace: Workspace) =>
   identifyHosts({ ...workspace, layout: workspace.runtime.hostLayout() }, true);
@@ -84,6 +85,7 @@ export const recoverFromHosts = (options: Workspace): Promise<Recovery> =>
       throw new WizardError('host-unfit', 'the hosts have no members to recover from', { hint: 'quorate deploy' });
     }
     const imported = await importHosts(own, options);
+    await overruleCopies(options.dir);
     const running = own.filter(({ installation }) => installation?.state === 'installed');
     await rememberDeployed(
       options.dir,

@@ -1,9 +1,10 @@
 import type { MemberInfo } from '#cluster';
 import { type Ledger, type LedgerEntry, stateOf } from '#pki';
+import { adminName } from '../../artifacts/members.js';
 import { revokeEverywhere } from '../../certificates/revoking.js';
 import { WizardError } from '../../errors.js';
 import { withoutMember } from '../../plan/edit-text.js';
-import type { Plan } from '../../plan/plan.js';
+import { type Plan, root } from '../../plan/plan.js';
 import { asRoot } from '../../store/client.js';
 import { checkQuorumWithout, liveMember, retryUntil } from '../../store/membership.js';
 import { forgetAdopted } from '../../workspace/adoption.js';
@@ -36,9 +37,9 @@ interface EvictOptions {
 /** The valid certificates of the member. */
 export function certificatesOf(ledger: Ledger, name: string, now: Date, mayReturn = false): readonly LedgerEntry[] {
   const profiles = mayReturn ? ['server'] : ['server', 'peer'];
-  return [...ledger.select({ now, subject: name })].filter(
-    (entry) => profiles.includes(entry.profile) && stateOf(entry, now) === 'issued',
-  );
+  const own = [...ledger.select({ now, subject: name })].filter(({ profile }) => profiles.includes(profile));
+  const ofHost = [...ledger.select({ now, subject: root })].filter(({ names }) => names.includes(adminName(name)));
+  return [...own, ...ofHost].filter((entry) => stateOf(entry, now) === 'issued');
 }
 
 /** Finds a member that never started by its address, because the cluster doesn't know its name yet. */

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { withoutMember } from '../../plan/edit-text.js';
 import type { Member, NewMember } from '../../plan/plan.js';
 import { peerUrl } from '../../plan/plan.js';
-import { memberFiles, memberFolder } from '../../workspace/layout.js';
+import { memberFiles, memberFolder, upkeepFiles } from '../../workspace/layout.js';
 import { editPlan, type PlanEdit, tryEdit } from '../../workspace/plan-store.js';
 import { setAside } from '../../workspace/set-aside.js';
 import type { Workspace } from '../../workspace/workspace.js';
@@ -57,6 +57,8 @@ export const replaceMember = (workspace: Workspace, wanted: NewMember, options: 
 const keyPairFiles = [
   memberFiles.serverCertificate,
   memberFiles.peerCertificate,
+  upkeepFiles.certificate,
+  upkeepFiles.key,
   memberFiles.serverKey,
   memberFiles.peerKey,
 ];

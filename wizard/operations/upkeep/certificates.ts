@@ -4,9 +4,11 @@ import {
   authorityState,
   type Certificate,
   dayMs,
+  earlyRenewalTime,
   keyFingerprint,
   type Ledger,
   type LedgerEntry,
+  PkiError,
   renewalTime,
 } from '#pki';
 import { issuerFolderOf } from '../../artifacts/issuer.js';
@@ -25,7 +27,7 @@ import type { Job, Task } from './task.js';
 /** Replacing the CA takes time: users need new client kits. */
 const authorityNoticeMs = 90 * dayMs;
 
-/** Renews what is due and whose key is in DIR, and reports what only a person can renew. */
+/** Renews what has a third of its lifetime left and whose key is in DIR, and reports what only a person can renew. */
 export const renewCertificates: Task = async (job) => {
   const { dir, now, signal } = job.context;
   const signing = await firstToExpire(dir, pkiFolder);
@@ -34,7 +36,11 @@ export const renewCertificates: Task = async (job) => {
   const servers = await serverAuthorityOf(dir);
   const outgoing = servers === pkiFolder ? undefined : await firstToExpire(dir, servers);
   await withLock(dir, { command: 'upkeep', signal }, async () => {
-    for (const each of dueOf(await heldCertificates(job.plan, dir, now()))) {
+    const held = await heldCertificates(job.plan, dir, now());
+    const early = held.filter(
+      ({ standing, certificate }) => standing === 'current' && certificate && now() >= earlyRenewalTime(certificate),
+    );
+    for (const each of [...dueOf(held), ...early]) {
       const issuer = (await issuerFolderOf(dir, each.artifact)) === pkiFolder ? signing : (outgoing ?? signing);
       // A certificate that ends with the CA gets no more time from it.
       if ((each.certificate?.notAfter ?? 0) < issuer.notAfter) await renewOne(job, each);
@@ -70,7 +76,9 @@ async function renewOne({ context, did, failed }: Job, held: ManagedCertificate)
     did([`renewed ${held.name}`, ...notes].join('; '));
   } catch (error) {
     signal.throwIfAborted();
-    failed(error);
+    // Without the passphrase, a person renews it when it is due.
+    const canWait = held.standing === 'current' && error instanceof PkiError && error.code === 'passphrase-needed';
+    if (!canWait) failed(error);
   }
 }
 

@@ -1,14 +1,14 @@
 // A store keeps every version of every key until it is compacted. At its quota it refuses all writes.
 
 import * as z from 'zod';
-import { ClusterError, type EtcdClient, revision } from '#cluster';
+import type { EtcdClient } from '#cluster';
 import { dayMs } from '#pki';
 import { isInFuture } from '../../future.js';
+import { hasHostUpkeep } from '../../plan/plan.js';
 import { asRoot } from '../../store/client.js';
+import { compactTo, currentRevision } from '../../store/maintenance.js';
 import { StateSection } from '../../workspace/state.js';
-import type { Task } from './task.js';
-
-const compactedWithinMs = 600_000;
+import type { Job, Task } from './task.js';
 
 const markShape = z.object({ at: z.iso.datetime(), revision: z.int() });
 
@@ -17,31 +17,24 @@ type Mark = z.infer<typeof markShape>;
 
 const lastMark = new StateSection('compaction', markShape);
 
-/** Deletes the history that is older than a day: before the revision that an earlier run noted. */
-export const compact: Task = async ({ context, plan, did }) => {
-  const { dir, now, signal } = context;
-  if (plan.upkeep?.keepHistory === true) return;
+/** Deletes the history that is older than a day: before the revision that an earlier run noted in `dir`. */
+export async function compactOldHistory(
+  client: EtcdClient,
+  { dir, now, signal, did }: Pick<Job, 'did'> & Pick<Job['context'], 'dir' | 'now' | 'signal'>,
+): Promise<void> {
   const noted = await lastMark.read(dir);
   // A mark of unknown age is replaced.
   const mark = noted === undefined || isInFuture(Date.parse(noted.at), now()) ? undefined : noted;
   if (mark !== undefined && now().getTime() - Date.parse(mark.at) < dayMs) return;
-  return asRoot(plan, dir, async (client) => {
-    const { header } = await client.range({ key: Uint8Array.of(0) }, { signal });
-    if (mark !== undefined && (await compactTo(client, mark, signal)))
-      did(`deleted the history of keys before ${mark.at}`);
-    const next: Mark = { at: now().toISOString(), revision: header.revision };
-    await lastMark.write(dir, next);
-  });
-};
-
-/** @returns false if there was nothing to delete */
-async function compactTo(client: EtcdClient, mark: Mark, signal: AbortSignal): Promise<boolean> {
-  try {
-    await client.compact(revision(mark.revision), { physical: true, signal, timeoutMs: compactedWithinMs });
-    return true;
-  } catch (error) {
-    // Kubernetes compacts its store by itself. A restored store may be at an earlier revision.
-    if (error instanceof ClusterError && ['compacted', 'future-revision'].includes(error.code)) return false;
-    throw error;
-  }
+  const revision = await currentRevision(client, signal);
+  // Kubernetes compacts its store by itself. A restored store may be at an earlier revision.
+  if (mark !== undefined && mark.revision <= revision && (await compactTo(client, mark.revision, signal)))
+    did(`deleted the history of keys before ${mark.at}`);
+  const next: Mark = { at: now().toISOString(), revision };
+  await lastMark.write(dir, next);
 }
+
+export const compact: Task = async ({ context, plan, did }) => {
+  if (plan.upkeep?.keepHistory === true || hasHostUpkeep(plan)) return;
+  return asRoot(plan, context.dir, (client) => compactOldHistory(client, { ...context, did }));
+};

@@ -1,7 +1,7 @@
 import type { EtcdClient } from '#cluster';
 import { isSparse } from '../../doctor/metrics.js';
 import { WizardError } from '../../errors.js';
-import { clientUrl } from '../../plan/plan.js';
+import { clientUrl, hasHostUpkeep } from '../../plan/plan.js';
 import { asRoot } from '../../store/client.js';
 import { alarmKinds, alarmTexts, defragmentInTurn, respondingMembers } from '../../store/maintenance.js';
 import { withLock } from '../../workspace/lock.js';
@@ -18,6 +18,7 @@ export const defragment: Task = async ({ context, plan, did }) => {
   const { dir, signal } = context;
   return asRoot(plan, dir, async (client) => {
     await failOnAlarm(client, signal);
+    if (hasHostUpkeep(plan)) return;
     const sparse = (await respondingMembers(client, signal)).filter(({ status }) => isSparse(status));
     if (sparse.length === 0) return;
     await withLock(dir, { command: 'upkeep', signal }, async () => {

@@ -4,6 +4,7 @@ import { shellArgument } from '#templates';
 import { updateBundles } from '../../artifacts/bundles.js';
 import { waitsForCa } from '../../artifacts/missing-ca.js';
 import { certificatesInUse, isDue } from '../../certificates/in-use.js';
+import { mapConcurrent } from '../../concurrent.js';
 import { WizardError } from '../../errors.js';
 import type { Member } from '../../plan/plan.js';
 import { deliverChanges } from '../../rollout/deliver.js';
@@ -34,7 +35,7 @@ export const deliverCertificates: Task = async (job) => {
     if (uploads.length > 0)
       job.did(`uploaded certificates to the hosts of ${uploads.map(({ member }) => member).join(', ')}`);
   }
-  if (await runtime.isManaged(dir)) return;
+  if (await runtime.isManaged(dir)) return checkReachable(job, workspace);
   const foreign = await runtime.foreignMembers(dir);
   const outdated = await Promise.all(
     plan.members
@@ -43,6 +44,17 @@ export const deliverCertificates: Task = async (job) => {
   );
   for (const member of outdated.flat()) job.failed(notCopied(job, member));
 };
+
+/** A login that fails has to be noticed before a renewal needs it. */
+async function checkReachable({ failed }: Job, workspace: Workspace): Promise<void> {
+  const control = await workspace.runtime.openControl(workspace);
+  await mapConcurrent(workspace.plan.members, async (member) => {
+    const facts = await control?.inspect(member);
+    const hint = 'renewed certificates and revocations would not reach it';
+    if (facts?.state === 'unreachable')
+      failed(new WizardError('host-failed', `${member.name}: ${facts.why}`, { hint }));
+  });
+}
 
 /** Renews and uploads what is on hosts that Quorate has not set up, and reports what is due there all the same. */
 async function updateOtherHosts({ did, failed }: Job, workspace: Workspace): Promise<void> {

@@ -53,12 +53,12 @@ function classify(path: string, content: Buffer, comparison: Comparison): Omit<F
     : { scope: 'certificates', effect: 'live' };
 }
 
-/** Includes the unit of a portal that the plan has elsewhere now: uploading a file that is not wanted removes it. */
+/** Includes the units of a portal or of upkeep that the plan no longer has there: uploading a file that is not wanted removes it. */
 export function fileChanges(comparison: Comparison): readonly FileChange[] {
   const { layout, wanted, digests } = comparison;
   const changes = [...wanted]
     .filter(([path, content]) => digests.get(path) !== sha256(content))
     .map(([path, content]): FileChange => ({ path, ...classify(path, content, comparison) }));
-  const hasSurplusPortal = digests.has(layout.portalUnit) && !wanted.has(layout.portalUnit);
-  return hasSurplusPortal ? [...changes, { path: layout.portalUnit, scope: 'settings', effect: 'live' }] : changes;
+  const surplus = [layout.portalUnit, layout.upkeepTimer].filter((path) => digests.has(path) && !wanted.has(path));
+  return [...changes, ...surplus.map((path): FileChange => ({ path, scope: 'settings', effect: 'live' }))];
 }

@@ -116,6 +116,9 @@ export async function judgeHosts<Host extends InspectedHost>(
   return mapConcurrent(hosts, async (host) => ({ ...host, conflict: await conflictOn(host) }));
 }
 
+export const pullLine = (dir: string): string =>
+  `quorate pull --identity KEY --dir ${shellArgument(dir)} fetches the newest copy`;
+
 function explain(kind: Conflict['kind'], { plan, dir }: ConflictOptions): { what: string; hint: string } {
   const deploy = (option: string): string => `quorate deploy ${option} --dir ${shellArgument(dir)}`;
   switch (kind) {
@@ -137,7 +140,7 @@ function explain(kind: Conflict['kind'], { plan, dir }: ConflictOptions): { what
     case 'stale':
       return {
         what: `${dir} is an outdated copy: the hosts were deployed from one with changes that it lacks`,
-        hint: `use the newest copy, or update this one from it. If it is lost: ${deploy('--recover')}`,
+        hint: `${plan.admins === undefined ? 'use the newest copy, or update this one from it' : pullLine(dir)}. If it is lost: ${deploy('--recover')}`,
       };
   }
 }

@@ -53,8 +53,8 @@ export interface Facts {
   readonly texts: ReadonlyMap<string, string>;
   /** What the member starts with. */
   readonly release: ReleaseName | undefined;
-  /** The id of the portal's own release. */
-  readonly portalRelease: string | undefined;
+  /** The id of the release for the portal and for upkeep. */
+  readonly toolsRelease: string | undefined;
   /** The ids of all releases that are there. */
   readonly storedReleases: readonly string[];
   readonly foreign: ForeignEtcd | undefined;
@@ -130,7 +130,7 @@ export function parseFacts(text: string): Facts {
             id: /^\/opt\/[^/]+\/[^/]+/.exec(program)?.[0] ?? program,
             version: one('version') ?? imageVersion(program),
           },
-    portalRelease: one('portal-release'),
+    toolsRelease: one('tools-release'),
     storedReleases: all('stored'),
     foreign:
       foreign === undefined

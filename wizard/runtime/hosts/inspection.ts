@@ -24,8 +24,8 @@ export interface Target extends ReachedHost {
   readonly files: Files;
   /** Undefined if it keeps the one it has. */
   readonly release: Release | undefined;
-  /** Set if the portal needs another release of its own. */
-  readonly portalRelease: Release | undefined;
+  /** Set if the portal or upkeep needs another release of Quorate. */
+  readonly toolsRelease: Release | undefined;
   readonly state: HostState;
   readonly present: Member;
   readonly hasRestoredData: boolean;
@@ -98,20 +98,20 @@ export async function inspectHosts(context: HostContext, request: RolloutRequest
       texts: facts.texts,
       isMoved,
     };
-    const wantedPortal =
-      needsRelease && files.has(layout.portalUnit)
-        ? await layout.portalRelease?.({ ...request.release, architecture: facts.architecture, signal, say, progress })
+    const wantedTools =
+      needsRelease && (files.has(layout.portalUnit) || files.has(layout.upkeepTimer))
+        ? await layout.toolsRelease?.({ ...request.release, architecture: facts.architecture, signal, say, progress })
         : undefined;
-    const portalRelease = wantedPortal?.id === facts.portalRelease ? undefined : wantedPortal;
+    const toolsRelease = wantedTools?.id === facts.toolsRelease ? undefined : wantedTools;
     // To the planner it is one more file that needs no restart of the member. The first one comes with the unit that starts it.
-    const scope = facts.portalRelease === undefined ? 'settings' : 'version';
-    const portalChange = portalRelease && ({ path: layout.portalLink, scope, effect: 'live' } as const);
+    const scope = facts.toolsRelease === undefined ? 'settings' : 'version';
+    const toolsChange = toolsRelease && ({ path: layout.toolsLink, scope, effect: 'live' } as const);
     const state: HostState = {
       isInstalled,
       isRunning: isForeign ? facts.foreign?.version !== undefined : facts.runs && !runsForeignEtcd(facts),
       hasData: facts.data.length > 0,
       // A member that is not in DIR yet has no files to compare.
-      changes: files.size === 0 ? [] : [...fileChanges(comparison), ...(portalChange ? [portalChange] : [])],
+      changes: files.size === 0 ? [] : [...fileChanges(comparison), ...(toolsChange ? [toolsChange] : [])],
       release: facts.release,
       pendingRestart: facts.pendingRestart,
       isUpgrading: facts.isUpgrading,
@@ -120,7 +120,7 @@ export async function inspectHosts(context: HostContext, request: RolloutRequest
     };
     const release = needsRelease ? await releaseFor(facts.architecture) : undefined;
     const hasRestoredData = usesRestored && (await isTaken(join(dir, restoredFolder, member.name)));
-    return { host, member, facts, files, release, portalRelease, state, present, hasRestoredData };
+    return { host, member, facts, files, release, toolsRelease, state, present, hasRestoredData };
   };
   return {
     targets: await mapConcurrent(

@@ -7,7 +7,7 @@ import { hostScript } from '#templates';
 import { engineFor } from '../../engine/engines.js';
 import type { Release } from '../../packaging/release.js';
 import { tar } from '../../packaging/tar.js';
-import type { Member } from '../../plan/plan.js';
+import { hasHostUpkeep, type Member } from '../../plan/plan.js';
 import { knownAuthorities, revokedSerials } from '../../workspace/authority-history.js';
 import { packFiles } from './host.js';
 import { hostCrlPath } from './layout.js';
@@ -18,6 +18,8 @@ import { hostFiles, type Site } from './tree.js';
 interface InstallerOptions extends Site {
   readonly folder: string;
   readonly release: Release | undefined;
+  /** For the portal and for upkeep, if this host needs it. */
+  readonly tools: Release | undefined;
   readonly lineage: Lineage;
 }
 
@@ -29,7 +31,7 @@ async function historyText(dir: string): Promise<string> {
 }
 
 /** What `value` in templates/host/installer.sh reads. */
-function valuesText(member: Member, { plan, layout, release }: InstallerOptions): string {
+function valuesText(member: Member, { plan, layout, release, tools }: InstallerOptions): string {
   const values = {
     cluster: plan.cluster.name,
     engine: plan.cluster.engine,
@@ -40,6 +42,8 @@ function valuesText(member: Member, { plan, layout, release }: InstallerOptions)
     port: member.clientPort,
     joins: member.joins === true,
     portal: plan.portal?.member === member.name,
+    upkeep: hasHostUpkeep(plan),
+    tools: tools?.id ?? '',
     data: layout.dataFolder(member),
     crl: hostCrlPath(layout),
     release: release?.id ?? '',
@@ -53,7 +57,7 @@ function valuesText(member: Member, { plan, layout, release }: InstallerOptions)
 
 /** Writes FOLDER/install-NAME.sh. @returns its path */
 export async function writeInstaller(member: Member, options: InstallerOptions): Promise<string> {
-  const { dir, folder, layout, release } = options;
+  const { dir, folder, layout, release, tools } = options;
   const contents = {
     values: valuesText(member, options),
     'host.sh': hostScript(layout.script),
@@ -61,6 +65,7 @@ export async function writeInstaller(member: Member, options: InstallerOptions):
     history: await historyText(dir),
     'tree.tar': (await packFiles(await hostFiles(options, member))).bytes,
     ...(release?.archive && { release: (await release.archive()).bytes }),
+    ...(tools?.archive && { tools: (await tools.archive()).bytes }),
   };
   const archive = await buffer(
     tar(Object.entries(contents).map(([path, content]) => ({ path, mode: 0o600, content }))),

@@ -22,8 +22,11 @@ interface CommonLayout {
   readonly etc: string;
   /** The path of the portal's unit. */
   readonly portalUnit: string;
-  /** The link to the portal's own release, if it has one. */
-  readonly portalLink: string;
+  readonly upkeepTimer: string;
+  /** Has the copy of DIR, and by default the backups. */
+  readonly backupFolder: string;
+  /** The link to the release for the portal and for upkeep, if the member's does not contain Quorate. */
+  readonly toolsLink: string;
   dataFolder(member: Member): string;
   /** Where a file is uploaded to. @param path relative to the member's tree, whose folders do not have the instance's name */
   hostPath(path: string): string;
@@ -37,8 +40,8 @@ export interface HostLayout extends CommonLayout {
   readonly startTimeoutMs: number;
   /** What the portal's unit runs. */
   readonly portalCommand: string;
-  /** The portal's own release, where the member's does not contain Quorate. */
-  readonly portalRelease?: (request: Omit<ReleaseRequest, 'service'>) => Promise<Release | undefined>;
+  /** The release at `toolsLink`; absent if no host needs one. */
+  readonly toolsRelease?: (request: Omit<ReleaseRequest, 'service'>) => Promise<Release | undefined>;
   settings(member: Member): Variables;
   files(member: Member): readonly RuntimeFile[];
   /** The files on the host that are read only when the member starts. */
@@ -62,7 +65,9 @@ export function commonLayout({ cluster }: Plan): CommonLayout {
     prefix,
     etc: `/etc/${prefix}`,
     portalUnit: `${unitFolder}/${prefix}-portal.service`,
-    portalLink: `/opt/${prefix}-portal/current`,
+    upkeepTimer: `${unitFolder}/${prefix}-upkeep.timer`,
+    backupFolder: `/var/backups/${prefix}`,
+    toolsLink: `/opt/${prefix}-tools/current`,
     dataFolder: (member) => member.dataDir ?? cluster.dataDir ?? `/var/lib/${service}`,
     hostPath: (path) => `/${path.replace(/^etc\/quorate/, `etc/${prefix}`)}`,
   };

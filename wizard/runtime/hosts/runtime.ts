@@ -78,6 +78,7 @@ export function hostRuntime(
       const { HostDriver } = await import('./driver.js');
       return new HostDriver({ ...session, plan, layout }, request);
     },
+    openSharedHosts: async (session) => (await import('./shared-dir.js')).sharedHosts({ ...session, plan, layout }),
     async openControl(session) {
       if (!(await isDeployed(session.dir))) return undefined;
       return (await import('./member-control.js')).hostControl({ ...session, plan, layout });

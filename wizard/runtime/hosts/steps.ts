@@ -29,12 +29,13 @@ export async function performSteps(context: HostContext, tasks: readonly Task[])
 }
 
 async function perform({ dir, layout }: HostContext, { step, target }: Task): Promise<unknown> {
-  const { host, member, files, facts, portalRelease } = target;
+  const { host, member, files, facts, toolsRelease } = target;
   switch (step.kind) {
     case 'upload': {
       if (step.paths.includes(layout.portalUnit) && !files.has(layout.portalUnit)) await host.run('remove_portal');
-      if (step.paths.includes(layout.portalLink) && portalRelease?.archive !== undefined)
-        await host.send('upload_portal', await portalRelease.archive(), [portalRelease.id]);
+      if (step.paths.includes(layout.upkeepTimer) && !files.has(layout.upkeepTimer)) await host.run('remove_upkeep');
+      if (step.paths.includes(layout.toolsLink) && toolsRelease?.archive !== undefined)
+        await host.send('upload_tools', await toolsRelease.archive(), [toolsRelease.id]);
       const chosen = new Map([...files].filter(([path]) => step.paths.includes(path)));
       return chosen.size > 0 && host.send('upload_files', await packFiles(chosen), step.restartFor);
     }

@@ -31,6 +31,7 @@ export const certCommands: Catalogue = {
       'quorate cert issue proxy-client proxy1.example.org': "for etcd's gRPC proxy: without a common name",
       'quorate cert issue client app --csr app.csr --out .': 'for a key that stays where it was made',
     },
+    changesLedger: true,
     load: async () => (await import('./issue.js')).issue,
   },
   'cert list': {

@@ -1,11 +1,11 @@
-import { type Catalogue, jsonOption, releaseOptions } from '../command.js';
+import { type Catalogue, connectionOptions, jsonOption, releaseOptions } from '../command.js';
 
 // The commands of the group `member`, in the order of its --help.
 
 export const memberCommands: Catalogue = {
   'member list': {
     summary: 'list the members of the cluster, and whether they are voters or learners',
-    options: jsonOption,
+    options: { ...connectionOptions, ...jsonOption },
     examples: { 'quorate member list': 'asks the cluster, not the plan' },
     load: async () => (await import('./members.js')).list,
   },

@@ -9,7 +9,6 @@ import { kitUsersOf, type NewMember, type Plan } from '../../../plan/plan.js';
 import { memberNameRule } from '../../../plan/rules.js';
 import { runtimeFor } from '../../../runtime/runtimes.js';
 import { quoted } from '../../../shown.js';
-import { asRoot } from '../../../store/client.js';
 import { usage } from '../../../usage.js';
 import { openWorkspace } from '../../../workspace/workspace.js';
 import { confirmChange } from '../../questions/ask.js';
@@ -20,12 +19,14 @@ import { confirmed } from '../confirm.js';
 import { renewalLines, sendKitsLine } from '../kit-notes.js';
 import type { Options } from '../options.js';
 import { readPlan } from '../plan-file.js';
+import { withClient } from '../store-connection.js';
 
 /** `quorate member list` */
-export async function list(context: Context, { json }: Options): Promise<void> {
-  const { terminal, dir, signal } = context;
-  const members = await asRoot(await readPlan(context), dir, (client) => client.memberList({ signal }));
-  if (json === true) return terminal.json({ members: members.map((member) => ({ ...member, id: idText(member.id) })) });
+export async function list(context: Context, given: Options): Promise<void> {
+  const { terminal, signal } = context;
+  const members = await withClient(context, given, (client) => client.memberList({ signal }));
+  if (given.json === true)
+    return terminal.json({ members: members.map((member) => ({ ...member, id: idText(member.id) })) });
   const rows = members.map(({ id, name, learner, clientUrls, peerUrls }) => [
     ...[name || '(never started)', learner ? 'learner' : 'voter', idText(id)],
     ...[clientUrls.join(', ') || '-', peerUrls.join(', ')],

@@ -1,4 +1,4 @@
-import { type Catalogue, jsonOption } from '../command.js';
+import { type Catalogue, connectionOptions, jsonOption } from '../command.js';
 
 // The commands of the group `snapshot`, in the order of its --help.
 
@@ -9,6 +9,7 @@ export const snapshotCommands: Catalogue = {
     options: {
       '--endpoint <url>': 'member to save from; by default the most up-to-date one',
       '--force': 'overwrite an existing file',
+      ...connectionOptions,
       ...jsonOption,
     },
     examples: {

@@ -1,39 +1,75 @@
 import { resolve } from 'node:path';
+import type { EtcdClient } from '#cluster';
 import { type SnapshotStatus, snapshotStatus as statusOf } from '#cluster/snapshots';
+import type { Installation } from '../../../operations/on-host/installation.js';
+import { saveFromData } from '../../../operations/on-host/snapshot.js';
+import { hostOfUrl, httpsPortOf } from '../../../plan/address.js';
 import { counted, inMegabytes } from '../../../shown.js';
-import { asRoot } from '../../../store/client.js';
+import { answerMs } from '../../../store/health.js';
+import { respondingMembers } from '../../../store/maintenance.js';
 import { saveSnapshot, snapshotName, snapshotSource } from '../../../store/snapshot-save.js';
+import { tryConnect } from '../../../store/transport.js';
 import { usage } from '../../../usage.js';
 import type { Context } from '../command.js';
+import { connectionTo, installationFor } from '../on-host.js';
 import type { Options } from '../options.js';
 import { readPlan } from '../plan-file.js';
+import { openStore, withClient } from '../store-connection.js';
 
 /** `quorate snapshot save` */
-export async function snapshotSave(context: Context, { file, endpoint: asked, force, json }: Options): Promise<void> {
-  const { terminal, dir, signal, now } = context;
-  const plan = await readPlan(context);
-  const path = resolve(typeof file === 'string' ? file : snapshotName(plan.cluster.name, now()));
-  await asRoot(plan, dir, async (client) => {
-    if (typeof asked === 'string') {
-      checkEndpoint(asked, client.endpoints);
-      // Checks that the member responds, because a snapshot may take minutes to begin.
-      await client.status(asked, { signal });
-    }
-    const { endpoint, hasLeader } =
-      typeof asked === 'string' ? { endpoint: asked, hasLeader: true } : await snapshotSource(client, signal);
-    if (!hasLeader) terminal.warn('the cluster has no leader, so the latest writes may be missing');
-    const progress = (done: number, whole: number | undefined): void =>
-      terminal.progress(
-        whole === undefined
-          ? `waiting for ${endpoint} to create the snapshot`
-          : `${inMegabytes(done)} of ${inMegabytes(whole)} from ${endpoint}`,
-      );
-    const status = await saveSnapshot({ client, endpoint, path, force: force === true, signal, progress });
-    if (json === true) terminal.json({ file: path, endpoint, ...statusJson(status) });
-    else terminal.result(path);
-    const { revision, keys, size } = status;
-    terminal.say(`revision ${revision}, ${counted(keys, 'key')}, ${inMegabytes(size)}, from ${endpoint}; verified`);
-  });
+export async function snapshotSave(context: Context, given: Options): Promise<void> {
+  const { terminal, signal, now } = context;
+  const installation = await installationFor(context, given);
+  const cluster =
+    installation?.cluster ?? (given.endpoints === undefined ? (await readPlan(context)).cluster.name : 'etcd');
+  const target = { path: resolve(given.file ?? snapshotName(cluster, now())), force: given.force === true, signal };
+  const { endpoint, status } =
+    installation !== undefined && !(await serves(context, installation))
+      ? await saveStopped(context, installation, target)
+      : await withClient(context, given, (client) => saveRunning(context, client, given.endpoint, target));
+  if (given.json === true) terminal.json({ file: target.path, endpoint, ...statusJson(status) });
+  else terminal.result(target.path);
+  const { revision, keys, size } = status;
+  terminal.say(`revision ${revision}, ${counted(keys, 'key')}, ${inMegabytes(size)}, from ${endpoint}; verified`);
+}
+
+type Target = Parameters<typeof saveFromData>[1];
+
+async function serves(context: Context, installation: Installation): Promise<boolean> {
+  const url = new URL(installation.endpoint);
+  if ((await tryConnect({ host: hostOfUrl(url), port: httpsPortOf(url) }, answerMs)) !== 'open') return false;
+  // etcd accepts connections while it waits for a quorum, and answers none.
+  const { client } = await openStore(context, connectionTo(installation));
+  return (await respondingMembers(client, context.signal).finally(() => client.close())).length > 0;
+}
+
+async function saveStopped({ terminal }: Context, installation: Installation, target: Target) {
+  const status = await saveFromData(installation, target);
+  terminal.warn(`${installation.member} is stopped, so the latest writes may be missing`);
+  return { endpoint: installation.dataFolder, status };
+}
+
+async function saveRunning(
+  { terminal, signal }: Context,
+  client: EtcdClient,
+  asked: string | undefined,
+  target: Target,
+) {
+  if (asked !== undefined) {
+    checkEndpoint(asked, client.endpoints);
+    // Checks that the member responds, because a snapshot may take minutes to begin.
+    await client.status(asked, { signal });
+  }
+  const { endpoint, hasLeader } =
+    asked === undefined ? await snapshotSource(client, signal) : { endpoint: asked, hasLeader: true };
+  if (!hasLeader) terminal.warn('the cluster has no leader, so the latest writes may be missing');
+  const progress = (done: number, whole: number | undefined): void =>
+    terminal.progress(
+      whole === undefined
+        ? `waiting for ${endpoint} to create the snapshot`
+        : `${inMegabytes(done)} of ${inMegabytes(whole)} from ${endpoint}`,
+    );
+  return { endpoint, status: await saveSnapshot({ ...target, client, endpoint, progress }) };
 }
 
 function checkEndpoint(endpoint: string, known: readonly string[]): void {

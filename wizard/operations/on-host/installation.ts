@@ -1,0 +1,60 @@
+// The member that `quorate deploy` has installed on this machine, as root sees it without DIR.
+
+import { join } from 'node:path';
+import { parseEnv } from 'node:util';
+import { isTaken, readTextIfPresent } from '#pki';
+import { parseJson } from '../../input.js';
+import { hostOfUrl, httpsPortOf, httpsUrl, isUnspecified } from '../../plan/address.js';
+import type { EngineName } from '../../plan/plan.js';
+import { type HostUpkeep, hostUpkeepSchema } from '../../runtime/host-upkeep.js';
+import { memberFiles, upkeepFiles } from '../../workspace/layout.js';
+
+export const defaultHostFolder = '/etc/quorate';
+
+export interface Installation {
+  readonly folder: string;
+  readonly cluster: string;
+  readonly member: string;
+  readonly engine: EngineName;
+  readonly dataFolder: string;
+  /** Its own, as this machine reaches it. */
+  readonly endpoint: string;
+  /** Those of the other members, if they have the same client port. For a cluster that can't list them. */
+  readonly likelyEndpoints: readonly string[];
+  /** Root's certificate, with `upkeep.onHosts`. */
+  readonly client: { readonly ca: string; readonly certificate: string; readonly key: string } | undefined;
+  readonly upkeep: HostUpkeep | undefined;
+}
+
+/** @returns undefined if the folder has no settings of a member that this user can read */
+export async function readInstallation(folder: string): Promise<Installation | undefined> {
+  const text = await readTextIfPresent(join(folder, memberFiles.environment)).catch(() => undefined);
+  const settings = parseEnv(text ?? '') as Readonly<Record<string, string | undefined>>;
+  const { ETCD_NAME: member, ETCD_DATA_DIR: dataFolder, ETCD_INITIAL_CLUSTER_TOKEN: cluster } = settings;
+  const listener = settings.ETCD_LISTEN_CLIENT_URLS?.split(',').at(-1) ?? '';
+  if (member === undefined || dataFolder === undefined || cluster === undefined || !URL.canParse(listener))
+    return undefined;
+  const [host, port] = [hostOfUrl(new URL(listener)), httpsPortOf(new URL(listener))];
+  const peers = (settings.ETCD_INITIAL_CLUSTER ?? '').split(',').map((entry) => entry.split('='));
+  const [certificate, key] = [join(folder, upkeepFiles.certificate), join(folder, upkeepFiles.key)];
+  return {
+    folder,
+    cluster,
+    member,
+    engine: settings.ETCD_INITIAL_ACCESS_FILE === undefined ? 'etcd' : 'included',
+    dataFolder,
+    endpoint: httpsUrl(isUnspecified(host) ? '127.0.0.1' : host, port),
+    likelyEndpoints: peers.flatMap(([name, url = '']) =>
+      name === member || !URL.canParse(url) ? [] : [httpsUrl(hostOfUrl(new URL(url)), port)],
+    ),
+    client: (await isTaken(key)) ? { ca: join(folder, memberFiles.ca), certificate, key } : undefined,
+    upkeep: parseJson(hostUpkeepSchema, (await readTextIfPresent(join(folder, upkeepFiles.settings))) ?? ''),
+  };
+}
+
+/** By name: `server`, `peer`, and `admin` if there is one. */
+export const certificatePaths = ({ folder, client }: Installation): Readonly<Record<string, string>> => ({
+  server: join(folder, memberFiles.serverCertificate),
+  peer: join(folder, memberFiles.peerCertificate),
+  ...(client && { admin: client.certificate }),
+});

@@ -1,0 +1,183 @@
+// What the timer on each member's host does. Only the leader's host works on the store, so one works at a time and any may be down.
+
+import assert from 'node:assert';
+import { statfs } from 'node:fs/promises';
+import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import { Gauge, Registry } from 'prom-client';
+import * as z from 'zod';
+import { EtcdClient } from '#cluster';
+import {
+  type Certificate,
+  isFolder,
+  makeFolder,
+  publicMode,
+  readCertificate,
+  readClientFiles,
+  renewalTime,
+  replaceFile,
+} from '#pki';
+import { otherEndpoints } from '../../doctor/members.js';
+import { isSparse } from '../../doctor/metrics.js';
+import { WizardError } from '../../errors.js';
+import { isInFuture } from '../../future.js';
+import type { HostUpkeep } from '../../runtime/host-upkeep.js';
+import type { Session } from '../../session.js';
+import { inMegabytes } from '../../shown.js';
+import { defragmentInTurn, type EndpointStatus, isLeader, respondingMembers } from '../../store/maintenance.js';
+import { lastBackupTime, readReports, type UpkeepReport, writeReport } from '../../store/upkeep-reports.js';
+import { StateSection } from '../../workspace/state.js';
+import { type BackupSite, saveAndPrune, uploadBackup, uploadDirCopy, usableBackups } from '../upkeep/backups.js';
+import { compactOldHistory } from '../upkeep/compact.js';
+import { failOnAlarm } from '../upkeep/defragment.js';
+import { certificatePaths, type Installation } from './installation.js';
+
+const hourMs = 3_600_000;
+/** The backups may share their disk with the member's data. */
+const reserveBytes = 256 * 1024 * 1024;
+const exporterFolder = '/var/lib/prometheus/node-exporter';
+
+/** When this host saved its last backup that also reached the off-site storage. */
+const goodBackup = new StateSection('goodBackup', z.number());
+
+export interface HostJob extends Pick<Session, 'signal' | 'now'> {
+  readonly installation: Installation;
+  readonly settings: HostUpkeep;
+  did(text: string): void;
+  failed(error: unknown): void;
+}
+
+async function requireSpace({ backups }: BackupSite, { status }: EndpointStatus): Promise<void> {
+  const disk = await statfs(backups.folder).catch(() => undefined);
+  const needed = status.dbSize * (backups.recipients.length > 0 ? 2 : 1) + reserveBytes;
+  if (disk === undefined || disk.bavail * disk.bsize >= needed) return;
+  const what = `${backups.folder} has ${inMegabytes(disk.bavail * disk.bsize)} free, and a backup needs ${inMegabytes(needed)} with its reserve`;
+  throw new WizardError('files-refused', what, {
+    hint: 'free some space, or set upkeep.backups.hostFolder or keep in the plan',
+  });
+}
+
+/** @param elsewhere when another host saved its last backup */
+async function backUp(site: BackupSite, client: EtcdClient, own: EndpointStatus, elsewhere: number): Promise<void> {
+  const { dir, backups, now } = site;
+  // Half an hour less, because the timer's delay varies.
+  const isRecent = (time = 0): boolean =>
+    !isInFuture(time, now()) && now().getTime() - time < (backups.everyHours - 0.5) * hourMs;
+  if (isRecent(elsewhere) || isRecent(await goodBackup.read(dir))) return;
+  // After a failed upload only that is repeated: further snapshots would push good backups out.
+  if (!isRecent((await usableBackups(site))[0]?.savedAt)) {
+    if (backups.createsFolder) await makeFolder(backups.folder);
+    await requireSpace(site, own);
+    await saveAndPrune(site, client);
+  }
+  const [latest] = await usableBackups(site);
+  assert(latest, 'a backup was saved');
+  await uploadBackup(site, latest.path);
+  await goodBackup.write(dir, latest.savedAt);
+}
+
+async function defragment(
+  job: HostJob,
+  local: EtcdClient,
+  connect: (endpoints: string[]) => EtcdClient,
+): Promise<void> {
+  const { signal, did } = job;
+  const client = connect([...local.endpoints, ...(await otherEndpoints(local, signal))]);
+  const work = async (): Promise<void> => {
+    const sparse = (await respondingMembers(client, signal)).filter(({ status }) => isSparse(status));
+    for await (const { endpoint, freedBytes } of defragmentInTurn(client, sparse, signal)) {
+      did(`defragmented ${endpoint}: ${inMegabytes(freedBytes)} freed`);
+      if (!(await respondingMembers(local, signal)).some(isLeader)) return;
+    }
+  };
+  await work().finally(() => client.close());
+}
+
+async function writeMetrics(
+  { installation, settings }: HostJob,
+  certificates: ReadonlyMap<string, Certificate>,
+  backupAt: number,
+  errors: number,
+): Promise<void> {
+  if (!(await isFolder(exporterFolder))) return;
+  const registry = new Registry();
+  registry.setDefaultLabels({ cluster: installation.cluster, member: installation.member });
+  const gauge = (name: string, help: string, labelNames: readonly string[] = []) =>
+    new Gauge({ name: `quorate_host_${name}`, help, labelNames, registers: [registry] });
+  gauge('backup_timestamp_seconds', 'Time of the last good backup of any host, 0 without one.').set(backupAt / 1000);
+  gauge('upkeep_errors', 'Errors of the last upkeep on this host.').set(errors);
+  const expiry = gauge('certificate_not_after_timestamp_seconds', 'Expiry time of a certificate on this host.', [
+    'name',
+  ]);
+  for (const [name, { notAfter }] of certificates) expiry.set({ name }, notAfter.getTime() / 1000);
+  await replaceFile(join(exporterFolder, settings.metricsFile), await registry.metrics(), publicMode);
+}
+
+/** A task that fails keeps no other from running. @returns whether all succeeded */
+export async function keepUpHost(job: HostJob): Promise<boolean> {
+  const { installation, settings, signal, now, did } = job;
+  const { cluster, member, endpoint } = installation;
+  const errors: string[] = [];
+  const attempt = <Result>(task: Promise<Result>): Promise<Result | undefined> =>
+    task.catch((error: unknown) => {
+      signal.throwIfAborted();
+      errors.push(error instanceof Error ? error.message : String(error));
+      job.failed(error);
+      return undefined;
+    });
+  const site = { dir: settings.stateFolder, signal, now, did, cluster, backups: settings.backups };
+  await makeFolder(site.dir);
+  const certificates = new Map<string, Certificate>();
+  for (const [name, path] of Object.entries(certificatePaths(installation)))
+    certificates.set(name, await readCertificate(path));
+  await attempt(checkExpiry(certificates, now()));
+
+  const tls = await readClientFiles(installation.client ?? {});
+  const connect = (endpoints: string[]): EtcdClient => EtcdClient.connect({ endpoints, tls });
+  const client = connect([endpoint]);
+  try {
+    const status = await attempt(client.status(endpoint, { signal }));
+    const own = status && !status.learner ? { endpoint, status } : undefined;
+    const reports = (own && (await readReports(client, cluster, signal).catch(() => undefined))) ?? [];
+    const report = async (): Promise<void> => {
+      const time = await goodBackup.read(site.dir);
+      const next: UpkeepReport = {
+        member,
+        ...(time !== undefined && { backupAt: new Date(time).toISOString() }),
+        errors: [...errors],
+      };
+      // Writes only changes, so that an idle store stays idle. A full one takes none.
+      if (reports.some((each) => isDeepStrictEqual(each, next)) || own?.status.alarms.length !== 0) return;
+      await writeReport(client, cluster, next, signal);
+    };
+    const leads = own !== undefined && isLeader(own);
+    // Without a leader each host saves what it has: that may be all that is left.
+    if (own !== undefined && (leads || own.status.leader === 0n)) {
+      // The report tells whose backup it is, so it comes before the first one.
+      if (leads && reports.length === 0) await attempt(report());
+      await attempt(backUp(site, client, own, leads ? (lastBackupTime(reports) ?? 0) : 0));
+      await attempt(uploadDirCopy(site, settings.dirCopy));
+    }
+    if (leads) {
+      if (!settings.keepHistory) await attempt(compactOldHistory(client, site));
+      await attempt(defragment(job, client, connect));
+      await attempt(failOnAlarm(client, signal));
+    }
+    if (own !== undefined && own.status.leader !== 0n) await attempt(report());
+    const backupAt = Math.max(lastBackupTime(reports) ?? 0, (await goodBackup.read(site.dir)) ?? 0);
+    await attempt(writeMetrics(job, certificates, backupAt, errors.length));
+  } finally {
+    client.close();
+  }
+  return errors.length === 0;
+}
+
+/** Upkeep on the machine with DIR renews them long before they are due. */
+async function checkExpiry(certificates: ReadonlyMap<string, Certificate>, now: Date): Promise<void> {
+  const due = [...certificates].filter(([, certificate]) => now >= renewalTime(certificate));
+  if (due.length === 0) return;
+  const what = due
+    .map(([name, { notAfter }]) => `the ${name} certificate expires ${notAfter.toISOString()}`)
+    .join('; ');
+  throw new WizardError('key-elsewhere', what, { hint: 'on the machine with DIR: quorate upkeep' });
+}

@@ -1,0 +1,140 @@
+// With `admins` in the plan: one change at a time, from the newest copy of DIR, which is then stored for the others.
+
+import { hostname } from 'node:os';
+import { dirname } from 'node:path';
+import { buffer } from 'node:stream/consumers';
+import { makeFolder, operator, privateMode, replaceFile } from '#pki';
+import { WizardError } from '../../errors.js';
+import { encrypted } from '../../packaging/age.js';
+import { streamCompressedTar } from '../../packaging/tar.js';
+import { backupsOf, type Plan } from '../../plan/plan.js';
+import { pullLine } from '../../runtime/hosts/conflicts.js';
+import type { SharedHosts } from '../../runtime/runtime.js';
+import { runtimeFor } from '../../runtime/runtimes.js';
+import type { Session } from '../../session.js';
+import { visible } from '../../shown.js';
+import { backupFolder } from '../../store/backup-files.js';
+import {
+  type CopyHeader,
+  ensureSigningKey,
+  fingerprintOf,
+  localCopyPath,
+  ownFingerprint,
+  readHeader,
+  signCopy,
+} from '../../workspace/dir-copy.js';
+import { withLock } from '../../workspace/lock.js';
+import { digestOf, lastCopy, sharedEntries } from './contents.js';
+
+export interface SharingOptions {
+  /** For other administrators who wait. */
+  readonly command: string;
+  /** Whether the command reaches the hosts although none was deployed yet. */
+  readonly isDeployment: boolean;
+  readonly isReadOnly: boolean;
+  /** The plan after the command; undefined if it is invalid. */
+  readonly readPlan: () => Promise<Plan | undefined>;
+}
+
+const author = (): string => `${operator()}@${hostname()}`;
+
+async function hostsOf(session: Session, plan: Plan, isDeployment = false): Promise<SharedHosts | undefined> {
+  const runtime = runtimeFor(plan);
+  return isDeployment || (await runtime.isManaged(session.dir)) ? runtime.openSharedHosts?.(session) : undefined;
+}
+
+/** By member. Copies that DIR's key has not signed count as missing. */
+async function ownHeaders(
+  dir: string,
+  hosts: SharedHosts | undefined,
+): Promise<ReadonlyMap<string, CopyHeader | undefined>> {
+  const fingerprint = await ownFingerprint(dir);
+  const headers = [...((await hosts?.readHeaders()) ?? [])];
+  return new Map(
+    headers.map(([name, header]) => [name, header && fingerprintOf(header) === fingerprint ? header : undefined]),
+  );
+}
+
+/** Unlike a generation, a copy also follows changes that reach no member, such as `cert issue`. @throws WizardError `stale-dir` */
+async function refuseStale(dir: string, hosts: SharedHosts): Promise<void> {
+  const last = await lastCopy.read(dir);
+  if (last === undefined || last.digest === '') return;
+  const newer = [...(await ownHeaders(dir, hosts)).values()].find((header) => (header?.sequence ?? 0) > last.sequence);
+  if (newer === undefined) return;
+  const what = `${dir} is an outdated copy: ${visible(newer.by)} changed the cluster at ${newer.at}; nothing was changed`;
+  throw new WizardError('stale-dir', what, { hint: pullLine(dir) });
+}
+
+/** Stores a new copy if DIR has changed, and otherwise the last one on hosts that lack it. */
+async function storeCopy(session: Session, plan: Plan, recipients: readonly string[]): Promise<void> {
+  const { dir, now, say } = session;
+  const isFirst = (await ownFingerprint(dir)) === undefined;
+  const key = await ensureSigningKey(dir);
+  const hosts = await hostsOf(session, plan);
+  const [headers, last, digest] = [
+    await ownHeaders(dir, hosts),
+    await lastCopy.read(dir),
+    await digestOf(await sharedEntries(dir)),
+  ];
+  const known = Math.max(last?.sequence ?? 0, ...[...headers.values()].map((header) => header?.sequence ?? 0));
+  const sequence = digest === last?.digest ? last.sequence : known + 1;
+  const lacking = [...headers].filter(([, header]) => (header?.sequence ?? 0) < sequence).map(([name]) => name);
+  const path = localCopyPath(backupFolder(plan, dir), plan.cluster.name);
+  if (lacking.length === 0 && (await readHeader(path))?.sequence === sequence) return;
+
+  // First, so that the copy has this record, and no host is ever ahead of DIR.
+  await lastCopy.write(dir, { sequence, digest });
+  const ciphertext = await buffer(encrypted(streamCompressedTar(await sharedEntries(dir)), recipients));
+  const copy = signCopy(
+    { cluster: plan.cluster.name, sequence, by: author(), at: now().toISOString() },
+    ciphertext,
+    key,
+  );
+  if (isFirst)
+    say(
+      `every administrator needs the fingerprint of the copies of DIR for quorate pull; add this line to your age key file:\n# ${plan.cluster.name} ${await ownFingerprint(dir)}`,
+    );
+  const failures = (await hosts?.storeCopy(copy, lacking)) ?? [];
+  for (const { message } of failures) say(`warning: the copy of DIR was not stored: ${message}`);
+  if (hosts !== undefined && headers.size === 0)
+    say('warning: no host has got the copy of DIR; the next command that reaches one stores it');
+  if (backupsOf(plan).folder === undefined) await makeFolder(dirname(path));
+  await replaceFile(path, copy, privateMode);
+}
+
+/** @throws WizardError `busy`, `stale-dir`, and what `run` throws */
+export async function withSharedDir<Result>(
+  session: Session,
+  plan: Plan,
+  { command, isDeployment, isReadOnly, readPlan }: SharingOptions,
+  run: () => Promise<Result>,
+): Promise<Result> {
+  const { dir, signal, say } = session;
+  const hosts = await hostsOf(session, plan, isDeployment);
+  const change = async (): Promise<Result> => {
+    if (hosts !== undefined) await refuseStale(dir, hosts);
+    const store = async (): Promise<void> => {
+      const next = await readPlan();
+      const keys = next?.admins?.map(({ key }) => key);
+      if (next !== undefined && keys !== undefined)
+        await withLock(dir, { signal }, () => storeCopy(session, next, keys));
+    };
+    try {
+      return await run();
+    } catch (error) {
+      // What an outdated DIR has must not replace the newest copy.
+      if (error instanceof WizardError && error.code === 'stale-dir') isOutdated = true;
+      throw error;
+    } finally {
+      // Also after a failure: a revocation may have been recorded.
+      if (!isReadOnly && !isOutdated && !signal.aborted)
+        await store().catch((error: Error) => say(`warning: the copy of DIR was not stored: ${error.message}`));
+    }
+  };
+  let isOutdated = false;
+  return hosts === undefined || isReadOnly ? change() : hosts.withLease(`${author()} (quorate ${command})`, change);
+}
+
+/** For a DIR that continues after the newest copy was lost: its next copy replaces those on the hosts. */
+export const overruleCopies = (dir: string): Promise<void> =>
+  lastCopy.update(dir, (last) => last && { ...last, digest: '' });

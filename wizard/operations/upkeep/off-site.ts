@@ -1,0 +1,86 @@
+import { spawn } from 'node:child_process';
+import { createReadStream, createWriteStream } from 'node:fs';
+import { type FileHandle, open, rm } from 'node:fs/promises';
+import { pipeline } from 'node:stream/promises';
+import { within } from '#cluster';
+import { privateMode } from '#pki';
+import { shellArgument } from '#templates';
+import { WizardError } from '../../errors.js';
+import { encrypted } from '../../packaging/age.js';
+import { foreignOwner, type Owner } from '../../workspace/ownership.js';
+
+export interface OffSite {
+  /** With `{name}` for the name of the file. */
+  readonly command: string;
+  /** The age keys to encrypt to, if any. */
+  readonly recipients: readonly string[];
+  /** The command runs there. */
+  readonly dir: string;
+  readonly signal: AbortSignal;
+  readonly withinMs: number;
+}
+
+const saidMax = 2_000;
+
+/**
+ * Runs the plan's command with a file as its standard input, as the owner of `dir`.
+ * @throws WizardError `files-refused` with what the command said last
+ */
+export async function copyOffSite(
+  path: string,
+  name: string,
+  { command: template, recipients, dir, signal, withinMs }: OffSite,
+): Promise<void> {
+  const owner = await foreignOwner(dir);
+  const command = template.replaceAll('{name}', recipients.length === 0 ? name : `${name}.age`);
+  // Encrypted first: a command could not tell an input that ends early from a complete one.
+  const sent = recipients.length === 0 ? path : `${path}.part-${process.pid}`;
+  let file: FileHandle | undefined;
+  try {
+    if (sent !== path)
+      await pipeline(encrypted(createReadStream(path), recipients), createWriteStream(sent, { mode: privateMode }), {
+        signal,
+      });
+    file = await open(sent, 'r');
+    const input = file.fd;
+    const failure = await within(withinMs, signal, (late) => run(command, { input, dir, owner }, late));
+    signal.throwIfAborted();
+    if (failure === undefined) return;
+    const hint = `to try it: cd ${shellArgument(dir)} && sh -c ${shellArgument(command)} < ${shellArgument(path)}`;
+    throw new WizardError('files-refused', `the command of the plan ${failure}`, { command, hint });
+  } finally {
+    await file?.close();
+    if (sent !== path) await rm(sent, { force: true });
+  }
+}
+
+/** @returns how it failed; undefined if it did not */
+function run(
+  command: string,
+  { input, dir, owner }: { readonly input: number; readonly dir: string; readonly owner: Owner | undefined },
+  late: AbortSignal,
+): Promise<string | undefined> {
+  return new Promise((resolve) => {
+    const user = owner === undefined ? {} : { uid: owner.uid, gid: owner.gid };
+    // In a process group of its own, so that all of a pipeline can be ended.
+    const child = spawn('/bin/sh', ['-c', command], {
+      ...{ ...user, cwd: dir, detached: true, stdio: [input, 'ignore', 'pipe'] },
+    });
+    let said = '';
+    child.stderr?.setEncoding('utf8').on('data', (text: string) => {
+      said = `${said}${text}`.slice(-saidMax);
+    });
+    const end = (): void => {
+      if (child.pid !== undefined) process.kill(-child.pid, 'SIGKILL');
+      child.stderr?.destroy();
+    };
+    late.addEventListener('abort', end, { once: true });
+    child.once('error', (error) => resolve(`can't be run: ${error.message}`));
+    child.once('close', (code, killedBy) => {
+      late.removeEventListener('abort', end);
+      const how = killedBy === null ? `ended with exit code ${code}` : `was killed by ${killedBy}`;
+      const why = late.aborted ? 'did not end in time' : how;
+      resolve(code === 0 ? undefined : [why, said.trim()].filter((part) => part !== '').join(': '));
+    });
+  });
+}

@@ -1,0 +1,46 @@
+// upkeep.json on a member's host: what its timer does.
+
+import * as z from 'zod';
+import { backupRecipients, backupsOf, type Plan } from '../plan/plan.js';
+import { commonLayout } from './hosts/layout.js';
+
+export const hostUpkeepSchema = z.object({
+  version: z.literal(1),
+  backups: z.object({
+    folder: z.string(),
+    /** A folder that the plan names may be a disk that is not mounted, so it is not created. */
+    createsFolder: z.boolean(),
+    keep: z.int().positive(),
+    everyHours: z.int().positive(),
+    command: z.string().exactOptional(),
+    recipients: z.array(z.string()),
+  }),
+  keepHistory: z.boolean(),
+  /** The path of the copy of DIR. */
+  dirCopy: z.string(),
+  stateFolder: z.string(),
+  /** Its name in the node exporter's folder. */
+  metricsFile: z.string(),
+});
+
+export type HostUpkeep = z.infer<typeof hostUpkeepSchema>;
+
+export function hostUpkeepOf(plan: Plan): HostUpkeep {
+  const { prefix, backupFolder } = commonLayout(plan);
+  const { hostFolder, keep, everyHours, command } = backupsOf(plan);
+  return {
+    version: 1,
+    backups: {
+      folder: hostFolder ?? backupFolder,
+      createsFolder: hostFolder === undefined,
+      keep,
+      everyHours,
+      ...(command !== undefined && { command }),
+      recipients: [...backupRecipients(plan)],
+    },
+    keepHistory: plan.upkeep?.keepHistory === true,
+    dirCopy: `${backupFolder}/dir.copy`,
+    stateFolder: `/var/lib/${prefix}-upkeep`,
+    metricsFile: `${prefix}-host.prom`,
+  };
+}

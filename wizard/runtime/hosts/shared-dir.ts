@@ -1,0 +1,89 @@
+// What lets several administrators share a cluster: a lease on its hosts, and the copy of DIR there.
+
+import { randomUUID } from 'node:crypto';
+import { setTimeout as delay } from 'node:timers/promises';
+import { mapConcurrent } from '../../concurrent.js';
+import { WizardError } from '../../errors.js';
+import { archiveOf } from '../../packaging/release.js';
+import { visible } from '../../shown.js';
+import { type CopyHeader, parseHeader } from '../../workspace/dir-copy.js';
+import type { SharedHosts } from '../runtime.js';
+import { identifyHosts } from './generations.js';
+import { connectAll, Host, type HostContext, hostFailure } from './host.js';
+
+const leaseSeconds = 60;
+/** Longer than the lease of a machine that has died. */
+const waitMs = 90_000;
+const pollMs = 1000;
+
+/** Has to run within `withSshPool`. Hosts that do not answer are left out. */
+export function sharedHosts(context: HostContext): SharedHosts {
+  const { plan, signal, progress } = context;
+  /** Sorted, so that two commands never wait for each other. */
+  async function reachable(own = signal): Promise<readonly Host[]> {
+    const all = plan.members
+      .toSorted((a, b) => (a.name < b.name ? -1 : 1))
+      .map((member) => new Host({ ...context, signal: own }, member));
+    const failures = await connectAll(all, signal, false);
+    return all.filter((host) => !failures.has(host));
+  }
+
+  async function withLease<Result>(who: string, work: () => Promise<Result>): Promise<Result> {
+    const id = randomUUID();
+    // Not with the command's signal: the lease also ends after an interruption.
+    const hosts = await reachable(new AbortController().signal);
+    const take = async (host: Host): Promise<string | undefined> => {
+      const answer = await host.run('lease', [id, String(leaseSeconds), who]).catch(hostFailure);
+      return typeof answer === 'string' ? /^held (.*)/.exec(answer)?.[1] : undefined;
+    };
+    const held: Host[] = [];
+    let renewing: Promise<unknown> = Promise.resolve();
+    const timer = setInterval(
+      () => {
+        renewing = mapConcurrent(held, take).catch(() => undefined);
+      },
+      (leaseSeconds * 1000) / 4,
+    );
+    try {
+      const deadline = performance.now() + waitMs;
+      for (const host of hosts) {
+        for (let holder = await take(host); holder !== undefined; holder = await take(host)) {
+          const what = `${visible(holder)} is changing the cluster`;
+          if (performance.now() > deadline)
+            throw new WizardError('busy', what, { hint: 'wait until that has ended, then run quorate pull' });
+          progress(`waiting: ${what}`);
+          await delay(pollMs, undefined, { signal });
+        }
+        held.push(host);
+      }
+      return await work();
+    } finally {
+      clearInterval(timer);
+      await renewing;
+      await mapConcurrent(held, (host) => host.run('end_lease', [id]).catch(hostFailure));
+    }
+  }
+
+  return {
+    withLease,
+    async readHeaders() {
+      const answers = await mapConcurrent(await reachable(), async (host) => {
+        const text = await host.run('copy_header').catch(hostFailure);
+        const header: CopyHeader | undefined = typeof text === 'string' ? parseHeader(Buffer.from(text)) : undefined;
+        return [host.member.name, header] as const;
+      });
+      return new Map(answers);
+    },
+    async storeCopy(copy, names) {
+      const { hosts } = await identifyHosts(context, false);
+      const own = hosts.filter(
+        ({ member, installation, conflict }) =>
+          names.includes(member.name) && installation?.state === 'installed' && conflict === undefined,
+      );
+      const results = await mapConcurrent(own, ({ host }) =>
+        host.send('store_copy', archiveOf(copy)).catch(hostFailure),
+      );
+      return results.filter((result) => result !== undefined);
+    },
+  };
+}

@@ -1,0 +1,112 @@
+// The format of a signed and encrypted copy of DIR: a line of JSON, its Ed25519 signature in a second line, and an age file with a .tar.gz.
+
+import {
+  createPrivateKey,
+  createPublicKey,
+  generateKeyPairSync,
+  hash,
+  type KeyObject,
+  sign,
+  verify,
+} from 'node:crypto';
+import { open } from 'node:fs/promises';
+import { join } from 'node:path';
+import * as z from 'zod';
+import { privateMode, readTextIfPresent, writeNew } from '#pki';
+import { parseJson } from '../input.js';
+import { signingKeyFile } from './layout.js';
+
+export const maxCopyBytes = 256 * 1024 * 1024;
+const maxHeaderBytes = 4096;
+
+const headerSchema = z.object({
+  format: z.literal(1),
+  cluster: z.string(),
+  /** One more than that of the copy before. */
+  sequence: z.int().positive(),
+  /** USER@MACHINE */
+  by: z.string(),
+  at: z.iso.datetime(),
+  /** SPKI in base64. */
+  publicKey: z.base64(),
+  /** Of the age file. */
+  sha256: z.string(),
+});
+
+export type CopyHeader = z.infer<typeof headerSchema>;
+
+const spkiOf = (key: KeyObject): Buffer => createPublicKey(key).export({ type: 'spki', format: 'der' });
+
+export const fingerprintOf = ({ publicKey }: Pick<CopyHeader, 'publicKey'>): string =>
+  `SHA256:${hash('sha256', Buffer.from(publicKey, 'base64'), 'base64').replace(/=+$/, '')}`;
+
+export const fingerprintPattern = /SHA256:[A-Za-z0-9+/]{43}/g;
+
+async function readSigningKey(dir: string): Promise<KeyObject | undefined> {
+  const pem = await readTextIfPresent(join(dir, signingKeyFile));
+  return pem === undefined ? undefined : createPrivateKey(pem);
+}
+
+/** Undefined until DIR has signed a copy. */
+export async function ownFingerprint(dir: string): Promise<string | undefined> {
+  const key = await readSigningKey(dir);
+  return key && fingerprintOf({ publicKey: spkiOf(key).toString('base64') });
+}
+
+export async function ensureSigningKey(dir: string): Promise<KeyObject> {
+  const present = await readSigningKey(dir);
+  if (present !== undefined) return present;
+  const { privateKey } = generateKeyPairSync('ed25519');
+  await writeNew(join(dir, signingKeyFile), privateKey.export({ type: 'pkcs8', format: 'pem' }), privateMode);
+  return privateKey;
+}
+
+export function signCopy(
+  about: Pick<CopyHeader, 'cluster' | 'sequence' | 'by' | 'at'>,
+  ciphertext: Uint8Array,
+  key: KeyObject,
+): Buffer {
+  const header: CopyHeader = {
+    format: 1,
+    ...about,
+    publicKey: spkiOf(key).toString('base64'),
+    sha256: hash('sha256', ciphertext),
+  };
+  const line = JSON.stringify(header);
+  return Buffer.concat([
+    Buffer.from(`${line}\n${sign(null, Buffer.from(line), key).toString('base64')}\n`),
+    ciphertext,
+  ]);
+}
+
+/** @returns undefined unless the key that it names has signed it. Whose key that is, only its fingerprint tells */
+export function parseHeader(start: Buffer): CopyHeader | undefined {
+  const [line = '', signature = ''] = start.toString('utf8', 0, maxHeaderBytes).split('\n');
+  const header = parseJson(headerSchema, line);
+  if (header === undefined) return undefined;
+  try {
+    const key = createPublicKey({ key: Buffer.from(header.publicKey, 'base64'), type: 'spki', format: 'der' });
+    return verify(null, Buffer.from(line), key, Buffer.from(signature, 'base64')) ? header : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** Undefined for a file that is missing, or is no copy. */
+export async function readHeader(path: string): Promise<CopyHeader | undefined> {
+  const file = await open(path).catch(() => undefined);
+  const read = await file?.read(Buffer.alloc(maxHeaderBytes)).finally(() => file.close());
+  return read && parseHeader(read.buffer.subarray(0, read.bytesRead));
+}
+
+/** Undefined unless it is what the header has signed. */
+export function ciphertextOf(copy: Buffer, { sha256 }: CopyHeader): Buffer | undefined {
+  const ciphertext = copy.subarray(copy.indexOf('\n', copy.indexOf('\n') + 1) + 1);
+  return hash('sha256', ciphertext) === sha256 ? ciphertext : undefined;
+}
+
+/** Its name in off-site storage. */
+export const copyName = (cluster: string, sequence: number): string =>
+  `${cluster}-${String(sequence).padStart(6, '0')}.copy`;
+
+export const localCopyPath = (backupFolder: string, cluster: string): string => join(backupFolder, `${cluster}.copy`);
