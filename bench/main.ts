@@ -5,6 +5,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
+import { measureBackup } from './backup.js';
 import { begin, type Cluster, down, engines, project } from './clusters.js';
 import { measureHistory } from './history.js';
 import { measureIssuing } from './issuing.js';
@@ -87,6 +88,7 @@ const sections: Readonly<Record<string, readonly [how: string, work: () => Promi
   ],
   people: ['One run', async () => measurePeople(await beginBoth('people', 24_000))],
   history: ['Medians of 5 runs', async () => measureHistory(await beginBoth('history', 24_200))],
+  backup: ['One run', () => measureBackup(folder)],
   large: [
     `One filling; medians of ${rounds} rounds`,
     async () => measureLarge(await beginBoth('large', 23_600), Number(options.keys), rounds),

@@ -97,6 +97,14 @@ export async function diagnose(
   return asRoot(plan, dir, async (client) => {
     const serving = (await respondingMembers(client, signal)).filter(({ status }) => status.leader !== 0n);
     const alarms = alarmKinds(serving);
+    if (control === undefined && serving.length < plan.members.length)
+      throw new WizardError(
+        'unhealthy',
+        `${serving.length} of ${plan.members.length} members serve, and Quorate has not started them`,
+        {
+          hint: workspace.runtime.texts.restartMember(dir),
+        },
+      );
     if (control === undefined) return alarms.includes('NOSPACE') ? { kind: 'full' } : undefined;
     const serves = (member: Member): boolean => serving.some(({ endpoint }) => endpoint === clientUrl(member));
     const found = await mapConcurrent(plan.members, async (member): Promise<Casualty> => {

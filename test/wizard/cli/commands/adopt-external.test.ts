@@ -64,6 +64,8 @@ judges.test('status, backups and access work without the CA key, and no CA is cr
   const { dir, run, done, etcdctl, adopt } = await startMember(t, true);
   t.regex((await run(`${adopt} --external`)).stderr, /another tool keeps running the members/);
   t.regex(await done('status'), /node1 server +364 days left/);
+  t.regex(await done('recover'), /needs no recovery/);
+  t.is((await run('recover --replace node1 --yes')).code, 2);
   await done('upkeep');
   t.is(readdirSync(join(dir, 'backups')).filter((name) => name.endsWith('.db')).length, 1);
   await done('role add reader --read /app/');
