@@ -46,3 +46,4 @@ replay(
   'an approved user is told to renew during a rotation',
   'included 1 portal: request cy writer; rotate; finish',
 );
+replay('servers', 'members that restart without their data count as lost', 'included 3: restore; lose-majority m3');

@@ -37,7 +37,9 @@ export async function renewExpired(workspace: Workspace): Promise<void> {
   await deliverChanges(workspace, ['certificates']);
 }
 
-/** @throws WizardError `unhealthy` for those that do not serve afterwards */
+const inspectEveryMs = 5000;
+
+/** @throws WizardError `unhealthy` for those that do not serve afterwards, unless one turns out to have lost its data */
 export async function restartSilent(
   workspace: Workspace,
   control: MemberControl,
@@ -45,9 +47,18 @@ export async function restartSilent(
 ): Promise<void> {
   const { plan, dir, runtime, signal, say } = workspace;
   await mapConcurrent(members, (member) => control.restart(member));
-  const silent = await asRoot(plan, dir, (client) =>
-    pollHealth(client, members, { signal, timeoutMs: runtime.startTimeoutMs }),
-  );
+  const deadline = performance.now() + runtime.startTimeoutMs;
+  const poll = () => asRoot(plan, dir, (client) => pollHealth(client, members, { signal, timeoutMs: inspectEveryMs }));
+  let silent = await poll();
+  while (silent.size > 0 && performance.now() < deadline) {
+    const facts = await mapConcurrent(
+      members.filter(({ name }) => silent.has(name)),
+      control.inspect,
+    );
+    // Some losses only show when the member starts.
+    if (facts.some(({ state }) => state === 'lost')) return;
+    silent = await poll();
+  }
   const names = [...silent.keys()].join(' ');
   if (silent.size > 0)
     throw new WizardError('unhealthy', `these members do not serve after a restart: ${names}`, {

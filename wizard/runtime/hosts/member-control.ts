@@ -1,9 +1,13 @@
 import { WizardError } from '../../errors.js';
 import { unpackStream } from '../../packaging/tar.js';
 import type { Member } from '../../plan/plan.js';
+import { fatalLine, lostDataError } from '../log-patterns.js';
 import type { DataFacts, MemberControl } from '../member-control.js';
 import { judgeHosts } from './conflicts.js';
 import { connectAll, Host, type HostContext, hostFailure, requireAll } from './host.js';
+
+/** Enough for one start of etcd, with a stack trace. */
+const exitLines = 80;
 
 /** Has to run within `withSshPool`. */
 export function hostControl(context: HostContext): MemberControl {
@@ -25,9 +29,15 @@ export function hostControl(context: HostContext): MemberControl {
     const [judged] = await judgeHosts([{ member, installation: facts.installation }], context);
     // Nothing may be done on a host that another cluster has now.
     if (judged?.conflict !== undefined) return { state: 'unreachable', why: judged.conflict.what };
-    return facts.data.length > 0
-      ? { state: 'present' }
-      : { state: 'lost', why: `${layout.dataFolder(member)} is empty` };
+    if (facts.data.length === 0) return { state: 'lost', why: `${layout.dataFolder(member)} is empty` };
+    // A member that is restarted without its data creates files before it exits.
+    const log = facts.crashes > 0 || facts.hasFailed ? await host.run('log', [String(exitLines)]) : '';
+    const isLost = log
+      .split('\n')
+      .some((line) => (fatalLine.test(line) && lostDataError.test(line)) || /^hint: .*member replace/.test(line));
+    return isLost
+      ? { state: 'lost', why: 'it keeps exiting, because its data is missing or damaged' }
+      : { state: 'present' };
   }
 
   return {

@@ -3,6 +3,7 @@ import { WizardError } from '../../errors.js';
 import type { Member, Plan } from '../../plan/plan.js';
 import { majorityOf } from '../../plan/plan.js';
 import { startTimeOf } from '../../workspace/process-identity.js';
+import { lostDataError } from '../log-patterns.js';
 import type { MemberFault } from '../runtime.js';
 import { wasMember } from './known-members.js';
 import { clusterOf, dataState } from './member-data.js';
@@ -94,16 +95,12 @@ export async function faultsOfSilent(
   return [...known, ...hung.filter((fault) => fault !== undefined)];
 }
 
-/** Errors after which a restart does not help, in the words of both engines. */
-const lostData =
-  /damaged|not whole|no usable store|is missing|already been (started|bootstrapped)|cannot open database|invalid database|crc mismatch|\bwal: |\bsnap(shotter)?: |out of range|removed from the cluster/i;
-
 /** A member does not know how it is started: after a full disk, say. */
 const withCommand = (hint: string | undefined, dir: string): string | undefined =>
   hint?.includes('start the member again') === true ? `${hint}: ${upLine(dir)}` : hint;
 
 function faultOfWords(dir: string, name: string, { text, hint }: ExitReason): MemberFault {
-  const isLost = lostData.test(text) || hint?.includes('member replace') === true;
+  const isLost = lostDataError.test(text) || hint?.includes('member replace') === true;
   const next = isLost ? replaceLine(name, dir) : (withCommand(hint, dir) ?? `look at its log: ${logPath(dir, name)}`);
   return { name, why: text.replace(/\s*\n\s*/g, ' '), next };
 }

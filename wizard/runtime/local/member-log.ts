@@ -1,6 +1,7 @@
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { runFolder } from '../../workspace/layout.js';
+import { fatalLine } from '../log-patterns.js';
 
 // Reads from a member's log why it ended. The log has JSON lines, and at its end the error in plain text.
 
@@ -51,15 +52,12 @@ const hintStart = 'hint: ';
 /** A line that a running member writes: JSON, or etcd 3.4's `2026-01-31 12:00:00.000000 I | …`. */
 const ordinary = /^\{"level":"(debug|info|warn|error)"|^\d{4}-\d\d-\d\d [\d:.]+ [DINWE] \| /;
 
-/** The last line of etcd; a stack trace may follow. */
-const fatal = /^\{"level":"(fatal|panic|dpanic)"|^\d{4}-\d\d-\d\d [\d:.]+ C \| |^panic: /;
-
 /** The error that a member ended with: what `quorate serve` prints as `error: …`, `hint: …`, or etcd's last fatal line. */
 function finalError(lines: readonly string[]): ExitReason | undefined {
   const said = lines.slice(lines.findLastIndex((line) => ordinary.test(line)) + 1);
   const from = said.findIndex((line) => line.startsWith(errorStart));
   if (from === -1) {
-    const last = said.find((line) => fatal.test(line));
+    const last = said.find((line) => fatalLine.test(line));
     return last === undefined ? undefined : { text: fatalText(last) };
   }
   const at = said.findIndex((line, position) => position > from && line.startsWith(hintStart));

@@ -1,0 +1,64 @@
+import { execFile } from 'node:child_process';
+import { copyFile, readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { main } from '../wizard/cli/commands/quorate.js';
+import { adminIn, programOf } from './quorate.js';
+import { bootServers, onServers } from './servers.js';
+
+onServers.test('a failing upload and a full disk are reported, and cost no backup', async (t) => {
+  t.timeout(300_000);
+  const booted = await bootServers(t, 1);
+  const [host] = booted.servers;
+  const { dir, quorate, done } = await adminIn(t, booted);
+  const config = join(dir, 'ssh_config');
+  const usual = await readFile(booted.sshConfig, 'utf8');
+  await writeFile(config, usual);
+  const plan = `version: 1
+cluster: { name: demo, engine: etcd, run: systemd, ssh: { config: ${config} } }
+members: [{ name: m1, host: ${host.address} }]
+upkeep: { onHosts: true, backups: { keep: 1, hostFolder: /mnt/backups, command: 'cat >/mnt/remote/{name}' } }
+`;
+  await writeFile(join(dir, 'quorate.yaml'), plan);
+  await done('deploy', '--script', dir, ...programOf('etcd'));
+  await copyFile(join(dir, 'install-m1.sh'), join(host.disk, 'root/install.sh'));
+  await host.run(
+    'sh install.sh && systemctl stop quorate-upkeep.timer && mkdir -p /mnt/backups /var/lib/prometheus/node-exporter',
+  );
+  await done('bootstrap');
+  const upkeep = () => host.run('quorate upkeep 2>&1; echo "exit $?"');
+  const old = 'demo-20200101T000000Z.db';
+
+  await host.run(`mount -t tmpfs -o size=1m small /mnt/backups && echo good >/mnt/backups/${old}`);
+  t.regex(await upkeep(), /has [\d.]+ MB free, and a backup needs[\s\S]*exit 1/);
+  t.is(await host.run('ls /mnt/backups'), `${old}\n`);
+
+  await host.run('umount /mnt/backups');
+  t.regex(await upkeep(), /the command of the plan ended with exit code[\s\S]*exit 1/);
+  const saved = await host.run('ls /mnt/backups');
+  t.notRegex(await upkeep(), /saved/);
+  const failing = await quorate('status');
+  t.regex(failing.stdout, /last good backup: none yet/);
+  t.regex(failing.stderr, /upkeep on the host of m1: the command of the plan/);
+
+  await host.run('mkdir /mnt/remote');
+  t.regex(await upkeep(), /copied .*\nexit 0/);
+  t.is(await host.run('ls /mnt/remote'), saved);
+  t.notRegex((await quorate('status')).stderr, /upkeep on the host/);
+  t.regex(
+    await host.run('cat /var/lib/prometheus/node-exporter/*.prom'),
+    /^quorate_host_backup_timestamp_seconds\S+ [1-9]/m,
+  );
+
+  // A login that only works with an agent.
+  await done('deploy', '--yes');
+  const [, key] = /IdentityFile (.*)/.exec(usual) ?? [];
+  await writeFile(config, usual.replace(/^ *Identit.*\n/gm, ''));
+  const command = `ssh-add -q ${key} && ${process.execPath} ${main} upkeep --install --dir ${dir}`;
+  // Without systemd it only prints a line for cron.
+  const { stderr } = await promisify(execFile)(
+    ...booted.admin('unshare', '--mount', 'ssh-agent', 'sh', '-c', `mount -t tmpfs none /run && ${command}`),
+  );
+  t.regex(stderr, /the timer has no SSH agent, and can't log in to m1/);
+  t.regex((await quorate('upkeep')).stderr, /hosts: m1: .* refuses the login/);
+});
