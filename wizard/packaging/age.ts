@@ -48,7 +48,7 @@ export async function* decrypted(
   } catch (cause) {
     if (cause instanceof Error && cause.message.includes('no identity matched'))
       throw new WizardError('files-refused', `${where} was not encrypted for the key in ${path}`, {
-        hint: "use the key of somebody who was in the plan's admins when it was saved",
+        hint: 'use the key of an administrator who was in the plan when it was saved',
       });
     const reason = cause instanceof Error ? cause.message : String(cause);
     throw new WizardError(

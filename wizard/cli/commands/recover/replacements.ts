@@ -37,7 +37,7 @@ export function replacementsFor(lost: readonly Casualty[], given: Replacements):
   if (names.length > 0)
     throw usage(
       `the hosts of ${names.join(', ')} can't be used; nothing was changed`,
-      `bring them back. If they are gone for good: quorate recover --replace ${names.map((name) => `${name}=ADDRESS`).join(' ')}, or --drop ${names.join(' ')}`,
+      `bring them back. If they are permanently lost: quorate recover --replace ${names.map((name) => `${name}=ADDRESS`).join(' ')}, or --drop ${names.join(' ')}`,
     );
   return new Map(lost.map(({ member }) => [member.name, given.has(member.name) ? given.get(member.name) : member]));
 }
