@@ -1,6 +1,6 @@
 import { once } from 'node:events';
-import { stat } from 'node:fs/promises';
-import { createServer, type Server } from 'node:net';
+import { closeSync, fstatSync, openSync } from 'node:fs';
+import { createServer } from 'node:net';
 import { ClusterError, messageOf } from '../../errors.js';
 import { abstractSocketHolder } from '../../listener/port-holder.js';
 
@@ -9,31 +9,38 @@ import { abstractSocketHolder } from '../../listener/port-holder.js';
  * the kernel removes it when the process ends for any reason, so it never becomes stale. Other systems have no lock.
  */
 export class FolderLock {
-  readonly #server: Server | undefined;
+  #release: (() => void) | undefined;
 
-  private constructor(server: Server | undefined) {
-    this.#server = server;
+  private constructor(release?: () => void) {
+    this.#release = release;
   }
 
   /** @throws ClusterError data-dir-refused when another process has locked the folder, with its name if possible */
   static async take(folder: string): Promise<FolderLock> {
-    if (process.platform !== 'linux') return new FolderLock(undefined);
-    const { dev, ino } = await stat(folder, { bigint: true });
+    if (process.platform !== 'linux') return new FolderLock();
+    // Kept open: if the folder is deleted, no new folder can get its inode, and with it this lock.
+    const descriptor = openSync(folder, 'r');
+    const { dev, ino } = fstatSync(descriptor, { bigint: true });
     const name = `quorate-${dev}-${ino}`;
     const server = createServer((socket) => socket.destroy());
     try {
       server.listen(`\0${name}`);
       await once(server, 'listening');
     } catch (cause) {
+      closeSync(descriptor);
       if ((cause as NodeJS.ErrnoException).code !== 'EADDRINUSE') throw notLocked(folder, cause);
       throw held(folder, (await abstractSocketHolder(name)) ?? 'another process', cause);
     }
     server.unref();
-    return new FolderLock(server);
+    return new FolderLock(() => {
+      server.close();
+      closeSync(descriptor);
+    });
   }
 
   release(): void {
-    this.#server?.close();
+    this.#release?.();
+    this.#release = undefined;
   }
 }
 
