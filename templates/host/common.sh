@@ -128,7 +128,8 @@ run_action() {
     lease | end_lease | copy_header) "$action" "$@" ;;
     # These take the lock once their input is complete.
     record | upload_release | upload_tools | upload_files | take_over | receive_data | store_copy) "$action" "$@" ;;
-    inspect | set_new_cluster | switch_release | roll_back | confirm | stop | remove_portal | remove_upkeep) lock; "$action" "$@" ;;
+    inspect | set_new_cluster | switch_release | roll_back | confirm | stop) lock; "$action" "$@" ;;
+    remove_portal | remove_upkeep | remove_tools) lock; "$action" ;;
     retire_data | archive_data | use_data | send_data | start_alone | remove | remove_data) lock; "$action" "$@" ;;
     start | restart) lock; start "$action"; rm -f "$due" "$left" "$left".* ;;
     *) fail "unknown action: $action" ;;

@@ -126,6 +126,8 @@ install_files() {
   if [ -e "$units/$portal.service" ] && was_installed "^$etc/portal/|/$portal.service\$"; then
     systemctl enable --quiet "$portal"
     systemctl restart "$portal"
+    # Where an earlier release kept the portal's program.
+    grep -q "/opt/$portal/" "$units/$portal.service" || rm -rf "/opt/${portal:?}"
   fi
 }
 
@@ -139,6 +141,11 @@ upload_tools() {
   [ -e "$bin/quorate" ] || ln -sf "$tools/current/bin/quorate" "$bin/quorate"
   systemctl try-restart "$portal" 2>/dev/null || true
   for home in "$tools"/*-????????; do [ "$home" = "$2" ] || rm -rf "$home"; done
+}
+
+remove_tools() {
+  case $(readlink "$bin/quorate" || true) in "$tools"/*) rm "$bin/quorate" ;; esac
+  rm -rf "$tools"
 }
 
 remove_portal() {
@@ -206,8 +213,7 @@ uninstall() {
   rmdir "$units/$unit.service.d" 2>/dev/null || true
   remove_portal
   remove_upkeep
-  case $(readlink "$bin/quorate" || true) in "$tools"/*) rm "$bin/quorate" ;; esac
-  rm -rf "$tools"
+  remove_tools
   # VERSION-HASH is ours: others may have put something beside it.
   for home in "/opt/$unit"/*-????????; do
     [ -d "$home/bin" ] || continue

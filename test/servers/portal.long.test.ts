@@ -70,7 +70,12 @@ for (const engine of engines)
       text.replace(`\n  host: ${h1.address}`, `\n  host: ${h2.address}`).replace('member: m1', 'member: m2'),
     );
     const [, address = ''] = /renew\.sh --portal '(.*)'/.exec(await done('deploy', '--yes')) ?? [];
-    t.is(await h1.run('ls -d /etc/systemd/system/quorate-portal.service /etc/quorate/portal 2>/dev/null || true'), '');
+    t.is(
+      await h1.run(
+        'ls -d /opt/quorate-tools /etc/systemd/system/quorate-portal.service /etc/quorate/portal 2>/dev/null || true',
+      ),
+      '',
+    );
     await done('member', 'remove', 'm1', '--yes');
     await until(
       'the kit renews at the moved portal',

@@ -32,6 +32,7 @@ type ScriptAction =
   | 'confirm'
   | 'upload_files'
   | 'upload_tools'
+  | 'remove_tools'
   | 'remove_portal'
   | 'remove_upkeep'
   | 'lease'

@@ -98,14 +98,16 @@ export async function inspectHosts(context: HostContext, request: RolloutRequest
       texts: facts.texts,
       isMoved,
     };
+    const needsTools = files.has(layout.portalUnit) || files.has(layout.upkeepTimer);
     const wantedTools =
-      needsRelease && (files.has(layout.portalUnit) || files.has(layout.upkeepTimer))
+      needsRelease && needsTools
         ? await layout.toolsRelease?.({ ...request.release, architecture: facts.architecture, signal, say, progress })
         : undefined;
     const toolsRelease = wantedTools?.id === facts.toolsRelease ? undefined : wantedTools;
-    // To the planner it is one more file that needs no restart of the member. The first one comes with the unit that starts it.
-    const scope = facts.toolsRelease === undefined ? 'settings' : 'version';
-    const toolsChange = toolsRelease && ({ path: layout.toolsLink, scope, effect: 'live' } as const);
+    // To the planner it is one more file that needs no restart of the member. It comes and goes with the units that start it.
+    const scope = needsTools && facts.toolsRelease !== undefined ? 'version' : 'settings';
+    const isChanged = needsTools ? toolsRelease?.archive !== undefined : facts.toolsRelease !== undefined;
+    const toolsChange = isChanged && ({ path: layout.toolsLink, scope, effect: 'live' } as const);
     const state: HostState = {
       isInstalled,
       isRunning: isForeign ? facts.foreign?.version !== undefined : facts.runs && !runsForeignEtcd(facts),

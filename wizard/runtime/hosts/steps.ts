@@ -34,8 +34,10 @@ async function perform({ dir, layout }: HostContext, { step, target }: Task): Pr
     case 'upload': {
       if (step.paths.includes(layout.portalUnit) && !files.has(layout.portalUnit)) await host.run('remove_portal');
       if (step.paths.includes(layout.upkeepTimer) && !files.has(layout.upkeepTimer)) await host.run('remove_upkeep');
-      if (step.paths.includes(layout.toolsLink) && toolsRelease?.archive !== undefined)
-        await host.send('upload_tools', await toolsRelease.archive(), [toolsRelease.id]);
+      if (step.paths.includes(layout.toolsLink))
+        await (toolsRelease?.archive === undefined
+          ? host.run('remove_tools')
+          : host.send('upload_tools', await toolsRelease.archive(), [toolsRelease.id]));
       const chosen = new Map([...files].filter(([path]) => step.paths.includes(path)));
       return chosen.size > 0 && host.send('upload_files', await packFiles(chosen), step.restartFor);
     }
