@@ -35,6 +35,8 @@ export interface Monitored {
   /** What a person types to start a member that is down, and on which machine. */
   readonly start: string;
   readonly backupEveryHours: number;
+  /** The unit that does upkeep on the hosts, if they do it. */
+  readonly hostUpkeepUnit?: string;
   /** When the client certificate of Prometheus expires. */
   readonly accessEnds: Date;
 }
@@ -192,10 +194,36 @@ function upkeepAlerts(monitored: Monitored): readonly Alert[] {
   ];
 }
 
+/** These need neither DIR nor its machine. */
+function hostAlerts(monitored: Monitored): readonly Alert[] {
+  const { cluster, backupEveryHours, hostUpkeepUnit } = monitored;
+  if (hostUpkeepUnit === undefined) return [];
+  const hosts = selector({ job: nodesJob(monitored), cluster });
+  const runbook = `on the hosts: journalctl --unit=${hostUpkeepUnit}`;
+  return [
+    {
+      name: 'HostBackupTooOld',
+      severity: 'warning',
+      lasts: '1h',
+      when: `time() - max(quorate_host_backup_timestamp_seconds${hosts}) > ${2 * backupEveryHours * hourSeconds}`,
+      summary: `no host has saved a backup in the last ${2 * backupEveryHours} hours`,
+      runbook,
+    },
+    {
+      name: 'HostUpkeepFails',
+      severity: 'warning',
+      lasts: '1h',
+      when: `quorate_host_upkeep_errors${hosts} > 0`,
+      summary: 'upkeep on the host of {{ $labels.member }} fails, or its certificates are due for renewal',
+      runbook,
+    },
+  ];
+}
+
 /** Alert rules of Prometheus. Each has a `runbook`: what to type when it fires. */
 export function alertRules(monitored: Monitored): string {
   const { cluster } = monitored;
-  const alerts = [...quorumAlerts(monitored), ...diskAlerts(monitored), ...upkeepAlerts(monitored)];
+  const alerts = [quorumAlerts, diskAlerts, upkeepAlerts, hostAlerts].flatMap((group) => group(monitored));
   const rules = alerts.map(({ name, severity, lasts, when, summary, runbook }) => ({
     ...{ alert: name, expr: when, for: lasts, labels: { severity, cluster } },
     annotations: { summary: `${cluster}: ${summary}`, runbook },

@@ -40,6 +40,7 @@ upkeep: { onHosts: true, backups: { keep: 1, hostFolder: /mnt/backups, command: 
   const failing = await quorate('status');
   t.regex(failing.stdout, /last good backup: none yet/);
   t.regex(failing.stderr, /upkeep on the host of m1: the command of the plan/);
+  t.regex((await quorate('doctor')).stdout, /m1.*the command of the plan/);
 
   await host.run('mkdir /mnt/remote');
   t.regex(await upkeep(), /copied .*\nexit 0/);

@@ -65,6 +65,8 @@ const dir = '/srv/{{x}}';
 const ofMember = (metric: string, name = 'm1', more = ''): string =>
   `${metric}{job="etcd-demo",member="${name}"${more}}`;
 const ofUpkeep = (metric: string, more = ''): string => `quorate_${metric}{job="node-demo",dir="${dir}"${more}}`;
+const ofHost = (metric: string, name = 'm1'): string =>
+  `quorate_host_${metric}{job="node-demo",cluster="demo",member="${name}"}`;
 const fsync = (le: string): string => ofMember('etcd_disk_wal_fsync_duration_seconds_bucket', 'm1', `,le="${le}"`);
 const disk = (kind: string): string => `node_filesystem_${kind}_bytes{job="node-demo",fstype="ext4",mountpoint="/"}`;
 const renewal = ofUpkeep('certificate_renewal_timestamp_seconds', ',name="app"');
@@ -103,6 +105,9 @@ const cases: readonly (readonly [changes: Series, alerts: readonly string[]])[] 
   [{ [ofUpkeep('backup_timestamp_seconds')]: daysAgo(1) }, []],
   [{ [ofUpkeep('backup_timestamp_seconds')]: daysAgo(2) }, ['BackupTooOld']],
   [{ [ofUpkeep('upkeep_late_tasks')]: 1 }, ['UpkeepFails']],
+  [{ [ofHost('backup_timestamp_seconds')]: daysAgo(2) }, ['HostBackupTooOld']],
+  [{ [ofHost('backup_timestamp_seconds')]: daysAgo(2), [ofHost('backup_timestamp_seconds', 'm2')]: 0 }, []],
+  [{ [ofHost('upkeep_errors')]: 1 }, ['HostUpkeepFails']],
   [{ [checked]: daysAgo(1) }, ['UpkeepNotWatched']],
   [{ [checked]: '_x120' }, ['UpkeepNotWatched']],
 ];
@@ -129,6 +134,7 @@ judge('promtool').test('each alert fires when it should, and none for a healthy 
   const judged = async (accessEnds: number, tests: readonly object[]): Promise<void> => {
     const rules = alertRules({
       ...{ cluster: 'demo', dir, start: 'quorate up', backupEveryHours: 24, nodes: ['m1:9100'] },
+      hostUpkeepUnit: 'quorate-upkeep',
       members: ['m1', 'm2', 'm3'].map((name) => ({ name, target: `${name}:2379` })),
       accessEnds: new Date(accessEnds * 1000),
     });

@@ -23,6 +23,7 @@ import { type Plan, root } from '../plan/plan.js';
 import { isStopped, runtimeFor } from '../runtime/runtimes.js';
 import type { Session } from '../session.js';
 import { asRoot, servesKubernetes } from '../store/client.js';
+import { requestStatuses } from '../store/maintenance.js';
 import type { Tls } from '../store/pages.js';
 import { hintOf, isOfAccess } from '../store-hints.js';
 import { adminFiles } from '../workspace/admin-files.js';
@@ -43,8 +44,9 @@ import {
   upkeepFindings,
 } from './files.js';
 import { type DoctorFinding, error, fromVerified, note, sorted, warning } from './finding.js';
+import { hostUpkeepFindings } from './host-upkeep.js';
 import type { Seen } from './members.js';
-import { hashFindings, membershipFindings, seeMembers, statusFindings } from './members.js';
+import { hashFindings, membershipFindings, statusFindings, withoutStatus } from './members.js';
 import { diskFindings, quotaFindings, scrape } from './metrics.js';
 
 const timeoutMs = 4_000;
@@ -192,7 +194,11 @@ async function examineOwn(plan: Plan, around: Surroundings, ofAccess: OfAccess):
   const read = async (path: string): Promise<string> => (await readTextIfPresent(join(dir, path))) ?? '';
   return asRoot(plan, dir, async (client) => {
     const tls = { ca: await read(files.ca), cert: await read(files.certificate), key: await read(files.key) };
-    return examineLive(client, tls, plan, around, ofAccess);
+    const [live, upkeep] = await Promise.all([
+      examineLive(client, tls, plan, around, ofAccess),
+      hostUpkeepFindings(client, plan, around),
+    ]);
+    return [...live, ...upkeep];
   });
 }
 
@@ -242,11 +248,11 @@ async function examineLive(
   ofAccess: OfAccess,
 ): Promise<DoctorFinding[]> {
   const { seen, found } = await within(timeoutMs, around.signal, async (late) => {
-    const { seen, silent } = await seeMembers(client, late);
+    const { responses: seen, failures } = await requestStatuses(client, late);
     around.signal.throwIfAborted();
     // For members of a plan the TLS checks report this.
     const found = [
-      ...(plan === undefined ? silent : []),
+      ...(plan === undefined ? failures.map(withoutStatus) : []),
       ...statusFindings(seen),
       ...(plan === undefined ? [] : versionFindings(plan, seen)),
     ];

@@ -1,8 +1,9 @@
-import { ClusterError, type EtcdClient, idText, type MemberInfo, type MemberStatus } from '#cluster';
+import { ClusterError, type EtcdClient, idText, type MemberInfo } from '#cluster';
 import { hostOfUrl, isLoopback, isUnspecified } from '../plan/address.js';
 import type { Plan } from '../plan/plan.js';
 import { majorityOf } from '../plan/plan.js';
 import { quoted } from '../shown.js';
+import type { StatusResults } from '../store/maintenance.js';
 import { hintOf, isOfAccess } from '../store-hints.js';
 import { type DoctorFinding, error, note, warning } from './finding.js';
 
@@ -14,32 +15,10 @@ const slowMs = 1_000;
 const lagMax = 5_000;
 const othersMax = 16;
 
-/** The status of a member, and how long the request took. */
-export interface Seen {
-  readonly endpoint: string;
-  readonly status: MemberStatus;
-  readonly tookMs: number;
-}
-
-/** Requests the status of all members. */
-export async function seeMembers(
-  client: EtcdClient,
-  signal: AbortSignal,
-): Promise<{ readonly seen: readonly Seen[]; readonly silent: readonly DoctorFinding[] }> {
-  const asked = client.endpoints.map(async (endpoint) => {
-    const began = performance.now();
-    const status = await client.status(endpoint, { signal, timeoutMs });
-    return { endpoint, status, tookMs: performance.now() - began };
-  });
-  const settled = await Promise.allSettled(asked);
-  const silent = settled.flatMap((each, at) =>
-    each.status === 'fulfilled' ? [] : [withoutStatus(client.endpoints[at] ?? '', each.reason)],
-  );
-  return { seen: settled.flatMap((each) => (each.status === 'fulfilled' ? [each.value] : [])), silent };
-}
+export type Seen = StatusResults['responses'][number];
 
 /** A rejected request proves that the member is reachable: since etcd 3.5 the status needs a user, or the role root. */
-const withoutStatus = (endpoint: string, cause: unknown): DoctorFinding =>
+export const withoutStatus = ({ endpoint, cause }: StatusResults['failures'][number]): DoctorFinding =>
   cause instanceof ClusterError && isOfAccess(cause)
     ? warning('not-let-in', endpoint, reasonOf(cause), hintOf(cause))
     : error('unreachable', endpoint, reasonOf(cause));

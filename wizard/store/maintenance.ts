@@ -15,15 +15,30 @@ export interface EndpointStatus {
   readonly status: MemberStatus;
 }
 
+export interface StatusResults {
+  readonly responses: readonly (EndpointStatus & { readonly tookMs: number })[];
+  readonly failures: readonly { readonly endpoint: string; readonly cause: unknown }[];
+}
+
+/** Requests the status of all endpoints. */
+export async function requestStatuses(client: EtcdClient, signal: AbortSignal): Promise<StatusResults> {
+  const began = performance.now();
+  const results = await Promise.all(
+    client.endpoints.map((endpoint) =>
+      client.status(endpoint, { signal, timeoutMs: answerMs }).then(
+        (status) => ({ endpoint, status, tookMs: performance.now() - began }),
+        (cause: unknown) => ({ endpoint, cause }),
+      ),
+    ),
+  );
+  return { responses: results.filter((each) => 'status' in each), failures: results.filter((each) => 'cause' in each) };
+}
+
 /** The status of the endpoints that answer. */
 export async function respondingMembers(client: EtcdClient, signal: AbortSignal): Promise<readonly EndpointStatus[]> {
-  const asked = client.endpoints.map(async (endpoint) => ({
-    endpoint,
-    status: await client.status(endpoint, { signal, timeoutMs: answerMs }),
-  }));
-  const answers = await Promise.allSettled(asked);
+  const { responses } = await requestStatuses(client, signal);
   signal.throwIfAborted();
-  return answers.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value] : []));
+  return responses;
 }
 
 export const isLeader = ({ status }: EndpointStatus): boolean => status.leader === status.header.memberId;

@@ -17,7 +17,8 @@ import { renew } from '../../certificates/renew/renew.js';
 import { parseSingleRequest } from '../../certificates/single-request.js';
 import { WizardError } from '../../errors.js';
 import { urlHost } from '../../plan/address.js';
-import { backupsOf, clientUrl, type Plan, root } from '../../plan/plan.js';
+import { backupsOf, clientUrl, hasHostUpkeep, type Plan, root } from '../../plan/plan.js';
+import { commonLayout } from '../../runtime/hosts/layout.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
 import type { Session } from '../../session.js';
 import { openAuthorityOf } from '../../workspace/authority.js';
@@ -107,6 +108,7 @@ function monitoredOf(plan: Plan, dir: string, accessEnds: Date): Monitored {
     dir,
     start: texts.restartMember(dir),
     backupEveryHours: backupsOf(plan).everyHours,
+    ...(hasHostUpkeep(plan) && { hostUpkeepUnit: `${commonLayout(plan).prefix}-upkeep` }),
     accessEnds,
   };
 }
