@@ -8,6 +8,8 @@ export interface DataFacts {
 
 /** Works on single members without asking the cluster, which may have no quorum. Methods throw WizardError. */
 export interface MemberControl {
+  /** Whether restored data is created where the members use it. Otherwise it has to be uploaded. */
+  readonly restoresInPlace: boolean;
   inspect(member: Member): Promise<DataFacts>;
   /** The last lines of its log. */
   log(member: Member, lines: number): Promise<string>;

@@ -5,7 +5,7 @@ import { servedBy } from '../../certificates/in-use.js';
 import { heldCertificates } from '../../certificates/renew/held.js';
 import { mapConcurrent } from '../../concurrent.js';
 import { WizardError } from '../../errors.js';
-import { clientUrl, type Member, majorityOf, root } from '../../plan/plan.js';
+import { clientUrl, type Member, majorityOf, type Plan, root } from '../../plan/plan.js';
 import type { DataFacts, MemberControl } from '../../runtime/member-control.js';
 import { asRoot } from '../../store/client.js';
 import { answerMs } from '../../store/health.js';
@@ -44,6 +44,31 @@ async function expiredCertificates({ plan, dir, now, signal }: Workspace): Promi
   return [...new Set(expired.map(({ name }) => name))];
 }
 
+/** A majority may have lost writes together, as after a rollback of their disks. Only a person can decide whose data to keep. */
+function refuseIfMajorityIsBehind(
+  plan: Plan,
+  outvoted: readonly EndpointStatus[],
+  majority: readonly EndpointStatus[],
+): void {
+  const hasMoreWrites = ({ status }: EndpointStatus): boolean =>
+    majority.some(
+      ({ status: other }) =>
+        status.header.revision > other.header.revision && status.appliedIndex <= other.appliedIndex,
+    );
+  if (!outvoted.some(hasMoreWrites)) return;
+  const namesOf = (some: readonly EndpointStatus[]): string =>
+    plan.members
+      .flatMap((member) => (some.some(({ endpoint }) => endpoint === clientUrl(member)) ? member.name : []))
+      .join(' ');
+  throw new WizardError(
+    'unhealthy',
+    `the data of ${namesOf(outvoted)} differs, and has more writes than that of the majority`,
+    {
+      hint: `to keep its data: quorate recover --replace ${namesOf(majority)}; to keep theirs: quorate recover --replace ${namesOf(outvoted)}`,
+    },
+  );
+}
+
 /** The members whose keys differ from those of a majority. @throws WizardError `unhealthy` if no majority agrees */
 async function divergedMembers(
   { plan, signal }: Workspace,
@@ -64,6 +89,12 @@ async function divergedMembers(
     throw new WizardError('unhealthy', `members have different data at revision ${at}, and no majority agrees`, {
       hint: 'name those with wrong data: quorate recover --replace NAME…; or restore a backup: quorate recover --backup FILE',
     });
+  const isOutvoted = ({ endpoint }: EndpointStatus): boolean => outvoted.some((each) => each.endpoint === endpoint);
+  refuseIfMajorityIsBehind(
+    plan,
+    serving.filter(isOutvoted),
+    serving.filter((each) => !isOutvoted(each)),
+  );
   const accused = serving.filter(({ status }) =>
     status.alarms.some(({ kind, member }) => kind === 'CORRUPT' && member === status.header.memberId),
   );

@@ -95,11 +95,13 @@ async function storeCopy(session: Session, plan: Plan, recipients: readonly stri
       `every administrator needs the fingerprint of the copies of DIR for quorate pull; add this line to your age key file:\n# ${plan.cluster.name} ${await ownFingerprint(dir)}`,
     );
   const failures = (await hosts?.storeCopy(copy, lacking)) ?? [];
-  for (const { message } of failures) say(`warning: the copy of DIR was not stored: ${message}`);
   if (hosts !== undefined && headers.size === 0)
     say('warning: no host has got the copy of DIR; the next command that reaches one stores it');
   if (backupsOf(plan).folder === undefined) await makeFolder(dirname(path));
   await replaceFile(path, copy, privateMode);
+  const [first] = failures;
+  if (first !== undefined && failures.length === headers.size) throw first;
+  for (const { message } of failures) say(`warning: the copy of DIR was not stored: ${message}`);
 }
 
 /** @throws WizardError `busy`, `stale-dir`, and what `run` throws */
@@ -114,24 +116,30 @@ export async function withSharedDir<Result>(
   const change = async (): Promise<Result> => {
     if (hosts !== undefined) await refuseStale(dir, hosts);
     const store = async (): Promise<void> => {
+      if (isReadOnly || signal.aborted) return;
       const next = await readPlan();
       const keys = next?.admins?.map(({ key }) => key);
       if (next !== undefined && keys !== undefined)
         await withLock(dir, { signal }, () => storeCopy(session, next, keys));
     };
-    try {
-      return await run();
-    } catch (error) {
-      // What an outdated DIR has must not replace the newest copy.
-      if (error instanceof WizardError && error.code === 'stale-dir') isOutdated = true;
+    const result = await run().catch(async (error: unknown) => {
+      // Also after a failure, since a revocation may have been recorded. But an outdated DIR must not replace the newest copy.
+      if (!(error instanceof WizardError && error.code === 'stale-dir'))
+        await store().catch(({ message }: Error) => say(`warning: the copy of DIR was not stored: ${message}`));
       throw error;
-    } finally {
-      // Also after a failure: a revocation may have been recorded.
-      if (!isReadOnly && !isOutdated && !signal.aborted)
-        await store().catch((error: Error) => say(`warning: the copy of DIR was not stored: ${error.message}`));
-    }
+    });
+    await store().catch((cause: Error) => {
+      throw new WizardError(
+        'files-refused',
+        `the change was made, but the copy of DIR was not stored: ${cause.message}`,
+        {
+          cause,
+          hint: 'correct that, then run quorate upkeep, which stores it',
+        },
+      );
+    });
+    return result;
   };
-  let isOutdated = false;
   return hosts === undefined || isReadOnly ? change() : hosts.withLease(`${author()} (quorate ${command})`, change);
 }
 

@@ -41,6 +41,7 @@ export function hostControl(context: HostContext): MemberControl {
   }
 
   return {
+    restoresInPlace: false,
     inspect,
     log: async (member, lines) => (await hostOf(member)).run('log', [String(lines)]),
     stop: act('stop'),

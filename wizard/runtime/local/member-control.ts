@@ -14,6 +14,7 @@ export function localControl(plan: Plan, dir: string): MemberControl {
     await startMember(dir, member.name, { ...command, environment: { ...command.environment, ...more } });
   }
   return {
+    restoresInPlace: true,
     async inspect(member) {
       const [fault] = await faultsOf(plan, dir, [member]);
       return fault?.next === replaceLine(member.name, dir) ? { state: 'lost', why: fault.why } : { state: 'present' };

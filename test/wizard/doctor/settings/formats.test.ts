@@ -136,6 +136,8 @@ for (const [what, [text, code]] of Object.entries(broken))
 
 const notUnderstood: Readonly<Record<string, Files>> = {
   'an empty file': { a: '' },
+  'a page of a manual': { 'a.md': '# etcd\n\n```yaml\nkind: Pod\n```\n\netcd is: a store\n' },
+  'a list of images': { 'a.txt': 'registry.k8s.io/etcd 3.5.12-0 149MB\nquay.io/coreos/etcd v3.4.0\n' },
   'a plan': { 'quorate.yaml': 'version: 1\ncluster:\n  name: a\nmembers: []\n' },
   'a Dockerfile': { Dockerfile: `FROM ${image}\nCMD etcd ${flags}` },
   'a unit of another program': { 'a.service': unit('ExecStart=/usr/bin/nginx') },

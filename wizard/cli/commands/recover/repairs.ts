@@ -154,7 +154,7 @@ function fromSurvivor(
   };
 }
 
-async function fromBackup(recovery: Recovery, lost: readonly Casualty[]): Promise<Repair> {
+async function fromBackup(recovery: Recovery, control: MemberControl, lost: readonly Casualty[]): Promise<Repair> {
   const { context, given, workspace, options } = recovery;
   const { plan, dir, runtime, signal } = workspace;
   const replacements = replacementsFor(lost, recovery.replacements);
@@ -174,7 +174,7 @@ async function fromBackup(recovery: Recovery, lost: readonly Casualty[]): Promis
       await options.applyPlan(next);
       const order = { file: backup.snapshot, skipHashCheck: false, bump: undefined, progress: () => {} };
       await restorePlan(next, { ...order, dir, signal, flag: context.flag });
-      if (runtime.sharesAddresses) await start(next, context);
+      if (control.restoresInPlace) await start(next, context);
       else
         await deploy(context, { restore: true, yes: true, etcd: given.etcd, program: given.program, node: given.node });
     },
@@ -210,7 +210,7 @@ export async function repairFor(problem: Problem, recovery: Recovery): Promise<R
         run: () => restartSilent(workspace, control, problem.members),
       };
     case 'all-lost':
-      return fromBackup(recovery, problem.lost);
+      return fromBackup(recovery, control, problem.lost);
     case 'majority-lost':
       return fromSurvivor(recovery, control, problem.lost, problem.survivors);
     case 'minority-lost': {

@@ -30,7 +30,11 @@ const wrappers = [
 const shells = ['sh', 'bash', 'dash', 'ash', 'zsh'];
 const runtimes = ['docker', 'podman', 'nerdctl'];
 
-const isEtcd = (word: string): boolean => /^etcd(-?v?\d[\d.]*)?$|^‹\w*etcd(_bin|_binary|_exe)?›$/i.test(basename(word));
+/** `quay.io/coreos/etcd` is an image, not a path. */
+const isImage = (word: string): boolean => /^\w[\w.-]*\.[a-z]{2,}(:\d+)?\//.test(word);
+
+const isEtcd = (word: string): boolean =>
+  !isImage(word) && /^etcd(-?v?\d[\d.]*)?$|^‹\w*etcd(_bin|_binary|_exe)?›$/i.test(basename(word));
 const isCommand = (word: string): boolean =>
   isEtcd(word) || [...shells, ...runtimes, 'quorate', 'kube-apiserver', 'kubeadm'].includes(basename(word));
 

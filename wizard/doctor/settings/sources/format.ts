@@ -33,11 +33,12 @@ function isEnvironment(text: string): boolean {
 
 export function formatOf(path: string, text: string): Format {
   const name = basename(path);
+  if (/\.(md|rst|adoc|html)$/.test(name)) return 'unknown';
   if (/^#!.*\b(ba|da|z|a|k)?sh\b/.test(text) || name.endsWith('.sh')) return 'script';
   if (/^[ \t]*\[Service\][ \t]*$/m.test(text) && !/<<-?[ '"]*\w/.test(text) && !/\.ya?ml$/.test(name)) return 'unit';
   if (/^kind:[ \t]*["']?\w|^[ \t{]*"kind":/m.test(text)) return 'manifest';
   if (/^services:|^[ \t]+image:/m.test(text)) return 'compose';
   if (isEnvironment(text)) return 'environment';
   if (isConfiguration(text, name)) return 'configuration';
-  return /\.(ya?ml|json|toml|md)$|^Dockerfile/.test(name) ? 'unknown' : 'script';
+  return /\.(ya?ml|json|toml)$|^Dockerfile/.test(name) ? 'unknown' : 'script';
 }
