@@ -83,8 +83,7 @@ export class BoltReader {
   }
 
   /** Reads `length` bytes, or fewer at the end of the file. */
-  read(position: number, length: number): Buffer {
-    const bytes = Buffer.allocUnsafe(length);
+  read(position: number, length: number, bytes = Buffer.allocUnsafe(length)): Buffer {
     let read = 0;
     while (read < length) {
       const more = readSync(this.#file, bytes, read, length - read, position + read);

@@ -60,8 +60,9 @@ export class SnapshotReader {
     const { file } = this;
     const end = file.fileBytes - (file.hasDigest ? digestBytes : 0);
     const hash = createHash('sha256');
+    const buffer = Buffer.allocUnsafe(readBytes);
     for (let at = 0; at < end; at += readBytes) {
-      hash.update(file.read(at, Math.min(readBytes, end - at)));
+      hash.update(file.read(at, Math.min(readBytes, end - at), buffer));
       progress?.(at, end);
       await pause(signal);
     }
@@ -179,7 +180,7 @@ export async function snapshotStatus(path: string, reading: Reading = {}): Promi
     for (const bucket of file.buckets) {
       hash = crc32c(bucket, hash);
       for (const portion of portions(file.rows(bucket))) {
-        hash = crc32c(Buffer.concat(portion.flat()), hash);
+        for (const [key, value] of portion) hash = crc32c(value, crc32c(key, hash));
         rows += portion.length;
         await pause(reading.signal);
       }
