@@ -11,6 +11,8 @@ import { Violation } from './violation.js';
 /** The parts of the plan that steps edit. */
 export interface EditablePlan {
   cluster: { settings?: object };
+  admins?: readonly object[];
+  upkeep?: object;
   portal?: { readonly member?: string | undefined; readonly host?: string; readonly requests?: object };
   access: {
     roles: { name: string; permissions: object[] }[];

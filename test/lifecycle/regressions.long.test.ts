@@ -47,3 +47,9 @@ replay(
   'included 1 portal: request cy writer; rotate; finish',
 );
 replay('servers', 'members that restart without their data count as lost', 'included 3: restore; lose-majority m3');
+for (const engine of ['included', 'etcd'])
+  replay(
+    'servers',
+    `backups and the copy of DIR outlast a rotation: ${engine}`,
+    `${engine} 3 portal: host-upkeep; rotate; pull; finish; stop-host m2; host-upkeep; old-copy deploy; lose-majority m3`,
+  );

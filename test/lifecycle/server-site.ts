@@ -89,6 +89,11 @@ export class ServerSite implements Site {
     );
   }
 
+  async runUpkeep(host: number): Promise<readonly string[]> {
+    const listed = await this.#server(host).run('systemctl start quorate-upkeep; ls /var/backups/quorate || true');
+    return listed.match(/^\S+\.db$/gm) ?? [];
+  }
+
   async installation(_member: string, host: number): Promise<Installation | undefined> {
     const { disk } = this.#server(host);
     return Promise.all([

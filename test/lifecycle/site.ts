@@ -37,6 +37,8 @@ export interface Site {
   loseDisk(member: string, host: number): Promise<void>;
   /** Stops and disables what a former member left on a host, and moves its files away. */
   freeHost?(host: number): Promise<void>;
+  /** Starts the host's upkeep, as its timer does. @returns the names of its backups */
+  runUpkeep?(host: number): Promise<readonly string[]>;
   /** undefined if that can't be seen now. */
   installation(member: string, host: number): Promise<Installation | undefined>;
   /** Digests of Quorate's files outside DIR, by path. */

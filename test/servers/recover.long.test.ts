@@ -6,6 +6,9 @@ import { appendFile, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
+import { dayMs } from '#pki';
+import { apply } from '../../wizard/apply/apply.js';
+import { parsePlanText } from '../../wizard/plan/parse.js';
 import { engines } from '../../wizard/plan/values.js';
 import { temporaryFolder } from '../certificates.js';
 import { judge } from '../judges.js';
@@ -69,6 +72,68 @@ for (const engine of engines)
       t.notRegex(await h1.run(`systemctl cat ${unit}`), /FORCE/);
     },
   );
+
+for (const engine of engines)
+  onServers.test(`recover repairs expired certificates, a full store and single members: ${engine}`, async (t) => {
+    t.timeout(600_000);
+    const booted = await bootServers(t, 5);
+    const [h1, h2, h3, h4] = booted.servers;
+    const { dir, quorate, done } = await adminOf(t, firstThree(booted), engine);
+    const unit = engine === 'etcd' ? 'etcd' : 'quorate';
+    const recover = async (line: string): Promise<string> =>
+      done(...(await fromRunbook(line, { '10.0.0.4': h4.address })), '--yes', ...programOf(engine));
+    const file = join(dir, 'quorate.yaml');
+    const text = (await readFile(file, 'utf8')).replace(
+      'name: demo,',
+      'name: demo, settings: { quota-backend-bytes: 4000000 },',
+    );
+    await writeFile(file, text);
+    const longAgo = new Date(Date.now() - 400 * dayMs);
+    const { signal } = new AbortController();
+    await apply({
+      plan: parsePlanText(text, file).plan,
+      dir,
+      now: () => longAgo,
+      signal,
+      say: () => {},
+      progress: () => {},
+    });
+    const expired = await readFile(join(dir, 'members/m1/etc/quorate/server.crt'));
+    await done('cert', 'renew', '--all', '--yes');
+    await done('deploy', '--yes', ...programOf(engine));
+    await done('kv', 'put', '/app/a', 'right');
+
+    await writeFile(join(h1.disk, 'etc/quorate/server.crt'), expired);
+    await h1.run(`systemctl restart --no-block ${unit}`);
+    await eventually(async () => {
+      if ((await quorate('status')).code === 0) throw new Error('m1 still has its valid certificate');
+    }, 15);
+    t.regex(await recover('recover'), /certificates have expired: m1\/server/);
+
+    const value = 'x'.repeat(120_000);
+    for (let count = 0; count < 100; count += 1)
+      if ((await quorate('kv', 'put', '/app/large', value)).code !== 0) break;
+    t.regex((await quorate(...(await fromRunbook('status')))).stderr, /alarm NOSPACE/);
+    t.regex(await recover('recover'), /reached its quota/);
+    await done('compact', '--yes');
+    await done('defrag');
+
+    // A value changes on the disk of m2.
+    const store = join(h2.disk, 'var/lib', unit, engine === 'etcd' ? 'member/snap/db' : 'store/data.mdb');
+    await h2.run(`systemctl stop ${unit}`);
+    await writeFile(store, (await readFile(store, 'latin1')).replaceAll('right', 'wrong'), 'latin1');
+    await h2.run(`systemctl start --no-block ${unit}`);
+    await eventually(async () => {
+      if (!/different hashes/.test((await quorate('doctor')).stdout)) throw new Error('doctor finds no difference');
+    }, 15);
+    t.regex(await recover('recover'), /the data of m2 differs/);
+
+    await recover('recover --replace m3 ');
+    await h3.stop();
+    await recover('recover --replace m3=');
+    t.is((await quorate('kv', 'get', '/app/a')).stdout, '/app/a\nright\n');
+    await done('status');
+  });
 
 /** SeaweedFS on the admin's machine. @returns rclone's name for a bucket */
 async function startS3(t: ExecutionContext, { admin }: Pick<Servers<0>, 'admin'>): Promise<string> {

@@ -1,8 +1,11 @@
 // DIR is lost, and the administrator follows docs/servers.md. Members on this machine would lose their data with it.
-import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
+
+import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { generateX25519Identity, identityToRecipient } from 'age-encryption';
 import { hostsWithoutMember, type Model, usersWhere, withUser } from '../model.js';
 import { copyFolder } from '../processes.js';
+import type { World } from '../world.js';
 import { combine, type Operation, when } from './operation.js';
 
 /** Users of the plan get a certificate of the new CA, also those whose old one was revoked. */
@@ -12,7 +15,42 @@ const withNewCa = (model: Model): Model => ({
   copy: 'old',
 });
 
+/** Makes the plan name an administrator. @returns the file with their age key and the cluster's fingerprint */
+async function shareDir({ folder, operator, site }: World): Promise<string> {
+  const identity = await generateX25519Identity();
+  const key = await identityToRecipient(identity);
+  await operator.editPlan((plan) => {
+    plan.admins = [{ name: 'ops', key }];
+  });
+  await operator.complete(site.deployArgs);
+  const { fingerprint } = JSON.parse((await operator.run(['status', '--json'])).stdout);
+  const file = join(folder, 'key.txt');
+  await writeFile(file, `${identity}\n# demo ${fingerprint}\n`, { mode: 0o600 });
+  return file;
+}
+
 export const lostDirOperations = {
+  /** Continues from the copy on the hosts. */
+  pull: {
+    weight: 2,
+    needsServers: true,
+    scope: ['version', 'settings'],
+    choices: (model) => when(model.version === 'current'),
+    next: (model) => ({ ...model, copy: 'old' }),
+    async run(world) {
+      const { operator, site } = world;
+      await world.repair();
+      const identity = await shareDir(world);
+      await world.stopPortal();
+      // The plan is in version control, and says how to reach the hosts.
+      for (const name of await readdir(operator.dir))
+        if (name !== 'quorate.yaml') await rm(join(operator.dir, name), { recursive: true });
+      await operator.complete(['pull', '--identity', identity, '--yes']);
+      await operator.complete(site.deployArgs);
+      await world.restartPortal();
+    },
+  },
+
   /** Continues from a copy that lacks the last revocation. */
   recover: {
     weight: 2,

@@ -91,6 +91,26 @@ export const maintenanceOperations = {
     },
   },
 
+  /** The hosts back up without the administrator, also while one is down. */
+  'host-upkeep': {
+    weight: 2,
+    needsServers: true,
+    scope: ['version', 'settings'],
+    choices: (model) => when(model.version === 'current'),
+    next: (model) => ({ ...model, copy: 'old' }),
+    async run(world) {
+      const { operator, site } = world;
+      await operator.editPlan((plan) => {
+        plan.upkeep = { onHosts: true };
+      });
+      await operator.complete(site.deployArgs);
+      // As if the last backup were a day old.
+      await operator.complete(['kv', 'del', '/quorate/upkeep/', '--prefix', '--as', 'root']);
+      const backups = await Promise.all(world.servingMembers().map(([, host]) => site.runUpkeep?.(host) ?? []));
+      if (backups.flat().length === 0) throw new Violation('hints', 'no host has saved a backup');
+    },
+  },
+
   deploy: {
     weight: 2,
     scope: ['version', 'settings'],
