@@ -1,7 +1,8 @@
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import type { Access } from './client.js';
+import { etcdserverpb } from '../cluster/wire/generated/messages.js';
+import { type Access, ask, connectAll, requestOf } from './client.js';
 import type { LoadOptions } from './load.js';
 import { run, secondsOf } from './processes.js';
 
@@ -61,10 +62,24 @@ export async function begin(engine: EngineName, dir: string, basePort: number): 
   };
 }
 
+/** The position of the leader among the members. */
+export async function leaderOf({ access }: Cluster): Promise<number> {
+  const sessions = await connectAll(access, names.length);
+  const request = requestOf('Maintenance/Status', etcdserverpb.StatusRequest.encode({}));
+  const answers = await Promise.all(sessions.map((session) => ask(session, request)));
+  for (const session of sessions) session.destroy();
+  return answers
+    .map((answer) => etcdserverpb.StatusResponse.decode(answer))
+    .findIndex(({ leader, header }) => String(leader) === String(header?.memberId));
+}
+
+/** Starts the members that do not run, and waits until they are healthy. */
+export const up = (dir: string): Promise<string> => run(process.execPath, [quorate, 'up', '--detach', '--dir', dir]);
+
 /** Stops the members, starts them again, and returns the seconds until they are healthy. */
 export async function restart({ dir }: Cluster): Promise<number> {
   await down(dir);
-  return secondsOf(() => run(process.execPath, [quorate, 'up', '--detach', '--dir', dir]));
+  return secondsOf(() => up(dir));
 }
 
 /** The sizes of the first member's store and log in MB. */

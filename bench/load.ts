@@ -4,7 +4,8 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { etcdserverpb } from '../cluster/wire/generated/messages.js';
 import { type Access, ask, connectAll, requestOf } from './client.js';
 import { percentile } from './figures.js';
-import { clientOf, range, type Work } from './requests.js';
+import { cpuSeconds } from './processes.js';
+import { type Client, connectClients, range, type Work } from './requests.js';
 import { type WatchOptions, watchLoad } from './watch-load.js';
 
 /**
@@ -29,28 +30,26 @@ export interface LoadResult {
   readonly seconds: number;
   readonly p50Ms: number;
   readonly p99Ms: number;
+  /** Of the load program. */
+  readonly cpuSeconds: number;
 }
 
-const resultOf = (latencies: readonly number[], start: number): LoadResult => ({
+const resultOf = (latencies: readonly number[], start: number, cpuBefore: number): LoadResult => ({
   requests: latencies.length,
   seconds: (performance.now() - start) / 1000,
   p50Ms: percentile(latencies, 0.5),
   p99Ms: percentile(latencies, 0.99),
+  cpuSeconds: cpuSeconds([process.pid]) - cpuBefore,
 });
 
 async function requestLoad(options: RequestOptions): Promise<LoadResult> {
-  const sessions = await connectAll(options, options.connections);
-  const clients = await Promise.all(
-    Array.from({ length: options.clients }, (_, n) =>
-      clientOf(options.work, options.keys, sessions[n % sessions.length] as ClientHttp2Session),
-    ),
-  );
+  const clients = await connectClients(options);
   const latencies: number[] = [];
   const requestsMax = options.requests ?? Number.POSITIVE_INFINITY;
-  const start = performance.now();
+  const [start, cpuBefore] = [performance.now(), cpuSeconds([process.pid])];
   let end = start + options.seconds * 1000;
   if (options.compacting) {
-    compact(sessions[0] as ClientHttp2Session).then(() => {
+    compact(options).then(() => {
       end = 0;
     }, fail);
   }
@@ -66,10 +65,11 @@ async function requestLoad(options: RequestOptions): Promise<LoadResult> {
       }
     }),
   );
-  return resultOf(latencies, start);
+  return resultOf(latencies, start, cpuBefore);
 }
 
-async function compact(session: ClientHttp2Session): Promise<void> {
+async function compact(access: Access): Promise<void> {
+  const [session] = (await connectAll(access, 1)) as [ClientHttp2Session];
   const { header } = etcdserverpb.RangeResponse.decode(await ask(session, range({ key: Buffer.from('bench/') })));
   const order = { revision: header?.revision ?? 0, physical: true };
   await ask(session, requestOf('KV/Compact', etcdserverpb.CompactionRequest.encode(order)));
@@ -92,11 +92,12 @@ export interface SteadyOptions extends Access {
 const putsPerSecond = 50;
 
 async function steadyLoad(options: SteadyOptions): Promise<LoadResult> {
-  const [session] = await connectAll(options, 1);
-  const client = await clientOf('put', 10_000, session as ClientHttp2Session);
+  const [client] = (await connectClients({ ...options, work: 'put', keys: 10_000, clients: 1, connections: 1 })) as [
+    Client,
+  ];
   const latencies: number[] = [];
   const all: Promise<void>[] = [];
-  const start = performance.now();
+  const [start, cpuBefore] = [performance.now(), cpuSeconds([process.pid])];
   for (let n = 0; n < options.seconds * putsPerSecond; n++) {
     const due = start + (n * 1000) / putsPerSecond;
     await delay(Math.max(0, due - performance.now()));
@@ -104,7 +105,7 @@ async function steadyLoad(options: SteadyOptions): Promise<LoadResult> {
     all.push(client(n).then(() => void latencies.push(performance.now() - began)));
   }
   await Promise.all(all);
-  return resultOf(latencies, start);
+  return resultOf(latencies, start, cpuBefore);
 }
 
 export type LoadOptions = RequestOptions | SteadyOptions | WatchOptions;

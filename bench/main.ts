@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { measureBackup } from './backup.js';
 import { begin, type Cluster, down, engines, project } from './clusters.js';
+import { measureFailover } from './failover.js';
 import { measureHistory } from './history.js';
 import { measureIssuing } from './issuing.js';
 import { measureLarge } from './large.js';
@@ -15,14 +16,14 @@ import { measurePeople } from './people.js';
 import { memoryMegabytes, say } from './processes.js';
 import { conditions, writeTables } from './readme.js';
 import { measure, type Section, sectionOf } from './section.js';
-import { loads, measureServing } from './serving.js';
+import { loads, measureLargePuts, measureServing } from './serving.js';
 import { measureStarts } from './starting.js';
 import { measureCrowd, measureDelivery } from './watching.js';
 
 const { values: options } = parseArgs({
   options: {
     /** By default without the sections that take long. */
-    sections: { type: 'string', default: 'starts,crowd,delivery,serving,neighbours' },
+    sections: { type: 'string', default: 'starts,crowd,delivery,serving,values,failover,neighbours' },
     /** For the section `serving`: only loads whose name starts with one of these words. */
     loads: { type: 'string', default: '' },
     rounds: { type: 'string', default: '5' },
@@ -54,12 +55,15 @@ async function beginBoth(name: string, basePort: number): Promise<readonly Clust
 }
 
 async function stopAll(): Promise<void> {
-  for (const dir of running.splice(0)) await down(dir).catch((error: unknown) => say(String(error)));
+  for (const dir of running.splice(0)) {
+    await down(dir).catch((error: unknown) => say(String(error)));
+    rmSync(dir, { recursive: true, force: true });
+  }
 }
 
-async function beginCrowds(round: number): Promise<readonly Cluster[]> {
+async function beginFresh(): Promise<readonly Cluster[]> {
   await stopAll();
-  return beginBoth(`crowd-${round}`, 23_000);
+  return beginBoth('fresh', 23_000);
 }
 
 async function measureServingAndRest(clusters: readonly Cluster[]): Promise<Section> {
@@ -73,7 +77,7 @@ async function measureServingAndRest(clusters: readonly Cluster[]): Promise<Sect
 const sections: Readonly<Record<string, readonly [how: string, work: () => Promise<Section>]>> = {
   starts: [`Median of ${options.starts} starts`, () => measureStarts(folder, Number(options.starts))],
   issuing: [`Medians of ${rounds} rounds`, () => measureIssuing(folder, rounds)],
-  crowd: [`Medians of ${rounds} rounds, each on fresh clusters`, () => measureCrowd(beginCrowds, rounds, seconds)],
+  crowd: [`Medians of ${rounds} rounds, each on fresh clusters`, () => measureCrowd(beginFresh, rounds, seconds)],
   delivery: [
     `Medians of ${rounds} rounds of ${seconds} s`,
     async () => measureDelivery(await beginBoth('delivery', 23_200), rounds, seconds),
@@ -82,6 +86,11 @@ const sections: Readonly<Record<string, readonly [how: string, work: () => Promi
     `Medians of ${rounds} rounds of ${seconds} s`,
     async () => measureServingAndRest(await beginBoth('serving', 23_400)),
   ],
+  values: [
+    `Medians of ${rounds} rounds of ${seconds} s, each on fresh clusters`,
+    async () => sectionOf(await measureLargePuts(beginFresh, rounds, seconds)),
+  ],
+  failover: [`Medians of ${rounds} rounds`, async () => measureFailover(await beginFresh(), rounds)],
   neighbours: [
     `One round of ${seconds} s each`,
     async () => measureNeighbours(await beginBoth('neighbours', 23_800), seconds),

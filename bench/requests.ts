@@ -1,9 +1,11 @@
 import { randomBytes } from 'node:crypto';
 import type { ClientHttp2Session } from 'node:http2';
 import { etcdserverpb } from '../cluster/wire/generated/messages.js';
-import { ask, call, converse, type Request, requestOf } from './client.js';
+import { type Access, ask, connectAll, converse, type Request, requestOf } from './client.js';
+import { UnaryConnection } from './unary-connection.js';
 
 const value = randomBytes(256);
+const largeValue = randomBytes(16 * 1024);
 const leaseSeconds = 600;
 const listLimit = 10_000;
 
@@ -21,6 +23,7 @@ const fill = (n: number, keys: number): Request => put(scattered(n, keys), value
 const requests = {
   put: fill,
   fill,
+  'large-put': (n, keys) => put(scattered(n, keys), largeValue),
   get: (n, keys) => range({ key: scattered(n, keys) }),
   'serializable-get': (n, keys) => range({ key: scattered(n, keys), serializable: true }),
   list: (n, keys) => range({ ...from(keyOf((n * listLimit) % keys)), limit: listLimit }),
@@ -43,11 +46,22 @@ export type Work = keyof typeof requests | 'keepalive';
 /** Sends the n-th request of all clients, and waits for its response. */
 export type Client = (n: number) => Promise<void>;
 
-/** Returns the request that a client of the load repeats. */
-export async function clientOf(work: Work, keys: number, session: ClientHttp2Session): Promise<Client> {
-  if (work === 'keepalive') return keepingAlive(session);
+interface Clients {
+  readonly work: Work;
+  readonly keys: number;
+  readonly clients: number;
+  readonly connections: number;
+}
+
+/** Connects the clients of a load, which share the connections evenly. */
+export async function connectClients(options: Access & Clients): Promise<Client[]> {
+  const { work, keys, clients, connections } = options;
+  const spread = <Item>(items: readonly Item[]): Item[] =>
+    Array.from({ length: clients }, (_, n) => items[n % items.length] as Item);
+  if (work === 'keepalive') return Promise.all(spread(await connectAll(options, connections)).map(keepingAlive));
+  const opened = await Promise.all(Array.from({ length: connections }, (_, n) => UnaryConnection.open(options, n)));
   const request = requests[work];
-  return (n) => call(session, request(n, keys));
+  return spread(opened).map((connection) => (n) => connection.call(request(n, keys)));
 }
 
 /** Grants a lease and renews it on a single stream. */
