@@ -6,6 +6,7 @@ import {
 } from 'node:http';
 import type { Settings } from 'node:http2';
 import { createServer as createPlainServer, type Server, type Socket } from 'node:net';
+import type { Duplex } from 'node:stream';
 import { createServer as createTlsServer, type TLSSocket, type Server as TlsServer } from 'node:tls';
 import { type Address, addressOn, remoteOf } from '../address.js';
 import { ClusterError } from '../errors.js';
@@ -16,7 +17,8 @@ import type { CertificateRules } from '../tls/certificate-rules.js';
 import { handshakeFailure, isHangUp } from '../tls/handshake-failures.js';
 import type { TlsMaterial } from '../tls/material.js';
 import { bind } from './bind.js';
-import { fixAuthority, type HttpVersion, httpVersionOf } from './plain-authority.js';
+import { awaitFirstRequest } from './first-request.js';
+import { type HttpVersion, httpVersionOf } from './http-version.js';
 
 interface ListenerTls {
   readonly material: TlsMaterial;
@@ -34,9 +36,10 @@ export interface ListenerOptions {
    * Handles a connection that uses HTTP/2, after the TLS handshake: `server.emit('connection', socket)` of
    * `node:http2`, or `injectConnection` of grpc-js's
    * `server.createConnectionInjector(ServerCredentials.createInsecure())`. Without it, only HTTP/1.1 is offered.
+   * @param transport what to read and write in place of the socket
    */
-  readonly serveHttp2?: (socket: Socket) => void;
-  /** The HTTP/2 server's settings, needed to support old etcd clients without TLS (plain-authority.ts). */
+  readonly serveHttp2?: (socket: Socket, transport: Duplex) => void;
+  /** The HTTP/2 server's settings, needed to support old etcd clients (first-request.ts). */
   readonly settings?: Settings;
   readonly serveHttp1: RequestListener;
   /**
@@ -74,8 +77,8 @@ const defaults: ListenerLimits = {
   graceMs: 1000,
 };
 
-/** A client that knows the server's settings sends its first request at once. */
-const firstRequestMs = 1000;
+/** Detects clients whose machine has disappeared before their first request. */
+const keepAliveMs = 60_000;
 
 /**
  * A port for gRPC and HTTP/1.1, with or without TLS. The protocol of a connection is chosen by ALPN, or without TLS by
@@ -90,6 +93,8 @@ export class Listener {
   /** Connections by address, oldest first. */
   readonly #pending = new Map<string, Socket>();
   readonly #open = new Set<Socket>();
+  /** HTTP/2 connections before their first request. */
+  readonly #unused = new Set<Socket>();
   readonly #admission: Admission | undefined;
   readonly #stopReloading: () => void;
   #address: Address;
@@ -144,6 +149,7 @@ export class Listener {
     this.#stopReloading();
     this.#admission?.close();
     const closed = new Promise<void>((resolve) => this.#server.close(() => resolve()));
+    for (const socket of this.#unused) socket.destroy();
     this.#http1.close();
     this.#http1.closeIdleConnections();
     const timer = setTimeout(() => this.#destroyAll(), this.#limits.graceMs);
@@ -239,24 +245,28 @@ export class Listener {
       socket.destroy();
       return;
     }
-    this.#pending.delete(hostPortOf(socket));
-    const { settings } = this.#options;
-    const patience = { requestMs: firstRequestMs, answerMs: this.#limits.handshakeMs };
-    if (version === 'h2' && settings !== undefined) await fixAuthority(socket, settings, patience);
-    if (socket.destroyed) return;
     this.#serve(socket, version);
   }
 
   #serve(socket: Socket, version: HttpVersion): void {
     this.#pending.delete(hostPortOf(socket));
-    const { serveHttp2 } = this.#options;
-    if (version === 'h2') {
-      if (serveHttp2 === undefined) socket.destroy();
-      else serveHttp2(socket);
-    } else {
+    if (version === 'h2') void this.#serveHttp2(socket);
+    else {
       this.#http1.emit('connection', socket);
       socket.resume();
     }
+  }
+
+  async #serveHttp2(socket: Socket): Promise<void> {
+    const { serveHttp2, settings } = this.#options;
+    let transport: Duplex = socket;
+    if (settings !== undefined) {
+      this.#unused.add(socket.setKeepAlive(true, keepAliveMs));
+      transport = await awaitFirstRequest(socket, settings, this.#limits.handshakeMs);
+      this.#unused.delete(socket);
+    }
+    if (serveHttp2 === undefined || socket.destroyed) socket.destroy();
+    else serveHttp2(socket, transport);
   }
 
   #failed(error: NodeJS.ErrnoException, socket: TLSSocket): void {

@@ -39,7 +39,7 @@ export async function serveClients(ports: ClientPorts): Promise<readonly Address
     const listener = await Listener.open({
       address,
       ...(tls && { tls }),
-      serveHttp2: (socket) => front.serve(socket),
+      serveHttp2: (socket, transport) => front.serve(socket, transport),
       settings: front.settings,
       serveHttp1: isForGrpc ? notHere : front.serveHttp1,
       logger,

@@ -123,19 +123,23 @@ for (const engine of ['included', 'etcd'] as const) {
   );
 }
 
-// The CoreDNS of conda-forge has etcd's client 3.5.0, which the included store does not serve: docs/differences-from-etcd.md.
-judge('coredns', 'dig', 'etcd').serial('etcd: CoreDNS answers from the store', async (t) => {
-  const { folder, kit, root, address } = await withPreset(t, 'etcd', 'coredns');
-  const port = await freePort();
-  await root.put('/skydns/test/x/www/1', '{"host":"192.0.2.7"}');
-  await root.put('/skydns/test/x/one', '{"host":"192.0.2.8"}');
-  writeFileSync(
-    join(folder, 'Corefile'),
-    `x.test:${port} {\nbind 127.0.0.1\nerrors\netcd {\nendpoint https://${address}\ntls ${kit}/it.crt ${kit}/it.key ${kit}/ca.crt\n}\n}\n`,
-  );
-  startProgram(t, ['coredns', '-conf', join(folder, 'Corefile')]);
-  const dig = `dig @127.0.0.1 -p ${port} +time=2`;
-  await prints(`${dig} +short www.x.test`, /^192\.0\.2\.7$/m);
-  await prints(`${dig} +short one.x.test`, /^192\.0\.2\.8$/m);
-  t.regex((await shell(`${dig} none.x.test`)).stdout, /NXDOMAIN/);
-});
+// CoreDNS 1.8.4 has etcd's client 3.5.0, which sends an invalid :authority.
+for (const engine of ['included', 'etcd'] as const)
+  judge('coredns', 'dig', 'etcd').serial(`${engine}: CoreDNS answers from the store`, async (t) => {
+    const { folder, kit, root, address } = await withPreset(t, engine, 'coredns');
+    const port = await freePort();
+    await root.put('/skydns/test/x/www/1', '{"host":"192.0.2.7"}');
+    await root.put('/skydns/test/x/one', '{"host":"192.0.2.8"}');
+    writeFileSync(
+      join(folder, 'Corefile'),
+      `x.test:${port} {\nbind 127.0.0.1\nerrors\netcd {\nendpoint https://${address}\ntls ${kit}/it.crt ${kit}/it.key ${kit}/ca.crt\n}\n}\n`,
+    );
+    startProgram(t, ['coredns', '-conf', join(folder, 'Corefile')]);
+    const dig = `dig @127.0.0.1 -p ${port} +time=2`;
+    await prints(`${dig} +short www.x.test`, /^192\.0\.2\.7$/m);
+    await prints(`${dig} +short one.x.test`, /^192\.0\.2\.8$/m);
+    t.regex((await shell(`${dig} none.x.test`)).stdout, /NXDOMAIN/);
+    // More requests than the client's header table has room for.
+    const { stdout } = await shell(`for n in $(seq 300); do ${dig} +short one.x.test; done`);
+    t.is(stdout, '192.0.2.8\n'.repeat(300));
+  });

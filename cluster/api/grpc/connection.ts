@@ -40,7 +40,7 @@ export class Connection {
   /** Cached, because HTTP/2 forbids changing the certificate (RFC 9113 9.2.1) and Node parses it on each access. */
   get certificate(): ClientCertificate | undefined {
     if (!this.#certificateKnown) {
-      this.#certificate = this.#session.destroyed ? undefined : certificateOf(this.#session.socket);
+      this.#certificate = this.#session.destroyed ? undefined : certificateOf(this.#socket);
       this.#certificateKnown = true;
     }
     return this.#certificate;

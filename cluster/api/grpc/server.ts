@@ -7,6 +7,7 @@ import {
   type Settings,
 } from 'node:http2';
 import type { Socket } from 'node:net';
+import type { Duplex } from 'node:stream';
 import { ClusterError, grpc, statusOf } from '../../errors.js';
 import type { Logger } from '../../logger.js';
 import { noMember } from '../../numbers.js';
@@ -121,7 +122,7 @@ export class GrpcServer {
   }
 
   /** Handles a connection that uses HTTP/2, after the TLS handshake. */
-  serve(socket: Socket): void {
+  serve(socket: Socket, transport: Duplex = socket): void {
     if (this.#stopping.signal.aborted) {
       socket.destroy();
       return;
@@ -129,7 +130,7 @@ export class GrpcServer {
     socket.setKeepAlive(true, keepAliveMs);
     // The `session` event is emitted before this call returns.
     this.#accepted = socket;
-    this.#server.emit('connection', socket);
+    this.#server.emit('connection', transport);
     this.#accepted = undefined;
   }
 

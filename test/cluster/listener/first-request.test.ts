@@ -33,7 +33,7 @@ async function listening(t: ExecutionContext): Promise<string> {
   const server = createHttp2Server((asked, response) => response.end(asked.headers[':authority'] ?? 'none'));
   const listener = await Listener.open({
     address: parseAddress('http://127.0.0.1:0'),
-    serveHttp2: (socket) => void server.emit('connection', socket),
+    serveHttp2: (_, transport) => void server.emit('connection', transport),
     settings: { maxConcurrentStreams: 7 },
     serveHttp1: (_, response) => response.end(),
     logger: silentLogger,
@@ -81,6 +81,19 @@ test('a URL as :authority is accepted, also in later references to it', async (t
   t.deepEqual(await answers(socket, 1), ['etcd']);
   socket.write(Buffer.concat([request(3, asBefore), request(5, asBefore)]));
   t.deepEqual(await answers(socket, 2), ['etcd', 'etcd']);
+});
+
+test('an invalid :authority is replaced each time, also after a long wait and pings', async (t) => {
+  const socket = await opened(t, await listening(t));
+  const ping = (flags: number): Buffer =>
+    Buffer.concat([Buffer.of(0, 0, 8, 6, flags, 0, 0, 0, 0), Buffer.from('12345678')]);
+  socket.write(Buffer.concat([acknowledged, ping(0)]));
+  t.deepEqual(await once(socket, 'data'), [ping(1)]);
+  await delay(2_200);
+  for (const stream of [1, 3]) {
+    socket.write(request(stream, named(`#initially=[${url}]`)));
+    t.deepEqual(await answers(socket, 1), ['etcd']);
+  }
 });
 
 test('it may arrive byte by byte, before the SETTINGS acknowledgement, and with a priority', async (t) => {

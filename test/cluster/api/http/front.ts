@@ -57,7 +57,7 @@ export async function startFront(t: ExecutionContext, options: FrontOptions = {}
   const listener = await Listener.open({
     address: parseAddress(`${options.authority ? 'https' : 'http'}://127.0.0.1:0`),
     ...(await tlsOf(t, options.authority)),
-    serveHttp2: (socket) => front.serve(socket),
+    serveHttp2: (socket, transport) => front.serve(socket, transport),
     settings: front.settings,
     serveHttp1: front.serveHttp1,
     logger: silentLogger,

@@ -1,0 +1,133 @@
+// Some of etcd's Go clients send an :authority that is no host: 3.4 `http://HOST:PORT` without TLS, and 3.5.0 `#initially=[URL]`.
+// Node's HTTP/2 resets such streams, and no setting prevents it. So the value is replaced before Node reads it.
+
+import type { Socket } from 'node:net';
+import { Duplex, pipeline, Transform } from 'node:stream';
+import { type Frame, firstFrame, flags, headBytes, prefaceBytes, types } from './frames.js';
+
+const priorityBytes = 5;
+/**
+ * The replacement, with its length prefix. Shorter than the original, so whatever the client's header table still
+ * contains, the server's does too.
+ */
+const instead = Buffer.from('\u0004etcd');
+
+function invalidAuthorityIn({ bytes, type, flags: set }: Frame): Span | undefined {
+  if (type !== types.headers || (set & flags.padded) !== 0) return undefined;
+  return invalidAuthority(bytes, headBytes + ((set & flags.priority) === 0 ? 0 : priorityBytes));
+}
+
+export const hasInvalidAuthority = (frame: Frame): boolean => invalidAuthorityIn(frame) !== undefined;
+
+function withValidAuthority(frame: Frame): Buffer {
+  const found = invalidAuthorityIn(frame);
+  if (found === undefined) return frame.bytes;
+  const fixed = Buffer.concat([frame.bytes.subarray(0, found.from), instead, frame.bytes.subarray(found.to)]);
+  fixed.writeUIntBE(fixed.length - headBytes, 0, 3);
+  return fixed;
+}
+
+/**
+ * The connection, from its preface on, with valid authorities. All requests have to be read, because the client sends the value
+ * again whenever it has left its header table (RFC 7541 4.4).
+ */
+export function withValidAuthorities(socket: Socket, frameBytesMax: number): Duplex {
+  let rest: Buffer | undefined;
+  const readable = new Transform({
+    transform(chunk: Buffer, _encoding, done): void {
+      if (rest === undefined) this.push(chunk.subarray(0, prefaceBytes));
+      rest = rest === undefined ? chunk.subarray(prefaceBytes) : Buffer.concat([rest, chunk]);
+      for (let frame = firstFrame(rest); frame !== undefined; frame = firstFrame(rest)) {
+        this.push(withValidAuthority(frame));
+        rest = rest.subarray(frame.bytes.length);
+      }
+      done(rest.length > headBytes + frameBytesMax ? new Error('a frame is too large') : null);
+    },
+  });
+  const stream = Duplex.from({ readable: pipeline(socket, readable, () => stream.destroy()), writable: socket });
+  return stream.on('error', () => {}).on('close', () => socket.destroy());
+}
+
+// Reads just enough of HPACK (RFC 7541) to find one field.
+
+/** RFC 7541, appendix A */
+const authorityIndex = 1;
+/** `http://`, plain and in Huffman code: 41 bits, the last one 0 (RFC 7541, appendix B). */
+const scheme = Buffer.from('http://');
+const coded = Buffer.from([0x9d, 0x29, 0xae, 0xe3, 0x0c]);
+/** `#`, and its 12 bits in Huffman code. */
+const [hash, codedHash] = [0x23, 0xffa];
+
+/** Position of a string in a block, including its length prefix (RFC 7541 5.2). */
+interface Span {
+  readonly from: number;
+  readonly to: number;
+}
+
+/** Undefined when there is none, or when the block cannot be read. */
+function invalidAuthority(block: Buffer, from: number): Span | undefined {
+  const reader = new BlockReader(block, from);
+  for (;;) {
+    const first = reader.peek();
+    if (first === undefined) return undefined;
+    if ((first & 0x80) !== 0) reader.integer(7);
+    else if ((first & 0xe0) === 0x20) reader.integer(5);
+    else {
+      const name = reader.integer((first & 0x40) !== 0 ? 6 : 4);
+      if (name === 0) reader.string();
+      const value = reader.string();
+      if (value === undefined) return undefined;
+      if (name === authorityIndex) return isInvalid(block, value) ? value : undefined;
+    }
+  }
+}
+
+function isInvalid(block: Buffer, { content, to, isCoded }: StringSpan): boolean {
+  const text = block.subarray(content, to);
+  if (!isCoded) return text[0] === hash || text.subarray(0, scheme.length).equals(scheme);
+  if (text.length >= 2 && text.readUInt16BE(0) >> 4 === codedHash) return true;
+  return text.subarray(0, coded.length).equals(coded) && (text[coded.length] ?? 0xff) < 0x80;
+}
+
+interface StringSpan extends Span {
+  readonly content: number;
+  readonly isCoded: boolean;
+}
+
+/** Reads the representations of RFC 7541 5 and 6 one after another. */
+class BlockReader {
+  readonly #block: Buffer;
+  #at: number;
+
+  constructor(block: Buffer, at: number) {
+    this.#block = block;
+    this.#at = at;
+  }
+
+  /** Undefined at the end. */
+  peek(): number | undefined {
+    return this.#block[this.#at];
+  }
+
+  integer(prefixBits: number): number {
+    const mask = 2 ** prefixBits - 1;
+    let value = (this.#block[this.#at++] ?? 0) & mask;
+    if (value < mask) return value;
+    for (let shift = 0; shift < 28; shift += 7) {
+      const byte = this.#block[this.#at++] ?? 0;
+      value += (byte & 0x7f) << shift;
+      if (byte < 0x80) break;
+    }
+    return value;
+  }
+
+  /** Undefined when the string is incomplete. */
+  string(): StringSpan | undefined {
+    const from = this.#at;
+    const isCoded = ((this.#block[from] ?? 0) & 0x80) !== 0;
+    const length = this.integer(7);
+    const content = this.#at;
+    this.#at += length;
+    return this.#at <= this.#block.length ? { from, content, to: this.#at, isCoded } : undefined;
+  }
+}
