@@ -65,6 +65,14 @@ export class Proposals {
     }
   }
 
+  /** Fails the proposals up to `last` as their timeout would, so that their clients can retry sooner. */
+  abandon(last: ProposalId): void {
+    for (const sequence of this.#waiters.keys()) {
+      if (sequence > last.sequence) return;
+      this.#reject(sequence, new ClusterError('timeout-leader-failure', 'the leader was lost before it answered'));
+    }
+  }
+
   failAll(error: ClusterError): void {
     for (const sequence of [...this.#waiters.keys()]) this.#reject(sequence, error);
   }

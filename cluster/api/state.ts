@@ -46,6 +46,8 @@ export interface Reconfiguration {
   connectedMs(id: MemberId): number;
   /** @throws ClusterError learner-not-ready, member-not-found, no-leader, timeout */
   checkLearnerIsReady(id: MemberId): Promise<void>;
+  /** Called after a member was added that is no learner. */
+  voterAdded?(id: MemberId): void;
 }
 
 /** Everything that the handlers use, provided by the member. */

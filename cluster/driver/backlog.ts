@@ -1,4 +1,5 @@
 import type { ProposalId } from '../apply/command.js';
+import type { Term } from '../numbers.js';
 import type { ProposeResult } from '../raft/core.js';
 import type { Raft } from '../raft/raft.js';
 import type { Proposal } from './parts.js';
@@ -13,6 +14,7 @@ interface BacklogParts {
   readonly raft: Raft;
   awaited(id: ProposalId): boolean;
   refuse(id: ProposalId, reason: 'full'): void;
+  abandon(last: ProposalId): void;
 }
 
 /**
@@ -24,6 +26,8 @@ export class Backlog {
   #commands: readonly Proposal[] = [];
   #changes: readonly Proposal[] = [];
   #arrived: Proposal[] = [];
+  /** The last command that raft has accepted in each term. */
+  readonly #lastOfTerm = new Map<Term, ProposalId>();
 
   constructor(parts: BacklogParts) {
     this.#parts = parts;
@@ -38,6 +42,15 @@ export class Backlog {
   feed(mayPropose: boolean): void {
     if (this.#changes.length > 0) this.#feedChanges();
     if (mayPropose && (this.#arrived.length > 0 || this.#commands.length > 0)) this.#feedCommands();
+  }
+
+  /** Call when the first entry of a term is applied. Commands of earlier terms that are not applied by then were lost with their leader. */
+  termBegan(term: Term): void {
+    for (const [earlier, last] of this.#lastOfTerm) {
+      if (earlier >= term) return;
+      this.#lastOfTerm.delete(earlier);
+      this.#parts.abandon(last);
+    }
   }
 
   /**
@@ -57,6 +70,7 @@ export class Backlog {
       const verdict = this.#parts.raft.propose(batch.map(({ data }) => data));
       if (isToWait(verdict)) break;
       if (verdict === 'full') for (const { id } of batch) this.#parts.refuse(id, 'full');
+      this.#lastOfTerm.set(this.#parts.raft.term, (batch.at(-1) as Proposal).id);
       waiting = waiting.slice(batch.length);
     }
     this.#commands = waiting;

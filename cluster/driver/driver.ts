@@ -9,6 +9,7 @@ import type { DriverOptions, DriverParts, Leadership, Proposal } from './parts.j
 import { StateCommits } from './state-commits.js';
 import { Turns } from './turns.js';
 
+const contradiction = "the leader's log contradicts an entry that is committed here";
 const lateHeartbeat =
   'leader failed to send out heartbeat on time; took too long, leader is overloaded likely from slow disk';
 
@@ -25,6 +26,7 @@ export class Driver {
   readonly #turns: Turns;
   readonly #cancels: Cancel[] = [];
   #inbox: Message[] = [];
+  #stoppedPeers: MemberId[] = [];
   #ticks = 0;
   #writesUnderWay = 0;
   #lastWrite: Promise<void> = Promise.resolve();
@@ -70,6 +72,11 @@ export class Driver {
     network.onMessages((messages) => this.#receive(messages));
     network.onUnreachable((id) => {
       raft.reportUnreachable(id);
+      this.#turns.wake();
+    });
+    network.onStopped((id) => {
+      // Behind the messages that it sent before, which would make this member follow it again.
+      this.#stoppedPeers.push(id);
       this.#turns.wake();
     });
     network.onSnapshot(async (from, mark, file) => {
@@ -171,10 +178,23 @@ export class Driver {
     for (; this.#ticks > 0; this.#ticks -= 1) raft.tick();
     const messages = this.#inbox;
     this.#inbox = [];
-    for (const message of messages) raft.step(message);
+    for (const message of messages) {
+      if (message.kind === 'append') this.#noticeContradiction(message);
+      raft.step(message);
+    }
+    while (this.#stoppedPeers.length > 0) raft.reportStopped(this.#stoppedPeers.pop() as MemberId);
     // While the leader syncs its log, proposals collect into fewer, larger appends (about 1.1 x the throughput).
     this.#backlog.feed(this.#writesUnderWay === 0 || this.#leadership.role !== 'leader');
     this.#feedReads();
+  }
+
+  /** Raft can't resolve this: the member neither accepts the leader's entries nor gives up its own. */
+  #noticeContradiction({ from, term, prevIndex, prevTerm }: Extract<Message, { kind: 'append' }>): void {
+    const { raft, log } = this.#parts;
+    if (term < raft.term || prevIndex > raft.commit || (log.term(prevIndex) ?? prevTerm) === prevTerm) return;
+    const hint =
+      'a majority has lost acknowledged writes, as when data folders are set back to older copies. Only this member has them: copy its data before you replace it';
+    this.#log.warn(contradiction, { leader: from, index: prevIndex, hint }, contradiction);
   }
 
   #feedReads(): void {
@@ -203,6 +223,7 @@ export class Driver {
     for (const entry of entries) {
       machine.apply(entry);
       if (entry.kind === 'membership') raft.setMembership(machine.membership);
+      else if (entry.kind === 'empty') this.#backlog.termBegan(entry.term);
       const ended = clock.now();
       if (ended - began > this.#options.slowApplyMs) onSlowApply(entry, ended - began);
       began = ended;

@@ -36,6 +36,8 @@ export interface DriverParts {
   awaited(id: ProposalId): boolean;
   /** Called for a proposal that raft will never accept; it was not appended anywhere. */
   refuse(id: ProposalId, reason: 'full'): void;
+  /** Called when the proposals up to this one that still wait were probably lost with a leader. */
+  abandon(last: ProposalId): void;
   /** Called when an entry took longer to apply than `slowApplyMs`. */
   onSlowApply(entry: Entry, tookMs: number): void;
   /** Called after each turn that changed role, term or leader. */

@@ -43,6 +43,7 @@ export class RaftConsensus implements Consensus {
   readonly #measures: Measures;
   readonly #stopSweeping: () => void;
   #refusal: ClusterError | undefined;
+  #isRemoved = false;
   #leader = noMember;
   #electedAt = Number.NEGATIVE_INFINITY;
 
@@ -104,6 +105,11 @@ export class RaftConsensus implements Consensus {
     this.#leader = leader;
   }
 
+  /** Rejects later requests: removed members may form a majority of their own, whose writes would be lost. */
+  leave(): void {
+    this.#isRemoved = true;
+  }
+
   /** Rejects all waiting and all later requests. */
   stop(reason: ClusterError): void {
     this.#refusal = reason;
@@ -114,6 +120,7 @@ export class RaftConsensus implements Consensus {
 
   #admit(waiting: number): void {
     if (this.#refusal !== undefined) throw this.#refusal;
+    if (this.#isRemoved) throw new ClusterError('stopped', 'this member was removed from the cluster');
     const { driver, machine } = this.#parts;
     const lag = driver.commitIndex - machine.appliedIndex;
     if (lag > this.#limits.applyLagMax || waiting >= this.#limits.waitingMax) {

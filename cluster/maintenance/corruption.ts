@@ -29,16 +29,17 @@ export class CorruptionCheck {
   }
 
   /**
-   * Compares this member's data before it serves clients, with all peers that have the same revisions. The majority is
-   * right; peers that do not answer or are behind are ignored. @throws ClusterError corrupt
+   * Compares this member's data before it serves clients. The majority is right; peers that do not answer are ignored.
+   * @throws ClusterError corrupt
    */
   async atStart(): Promise<void> {
     const { self, logger } = this.#options;
-    const own = await this.#options.hashKeys(revision(0));
-    const comparable = (await this.#peerHashes(own.revision)).filter(({ hash }) => hash.compacted === own.compacted);
+    const { own, peers } = await this.#commonHashes();
+    const comparable = peers.filter(({ hash }) => hash.compacted === own.compacted);
     const others = comparable.filter(({ hash }) => differs(own, hash));
     logger.info('compared the data with the other members', {
       revision: own.revision,
+      compared: comparable.map(({ id }) => idText(id)),
       differing: others.map(({ id }) => idText(id)),
     });
     const suspects = minority([{ id: self, hash: own }, ...comparable]);
@@ -55,11 +56,10 @@ export class CorruptionCheck {
     );
   }
 
-  /** Called periodically on the leader: raises the alarm where data differs. */
+  /** Raises the alarm where data differs. */
   async now(): Promise<void> {
     const { self, linearize, hashKeys, logger, raise } = this.#options;
-    const own = await hashKeys(revision(0));
-    const peers = await this.#peerHashes(own.revision);
+    const { own, peers } = await this.#commonHashes();
     await linearize();
     const later = await hashKeys(revision(0));
     const suspects = [
@@ -79,13 +79,31 @@ export class CorruptionCheck {
     logger.debug('compared the data of all members', { revision: own.revision, peers: peers.length });
   }
 
+  /** The hashes at this member's revision, or at the latest one that its peers have too. */
+  async #commonHashes(): Promise<{ readonly own: KeyHash; readonly peers: readonly PeerHash[] }> {
+    const { hashKeys } = this.#options;
+    const own = await hashKeys(revision(0));
+    const peers = await this.#peerHashes(own.revision);
+    const isInHistory = ({ hash }: PeerHash): boolean => hash.revision > (own.compacted ?? 1);
+    const common = revision(Math.min(own.revision, ...peers.filter(isInHistory).map(({ hash }) => hash.revision)));
+    const isAt = (at: Revision) => (peer: PeerHash) => peer.hash.revision === at;
+    const atOwn = peers.filter(isAt(own.revision));
+    // A peer that is behind must not hide a later difference between the others.
+    if (common === own.revision || atOwn.some(({ hash }) => differs(own, hash))) return { own, peers: atOwn };
+    return { own: await hashKeys(common), peers: (await this.#peerHashes(common)).filter(isAt(common)) };
+  }
+
+  /** A peer that does not have the revision yet answers for its latest one. */
   async #peerHashes(at: Revision): Promise<readonly PeerHash[]> {
     const { peers, ask, logger } = this.#options;
     const answers = peers().map(async (id) => {
       try {
-        return [{ id, hash: await askForHash(ask, id, at) }];
+        const hash = await askForHash(ask, id, at).catch((error: unknown) =>
+          hasCode(error, 'future-revision') ? askForHash(ask, id, revision(0)) : Promise.reject(error),
+        );
+        return [{ id, hash }];
       } catch (error) {
-        logger.warn("failed to get a member's hash", { member: idText(id), revision: at, error });
+        logger.info("failed to get a member's hash", { member: idText(id), revision: at, error });
         return [];
       }
     });
@@ -95,9 +113,9 @@ export class CorruptionCheck {
 
 const differs = (a: KeyHash, b: KeyHash): boolean => a.compacted === b.compacted && a.hash !== b.hash;
 
-/** No follower can have more than a leader whose leadership was just confirmed by a quorum. */
-const isAhead = (hash: KeyHash, leader: KeyHash): boolean =>
-  hash.latest > leader.latest || (hash.compacted ?? -1) > (leader.compacted ?? -1);
+/** No member can have had more than one that has made a linearizable read since. */
+const isAhead = (hash: KeyHash, current: KeyHash): boolean =>
+  hash.latest > current.latest || (hash.compacted ?? -1) > (current.compacted ?? -1);
 
 /** The members whose hash differs from the majority's; member 0 when there is no majority. */
 function minority(all: readonly PeerHash[]): readonly MemberId[] {

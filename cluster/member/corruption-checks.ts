@@ -51,15 +51,23 @@ export class CorruptionChecks {
       ...(config.corruptCheckMs > 0 ? [config.corruptCheckMs] : []),
       ...(config.featureGates.CompactHashCheck ? [config.compactHashCheckMs] : []),
     ];
+    const compareOnLeader = (): void => {
+      if (replica.leadership.role === 'leader') void this.#compare();
+    };
     this.#cancels = [
       clock.every(verifyMs, () => void this.#verify()),
-      ...(periods.length === 0 ? [] : [clock.every(Math.min(...periods), () => void this.#now())]),
+      ...(periods.length === 0 ? [] : [clock.every(Math.min(...periods), compareOnLeader)]),
     ];
   }
 
   /** @throws ClusterError corrupt */
   async atStart(): Promise<void> {
     if (this.#parts.config.featureGates.InitialCorruptCheck) await this.#check.atStart();
+  }
+
+  /** Data that was set back or replaced shows first after a start. Does not delay clients. */
+  afterStart(): void {
+    if (this.#parts.config.corruptCheckMs > 0) void this.#compare();
   }
 
   close(): void {
@@ -80,9 +88,9 @@ export class CorruptionChecks {
     }
   }
 
-  async #now(): Promise<void> {
+  async #compare(): Promise<void> {
     const { replica, logger } = this.#parts;
-    if (this.#underWay || replica.leadership.role !== 'leader') return;
+    if (this.#underWay || replica.state.members.list().length === 1) return;
     this.#underWay = true;
     try {
       await this.#check.now();

@@ -187,7 +187,7 @@ export class DataIdCheck {
       missing: missing.map(({ name, id }) => `${name || idText(id)}: ${this.#failures.get(id) ?? 'no answer yet'}`),
       hint: this.#isFounder
         ? 'a new cluster starts when all members of --initial-cluster are up'
-        : 'a member joins when a majority of the other members answers',
+        : 'a member joins when a majority of the other members answers. If they are lost for good: quorate recover, or restart the one with the most recent data with --force-new-cluster',
     });
   }
 }

@@ -87,15 +87,24 @@ export class KnownMembers {
   }
 
   /** The members that are left after this one was removed; [] when none that knows of the removal answers. */
-  async findRemaining(): Promise<readonly Member[]> {
-    const found = await this.findMembers();
+  async findRemaining(informed: ReadonlySet<MemberId>): Promise<readonly Member[]> {
+    // Other removed members may still list this one.
+    const found = await this.#adopt([...this.#peers.filter(({ id }) => informed.has(id)), ...this.#others]);
     return found.some(({ id }) => id === this.#self) ? [] : found;
   }
 
   /** Asks the known members, and those in `more`, for the current member list; [] when none answers. */
-  async findMembers(more: readonly Member[] = []): Promise<readonly Member[]> {
-    const known = this.#state.members.list().filter(({ id }) => id !== this.#self);
-    const found = await this.#lookUp([...known, ...more]);
+  findMembers(more: readonly Member[] = []): Promise<readonly Member[]> {
+    return this.#adopt([...this.#others, ...more]);
+  }
+
+  get #others(): readonly Member[] {
+    return this.#state.members.list().filter(({ id }) => id !== this.#self);
+  }
+
+  /** Takes the list of the first of these members that answers. */
+  async #adopt(asked: readonly Member[]): Promise<readonly Member[]> {
+    const found = await this.#lookUp(asked);
     this.#reportedMembers = found;
     this.update();
     return found;

@@ -80,6 +80,18 @@ const lost = (dir: DataDir, what: string): ClusterError =>
     hint: 'restore the folder, or go back to the latest snapshot: quorate snapshot restore FILE',
   });
 
+/** @throws ClusterError flag-refused if another member leads: --force-new-cluster would end a working cluster */
+export function refuseBesideLeader(leader: Member | undefined): void {
+  if (leader === undefined) return;
+  throw new ClusterError(
+    'flag-refused',
+    `--force-new-cluster: the cluster is running, with ${leader.name} as its leader`,
+    {
+      hint: 'start without the flag; to discard the data of the other members, stop them first',
+    },
+  );
+}
+
 /**
  * Implements --force-new-cluster, for the last member that has the data. Treats its whole log as committed, because a killed member
  * has acknowledged more than its last stored commit index, and appends a committed entry that removes all other members. No

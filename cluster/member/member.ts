@@ -29,7 +29,7 @@ import { FolderLock } from './data/lock.js';
 import { originOf } from './identity.js';
 import { AuditLog } from './logs/audit-log.js';
 import { proposeUntilApplied } from './own-proposals.js';
-import { askAnyForMembers, type PeerPages, peerHandler } from './peer-pages.js';
+import { askAnyForMembers, askForLeader, type PeerPages, peerHandler } from './peer-pages.js';
 import { reconfiguration } from './reconfiguration.js';
 import { withReplaceHint } from './replace-hint.js';
 import { Replica } from './replica.js';
@@ -50,6 +50,7 @@ export class Member implements AsyncDisposable {
   readonly #closing = new Closing();
   readonly #measures: Measures;
   #fail: (error: ClusterError) => void = () => {};
+  #failure: ClusterError | undefined;
 
   /**
    * Resolves once clients are served, after the cluster's initial users and roles are in force. When it rejects, also after
@@ -73,7 +74,10 @@ export class Member implements AsyncDisposable {
     this.#options = options;
     this.#measures = new Measures(options.config.metrics === 'extensive');
     this.failed = new Promise((resolve) => {
-      this.#fail = resolve;
+      this.#fail = (error) => {
+        this.#failure ??= error;
+        resolve(error);
+      };
     });
   }
 
@@ -122,6 +126,7 @@ export class Member implements AsyncDisposable {
       isJoining,
       lookUpMembers: (known) => askAnyForMembers(known, identity.clusterId, peerMaterial),
       lookUpAnyCluster: (known) => askAnyForMembers(known, 'any', peerMaterial),
+      findLeader: (others) => askForLeader(others, identity.clusterId, peerMaterial),
       forceNewCluster: config.forceNewCluster,
       access,
       heartbeatMs: config.heartbeatMs,
@@ -143,6 +148,7 @@ export class Member implements AsyncDisposable {
     this.#closing.add(() => opened.close());
     const changes = reconfiguration({
       replica: opened,
+      logger,
       material: peerMaterial,
       strict: config.strictReconfigCheck,
       learnersMax: config.learnersMax,
@@ -174,8 +180,11 @@ export class Member implements AsyncDisposable {
     const ports = { config, logger, state, ...this.#clientTls(), closing: this.#closing };
     await serveProbes(ports);
     await this.#unlessEnded(this.#publish(opened, identity), signal);
+    if (opened.isRemoved) throw await this.failed;
     const serving = await serveClients(ports);
+    if (this.#failure !== undefined) throw this.#failure;
     this.#announce(identity, serving);
+    checks.afterStart();
     this.#compactByItself(opened);
   }
 
@@ -213,6 +222,8 @@ export class Member implements AsyncDisposable {
       else signal.addEventListener('abort', stopped, { once: true });
     });
     await Promise.race([event, ended, this.failed.then((error) => Promise.reject(error))]);
+    // A failure also ends the event.
+    if (this.#failure !== undefined) throw this.#failure;
   }
 
   /** Imported on demand, because zod takes time and memory to load. */

@@ -124,6 +124,25 @@ export async function askAnyForMembers(
   return [];
 }
 
+/** The one of these members that says that it leads this cluster. */
+export async function askForLeader(
+  members: readonly Member[],
+  clusterId: ClusterId,
+  material: TlsMaterial | undefined,
+): Promise<Member | undefined> {
+  const asked = members.flatMap((member) =>
+    member.peerUrls.map(async (url) => {
+      // Only a leader knows the progress of members.
+      const [cluster, said] = await Promise.all([
+        askForMembers(url, material),
+        askForLearner(url, member.id, material),
+      ]);
+      return cluster.clusterId === clusterId && said !== 'not-leader' ? member : Promise.reject(new Error('no leader'));
+    }),
+  );
+  return Promise.any(asked).catch(() => undefined);
+}
+
 /** @throws ClusterError connection-failed */
 export async function askForLearner(
   url: string,

@@ -1,5 +1,6 @@
 import type { Reconfiguration } from '../api/state.js';
 import { ClusterError } from '../errors.js';
+import type { Logger } from '../logger.js';
 import { idText, type MemberId } from '../numbers.js';
 import type { TlsMaterial } from '../tls/material.js';
 import { askForLearner, type LearnerReadiness } from './peer-pages.js';
@@ -7,6 +8,7 @@ import type { Replica } from './replica.js';
 
 interface ReconfigurationOptions {
   readonly replica: Replica;
+  readonly logger: Logger;
   readonly material: TlsMaterial | undefined;
   readonly strict: boolean;
   readonly learnersMax: number;
@@ -25,7 +27,12 @@ export function reconfiguration(options: ReconfigurationOptions): Reconfiguratio
     if (said === 'behind')
       throw new ClusterError('learner-not-ready', `member ${text} is too far behind the leader`, { id: text });
   };
-  return { strict, learnersMax, now, connectedMs, checkLearnerIsReady };
+  const voterAdded = (id: MemberId): void =>
+    options.logger.warn('added a voter, which counts for the quorum before it has joined', {
+      'added-peer-id': id,
+      hint: 'start it now. It is safer to add members with --learner, and to promote them once they run',
+    });
+  return { strict, learnersMax, now, connectedMs, checkLearnerIsReady, voterAdded };
 }
 
 /** Asks the leader, because only it knows the followers' progress. */

@@ -23,8 +23,8 @@ interface RemovalOptions {
   isLeader(): boolean;
   /** The other members, as far as this one knows. */
   others(): readonly Member[];
-  /** The members that are left, asked of one of them; [] when none answers. */
-  findRemaining(): Promise<readonly Member[]>;
+  /** The members that are left, asked first of those that know of the removal; [] when none answers. */
+  findRemaining(informed: ReadonlySet<MemberId>): Promise<readonly Member[]>;
   onEnd(): void;
 }
 
@@ -49,6 +49,8 @@ export class Removal {
   }
 
   confirm(by: MemberId): void {
+    // It can tell who is left.
+    if (!this.#confirmedBy.has(by)) this.#askedAt = Number.NEGATIVE_INFINITY;
     this.#confirmedBy.add(by);
   }
 
@@ -77,7 +79,7 @@ export class Removal {
   }
 
   async #ask(): Promise<void> {
-    const found = await this.#options.findRemaining();
+    const found = await this.#options.findRemaining(this.#confirmedBy);
     if (found.length > 0) this.#remaining = found;
   }
 

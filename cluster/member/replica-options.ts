@@ -33,6 +33,8 @@ export interface ReplicaOptions {
   readonly lookUpMembers?: LookUp;
   /** The same, from members of any cluster. */
   readonly lookUpAnyCluster?: LookUp;
+  /** Asks these members which of them leads. */
+  readonly findLeader?: (members: readonly Member[]) => Promise<Member | undefined>;
   /** --force-new-cluster */
   readonly forceNewCluster?: boolean;
   readonly access: AccessDeclaration | undefined;

@@ -18,7 +18,7 @@ import { DataIds, newDataId } from './data/ids.js';
 import { DataIdCheck } from './data-id-check.js';
 import { KnownMembers } from './known-members.js';
 import { leasing } from './leasing.js';
-import { checkLogReaches, forceNewCluster, openLog, restoreBeginning } from './log-opening.js';
+import { checkLogReaches, forceNewCluster, openLog, refuseBesideLeader, restoreBeginning } from './log-opening.js';
 import { slowApplies } from './logs/slow-applies.js';
 import { proposeUntilApplied } from './own-proposals.js';
 import { type LearnerReadiness, learnerReadiness } from './peer-pages.js';
@@ -105,7 +105,14 @@ export class Replica {
       const snapshots = new Snapshots(dir.snapshots, state, log);
       await snapshots.finishInterrupted();
       checkLogReaches(log, state.appliedIndex, dir);
-      if (options.forceNewCluster) await forceNewCluster(log, state, identity.memberId);
+      if (options.forceNewCluster) {
+        const others = state.members.list().filter(({ id }) => id !== identity.memberId);
+        refuseBesideLeader(await options.findLeader?.(others));
+        await forceNewCluster(log, state, identity.memberId);
+        options.logger.warn('--force-new-cluster removes all other members; start without it from now on', {
+          removed: others.map(({ id, name }) => name || idText(id)),
+        });
+      }
       const dataIds = await DataIds.open(disk, dir.log);
       replica = new Replica(options, { state, deadlines, log, isNew, dataIds, snapshots, proposals, measures });
       return replica;
@@ -150,6 +157,7 @@ export class Replica {
         onSlowApply: slowApplies(logger, measures, options.slowApplyMs ?? 100),
         awaited: (id) => proposals.has(id),
         refuse: (id) => proposals.settle(id, new ClusterError('too-many-requests', 'too many uncommitted proposals')),
+        abandon: (last) => proposals.abandon(last),
         onLeadership: (leadership) => this.#leadershipChanged(leadership),
         onFailure: (error) => this.#failed(error),
       },
@@ -199,7 +207,7 @@ export class Replica {
     const others = () => state.members.list().filter(({ id }) => id !== memberId);
     this.#removal = new Removal({
       ...{ clock, electionMs, others },
-      findRemaining: () => this.#knownMembers.findRemaining(),
+      findRemaining: (informed) => this.#knownMembers.findRemaining(informed),
       isLeader: () => this.leadership.role === 'leader',
       onEnd: () => this.#failed(wasRemoved(identity)),
     });
@@ -324,6 +332,7 @@ export class Replica {
 
   #leave(): void {
     this.#isRemoved = true;
+    this.consensus.leave();
     // Who takes no part has no vote that the others could need, and must not begin a cluster with others that were removed.
     if (!this.#takesPart && !this.#halted) this.#failed(wasRemoved(this.#options.identity));
     if (this.#takesPart && this.#removal.begin())

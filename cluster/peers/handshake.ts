@@ -198,6 +198,7 @@ const hostsOf = (peer: Peer): readonly string[] => peer.urls.map((url) => parseA
  * 2. A DNS SAN is the peer's name (except `localhost`, which all members have, and hosts of other members).
  * 3. For certificates of other tools: a SAN is the host of one of the peer's URLs, and no other member has that host.
  * 4. It has a name that the operator has allowed for members (`allowed`): all members may share such a certificate.
+ * 5. It has a wildcard that matches one of the peer's hosts: the members in that domain may share it.
  *
  * A member that has not started yet has no name: it matches any certificate that is valid for its host and belongs to no
  * other member.
@@ -219,6 +220,7 @@ export function certifies(
   const commonName = commonNameOf(certificate);
   if (all.some(({ name }) => name !== '' && name === commonName)) return commonName === peer.name;
   if (allowed !== undefined && isAllowed(certificate, allowed)) return true;
+  if (hostsOf(peer).some((host) => hasWildcardFor(certificate, host))) return true;
   if (peer.name === '') return certifiesUnnamed(certificate, peer, all);
   const others = all.filter(({ id }) => id !== peer.id).flatMap(hostsOf);
   const nameIsItsOwn = peer.name !== 'localhost' && isIP(peer.name) === 0 && !others.includes(peer.name);
@@ -231,6 +233,10 @@ function certifiesUnnamed(certificate: X509Certificate, peer: Peer, all: readonl
   if (named.some((other) => certifies(certificate, other, all))) return false;
   return hostsOf(peer).some((host) => names(certificate, host));
 }
+
+const hasWildcardFor = (certificate: X509Certificate, host: string): boolean =>
+  isIP(host) === 0 &&
+  certificate.checkHost(host, { subject: 'never', partialWildcards: false })?.startsWith('*.') === true;
 
 const names = (certificate: X509Certificate, host: string): boolean =>
   isIP(host) === 0

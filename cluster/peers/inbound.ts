@@ -10,6 +10,7 @@ import { certificateOf } from '../tls/certificate-id.js';
 import { admit, agree, certifies, type Identity, isUpgrade, refuse, strangerIn } from './handshake.js';
 import type { PeerLimits } from './limits.js';
 import { hasNamedItself, type Peer } from './network.js';
+import { messagesPath } from './peer-link.js';
 import { PeerStream } from './peer-stream.js';
 
 interface InboundOptions {
@@ -30,6 +31,7 @@ export class Inbound {
   readonly #options: InboundOptions;
   readonly #log: RateLimitedLog;
   readonly #streams = new Map<Socket, Peer>();
+  readonly #messageSockets = new Map<MemberId, Socket>();
 
   constructor(options: InboundOptions) {
     this.#options = options;
@@ -53,9 +55,25 @@ export class Inbound {
       agree(socket, head);
       serve(new PeerStream(socket, 'accepted', limits), peer);
       onPeer(peer);
+      if (request.url === messagesPath) this.#watchForClone(socket, peer);
     } catch (error) {
       this.#refuse(request, socket, error);
     }
+  }
+
+  /** After a reconnect, the old stream ends once its pings are missed. If it stays, two processes have one id. */
+  #watchForClone(socket: Socket, { id, name }: Peer): void {
+    const previous = this.#messageSockets.get(id);
+    this.#messageSockets.set(id, socket);
+    if (previous === undefined || previous.destroyed) return;
+    const { pingMs, pingsMissedMax } = this.#options.limits;
+    const check = (): void => {
+      if (previous.destroyed || socket.destroyed) return;
+      const addresses = [previous, socket].map(remoteAddressOf);
+      const hint = 'stop the process that runs on a copy of its data';
+      this.#log.warn('a member is connected twice', { 'remote-peer-id': id, name, addresses, hint });
+    };
+    setTimeout(check, pingMs * (pingsMissedMax + 3)).unref();
   }
 
   /** Closes the streams of members that were removed or changed. */

@@ -36,6 +36,8 @@ export interface PeerNetwork {
    * again.
    */
   onUnreachable(callback: (id: MemberId) => void): void;
+  /** Calls back when a peer's connection has broken and a new one is refused: its process has probably ended. */
+  onStopped(callback: (id: MemberId) => void): void;
   /**
    * Sends a file over its own connection. Resolves once the receiver has verified it and its `onSnapshot` callback has
    * resolved. Rejects with ClusterError: connection-failed, snapshot-damaged, stopped, cancelled (the peer was

@@ -18,9 +18,14 @@ const quietMs = 2000;
 /** Errors that may disappear without an operator's action. All others are logged as refusals and retried slowly. */
 const passing: ReadonlySet<ClusterErrorCode> = new Set(['connection-failed', 'stopped']);
 
+const isRefusedByHost = (error: unknown): boolean =>
+  error instanceof ClusterError && (error.cause as NodeJS.ErrnoException | undefined)?.code === 'ECONNREFUSED';
+
 interface PeerEvents {
   /** Called at most once until a message gets through again. */
   unreachable(): void;
+  /** Called for the first refused connection after one that worked. */
+  stopped(): void;
   /** The peer reports that this member was removed from the cluster. */
   removed(): void;
 }
@@ -42,6 +47,7 @@ export class PeerLink {
   #retryMs: number;
   #disconnectedSince = performance.now();
   #toldUnreachable = false;
+  #wasConnected = false;
 
   /** @param stop closes the connection for good */
   constructor(peer: Peer, dialing: Dialing, logger: Logger, events: PeerEvents, stop: AbortSignal) {
@@ -83,7 +89,9 @@ export class PeerLink {
     for (let attempt = 0; !this.#stop.aborted; attempt++) {
       const url = this.peer.urls[attempt % this.peer.urls.length] ?? '';
       try {
-        await this.#connect(url);
+        const lastedMs = await this.#connect(url);
+        // Only the next attempt shows whether the peer still runs, and an election may wait for that.
+        if (lastedMs > this.#dialing.limits.retryMaxMs) continue;
       } catch (error) {
         if (this.#stop.aborted) return;
         this.#failed(error);
@@ -92,9 +100,10 @@ export class PeerLink {
     }
   }
 
-  /** Resolves when the stream has ended. */
-  async #connect(url: string): Promise<void> {
+  /** Resolves when the stream has ended, with the ms that it lasted. */
+  async #connect(url: string): Promise<number> {
     const stream = await dial(this.#dialing, this.peer, url, messagesPath, this.#stop);
+    const began = performance.now();
     try {
       this.#connected(stream, url);
       // The reason does not matter, because the stream is opened again.
@@ -106,17 +115,19 @@ export class PeerLink {
       this.#measures.connected = false;
       this.#disconnectedSince = performance.now();
     }
-    if (this.#stop.aborted) return;
+    if (this.#stop.aborted) return 0;
     this.#measures.disconnections += 1;
     this.#measures.sendFailures += 1;
     this.#logger.warn('lost connection to peer', { 'remote-peer-id': this.peer.id, name: this.peer.name, url });
     this.#unreachable();
+    return performance.now() - began;
   }
 
   #connected(stream: PeerStream, url: string): void {
     this.#measures.connected = true;
     this.#connectedSince = performance.now();
     this.#stream = stream;
+    this.#wasConnected = true;
     stream.onRoom(() => this.#flush());
     // The peer sends only pings here.
     stream.read(() => {});
@@ -141,6 +152,10 @@ export class PeerLink {
   #failed(error: unknown): void {
     this.#unreachable();
     if (hasCode(error, 'member-removed')) this.#events.removed();
+    if (this.#wasConnected && isRefusedByHost(error)) {
+      this.#wasConnected = false;
+      this.#events.stopped();
+    }
     const { limits } = this.#dialing;
     const refused = error instanceof ClusterError && !passing.has(error.code);
     if (refused) this.#retryMs = limits.retryMaxMs;

@@ -71,6 +71,7 @@ export class TcpPeerNetwork implements PeerNetwork {
   #peers: ReadonlyMap<MemberId, Peer> | undefined;
   #onMessages: OnMessages | undefined;
   #onUnreachable: (id: MemberId) => void = () => {};
+  #onStopped: (id: MemberId) => void = () => {};
   #onSnapshot: OnSnapshot | undefined;
   #onRemoved: (by: MemberId) => void = () => {};
   #onStranger: (stranger: Peer) => void = () => {};
@@ -139,6 +140,10 @@ export class TcpPeerNetwork implements PeerNetwork {
 
   onUnreachable(callback: (id: MemberId) => void): void {
     this.#onUnreachable = callback;
+  }
+
+  onStopped(callback: (id: MemberId) => void): void {
+    this.#onStopped = callback;
   }
 
   onSnapshot(callback: OnSnapshot): void {
@@ -239,6 +244,7 @@ export class TcpPeerNetwork implements PeerNetwork {
     if (this.#onMessages === undefined || this.#closed) return;
     const events = {
       unreachable: () => this.#onUnreachable(peer.id),
+      stopped: () => this.#onStopped(peer.id),
       removed: () => this.#onRemoved(peer.id),
     };
     const stop = new AbortController();

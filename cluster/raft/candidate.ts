@@ -1,5 +1,5 @@
 import { type MemberId, noMember, term } from '../numbers.js';
-import type { Behaviour, Core, ProposeResult, Transitions } from './core.js';
+import type { Behaviour, CampaignCause, Core, ProposeResult, Transitions } from './core.js';
 import type { Message } from './types.js';
 
 /**
@@ -10,30 +10,47 @@ export class Candidate implements Behaviour {
   readonly #core: Core;
   readonly #transitions: Transitions;
   readonly #ballot: 'pre-vote' | 'vote';
+  readonly #cause: CampaignCause;
   readonly #votes = new Map<MemberId, boolean>();
 
-  constructor(core: Core, transitions: Transitions, ballot: 'pre-vote' | 'vote') {
+  constructor(core: Core, transitions: Transitions, ballot: 'pre-vote' | 'vote', cause: CampaignCause) {
     this.#core = core;
     this.#transitions = transitions;
     this.#ballot = ballot;
+    this.#cause = cause;
   }
 
   get role(): 'pre-candidate' | 'candidate' {
     return this.#ballot === 'vote' ? 'candidate' : 'pre-candidate';
   }
 
-  start(transfer: boolean): void {
+  start(): void {
     const { membership } = this.#core;
     for (const voter of new Set([...membership.voters, ...membership.outgoing])) {
-      if (voter !== this.#core.id) this.#request(voter, transfer);
+      if (voter !== this.#core.id) this.#request(voter);
     }
     this.#count(this.#core.id, true);
+  }
+
+  /**
+   * After the leader has stopped, all followers campaign at nearly the same time. To keep them from splitting the vote, the one with
+   * the longer log, or else the lower id, continues, and the other one gives up.
+   * @returns true if this member continues; it then asks again, since the rival may have ignored its first request
+   */
+  contests({ from, lastIndex, lastTerm }: Extract<Message, { kind: 'vote' | 'pre-vote' }>): boolean {
+    if (this.#cause !== 'leader-stopped') return false;
+    const { id, log, term: current } = this.#core;
+    const isTie = lastIndex === log.lastIndex() && lastTerm === log.lastTerm();
+    const continues = isTie ? id < from : !log.isUpToDate(lastIndex, lastTerm);
+    if (continues) this.#request(from);
+    else this.#transitions.follow(current, noMember);
+    return continues;
   }
 
   tick(): void {
     this.#core.timer.tick();
     if (!this.#core.timer.expired) return;
-    if (this.#core.mayCampaign) this.#transitions.campaign('pre-vote', false);
+    if (this.#core.mayCampaign) this.#transitions.campaign('pre-vote', 'timeout');
     else this.#transitions.follow(this.#core.term, noMember);
   }
 
@@ -67,7 +84,7 @@ export class Candidate implements Behaviour {
     const tally = this.#core.quorum.tally(this.#votes);
     if (tally === 'lost') this.#transitions.follow(this.#core.term, noMember);
     if (tally !== 'won') return;
-    if (this.#ballot === 'pre-vote') this.#transitions.campaign('vote', false);
+    if (this.#ballot === 'pre-vote') this.#transitions.campaign('vote', 'timeout');
     else this.#transitions.lead(this.#votes.size === 1);
   }
 
@@ -75,9 +92,10 @@ export class Candidate implements Behaviour {
    * A pre-vote promises nothing and is sent at once; a vote request waits until our own vote is durable (Raft figure
    * 2).
    */
-  #request(to: MemberId, transfer: boolean): void {
+  #request(to: MemberId): void {
     const { id: from, log, outbox, term: current } = this.#core;
     const [lastIndex, lastTerm] = [log.lastIndex(), log.lastTerm()];
+    const transfer = this.#cause === 'transfer';
     if (this.#ballot === 'vote') {
       outbox.sendAfterDurable({ kind: 'vote', from, to, term: current, lastIndex, lastTerm, transfer });
     } else {

@@ -35,11 +35,13 @@ export interface RaftOptions {
  */
 export type ProposeResult = 'accepted' | 'forwarded' | 'no-leader' | 'transferring' | 'full';
 
+/** `transfer` overrides the leader's lease. */
+export type CampaignCause = 'timeout' | 'transfer' | 'leader-stopped';
+
 /** Role changes that a role can start. */
 export interface Transitions {
   follow(term: Term, leader: MemberId): void;
-  /** `vote` with `transfer` skips the pre-vote and overrides the leader's lease. */
-  campaign(ballot: 'pre-vote' | 'vote', transfer: boolean): void;
+  campaign(ballot: 'pre-vote' | 'vote', cause: CampaignCause): void;
   lead(electedAlone: boolean): void;
 }
 

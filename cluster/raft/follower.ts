@@ -25,7 +25,7 @@ export class Follower implements Behaviour {
   tick(): void {
     for (const context of this.#reads.tick()) this.#core.outbox.loseRead(context);
     this.#core.timer.tick();
-    if (this.#core.timer.expired && this.#core.mayCampaign) this.#transitions.campaign('pre-vote', false);
+    if (this.#core.timer.expired && this.#core.mayCampaign) this.#transitions.campaign('pre-vote', 'timeout');
   }
 
   step(message: Message): void {
@@ -174,7 +174,7 @@ export class Follower implements Behaviour {
   }
 
   #timeoutNow(from: MemberId): void {
-    if (from === this.#core.leader && this.#core.mayCampaign) this.#transitions.campaign('vote', true);
+    if (from === this.#core.leader && this.#core.mayCampaign) this.#transitions.campaign('vote', 'transfer');
   }
 
   #readReply({ context: asked, index: at }: ReadReply): void {

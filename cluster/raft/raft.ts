@@ -2,7 +2,14 @@ import { strict as assert } from 'node:assert';
 import { type Index, type MemberId, noMember, type Term, term as termOf } from '../numbers.js';
 import { Applying } from './applying.js';
 import { Candidate } from './candidate.js';
-import { type Behaviour, Core, type ProposeResult, type RaftOptions, type Transitions } from './core.js';
+import {
+  type Behaviour,
+  type CampaignCause,
+  Core,
+  type ProposeResult,
+  type RaftOptions,
+  type Transitions,
+} from './core.js';
 import { Follower } from './follower.js';
 import { Leader } from './leader.js';
 import { ForwardedReads } from './reads.js';
@@ -29,7 +36,7 @@ export class Raft {
   readonly #forwardedReads: ForwardedReads;
   readonly #transitions: Transitions = {
     follow: (term, leader) => this.#follow(term, leader),
-    campaign: (ballot, transfer) => this.#campaign(ballot, transfer),
+    campaign: (ballot, cause) => this.#campaign(ballot, cause),
     lead: (electedAlone) => this.#lead(electedAlone),
   };
   #behaviour: Behaviour;
@@ -109,7 +116,7 @@ export class Raft {
 
   /** Starts an election without waiting for the timeout, still with a pre-vote. */
   campaign(): void {
-    if (this.#leading === undefined && this.#core.mayCampaign) this.#campaign('pre-vote', false);
+    if (this.#leading === undefined && this.#core.mayCampaign) this.#campaign('pre-vote', 'timeout');
   }
 
   hasReady(): boolean {
@@ -170,6 +177,16 @@ export class Raft {
     this.#leading?.reportUnreachable(id);
   }
 
+  /**
+   * Reports that a member's process seems to have ended. If it was the leader, the election starts at once. A wrong report is harmless:
+   * members that still hear the leader grant no pre-vote.
+   */
+  reportStopped(id: MemberId): void {
+    if (this.#leading !== undefined || id !== this.#core.leader) return;
+    if (this.#core.mayCampaign) this.#campaign('pre-vote', 'leader-stopped');
+    else this.#follow(this.#core.term, noMember);
+  }
+
   /** Reports whether a snapshot's data reached the follower completely. */
   reportSnapshot(id: MemberId, outcome: 'sent' | 'failed'): void {
     this.#leading?.reportSnapshot(id, outcome === 'sent');
@@ -220,6 +237,8 @@ export class Raft {
       // After a removal, the removed member may be the only one that knows the commit index (README.md).
       this.#core.learnCommit(message.commit, message.commitTerm);
     }
+    if (message.kind === 'pre-vote' && this.#behaviour instanceof Candidate && this.#behaviour.contests(message))
+      return;
     if (message.kind === 'vote' || message.kind === 'pre-vote') answerVote(this.#core, message);
     else this.#behaviour.step(message);
   }
@@ -232,14 +251,14 @@ export class Raft {
     this.#enter(new Follower(this.#core, this.#transitions, this.#forwardedReads));
   }
 
-  #campaign(ballot: 'pre-vote' | 'vote', transfer: boolean): void {
+  #campaign(ballot: 'pre-vote' | 'vote', cause: CampaignCause): void {
     this.#behaviour.leave();
     if (ballot === 'vote') this.#core.enterTerm(termOf(this.#core.term + 1), this.#core.id);
     this.#core.leader = noMember;
     this.#core.timer.redraw();
-    const candidate = new Candidate(this.#core, this.#transitions, ballot);
+    const candidate = new Candidate(this.#core, this.#transitions, ballot, cause);
     this.#enter(candidate);
-    candidate.start(transfer);
+    candidate.start();
   }
 
   #lead(electedAlone: boolean): void {

@@ -73,21 +73,20 @@ etcdctl.serial('a member with other data than its peers ends at its start, when 
   );
 });
 
-etcdctl.serial(
-  'the leader finds it while all serve, raises CORRUPT for it, and nobody writes until it is disarmed',
-  async (t) => {
-    t.timeout(120_000);
-    succeeded(t, await cluster.quorate('down'));
-    const often = { ETCD_CORRUPT_CHECK_TIME: '200ms' };
-    for (const name of cluster.members) await cluster.startMember(name, often);
-    await until(async () => /CORRUPT/.test((await cluster.shell('root', 'etcdctl alarm list')).stdout));
-    const { stdout } = await cluster.shell('root', 'etcdctl alarm list');
-    const third = await cluster.as('root', async (client) =>
-      (await client.memberList()).find(({ name }) => name === 'm3'),
-    );
-    t.is(stdout, `memberID:${third?.id} alarm:CORRUPT \n`);
-    const put = await cluster.shell('app', 'etcdctl put /app/x 1');
-    t.not(put.code, 0);
-    t.regex(put.stderr, /etcdserver: corrupt cluster/);
-  },
-);
+etcdctl.serial('by default it raises CORRUPT for itself, and nobody writes until it is disarmed', async (t) => {
+  t.timeout(120_000);
+  succeeded(t, await cluster.quorate('down'));
+  // Two members alone could not tell whose data is wrong.
+  for (const name of ['m1', 'm2']) await cluster.startMember(name, {});
+  await until(async () => (await cluster.shell('root', 'etcdctl put /app/up 2')).code === 0);
+  await cluster.startMember('m3', {});
+  await until(async () => /CORRUPT/.test((await cluster.shell('root', 'etcdctl alarm list')).stdout));
+  const { stdout } = await cluster.shell('root', 'etcdctl alarm list');
+  const third = await cluster.as('root', async (client) =>
+    (await client.memberList()).find(({ name }) => name === 'm3'),
+  );
+  t.is(stdout, `memberID:${third?.id} alarm:CORRUPT \n`);
+  const put = await cluster.shell('app', 'etcdctl put /app/x 1');
+  t.not(put.code, 0);
+  t.regex(put.stderr, /etcdserver: corrupt cluster/);
+});

@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
 import { dayMs } from '#pki';
+import { Backend } from '../../cluster/store/index.js';
 import { apply } from '../../wizard/apply/apply.js';
 import { parsePlanText } from '../../wizard/plan/parse.js';
 import { engines } from '../../wizard/plan/values.js';
@@ -32,6 +33,20 @@ async function fromRunbook(start: string, values: Readonly<Record<string, string
     line.replace(/ +#.*/, ''),
   );
   return replaced.split(' ').slice(1);
+}
+
+/** Changes the value `original` in the store of a stopped member. */
+async function alterValue(engine: string, path: string): Promise<void> {
+  const altered = (bytes: Uint8Array): Buffer =>
+    Buffer.from(Buffer.from(bytes).toString('latin1').replaceAll('original', 'modified'), 'latin1');
+  if (engine === 'etcd') return writeFile(path, altered(await readFile(path)));
+  // The included store would notice a wrong checksum.
+  await using backend = await Backend.open({ path });
+  const table = backend.table('revisions');
+  backend.transact(backend.appliedIndex, () => {
+    for (const [key, row] of [...table.range()]) table.put(key, altered(row));
+  });
+  await backend.commit();
 }
 
 const firstThree = ({ servers: [h1, h2, h3], ...rest }: Servers<5>): Servers<3> => ({ ...rest, servers: [h1, h2, h3] });
@@ -118,10 +133,10 @@ for (const engine of engines)
     await done('compact', '--yes');
     await done('defrag');
 
-    // A value changes on the disk of m2.
+    await done('kv', 'put', '/app/b', 'original');
     const store = join(h2.disk, 'var/lib', unit, engine === 'etcd' ? 'member/snap/db' : 'store/data.mdb');
     await h2.run(`systemctl stop ${unit}`);
-    await writeFile(store, (await readFile(store, 'latin1')).replaceAll('right', 'wrong'), 'latin1');
+    await alterValue(engine, store);
     await h2.run(`systemctl start --no-block ${unit}`);
     await eventually(async () => {
       if (!/different hashes/.test((await quorate('doctor')).stdout)) throw new Error('doctor finds no difference');

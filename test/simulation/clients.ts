@@ -99,6 +99,7 @@ export class Client {
   async #operate(host: SimulatedHost, replica: Replica, key: string, call: Call): Promise<void> {
     const { schedule, history } = this.#options;
     const began = schedule.moment;
+    const { isRemoved } = replica;
     const record = (answer: Answer | undefined): void => {
       history.operations.push({
         key,
@@ -110,11 +111,12 @@ export class Client {
     };
     try {
       const answer = await this.#unlessLost(host, ask(replica, key, call, this.#caller(replica)));
+      if (isRemoved && answer !== undefined) throw new Error('a removed member has served a request');
       if (call.kind === 'get' || answer?.value !== undefined) this.#seen.set(key, answer?.value);
       record(answer);
     } catch (error) {
       if (!(error instanceof ClusterError)) throw error;
-      if (!refusedAtOnce.has(error.code)) record(undefined);
+      if (!refusedAtOnce.has(error.code) && !isRemoved) record(undefined);
     }
   }
 

@@ -147,7 +147,10 @@ export class Hazards {
 
   #cutOneWay(): void {
     this.figures.partitions += 1;
-    this.#network.cut(this.#any().options.self.id, this.#any().options.self.id);
+    const [from, to] = [this.#any().options.self.id, this.#any().options.self.id];
+    this.#network.cut(from, to);
+    // A firewall may reject connections to a member that runs.
+    if (this.#random() < 0.5) this.#network.refuse(to, from);
     this.#later(() => this.#network.heal());
   }
 

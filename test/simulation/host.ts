@@ -1,6 +1,7 @@
 import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Tokens } from '../../cluster/auth/tokens.js';
+import { Log } from '../../cluster/log/log.js';
 import type { LogFields, Logger } from '../../cluster/logger.js';
 import { type DataDir, dataDir } from '../../cluster/member/data/folder.js';
 import { Replica } from '../../cluster/member/replica.js';
@@ -102,14 +103,22 @@ export class SimulatedHost {
     return this.#life !== undefined || this.#isStarting;
   }
 
-  start(): void {
+  /** @param isForced with --force-new-cluster */
+  start(isForced = false): void {
     if (this.#isGone || this.isUp) return;
     this.#isStarting = true;
     this.#wasUp = true;
-    const started = this.#start().catch((error: unknown) => {
+    const started = this.#start(isForced).catch((error: unknown) => {
       this.options.onFailure(error instanceof Error ? error : new Error(String(error)));
     });
     this.options.schedule.track(started);
+  }
+
+  /** The end of the log of a member that is stopped. */
+  async lastEntry(): Promise<{ readonly term: number; readonly index: number }> {
+    await this.#ending;
+    await using log = await Log.open(this.disk.boot(), this.#dir.log);
+    return { term: log.term(log.lastIndex()) ?? 0, index: log.lastIndex() };
   }
 
   /** Stops the member for good. */
@@ -125,6 +134,7 @@ export class SimulatedHost {
     this.#end('stopped');
     life.disk.hurry();
     this.options.network.disconnect(this.options.self.id);
+    this.options.network.refuse(this.options.self.id);
     this.#ending = this.#closed(life);
     this.options.schedule.track(this.#ending);
   }
@@ -135,6 +145,7 @@ export class SimulatedHost {
     if (ending === 'kill') this.disk.kill();
     else this.disk.crash(ending);
     this.#afterCrash(life, `${ending}`);
+    if (ending === 'kill') this.options.network.refuse(this.options.self.id);
   }
 
   /** It crashes, and comes back with an empty disk. */
@@ -187,7 +198,7 @@ export class SimulatedHost {
     void this.disk.crashAfter(Number.POSITIVE_INFINITY, 'kill');
   }
 
-  async #start(): Promise<void> {
+  async #start(forceNewCluster: boolean): Promise<void> {
     await this.#ending;
     const { options } = this;
     const { owner, schedule, random, self } = options;
@@ -216,6 +227,7 @@ export class SimulatedHost {
       initialMembers: options.members(),
       isJoining: options.isJoining,
       lookUpMembers: (known) => options.lookUp(self.id, known),
+      forceNewCluster,
       access: options.access,
       heartbeatMs: 20,
       electionMs: 200,

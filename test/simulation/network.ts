@@ -20,6 +20,7 @@ export interface NetworkHazards {
 interface Receiver {
   messages: (messages: readonly Message[]) => void;
   unreachable: (id: MemberId) => void;
+  stopped: (id: MemberId) => void;
   snapshot: (from: MemberId, mark: SnapshotMark, file: string) => Promise<void>;
   readonly topics: Map<string, AnswerQuestion>;
   removed: (by: MemberId) => void;
@@ -52,11 +53,6 @@ export interface Place {
   onTransfer(isUnderWay: boolean): void;
 }
 
-interface Life {
-  readonly place: Place;
-  readonly receiver: Receiver;
-}
-
 /** Loses, repeats, delays and reorders messages, and copies snapshots, between members that are connected. */
 export class SimulatedNetwork {
   hazards: NetworkHazards = { lost: 0, repeated: 0, delayMsMax: 5, brokenOff: 0 };
@@ -66,6 +62,7 @@ export class SimulatedNetwork {
   #files = 0;
   messagesSent = 0;
   snapshotsSent = 0;
+  refusals = 0;
 
   constructor(schedule: Schedule) {
     this.#schedule = schedule;
@@ -86,7 +83,7 @@ export class SimulatedNetwork {
     const nobody = (): never => {
       throw new Error(`member ${place.id} does not listen yet`);
     };
-    const unheard = { unreachable() {}, removed() {}, stranger() {} };
+    const unheard = { unreachable() {}, stopped() {}, removed() {}, stranger() {} };
     const receiver: Receiver = {
       messages: nobody,
       snapshot: async () => nobody(),
@@ -105,6 +102,9 @@ export class SimulatedNetwork {
       },
       onUnreachable: (callback) => {
         receiver.unreachable = callback;
+      },
+      onStopped: (callback) => {
+        receiver.stopped = callback;
       },
       onSnapshot: (callback) => {
         receiver.snapshot = callback;
@@ -138,6 +138,19 @@ export class SimulatedNetwork {
 
   disconnect(id: MemberId): void {
     this.#connected.delete(id);
+  }
+
+  /** The host of `id` refuses connections, as after the end of its process. @param to by default all that reach it */
+  refuse(id: MemberId, to?: MemberId): void {
+    for (const life of this.#connected.values()) {
+      const { place, receiver, peers } = life;
+      if (!peers.has(id) || (to === undefined ? this.#cut.has(`${id}-${place.id}`) : place.id !== to)) continue;
+      const pauseMs = Math.max(0, place.pausedUntil() - this.#schedule.now);
+      this.refusals += 1;
+      this.#schedule.at(place.owner, pauseMs + this.#delay(place), () => {
+        if (this.#connected.get(place.id) === life) receiver.stopped(id);
+      });
+    }
   }
 
   #send(from: Place, message: Message): void {

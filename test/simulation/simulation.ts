@@ -21,6 +21,8 @@ export interface SimulationResult {
   readonly digest: string;
   readonly trace: readonly string[];
   readonly figures: Readonly<Record<string, number>>;
+  /** Rare situations that the run has met. */
+  readonly met: { readonly standstill: boolean; readonly allFoundersLost: boolean };
 }
 
 const keys = ['k0', 'k1', 'k2', 'k3'];
@@ -48,6 +50,7 @@ export class Simulation {
   readonly #isForgetful: boolean;
   #membersLast: readonly Member[] = [];
   readonly #foundersCount: number;
+  #standstills = 0;
   readonly #faults: string[] = [];
   readonly #lines: { readonly at: number; readonly owner: number; readonly text: string }[] = [];
   readonly #hashes: ReturnType<typeof createHash>[];
@@ -121,7 +124,12 @@ export class Simulation {
     if (this.#faults.length === 0) await this.#compareMembers();
     this.#faults.push(...faultsOf(this.#history));
     await this.#stop();
-    return { faults: this.#faults, digest: this.#digest(), trace: this.#trace(), figures: this.#figures() };
+    const founders = this.#hosts.slice(0, this.#foundersCount);
+    const met = {
+      standstill: this.#standstills > 0,
+      allFoundersLost: founders.every(({ hasLostData }) => hasLostData),
+    };
+    return { met, faults: this.#faults, digest: this.#digest(), trace: this.#trace(), figures: this.#figures() };
   }
 
   async #runUntil(untilMs: number, isDone: () => boolean = () => false): Promise<void> {
@@ -134,7 +142,31 @@ export class Simulation {
 
   async #comeToRest(): Promise<void> {
     await this.#runUntil(this.#schedule.now + calmMs, () => this.#isAtRest());
+    if (this.#faults.length === 0 && !this.#isAtRest() && this.#isStandstill) {
+      await this.#continueAlone();
+      await this.#runUntil(this.#schedule.now + calmMs, () => this.#isAtRest());
+    }
     if (this.#faults.length === 0 && !this.#isAtRest()) this.#fault(`no rest after ${calmMs} ms of peace`);
+  }
+
+  /** The one excuse for making no progress (docs/guarantees.md): a voter can't join, and those with data are no majority without it. */
+  get #isStandstill(): boolean {
+    const voters = this.#membersNow().filter(({ isLearner }) => !isLearner);
+    const hosts = this.#memberHosts.filter(({ options }) => voters.some(({ id }) => id === options.self.id));
+    const withData = hosts.filter(({ isNew }) => !isNew);
+    return withData.length < hosts.length && 2 * withData.length <= voters.length;
+  }
+
+  /** The documented way out. The reads that follow show whether an acknowledged write was lost. */
+  async #continueAlone(): Promise<void> {
+    this.#standstills += 1;
+    const candidates = this.#memberHosts.filter(({ isNew }) => !isNew);
+    for (const host of this.#hosts) host.stop();
+    await this.#schedule.run(this.#schedule.now);
+    const ends = await Promise.all(candidates.map(async (host) => ({ host, ...(await host.lastEntry()) })));
+    const [survivor] = ends.sort((a, b) => b.term - a.term || b.index - a.index);
+    for (const host of this.#hosts) if (host !== survivor?.host) host.leave();
+    survivor?.host.start(true);
   }
 
   #isAtRest(): boolean {
@@ -196,10 +228,9 @@ export class Simulation {
   }
 
   async #lookUp(asking: MemberId, known: readonly Member[]): Promise<readonly Member[]> {
-    const asked = this.#hosts.find(
-      ({ replica, options: { self } }) =>
-        replica !== undefined && known.some(({ id }) => id === self.id) && this.#network.reaches(asking, self.id),
-    );
+    const asked = known
+      .map(({ id }) => this.#hosts.find(({ options }) => options.self.id === id))
+      .find((host) => host?.replica !== undefined && this.#network.reaches(asking, host.options.self.id));
     return asked?.replica?.state.members.list() ?? [];
   }
 
@@ -210,18 +241,14 @@ export class Simulation {
 
   /**
    * A majority keeps its data, also when a change of the members that is under way makes them one fewer. The founder of
-   * a cluster of one keeps it, too: its flags name no other member that could know it. A voter that was added has no data
-   * until it has joined: see docs/guarantees.md.
+   * a cluster of one keeps it, too: its flags name no other member that could know it.
    */
   #mayLose(host: SimulatedHost): boolean {
     const voters = this.#membersNow().filter(({ isLearner }) => !isLearner);
     const lost = this.#hosts.filter((one) => one.hasLostData && this.#belongs(one)).length;
     if (this.#foundersCount === 1 && !host.options.isJoining) return false;
     const remaining = voters.length - (this.#changer === undefined ? 0 : 1);
-    const empty = this.#hosts.filter(
-      (one) => one !== host && one.isNew && voters.some(({ id }) => id === one.options.self.id),
-    ).length;
-    return this.#belongs(host) && lost + empty + 1 < remaining / 2;
+    return this.#belongs(host) && lost + 1 < remaining / 2;
   }
 
   #belongs({ options }: SimulatedHost): boolean {
@@ -282,6 +309,7 @@ export class Simulation {
       events: this.#schedule.moment,
       messages: this.#network.messagesSent,
       snapshots: this.#network.snapshotsSent,
+      refusals: this.#network.refusals,
       operations: this.#history.operations.length,
       acknowledged: this.#history.acknowledged,
       serializable: this.#history.serializableReads.length,

@@ -27,7 +27,7 @@ export interface MemberReport {
   /** Of a member that `up` started on this machine. */
   readonly pid: number | undefined;
   readonly state: 'leader' | 'follower' | 'learner' | 'no leader' | 'unreachable';
-  /** Why it is unreachable. */
+  /** What is wrong with it. */
   readonly reason?: string;
   /** How its process ended, where it runs on this machine. */
   readonly ended?: Ending;
@@ -43,6 +43,7 @@ export interface MemberReport {
   /** Of the store's file, in bytes. */
   readonly dbSize?: number;
   readonly revision?: number;
+  readonly isDiverged?: true;
   /** Absent if there are none. */
   readonly alarms?: readonly RaisedAlarm['kind'][];
 }
@@ -203,7 +204,25 @@ async function withFaults(plan: Plan, dir: string, members: readonly MemberRepor
 const isWell = ({ state }: MemberReport): boolean => state !== 'unreachable' && state !== 'no leader';
 
 const areHealthy = (members: readonly MemberReport[]): boolean =>
-  members.every((member) => isWell(member) && member.alarms === undefined);
+  members.every((member) => isWell(member) && member.alarms === undefined && member.isDiverged !== true);
+
+/** Marks members that have applied the same entries as another one, but have another revision. */
+async function withDivergence(client: EtcdClient, members: readonly MemberReport[]): Promise<readonly MemberReport[]> {
+  const disagreeing = (some: readonly MemberReport[]): readonly MemberReport[] =>
+    some.filter((one) =>
+      some.some((other) => other.appliedIndex === one.appliedIndex && other.revision !== one.revision),
+    );
+  // etcd does not read the two figures at the same moment, so they have to stay the same.
+  const stable = await Promise.all(
+    disagreeing(members).map(async (member) => {
+      const again = await reportMember(client, member);
+      return again.appliedIndex === member.appliedIndex && again.revision === member.revision ? [member] : [];
+    }),
+  );
+  const diverged = disagreeing(stable.flat());
+  const reason = 'members with the same APPLIED have different revisions';
+  return members.map((member) => (diverged.includes(member) ? { ...member, isDiverged: true, reason } : member));
+}
 
 /** Asks every member, and reads the certificates in DIR. Healthy: a leader, every member reachable, and no alarm. */
 export async function statusOf(plan: Plan, dir: string, now: Date, signal: AbortSignal): Promise<StatusReport> {
@@ -220,7 +239,7 @@ export async function statusOf(plan: Plan, dir: string, now: Date, signal: Abort
       certificatesInUse(plan, dir, signal),
     ]);
     const releases = await deployedReleases(dir);
-    const members = (await withFaults(plan, dir, answered)).map((member) => {
+    const members = (await withFaults(plan, dir, await withDivergence(client, answered))).map((member) => {
       const release = releases.get(member.name);
       return release === undefined ? member : { ...member, release };
     });
@@ -249,7 +268,7 @@ export async function statusOfEndpoints(
     client.memberList({ signal, timeoutMs: answerMs }).catch(() => []),
     Promise.all(client.endpoints.map((endpoint) => reportMember(client, { name: '-', endpoint, pid: undefined }))),
   ]);
-  const members = answered.map((member) => {
+  const members = (await withDivergence(client, answered)).map((member) => {
     const found = listed.find(({ id, clientUrls }) => idText(id) === member.id || clientUrls.includes(member.endpoint));
     const own = member.endpoint === installation?.endpoint ? installation.member : undefined;
     return { ...member, name: found?.name || own || member.name };

@@ -56,6 +56,7 @@ export function clusterHandlers(runner: RequestRunner): Handlers<typeof clusterM
       if (strict) checkQuorumAfterAdding(runner.state);
       const id = addedMemberId(peerUrls, reconfiguration.now());
       const all = await change({ kind: 'member-add', id, peerUrls, isLearner, learnersMax, strict }, context);
+      if (!isLearner) reconfiguration.voterAdded?.(id);
       return { ...answer(all), member: memberMessage({ id, name: '', peerUrls, clientUrls: [], isLearner }) };
     },
 

@@ -89,7 +89,11 @@ export const upkeepFlags = {
   ),
   'compaction-batch-limit': whole(500, 0, 1_000_000, 'number of revisions removed per compaction step'),
   'compaction-sleep-interval': duration('20ms', 0, 'pause between compaction steps'),
-  'corrupt-check-time': duration('0s', 0, 'time between comparisons of all data with other members; 0 disables them'),
+  'corrupt-check-time': duration(
+    '1h',
+    0,
+    'time between comparisons of all data with other members; 0 disables them, and the one after a start',
+  ),
   'compact-hash-check-time': duration('1m', 1, 'time between comparisons of compacted history with other members'),
   'downgrade-check-time': idle(duration('5s', 1, 'there is no older version to downgrade to')),
   'watch-progress-notify-interval': duration('10m', 0, 'time between progress notifications to idle watchers'),

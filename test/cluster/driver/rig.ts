@@ -77,6 +77,7 @@ export async function buildRig(
       receive = callback;
     },
     onUnreachable() {},
+    onStopped() {},
     onSnapshot() {},
     sendSnapshot: () => new Promise(() => {}),
     ask: () => new Promise(() => {}),
@@ -124,6 +125,7 @@ export async function buildRig(
       onSlowApply: () => {},
       awaited: (id) => proposals.has(id),
       refuse: () => t.fail('nothing is refused here'),
+      abandon: (last) => proposals.abandon(last),
       onLeadership: ({ leader }) => consensus.leaderIs(leader),
       onFailure: (error) => {
         failures.push(error);

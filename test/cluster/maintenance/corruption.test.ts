@@ -111,6 +111,14 @@ test('a member that is behind, compacted differently or unreachable is not suspe
   t.deepEqual(await found(checkOf(all[0], all, all.slice(1))), [], 'not reached');
 });
 
+test('a member with more revisions is compared at one that all have', async (t) => {
+  const all = await three(t);
+  for (const value of ['1', '2', '3']) all[0].apply((kv) => kv.apply(put('acknowledged', value)));
+  for (const { apply } of all.slice(1)) apply((kv) => kv.apply(put('other', '1')));
+  t.deepEqual(await found(checkOf(all[0], all)), [1n]);
+  await t.throwsAsync(checkOf(all[0], all).check.atStart(), { message: /differs from 2, 3 at revision 32$/ });
+});
+
 test('a follower with more revisions than its leader is reported', async (t) => {
   const all = await three(t);
   all[2].apply((kv) => kv.apply(put('more', '1')));

@@ -35,7 +35,9 @@ test(certified, 'node', 'IP:127.0.0.1,DNS:localhost', 'nobody');
 test(certified, 'node', 'IP:127.0.0.1,DNS:m2', 'm2');
 test(certified, 'node', 'IP:10.0.0.3', 'm3');
 test(certified, 'node', 'DNS:db3.example.com', 'm3');
-test(certified, 'node', 'DNS:*.example.com', 'nobody');
+test(certified, 'node', 'DNS:*.example.com', 'm3');
+test(certified, 'node', 'DNS:*.com,DNS:db*.example.com,DNS:*.example.org', 'nobody');
+test(certified, 'm1', 'DNS:*.example.com', 'm1');
 test(certified, 'm1', 'IP:10.0.0.3', 'm1');
 test(certified, 'root', 'DNS:client', 'nobody');
 

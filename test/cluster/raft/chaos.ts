@@ -62,6 +62,7 @@ export class Chaos {
       [often(), () => this.#on((member) => member.compact(index(this.#below(member.state.length + 1))))],
       [often(), () => this.#on((member) => member.raft.transferLeadership(this.#anyId()))],
       [often(), () => this.#on((member) => member.raft.reportUnreachable(this.#anyId()))],
+      [often(), () => this.#on((member) => member.raft.reportStopped(this.#anyId()))],
       [often(), () => this.#on((member) => member.raft.campaign())],
     ];
   }
