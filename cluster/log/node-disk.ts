@@ -1,4 +1,4 @@
-import { close, fdatasync, fstatSync, ftruncate, open, readSync, write, writeSync } from 'node:fs';
+import { close, fdatasync, fdatasyncSync, fstatSync, ftruncate, open, readSync, write, writeSync } from 'node:fs';
 import { mkdir, readdir, rename, rm } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { promisify } from 'node:util';
@@ -15,18 +15,28 @@ const truncateFile = promisify(ftruncate);
 
 /**
  * Smaller writes run synchronously: copying them into the page cache takes less time than handing them to another
- * thread. Only the sync waits for the disk.
+ * thread.
  */
-const inlineBytesMax = 16 << 10;
+const inlineBytesMax = 1 << 20;
+
+/**
+ * A member with little to do syncs a fast disk itself, because waking a thread and being woken by it takes about as long. One slow sync
+ * may then block the event loop; the following ones go to a thread again.
+ */
+const inlineSync = { bytesMax: 4096, averageMsMax: 1.5, weightOfLast: 1 / 16 };
 
 class NodeFile implements DiskFile {
   readonly #fd: number;
+  #unsyncedBytes = 0;
+  /** Of small writes. A disk counts as slow until it has shown otherwise. */
+  #averageSyncMs = 10;
 
   constructor(fd: number) {
     this.#fd = fd;
   }
 
   async write(bytes: Uint8Array, offset: number): Promise<void> {
+    this.#unsyncedBytes += bytes.length;
     let done = bytes.length <= inlineBytesMax ? writeSync(this.#fd, bytes, 0, bytes.length, offset) : 0;
     while (done < bytes.length) {
       const { bytesWritten } = await writeOnce(this.#fd, bytes, done, bytes.length - done, offset + done);
@@ -34,8 +44,14 @@ class NodeFile implements DiskFile {
     }
   }
 
-  sync(): Promise<void> {
-    return syncFile(this.#fd);
+  async sync(): Promise<void> {
+    const isSmall = this.#unsyncedBytes <= inlineSync.bytesMax;
+    this.#unsyncedBytes = 0;
+    if (!isSmall) return syncFile(this.#fd);
+    const began = performance.now();
+    if (this.#averageSyncMs <= inlineSync.averageMsMax) fdatasyncSync(this.#fd);
+    else await syncFile(this.#fd);
+    this.#averageSyncMs += (performance.now() - began - this.#averageSyncMs) * inlineSync.weightOfLast;
   }
 
   readSync(offset: number, length: number): Uint8Array {

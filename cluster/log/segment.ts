@@ -101,8 +101,11 @@ export class Segment {
   /** Writes a batch, and more zeros ahead of it when few are left and `ahead` is given. Durable after `sync`. */
   async write(bytes: Uint8Array, offset: number, ahead?: Preallocation): Promise<void> {
     const end = offset + bytes.length;
+    // Zeros save a small batch the update of the file's size. For large ones they would nearly double the bytes written.
+    const isSmall = ahead !== undefined && bytes.length < smallBatchBytes;
+    if (!isSmall) this.#zeroed = Math.max(this.#zeroed, end);
     await attempt(this.path, 'writing', bytes.length, async () => {
-      await Promise.all([this.file.write(bytes, offset), ahead && this.#zeroAhead(end, ahead)]);
+      await Promise.all([this.file.write(bytes, offset), isSmall && this.#zeroAhead(end, ahead)]);
     });
     this.written = Math.max(this.written, end);
   }
@@ -126,6 +129,7 @@ export class Segment {
   }
 }
 
+const smallBatchBytes = 32 << 10;
 const initialHeadBytes = 1024;
 let zeroBytes = new Uint8Array(0);
 

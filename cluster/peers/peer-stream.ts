@@ -76,12 +76,13 @@ export class PeerStream {
    * ClusterError.
    */
   read(onMessage: (message: Buffer) => void, { bytesMax = this.#limits.frameBytesMax, onFailure }: Reading = {}): void {
-    const reader = new FrameReader(bytesMax, (message) => {
+    const onFrame = (message: Buffer): void => {
       if (message.length > 0) onMessage(message);
       else if (this.#side === 'dialled') this.#onRoundTrip(performance.now() - this.#pingedAt);
       // Pings are not returned while the write buffer is full: a peer that reads sees the data in it as a sign of life.
       else if (!this.#socket.writableNeedDrain) this.write(ping);
-    });
+    };
+    const reader = new FrameReader(bytesMax, onFrame, true);
     this.#socket.on('data', (chunk: Buffer) => {
       // After `end`, data from the peer no longer counts as a sign of life, so the connection is closed soon.
       if (this.isOpen) this.#missed = 0;

@@ -34,13 +34,16 @@ export function writeFrame(stream: Writable, message: Uint8Array): boolean {
 export class FrameReader {
   readonly #bytesMax: number;
   readonly #onMessage: (message: Buffer) => void;
-  readonly #header = Buffer.alloc(frameHeaderBytes);
+  readonly #isTrusted: boolean;
+  readonly #header = Buffer.allocUnsafe(frameHeaderBytes);
   #headerFilled = 0;
   /** The received part of a message; `#partLength` is its full length. */
   #part: GrowingBuffer | undefined;
   #partLength = 0;
 
-  constructor(bytesMax: number, onMessage: (message: Buffer) => void) {
+  /** @param isTrusted whether to allocate the announced length of a message before its bytes arrive */
+  constructor(bytesMax: number, onMessage: (message: Buffer) => void, isTrusted = false) {
+    this.#isTrusted = isTrusted;
     this.#bytesMax = bytesMax;
     this.#onMessage = onMessage;
   }
@@ -68,7 +71,7 @@ export class FrameReader {
       this.#onMessage(chunk.subarray(start, end));
       return end;
     }
-    this.#part = new GrowingBuffer(length);
+    this.#part = new GrowingBuffer(length, this.#isTrusted ? length : undefined);
     this.#partLength = length;
     return start;
   }
@@ -96,16 +99,20 @@ export class FrameReader {
 }
 
 /** Minimum size of the first allocation. */
-const bytesMin = 256;
+const usualBytesMin = 256;
+
+const noBytes = Buffer.alloc(0);
 
 /** Joins bytes that arrive in pieces. Uses at most twice their memory, however small the pieces are. */
 export class GrowingBuffer {
   readonly #bytesMax: number;
-  #bytes = Buffer.alloc(0);
+  readonly #bytesMin: number;
+  #bytes = noBytes;
   #length = 0;
 
   /** @param bytesMax the maximum total length */
-  constructor(bytesMax = Number.POSITIVE_INFINITY) {
+  constructor(bytesMax = Number.POSITIVE_INFINITY, bytesMin = usualBytesMin) {
+    this.#bytesMin = bytesMin;
     this.#bytesMax = bytesMax;
   }
 
@@ -116,7 +123,7 @@ export class GrowingBuffer {
   add(piece: Buffer): void {
     const length = this.#length + piece.length;
     if (length > this.#bytes.length) {
-      const size = Math.min(this.#bytesMax, Math.max(length, 2 * this.#bytes.length, bytesMin));
+      const size = Math.min(this.#bytesMax, Math.max(2 * length, this.#bytesMin));
       const larger = Buffer.allocUnsafeSlow(size);
       this.#bytes.copy(larger, 0, 0, this.#length);
       this.#bytes = larger;
@@ -127,7 +134,7 @@ export class GrowingBuffer {
 
   take(): Buffer {
     const taken = this.#bytes.subarray(0, this.#length);
-    this.#bytes = Buffer.alloc(0);
+    this.#bytes = noBytes;
     this.#length = 0;
     return taken;
   }

@@ -1,17 +1,12 @@
 import { join } from 'node:path';
 import { isTaken, listFolder } from '#pki';
 import { exitCodes } from '../errors.js';
+import { nodeFlag } from '../node-flag.js';
 import type { ReleaseRequest } from '../packaging/release.js';
 import { usage } from '../usage.js';
 import { imageName, program, version } from '../version.js';
 import { memberFiles } from '../workspace/layout.js';
 import type { Engine } from './engine.js';
-
-/**
- * Members on one machine share its processors and memory: garbage collection on helper threads would delay the puts of the others, and
- * a young generation of 3 x 2 MB collects as quickly as one of 3 x 16 MB (bench/README.md).
- */
-const nodeFlags = ['--single-threaded-gc', '--max-semi-space-size=2', '--v8-pool-size=1'];
 
 function loadPackaging({ etcd }: ReleaseRequest) {
   if (etcd !== undefined) throw usage('--etcd is for engine: etcd', 'the plan says engine: included');
@@ -38,7 +33,7 @@ export const included: Engine = {
 
   settings: (certificates) => ({ ETCD_INITIAL_ACCESS_FILE: join(certificates, memberFiles.access) }),
   defaultImage: (repository) => imageName(version(), repository),
-  executable: async () => ({ file: process.execPath, args: [...nodeFlags, program, 'serve'], searchPath: [] }),
+  executable: async () => ({ file: process.execPath, args: [nodeFlag, program, 'serve'], searchPath: [] }),
 
   release: async (request) => (await loadPackaging(request)).includedRelease(request),
   image: async (request) => (await loadPackaging(request)).includedImage(request),

@@ -2,6 +2,7 @@
 
 import { readFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
+import { nodeFlag } from '../node-flag.js';
 import { program } from '../version.js';
 import { combinedRequirements, type Requirements } from './elf.js';
 import { filesIn, movedTo } from './packages.js';
@@ -46,7 +47,7 @@ export function releaseFiles(platform: Platform): Entry[] {
 export function installedAt(home: string, files: readonly Entry[]): Entry[] {
   const withInterpreter = ({ content = '', ...entry }: Entry): Entry => ({
     ...entry,
-    content: Buffer.from(content).toString().replace(/^#!.*/, `#!${home}/bin/node`),
+    content: Buffer.from(content).toString().replace(/^#!.*/, `#!${home}/bin/node ${nodeFlag}`),
   });
   return files
     .map((entry) => (entry.path === mainPath ? withInterpreter(entry) : entry))

@@ -1,3 +1,4 @@
+import { setFlagsFromString } from 'node:v8';
 import {
   ClusterError,
   etcdVersion,
@@ -41,6 +42,8 @@ export async function serve(args: readonly string[]): Promise<ExitCode> {
     process.stdout.write(`etcd Version: ${etcdVersion}\nQuorate Version: ${version()}\n`);
     return exitCodes.done;
   }
+  // By default V8 lets garbage grow to three times the live heap, and node:http2 leaves much of it.
+  setFlagsFromString('--heap-growing-percent=60');
   const file = await loadConfigFile(args, process.env);
   const { config, warnings } = readMemberConfig(args, process.env, file);
   const { logger, close } = openLogger(config);
