@@ -1,4 +1,5 @@
 import test from 'ava';
+import { version } from '../../wizard/version.js';
 import { quorate } from '../wizard/cli/commands/quorate.js';
 import { checkCopies, copyOf } from './copies.js';
 import { LocalCluster } from './local-cluster.js';
@@ -25,6 +26,11 @@ test('members of the released version are replaced one by one under load: the da
       const { code, stderr } = await cluster.quorate('up', '--detach');
       t.is(code, 0, stderr);
       t.regex(stderr, new RegExp(`started ${member}`));
+      const shown = (await cluster.quorate('status')).stdout.match(/(?<= MB +)\d\S+/g);
+      t.deepEqual(
+        shown,
+        cluster.members.map((name) => (name <= member ? version() : '0.1.0')),
+      );
     }
     await writers.progress(100);
   } finally {

@@ -5,7 +5,7 @@ import { type ExitCode, exitCodes, WizardError } from '../errors.js';
 import { nearest } from '../nearest.js';
 import { version } from '../version.js';
 import { pkiFolder, planFile } from '../workspace/layout.js';
-import { commands, groups, otherNames, otherSecondNames } from './commands/catalogue.js';
+import { commands, etcdctlOnly, groups, otherNames, otherSecondNames } from './commands/catalogue.js';
 import {
   type CliCommand,
   type Context,
@@ -16,7 +16,7 @@ import {
 } from './commands/command.js';
 import type { Options } from './commands/options.js';
 import { optionEntries } from './commands/options.js';
-import { examplesText, helpFormat } from './help.js';
+import { examplesText, groupByTask, helpFormat } from './help.js';
 import { warnOfNode } from './node-release.js';
 import { Passphrases } from './passphrases.js';
 import type { Terminal } from './terminal.js';
@@ -144,6 +144,10 @@ function refuseUnknown([first, second]: readonly string[]): void {
   if (!isWord(first)) return;
   const names = commands.map(({ name }) => name.split(' '));
   const known = [...names.map(([word = '']) => word), 'help'];
+  if (etcdctlOnly.includes(first) || (first === 'user' && second === 'passwd'))
+    throw new WizardError('usage', `there is no command ${JSON.stringify(first === 'user' ? 'user passwd' : first)}`, {
+      hint: 'etcdctl has it, and connects after you load a kit: . DIR/users/root/root.env',
+    });
   if (!known.includes(first)) throw noCommand(first, otherNames[first] ?? nearest(first, known));
   const inGroup = names.flatMap(([group, word]) => (group === first && word !== undefined ? [word] : []));
   if (inGroup.length === 0 || !isWord(second) || [...inGroup, 'help'].includes(second)) return;
@@ -172,6 +176,7 @@ export async function runParsed(invocation: Invocation): Promise<ExitCode> {
         code = ended;
       });
   }
+  groupByTask(program);
   try {
     await program.parseAsync(args, { from: 'user' });
     return code;

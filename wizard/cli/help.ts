@@ -1,4 +1,5 @@
-import type { Help, HelpConfiguration } from 'commander';
+import { type Command, Help, type HelpConfiguration } from 'commander';
+import { helpSections } from './commands/catalogue.js';
 import type { CliCommand } from './commands/command.js';
 import { wrap, wrapCommand } from './wrap.js';
 
@@ -17,6 +18,25 @@ function formatItem(term: string, termWidth: number, description: string, { help
 }
 
 export const helpFormat: HelpConfiguration = { showGlobalOptions: true, formatItem };
+
+/** Lists the program's commands under the headings of `helpSections`, and in their order. */
+export function groupByTask(program: Command): void {
+  const order = Object.values(helpSections).flat();
+  const position = (command: Command): number => order.indexOf(command.name());
+  const headingOf = (command: Command): string =>
+    `${Object.entries(helpSections).find(([, names]) => names.includes(command.name()))?.[0]}:`;
+  program.configureHelp({
+    ...helpFormat,
+    subcommandTerm: (command) => command.name(),
+    visibleCommands: (parent) =>
+      new Help()
+        .visibleCommands(parent)
+        .sort((a, b) => position(a) - position(b))
+        .map((command) => command.helpGroup(headingOf(command))),
+    // By default, groups are in the order in which their commands were added.
+    groupItems: (_all, visible, groupOf) => new Help().groupItems(visible, visible, groupOf),
+  });
+}
 
 export function examplesText({ examples }: CliCommand, columns: number): string {
   const lines = Object.entries(examples).map(

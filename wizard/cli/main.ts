@@ -3,7 +3,7 @@
 // The bin. Built for every Node.js that there is, and apart from all else: an old one gets a sentence instead of a SyntaxError,
 // and `--version` has nothing to wait for.
 
-/** Of package.json, put in by esbuild.config.mjs. */
+/** Of package.json, put in by scripts/bundle.mjs. */
 declare const packageVersion: string;
 declare const nodeVersionMin: string;
 

@@ -2,7 +2,7 @@ import { commands } from './commands/catalogue.js';
 import { type CliCommand, globalOptions, type ParsedCommand, type Texts } from './commands/command.js';
 import { optionEntries } from './commands/options.js';
 
-// quorate(1), from the catalogue of commands; esbuild.config.mjs writes it.
+// quorate(1), from the catalogue of commands; scripts/bundle.mjs writes it.
 
 /** Text as roff reads it: a backslash, a hyphen that is typed, letters beyond ASCII, and a line that begins like a request. */
 const text = (plain: string): string =>

@@ -8,7 +8,6 @@ import {
   isTaken,
   PkiError,
   type Register,
-  readTextIfPresent,
 } from '#pki';
 import { readAccess } from '../access/live.js';
 import { importCaHint, waitsForCa } from '../artifacts/missing-ca.js';
@@ -25,8 +24,8 @@ import type { Session } from '../session.js';
 import { asRoot, servesKubernetes } from '../store/client.js';
 import { requestStatuses } from '../store/maintenance.js';
 import type { Tls } from '../store/pages.js';
+import { rootTls } from '../store/versions.js';
 import { hintOf, isOfAccess } from '../store-hints.js';
-import { adminFiles } from '../workspace/admin-files.js';
 import { withLedgerOf } from '../workspace/authority.js';
 import { kitFiles, pkiFolder } from '../workspace/layout.js';
 import { authFindings, certificateFindings, planFindings } from './access.js';
@@ -190,10 +189,8 @@ const renewTogether = (found: DoctorFinding): DoctorFinding =>
 
 async function examineOwn(plan: Plan, around: Surroundings, ofAccess: OfAccess): Promise<DoctorFinding[]> {
   const { dir } = around;
-  const files = await adminFiles(dir);
-  const read = async (path: string): Promise<string> => (await readTextIfPresent(join(dir, path))) ?? '';
   return asRoot(plan, dir, async (client) => {
-    const tls = { ca: await read(files.ca), cert: await read(files.certificate), key: await read(files.key) };
+    const tls = await rootTls(dir);
     const [live, upkeep] = await Promise.all([
       examineLive(client, tls, plan, around, ofAccess),
       hostUpkeepFindings(client, plan, around),

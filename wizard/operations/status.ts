@@ -16,6 +16,7 @@ import { asRoot } from '../store/client.js';
 import { answerMs } from '../store/health.js';
 import { alarmKinds } from '../store/maintenance.js';
 import { lastBackupTime, readReports } from '../store/upkeep-reports.js';
+import { quorateVersions } from '../store/versions.js';
 import { adminFiles } from '../workspace/admin-files.js';
 import { pkiFolder } from '../workspace/layout.js';
 import { trustFileOf } from '../workspace/rotation-stage.js';
@@ -35,6 +36,8 @@ export interface MemberReport {
   readonly next?: string;
   readonly id?: string;
   readonly version?: string;
+  /** Of a member of the included store, whose `version` is that of the etcd API. */
+  readonly quorateVersion?: string;
   /** The version that `quorate deploy` last saw on its host. */
   readonly release?: string;
   readonly term?: number;
@@ -229,19 +232,25 @@ export async function statusOf(plan: Plan, dir: string, now: Date, signal: Abort
   const files = await certificateFilesOf(plan, dir);
   const revoked = await serialsOn(join(dir, pkiFolder, authorityFiles.crlPem));
   return asRoot(plan, dir, async (client) => {
-    const [answered, reported, inUse] = await Promise.all([
+    const [answered, versions, reported, inUse] = await Promise.all([
       Promise.all(
         plan.members.map(async (member) =>
           reportMember(client, { name: member.name, endpoint: clientUrl(member), pid: await pidOf(dir, member.name) }),
         ),
       ),
+      quorateVersions(plan, dir, signal),
       mapConcurrent(files, (each) => reportCertificate(each, dir, now, revoked)),
       certificatesInUse(plan, dir, signal),
     ]);
     const releases = await deployedReleases(dir);
     const members = (await withFaults(plan, dir, await withDivergence(client, answered))).map((member) => {
       const release = releases.get(member.name);
-      return release === undefined ? member : { ...member, release };
+      const quorateVersion = versions.get(member.name);
+      return {
+        ...member,
+        ...(quorateVersion !== undefined && { quorateVersion }),
+        ...(release !== undefined && { release }),
+      };
     });
     const healthy = areHealthy(members);
     const hostUpkeep = hasHostUpkeep(plan) ? await hostUpkeepIn(client, plan.cluster.name, members, signal) : undefined;

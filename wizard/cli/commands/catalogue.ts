@@ -16,7 +16,7 @@ import { roleCommands } from './role/catalogue.js';
 import { snapshotCommands } from './snapshot/catalogue.js';
 import { userCommands } from './user/catalogue.js';
 
-// Every command as data, in the order of --help. Its code is loaded when it runs.
+// Every command as data. Its code is loaded when it runs.
 
 const catalogue: Catalogue = {
   init: {
@@ -38,7 +38,7 @@ const catalogue: Catalogue = {
   },
   adopt: {
     summary:
-      'write a plan for a cluster that was set up by other means, and say what is unsafe there; changes nothing on it',
+      'write a plan for a cluster that was set up by other means, and report its security problems; the cluster is not changed',
     options: {
       ...connectionOptions,
       '--name <name>': 'name of the cluster in the plan; by default etcd',
@@ -61,7 +61,7 @@ const catalogue: Catalogue = {
     load: async () => (await import('./plan.js')).plan,
   },
   apply: {
-    summary: 'make the files in DIR match its quorate.yaml: certificates, units, manifests, client kits',
+    summary: 'generate the files that DIR/quorate.yaml describes: certificates, units, manifests, client kits',
     options: { '-y, --yes': 'do not ask for a passphrase for a new CA key', ...jsonOption },
     examples: { 'quorate apply': 'applies what quorate plan shows; safe to repeat' },
     changesDir: true,
@@ -138,7 +138,7 @@ const catalogue: Catalogue = {
       '--script <folder>': 'for hosts without ssh: write one script for each, to run there as root',
       '--restart': 'rolling restart of all members',
       '--restore': 'replace the data of all members by what quorate snapshot restore made',
-      '--remove': 'stop the members and remove all that was installed, and the data last, if confirmed',
+      '--remove': 'stop the members and uninstall them; their data is deleted only after a confirmation',
       '--data': 'with --remove --yes: the data as well',
       '--keep-access': 'do not change users and roles',
       '--replace-ca': 'after DIR was lost: install its new CA on hosts that trust another one; the data is kept',
@@ -171,7 +171,7 @@ const catalogue: Catalogue = {
   },
   upkeep: {
     summary:
-      'do what is due: save a backup, renew certificates and the revocation list, compact and defragment the store',
+      'run the maintenance that is due: save a backup, renew certificates and the revocation list, compact and defragment the store',
     options: {
       '--install': 'run it every day, by a systemd timer on this machine',
       '--ca-passphrase-file <file>':
@@ -189,7 +189,7 @@ const catalogue: Catalogue = {
     load: async () => (await import('./upkeep.js')).upkeep,
   },
   recover: {
-    summary: 'find out why the cluster does not work, explain the repair and what it may lose, ask, and repair it',
+    summary: 'diagnose a broken cluster, and repair it after showing the steps and what may be lost',
     options: {
       '--replace <members...>': 'give up these members, and create new ones: NAME on the same host, or NAME=ADDRESS',
       '--drop <members...>': 'give up these members, and continue without them',
@@ -284,8 +284,8 @@ const catalogue: Catalogue = {
   },
   program: {
     copiesNode: true,
-    summary: 'write this program with its Node.js to one file, for hosts without Node.js or internet',
-    arguments: { '<file>': 'ends with .tar.gz, .deb or .image.tar, which says what to write' },
+    summary: 'package Quorate with its Node.js in one file, for hosts without Node.js or internet',
+    arguments: { '<file>': 'the output; its extension chooses the format: .tar.gz, .deb or .image.tar' },
     options: {
       '--arch <cpu>': 'x64 or arm64; by default that of this machine',
       '--node <file>': 'use this official Node.js archive; a version instead is downloaded',
@@ -324,6 +324,15 @@ export const commands: readonly CliCommand[] = Object.entries(catalogue).map(([n
   ...command,
 }));
 
+/** The headings of `quorate --help` with the first words of their commands, the most common first. */
+export const helpSections: Readonly<Record<string, readonly string[]>> = {
+  'Set up a cluster': ['init', 'deploy', 'up', 'down', 'plan', 'apply', 'bootstrap', 'adopt', 'kubeadm'],
+  'Check it': ['status', 'doctor', 'logs', 'kv', 'monitoring'],
+  'Give access': ['user', 'role', 'invite', 'join', 'portal', 'device', 'access'],
+  'Maintain and recover it': ['upkeep', 'cert', 'member', 'snapshot', 'recover', 'pull', 'compact', 'defrag'],
+  Other: ['serve', 'program', 'completion', 'version', 'help'],
+};
+
 /** What commands of two words have in common, by the first. */
 export const groups: Readonly<Record<string, string>> = {
   cert: 'issue, renew, revoke, export and verify certificates; manage the CA',
@@ -336,7 +345,7 @@ export const groups: Readonly<Record<string, string>> = {
   snapshot: 'save, verify and restore snapshots',
 };
 
-/** What other programs call a command, or the second word of one, for who types it here. */
+/** Our commands by the names that etcdctl and other programs have for them. */
 export const otherNames: Readonly<Record<string, string>> = {
   start: 'up',
   stop: 'down',
@@ -360,12 +369,26 @@ export const otherNames: Readonly<Record<string, string>> = {
   destroy: 'deploy --remove',
 };
 
+/** Commands of etcdctl that have no equivalent here. */
+export const etcdctlOnly: readonly string[] = [
+  'txn',
+  'lease',
+  'lock',
+  'elect',
+  'move-leader',
+  'make-mirror',
+  'downgrade',
+];
+
 export const otherSecondNames: Readonly<Record<string, string>> = {
   create: 'add',
   new: 'add',
   delete: 'remove',
   rm: 'remove',
   ls: 'list',
+  get: 'show',
+  promote: 'add',
+  update: 'replace',
   'grant-role': 'grant',
   'revoke-role': 'revoke',
   'grant-permission': 'grant',

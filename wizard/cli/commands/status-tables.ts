@@ -1,0 +1,135 @@
+// The output of `quorate status` for people.
+
+import { shellArgument } from '#templates';
+import { enginesByName } from '../../engine/engines.js';
+import {
+  type CertificateReport,
+  isDue,
+  leftWords,
+  type MemberReport,
+  type StatusReport,
+} from '../../operations/status.js';
+import type { EngineName } from '../../plan/plan.js';
+import { upLine } from '../../runtime/local/member-faults.js';
+import { isLeftBehind } from '../../runtime/local/pid-files.js';
+import { counted, inMegabytes, shownTime, visible } from '../../shown.js';
+import { alarmTexts } from '../../store/maintenance.js';
+import { program } from '../../version.js';
+import type { Terminal } from '../terminal.js';
+import type { Context } from './command.js';
+
+const shown = (value: number | string | undefined): string => (value === undefined ? '-' : String(value));
+
+const figureHeads = ['PID', 'TERM', 'APPLIED', 'REVISION', 'STORE'];
+
+const figuresOf = ({ pid, term, appliedIndex, revision, dbSize }: MemberReport): string[] => [
+  ...[pid, term, appliedIndex, revision].map(shown),
+  dbSize === undefined ? '-' : inMegabytes(dbSize),
+];
+
+/** @param hasVersions whether the versions of the engines are known, and not only that of their API */
+export function memberRows(members: readonly MemberReport[], hasVersions = false): readonly (readonly string[])[] {
+  const hasFigures = members.some(({ pid, term }) => pid !== undefined || term !== undefined);
+  const versions = members.map(({ quorateVersion, version, release }) => quorateVersion ?? version ?? release);
+  const showsVersions = hasVersions && versions.some((each) => each !== undefined);
+  const rows = members.map((member, at) => [
+    ...[member.name, member.ended === undefined ? member.state : 'not running', member.endpoint],
+    ...(hasFigures ? figuresOf(member) : []),
+    ...(showsVersions ? [visible(shown(versions[at]))] : []),
+    member.reason ?? '',
+  ]);
+  return [
+    ['MEMBER', 'STATE', 'ENDPOINT', ...(hasFigures ? figureHeads : []), ...(showsVersions ? ['VERSION'] : []), ''],
+    ...rows,
+  ];
+}
+
+/** What to type next; members with the same advice share a line. */
+function hintLines(members: readonly MemberReport[]): readonly string[] {
+  const advised = new Map<string, string[]>();
+  for (const { name, next } of members) if (next !== undefined) advised.set(next, [...(advised.get(next) ?? []), name]);
+  return [...advised].map(
+    ([next, names]) => `${names.length === members.length ? '' : `for ${names.join(', ')}: `}${next}`,
+  );
+}
+
+/** With a clock that is behind, the CA seems not yet valid, and so does every certificate. */
+const clockHint = ([authority]: readonly CertificateReport[], now: Date): readonly string[] =>
+  authority?.notBefore !== undefined && now < new Date(authority.notBefore)
+    ? ['set the clock of this machine: timedatectl set-ntp true']
+    : [];
+
+/** After DIR was moved, its client kits name files in the old folder. */
+async function movedHint(dir: string, members: readonly MemberReport[]): Promise<readonly string[]> {
+  const moved = await Promise.all(members.map(({ name, pid }) => pid !== undefined && isLeftBehind(dir, name)));
+  return moved.includes(true) ? [`this folder was moved; to update paths in it: ${upLine(dir)}`] : [];
+}
+
+export const certificateRow = ({ name, daysLeft, path, reason }: CertificateReport): string[] => [
+  // Its name in the JSON, which programs read.
+  name === 'authority' ? 'CA' : name,
+  leftWords({ daysLeft }),
+  path,
+  reason ?? '',
+];
+
+export function healthOf({ healthy, members }: StatusReport, terminal: Terminal): string {
+  if (healthy) return terminal.paint('green', 'healthy');
+  return terminal.paint('red', members.every(({ ended }) => ended !== undefined) ? 'not running' : 'not healthy');
+}
+
+export function sayAlarms(terminal: Terminal, { members }: StatusReport): void {
+  for (const kind of new Set(members.flatMap(({ alarms = [] }) => alarms)))
+    terminal.warn(`alarm ${kind}: ${alarmTexts[kind]}`);
+}
+
+export async function sayTables(terminal: Terminal, report: StatusReport, { dir, now, flag }: Context): Promise<void> {
+  const { cluster, engine, members, certificates } = report;
+  terminal.result(`${cluster} (${engine}): ${healthOf(report, terminal)}`);
+  terminal.result('');
+  terminal.table(memberRows(members, true));
+  terminal.result('');
+  terminal.table([['CERTIFICATE', 'VALID', 'FILE', ''], ...certificates.map(certificateRow)]);
+  const due = certificates.filter((certificate) => isDue(certificate, now())).length;
+  if (due > 0) terminal.say(terminal.paint('yellow', `warning: certificates that are due for renewal: ${due}`));
+  const general = [
+    ...clockHint(certificates, now()),
+    ...(await movedHint(dir, members)),
+    ...new Set(certificates.flatMap(({ next }) => next ?? [])),
+  ];
+  sayAlarms(terminal, report);
+  const hints = [...general, ...hintLines(members)];
+  if (!report.healthy && members.every(({ next }) => next === undefined))
+    hints.push(`quorate recover${flag} finds the cause, and offers a repair`);
+  for (const line of hints) terminal.hint(line);
+  if (!members.some(({ ended }) => ended === 'machine-restarted')) return;
+  terminal.say(`to start them whenever this machine starts, add this line with crontab -e:`);
+  terminal.say(await bootLine(engine, dir));
+}
+
+export function sayBackup(
+  { terminal, now }: Context,
+  { hostUpkeep }: StatusReport,
+  last: string | undefined,
+  everyHours: number,
+): void {
+  if (last === undefined && hostUpkeep === undefined) return;
+  const hours = Math.floor((now().getTime() - Date.parse(last ?? '')) / 3_600_000);
+  terminal.result('');
+  terminal.result(
+    `last good backup: ${last === undefined ? 'none yet' : `${shownTime(last)} UTC, ${counted(hours, 'hour')} ago`}`,
+  );
+  if (hostUpkeep !== undefined && hours >= 2 * everyHours)
+    terminal.warn('the hosts have stopped saving backups: journalctl --unit=quorate-upkeep there shows why');
+  for (const error of hostUpkeep?.errors ?? []) terminal.warn(`upkeep on the host of ${visible(error)}`);
+}
+
+/** A line of crontab(5) that starts the members of DIR when this machine starts. */
+async function bootLine(engine: EngineName, dir: string): Promise<string> {
+  // cron's PATH is short: programs are named in full.
+  const { searchPath = [] } = await enginesByName[engine].executable().catch(() => ({ searchPath: undefined }));
+  const path = searchPath.map((folder) => `PATH=${shellArgument(folder)}:"$PATH"`);
+  const words = [process.execPath, program, 'up', '--detach', '--dir', dir].map(shellArgument);
+  // There % begins the input of the command.
+  return `@reboot ${[...path, ...words].join(' ').replaceAll('%', '\\%')}`;
+}
