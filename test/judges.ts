@@ -36,17 +36,24 @@ function onPath(program: string): boolean {
  */
 export function judge(...programs: readonly string[]): Judge {
   const missing = programs.filter((program) => !onPath(program)).join(', ');
+  if (missing === '')
+    return {
+      present: true,
+      test: (title, implementation) => test(title, implementation),
+      serial: (title, implementation) => test.serial(title, implementation),
+    };
+  return unavailable(`not on PATH: ${missing}`, optional.includes(missing));
+}
+
+/** For tests that can't run on this machine: they are skipped and listed, or fail if they are required. */
+export function unavailable(reason: string, isOptional = false): Judge {
   const leaveOut = (title: string): void => {
-    if (required && !optional.includes(missing)) {
-      test(title, (t) => t.fail(`QUORATE_JUDGES=required, but not on PATH: ${missing}`));
+    if (required && !isOptional) {
+      test(title, (t) => t.fail(`QUORATE_JUDGES=required, but ${reason}`));
       return;
     }
-    process.stderr.write(`left out, not on PATH: ${missing} — ${title}\n`);
+    process.stderr.write(`left out, ${reason} — ${title}\n`);
     test.skip(title, (t) => t.pass());
   };
-  return {
-    present: missing === '',
-    test: (title, implementation) => (missing === '' ? test(title, implementation) : leaveOut(title)),
-    serial: (title, implementation) => (missing === '' ? test.serial(title, implementation) : leaveOut(title)),
-  };
+  return { present: false, test: leaveOut, serial: leaveOut };
 }

@@ -13,6 +13,7 @@ import {
   tokenUriReasons,
 } from '#pki';
 import { constants, type Handle, loadModule } from '../../pki/token/cryptoki.js';
+import { unavailable } from '../judges.js';
 import { ask, freshFolder } from './setting.js';
 import { canSpeak, makeToken, modulePath, softhsm, type Token } from './softhsm.js';
 import { authority, workshop } from './workshop.js';
@@ -25,7 +26,7 @@ const theToken = (): Token => {
 };
 function judged(title: string, work: ImplementationFn<[]>): void {
   if (canSpeak) softhsm.serial(title, work);
-  else test.skip(title, work);
+  else unavailable('the package pkcs11js is not built').test(title, work);
 }
 
 for (const keyType of ['ecdsa-p256', 'ecdsa-p384', 'rsa-3072'] as const) {

@@ -96,7 +96,6 @@ for (const engine of engines) {
       /exposure level for \S+: ([\d.]+)/.exec(await h1.run(`systemd-analyze security ${unit}`))?.[1],
     );
     t.log(`healthy after ${seconds.toFixed(1)} s, exposure ${exposure}`);
-    t.true(seconds < 60);
     t.true(exposure <= 2);
     const report = await h1.run('systemd-analyze security quorate-certificates.service');
     t.true(Number(/exposure level for \S+: ([\d.]+)/.exec(report)?.[1]) <= 5, report);

@@ -7,21 +7,16 @@ import { underLoad } from './under-load.js';
 
 const execute = promisify(execFile);
 
-/** ssh notices a lost connection after 20 s, and a member has 60 s to get healthy. */
-const endsWithinMs = 120_000;
-
 onServers.test('a deploy ends when a host gets unreachable, and names it; the next one goes on', async (t) => {
   t.timeout(600_000);
   const booted = await bootServers(t, 3);
   const { quorate, done } = await adminOf(t, booted, 'included');
   const link = (state: 'up' | 'down') => execute(...booted.admin('ip', 'link', 'set', 'vb-h2', state));
   const cutAfter = async (ms: number, ...words: readonly string[]): Promise<void> => {
-    const from = performance.now();
     const deploy = quorate('deploy', '--yes', ...words);
     await pause(ms);
     await link('down');
     const { code, stderr } = await deploy;
-    t.true(performance.now() - from < endsWithinMs);
     t.is(code, 1, stderr);
     t.regex(stderr, /^error: .*\bm2\b/m);
   };

@@ -8,9 +8,9 @@ import { createInterface } from 'node:readline';
 import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import test, { type ExecutionContext } from 'ava';
+import type { ExecutionContext } from 'ava';
 import { temporaryFolder } from '../certificates.js';
-import { type Judge, judge } from '../judges.js';
+import { type Judge, judge, unavailable } from '../judges.js';
 
 // Servers for tests: containers on this machine that boot systemd and sshd in about two seconds, each with an address of its own.
 //
@@ -51,12 +51,7 @@ function obstacle(): string | undefined {
 
 function bootable(): Judge {
   const why = programs.present ? obstacle() : undefined;
-  if (why === undefined) return programs;
-  const leaveOut = (title: string): void => {
-    process.stderr.write(`left out, servers can't be booted here: ${why} — ${title}\n`);
-    test.skip(title, (t) => t.pass());
-  };
-  return { present: false, test: leaveOut, serial: leaveOut };
+  return why === undefined ? programs : unavailable(`servers can't be booted here: ${why}`);
 }
 
 /** Tests that boot servers. `npm test` has a short one; `npm run test:servers` runs all. */

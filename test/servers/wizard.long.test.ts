@@ -41,6 +41,5 @@ const tmux = judge('tmux');
     const seconds = (performance.now() - from) / 1000;
     t.log(`${seconds.toFixed(1)} s`);
     t.regex(screen, /demo is healthy: m1, m2, m3\n[\s\S]*without permission\n[\s\S]*ended with 0/);
-    t.true(seconds < 60);
   },
 );

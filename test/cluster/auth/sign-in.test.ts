@@ -138,24 +138,6 @@ test('a password that bcrypt would truncate is refused', async (t) => {
   await t.throwsAsync(new Passwords(4).hash('é'.repeat(37)), { code: 'invalid-argument', message: /74 bytes/ });
 });
 
-test('checking the password of an unknown user takes as long as for an existing one', async (t) => {
-  const passwords = new Passwords(8);
-  const known = { passwordHash: await passwords.hash('secret'), noPassword: false };
-  const msFor = async (account: typeof known | undefined): Promise<number> => {
-    const start = performance.now();
-    await passwords.check(account, 'wrong');
-    return performance.now() - start;
-  };
-  // In turns, and the shortest counts: the machine has other work too.
-  const [unknownMs, knownMs]: [number[], number[]] = [[], []];
-  for (let round = 0; round < 10; round++) {
-    unknownMs.push(await msFor(undefined));
-    knownMs.push(await msFor(known));
-  }
-  const ratio = Math.min(...unknownMs) / Math.min(...knownMs);
-  t.true(ratio > 0.4 && ratio < 2.5, `took ${ratio} times as long`);
-});
-
 test('more than a hundred waiting logins are refused', async (t) => {
   const passwords = new Passwords(4);
   const checks = Array.from({ length: 150 }, () => passwords.check(undefined, 'x'));

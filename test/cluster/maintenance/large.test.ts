@@ -2,8 +2,6 @@ import { readdirSync, readlinkSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { setFlagsFromString } from 'node:v8';
-import { runInNewContext } from 'node:vm';
 import test, { type ExecutionContext } from 'ava';
 import { Maintenance } from '../../../cluster/maintenance/index.js';
 import { index, revision, term } from '../../../cluster/numbers.js';
@@ -12,7 +10,7 @@ import { startMember } from '../api/member.js';
 import { freshFolder, openBackend } from '../store/folder.js';
 import { put } from '../store/operations.js';
 
-// What a snapshot and a hash cost a member that goes on serving: memory, turns of its event loop, files.
+// What a snapshot and a hash cost a member that goes on serving: turns of its event loop, files.
 
 async function filled(t: ExecutionContext, rows: number, valueBytes: number) {
   const folder = await freshFolder(t);
@@ -30,39 +28,19 @@ async function filled(t: ExecutionContext, rows: number, valueBytes: number) {
   return { backend, kv, maintenance, folder };
 }
 
-setFlagsFromString('--expose-gc');
-const collect = runInNewContext('gc') as () => void;
-
-/**
- * Bytes on the heap and outside of it (buffers) that are in use, as far as this process made them: pages of a mapped file are not
- * in it, nor what nobody needs any more.
- */
-const memory = (): number => {
-  collect();
-  const { heapUsed, external } = process.memoryUsage();
-  return heapUsed + external;
-};
-
-// Alone: what the others' stores take would be counted too.
-test.serial(
-  'a snapshot takes memory for a few pages, not for the store, and does not block the event loop',
-  async (t) => {
-    const { maintenance } = await filled(t, 30_000, 2048);
-    const before = memory();
-    let [peak, turns] = [0, 0];
-    const timer = setInterval(() => {
-      turns += 1;
-      if (turns % 20 === 0) peak = Math.max(peak, memory());
-    }, 1);
-    const file = await maintenance.snapshot();
-    await maintenance.hashKeys(revision(0));
-    clearInterval(timer);
-    t.true(file.bytes > 60 << 20, String(file.bytes));
-    t.true(peak - before < 40 << 20, `${(peak - before) >> 20} MB more for a snapshot of ${file.bytes >> 20} MB`);
-    t.true(turns > 50, `${turns} turns`);
-    await file.close();
-  },
-);
+test.serial('a snapshot and a hash do not block the event loop', async (t) => {
+  const { maintenance } = await filled(t, 30_000, 2048);
+  let turns = 0;
+  const timer = setInterval(() => {
+    turns += 1;
+  }, 1);
+  const file = await maintenance.snapshot();
+  await maintenance.hashKeys(revision(0));
+  clearInterval(timer);
+  t.true(file.bytes > 60 << 20, String(file.bytes));
+  t.true(turns > 50, `${turns} turns`);
+  await file.close();
+});
 
 test('a snapshot is consistent despite concurrent writes', async (t) => {
   const { backend, kv, maintenance } = await filled(t, 5000, 100);

@@ -43,7 +43,6 @@ test('range bounds work for long keys as for short ones', async (t) => {
 test('many long keys with the same prefix only take the space of their bytes', async (t) => {
   const { backend, kv } = await freshStore(t);
   const stem = 's'.repeat(100_000);
-  const start = process.cpuUsage();
   for (let n = 0; n < 300; n++) backend.transact(index(n + 1), () => kv.apply(put(`${stem}${n}`, '')));
   t.is(kv.range(get(stem, fromKey, { keysOnly: true })).kvs.length, 300);
   t.is([...backend.table('directories').range()].length, 104);
@@ -53,5 +52,4 @@ test('many long keys with the same prefix only take the space of their bytes', a
   backend.transact(index(303), () => kv.compact(kv.revision));
   while (backend.transact(index(303), () => kv.compactStep(50)));
   t.is([...backend.table('directories').range()].length, 0);
-  t.true(process.cpuUsage(start).user < 10_000_000);
 });

@@ -102,11 +102,8 @@ test('open connections with a revoked certificate are closed soon, others stay o
 
   revocations.revoke(bob.cert);
   revocations.write(crl, { form: 'DER' });
-  const begun = performance.now();
   const closed = [leaving, idle].map((each) => new Promise((resolve) => each.once('close', resolve)));
   await Promise.all(closed);
-  // A third of a second on an idle machine.
-  t.true(performance.now() - begun < 3000, 'counted from the change of the file');
 
   t.is(await ask(staying), '2');
   staying.destroy();

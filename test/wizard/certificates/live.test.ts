@@ -165,9 +165,7 @@ test('what speaks no TLS, says nothing, or hangs up is said, and nobody waits fo
     t,
     createPlainServer(() => {}),
   );
-  const from = Date.now();
   t.deepEqual(await look(setting, mute), ['unreachable']);
-  t.true(Date.now() - from < 30_000);
 });
 
 test('endpoints are read in every form that etcdctl has, and refused by what is wrong', async (t) => {

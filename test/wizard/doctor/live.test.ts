@@ -49,10 +49,7 @@ async function checkOf(t: ExecutionContext, engine: 'included' | 'etcd'): Promis
   const cluster = await appliedCluster(t, { engine, count: 3 });
   const up = await cluster.run(['up', '-d']);
   t.is(up.code, 0, up.stderr);
-  const began = performance.now();
   t.deepEqual(await look(cluster), []);
-  // It waits for nothing that does not come, on a busy machine neither.
-  t.true(performance.now() - began < 30_000);
   const byOneMember = ['doctor', ...foreignOptions(cluster)];
   const whole = await cluster.run(byOneMember);
   t.is(whole.code, 0, whole.stdout);

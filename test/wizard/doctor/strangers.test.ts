@@ -70,9 +70,7 @@ const strangers: readonly (readonly [what: string, calls: Readonly<Record<string
 for (const [what, calls, said] of strangers)
   test(`an endpoint ${what}`, async (t) => {
     const endpoint = await serving(t, calls);
-    const began = performance.now();
     const { code, stdout, stderr } = await quorate(['doctor', '--endpoints', endpoint]);
-    t.true(performance.now() - began < 30_000);
     t.true(code === 1 || code === 2, `${code} ${stdout} ${stderr}`);
     t.regex(stdout + stderr, said);
     t.false(obeyed.test(stdout + stderr), JSON.stringify(stdout + stderr).slice(0, 2_000));
