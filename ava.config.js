@@ -1,21 +1,42 @@
-// Which tests each npm script runs: docs/architecture.md.
-const { TESTS } = process.env;
-const interop = 'dist/test/{interop,differential,servers,package,wizard/portal,wizard/program}/**/*.test.js';
-const seeds = 'dist/test/lifecycle/seeds.test.js';
-const long = 'dist/test/**/*.long.test.js';
-const chosen = {
-  // The files that are named on the command line.
-  any: ['dist/test/**/*.test.js'],
-  interop: [interop, seeds, `!${long}`],
+// The suites, which `npm test -- --suite=NAME` chooses: CONTRIBUTING.md.
+const { TESTS = 'main' } = process.env;
+const tests = (pattern) => `dist/test/${pattern}.test.js`;
+const except = (patterns) => patterns.map((pattern) => `!${pattern}`);
+
+const all = tests('**/*');
+const long = tests('**/*.long');
+const cli = tests('wizard/{access,certificates,cli,dir,doctor,members,restore,run,upkeep,users}/**/*');
+const interop = [
+  tests('{interop,differential,servers,package,wizard/portal,wizard/program}/**/*'),
+  tests('lifecycle/seeds'),
+];
+const suites = {
+  main: [all, ...except([cli, ...interop, long])],
+  cli: [cli, ...except([long])],
+  interop: [...interop, ...except([long])],
   long: [long, '!dist/test/servers/**'],
-  servers: ['dist/test/servers/**/*.test.js'],
+  servers: [tests('servers/**/*')],
+  // The tests that compare with files which they can also write.
+  update: [
+    'scenarios/raft',
+    'conformance/conformance',
+    'wizard/artifacts',
+    'wizard/cli/commands/reference',
+    'wizard/cli/commands/terminal',
+    'wizard/cli/commands/wizard-live.long',
+    'wizard/cli/commands/wizard-paths',
+  ].map(tests),
+  // The files that are named on the command line.
+  any: [all],
 };
+if (!Object.hasOwn(suites, TESTS)) throw new Error(`there is no suite ${TESTS}: use ${Object.keys(suites).join(', ')}`);
+
 /** These take minutes each, so they start first. */
-const isSlow = (file) => /\/test\/(lifecycle|servers)\//.test(file);
+const isSlow = (file) => /\/test\/(lifecycle|servers|simulation)\//.test(file);
 
 // biome-ignore lint/style/noDefaultExport: AVA reads it
 export default {
-  files: chosen[TESTS] ?? ['dist/test/**/*.test.js', `!${interop}`, `!${long}`, `!${seeds}`],
+  files: suites[TESTS],
   require: ['./dist/test/leftovers.js'],
   sortTestFiles: (a, b) => isSlow(b) - isSlow(a),
   timeout: '2m',

@@ -10,7 +10,13 @@ function pages(): readonly string[] {
   const below = folders.flatMap((folder) =>
     readdirSync(join(top, folder), { recursive: true, encoding: 'utf8' }).map((path) => join(folder, path)),
   );
-  return ['README.md', 'CHANGELOG.md', ...below.filter((path) => path.endsWith('.md'))];
+  return [
+    'README.md',
+    'CHANGELOG.md',
+    'CONTRIBUTING.md',
+    'SECURITY.md',
+    ...below.filter((path) => path.endsWith('.md')),
+  ];
 }
 
 const withoutCode = (text: string): string => text.replace(/^ *```.*?^ *```$/gms, '');

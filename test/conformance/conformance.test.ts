@@ -14,7 +14,7 @@ const nameOf = ({ service, method, option }: (typeof rows)[number]): string =>
 
 test('the conformance table is what the tests say of themselves', (t) => {
   const written = conformanceTable(rows, marks);
-  if (process.env.CONFORMANCE === 'write') writeFileSync(page, written);
+  if (process.env.QUORATE_UPDATE === '1') writeFileSync(page, written);
   t.is(readFileSync(page, 'utf8'), written);
 });
 

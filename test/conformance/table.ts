@@ -5,7 +5,7 @@ import type { Row } from './rows.js';
 const head = `# What of etcd's API the included store serves
 
 Written by \`test/conformance\` from the .proto files and from what the tests say of themselves; do not edit it.
-\`CONFORMANCE=write npx ava dist/test/conformance/conformance.test.js\` writes it anew.
+\`npm run test:update\` writes it again.
 
 "as etcd": the tests named give the same requests to a real etcd, or have a judge that was made for one, and compare. Where we
 mean to answer otherwise it says how, and the tests list it with its reason.

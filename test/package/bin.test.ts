@@ -41,14 +41,14 @@ test('an older Node.js gets a sentence that names the oldest one that works', as
 
 test('a build keeps the files of the last one while a program runs from them', async (t) => {
   const folder = await temporaryFolder(t);
-  for (const path of ['pki', 'cluster', 'wizard', 'templates', 'dist/cluster/wire', 'dist/bundle'])
+  for (const path of ['pki', 'cluster', 'wizard', 'templates', 'scripts', 'dist/cluster/wire', 'dist/bundle'])
     cpSync(join(top, path), join(folder, path), { recursive: true });
   for (const path of ['test', 'bench']) mkdirSync(join(folder, path));
-  for (const path of ['package.json', 'esbuild.config.mjs']) copyFileSync(join(top, path), join(folder, path));
+  copyFileSync(join(top, 'package.json'), join(folder, 'package.json'));
   symlinkSync(join(top, 'node_modules'), join(folder, 'node_modules'));
   const bin = join(folder, 'dist/bundle/main.js');
   const loadedLater = readdirSync(dirname(bin)).find((file) => file.startsWith('status-')) ?? '';
-  const build = () => run(process.execPath, ['esbuild.config.mjs'], { cwd: folder });
+  const build = () => run(process.execPath, ['scripts/bundle.mjs'], { cwd: folder });
   const status = join(folder, 'wizard/cli/commands/status.ts');
   writeFileSync(status, `${readFileSync(status, 'utf8')}\nexport const changed = true;\n`);
 

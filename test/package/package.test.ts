@@ -84,7 +84,14 @@ test('the packed package is small, and gives other programs certificates, units 
     files.filter((file) => file.endsWith('.map') || file.includes('test')),
     [],
   );
-  for (const file of ['README.md', 'LICENSE', 'docs/commands.md', 'dist/man/quorate.1'])
+  for (const file of [
+    'README.md',
+    'LICENSE',
+    'docs/commands.md',
+    'dist/man/quorate.1',
+    'dist/bundle/THIRD_PARTY_NOTICES.txt',
+    'dist/bundle/sbom.cdx.json',
+  ])
     t.true(existsSync(join(home, file)), file);
   const size = Number(execFileSync('du', ['-sk', folder], { encoding: 'utf8' }).split('\t')[0]);
   t.true(size < installedKilobytesMax, `${size} KB`);

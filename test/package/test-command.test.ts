@@ -5,8 +5,8 @@ import { promisify } from 'node:util';
 import test from 'ava';
 import { temporaryFolder } from '../certificates.js';
 
-const sources = ['pki', 'cluster', 'wizard', 'templates', 'test', 'bench'];
-const settings = ['package.json', 'tsconfig.json', 'esbuild.config.mjs', 'ava.config.js'];
+const sources = ['pki', 'cluster', 'wizard', 'templates', 'test', 'bench', 'scripts'];
+const settings = ['package.json', 'tsconfig.json', 'package-lock.json', 'ava.config.js'];
 
 test('npm test runs one file on the source as it is, not on the previous build', async (t) => {
   t.timeout(300_000);

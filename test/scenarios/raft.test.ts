@@ -3,7 +3,7 @@ import test from 'ava';
 import { Story } from './story.js';
 
 const folder = new URL('../../../test/scenarios/raft/', import.meta.url);
-const rewrites = process.env.QUORATE_REWRITE === '1';
+const rewrites = process.env.QUORATE_UPDATE === '1';
 
 /** Comments and commands as they are, what was recorded under a command replaced by what comes of it now. */
 function replay(text: string): string {
@@ -22,7 +22,7 @@ for (const name of readdirSync(folder).filter((file) => file.endsWith('.txt'))) 
   test(title.replace(/^# /, ''), (t) => {
     const told = replay(recorded);
     if (rewrites) writeFileSync(file, told);
-    else t.is(told, recorded, `${name} differs; QUORATE_REWRITE=1 records it anew`);
+    else t.is(told, recorded, `${name} differs; npm run test:update records it again`);
     t.true(recorded.includes('\n> '), 'a story has commands');
   });
 }

@@ -6,7 +6,7 @@ import { engines, runModes } from '../../wizard/plan/values.js';
 import { version } from '../../wizard/version.js';
 import { samplePlan } from './plans.js';
 
-// All artifacts of a plan as one text: QUORATE_GOLDEN=rewrite writes them anew, to be read in the diff.
+// All artifacts of a plan as one text: npm run test:update writes them again, to be read in the diff.
 
 const folder = new URL('../../../test/golden/wizard/', import.meta.url);
 
@@ -36,7 +36,7 @@ for (const engine of engines) {
         const artifacts = desiredArtifacts(samplePlan(engine, run, count), '/srv/quorate');
         const text = artifacts.map(entry).join('').replaceAll(`quorate:${version()}`, 'quorate:VERSION');
         const file = new URL(`${name}.txt`, folder);
-        if (process.env.QUORATE_GOLDEN === 'rewrite') {
+        if (process.env.QUORATE_UPDATE === '1') {
           mkdirSync(folder, { recursive: true });
           writeFileSync(file, text);
         }

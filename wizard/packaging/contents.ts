@@ -5,7 +5,8 @@ import { dirname, join, resolve } from 'node:path';
 import { nodeFlag } from '../node-flag.js';
 import { program } from '../version.js';
 import { combinedRequirements, type Requirements } from './elf.js';
-import { filesIn, movedTo } from './packages.js';
+import { filesIn, movedTo, readManifest } from './packages.js';
+import { formatSbom, nodeComponent, noticesName, npmComponent, sbomName } from './sbom.js';
 import type { Entry } from './tar.js';
 
 /** The folder of the package quorate. */
@@ -16,7 +17,7 @@ export interface Platform {
   /** As `uname -m` prints it. */
   readonly architecture: string;
   readonly nodeVersion: string;
-  /** `bin/node` and `node_modules/`. Binaries have their `content`. */
+  /** `bin/node`, its license and `node_modules/`. Binaries have their `content`. */
   readonly files: readonly Entry[];
   /** The shared libraries that they need, for a container image. Only this machine's are known. */
   readonly libraries?: () => Entry[];
@@ -27,6 +28,24 @@ const mainPath = 'dist/bundle/main.js';
 /** Besides the bundle. A release can write packages of itself from where it is unpacked, too. */
 const carried = ['package.json', 'LICENSE', 'CHANGELOG.md', 'dist/man/quorate.1'];
 
+/** In a release, beside Quorate's own `LICENSE`. */
+export const nodeLicensePath = 'LICENSE.node';
+
+/** For a Node.js that was installed without its license. */
+export const nodeLicenseLink = (version: string): string =>
+  `Node.js is under the MIT license and others: https://github.com/nodejs/node/blob/v${version}/LICENSE\n`;
+
+/** The packages in the bundle, those in node_modules, and Node.js. */
+function releaseSbom({ files, nodeVersion }: Platform): string {
+  const { components } = JSON.parse(readFileSync(join(dirname(program), sbomName), 'utf8'));
+  const installed = files
+    .filter(({ path }) => /(^|\/)node_modules\/(@[^/]+\/)?[^/]+\/package\.json$/.test(path))
+    .map(({ content, source = '' }) =>
+      npmComponent(JSON.parse(Buffer.from(content ?? readFileSync(source)).toString())),
+    );
+  return formatSbom(readManifest(packageRoot), [...components, ...installed, nodeComponent(nodeVersion)]);
+}
+
 /** With paths relative to the folder of the release. */
 export function releaseFiles(platform: Platform): Entry[] {
   const bundle = movedTo('dist/bundle', filesIn(dirname(program))).filter(({ path }) => path !== mainPath);
@@ -34,6 +53,8 @@ export function releaseFiles(platform: Platform): Entry[] {
     ...platform.files,
     { path: 'bin/quorate', mode: 0o777, target: `../${mainPath}` },
     { path: mainPath, mode: 0o755, content: readFileSync(program) },
+    { path: noticesName, mode: 0o777, target: `dist/bundle/${noticesName}` },
+    { path: sbomName, mode: 0o644, content: releaseSbom(platform) },
     ...carried.map((path) => ({ path, mode: 0o644, source: join(packageRoot, path) })),
     ...bundle,
   ];

@@ -1,11 +1,13 @@
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { gzipSync } from 'node:zlib';
 import { scripts } from '../shell-completion.js';
 import { version } from '../version.js';
 import type { Platform } from './contents.js';
-import { installedAt, nativeRequirements, packageRoot, releaseFiles } from './contents.js';
-import { compressed, compressedTar, contentOf, type Entry, foldersOf } from './tar.js';
+import { installedAt, nativeRequirements, nodeLicensePath, packageRoot, releaseFiles } from './contents.js';
+import { noticesName } from './sbom.js';
+import { compressedTar, contentOf, type Entry, foldersOf } from './tar.js';
 
 // A package for dpkg. Its folders are those of packages; /opt and /usr/local belong to the administrator.
 
@@ -25,21 +27,35 @@ const maintainer = 'Quorate <quorate@localhost>';
 const copyright = `Quorate is under the Apache License 2.0: /usr/share/common-licenses/Apache-2.0
 Copyright: the authors of Quorate
 
-${home}/bin/node is Node.js, under the MIT license and others: https://github.com/nodejs/node/blob/main/LICENSE
+${home}/bin/node is Node.js, under the MIT license and others: ${home}/${nodeLicensePath}
+The licenses of the bundled packages are in ${home}/${noticesName}
 The packages in ${home}/node_modules have their licenses beside them.
 `;
 
-async function dataEntries(platform: Platform): Promise<Entry[]> {
+const lintianOverrides = `# Node.js is included as its project builds it, so that hosts need no other package.
+quorate: embedded-library *
+quorate: unstripped-binary-or-object *
+quorate: hardening-no-pie *
+quorate: unusual-interpreter *
+# The package is built by its user, and has no maintainer to write to.
+quorate: bogus-mail-host *
+`;
+
+/** Debian's policy asks for the best compression of manuals. */
+const gzipBest = (path: string): Uint8Array => gzipSync(readFileSync(join(packageRoot, path)), { level: 9 });
+
+function dataEntries(platform: Platform): Entry[] {
   const text = (path: string, content: string | Uint8Array): Entry => ({ path, mode: 0o644, content });
   const files: Entry[] = [
     ...installedAt(home, releaseFiles(platform)),
     { path: 'usr/bin/quorate', mode: 0o777, target: '../lib/quorate/bin/quorate' },
-    text('usr/share/man/man1/quorate.1.gz', await compressed(readFileSync(join(packageRoot, 'dist/man/quorate.1')))),
+    text('usr/share/man/man1/quorate.1.gz', gzipBest('dist/man/quorate.1')),
     text('usr/share/bash-completion/completions/quorate', scripts.bash),
     text('usr/share/zsh/vendor-completions/_quorate', scripts.zsh),
     text('usr/share/fish/vendor_completions.d/quorate.fish', scripts.fish),
+    text('usr/share/lintian/overrides/quorate', lintianOverrides),
     text('usr/share/doc/quorate/copyright', copyright),
-    text('usr/share/doc/quorate/changelog.gz', await compressed(readFileSync(join(packageRoot, 'CHANGELOG.md')))),
+    text('usr/share/doc/quorate/changelog.gz', gzipBest('CHANGELOG.md')),
   ];
   return [...foldersOf(files.map(({ path }) => path)), ...files];
 }
@@ -95,7 +111,7 @@ function arMember(name: string, content: Uint8Array): Buffer {
  * @see deb(5)
  */
 export async function debianPackage(platform: Platform): Promise<Uint8Array> {
-  const data = await dataEntries(platform);
+  const data = dataEntries(platform);
   const control = await controlEntries(data, platform);
   const archive = (entries: readonly Entry[]): Promise<Uint8Array> =>
     compressedTar(entries.map((entry) => ({ ...entry, path: `./${entry.path}` })));

@@ -6,7 +6,7 @@ import { createRequire } from 'node:module';
 import { machine, tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { program } from '../version.js';
-import { type Platform, packageRoot } from './contents.js';
+import { nodeLicenseLink, nodeLicensePath, type Platform, packageRoot } from './contents.js';
 import { requirementsOf } from './elf.js';
 import { filesIn, isForDevelopers, loadedPackages, movedTo, packagesOf } from './packages.js';
 import type { Entry } from './tar.js';
@@ -68,6 +68,21 @@ function librariesAmong(loaded: readonly string[]): Entry[] {
   return [...new Set([...linked, ...late])].sort().map((path) => ({ path: path.slice(1), mode: 0o755, source: path }));
 }
 
+/** Where a release of ours, an official archive and distributions keep the license of Node.js, relative to its prefix. */
+const licensePaths = [
+  nodeLicensePath,
+  'LICENSE',
+  'share/doc/nodejs/LICENSE',
+  'share/doc/nodejs/copyright',
+  'share/licenses/nodejs/LICENSE',
+];
+
+function ownNodeLicense(): string {
+  const found = licensePaths.map((path) => join(process.execPath, '../..', path)).filter((path) => existsSync(path));
+  const texts = found.map((path) => readFileSync(path, 'utf8'));
+  return texts.find((text) => text.includes('Node.js')) ?? nodeLicenseLink(process.versions.node);
+}
+
 /** Call `checkOwnNode` first. */
 export function ownPlatform(): Platform {
   const loaded = loadNativeModules();
@@ -81,7 +96,11 @@ export function ownPlatform(): Platform {
   return {
     architecture: machine(),
     nodeVersion: process.versions.node,
-    files: [{ path: 'bin/node', mode: 0o755, content: stripped(process.execPath) }, ...packages],
+    files: [
+      { path: 'bin/node', mode: 0o755, content: stripped(process.execPath) },
+      { path: nodeLicensePath, mode: 0o644, content: ownNodeLicense() },
+      ...packages,
+    ],
     libraries: () => librariesAmong(loaded),
   };
 }

@@ -68,6 +68,7 @@ export function packagesOf(root: string, wanted = loadedPackages(root)): readonl
 
 /** Sources, types, manuals, and native parts, which are chosen by platform. Licenses stay. */
 export const isForDevelopers = (path: string): boolean =>
+  !/^(licen[cs]e|notice)[^/]*$/i.test(path) &&
   /(?:^|\/)\.|\.(?:map|[cm]?ts|c|cc|cpp|h|o|gypi?|md|node)$|^node_modules\//.test(path);
 
 /** The files below a folder, with paths relative to it. */

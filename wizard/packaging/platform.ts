@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { machine } from 'node:os';
 import { basename } from 'node:path';
 import { WizardError } from '../errors.js';
-import { type Platform, packageRoot } from './contents.js';
+import { nodeLicenseLink, nodeLicensePath, type Platform, packageRoot } from './contents.js';
 import { type DownloadOptions, downloadNode, downloadPackage, readVerified } from './downloads.js';
 import { architectureOf } from './elf.js';
 import { checkOwnNode, checkSelfContained, ownPlatform } from './own-platform.js';
@@ -67,9 +67,10 @@ async function platformOfArchive(path: string, options: PlatformOptions): Promis
     const hint = 'use a node-vVERSION-linux-CPU.tar.gz from https://nodejs.org';
     throw new WizardError('engine-missing', `${path} can't be used as Node.js: ${why}`, { path, hint, cause });
   };
-  const [entry] = await readArchive(await readVerified(path), (name) => /^[^/]+\/bin\/node$/.test(name)).catch(
-    (cause) => refuse('it is not a complete .tar.gz', cause),
-  );
+  const entries = await readArchive(await readVerified(path), (name) =>
+    /^[^/]+\/(bin\/node|LICENSE)$/.test(name),
+  ).catch((cause) => refuse('it is not a complete .tar.gz', cause));
+  const [entry, license] = ['/node', '/LICENSE'].map((end) => entries.find((each) => each.path.endsWith(end)));
   if (!(entry?.content instanceof Uint8Array)) return refuse('it has no bin/node');
   const architecture = architectureOf(entry.content) ?? refuse('it is not for Linux');
   if (architecture !== (options.architecture ?? architecture))
@@ -81,7 +82,10 @@ async function platformOfArchive(path: string, options: PlatformOptions): Promis
   // Without the optional packages, which are compiled on this machine and which members do not use.
   const { optionalDependencies = {} } = readManifest(packageRoot);
   const names = loadedPackages(packageRoot).filter((name) => !Object.hasOwn(optionalDependencies, name));
-  const files: Entry[] = [{ path: 'bin/node', mode: 0o755, content: entry.content }];
+  const files: Entry[] = [
+    { path: 'bin/node', mode: 0o755, content: entry.content },
+    { path: nodeLicensePath, mode: 0o644, content: license?.content ?? nodeLicenseLink(nodeVersion) },
+  ];
   for (const each of packagesOf(packageRoot, names))
     files.push(...(await packageFiles(each, cpuOf(architecture), options)));
   return { architecture, nodeVersion, files: [...new Map(files.map((file) => [file.path, file])).values()] };

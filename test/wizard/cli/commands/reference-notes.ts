@@ -3,7 +3,7 @@
 export const introduction = `# Commands
 
 Written from \`wizard/cli/commands/catalogue.ts\`; do not edit it. After a change there, \`npm run build\` and
-\`COMMANDS=write npx ava dist/test/wizard/cli/commands/reference.test.js\` rewrite it.
+\`npm run test:update\` rewrite it.
 
 In a clone, type \`npm start -- COMMAND\` for \`quorate COMMAND\`. \`--help\` on each command says the same as this page.
 

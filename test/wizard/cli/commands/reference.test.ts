@@ -8,8 +8,8 @@ const page = new URL('../../../../../docs/commands.md', import.meta.url);
 
 test('docs/commands.md is what the catalogue of commands says', (t) => {
   const written = commandReference(commands);
-  if (process.env.COMMANDS === 'write') writeFileSync(page, written);
-  t.is(readFileSync(page, 'utf8'), written, 'COMMANDS=write rewrites the page');
+  if (process.env.QUORATE_UPDATE === '1') writeFileSync(page, written);
+  t.is(readFileSync(page, 'utf8'), written, 'npm run test:update rewrites the page');
 });
 
 test('every note of the reference is about a command that exists', (t) => {

@@ -2,9 +2,10 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { ownAddress } from '../../../../wizard/cli/questions/observation.js';
+import { version } from '../../../../wizard/version.js';
 import type { Pane } from './tmux.js';
 
-// What a terminal shows, step by step, as a file to be read: QUORATE_GOLDEN=rewrite writes it anew.
+// What a terminal shows, step by step, as a file to be read: npm run test:update writes it again.
 
 const folder = new URL('../../../../../test/golden/screens/', import.meta.url);
 
@@ -19,6 +20,7 @@ export interface Film {
 export const withoutChances = (screen: string): string =>
   screen
     .replace(/(?:leader|follower) +(https:\S+) +\d+ +\d+ +\d+ +\d+ +[\d.]+ MB/g, 'LEADER OR NOT  $1  AND SO ON')
+    .replaceAll(`  ${version()}`, '  VERSION')
     .replace(/\b[0-9a-f]{32}\b/g, 'SERIAL')
     .replace(/pki-[0-9a-f]{16}/g, 'pki-NUMBER')
     .replace(/\d{8}T\d{6}Z|\d{4}-\d\d-\d\dT[\d:.]+Z/g, 'DATE')
@@ -58,7 +60,7 @@ export function film(
     end() {
       const file = new URL(`${name}.txt`, folder);
       const text = kept.join('\n');
-      if (process.env.QUORATE_GOLDEN === 'rewrite') {
+      if (process.env.QUORATE_UPDATE === '1') {
         mkdirSync(folder, { recursive: true });
         writeFileSync(file, text);
       }

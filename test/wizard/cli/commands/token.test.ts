@@ -1,7 +1,7 @@
 import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import test, { type ImplementationFn } from 'ava';
-import { judge } from '../../../judges.js';
+import type { ImplementationFn } from 'ava';
+import { judge, unavailable } from '../../../judges.js';
 import { canSpeak, makeToken, softhsm } from '../../../pki/softhsm.js';
 import { temporaryFolder } from '../../apply/folder.js';
 import { main, quorate } from './quorate.js';
@@ -11,7 +11,7 @@ const terminal = judge('tmux', 'softhsm2-util');
 
 function judged(title: string, work: ImplementationFn<[]>, judges = softhsm): void {
   if (canSpeak) judges.test(title, work);
-  else test.skip(title, work);
+  else unavailable('the package pkcs11js is not built').test(title, work);
 }
 
 const planFor = (uri: string, run = 'systemd'): string => `version: 1

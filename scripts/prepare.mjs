@@ -15,11 +15,11 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { sourceFolders as folders } from './folders.mjs';
 
 const bin = 'dist/bundle/main.js';
 const types = 'dist/wizard/index.d.ts';
-const folders = ['pki', 'cluster', 'wizard', 'templates', 'test', 'bench'];
-const files = ['package.json', 'package-lock.json', 'tsconfig.json', 'esbuild.config.mjs'];
+const files = ['package.json', 'package-lock.json', 'tsconfig.json'];
 
 const { npm_command: command, npm_config_global: isGlobal, npm_config_global_prefix: prefix = '' } = process.env;
 
@@ -39,13 +39,13 @@ function isUpToDate(file) {
 }
 
 /** `npm ci --omit=dev` and `npm install --global git+URL` leave out the tools, which are devDependencies: they get a folder for this build. */
-function buildElsewhere(scripts) {
+function buildElsewhere(build) {
   const folder = mkdtempSync(join(tmpdir(), 'quorate-build-'));
   try {
     for (const path of [...folders, ...files]) cpSync(path, join(folder, path), { recursive: true });
     // Whatever the npm that runs this was told to leave out, and where it installs.
     npm(folder, 'ci', '--global=false', '--include=dev', '--ignore-scripts', '--no-audit', '--no-fund');
-    for (const script of scripts) npm(folder, 'run', '--silent', script);
+    npm(folder, ...build);
     cpSync(join(folder, 'dist'), 'dist', { recursive: true });
   } finally {
     rmSync(folder, { recursive: true });
@@ -56,7 +56,7 @@ function buildElsewhere(scripts) {
  * `npm install --global git+URL` replaces the folder that it installs to, and the dependencies that are in it already, by a link to its
  * temporary clone (npm/cli#6984). Puts a folder with the dependencies there again, before the package is unpacked into it.
  */
-function mendGlobalFolder() {
+function restoreGlobalFolder() {
   const place = join(prefix, 'lib/node_modules/quorate');
   if (isGlobal !== 'true' || !isTemporaryClone || !existsSync(place) || realpathSync(place) !== process.cwd()) return;
   rmSync(place);
@@ -76,12 +76,11 @@ function refuseOldNode() {
 }
 
 refuseOldNode();
-const scripts = [
-  // Whoever types `npx quorate` wants to run it, not to build it.
-  ...((command === 'exec' && existsSync(bin)) || isUpToDate(bin) ? [] : ['build']),
-  // The package also has the types of what it exports.
-  ...(isPacked && !isUpToDate(types) ? ['build:types'] : []),
-];
-if (scripts.length === 0) mendGlobalFolder();
-else if (!existsSync('node_modules/.bin/pbjs')) buildElsewhere(scripts);
-else for (const script of scripts) npm('.', 'run', '--silent', script);
+// Someone who types `npx quorate` wants to run it, not to build it.
+const isBuilt = (command === 'exec' && existsSync(bin)) || isUpToDate(bin);
+// The package also has the types of what it exports.
+const needsTypes = isPacked && !isUpToDate(types);
+const build = ['run', '--silent', 'build', ...(needsTypes ? ['--', '--types'] : [])];
+if (isBuilt && !needsTypes) restoreGlobalFolder();
+else if (existsSync('node_modules/.bin/pbjs')) npm('.', ...build);
+else buildElsewhere(build);

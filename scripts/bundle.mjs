@@ -3,15 +3,17 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { build, transform } from 'esbuild';
+import { sourceFolders } from './folders.mjs';
 
 const outdir = resolve('dist/bundle');
 const bin = join(outdir, 'main.js');
 const { version, engines, dependencies } = JSON.parse(readFileSync('package.json', 'utf8'));
-const folders = ['pki', 'cluster', 'wizard', 'templates', 'test', 'bench'];
-const sources = folders.flatMap((folder) => readdirSync(folder, { recursive: true }).map((path) => join(folder, path)));
+const sources = sourceFolders.flatMap((folder) =>
+  readdirSync(folder, { recursive: true }).map((path) => join(folder, path)),
+);
 
 /** Scripts of pages, for browsers. */
-const isForBrowsers = (path) => path.includes('/browser/');
+const isForBrowsers = (path) => /[\\/]browser[\\/]/.test(path);
 
 await build({
   entryPoints: sources.filter((path) => path.endsWith('.ts') && !path.endsWith('.d.ts') && !isForBrowsers(path)),
@@ -22,12 +24,13 @@ await build({
   sourcemap: true,
 });
 
-const { outputFiles: pageScripts } = await build({
+const { outputFiles: pageScripts, metafile: pageMetafile } = await build({
   entryPoints: { 'browser/join': 'wizard/portal/browser/join.ts', 'browser/admin': 'wizard/portal/browser/admin.ts' },
   outdir,
   write: false,
   bundle: true,
   minify: true,
+  metafile: true,
   format: 'iife',
   platform: 'browser',
   target: 'es2022',
@@ -83,12 +86,25 @@ const externals = {
 };
 
 // After the modules are compiled.
-const { manualPage } = await import('./dist/wizard/cli/manual-page.js');
+const { manualPage } = await import('../dist/wizard/cli/manual-page.js');
 mkdirSync('dist/man', { recursive: true });
 writeFileSync('dist/man/quorate.1', manualPage(version));
 
+const { thirdPartyFiles } = await import('../dist/scripts/third-party.js');
+const notices = Object.entries(thirdPartyFiles([metafile, pageMetafile])).map(([name, contents]) => ({
+  path: join(outdir, name),
+  contents,
+}));
+
 // Members may run from the last build while this one is written: each file appears whole, the bin last.
-const files = [...parts, ...pageScripts, ...templateFiles, externals, { path: bin, contents: main, mode: 0o755 }];
+const files = [
+  ...parts,
+  ...pageScripts,
+  ...templateFiles,
+  ...notices,
+  externals,
+  { path: bin, contents: main, mode: 0o755 },
+];
 for (const { path, contents, mode = 0o644 } of files) {
   mkdirSync(dirname(path), { recursive: true });
   writeFileSync(`${path}.new`, contents, { mode });

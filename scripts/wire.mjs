@@ -1,0 +1,63 @@
+import {
+  copyFileSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
+import { join } from 'node:path';
+import { binOf, node } from './tools.mjs';
+
+const source = 'cluster/wire';
+const generated = join(source, 'generated');
+const descriptors = join(generated, 'descriptors.js');
+const unused = ['create', 'verify', 'convert', 'delimited', 'typeurl', 'service'].map((method) => `--no-${method}`);
+
+/** @param {readonly string[]} protos @returns {void} */
+function generate(protos) {
+  const pbjs = [binOf('protobufjs-cli', 'pbjs'), '--path', source];
+  const json = join(generated, 'descriptors.json');
+  mkdirSync(generated, { recursive: true });
+  node([
+    ...pbjs,
+    '--target',
+    'static-module',
+    '--wrap',
+    'esm',
+    '--dts',
+    ...unused,
+    '--out',
+    join(generated, 'messages.js'),
+    ...protos,
+  ]);
+  node([
+    ...pbjs,
+    '--target',
+    'json',
+    '--keep-case',
+    '--out',
+    json,
+    ...protos.filter((path) => path.endsWith('-service.proto')),
+  ]);
+  writeFileSync(join(generated, 'descriptors.d.ts'), 'export declare const descriptors: object;\n');
+  // Last: its time tells whether all files are current.
+  writeFileSync(descriptors, `export const descriptors = ${readFileSync(json, 'utf8')}`);
+  rmSync(json);
+}
+
+/** Compiles the .proto files, with types, if they or the compiler have changed. @returns {void} */
+export function buildWire() {
+  const protos = readdirSync(source)
+    .filter((name) => name.endsWith('.proto'))
+    .sort()
+    .map((name) => join(source, name));
+  const builtAt = existsSync(descriptors) ? statSync(descriptors).mtimeMs : 0;
+  if ([...protos, 'package-lock.json', 'scripts/wire.mjs'].some((path) => statSync(path).mtimeMs > builtAt))
+    generate(protos);
+  mkdirSync(join('dist', generated), { recursive: true });
+  for (const name of ['messages.js', 'descriptors.js'])
+    copyFileSync(join(generated, name), join('dist', generated, name));
+}
