@@ -8,13 +8,13 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { dayMs } from '#pki';
 import { newSerial } from '../pki/ledger/serials.js';
-import type { NewEvent } from '../wizard/access/history/events.js';
-import { historyOf } from '../wizard/access/history/file.js';
+import type { NewAccessEvent } from '../wizard/access/history/events.js';
+import { openHistoryFile } from '../wizard/access/history/file.js';
 import { mapConcurrent } from '../wizard/concurrent.js';
-import { issueFrom } from '../wizard/portal/issuing.js';
+import { issueUserCertificate } from '../wizard/portal/issuing.js';
 import { journalFolderIn } from '../wizard/portal/records/journal.js';
 import { Portal } from '../wizard/portal/server/portal.js';
-import { withLedgerOf } from '../wizard/workspace/authority.js';
+import { withDirLedger } from '../wizard/workspace/authority.js';
 import { type Cluster, quorate } from './clusters.js';
 import { median } from './figures.js';
 import { run, secondsOf } from './processes.js';
@@ -36,11 +36,15 @@ async function recordYear(dir: string): Promise<void> {
   });
   const connection = await portal.connection();
   portal.connection = async () => connection;
-  const [today, events] = [now.getTime(), [] as NewEvent[]];
+  const [today, events] = [now.getTime(), [] as NewAccessEvent[]];
   const keys = names.map(() => createPublicKey(generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey));
   for (let age = validDays - 1; age >= 0; age -= 1) {
     await mapConcurrent([...keys.entries()], async ([n, key]) => {
-      const issued = await issueFrom(portal, { name: `u${n}`, at: now.toISOString(), deviceName: 'laptop' }, key);
+      const issued = await issueUserCertificate(
+        portal,
+        { name: `u${n}`, at: now.toISOString(), deviceName: 'laptop' },
+        key,
+      );
       await portal.register.record({ ...issued, signsRequests: true, trusts: [...portal.files.trusts] });
       if (age === 0)
         events.push({
@@ -54,7 +58,7 @@ async function recordYear(dir: string): Promise<void> {
   }
   const der = Buffer.from(portal.register.issued[0]?.certificate.replace(/-.*-/g, '') ?? '', 'base64');
   await portal.close();
-  await withLedgerOf({ dir }, async (ledger) => {
+  await withDirLedger({ dir }, async (ledger) => {
     for (let age = days; age >= validDays; age -= 1) {
       const at = new Date(today - age * dayMs);
       const period = {
@@ -78,7 +82,7 @@ async function recordYear(dir: string): Promise<void> {
   // Each user was invited, and had another role twice.
   for (const kind of ['invited', 'granted', 'revoked', 'granted', 'revoked'] as const)
     events.push(...names.map((user) => ({ kind, user, by: 'admin', role: 'root', source: 'plan' as const })));
-  await historyOf(dir).record(events, now);
+  await openHistoryFile(dir).record(events, now);
 }
 
 async function measureCluster({ dir, engine }: Cluster): Promise<Record<string, number>> {

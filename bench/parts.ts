@@ -5,11 +5,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseAddress } from '../cluster/address.js';
 import { checkTxn } from '../cluster/api/services/validation.js';
-import { Passwords } from '../cluster/auth/passwords.js';
+import { PasswordHasher } from '../cluster/auth/passwords.js';
 import { silentLogger } from '../cluster/logger.js';
 import { Maintenance } from '../cluster/maintenance/index.js';
 import { clusterId, index, memberId, term } from '../cluster/numbers.js';
-import { type Operation, put, type Txn } from '../cluster/operations/kv.js';
+import { type Operation, putOperation, type Txn } from '../cluster/operations/kv.js';
 import { TcpPeerNetwork } from '../cluster/peers/peer-network.js';
 import { Backend, Kv } from '../cluster/store/index.js';
 import { IntervalIndex } from '../cluster/watch/interval-index.js';
@@ -21,7 +21,7 @@ const say = (what: string, figure: number, unit: string): boolean =>
 const time = async (what: string, work: () => unknown): Promise<boolean> =>
   say(what, 1000 * (await secondsOf(async () => work())), 'ms');
 const times = <Item>(length: number, item: (n: number) => Item): Item[] => Array.from({ length }, (_, n) => item(n));
-const putOf = (key: string, value: Uint8Array = new Uint8Array()) => put(Buffer.from(key), value);
+const putOf = (key: string, value: Uint8Array = new Uint8Array()) => putOperation(Buffer.from(key), value);
 
 /** Of the heap and of buffers, without garbage and mapped files. */
 function usedMegabytes(): number {
@@ -52,7 +52,7 @@ async function measureAlgorithms(): Promise<void> {
     times(10_000, (n) => intervals.visit(key(n), () => {})),
   );
 
-  const passwords = new Passwords();
+  const passwords = new PasswordHasher();
   const known = { passwordHash: await passwords.hash('secret'), noPassword: false };
   await time('a wrong password of an existing user', () => passwords.check(known, 'wrong'));
   await time('a password of an unknown user, which should take as long', () => passwords.check(undefined, 'wrong'));

@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { index, type Revision, revision } from '../cluster/numbers.js';
-import { put, type Range, range } from '../cluster/operations/kv.js';
+import { putOperation, type Range, rangeOperation } from '../cluster/operations/kv.js';
 import { Backend, Kv } from '../cluster/store/index.js';
 
 const keyCount = Number(process.argv[2] ?? 200_000);
@@ -16,7 +16,14 @@ const key = (n: number): Buffer => Buffer.from(`/bench/${String((n * 7919) % key
 const value = Buffer.alloc(256, 'v');
 
 const listed = (limit: number, at: Revision = revision(0), rest: Partial<Range> = {}): Range =>
-  range({ key: Buffer.from('/bench/'), end: Buffer.from('/bench0'), limit, revision: at, serializable: true, ...rest });
+  rangeOperation({
+    key: Buffer.from('/bench/'),
+    end: Buffer.from('/bench0'),
+    limit,
+    revision: at,
+    serializable: true,
+    ...rest,
+  });
 
 interface Meter {
   readonly at: number;
@@ -55,7 +62,7 @@ async function putAll(backend: Backend, kv: Kv, what: string): Promise<void> {
   let stall = 0;
   for (let n = 0; n < keyCount; n += batch) {
     for (let m = n; m < Math.min(n + batch, keyCount); m++) {
-      backend.transact(index(backend.appliedIndex + 1), () => kv.apply(put(key(m), value)));
+      backend.transact(index(backend.appliedIndex + 1), () => kv.apply(putOperation(key(m), value)));
     }
     if (performance.now() - committed >= commitEveryMs && commit === undefined) {
       const call = performance.now();
@@ -75,7 +82,7 @@ async function putAll(backend: Backend, kv: Kv, what: string): Promise<void> {
 function getAll(kv: Kv): void {
   const count = Math.min(keyCount, 200_000);
   const start = meter();
-  for (let n = 0; n < count; n++) kv.range(range({ key: key(n * 31), serializable: true }));
+  for (let n = 0; n < count; n++) kv.range(rangeOperation({ key: key(n * 31), serializable: true }));
   const seconds = (performance.now() - start.at) / 1000;
   say(`get: ${Math.round(count / seconds)}/s`);
 }

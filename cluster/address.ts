@@ -45,7 +45,7 @@ const textOf = (secure: boolean, host: string, port: number) =>
   `${secure ? 'https' : 'http'}://${hostPort(host, port)}`;
 
 /** The same address with the port that the system chose. */
-export const addressOn = ({ secure, host }: Address, port: number): Address => ({
+export const withPort = ({ secure, host }: Address, port: number): Address => ({
   secure,
   host,
   port,
@@ -62,7 +62,7 @@ export const remoteAddressOf = ({ remoteAddress }: Remote): string =>
   remoteAddress?.replace(/^::ffff:(?=[\d.]+$)/, '') ?? 'unknown';
 
 /** The other end's address and port, for logs. */
-export const remoteOf = (socket: Remote): string => hostPort(remoteAddressOf(socket), socket.remotePort ?? 0);
+export const remoteHostPort = (socket: Remote): string => hostPort(remoteAddressOf(socket), socket.remotePort ?? 0);
 
 /** Whether the host is 0.0.0.0 or [::], which can be listened on but not connected to. */
 export const isUnspecified = (host: string): boolean => host === '0.0.0.0' || /^[0:]+$/.test(host);

@@ -3,24 +3,24 @@ export const asBuffer = (bytes: Uint8Array): Buffer =>
   Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 
 /** 8 bytes, big-endian. */
-export function eightBytes(value: bigint | number): Buffer {
+export function encodeUint64(value: bigint | number): Buffer {
   const bytes = Buffer.alloc(8);
   bytes.writeBigUInt64BE(BigInt.asUintN(64, BigInt(value)));
   return bytes;
 }
 
 /** One character from U+0000 to U+00FF for each byte of a key. Such strings sort as etcd sorts keys. */
-export const keyText = (key: Uint8Array): string => asBuffer(key).toString('latin1');
+export const keyToLatin1 = (key: Uint8Array): string => asBuffer(key).toString('latin1');
 
-export const keyBytes = (text: string): Buffer => Buffer.from(text, 'latin1');
+export const keyFromLatin1 = (text: string): Buffer => Buffer.from(text, 'latin1');
 
 const two32 = 2 ** 32;
 
 /** 8 bytes, big-endian, without the cost of a bigint. */
-export function writeNumber(bytes: Buffer, value: number, at: number): void {
+export function writeUint64(bytes: Buffer, value: number, at: number): void {
   bytes.writeUInt32BE(Math.floor(value / two32), at);
   bytes.writeUInt32BE(value >>> 0, at + 4);
 }
 
-export const readNumber = (bytes: Buffer, at: number): number =>
+export const readUint64 = (bytes: Buffer, at: number): number =>
   bytes.readUInt32BE(at) * two32 + bytes.readUInt32BE(at + 4);

@@ -1,5 +1,5 @@
 import type { ClusterId, Index, MemberId, Term } from './numbers.js';
-import type { Action, Caller, Outcome } from './operations/action.js';
+import type { Action, ActionOutcome, Caller } from './operations/action.js';
 
 /** The replicated log as api/ sees it; implemented by the driver. */
 export interface Consensus {
@@ -7,7 +7,7 @@ export interface Consensus {
    * Resolves once the action is applied on this member. Rejects with a ClusterError: the reason for which apply refused
    * it, or no-leader, too-many-requests, request-too-large, timeout, stopped, cancelled.
    */
-  propose(action: Action, caller: Caller | undefined, signal?: AbortSignal): Promise<Outcome>;
+  propose(action: Action, caller: Caller | undefined, signal?: AbortSignal): Promise<ActionOutcome>;
   /** Resolves once everything committed before the call is applied here (read index, thesis 6.4). */
   linearize(signal?: AbortSignal): Promise<void>;
   /**

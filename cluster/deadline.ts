@@ -1,7 +1,7 @@
 import { setMaxListeners } from 'node:events';
 
 /** The abort reason of a Deadline that timed out. */
-export class TimedOut extends Error {}
+export class TimeoutError extends Error {}
 
 /** An AbortSignal that fires after a time, or when `stop` fires. Call `clear` when it is no longer needed. */
 export class Deadline {
@@ -15,7 +15,7 @@ export class Deadline {
     this.#stop = stop;
     // Hundreds of operations may listen to one deadline; this is no leak.
     setMaxListeners(0, this.#controller.signal);
-    this.#timer = setTimeout(() => this.#controller.abort(new TimedOut('timed out')), ms);
+    this.#timer = setTimeout(() => this.#controller.abort(new TimeoutError('timed out')), ms);
     if (stop.aborted) this.#stopped();
     else stop.addEventListener('abort', this.#stopped);
   }
@@ -31,7 +31,7 @@ export class Deadline {
 }
 
 /** Runs `work` with a signal that fires after `ms`, or when `stop` fires. */
-export async function within<Result>(
+export async function withTimeout<Result>(
   ms: number,
   stop: AbortSignal,
   work: (signal: AbortSignal) => Promise<Result>,
@@ -49,7 +49,7 @@ export async function within<Result>(
  * milliseconds. A client that is told of an exceeded deadline before its own clock has reached it, such as clientv3,
  * repeats the request.
  */
-export class Expiry {
+export class DeadlineTimer {
   #timer: NodeJS.Timeout;
 
   constructor(ms: number, call: () => void) {

@@ -2,7 +2,7 @@
  * gRPC's status codes (https://github.com/grpc/grpc/blob/master/doc/statuscodes.md). Defined here, because importing
  * grpc-js for them would take more of a member's start time than any other module.
  */
-export const grpc = {
+export const grpcCodes = {
   OK: 0,
   CANCELLED: 1,
   UNKNOWN: 2,
@@ -37,102 +37,105 @@ const own = (code: number): WireStatus => ({ code });
  */
 const statuses = {
   // requests
-  'empty-key': etcd(grpc.INVALID_ARGUMENT, 'key is not provided'),
-  'key-not-found': etcd(grpc.INVALID_ARGUMENT, 'key not found'),
-  'value-provided': etcd(grpc.INVALID_ARGUMENT, 'value is provided'),
-  'lease-provided': etcd(grpc.INVALID_ARGUMENT, 'lease is provided'),
-  'too-many-ops': etcd(grpc.INVALID_ARGUMENT, 'too many operations in txn request'),
-  'duplicate-key': etcd(grpc.INVALID_ARGUMENT, 'duplicate key given in txn request'),
-  'invalid-sort-option': etcd(grpc.INVALID_ARGUMENT, 'invalid sort option'),
-  'request-too-large': etcd(grpc.INVALID_ARGUMENT, 'request is too large'),
-  'invalid-client-api-version': etcd(grpc.INVALID_ARGUMENT, 'invalid client api version'),
-  compacted: etcd(grpc.OUT_OF_RANGE, 'mvcc: required revision has been compacted'),
-  'future-revision': etcd(grpc.OUT_OF_RANGE, 'mvcc: required revision is a future revision'),
-  'no-space': etcd(grpc.RESOURCE_EXHAUSTED, 'mvcc: database space exceeded'),
-  'lease-not-found': etcd(grpc.NOT_FOUND, 'requested lease not found'),
-  'lease-exists': etcd(grpc.FAILED_PRECONDITION, 'lease already exists'),
-  'lease-ttl-too-large': etcd(grpc.OUT_OF_RANGE, 'too large lease TTL'),
-  'invalid-argument': own(grpc.INVALID_ARGUMENT),
-  unimplemented: own(grpc.UNIMPLEMENTED),
-  'unknown-service': { code: grpc.NOT_FOUND, text: 'unknown service' },
+  'empty-key': etcd(grpcCodes.INVALID_ARGUMENT, 'key is not provided'),
+  'key-not-found': etcd(grpcCodes.INVALID_ARGUMENT, 'key not found'),
+  'value-provided': etcd(grpcCodes.INVALID_ARGUMENT, 'value is provided'),
+  'lease-provided': etcd(grpcCodes.INVALID_ARGUMENT, 'lease is provided'),
+  'too-many-ops': etcd(grpcCodes.INVALID_ARGUMENT, 'too many operations in txn request'),
+  'duplicate-key': etcd(grpcCodes.INVALID_ARGUMENT, 'duplicate key given in txn request'),
+  'invalid-sort-option': etcd(grpcCodes.INVALID_ARGUMENT, 'invalid sort option'),
+  'request-too-large': etcd(grpcCodes.INVALID_ARGUMENT, 'request is too large'),
+  'invalid-client-api-version': etcd(grpcCodes.INVALID_ARGUMENT, 'invalid client api version'),
+  compacted: etcd(grpcCodes.OUT_OF_RANGE, 'mvcc: required revision has been compacted'),
+  'future-revision': etcd(grpcCodes.OUT_OF_RANGE, 'mvcc: required revision is a future revision'),
+  'no-space': etcd(grpcCodes.RESOURCE_EXHAUSTED, 'mvcc: database space exceeded'),
+  'lease-not-found': etcd(grpcCodes.NOT_FOUND, 'requested lease not found'),
+  'lease-exists': etcd(grpcCodes.FAILED_PRECONDITION, 'lease already exists'),
+  'lease-ttl-too-large': etcd(grpcCodes.OUT_OF_RANGE, 'too large lease TTL'),
+  'invalid-argument': own(grpcCodes.INVALID_ARGUMENT),
+  unimplemented: own(grpcCodes.UNIMPLEMENTED),
+  'unknown-service': { code: grpcCodes.NOT_FOUND, text: 'unknown service' },
 
   // serving
-  'no-leader': etcd(grpc.UNAVAILABLE, 'no leader'),
-  'not-leader': etcd(grpc.FAILED_PRECONDITION, 'not leader'),
-  'leader-changed': etcd(grpc.UNAVAILABLE, 'leader changed'),
-  'not-capable': etcd(grpc.FAILED_PRECONDITION, 'not capable'),
-  stopped: etcd(grpc.UNAVAILABLE, 'server stopped'),
-  timeout: etcd(grpc.UNAVAILABLE, 'request timed out'),
-  'timeout-leader-failure': etcd(grpc.UNAVAILABLE, 'request timed out, possibly due to previous leader failure'),
-  'timeout-connection-lost': etcd(grpc.UNAVAILABLE, 'request timed out, possibly due to connection lost'),
+  'no-leader': etcd(grpcCodes.UNAVAILABLE, 'no leader'),
+  'not-leader': etcd(grpcCodes.FAILED_PRECONDITION, 'not leader'),
+  'leader-changed': etcd(grpcCodes.UNAVAILABLE, 'leader changed'),
+  'not-capable': etcd(grpcCodes.FAILED_PRECONDITION, 'not capable'),
+  stopped: etcd(grpcCodes.UNAVAILABLE, 'server stopped'),
+  timeout: etcd(grpcCodes.UNAVAILABLE, 'request timed out'),
+  'timeout-leader-failure': etcd(grpcCodes.UNAVAILABLE, 'request timed out, possibly due to previous leader failure'),
+  'timeout-connection-lost': etcd(grpcCodes.UNAVAILABLE, 'request timed out, possibly due to connection lost'),
   // etcd declares ResourceExhausted, but sends Unknown by mistake, so clients do not retry.
-  'too-many-requests': etcd(grpc.UNKNOWN, 'too many requests'),
-  unhealthy: etcd(grpc.UNAVAILABLE, 'unhealthy cluster'),
-  corrupt: etcd(grpc.DATA_LOSS, 'corrupt cluster'),
-  'not-supported-for-learner': etcd(grpc.FAILED_PRECONDITION, 'rpc not supported for learner'),
-  'bad-leader-transferee': etcd(grpc.FAILED_PRECONDITION, 'bad leader transferee'),
+  'too-many-requests': etcd(grpcCodes.UNKNOWN, 'too many requests'),
+  unhealthy: etcd(grpcCodes.UNAVAILABLE, 'unhealthy cluster'),
+  corrupt: etcd(grpcCodes.DATA_LOSS, 'corrupt cluster'),
+  'not-supported-for-learner': etcd(grpcCodes.FAILED_PRECONDITION, 'rpc not supported for learner'),
+  'bad-leader-transferee': etcd(grpcCodes.FAILED_PRECONDITION, 'bad leader transferee'),
   // etcd has no mapping for this error.
-  'timeout-leader-transfer': etcd(grpc.UNKNOWN, 'request timed out, leader transfer took too long'),
-  'wrong-downgrade-version': etcd(grpc.INVALID_ARGUMENT, 'wrong downgrade target version format'),
-  'invalid-downgrade-target': etcd(grpc.INVALID_ARGUMENT, 'invalid downgrade target version'),
-  'downgrade-in-process': etcd(grpc.FAILED_PRECONDITION, 'cluster has a downgrade job in progress'),
+  'timeout-leader-transfer': etcd(grpcCodes.UNKNOWN, 'request timed out, leader transfer took too long'),
+  'wrong-downgrade-version': etcd(grpcCodes.INVALID_ARGUMENT, 'wrong downgrade target version format'),
+  'invalid-downgrade-target': etcd(grpcCodes.INVALID_ARGUMENT, 'invalid downgrade target version'),
+  'downgrade-in-process': etcd(grpcCodes.FAILED_PRECONDITION, 'cluster has a downgrade job in progress'),
   // errors of etcd that this store never returns, but the client may receive
-  'no-inflight-downgrade': etcd(grpc.FAILED_PRECONDITION, 'no inflight downgrade job'),
-  'cluster-version-unavailable': etcd(grpc.UNAVAILABLE, 'cluster version not found during downgrade'),
+  'no-inflight-downgrade': etcd(grpcCodes.FAILED_PRECONDITION, 'no inflight downgrade job'),
+  'cluster-version-unavailable': etcd(grpcCodes.UNAVAILABLE, 'cluster version not found during downgrade'),
   'timeout-wait-applied-index': etcd(
-    grpc.UNAVAILABLE,
+    grpcCodes.UNAVAILABLE,
     'request timed out, waiting for the applied index took too long',
   ),
-  'deadline-exceeded': etcd(grpc.DEADLINE_EXCEEDED, 'context deadline exceeded'),
-  'watch-canceled': etcd(grpc.CANCELLED, 'watch canceled'),
-  cancelled: etcd(grpc.CANCELLED, 'request canceled'),
+  'deadline-exceeded': etcd(grpcCodes.DEADLINE_EXCEEDED, 'context deadline exceeded'),
+  'watch-canceled': etcd(grpcCodes.CANCELLED, 'watch canceled'),
+  cancelled: etcd(grpcCodes.CANCELLED, 'request canceled'),
 
   // auth
-  'root-user-not-exist': etcd(grpc.FAILED_PRECONDITION, 'root user does not exist'),
-  'root-role-not-exist': etcd(grpc.FAILED_PRECONDITION, 'root user does not have root role'),
-  'user-already-exists': etcd(grpc.FAILED_PRECONDITION, 'user name already exists'),
-  'user-empty': etcd(grpc.INVALID_ARGUMENT, 'user name is empty'),
-  'user-not-found': etcd(grpc.FAILED_PRECONDITION, 'user name not found'),
-  'role-already-exists': etcd(grpc.FAILED_PRECONDITION, 'role name already exists'),
-  'role-empty': etcd(grpc.INVALID_ARGUMENT, 'role name is empty'),
-  'role-not-found': etcd(grpc.FAILED_PRECONDITION, 'role name not found'),
-  'auth-failed': etcd(grpc.INVALID_ARGUMENT, 'authentication failed, invalid user ID or password'),
-  'permission-not-given': etcd(grpc.INVALID_ARGUMENT, 'permission not given'),
-  'permission-denied': etcd(grpc.PERMISSION_DENIED, 'permission denied'),
-  'role-not-granted': etcd(grpc.FAILED_PRECONDITION, 'role is not granted to the user'),
-  'permission-not-granted': etcd(grpc.FAILED_PRECONDITION, 'permission is not granted to the role'),
-  'auth-not-enabled': etcd(grpc.FAILED_PRECONDITION, 'authentication is not enabled'),
-  'invalid-auth-token': etcd(grpc.UNAUTHENTICATED, 'invalid auth token'),
+  'root-user-not-exist': etcd(grpcCodes.FAILED_PRECONDITION, 'root user does not exist'),
+  'root-role-not-exist': etcd(grpcCodes.FAILED_PRECONDITION, 'root user does not have root role'),
+  'user-already-exists': etcd(grpcCodes.FAILED_PRECONDITION, 'user name already exists'),
+  'user-empty': etcd(grpcCodes.INVALID_ARGUMENT, 'user name is empty'),
+  'user-not-found': etcd(grpcCodes.FAILED_PRECONDITION, 'user name not found'),
+  'role-already-exists': etcd(grpcCodes.FAILED_PRECONDITION, 'role name already exists'),
+  'role-empty': etcd(grpcCodes.INVALID_ARGUMENT, 'role name is empty'),
+  'role-not-found': etcd(grpcCodes.FAILED_PRECONDITION, 'role name not found'),
+  'auth-failed': etcd(grpcCodes.INVALID_ARGUMENT, 'authentication failed, invalid user ID or password'),
+  'permission-not-given': etcd(grpcCodes.INVALID_ARGUMENT, 'permission not given'),
+  'permission-denied': etcd(grpcCodes.PERMISSION_DENIED, 'permission denied'),
+  'role-not-granted': etcd(grpcCodes.FAILED_PRECONDITION, 'role is not granted to the user'),
+  'permission-not-granted': etcd(grpcCodes.FAILED_PRECONDITION, 'permission is not granted to the role'),
+  'auth-not-enabled': etcd(grpcCodes.FAILED_PRECONDITION, 'authentication is not enabled'),
+  'invalid-auth-token': etcd(grpcCodes.UNAUTHENTICATED, 'invalid auth token'),
   // etcd has no mapping for this error and sends its internal text.
-  'token-verify-only': { code: grpc.UNKNOWN, text: 'auth: token signing attempted with verify-only key' },
-  'invalid-auth-management': etcd(grpc.INVALID_ARGUMENT, 'invalid auth management'),
-  'auth-old-revision': etcd(grpc.INVALID_ARGUMENT, 'revision of auth store is old'),
+  'token-verify-only': { code: grpcCodes.UNKNOWN, text: 'auth: token signing attempted with verify-only key' },
+  'invalid-auth-management': etcd(grpcCodes.INVALID_ARGUMENT, 'invalid auth management'),
+  'auth-old-revision': etcd(grpcCodes.INVALID_ARGUMENT, 'revision of auth store is old'),
 
   // members
-  'member-not-found': etcd(grpc.NOT_FOUND, 'member not found'),
-  'member-exists': etcd(grpc.FAILED_PRECONDITION, 'member ID already exist'),
-  'member-removed': own(grpc.FAILED_PRECONDITION),
-  'member-urls-refused': etcd(grpc.INVALID_ARGUMENT, 'given member URLs are invalid'),
-  'peer-url-exists': etcd(grpc.FAILED_PRECONDITION, 'Peer URLs already exists'),
+  'member-not-found': etcd(grpcCodes.NOT_FOUND, 'member not found'),
+  'member-exists': etcd(grpcCodes.FAILED_PRECONDITION, 'member ID already exist'),
+  'member-removed': own(grpcCodes.FAILED_PRECONDITION),
+  'member-urls-refused': etcd(grpcCodes.INVALID_ARGUMENT, 'given member URLs are invalid'),
+  'peer-url-exists': etcd(grpcCodes.FAILED_PRECONDITION, 'Peer URLs already exists'),
   // etcd declares FailedPrecondition, but sends Unknown by mistake.
-  'not-enough-started': etcd(grpc.UNKNOWN, 're-configuration failed due to not enough started members'),
-  'too-many-learners': etcd(grpc.FAILED_PRECONDITION, 'too many learner members in cluster'),
-  'not-learner': etcd(grpc.FAILED_PRECONDITION, 'can only promote a learner member'),
-  'learner-not-ready': etcd(grpc.FAILED_PRECONDITION, 'can only promote a learner member which is in sync with leader'),
+  'not-enough-started': etcd(grpcCodes.UNKNOWN, 're-configuration failed due to not enough started members'),
+  'too-many-learners': etcd(grpcCodes.FAILED_PRECONDITION, 'too many learner members in cluster'),
+  'not-learner': etcd(grpcCodes.FAILED_PRECONDITION, 'can only promote a learner member'),
+  'learner-not-ready': etcd(
+    grpcCodes.FAILED_PRECONDITION,
+    'can only promote a learner member which is in sync with leader',
+  ),
 
   // starting and running this member
-  'flag-refused': own(grpc.INTERNAL),
-  'address-in-use': own(grpc.INTERNAL),
-  'certificate-refused': own(grpc.INTERNAL),
-  'data-dir-refused': own(grpc.INTERNAL),
-  'wrong-cluster': etcd(grpc.FAILED_PRECONDITION, 'cluster ID mismatch'),
-  'log-damaged': own(grpc.DATA_LOSS),
-  'store-damaged': own(grpc.DATA_LOSS),
-  'disk-full': own(grpc.RESOURCE_EXHAUSTED),
-  'snapshot-damaged': own(grpc.DATA_LOSS),
-  'snapshot-refused': own(grpc.INTERNAL),
-  'connection-failed': own(grpc.UNAVAILABLE),
-  remote: own(grpc.UNKNOWN),
+  'flag-refused': own(grpcCodes.INTERNAL),
+  'address-in-use': own(grpcCodes.INTERNAL),
+  'certificate-refused': own(grpcCodes.INTERNAL),
+  'data-dir-refused': own(grpcCodes.INTERNAL),
+  'wrong-cluster': etcd(grpcCodes.FAILED_PRECONDITION, 'cluster ID mismatch'),
+  'log-damaged': own(grpcCodes.DATA_LOSS),
+  'store-damaged': own(grpcCodes.DATA_LOSS),
+  'disk-full': own(grpcCodes.RESOURCE_EXHAUSTED),
+  'snapshot-damaged': own(grpcCodes.DATA_LOSS),
+  'snapshot-refused': own(grpcCodes.INTERNAL),
+  'connection-failed': own(grpcCodes.UNAVAILABLE),
+  remote: own(grpcCodes.UNKNOWN),
 } as const satisfies Readonly<Record<string, WireStatus>>;
 
 export type ClusterErrorCode = keyof typeof statuses;
@@ -167,16 +170,16 @@ codeByText.set('auth: authentication failed, password was given for no password 
 /**
  * The status sent to clients. Errors other than ClusterError are bugs; they are sent as Internal, without their text.
  */
-export function statusOf(error: unknown): Required<WireStatus> {
-  if (!(error instanceof ClusterError)) return { code: grpc.INTERNAL, text: 'internal error' };
+export function toGrpcStatus(error: unknown): Required<WireStatus> {
+  if (!(error instanceof ClusterError)) return { code: grpcCodes.INTERNAL, text: 'internal error' };
   const { code, text } = statuses[error.code];
   return { code, text: text ?? error.message };
 }
 
 /** The error code for a server's text; undefined when it is not one of etcd's. */
-export const codeOfText = (text: string): ClusterErrorCode | undefined => codeByText.get(text);
+export const errorCodeFromMessage = (text: string): ClusterErrorCode | undefined => codeByText.get(text);
 
-export const codeNamed = (name: string): ClusterErrorCode | undefined =>
+export const parseErrorCode = (name: string): ClusterErrorCode | undefined =>
   Object.hasOwn(statuses, name) ? (name as ClusterErrorCode) : undefined;
 
 export const hasCode = (error: unknown, code: ClusterErrorCode): error is ClusterError =>

@@ -27,7 +27,7 @@ export function fileProblem(path: string, bytesMax: number): string | undefined 
 }
 
 /** Why a file can't be read, by the system's code. */
-export const readFailures: Readonly<Record<string, string>> = {
+export const readErrorMessages: Readonly<Record<string, string>> = {
   ENOENT: 'the file does not exist',
   EACCES: 'permission denied',
   EISDIR: 'it is a folder',

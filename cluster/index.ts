@@ -1,32 +1,48 @@
 // The public interface of cluster/ for clients (`#cluster`).
 
-export { keyBytes, keyText } from './bytes.js';
-export type { AuthCalls, AuthState } from './client/auth-calls.js';
+export { keyFromLatin1, keyToLatin1 } from './bytes.js';
+export type { AuthClient, AuthState } from './client/auth-calls.js';
 export type { CallOptions, ClientTls } from './client/channel.js';
 export {
   type Answered,
   type ConnectOptions,
   connect,
   EtcdClient,
+  type HashKvResult,
   type Health,
-  type KeysHash,
   type LeaseInfo,
   type MemberInfo,
   type MemberStatus,
   type RaisedAlarm,
-  type SnapshotPiece,
+  type SnapshotChunk,
 } from './client/client.js';
-export { within } from './deadline.js';
+export { withTimeout } from './deadline.js';
 export { ClusterError, type ClusterErrorCode } from './errors.js';
-export { portHolder } from './listener/port-holder.js';
-export { idText, type Revision, revision } from './numbers.js';
+export { findPortOwner } from './listener/port-holder.js';
+export { formatHexId, type Revision, revision } from './numbers.js';
 export type { Access, Permission } from './operations/action.js';
-export { contains, covers, type Interval, type Intervals, intervalOf, minus, union } from './operations/intervals.js';
-export type { AnswerHeader, Compare, KeyRange, KeyValue, Operation, WatchEvent, WatchRange } from './operations/kv.js';
+export {
+  containsKey,
+  coversIntervals,
+  type Interval,
+  type IntervalSet,
+  intervalOf,
+  subtractIntervals,
+  union,
+} from './operations/intervals.js';
+export type {
+  Compare,
+  KeyRange,
+  KeyValue,
+  Operation,
+  ResponseHeader,
+  WatchEvent,
+  WatchRange,
+} from './operations/kv.js';
 export {
   type Bytes,
   everything,
   keysWithPrefix,
-  put as putOperation,
-  range as rangeOperation,
+  putOperation,
+  rangeOperation,
 } from './operations/kv.js';

@@ -21,11 +21,11 @@ const asJson = (fields: LogFields): string => JSON.stringify(fields, (_, value) 
 type LineFormat = (level: LogLevel, time: Date, message: string, fields: LogFields) => string;
 
 /** `{"level":"info","ts":"…","msg":"…",…}` */
-export const jsonLine: LineFormat = (level, time, message, fields) =>
+export const formatJsonLine: LineFormat = (level, time, message, fields) =>
   asJson({ level, ts: time.toISOString(), msg: message, ...fields });
 
 /** Time, level, message and fields, separated by tabs, like zap's console format. */
-export const consoleLine: LineFormat = (level, time, message, fields) => {
+export const formatConsoleLine: LineFormat = (level, time, message, fields) => {
   const rest = Object.keys(fields).length === 0 ? [] : [asJson(fields)];
   // Escapes line breaks, so that input from outside cannot start a new line.
   return [time.toISOString(), level, JSON.stringify(message).slice(1, -1), ...rest].join('\t');
@@ -36,7 +36,7 @@ export function jsonLogger(
   write: (line: string) => void,
   level: LogLevel = 'info',
   now: () => Date = () => new Date(),
-  format: LineFormat = jsonLine,
+  format: LineFormat = formatJsonLine,
 ): Logger {
   const at =
     (own: LogLevel) =>

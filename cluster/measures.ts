@@ -1,4 +1,4 @@
-import { idText, type MemberId } from './numbers.js';
+import { formatHexId, type MemberId } from './numbers.js';
 
 // Counters and histograms of a member: plain numbers that are updated where things happen and read by /metrics.
 // Updating them must cost almost nothing.
@@ -37,7 +37,7 @@ const snapshotSeconds = exponential(0.1, 2, 10);
 const requestSeconds = exponential(0.0001, 2, 20);
 const hashSeconds = exponential(0.01, 2, 15);
 
-export class Durations {
+export class RequestDurations {
   readonly succeeded = new Histogram(requestSeconds);
   readonly failed = new Histogram(requestSeconds);
 }
@@ -182,9 +182,9 @@ export class Measures {
   /** By type and name, as in `readyz/data_corruption`. */
   readonly checks = new Map<string, CheckMeasures>();
   /** Applied entries, by etcd's name for the operation. */
-  readonly applies = new Map<string, Durations>();
+  readonly applies = new Map<string, RequestDurations>();
   /** Range requests; reads in a txn count towards the txn. */
-  readonly ranges = new Durations();
+  readonly ranges = new RequestDurations();
   readonly hashSeconds = new Histogram(hashSeconds);
   readonly hashKeysSeconds = new Histogram(hashSeconds);
   events = 0;
@@ -201,10 +201,10 @@ export class Measures {
   }
 
   peer(id: MemberId): PeerMeasures {
-    const known = this.peers.get(idText(id));
+    const known = this.peers.get(formatHexId(id));
     if (known !== undefined) return known;
     const made = new PeerMeasures();
-    this.peers.set(idText(id), made);
+    this.peers.set(formatHexId(id), made);
     return made;
   }
 
@@ -220,7 +220,7 @@ export class Measures {
   applied(operation: string, succeeded: boolean, seconds: number): void {
     let durations = this.applies.get(operation);
     if (durations === undefined) {
-      durations = new Durations();
+      durations = new RequestDurations();
       this.applies.set(operation, durations);
     }
     durations[succeeded ? 'succeeded' : 'failed'].observe(seconds);

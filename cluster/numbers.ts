@@ -32,8 +32,8 @@ export const noMember = memberId(0n);
 export const noLease = leaseId(0n);
 
 /** The id as etcd prints it: lower-case hexadecimal without leading zeros. */
-export const idText = (id: bigint): string => BigInt.asUintN(64, id).toString(16);
+export const formatHexId = (id: bigint): string => BigInt.asUintN(64, id).toString(16);
 
-/** Reads what `idText` returns; undefined for anything else. */
-export const idIn = (text: unknown): bigint | undefined =>
+/** Reads what `formatHexId` returns; undefined for anything else. */
+export const parseHexId = (text: unknown): bigint | undefined =>
   typeof text === 'string' && /^[0-9a-f]{1,16}$/.test(text) ? BigInt(`0x${text}`) : undefined;

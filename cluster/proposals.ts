@@ -2,16 +2,16 @@ import type { ProposalId } from './apply/command.js';
 import { ClusterError } from './errors.js';
 import { Measures } from './measures.js';
 import type { MemberId } from './numbers.js';
-import type { Outcome } from './operations/action.js';
+import type { ActionOutcome } from './operations/action.js';
 
 interface Waiter {
   readonly deadline: number;
-  resolve(outcome: Outcome): void;
+  resolve(outcome: ActionOutcome): void;
   reject(error: ClusterError): void;
 }
 
 /** Callers waiting for their entry to be applied on this member, by the proposal id in the entry. */
-export class Proposals {
+export class PendingProposals {
   readonly #proposer: MemberId;
   // In order of deadline: the first one expires next.
   readonly #waiters = new Map<number, Waiter>();
@@ -39,7 +39,7 @@ export class Proposals {
   }
 
   /** `deadline` is in the driver's clock and not earlier than the previous call's. Rejects with a ClusterError. */
-  wait({ sequence }: ProposalId, deadline: number, signal: AbortSignal | undefined): Promise<Outcome> {
+  wait({ sequence }: ProposalId, deadline: number, signal: AbortSignal | undefined): Promise<ActionOutcome> {
     if (signal?.aborted) return Promise.reject(cancelledError());
     signal?.addEventListener('abort', () => this.#reject(sequence, cancelledError()), { once: true });
     return new Promise((resolve, reject) => {
@@ -48,7 +48,7 @@ export class Proposals {
   }
 
   /** Ignores proposals of other members, and expired ones. */
-  settle(id: ProposalId, result: Outcome | ClusterError): void {
+  settle(id: ProposalId, result: ActionOutcome | ClusterError): void {
     if (id.proposer !== this.#proposer) return;
     const waiter = this.#waiters.get(id.sequence);
     if (waiter === undefined) return;

@@ -11,6 +11,6 @@ export {
   readMemberConfig,
 } from './config/index.js';
 export { ClusterError } from './errors.js';
-export { loadLateCode } from './member/late-code.js';
+export { preloadLazyModules } from './member/late-code.js';
 export { openLogger } from './member/logs/log-outputs.js';
 export { Member, type MemberOptions } from './member/member.js';

@@ -1,5 +1,5 @@
 // The public interface of cluster/ for checking the settings of members (`#cluster/settings`). It does not load the server.
 
 export { checkSettings, describeSetting } from './config/checks/settings.js';
-export { flagNames, variableOf } from './config/flags/flags.js';
+export { flagNames, flagToEnvName } from './config/flags/flags.js';
 export { cipherSuiteNames } from './tls/protocol.js';

@@ -2,13 +2,23 @@
 // (`#cluster/snapshots`).
 export { type MemberDataConfig, readMemberDataConfig } from './config/index.js';
 export {
-  type Reading,
+  type SnapshotReadOptions,
   type SnapshotStatus,
   type SnapshotSummary,
   snapshotStatus,
   summarizeSnapshot,
   writeBumpedSnapshot,
 } from './maintenance/index.js';
-export { clusterOfData, type LastEntry, lastEntryOfData, snapshotOfData } from './member/data/inspection.js';
-export { checkFree, fillFolders } from './member/restore/folders.js';
-export { type Restored, type RestoreOrder, restoreSnapshot, withoutDigest } from './member/restore/restore.js';
+export {
+  type LastEntry,
+  readDataDirClusterId,
+  readDataDirLastEntry,
+  snapshotDataDir,
+} from './member/data/inspection.js';
+export { checkTargetsEmpty, populateDataDirs } from './member/restore/folders.js';
+export {
+  missingDigestError,
+  restoreSnapshot,
+  type SnapshotRestoreOptions,
+  type SnapshotRestoreResult,
+} from './member/restore/restore.js';

@@ -3,131 +3,138 @@ export {
   Authority,
   type CreateAuthorityOptions,
   createAuthority,
-  type Delegation,
+  type IntermediateCaOptions,
   type Issued,
   type IssueRequest,
   openAuthority,
   openLedger,
 } from './authority/authority.js';
-export { ClientAuthority, type ClientRequest, recordIssued } from './authority/client-authority.js';
+export { ClientAuthority, type ClientCertificateRequest, recordIssued } from './authority/client-authority.js';
 export {
   type AuthorityState,
   authorityFiles,
+  authorityPendingError,
   authorityState,
-  authorityWaiting,
-  readTrust,
+  readRootPem,
 } from './authority/folder.js';
 export {
-  type AuthorityRequest,
+  type AuthorityCsrOptions,
+  createAuthorityCsr,
   type ImportOptions,
   type InstallOptions,
   importAuthority,
   installAuthority,
-  requestAuthority,
 } from './authority/import.js';
 export { changePassphrase, type PassphraseChange } from './authority/key.js';
 export type { Certified } from './authority/leaf.js';
 export { openAuthorityKey } from './authority/opened-key.js';
-export { passphraseReasons } from './authority/passphrase.js';
-export { type RenewListOptions, renewRevocationList } from './authority/revocation-list.js';
+export { passphraseProblems } from './authority/passphrase.js';
+export { type RenewCrlOptions, renewRevocationList } from './authority/revocation-list.js';
 export { type ClientFilePaths, type ClientFiles, readClientFiles } from './bundles/client-files.js';
-export { makeCertificateRequest, type NewCertificateRequest } from './bundles/csr-make.js';
+export { createCertificateRequest, type NewCertificateRequest } from './bundles/csr-make.js';
 export {
   type ExistingKeyPair,
   type KeyPair,
   type KeyPairPaths,
   keyPairFindings,
-  observeCertified,
-  observeKeyPair,
+  readExistingCertificateAndCsr,
+  readExistingKeyPair,
   readKeyIfPresent,
   readPrivateKey,
   replaceKeyPair,
+  writeKeyAndCsr,
   writeKeyPair,
   writeNewCertificate,
-  writeRequest,
 } from './bundles/key-pair.js';
 export {
-  makePkcs12,
-  makeTruststore,
+  createPkcs12,
+  createTruststore,
   type Pkcs12Options,
   pkcs12PasswordProblem,
   type TruststoreOptions,
 } from './bundles/pkcs12.js';
-export { type PlacedFile, type PlaceOptions, placeFiles } from './bundles/place.js';
+export { type OutputFile, type WriteOutputOptions, writeOutputFiles } from './bundles/place.js';
 export { type ErrorDetails, PkiError, type PkiErrorCode } from './errors.js';
 export {
   changeTimeOf,
   isFolder,
-  isSpecial,
-  isTaken,
+  isNonRegularFile,
   listFolder,
   modeOf,
+  pathExists,
   readBytes,
   readText,
   readTextIfPresent,
   textSizeMax,
 } from './files/read-files.js';
-export { sweepFolder } from './files/temporary-files.js';
-export { decodeText, isMarkedUtf16, unseen } from './files/text.js';
+export { removeStaleTempFiles } from './files/temporary-files.js';
+export { decodeText, hasUtf16Bom, invisibleCharacters } from './files/text.js';
 export {
-  makeFolder,
+  ensureFolder,
   privateMode,
   publicMode,
   replaceFile,
   setMode,
   syncFolder,
-  writeNew,
+  writeNewFile,
 } from './files/write-files.js';
 export {
   type CertificateState,
   certificateStates,
   type LedgerEntry,
-  type Reservation,
   type RevocationEntry,
+  type SerialReservation,
   stateOf,
 } from './ledger/entry.js';
-export { Ledger, operator } from './ledger/ledger.js';
-export type { LedgerOrder, LedgerQuery } from './ledger/query.js';
-export type { ListState } from './ledger/revocations.js';
+export { currentUsername, Ledger } from './ledger/ledger.js';
+export type { LedgerQuery, LedgerSortOrder } from './ledger/query.js';
+export type { CrlState } from './ledger/revocations.js';
 export { newSerial, parseSerial } from './ledger/serials.js';
 export {
   certificateLintRules,
-  type Linted,
   type LintFinding,
+  type LintResult,
   lintBytes,
   lintFile,
 } from './lint/lint.js';
-export { listRules as listLintRules } from './lint/list-rules.js';
-export { assertCertifiable, type CertifyRequest, csrNotes } from './policy/csr-policy.js';
-export type { FieldFinding, Request } from './policy/policy.js';
-export { isTokenUri, tokenUriReasons } from './token/uri.js';
-export type { CertificateUse, Expected } from './verify/content.js';
+export { crlRules as listLintRules } from './lint/list-rules.js';
+export { assertCsrAllowed, type CertifyRequest, csrNotes } from './policy/csr-policy.js';
+export type { FieldFinding, LeafRequest } from './policy/policy.js';
+export { isTokenUri, tokenUriProblems } from './token/uri.js';
+export type { CertificateExpectations, CertificateUse } from './verify/content.js';
 export { daysLeft, earlyRenewalTime, renewalTime } from './verify/dates.js';
-export { type Finding, type FindingCode, findingReasons } from './verify/finding.js';
+export { type Finding, type FindingCode, findingImpacts } from './verify/finding.js';
 export {
   inspectAuthority,
   inspectCertificate,
   inspectKeyPair,
   readCertificate,
-  servedFindings,
+  servedChainFindings,
 } from './verify/inspect.js';
 export { Inventory, type InventoryFile } from './verify/inventory.js';
-export { inspectList, type ReadList, type Register, readRevocationList } from './verify/revocation.js';
-export { anchorsOf, type Bundle, type BundlePaths, parseServed, readBundle, readCertificates } from './x509/bundle.js';
+export { inspectCrl, type LedgerLookup, type ParsedCrl, readRevocationList } from './verify/revocation.js';
+export {
+  type Bundle,
+  type BundlePaths,
+  parseServedChain,
+  readBundle,
+  readCertificates,
+  trustAnchorsOf,
+} from './x509/bundle.js';
 export type { Certificate } from './x509/certificate.js';
 export {
   type AuthorityChain,
   dayMs,
   intermediatesOf,
-  isKeyOf,
   isRoot,
+  isSignedBy,
+  keyMatchesCertificate,
   parseCertificate,
   pemOf,
   publicKeyOf,
   rootOf,
-  signedBy,
 } from './x509/certificate.js';
-export { type CertificateRequest, parseCertificateRequest, requestSizeMax, subjectValues } from './x509/csr.js';
+export { type CertificateRequest, maxCsrBytes, parseCertificateRequest, subjectValues } from './x509/csr.js';
 export {
   generateKey,
   type KeyType,
@@ -135,7 +142,7 @@ export {
   keyToPem,
   keyTypeOf,
   keyTypes,
-  spokenFingerprint,
+  shortFingerprint,
 } from './x509/keys.js';
 export { looksLikeHost, parseSubtree, type Subtree } from './x509/name-constraints.js';
 export { checkName, type NameKind, type SubjectName } from './x509/names.js';
@@ -150,8 +157,8 @@ export {
   type ProfileChoice,
   peerName,
   profileName,
-  profileOf,
-  profileReasons,
+  profileProblems,
   profiles,
+  resolveProfile,
 } from './x509/profiles.js';
 export { type RevocationReason, revocationReasons } from './x509/revocation-reasons.js';

@@ -1,2 +1,2 @@
 /** Loads what signs when something is first signed: the X.509 library takes 130 ms. */
-export const signing = (): Promise<typeof import('./signing/sign.js')> => import('./signing/sign.js');
+export const loadSigningModule = (): Promise<typeof import('./signing/sign.js')> => import('./signing/sign.js');

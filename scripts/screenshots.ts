@@ -5,14 +5,14 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { type Browser, chromium } from 'playwright-core';
-import { program } from '../wizard/version.js';
+import { mainScriptPath } from '../wizard/version.js';
 
 const images = resolve('docs/images');
 const folder = mkdtempSync(join(tmpdir(), 'quorate-'));
 const timeoutMs = 60_000;
 const run = (file: string, ...args: readonly string[]): string =>
   execFileSync(file, args, { cwd: folder, encoding: 'utf8', stdio: 'pipe' });
-const quorate = (...args: readonly string[]): string => run(process.execPath, program, ...args);
+const quorate = (...args: readonly string[]): string => run(process.execPath, mainScriptPath, ...args);
 const tmux = (...args: readonly string[]): string =>
   run('tmux', '-S', join(folder, 'tmux'), '-f', '/dev/null', ...args);
 
@@ -46,7 +46,7 @@ function toHtml(screen: string): string {
 }
 
 async function captureWizard(browser: Browser): Promise<void> {
-  tmux('new-session', '-d', '-x', '100', '-y', '40', `'${process.execPath}' '${program}'; echo done; sleep 600`);
+  tmux('new-session', '-d', '-x', '100', '-y', '40', `'${process.execPath}' '${mainScriptPath}'; echo done; sleep 600`);
   for (const question of [/Where will/, /How many members/, /Create it/]) {
     await waitFor(question);
     tmux('send-keys', 'Enter');
@@ -70,7 +70,10 @@ async function capturePortal(browser: Browser): Promise<void> {
     'portal: { host: localhost, port: 8443, requests: { roles: [dns] } }\n',
   );
   quorate('apply', '--yes');
-  const portal = spawn(process.execPath, [program, 'portal'], { cwd: folder, stdio: ['ignore', 'ignore', 'pipe'] });
+  const portal = spawn(process.execPath, [mainScriptPath, 'portal'], {
+    cwd: folder,
+    stdio: ['ignore', 'ignore', 'pipe'],
+  });
   try {
     for await (const text of portal.stderr.iterator({ destroyOnReturn: false }))
       if (String(text).includes(url.slice(0, -1))) break;

@@ -2,7 +2,7 @@
 
 export { templateFile } from './files.js';
 export { type HostScript, hostScript } from './host-scripts.js';
-export { dailyRenewal, type Kit, kitEnvironment, kitPowerShell, kitReadme } from './kit.js';
+export { dailyRenewalCommands, type Kit, kitEnvironment, kitPowerShell, kitReadme } from './kit.js';
 export {
   type ExternalEtcd,
   isNamespaceName,
@@ -15,23 +15,23 @@ export {
   type TlsSecret,
   tlsSecret,
 } from './kubernetes.js';
-export { dashboard } from './monitoring/dashboard.js';
+export { renderDashboard } from './monitoring/dashboard.js';
 export {
   alertRules,
-  type Monitored,
+  type MonitoredCluster,
+  monitoringFileHeader,
   monitoringFiles,
-  monitoringMark,
   prometheusConfiguration,
 } from './monitoring/prometheus.js';
 export {
   environmentFile,
   markdownCode,
-  powerShellWord,
-  shellArgument,
-  shellWord,
+  quotePowerShell,
+  quoteShell,
+  quoteShellIfNeeded,
+  quoteShellPrintable,
   TemplateError,
   type TemplateErrorCode,
-  typedArgument,
   type Variables,
 } from './quoting.js';
 export { statefulSetManifests, statefulSetSecret } from './statefulset.js';

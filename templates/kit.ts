@@ -1,4 +1,4 @@
-import { markdownCode, markdownText, powerShellWord, shellArgument, shellWord } from './quoting.js';
+import { escapeMarkdown, markdownCode, quotePowerShell, quoteShell, quoteShellIfNeeded } from './quoting.js';
 
 /** The content of a client kit. Paths are absolute, or names of files in the folder where the kit is unpacked. */
 export interface Kit {
@@ -26,13 +26,13 @@ const oneLine = (text: string): string => text.replace(/\p{Cc}/gu, ' ');
 
 /** Others are names of files in the folder of the kit. */
 const isPath = (path: string): boolean => path.includes('/');
-const pathWord = (path: string): string => (isPath(path) ? shellWord(path) : `"$PWD"/${shellArgument(path)}`);
+const pathWord = (path: string): string => (isPath(path) ? quoteShell(path) : `"$PWD"/${quoteShellIfNeeded(path)}`);
 
 /** NAME.env: the settings for etcdctl, to be sourced by a POSIX shell. */
 export function kitEnvironment(kit: Kit): string {
   // Not ETCDCTL_API: etcdctl needs it up to 3.3 only, and warns of it from 3.6 on.
   const variables: Readonly<Record<string, string>> = {
-    ETCDCTL_ENDPOINTS: shellWord(kit.endpoints.join(',')),
+    ETCDCTL_ENDPOINTS: quoteShell(kit.endpoints.join(',')),
     ETCDCTL_CACERT: pathWord(kit.caFile),
     ETCDCTL_CERT: pathWord(kit.certificateFile),
     ETCDCTL_KEY: pathWord(kit.keyFile),
@@ -43,9 +43,9 @@ export function kitEnvironment(kit: Kit): string {
 
 /** The variables of PowerShell for the folder where the kit is unpacked. */
 const powerShellLines = ({ endpoints, caFile, certificateFile, keyFile }: Kit): readonly string[] => [
-  `$env:ETCDCTL_ENDPOINTS = ${powerShellWord(endpoints.join(','))}`,
+  `$env:ETCDCTL_ENDPOINTS = ${quotePowerShell(endpoints.join(','))}`,
   ...Object.entries({ CACERT: caFile, CERT: certificateFile, KEY: keyFile }).map(
-    ([name, path]) => `$env:ETCDCTL_${name} = Join-Path $PWD ${powerShellWord(fileName(path))}`,
+    ([name, path]) => `$env:ETCDCTL_${name} = Join-Path $PWD ${quotePowerShell(fileName(path))}`,
   ),
 ];
 
@@ -72,7 +72,7 @@ function settings(kit: Kit): string {
   const endpoints = kit.endpoints.join(',');
   return `In sh, bash, zsh and fish:
 
-${commands(`export ETCDCTL_ENDPOINTS=${shellWord(endpoints)}`, ...paths.map(([name, file]) => `export ${name}="$PWD"/${shellArgument(file)}`))}
+${commands(`export ETCDCTL_ENDPOINTS=${quoteShell(endpoints)}`, ...paths.map(([name, file]) => `export ${name}="$PWD"/${quoteShellIfNeeded(file)}`))}
 
 In PowerShell:
 
@@ -86,14 +86,14 @@ function exampleCommands({ example, isRoot, endpoints: [endpoint = ''] }: Kit): 
 
 Some commands take one endpoint only. In sh, bash, zsh and fish:
 
-${commands(`ETCDCTL_ENDPOINTS=${shellWord(endpoint)} ${save}`)}
+${commands(`ETCDCTL_ENDPOINTS=${quoteShell(endpoint)} ${save}`)}
 
 In PowerShell, where it stays set:
 
-${commands(`$env:ETCDCTL_ENDPOINTS = ${powerShellWord(endpoint)}; ${save}`)}`;
+${commands(`$env:ETCDCTL_ENDPOINTS = ${quotePowerShell(endpoint)}; ${save}`)}`;
   }
   if (example === undefined) return commands('etcdctl endpoint health');
-  const key = shellArgument(example.key);
+  const key = quoteShellIfNeeded(example.key);
   return commands(
     ...(example.writable ? [`etcdctl put ${key} hello`] : []),
     ...(example.readable ? [`etcdctl get ${key}`] : []),
@@ -116,7 +116,7 @@ const passwordText = ({ passwordFile }: Kit): string =>
     : `\nThe file ${markdownCode(fileName(passwordFile))} contains your password, for clients that sign in by name and password. They still need the certificate to connect. Protect it like the key.\n`;
 
 /** The commands that set up automatic renewal, in the kit's folder. */
-export const dailyRenewal = {
+export const dailyRenewalCommands = {
   sh: 'sh renew.sh --daily',
   powershell: 'powershell -ExecutionPolicy Bypass -File renew-kit.ps1 -Daily',
 } as const;
@@ -126,19 +126,19 @@ const renewalText = ({ renews }: Kit): string =>
     ? `
 Your certificate is valid for days only. Set up automatic renewal once. On Linux and macOS:
 
-${commands(dailyRenewal.sh)}
+${commands(dailyRenewalCommands.sh)}
 
 On Windows:
 
-${commands(dailyRenewal.powershell)}
+${commands(dailyRenewalCommands.powershell)}
 `
     : '';
 
 /** README.md of the client kit. */
 export function kitReadme(kit: Kit): string {
-  return `# ${markdownText(kit.user)} on ${markdownText(kit.cluster)}
+  return `# ${escapeMarkdown(kit.user)} on ${escapeMarkdown(kit.cluster)}
 
-This folder contains all you need to use the cluster ${markdownText(kit.cluster)}${kit.keyIsElsewhere ? ', except your private key: copy the key into it' : ''}.
+This folder contains all you need to use the cluster ${escapeMarkdown(kit.cluster)}${kit.keyIsElsewhere ? ', except your private key: copy the key into it' : ''}.
 Open a terminal in this folder and copy the lines for your shell.
 
 ${settings(kit)}
@@ -162,7 +162,7 @@ ${kit.endpoints.map((endpoint) => `- ${markdownCode(endpoint)}`).join('\n')}
 
 To see when your certificate expires:
 
-${commands(`openssl x509 -noout -enddate -in ${shellArgument(fileName(kit.certificateFile))}`)}
+${commands(`openssl x509 -noout -enddate -in ${quoteShellIfNeeded(fileName(kit.certificateFile))}`)}
 `;
 }
 

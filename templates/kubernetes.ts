@@ -18,7 +18,7 @@ export interface StaticPod {
 }
 
 /** Quotes a value, because YAML parsers differ on what needs quotes. */
-export function quoted(value: string): Scalar {
+export function doubleQuotedScalar(value: string): Scalar {
   const scalar = new Scalar(value);
   scalar.type = Scalar.QUOTE_DOUBLE;
   return scalar;
@@ -41,7 +41,7 @@ const probe = (path: string, { host, port }: ProbeTarget, timing: object): objec
 });
 
 // The timings of kubeadm's etcd pod, which tolerate slow disks.
-export const probes = (target: ProbeTarget): object => ({
+export const containerProbes = (target: ProbeTarget): object => ({
   startupProbe: probe('/readyz', target, { periodSeconds: 10, failureThreshold: 24 }),
   livenessProbe: probe('/livez', target, { periodSeconds: 10, failureThreshold: 8 }),
   readinessProbe: probe('/readyz', target, { periodSeconds: 1, failureThreshold: 3 }),
@@ -69,10 +69,10 @@ export function staticPod(pod: StaticPod): string {
           name: pod.component,
           image: pod.image,
           imagePullPolicy: 'IfNotPresent',
-          command: pod.command.map(quoted),
-          env: Object.entries(pod.variables).map(([name, value]) => ({ name, value: quoted(value) })),
+          command: pod.command.map(doubleQuotedScalar),
+          env: Object.entries(pod.variables).map(([name, value]) => ({ name, value: doubleQuotedScalar(value) })),
           resources: { requests: { cpu: '100m', memory: '100Mi' } },
-          ...probes({ host: '127.0.0.1', port: pod.metricsPort }),
+          ...containerProbes({ host: '127.0.0.1', port: pod.metricsPort }),
           securityContext: {
             // The host's keys belong to root. The data may belong to another user, from an etcd that ran there before.
             runAsUser: 0,

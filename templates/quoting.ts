@@ -5,25 +5,25 @@ function refuse(dialect: string, value: string, what: string): never {
 }
 
 /** A word for a POSIX shell, in single quotes, between which only the quote itself is special (POSIX.1-2024, XCU 2.2.2). */
-export function shellWord(value: string): string {
+export function quoteShell(value: string): string {
   if (value.includes('\0')) refuse('a shell word', value, 'it has a NUL byte');
   return `'${value.replaceAll("'", `'\\''`)}'`;
 }
 
 /** The same, but without quotes if the word needs none. */
-export const shellArgument = (value: string): string =>
-  /^[A-Za-z0-9_./:=@%+-]+$/.test(value) ? value : shellWord(value);
+export const quoteShellIfNeeded = (value: string): string =>
+  /^[A-Za-z0-9_./:=@%+-]+$/.test(value) ? value : quoteShell(value);
 
 /** A word for PowerShell, which takes typographic quotes for plain ones. */
-export const powerShellWord = (value: string): string => `'${value.replace(/['\u2018-\u201b]/g, '$&$&')}'`;
+export const quotePowerShell = (value: string): string => `'${value.replace(/['\u2018-\u201b]/g, '$&$&')}'`;
 
-/** Like `shellArgument`, with printf escapes for invisible characters. Line breaks at the end are lost, because shells remove them. */
-export const typedArgument = (value: string): string =>
+/** Like `quoteShellIfNeeded`, with printf escapes for invisible characters. Line breaks at the end are lost, because shells remove them. */
+export const quoteShellPrintable = (value: string): string =>
   /[\p{C}\u2028\u2029]/u.test(value)
     ? `"$(printf '${Buffer.from(value)
         .toString('latin1')
         .replace(/[^A-Za-z0-9]/g, octal)}')"`
-    : shellArgument(value);
+    : quoteShellIfNeeded(value);
 
 const octal = (byte: string): string => `\\${byte.charCodeAt(0).toString(8).padStart(3, '0')}`;
 
@@ -31,27 +31,27 @@ const octal = (byte: string): string => `\\${byte.charCodeAt(0).toString(8).padS
  * A value of a systemd EnvironmentFile. Between double quotes a backslash escapes `"`, `\`, `$` and the backtick, and only
  * these (systemd.exec(5)); systemd drops assignments with other control characters than tab and line break.
  */
-export function environmentValue(value: string): string {
+export function quoteEnvironmentValue(value: string): string {
   if (/[^\P{Cc}\t\n]/u.test(value)) refuse('an environment file', value, 'it has a control character');
   return /^[A-Za-z0-9_./:=@%+,-]*$/.test(value) ? value : `"${value.replace(/["\\$`]/g, '\\$&')}"`;
 }
 
 /** Text in a unit file: one line, with `%` not taken for a specifier (systemd.unit(5)). */
-export function unitText(value: string): string {
+export function escapeUnitValue(value: string): string {
   if (/\p{Cc}/u.test(value)) refuse('a unit file', value, 'it has a control character');
   // A trailing backslash would join the next line.
   return value.replaceAll('%', '%%').replace(/\\$/, '\\\\');
 }
 
 /** One word of an Exec line (systemd.service(5), "Command lines"): `$` is doubled against variables, `%` against specifiers. */
-export function execWord(value: string): string {
+export function quoteExecArgument(value: string): string {
   if (/\p{Cc}/u.test(value)) refuse('a unit file', value, 'it has a control character');
   const escaped = value.replaceAll('%', '%%').replaceAll('$', '$$$$');
   return /^[A-Za-z0-9_./:=@%+$,-]+$/.test(escaped) ? escaped : `"${escaped.replace(/["\\]/g, '\\$&')}"`;
 }
 
 /** Text for a line of Markdown, with markup escaped. */
-export const markdownText = (value: string): string => visible(value).replace(/[\\`*_{}[\]()<>#+\-.!|~&]/g, '\\$&');
+export const escapeMarkdown = (value: string): string => visible(value).replace(/[\\`*_{}[\]()<>#+\-.!|~&]/g, '\\$&');
 
 /** A code span: fenced by one backtick more than the longest run inside (CommonMark 6.1). */
 export function markdownCode(value: string): string {
@@ -92,6 +92,6 @@ export type Variables = Readonly<Record<string, string>>;
 
 /** An EnvironmentFile for systemd, which POSIX shells can source as well. */
 export function environmentFile(comment: readonly string[], variables: Variables): string {
-  const lines = Object.entries(variables).map(([name, value]) => `${name}=${environmentValue(value)}`);
+  const lines = Object.entries(variables).map(([name, value]) => `${name}=${quoteEnvironmentValue(value)}`);
   return `${[...comment.map((line) => `# ${line.replace(/\p{Cc}/gu, ' ')}`), ...lines].join('\n')}\n`;
 }

@@ -1,6 +1,6 @@
 // The manifests of a cluster that runs as a StatefulSet.
 
-import { probes, quoted, yamlDocuments } from './kubernetes.js';
+import { containerProbes, doubleQuotedScalar, yamlDocuments } from './kubernetes.js';
 import type { Variables } from './quoting.js';
 
 export interface StatefulSet {
@@ -36,17 +36,17 @@ const objectOf = (apiVersion: string, kind: string, { name, namespace }: Named) 
 });
 
 function containerOf(set: StatefulSet): object {
-  const variables = Object.entries(set.variables).map(([name, value]) => ({ name, value: quoted(value) }));
+  const variables = Object.entries(set.variables).map(([name, value]) => ({ name, value: doubleQuotedScalar(value) }));
   return {
     name: set.command[0],
     image: set.image,
     imagePullPolicy: 'IfNotPresent',
-    command: set.command.map(quoted),
+    command: set.command.map(doubleQuotedScalar),
     envFrom: [{ configMapRef: { name: set.name } }],
     env: [{ name: 'POD_NAME', valueFrom: { fieldRef: { fieldPath: 'metadata.name' } } }, ...variables],
     ports: Object.entries(set.ports).map(([name, containerPort]) => ({ name, containerPort })),
     resources: { requests: { cpu: '100m', memory: '256Mi' } },
-    ...probes({ port: set.ports.metrics }),
+    ...containerProbes({ port: set.ports.metrics }),
     securityContext: { allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: { drop: ['ALL'] } },
     volumeMounts: [
       { name: 'certificates', mountPath: set.secretFolder, readOnly: true },

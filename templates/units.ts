@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { execWord, unitText } from './quoting.js';
+import { escapeUnitValue, quoteExecArgument } from './quoting.js';
 
 /** The differences between the units of the two engines. */
 export interface MemberUnit {
@@ -23,21 +23,21 @@ export interface MemberUnit {
 }
 
 function folderLines({ user, dataFolder, writesLogs }: MemberUnit): string {
-  const logs = writesLogs === true ? [`LogsDirectory=${unitText(user)}`, 'LogsDirectoryMode=0750'] : [];
+  const logs = writesLogs === true ? [`LogsDirectory=${escapeUnitValue(user)}`, 'LogsDirectoryMode=0750'] : [];
   if (dataFolder === undefined) {
-    const name = unitText(user);
+    const name = escapeUnitValue(user);
     return [`StateDirectory=${name}`, 'StateDirectoryMode=0700', `WorkingDirectory=/var/lib/${name}`, ...logs].join(
       '\n',
     );
   }
   // `+` runs it as root outside the sandbox; `-` lets it start although the folder does not exist yet.
-  const create = ['install', '-d', '-m', '0700', '-o', user, '-g', user, dataFolder].map(execWord).join(' ');
-  const folder = unitText(dataFolder);
+  const create = ['install', '-d', '-m', '0700', '-o', user, '-g', user, dataFolder].map(quoteExecArgument).join(' ');
+  const folder = escapeUnitValue(dataFolder);
   return [`ExecStartPre=+${create}`, `ReadWritePaths=-${folder}`, `WorkingDirectory=-${folder}`, ...logs].join('\n');
 }
 
 // Without MemoryDenyWriteExecute=yes, which V8's JIT compiler can't run with.
-export const sandbox = `NoNewPrivileges=yes
+export const systemdSandboxDirectives = `NoNewPrivileges=yes
 ProtectSystem=strict
 ProtectHome=yes
 PrivateTmp=yes
@@ -69,29 +69,29 @@ UMask=0077`;
 export function memberUnit(unit: MemberUnit): string {
   const final = unit.finalExitCode === undefined ? '' : `RestartPreventExitStatus=${unit.finalExitCode}\n`;
   const capabilities = unit.lowPort === true ? 'CAP_NET_BIND_SERVICE' : '';
-  const certificates = `${unitText(unit.prefix ?? 'quorate')}-certificates`;
-  const mounts = unit.dataFolder === undefined ? '' : `RequiresMountsFor=${unitText(unit.dataFolder)}\n`;
+  const certificates = `${escapeUnitValue(unit.prefix ?? 'quorate')}-certificates`;
+  const mounts = unit.dataFolder === undefined ? '' : `RequiresMountsFor=${escapeUnitValue(unit.dataFolder)}\n`;
   return `[Unit]
-Description=${unitText(unit.description)}
-${unit.documentation === undefined ? '' : `Documentation=${unitText(unit.documentation)}\n`}Wants=network-online.target ${certificates}.service ${certificates}.path
+Description=${escapeUnitValue(unit.description)}
+${unit.documentation === undefined ? '' : `Documentation=${escapeUnitValue(unit.documentation)}\n`}Wants=network-online.target ${certificates}.service ${certificates}.path
 After=network-online.target ${certificates}.service
 ${mounts}StartLimitIntervalSec=0
 
 [Service]
 Type=exec
-EnvironmentFile=${unitText(unit.environmentFile)}
-ExecStart=${unit.command.map(execWord).join(' ')}
+EnvironmentFile=${escapeUnitValue(unit.environmentFile)}
+ExecStart=${unit.command.map(quoteExecArgument).join(' ')}
 Restart=on-failure
 ${final}RestartSec=2
 LimitNOFILE=65536
 OOMScoreAdjust=-900
 
-User=${unitText(unit.user)}
+User=${escapeUnitValue(unit.user)}
 ${folderLines(unit)}
 
 CapabilityBoundingSet=${capabilities}
 AmbientCapabilities=${capabilities}
-${sandbox}
+${systemdSandboxDirectives}
 
 [Install]
 WantedBy=multi-user.target
@@ -143,34 +143,34 @@ function copying({ user, from, to, files }: CertificateUnits): string {
     ['mv', '-f', ...files.map((file) => join(staging, file)), to],
   ];
   return `[Unit]
-Description=Copy the certificates in ${unitText(from)} for the user ${unitText(user)}
+Description=Copy the certificates in ${escapeUnitValue(from)} for the user ${escapeUnitValue(user)}
 StartLimitIntervalSec=0
 
 [Service]
 Type=oneshot
-${commands.map((words) => `ExecStart=${words.map(execWord).join(' ')}`).join('\n')}
+${commands.map((words) => `ExecStart=${words.map(quoteExecArgument).join(' ')}`).join('\n')}
 ${rootSandbox('CAP_CHOWN CAP_DAC_OVERRIDE CAP_FOWNER')}
 `;
 }
 
 const watching = ({ from }: CertificateUnits, name: string): string => `[Unit]
-Description=Watch for new certificates in ${unitText(from)}
+Description=Watch for new certificates in ${escapeUnitValue(from)}
 StopWhenUnneeded=yes
 
 [Path]
-PathChanged=${unitText(from)}
-Unit=${unitText(name)}-changed.service
+PathChanged=${escapeUnitValue(from)}
+Unit=${escapeUnitValue(name)}-changed.service
 `;
 
 // Changes are only noticed while the unit that they start does not run. So this one ends before the files are read.
 const settling = ({ from }: CertificateUnits, name: string): string => `[Unit]
-Description=Wait until the new certificates in ${unitText(from)} are complete
+Description=Wait until the new certificates in ${escapeUnitValue(from)} are complete
 StartLimitIntervalSec=0
 
 [Service]
 Type=oneshot
 ExecStart=sleep 1
-ExecStart=systemctl restart --no-block ${execWord(`${name}.service`)}
+ExecStart=systemctl restart --no-block ${quoteExecArgument(`${name}.service`)}
 ${rootSandbox('')}
 `;
 
@@ -205,27 +205,27 @@ export interface UpkeepUnits {
 export function upkeepUnits(units: UpkeepUnits): { readonly service: string; readonly timer: string } {
   const { cluster, plan, command, input, user, everyHours } = units;
   const optional = [
-    ...(user === undefined ? [] : [`User=${unitText(user)}`]),
-    ...(input === undefined ? [] : [`StandardInput=file:${unitText(input)}`]),
+    ...(user === undefined ? [] : [`User=${escapeUnitValue(user)}`]),
+    ...(input === undefined ? [] : [`StandardInput=file:${escapeUnitValue(input)}`]),
   ];
   const hours = everyHours === 24 ? '03' : `0/${everyHours}`;
   return {
     service: `[Unit]
-Description=Certificates, backups and defragmentation of ${unitText(cluster)}
-ConditionPathExists=${unitText(plan)}
+Description=Certificates, backups and defragmentation of ${escapeUnitValue(cluster)}
+ConditionPathExists=${escapeUnitValue(plan)}
 Wants=network-online.target
 After=network-online.target
 
 [Service]
 Type=oneshot
-ExecStart=${command.map(execWord).join(' ')}
+ExecStart=${command.map(quoteExecArgument).join(' ')}
 ${optional.map((line) => `${line}\n`).join('')}Nice=10
 UMask=0077
 KillSignal=SIGINT
 TimeoutStartSec=1d
 `,
     timer: `[Unit]
-Description=Upkeep of ${unitText(cluster)}
+Description=Upkeep of ${escapeUnitValue(cluster)}
 
 [Timer]
 OnCalendar=*-*-* ${hours}:00:00
@@ -246,14 +246,14 @@ interface HostUpkeepUnits extends Pick<UpkeepUnits, 'cluster' | 'command'> {
 /** The units, by file name, that maintain the store on a member's host. Without a sandbox: the plan's command may need any file. */
 export const hostUpkeepUnits = ({ prefix, cluster, command }: HostUpkeepUnits): Readonly<Record<string, string>> => ({
   [`${prefix}-upkeep.service`]: `[Unit]
-Description=Backups, compaction and defragmentation of ${unitText(cluster)}
+Description=Backups, compaction and defragmentation of ${escapeUnitValue(cluster)}
 Wants=network-online.target
 After=network-online.target
 StartLimitIntervalSec=0
 
 [Service]
 Type=oneshot
-ExecStart=${command.map(execWord).join(' ')}
+ExecStart=${command.map(quoteExecArgument).join(' ')}
 User=root
 Nice=10
 UMask=0077
@@ -261,7 +261,7 @@ KillSignal=SIGINT
 TimeoutStartSec=1d
 `,
   [`${prefix}-upkeep.timer`]: `[Unit]
-Description=Hourly upkeep of ${unitText(cluster)}
+Description=Hourly upkeep of ${escapeUnitValue(cluster)}
 
 [Timer]
 OnCalendar=hourly
@@ -288,23 +288,23 @@ interface PortalUnit {
 export function portalUnit({ name, cluster, command, folder, files, lowPort }: PortalUnit): string {
   const capabilities = lowPort ? 'CAP_NET_BIND_SERVICE' : '';
   return `[Unit]
-Description=Portal of the cluster ${unitText(cluster)}, for invited users
+Description=Portal of the cluster ${escapeUnitValue(cluster)}, for invited users
 Wants=network-online.target
 After=network-online.target
 StartLimitIntervalSec=0
 
 [Service]
 Type=exec
-${files.map((file) => `LoadCredential=${unitText(`${file}:${folder}/${file}`)}\n`).join('')}ExecStart=${command.map(execWord).join(' ')} --folder \${CREDENTIALS_DIRECTORY}
+${files.map((file) => `LoadCredential=${escapeUnitValue(`${file}:${folder}/${file}`)}\n`).join('')}ExecStart=${command.map(quoteExecArgument).join(' ')} --folder \${CREDENTIALS_DIRECTORY}
 Restart=on-failure
 RestartSec=2
 DynamicUser=yes
-StateDirectory=${unitText(name)}
+StateDirectory=${escapeUnitValue(name)}
 StateDirectoryMode=0700
 
 CapabilityBoundingSet=${capabilities}
 AmbientCapabilities=${capabilities}
-${sandbox}
+${systemdSandboxDirectives}
 
 [Install]
 WantedBy=multi-user.target

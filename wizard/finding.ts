@@ -22,11 +22,11 @@ const of =
   (severity: PlanFinding['severity']) =>
   (path: PlanPath, what: string, hint?: string): PlanFinding => ({ what, hint, path, severity });
 
-export const refused = of('error');
-export const doubtful = of('warning');
+export const errorFinding = of('error');
+export const warningFinding = of('warning');
 
 /** `members[1].host` */
-export function pathText(path: PlanPath): string {
+export function formatPlanPath(path: PlanPath): string {
   return path.reduce<string>(
     (text, step) => (typeof step === 'number' ? `${text}[${step}]` : text === '' ? step : `${text}.${step}`),
     '',
@@ -34,7 +34,7 @@ export function pathText(path: PlanPath): string {
 }
 
 /** `quorate.yaml:7:5: members[1].host: what is wrong` */
-export function planFindingText(finding: PlanFinding): string {
+export function formatPlanFinding(finding: PlanFinding): string {
   const location = [finding.file, finding.line, finding.column].filter((part) => part !== undefined).join(':');
-  return [location, pathText(finding.path), finding.what].filter((part) => part !== '').join(': ');
+  return [location, formatPlanPath(finding.path), finding.what].filter((part) => part !== '').join(': ');
 }

@@ -28,8 +28,8 @@ export function parseJson<Value>(shape: z.ZodType<Value>, text = ''): Value | un
 }
 
 /** None for a value that is no object. */
-export const fieldsOf = (value: unknown): Readonly<Record<string, unknown>> =>
+export const asRecord = (value: unknown): Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null ? (value as Record<string, unknown>) : {};
 
 export const valueAt = (value: unknown, ...path: readonly (string | number)[]): unknown =>
-  path.reduce<unknown>((at, step) => fieldsOf(at)[step], value);
+  path.reduce<unknown>((at, step) => asRecord(at)[step], value);

@@ -16,7 +16,7 @@ function distance(from: string, to: string): number {
 }
 
 /** The candidate most similar to a mistyped word; undefined if none is close. */
-export function nearest(word: string, candidates: readonly string[]): string | undefined {
+export function findClosestMatch(word: string, candidates: readonly string[]): string | undefined {
   const typed = word.toLowerCase().slice(0, 64);
   const [best] = candidates
     .map((candidate) => ({ candidate, stepsMax: Math.max(1, Math.floor(candidate.length / 3)) }))
@@ -29,6 +29,6 @@ export function nearest(word: string, candidates: readonly string[]): string | u
 
 /** The hint for a mistyped word; undefined if no candidate is close. */
 export function didYouMean(word: string, candidates: readonly string[]): string | undefined {
-  const meant = nearest(word, candidates);
+  const meant = findClosestMatch(word, candidates);
   return meant === undefined ? undefined : `did you mean ${meant}?`;
 }

@@ -10,7 +10,7 @@ const bcryptCost = 10;
 const bytesMax = 72;
 
 /** Why a password can't be used; undefined if it can. */
-export function passwordFinding(password: string): Finding | undefined {
+export function validatePassword(password: string): Finding | undefined {
   if (password === '') return { what: 'a password may not be empty' };
   const bytes = Buffer.byteLength(password);
   if (bytes > bytesMax) return { what: `the password has ${bytes} bytes, at most ${bytesMax} are allowed` };

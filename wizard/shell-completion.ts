@@ -4,9 +4,9 @@
 export const shells = ['bash', 'zsh', 'fish'] as const;
 type Shell = (typeof shells)[number];
 
-export const completionWord = '__complete';
+export const completionSubcommand = '__complete';
 
-export const scripts: Readonly<Record<Shell, string>> = {
+export const completionScripts: Readonly<Record<Shell, string>> = {
   bash: `# Completion of quorate for bash: source <(quorate completion bash)
 _quorate() {
   local line typed=\${COMP_WORDS[COMP_CWORD]}
@@ -18,7 +18,7 @@ _quorate() {
       $'\\tfolders') compopt -o filenames; mapfile -t COMPREPLY < <(compgen -d -- "$typed") ;;
       *) COMPREPLY+=("\${line%%$'\\t'*}") ;;
     esac
-  done < <("$1" ${completionWord} "\${COMP_WORDS[@]:1:COMP_CWORD-1}" "$typed" 2>/dev/null)
+  done < <("$1" ${completionSubcommand} "\${COMP_WORDS[@]:1:COMP_CWORD-1}" "$typed" 2>/dev/null)
 }
 complete -F _quorate quorate
 `,
@@ -33,7 +33,7 @@ _quorate() {
       $'\\tfolders') _files -/; return ;;
       *) value=\${line%%$'\\t'*}; candidates+=("\${value//:/\\\\:}:\${line#*$'\\t'}") ;;
     esac
-  done < <("\${words[1]}" ${completionWord} "\${(@)words[2,CURRENT]}" 2>/dev/null)
+  done < <("\${words[1]}" ${completionSubcommand} "\${(@)words[2,CURRENT]}" 2>/dev/null)
   _describe quorate candidates
 }
 if [[ \${funcstack[1]} == _quorate ]]; then _quorate "$@"; else compdef _quorate quorate; fi
@@ -41,7 +41,7 @@ if [[ \${funcstack[1]} == _quorate ]]; then _quorate "$@"; else compdef _quorate
   fish: `# Completion of quorate for fish: quorate completion fish > ~/.config/fish/completions/quorate.fish
 function __quorate_complete
     set -l words (commandline -opc)
-    for line in ($words[1] ${completionWord} $words[2..-1] (commandline -ct) 2>/dev/null)
+    for line in ($words[1] ${completionSubcommand} $words[2..-1] (commandline -ct) 2>/dev/null)
         switch $line
             case \\tfiles
                 __fish_complete_path (commandline -ct)

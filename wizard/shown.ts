@@ -1,43 +1,44 @@
 // Makes foreign text, such as key names, safe to print: escape sequences have no effect, and invisible characters are shown.
 
-import { unseen } from '#pki';
+import { invisibleCharacters } from '#pki';
 
 const codePoint = (character: string): string => `\\u{${(character.codePointAt(0) ?? 0).toString(16)}}`;
 
 /** Escapes invisible characters, except tabs and line breaks. */
-export const visible = (text: string): string =>
-  text.replace(unseen, (character) => (/[\t\n]/.test(character) ? character : codePoint(character)));
+export const escapeInvisible = (text: string): string =>
+  text.replace(invisibleCharacters, (character) => (/[\t\n]/.test(character) ? character : codePoint(character)));
 
-const painted = new RegExp(`\\u001b\\[(?:0|1|2|22|3[1-69])m|${unseen.source}`, 'gu');
+const painted = new RegExp(`\\u001b\\[(?:0|1|2|22|3[1-69])m|${invisibleCharacters.source}`, 'gu');
 
 /** Does the same, but keeps the escape sequences for bold, dim and colours. Others could hide text. */
-export const visibleOrPainted = (text: string): string =>
+export const escapeInvisibleKeepColors = (text: string): string =>
   text.replace(painted, (found) => (found.length > 2 || /[\t\n]/.test(found) ? found : codePoint(found)));
 
 /** Does the same for JSON, where invisible characters can occur in strings only. */
-export const visibleJson = (json: string): string =>
-  json.replace(unseen, (found) =>
+export const escapeInvisibleInJson = (json: string): string =>
+  json.replace(invisibleCharacters, (found) =>
     found === '\n' ? found : Array.from({ length: found.length }, (_, at) => unit(found.charCodeAt(at))).join(''),
   );
 
 const unit = (code: number): string => `\\u${code.toString(16).padStart(4, '0')}`;
 
 /** The value in quotes, as JSON, cut to a length. */
-export function quoted(value: unknown, lengthMax = 80): string {
+export function quoteValue(value: unknown, lengthMax = 80): string {
   const cut = typeof value === 'string' && value.length > lengthMax ? `${value.slice(0, lengthMax - 3)}…` : value;
-  return (JSON.stringify(cut) ?? 'nothing').replace(unseen, codePoint);
+  return (JSON.stringify(cut) ?? 'nothing').replace(invisibleCharacters, codePoint);
 }
 
 /** The text, in quotes only if it is more than one word. */
-export const printable = (text: string): string =>
+export const quoteIfNeeded = (text: string): string =>
   /^[\p{L}\p{N}\p{P}\p{S}]+$/u.test(text) && !/["'`\\]/.test(text)
     ? text
     : JSON.stringify(text).replace(/[\p{C}\p{Z}]/gu, (character) => (character === ' ' ? ' ' : codePoint(character)));
 
-export const inMegabytes = (bytes: number): string => `${(bytes / 1024 / 1024).toFixed(1)} MB`;
+export const formatMegabytes = (bytes: number): string => `${(bytes / 1024 / 1024).toFixed(1)} MB`;
 
 /** `1 file`, `3 files` */
-export const counted = (count: number, one: string, many = `${one}s`): string => `${count} ${count === 1 ? one : many}`;
+export const pluralize = (count: number, one: string, many = `${one}s`): string =>
+  `${count} ${count === 1 ? one : many}`;
 
 /** `2026-03-02 09:14`, in UTC. @param time in ISO 8601 */
-export const shownTime = (time: string): string => time.slice(0, 16).replace('T', ' ');
+export const formatTimestamp = (time: string): string => time.slice(0, 16).replace('T', ' ');

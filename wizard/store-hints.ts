@@ -13,9 +13,14 @@ const hints: Readonly<Partial<Record<ClusterErrorCode, string>>> = {
     'another new member is still a learner: quorate member list shows it; start it, or remove it with etcdctl member remove ID',
 };
 
-export const hintOf = ({ code, hint }: { readonly code: string; readonly hint?: unknown }): string | undefined =>
-  typeof hint === 'string' ? hint : hints[code as ClusterErrorCode];
+export const storeErrorHint = ({
+  code,
+  hint,
+}: {
+  readonly code: string;
+  readonly hint?: unknown;
+}): string | undefined => (typeof hint === 'string' ? hint : hints[code as ClusterErrorCode]);
 
 /** Whether the store responded, but rejected the user. */
-export const isOfAccess = ({ code }: { readonly code: string }): boolean =>
+export const isAuthError = ({ code }: { readonly code: string }): boolean =>
   ['user-empty', 'auth-failed', 'permission-denied', 'invalid-auth-token'].includes(code);

@@ -10,7 +10,7 @@ export function version(): string {
 }
 
 /** The program itself, to run members with. The path holds for this file in dist/wizard/ and for the bundle in dist/bundle/. */
-export const program = fileURLToPath(new URL('../bundle/main.js', import.meta.url));
+export const mainScriptPath = fileURLToPath(new URL('../bundle/main.js', import.meta.url));
 
 /** The container image of a version, in manifests of static pods. */
 export const imageName = (of: string, repository = 'quorate'): string => `localhost/${repository}:${of}`;

@@ -1,9 +1,9 @@
 import { ClusterError } from '../errors.js';
-import { idText } from '../numbers.js';
+import { formatHexId } from '../numbers.js';
 import type { Action, Alarm, AlarmKind, MaintenanceOperation } from '../operations/action.js';
 import type { Operation } from '../operations/kv.js';
 import type { Table, TableSource } from '../tables.js';
-import { fromId, toMemberId } from '../wire/fields.js';
+import { bigIntToLong, toMemberId } from '../wire/fields.js';
 import { etcdserverpb } from '../wire/generated/messages.js';
 
 const { AlarmType } = etcdserverpb;
@@ -53,7 +53,7 @@ export class Alarms {
   checkAction(action: Action): void {
     if (this.#raised.length === 0) return;
     if (touchesData.has(action.kind)) this.checkRead();
-    if (this.isRaised('no-space') && costOf(action) > 0) throw noSpace(this.list('no-space'));
+    if (this.isRaised('no-space') && quotaCostBytes(action) > 0) throw noSpaceError(this.list('no-space'));
   }
 
   /** Call before keys or leases are read. @throws ClusterError corrupt */
@@ -85,18 +85,18 @@ export class Alarms {
   }
 }
 
-export const noSpace = (alarms: readonly Alarm[]): ClusterError =>
+export const noSpaceError = (alarms: readonly Alarm[]): ClusterError =>
   new ClusterError('no-space', `the store of member ${membersOf(alarms)} has reached its quota`, {
     hint: 'compact, defragment every member, then disarm: etcdctl compaction, defrag, alarm disarm',
   });
 
-const membersOf = (alarms: readonly Alarm[]): string => alarms.map(({ member }) => idText(member)).join(', ');
+const membersOf = (alarms: readonly Alarm[]): string => alarms.map(({ member }) => formatHexId(member)).join(', ');
 
 const inOrder = (a: Alarm, b: Alarm): number =>
   numbers[a.alarm] - numbers[b.alarm] || (a.member < b.member ? -1 : a.member > b.member ? 1 : 0);
 
 const tableKey = ({ member, alarm }: Alarm): Uint8Array =>
-  etcdserverpb.AlarmMember.encode({ memberID: fromId(member), alarm: numbers[alarm] }).finish();
+  etcdserverpb.AlarmMember.encode({ memberID: bigIntToLong(member), alarm: numbers[alarm] }).finish();
 
 function alarmOf(key: Uint8Array): Alarm {
   const { memberID, alarm: number } = etcdserverpb.AlarmMember.decode(key);
@@ -114,7 +114,7 @@ const leaseBytes = 64;
  * Bytes that an action may add to the store, by etcd's estimate. For a txn: the more expensive branch, including nested
  * txns. Actions that cost 0 are allowed even when the store is full.
  */
-export function costOf(action: Action | Operation): number {
+export function quotaCostBytes(action: Action | Operation): number {
   switch (action.kind) {
     case 'put':
       return recordBytes + action.key.length + action.value.length;
@@ -128,4 +128,4 @@ export function costOf(action: Action | Operation): number {
 }
 
 const sum = (operations: readonly Operation[]): number =>
-  operations.reduce((total, operation) => total + costOf(operation), 0);
+  operations.reduce((total, operation) => total + quotaCostBytes(operation), 0);

@@ -1,10 +1,10 @@
-import { ClusterError, type ClusterErrorCode, codeOfText, statusOf } from '../errors.js';
-import { keyText } from '../operations/describe.js';
-import type { ClientCertificate, Exchange } from './context.js';
+import { ClusterError, type ClusterErrorCode, errorCodeFromMessage, toGrpcStatus } from '../errors.js';
+import { describeKey } from '../operations/describe.js';
+import type { ClientCertificate, ServerCall } from './context.js';
 import type { DeniedRequests } from './denied.js';
 
 /** The data of a call that audit records contain. */
-type AuditedCall = Pick<Exchange, 'path' | 'remote' | 'token' | 'user' | 'certificate' | 'viaGateway'>;
+type AuditedCall = Pick<ServerCall, 'path' | 'remote' | 'token' | 'user' | 'certificate' | 'viaGateway'>;
 
 const refusals: ReadonlySet<ClusterErrorCode> = new Set<ClusterErrorCode>([
   ...(['user-empty', 'permission-denied', 'invalid-auth-token', 'auth-failed', 'auth-old-revision'] as const),
@@ -34,7 +34,7 @@ export class Audit {
   note(call: AuditedCall, request: object | undefined, error?: unknown): void {
     const refused = isRefusal(error);
     const sink = this.#sink;
-    if (!refused && (sink === undefined || (sink.level !== 'all' && !changes(call.path, request)))) return;
+    if (!refused && (sink === undefined || (sink.level !== 'all' && !isMutatingRequest(call.path, request)))) return;
     this.#write({
       user: call.path === authenticatePath ? nameIn(request) : call.user,
       authentication: authenticationOf(call),
@@ -44,7 +44,7 @@ export class Audit {
       method: call.path,
       what: request && auditedFields(request),
       outcome: error === undefined ? 'allowed' : refused ? 'refused' : 'failed',
-      reason: error === undefined ? undefined : statusOf(error).text,
+      reason: error === undefined ? undefined : toGrpcStatus(error).text,
     });
   }
 
@@ -68,7 +68,7 @@ export class Audit {
 /** Locks and elections report errors of their inner calls only by text. */
 function isRefusal(error: unknown): boolean {
   if (!(error instanceof ClusterError)) return false;
-  const code = error.code === 'remote' ? codeOfText(error.message) : error.code;
+  const code = error.code === 'remote' ? errorCodeFromMessage(error.message) : error.code;
   return code !== undefined && refusals.has(code);
 }
 
@@ -108,7 +108,7 @@ const readsOnly = ({ success = [], failure = [] }: Branches): boolean =>
   );
 
 /** Whether a call with this request may change something. Unknown methods count as changing. */
-export function changes(path: string, request: object | undefined): boolean {
+export function isMutatingRequest(path: string, request: object | undefined): boolean {
   if (reading.has(path)) return false;
   if (request === undefined) return true;
   if (path === '/etcdserverpb.KV/Txn') return !readsOnly(request as Branches);
@@ -158,7 +158,7 @@ function lookedThrough(value: unknown, depth: number): unknown {
 }
 
 function shown(value: unknown): unknown {
-  if (value instanceof Uint8Array) return keyText(value);
+  if (value instanceof Uint8Array) return describeKey(value);
   if (Array.isArray(value)) return value.slice(0, itemsMax).map(shown);
   // 64-bit numbers; and below, names of users and roles, which have no length limit of their own.
   if (typeof value === 'object' && value !== null) return String(value);
@@ -175,10 +175,10 @@ interface TurnedAway {
 /** Records a client stream in the audit log: each request, and each refused one. */
 export class AuditedStream {
   readonly #audit: Audit;
-  readonly #call: Exchange;
+  readonly #call: ServerCall;
   #latest: object | undefined;
 
-  constructor(audit: Audit, call: Exchange) {
+  constructor(audit: Audit, call: ServerCall) {
     this.#audit = audit;
     this.#call = call;
   }

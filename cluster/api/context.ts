@@ -1,11 +1,11 @@
 import { once } from 'node:events';
 import { TLSSocket } from 'node:tls';
-import { Expiry } from '../deadline.js';
-import { grpc } from '../errors.js';
+import { DeadlineTimer } from '../deadline.js';
+import { grpcCodes } from '../errors.js';
 import { lastCommonName } from '../tls/certificate-rules.js';
-import type { Pieces, RequestOf, ResponseOf } from '../wire/method.js';
-import { countedBytesMin, type UnreadResponses } from './flow/unread-responses.js';
-import { type Status, timeoutMsOf } from './grpc-headers.js';
+import type { EncodedChunks, RequestOf, ResponseOf } from '../wire/method.js';
+import { minTrackedResponseBytes, type UnreadResponses } from './flow/unread-responses.js';
+import { parseGrpcTimeoutMs, type Status } from './grpc-headers.js';
 
 /** Number of requests and answers per call: one and one, one and several, several and several. */
 export type MethodKind = 'unary' | 'stream' | 'bidirectional';
@@ -35,7 +35,7 @@ export interface CallContext {
 }
 
 /** A call as its method answers it. Subclasses for gRPC and JSON send the answers. */
-export abstract class Exchange implements CallContext {
+export abstract class ServerCall implements CallContext {
   abstract readonly viaGateway: boolean;
   /** The method's gRPC path. */
   abstract readonly path: string;
@@ -48,7 +48,7 @@ export abstract class Exchange implements CallContext {
   /** The stream or response, with which the call ends. */
   readonly #transport: NodeJS.EventEmitter;
   #controller: AbortController | undefined;
-  #deadline: Expiry | undefined;
+  #deadline: DeadlineTimer | undefined;
   #code: number | undefined;
   #held = 0;
 
@@ -57,7 +57,7 @@ export abstract class Exchange implements CallContext {
   }
 
   /** Sends the only answer with status OK. */
-  abstract answer(frame: Buffer | Pieces): void;
+  abstract answer(frame: Buffer | EncodedChunks): void;
   /**
    * Sends one of several answers. Returns undefined when the next one can follow at once, otherwise a promise that
    * resolves when it can, and rejects when the client has disconnected.
@@ -92,7 +92,7 @@ export abstract class Exchange implements CallContext {
 
   /** The resulting gRPC status: what the client was told, or CANCELLED when it was told nothing. */
   get code(): number {
-    return this.#code ?? grpc.CANCELLED;
+    return this.#code ?? grpcCodes.CANCELLED;
   }
 
   /** Bytes of the answer that are counted as unread. */
@@ -123,7 +123,7 @@ export abstract class Exchange implements CallContext {
   /** Resolves when the next answer can follow one of this size, which counts as unread until then. */
   protected room(bytes: number): Promise<unknown> {
     const room = once(this.#transport, 'drain', { signal: this.signal });
-    if (bytes < countedBytesMin) return room;
+    if (bytes < minTrackedResponseBytes) return room;
     this.unread.hold(bytes, 'stream');
     return room.finally(() => this.unread.release(bytes, 'stream'));
   }
@@ -139,12 +139,12 @@ export abstract class Exchange implements CallContext {
   /** Ends the call with `expired` when the time in the header `grpc-timeout` is over. */
   protected limit(timeout: unknown, expired: Status, invalid: (text: string) => Status): void {
     if (timeout === undefined) return;
-    const timeoutMs = timeoutMsOf(String(timeout));
+    const timeoutMs = parseGrpcTimeoutMs(String(timeout));
     if (timeoutMs === undefined) {
       this.end(invalid(String(timeout)));
       return;
     }
-    const deadline = new Expiry(timeoutMs, () => this.abandon(expired));
+    const deadline = new DeadlineTimer(timeoutMs, () => this.abandon(expired));
     this.#deadline = deadline;
     this.#transport.on('close', () => deadline.clear());
   }
@@ -162,12 +162,12 @@ export abstract class Exchange implements CallContext {
  * Handlers check the request, identify the caller, call the store and fill the header. The transport converts a thrown
  * ClusterError to a status.
  */
-export type Handler<Request, Response> = (request: Request, context: CallContext) => Promise<Response | Pieces>;
+export type Handler<Request, Response> = (request: Request, context: CallContext) => Promise<Response | EncodedChunks>;
 
 /** One request, several answers. Ends when the signal aborts. The next answer is only requested when it can be sent. */
 export type StreamHandler<Request, Response> = (request: Request, context: CallContext) => AsyncIterable<Response>;
 
-export interface Replies<Response> {
+export interface ResponseWriter<Response> {
   /**
    * Returns undefined when the next answer can follow at once, otherwise a promise that resolves when it can, and
    * rejects when the client has disconnected.
@@ -186,15 +186,15 @@ export interface Replies<Response> {
 export type BidirectionalHandler<Request, Response> = (
   requests: AsyncIterable<Request>,
   context: CallContext,
-  replies: Replies<Response>,
+  replies: ResponseWriter<Response>,
 ) => Promise<void>;
 
 /** How a method serves its calls. `serve` never rejects. */
-export type Served =
-  | { readonly kind: 'unary' | 'stream'; readonly serve: (message: Buffer, call: Exchange) => Promise<void> }
+export type ServedMethod =
+  | { readonly kind: 'unary' | 'stream'; readonly serve: (message: Buffer, call: ServerCall) => Promise<void> }
   | {
       readonly kind: 'bidirectional';
-      readonly serve: (messages: AsyncIterable<Buffer>, call: Exchange) => Promise<void>;
+      readonly serve: (messages: AsyncIterable<Buffer>, call: ServerCall) => Promise<void>;
       /** Call when a message cannot be decoded. */
       readonly noteUnreadable: () => void;
     };
@@ -207,7 +207,7 @@ export interface ClientCertificate {
 }
 
 /** Undefined without TLS, without a certificate, or when its chain is not verified. */
-export function certificateOf(socket: unknown): ClientCertificate | undefined {
+export function verifiedClientCertificate(socket: unknown): ClientCertificate | undefined {
   if (!(socket instanceof TLSSocket) || !socket.authorized) return undefined;
   const { subject, serialNumber } = socket.getPeerCertificate();
   return { commonName: lastCommonName(subject?.CN), serial: serialNumber };

@@ -1,6 +1,6 @@
 import type { IncomingHttpHeaders, OutgoingHttpHeaders } from 'node:http2';
-import { ClusterError, grpc } from '../errors.js';
-import { encodeText } from '../peers/handshake.js';
+import { ClusterError, grpcCodes } from '../errors.js';
+import { percentEncode } from '../peers/handshake.js';
 
 // The server side of gRPC over HTTP/2: https://github.com/grpc/grpc/blob/master/doc/PROTOCOL-HTTP2.md
 
@@ -17,7 +17,7 @@ export const okTrailers: OutgoingHttpHeaders = { 'grpc-status': 0 };
 
 export const trailersOf = ({ code, text }: Status): OutgoingHttpHeaders => ({
   'grpc-status': code,
-  'grpc-message': encodeText(text),
+  'grpc-message': percentEncode(text),
 });
 
 /** Only accepts `+proto`, because other message formats cannot be decoded. */
@@ -29,26 +29,29 @@ export const isCompressed = ({ 'grpc-encoding': encoding }: IncomingHttpHeaders)
   encoding !== undefined && encoding !== 'identity';
 
 // Errors about messages, with the texts of gRPC's own servers where they exist.
-export const tooLarge = (length: number, bytesMax: number): Status => ({
-  code: grpc.RESOURCE_EXHAUSTED,
+export const messageTooLargeStatus = (length: number, bytesMax: number): Status => ({
+  code: grpcCodes.RESOURCE_EXHAUSTED,
   text: `grpc: received message larger than max (${length} vs. ${bytesMax})`,
 });
-const uncompressedOnly: Status = { code: grpc.INTERNAL, text: 'a compressed message without a grpc-encoding' };
+const uncompressedOnly: Status = { code: grpcCodes.INTERNAL, text: 'a compressed message without a grpc-encoding' };
 /** Converts an error of `FrameReader` to a status. */
-export function framingStatus(error: unknown, bytesMax: number): Status {
+export function framingErrorStatus(error: unknown, bytesMax: number): Status {
   if (!(error instanceof ClusterError)) throw error;
   const { length } = error.details;
-  return typeof length === 'number' ? tooLarge(length, bytesMax) : uncompressedOnly;
+  return typeof length === 'number' ? messageTooLargeStatus(length, bytesMax) : uncompressedOnly;
 }
 
-export const cutOff: Status = { code: grpc.INTERNAL, text: 'the request ended in the middle of a message' };
+export const truncatedRequestStatus: Status = {
+  code: grpcCodes.INTERNAL,
+  text: 'the request ended in the middle of a message',
+};
 
 /**
  * The status for undecodable messages, with etcd's texts: for truncated messages that of 3.6, which distinguishes them,
  * and for others that of 3.7.
  */
-export const unreadable = (cause: unknown): Status => ({
-  code: grpc.INTERNAL,
+export const unmarshalErrorStatus = (cause: unknown): Status => ({
+  code: grpcCodes.INTERNAL,
   text: `grpc: error unmarshalling request: ${
     cause instanceof RangeError ? 'unexpected EOF' : 'proto: cannot parse invalid wire-format data'
   }`,
@@ -60,7 +63,7 @@ const unitsMs: Readonly<Record<string, number>> = { H: 3_600_000, M: 60_000, S: 
 const timeoutMaxMs = 2 ** 31 - 1;
 
 /** Parses `grpc-timeout` into milliseconds; undefined when it is invalid. */
-export function timeoutMsOf(text: string): number | undefined {
+export function parseGrpcTimeoutMs(text: string): number | undefined {
   const unit = unitsMs[text.at(-1) ?? ''];
   if (unit === undefined || !/^\d{1,8}.$/.test(text)) return undefined;
   return Math.min(timeoutMaxMs, Number(text.slice(0, -1)) * unit);

@@ -1,5 +1,5 @@
 import type { ServerOptions, Settings } from 'node:http2';
-import type { UnreadLimits } from './flow/unread-responses.js';
+import type { UnreadResponseLimits } from './flow/unread-responses.js';
 
 const kibibyte = 1024;
 const mebibyte = 1024 ** 2;
@@ -9,7 +9,7 @@ const mebibyte = 1024 ** 2;
  * ones. Also limits the running handlers of streams that were reset (CVE-2023-44487); nghttp2 limits how fast a client
  * may reset streams: 1000 at once and 33 per second.
  */
-export const callsMax = 4096;
+export const maxCallsPerConnection = 4096;
 
 /**
  * Limits of one connection. Node has suitable default limits for everything else (SETTINGS, PING, invalid frames,
@@ -17,7 +17,7 @@ export const callsMax = 4096;
  */
 export const sessionOptions = (streamsMax: number): ServerOptions & { readonly settings: Settings } => ({
   settings: {
-    maxConcurrentStreams: Math.min(streamsMax, callsMax),
+    maxConcurrentStreams: Math.min(streamsMax, maxCallsPerConnection),
     // Lets a request of 1.5 MiB arrive in six round trips instead of 24. Also the amount that a client stream may leave
     // unread.
     initialWindowSize: 256 * kibibyte,
@@ -28,7 +28,7 @@ export const sessionOptions = (streamsMax: number): ServerOptions & { readonly s
   maxSessionMemory: 256,
 });
 
-export const heldLimits: UnreadLimits = {
+export const unreadResponseLimits: UnreadResponseLimits = {
   // The amount that is in transit on a fast connection with high latency.
   connectionBytes: 2 * mebibyte,
   allBytes: 128 * mebibyte,
@@ -36,10 +36,10 @@ export const heldLimits: UnreadLimits = {
 };
 
 /** For unfinished requests on all connections together. */
-export const receivedBytesMax = 128 * mebibyte;
+export const maxPartialRequestBytes = 128 * mebibyte;
 
 /** Size of the pieces in which a large answer is written to the connection. */
-export const sliceBytes = 256 * kibibyte;
+export const responseChunkBytes = 256 * kibibyte;
 
 /** For all streams of a connection together. */
 export const connectionWindowBytes = 4 * mebibyte;
@@ -47,7 +47,7 @@ export const connectionWindowBytes = 4 * mebibyte;
 /**
  * As in etcd, a message may exceed the request limit by this amount; beyond that, gRPC refuses it with its own text.
  */
-export const overheadBytes = 512 * kibibyte;
+export const grpcOverheadBytes = 512 * kibibyte;
 
 /** Detects clients whose machine has disappeared. */
 export const keepAliveMs = 60_000;

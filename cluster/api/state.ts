@@ -1,13 +1,13 @@
 import type { Alarms } from '../alarms/alarms.js';
-import type { Permissions } from '../apply/permissions.js';
+import type { PermissionChecker } from '../apply/permissions.js';
 import type { Auth } from '../auth/auth.js';
 import type { Authenticator } from '../auth/authenticator.js';
-import type { Passwords } from '../auth/passwords.js';
+import type { PasswordHasher } from '../auth/passwords.js';
 import type { Consensus } from '../consensus.js';
 import type { LeaseKeeper, Leases } from '../lease/index.js';
 import type { Maintenance } from '../maintenance/index.js';
 import type { Measures } from '../measures.js';
-import type { Downgrade } from '../members/downgrade.js';
+import type { DowngradeState } from '../members/downgrade.js';
 import type { Members } from '../members/members.js';
 import type { MemberId } from '../numbers.js';
 import type { Kv } from '../store/index.js';
@@ -35,7 +35,7 @@ interface Feature {
 }
 
 /** Settings and checks for membership changes that are not part of the replicated state. */
-export interface Reconfiguration {
+export interface ReconfigurationPolicy {
   /** --strict-reconfig-check */
   readonly strict: boolean;
   /** --max-learners */
@@ -59,17 +59,17 @@ export interface ApiState {
   readonly compactionDone: (signal: AbortSignal) => Promise<void>;
   readonly auth: Auth;
   readonly authenticator: Authenticator;
-  readonly passwords: Passwords;
-  readonly permissions: Permissions;
+  readonly passwords: PasswordHasher;
+  readonly permissions: PermissionChecker;
   readonly leases: Pick<Leases, 'get' | 'list'>;
   readonly leaseKeeper: Pick<LeaseKeeper, 'renew' | 'remaining' | 'inOrder'>;
   /** Minimum TTL of a lease: 1.5 election timeouts. */
   readonly leaseSecondsMin: number;
   readonly members: Members;
-  readonly reconfiguration: Reconfiguration;
+  readonly reconfiguration: ReconfigurationPolicy;
   readonly isLearner: () => boolean;
   readonly alarms: Alarms;
-  readonly downgrade: Downgrade;
+  readonly downgrade: DowngradeState;
   /** Copies and checksums of the whole state. */
   readonly maintenance: Pick<Maintenance, 'hash' | 'hashKeys' | 'snapshot'>;
   readonly storage: Storage;

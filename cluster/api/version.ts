@@ -28,7 +28,7 @@ function partsOf(text: string): { readonly major: number; readonly minor: number
  * Parses the target version of a downgrade: "3.5" and "3.5.7" both mean 3.5.0.
  * @throws ClusterError wrong-downgrade-version; invalid-downgrade-target when it is not the previous minor version
  */
-export function downgradeTarget(text: string): string {
+export function parseDowngradeTarget(text: string): string {
   const parts = partsOf(text);
   if (parts === undefined) throw new ClusterError('wrong-downgrade-version', `"${text}" is not a version`);
   const target = `${parts.major}.${parts.minor}.0`;

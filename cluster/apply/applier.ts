@@ -1,25 +1,25 @@
 import type { Alarms } from '../alarms/alarms.js';
 import type { Auth } from '../auth/auth.js';
-import { completeToken } from '../auth/tokens.js';
+import { formatSimpleToken } from '../auth/tokens.js';
 import { ClusterError, type ClusterErrorCode } from '../errors.js';
 import type { Leases } from '../lease/leases.js';
-import type { Downgrade } from '../members/downgrade.js';
+import type { DowngradeState } from '../members/downgrade.js';
 import type { Members } from '../members/members.js';
 import type { Index, LeaseId, Term } from '../numbers.js';
 import {
   type Action,
+  type ActionOutcome,
   type ActionResult,
   type AuthOperation,
   type Caller,
   isMemberChange,
   type LeaseAction,
-  type Outcome,
 } from '../operations/action.js';
 import type { Entry, EntryKind } from '../raft/types.js';
 import type { Kv } from '../store/keys/kv.js';
 import type { Backend } from '../store/tables/backend.js';
 import { type Command, decodeCommand, type ProposalId } from './command.js';
-import { Permissions } from './permissions.js';
+import { PermissionChecker } from './permissions.js';
 
 /** The key-value store: a Kv, or an object that always refers to the current one after snapshots. */
 type KeyValues = Pick<Kv, 'revision' | 'apply' | 'compact' | 'keysOf' | 'deleteKeysOf'>;
@@ -31,14 +31,14 @@ interface ApplierOptions {
   readonly leases: Leases;
   readonly members: Members;
   readonly alarms: Alarms;
-  readonly downgrade: Downgrade;
+  readonly downgrade: DowngradeState;
 }
 
 /** The outcome of a proposal: the same on all members, although only the proposer has a caller waiting for it. */
-export interface Applied {
+export interface ApplyResult {
   readonly proposal: ProposalId;
   readonly action: Action['kind'];
-  readonly outcome: Outcome | ClusterError;
+  readonly outcome: ActionOutcome | ClusterError;
 }
 
 interface EntryHead {
@@ -71,29 +71,29 @@ const localErrors: ReadonlySet<ClusterErrorCode> = new Set<ClusterErrorCode>([
  * entries and the state they produced: no clock, no randomness, no environment.
  */
 export class Applier {
-  readonly #permissions: Permissions;
+  readonly #permissions: PermissionChecker;
   readonly #options: ApplierOptions;
 
   constructor(options: ApplierOptions) {
     this.#options = options;
-    this.#permissions = new Permissions(options.auth, options.kv);
+    this.#permissions = new PermissionChecker(options.auth, options.kv);
   }
 
   /**
    * Returns undefined for entries that raft added itself. A refused command still counts as applied; its outcome is a
    * ClusterError. Throws on errors after which this member cannot continue: a damaged entry, a full or damaged disk.
    */
-  apply(entry: Entry): Applied | undefined {
+  apply(entry: Entry): ApplyResult | undefined {
     const { index, kind, data } = entry;
     const command = kind === 'empty' ? undefined : decodeCommand(data, index);
     return this.#options.backend.transact(index, () => command && this.#applied(command, entry));
   }
 
-  #applied({ proposal, caller, action }: Command, entry: EntryHead): Applied {
+  #applied({ proposal, caller, action }: Command, entry: EntryHead): ApplyResult {
     return { proposal, action: action.kind, outcome: this.#outcome(caller, action, entry) };
   }
 
-  #outcome(caller: Caller | undefined, action: Action, entry: EntryHead): Outcome | ClusterError {
+  #outcome(caller: Caller | undefined, action: Action, entry: EntryHead): ActionOutcome | ClusterError {
     try {
       this.#options.alarms.checkAction(action);
       this.#permissions.checkAction(caller, action);
@@ -147,7 +147,7 @@ export class Applier {
   }
 
   #signIn(action: Extract<AuthOperation, { kind: 'authenticate' }>, index: Index): ActionResult {
-    const token = completeToken(action.token, index);
+    const token = formatSimpleToken(action.token, index);
     this.#options.auth.apply({ ...action, token });
     return { kind: 'authenticated', token };
   }

@@ -35,7 +35,7 @@ export function authChangeMessage(operation: AuthOperation): quorate.AuthChange.
   }
 }
 
-export function authChangeOf(message: quorate.AuthChange.$Properties): AuthOperation {
+export function authChangeFromProto(message: quorate.AuthChange.$Properties): AuthOperation {
   const { user, role, passwordHash, noPassword, token } = new quorate.AuthChange(message);
   const kind = kindNames.get(message.kind ?? 0);
   switch (kind) {
@@ -80,7 +80,7 @@ export function bootstrapMessage(access: AccessDeclaration | undefined): quorate
   return { declared: true, roles, users, enable: access.enable };
 }
 
-export function declarationOf(message: quorate.Bootstrap.$Properties): AccessDeclaration | undefined {
+export function accessDeclarationFromProto(message: quorate.Bootstrap.$Properties): AccessDeclaration | undefined {
   if (!message.declared) return undefined;
   return {
     roles: (message.roles ?? []).map(({ name, keyPermission }) => ({

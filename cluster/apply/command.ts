@@ -5,10 +5,22 @@ import { alarmNumber, alarmOfNumber } from '../alarms/alarms.js';
 import { ClusterError, messageOf } from '../errors.js';
 import { authRevision, type Index, leaseId, type MemberId, revision, term } from '../numbers.js';
 import type { Action, Caller, LeaseAction, MaintenanceOperation, MemberChange } from '../operations/action.js';
-import { fromId, toCount, toId, toMemberId } from '../wire/fields.js';
+import { bigIntToLong, int64ToBigInt, int64ToNumber, toMemberId } from '../wire/fields.js';
 import { quorate } from '../wire/generated/messages.js';
-import { deleteRangeMessage, deleteRangeOf, putMessage, putOf, txnMessage, txnOf } from '../wire/requests.js';
-import { authChangeMessage, authChangeOf, bootstrapMessage, declarationOf } from './auth-messages.js';
+import {
+  deleteRangeFromProto,
+  deleteRangeToProto,
+  putFromProto,
+  putToProto,
+  txnFromProto,
+  txnToProto,
+} from '../wire/requests.js';
+import {
+  accessDeclarationFromProto,
+  authChangeFromProto,
+  authChangeMessage,
+  bootstrapMessage,
+} from './auth-messages.js';
 
 /**
  * Identifies the caller waiting for the outcome. A proposer must never reuse a `sequence`, not even after a restart: an
@@ -28,7 +40,7 @@ export interface Command {
 /** Throws ClusterError too-many-ops when transactions are nested too deeply to be decoded again. */
 export function encodeCommand({ proposal, caller, action }: Command): Uint8Array {
   const message = actionMessage(action);
-  message.proposer = fromId(proposal.proposer);
+  message.proposer = bigIntToLong(proposal.proposer);
   message.sequence = proposal.sequence;
   if (caller !== undefined) {
     message.user = caller.user;
@@ -59,29 +71,31 @@ type Message = quorate.Command.$Properties;
 
 const proposalOf = (message: Message): ProposalId => ({
   proposer: toMemberId(message.proposer),
-  sequence: toCount(message.sequence),
+  sequence: int64ToNumber(message.sequence),
 });
 
 /** Auth revisions start at 1; 0 means that there is no caller. */
 function callerOf(message: Message): Caller | undefined {
-  const at = toCount(message.authRevision);
+  const at = int64ToNumber(message.authRevision);
   return at === 0 ? undefined : { user: message.user ?? '', authRevision: authRevision(at) };
 }
 
 function actionMessage(action: Action): Message {
   switch (action.kind) {
     case 'put':
-      return { put: putMessage(action) };
+      return { put: putToProto(action) };
     case 'delete-range':
-      return { deleteRange: deleteRangeMessage(action) };
+      return { deleteRange: deleteRangeToProto(action) };
     case 'txn':
-      return { txn: txnMessage(action) };
+      return { txn: txnToProto(action) };
     case 'compact':
       return { compact: { revision: action.revision, own: action.own ?? false } };
     case 'bootstrap':
       return { bootstrap: bootstrapMessage(action.access) };
     case 'member-attributes':
-      return { memberAttributes: { id: fromId(action.id), name: action.name, clientUrls: [...action.clientUrls] } };
+      return {
+        memberAttributes: { id: bigIntToLong(action.id), name: action.name, clientUrls: [...action.clientUrls] },
+      };
     case 'lease-grant':
     case 'lease-revoke':
     case 'lease-expire':
@@ -103,12 +117,12 @@ function actionMessage(action: Action): Message {
 }
 
 function actionOf(message: Message): Action {
-  if (message.put) return putOf(message.put);
-  if (message.txn) return txnOf(message.txn);
-  if (message.deleteRange) return deleteRangeOf(message.deleteRange);
+  if (message.put) return putFromProto(message.put);
+  if (message.txn) return txnFromProto(message.txn);
+  if (message.deleteRange) return deleteRangeFromProto(message.deleteRange);
   if (message.compact) return compactOf(message.compact);
-  if (message.auth) return authChangeOf(message.auth);
-  if (message.bootstrap) return { kind: 'bootstrap', access: declarationOf(message.bootstrap) };
+  if (message.auth) return authChangeFromProto(message.auth);
+  if (message.bootstrap) return { kind: 'bootstrap', access: accessDeclarationFromProto(message.bootstrap) };
   if (message.memberAttributes) return memberAttributesOf(message.memberAttributes);
   const leaseAction = leaseActionOf(message);
   if (leaseAction !== undefined) return leaseAction;
@@ -120,7 +134,7 @@ function actionOf(message: Message): Action {
 
 const compactOf = ({ revision: to, own }: quorate.Compact.$Properties): Action => ({
   kind: 'compact',
-  revision: revision(toCount(to)),
+  revision: revision(int64ToNumber(to)),
   ...(own ? { own } : {}),
 });
 
@@ -138,13 +152,13 @@ type Fields = quorate.Command.$Properties;
 function leaseMessage(action: LeaseAction): Fields {
   switch (action.kind) {
     case 'lease-grant':
-      return { leaseGrant: { id: fromId(action.id), ttl: action.seconds } };
+      return { leaseGrant: { id: bigIntToLong(action.id), ttl: action.seconds } };
     case 'lease-revoke':
-      return { leaseRevoke: { ids: [fromId(action.id)] } };
+      return { leaseRevoke: { ids: [bigIntToLong(action.id)] } };
     case 'lease-expire':
-      return { leaseRevoke: { ids: action.ids.map(fromId), term: action.term } };
+      return { leaseRevoke: { ids: action.ids.map(bigIntToLong), term: action.term } };
     case 'lease-checkpoint': {
-      const leases = action.leases.map(({ id, seconds }) => ({ id: fromId(id), seconds }));
+      const leases = action.leases.map(({ id, seconds }) => ({ id: bigIntToLong(id), seconds }));
       return { leaseCheckpoint: { leases, term: action.term } };
     }
   }
@@ -152,10 +166,11 @@ function leaseMessage(action: LeaseAction): Fields {
 
 /** Returns undefined when the message contains no lease action. */
 function leaseActionOf({ leaseGrant, leaseRevoke, leaseCheckpoint }: Fields): LeaseAction | undefined {
-  if (leaseGrant) return { kind: 'lease-grant', id: leaseId(toId(leaseGrant.id)), seconds: toCount(leaseGrant.ttl) };
+  if (leaseGrant)
+    return { kind: 'lease-grant', id: leaseId(int64ToBigInt(leaseGrant.id)), seconds: int64ToNumber(leaseGrant.ttl) };
   if (leaseRevoke) {
-    const ids = (leaseRevoke.ids ?? []).map((id) => leaseId(toId(id)));
-    const decidedIn = toCount(leaseRevoke.term);
+    const ids = (leaseRevoke.ids ?? []).map((id) => leaseId(int64ToBigInt(id)));
+    const decidedIn = int64ToNumber(leaseRevoke.term);
     if (decidedIn > 0) return { kind: 'lease-expire', ids, term: term(decidedIn) };
     const [id, ...more] = ids;
     if (id === undefined || more.length > 0) throw new Error(`a client revokes one lease at a time, not ${ids.length}`);
@@ -163,10 +178,10 @@ function leaseActionOf({ leaseGrant, leaseRevoke, leaseCheckpoint }: Fields): Le
   }
   if (leaseCheckpoint) {
     const leases = (leaseCheckpoint.leases ?? []).map(({ id, seconds }) => ({
-      id: leaseId(toId(id)),
-      seconds: toCount(seconds),
+      id: leaseId(int64ToBigInt(id)),
+      seconds: int64ToNumber(seconds),
     }));
-    return { kind: 'lease-checkpoint', leases, term: term(toCount(leaseCheckpoint.term)) };
+    return { kind: 'lease-checkpoint', leases, term: term(int64ToNumber(leaseCheckpoint.term)) };
   }
   return undefined;
 }
@@ -185,7 +200,7 @@ const numbers: Readonly<Record<Change, number>> = {
 
 const alarmChangeMessage = ({ change, member, alarm }: AlarmOperation): quorate.AlarmChange.$Properties => ({
   change: numbers[change],
-  member: fromId(member),
+  member: bigIntToLong(member),
   alarm: alarmNumber(alarm),
 });
 
@@ -204,7 +219,7 @@ type MemberFields = quorate.MemberChange.$Properties;
 const { Kind: MemberKind } = quorate.MemberChange;
 
 function memberChangeMessage(change: MemberChange): MemberFields {
-  const id = fromId(change.id);
+  const id = bigIntToLong(change.id);
   switch (change.kind) {
     case 'member-add': {
       const { isLearner, learnersMax, strict } = change;
@@ -228,7 +243,7 @@ function memberChangeOf(fields: MemberFields): MemberChange {
   switch (fields.kind) {
     case MemberKind.ADD: {
       const isLearner = fields.isLearner ?? false;
-      return { kind: 'member-add', id, peerUrls, isLearner, learnersMax: toCount(fields.learnersMax), strict };
+      return { kind: 'member-add', id, peerUrls, isLearner, learnersMax: int64ToNumber(fields.learnersMax), strict };
     }
     case MemberKind.REMOVE:
       return { kind: 'member-remove', id, strict };

@@ -4,7 +4,7 @@ import { type LeaseId, noLease } from '../numbers.js';
 import type { Action, AuthOperation, Caller } from '../operations/action.js';
 import type { DeleteRange, KeyRange, Operation, Put, Txn } from '../operations/kv.js';
 import type { Kv } from '../store/keys/kv.js';
-import type { Grants } from '../watch/index.js';
+import type { WatchAuthorizer } from '../watch/index.js';
 
 const own: ReadonlySet<Action['kind']> = new Set<Action['kind']>([
   'member-attributes',
@@ -22,7 +22,7 @@ const own: ReadonlySet<Action['kind']> = new Set<Action['kind']>([
  * - for administration: user-empty, user-not-found, permission-denied. As in etcd, the auth revision is not checked here:
  *   an administrator's own changes would invalidate each other.
  */
-export class Permissions {
+export class PermissionChecker {
   readonly #auth: Auth;
   readonly #kv: Pick<Kv, 'keysOf'>;
 
@@ -170,7 +170,7 @@ const denied = (user: string, why: string): ClusterError =>
   new ClusterError('permission-denied', `user "${user}": ${why}`, { user });
 
 /** Read permissions for watches. While auth is off, everything may be watched; once it is on, a watch needs a user. */
-export const watchGrants = (auth: Auth): Grants => ({
+export const createWatchAuthorizer = (auth: Auth): WatchAuthorizer => ({
   get version() {
     // Enabling auth does not change the auth revision, so it is added here.
     return 2 * auth.revision + (auth.enabled ? 1 : 0);

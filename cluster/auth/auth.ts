@@ -1,16 +1,16 @@
 import type { AuthRevision } from '../numbers.js';
 import type { AccessDeclaration, AuthOperation } from '../operations/action.js';
-import { type Intervals, includes, intervalOf, union } from '../operations/intervals.js';
+import { containsInterval, type IntervalSet, intervalOf, union } from '../operations/intervals.js';
 import type { KeyRange } from '../operations/kv.js';
 import type { TableSource } from '../tables.js';
-import { carryOut, rootName } from './changes.js';
-import { declareAccess } from './declaration.js';
-import { Directory, type Role, type User } from './directory.js';
-import type { Tokens } from './tokens.js';
+import { applyAuthOperation, rootUserName } from './changes.js';
+import { applyAccessDeclaration } from './declaration.js';
+import { AuthStore, type Role, type User } from './directory.js';
+import type { SimpleTokenStore } from './tokens.js';
 
 interface Grants {
-  readonly read: Intervals;
-  readonly write: Intervals;
+  readonly read: IntervalSet;
+  readonly write: IntervalSet;
 }
 
 const nothing: Grants = { read: [], write: [] };
@@ -20,14 +20,14 @@ const rootPermissions: Role['permissions'] = [{ access: 'readwrite', key: new Ui
 
 /** Users, roles and permissions of the cluster. Only apply/ changes them. */
 export class Auth {
-  readonly #directory: Directory;
-  readonly #tokens: Tokens;
+  readonly #directory: AuthStore;
+  readonly #tokens: SimpleTokenStore;
   /** Merged permissions by user; computed on first use, cleared with every change. */
   readonly #grants = new Map<string, Grants>();
 
   /** `tokens` belong to this member and are not replicated; they are updated when users change. */
-  constructor(tables: TableSource, tokens: Tokens) {
-    this.#directory = new Directory(tables);
+  constructor(tables: TableSource, tokens: SimpleTokenStore) {
+    this.#directory = new AuthStore(tables);
     this.#tokens = tokens;
   }
 
@@ -50,7 +50,7 @@ export class Auth {
 
   role(name: string): Role | undefined {
     const role = this.#directory.role(name);
-    return role?.name === rootName ? { name: rootName, permissions: rootPermissions } : role;
+    return role?.name === rootUserName ? { name: rootUserName, permissions: rootPermissions } : role;
   }
 
   /** Sorted by name, in byte order. */
@@ -64,16 +64,16 @@ export class Auth {
   }
 
   isRoot(user: string): boolean {
-    return this.user(user)?.roles.includes(rootName) ?? false;
+    return this.user(user)?.roles.includes(rootUserName) ?? false;
   }
 
   /** Whether the user may read every key of the range. Unknown users have no permissions. */
   mayRead(user: string, range: KeyRange): boolean {
-    return this.isRoot(user) || includes(this.#grantsOf(user).read, intervalOf(range));
+    return this.isRoot(user) || containsInterval(this.#grantsOf(user).read, intervalOf(range));
   }
 
   mayWrite(user: string, range: KeyRange): boolean {
-    return this.isRoot(user) || includes(this.#grantsOf(user).write, intervalOf(range));
+    return this.isRoot(user) || containsInterval(this.#grantsOf(user).write, intervalOf(range));
   }
 
   /**
@@ -82,7 +82,7 @@ export class Auth {
    */
   apply(operation: AuthOperation): void {
     const wasEnabled = this.enabled;
-    carryOut(this.#directory, operation);
+    applyAuthOperation(this.#directory, operation);
     this.#grants.clear();
     if (this.enabled !== wasEnabled) this.#tokens.dropAll();
     if (operation.kind === 'authenticate') this.#tokens.assign(operation.token, operation.user);
@@ -94,7 +94,7 @@ export class Auth {
   /** Applies a plan's access section once; later calls do nothing. Changes nothing when it throws a ClusterError. */
   bootstrap(declaration: AccessDeclaration | undefined): void {
     if (this.bootstrapped) return;
-    if (declaration !== undefined) declareAccess(this.#directory, declaration);
+    if (declaration !== undefined) applyAccessDeclaration(this.#directory, declaration);
     this.#directory.markBootstrapped();
     this.#grants.clear();
   }

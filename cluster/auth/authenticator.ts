@@ -2,9 +2,9 @@ import { ClusterError } from '../errors.js';
 import type { Index } from '../numbers.js';
 import type { Caller } from '../operations/action.js';
 import type { Auth } from './auth.js';
-import type { SignedTokens } from './jwt-options.js';
-import type { Passwords } from './passwords.js';
-import { type Tokens, tokenIndex } from './tokens.js';
+import type { SignedTokenProvider } from './jwt-options.js';
+import type { PasswordHasher } from './passwords.js';
+import { type SimpleTokenStore, tokenIndex } from './tokens.js';
 
 export interface Credentials {
   /** From the metadata key `token`, or `authorization` without its scheme. */
@@ -18,10 +18,10 @@ export interface Credentials {
 
 interface AuthenticatorOptions {
   readonly auth: Auth;
-  readonly tokens: Tokens;
+  readonly tokens: SimpleTokenStore;
   /** Replaces simple tokens, which are then refused. */
-  readonly jwt?: SignedTokens | undefined;
-  readonly passwords: Passwords;
+  readonly jwt?: SignedTokenProvider | undefined;
+  readonly passwords: PasswordHasher;
   /** Whether the certificate's CN is the user name (--client-cert-auth). */
   readonly clientCertAuth: boolean;
   readonly appliedIndex: () => Index;
@@ -79,7 +79,7 @@ export class Authenticator {
    * Checks a JSON Web Token. If it was issued after a change of users that is not applied here yet, waits for the
    * change. A token from before a change is refused for all requests, because its user's password may have changed.
    */
-  async #bearer(jwt: SignedTokens, token: string, signal?: AbortSignal): Promise<Caller> {
+  async #bearer(jwt: SignedTokenProvider, token: string, signal?: AbortSignal): Promise<Caller> {
     const { auth, linearize } = this.#options;
     const caller = await jwt.caller(token);
     if (caller !== undefined && caller.authRevision > auth.revision) await linearize(signal);

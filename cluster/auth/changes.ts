@@ -3,14 +3,14 @@ import type { AuthOperation, Permission } from '../operations/action.js';
 import { intervalOf } from '../operations/intervals.js';
 import type { KeyRange } from '../operations/kv.js';
 import { tableKeyBytesMax } from '../tables.js';
-import { compareText, type Directory, type Role, type User } from './directory.js';
+import { type AuthStore, compareUtf8, type Role, type User } from './directory.js';
 
 type OperationOf<Kind extends AuthOperation['kind']> = Extract<AuthOperation, { kind: Kind }>;
 /**
  * Makes all checks before it writes, so that a refused change has no effect. Returns whether the auth revision
  * increases.
  */
-type Change<Kind extends AuthOperation['kind']> = (directory: Directory, operation: OperationOf<Kind>) => boolean;
+type Change<Kind extends AuthOperation['kind']> = (directory: AuthStore, operation: OperationOf<Kind>) => boolean;
 type Changes = { readonly [Kind in AuthOperation['kind']]: Change<Kind> };
 
 /** The effect of each operation on users, roles and settings, measured against etcd 3.4.23. */
@@ -18,7 +18,7 @@ const changes: Changes = {
   // Enabling auth changes no permission, so the revision stays.
   'auth-enable': (directory) => {
     if (directory.enabled) return false;
-    checkRootIsReady(directory.user(rootName));
+    checkRootIsReady(directory.user(rootUserName));
     directory.setEnabled(true);
     return false;
   },
@@ -49,11 +49,11 @@ const changes: Changes = {
     const old = requireUser(directory, user);
     checkGrantable(directory, role);
     if (old.roles.includes(role)) return false;
-    directory.saveUser({ ...old, roles: [...old.roles, role].sort(compareText) });
+    directory.saveUser({ ...old, roles: [...old.roles, role].sort(compareUtf8) });
     return true;
   },
   'user-revoke-role': (directory, { user, role }) => {
-    if (role === rootName) checkRootMayChange(directory, user, 'taking role "root" from user "root"');
+    if (role === rootUserName) checkRootMayChange(directory, user, 'taking role "root" from user "root"');
     const old = requireUser(directory, user);
     if (!old.roles.includes(role)) {
       throw new ClusterError('role-not-granted', `user "${user}" does not have role "${role}"`, { user, role });
@@ -98,9 +98,9 @@ const changes: Changes = {
 };
 
 /** Applies one operation. Changes nothing when it throws a ClusterError. */
-export function carryOut(directory: Directory, operation: AuthOperation): void {
+export function applyAuthOperation(directory: AuthStore, operation: AuthOperation): void {
   // The types of `changes` pair each kind with its operation, which TypeScript cannot infer from a lookup.
-  const change = changes[operation.kind] as (directory: Directory, operation: AuthOperation) => boolean;
+  const change = changes[operation.kind] as (directory: AuthStore, operation: AuthOperation) => boolean;
   if (change(directory, operation)) directory.raiseRevision();
 }
 
@@ -119,15 +119,15 @@ const isSameRange = (a: KeyRange, b: KeyRange): boolean =>
 // Checks on changes of users and roles. The codes correspond to etcd's errors.
 
 /** Name of the user and of the role with all permissions. */
-export const rootName = 'root';
+export const rootUserName = 'root';
 
-export function requireUser(directory: Directory, name: string): User {
+export function requireUser(directory: AuthStore, name: string): User {
   const user = directory.user(name);
   if (user === undefined) throw new ClusterError('user-not-found', `user "${name}" does not exist`, { user: name });
   return user;
 }
 
-function requireRole(directory: Directory, name: string): Role {
+function requireRole(directory: AuthStore, name: string): Role {
   const role = directory.role(name);
   if (role === undefined) throw new ClusterError('role-not-found', `role "${name}" does not exist`, { role: name });
   return role;
@@ -143,21 +143,21 @@ export function checkRoleName(name: string): void {
   checkNameLength(name);
 }
 
-export function checkNewUser(directory: Directory, name: string): void {
+export function checkNewUser(directory: AuthStore, name: string): void {
   checkUserName(name);
   if (directory.user(name) === undefined) return;
   throw new ClusterError('user-already-exists', `user "${name}" already exists`, { user: name });
 }
 
-export function checkNewRole(directory: Directory, name: string): void {
+export function checkNewRole(directory: AuthStore, name: string): void {
   checkRoleName(name);
   if (directory.role(name) === undefined) return;
   throw new ClusterError('role-already-exists', `role "${name}" already exists`, { role: name });
 }
 
 /** As etcdctl's `auth enable` expects, `root` can be granted before the role exists. */
-function checkGrantable(directory: Directory, role: string): void {
-  if (role !== rootName) requireRole(directory, role);
+function checkGrantable(directory: AuthStore, role: string): void {
+  if (role !== rootUserName) requireRole(directory, role);
 }
 
 /** Refuses ranges without keys, as etcd 3.6 does; up to 3.5 it accepts them. */
@@ -170,8 +170,8 @@ export function checkPermissionRange(range: KeyRange): void {
 }
 
 /** Keeps `root` while auth is enabled, because only root can disable it. */
-function checkRootMayChange(directory: Directory, name: string, change: string): void {
-  if (!directory.enabled || name !== rootName) return;
+function checkRootMayChange(directory: AuthStore, name: string, change: string): void {
+  if (!directory.enabled || name !== rootUserName) return;
   throw new ClusterError('invalid-auth-management', `${change} is refused while auth is enabled`);
 }
 
@@ -179,7 +179,7 @@ export function checkRootIsReady(root: User | undefined): void {
   if (root === undefined) {
     throw new ClusterError('root-user-not-exist', 'auth cannot be enabled without a user "root"');
   }
-  if (root.roles.includes(rootName)) return;
+  if (root.roles.includes(rootUserName)) return;
   throw new ClusterError('root-role-not-exist', 'auth cannot be enabled while user "root" lacks role "root"');
 }
 

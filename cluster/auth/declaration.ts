@@ -7,16 +7,16 @@ import {
   checkRoleName,
   checkRootIsReady,
   checkUserName,
-  rootName,
+  rootUserName,
   withPermission,
 } from './changes.js';
-import { compareText, type Directory, type Role, type User } from './directory.js';
+import { type AuthStore, compareUtf8, type Role, type User } from './directory.js';
 
 /**
  * Checks a declaration without a cluster: names, ranges, roles of users, and that root exists if auth is to be enabled.
  * Call before proposing it. Throws ClusterError.
  */
-export function checkDeclaration(declaration: AccessDeclaration): void {
+export function checkAccessDeclaration(declaration: AccessDeclaration): void {
   const roles = rolesOf(declaration);
   const users = usersOf(declaration);
   for (const { name } of roles) checkRoleName(name);
@@ -26,15 +26,15 @@ export function checkDeclaration(declaration: AccessDeclaration): void {
   for (const role of declaration.roles) role.permissions.forEach(checkPermissionRange);
   const declared = new Set(roles.map(({ name }) => name));
   for (const user of users) for (const role of user.roles) checkDeclared(declared, user.name, role);
-  if (declaration.enable) checkRootIsReady(users.find(({ name }) => name === rootName));
+  if (declaration.enable) checkRootIsReady(users.find(({ name }) => name === rootUserName));
 }
 
 /**
  * Creates a plan's users, roles and permissions in a single change. Throws ClusterError for everything that
- * `checkDeclaration` finds, and for existing names; then nothing is changed.
+ * `checkAccessDeclaration` finds, and for existing names; then nothing is changed.
  */
-export function declareAccess(directory: Directory, declaration: AccessDeclaration): void {
-  checkDeclaration(declaration);
+export function applyAccessDeclaration(directory: AuthStore, declaration: AccessDeclaration): void {
+  checkAccessDeclaration(declaration);
   const roles = rolesOf(declaration);
   const users = usersOf(declaration);
   for (const { name } of roles) checkNewRole(directory, name);
@@ -52,9 +52,9 @@ function rolesOf({ roles, users }: AccessDeclaration): readonly Role[] {
     name,
     permissions: permissions.reduce(withPermission, [] as Role['permissions']),
   }));
-  const wantsRoot = users.some((user) => user.roles.includes(rootName));
-  const hasRoot = roles.some(({ name }) => name === rootName);
-  return wantsRoot && !hasRoot ? [...named, { name: rootName, permissions: [] }] : named;
+  const wantsRoot = users.some((user) => user.roles.includes(rootUserName));
+  const hasRoot = roles.some(({ name }) => name === rootUserName);
+  return wantsRoot && !hasRoot ? [...named, { name: rootUserName, permissions: [] }] : named;
 }
 
 const usersOf = ({ users }: AccessDeclaration): readonly User[] =>
@@ -62,7 +62,7 @@ const usersOf = ({ users }: AccessDeclaration): readonly User[] =>
     name,
     passwordHash,
     noPassword: passwordHash === '',
-    roles: [...new Set(roles)].sort(compareText),
+    roles: [...new Set(roles)].sort(compareUtf8),
   }));
 
 function checkDeclared(declared: ReadonlySet<string>, user: string, role: string): void {

@@ -6,7 +6,7 @@
 // It is also kept in memory, because every request needs it and there are few users.
 
 import assert from 'node:assert/strict';
-import { eightBytes } from '../bytes.js';
+import { encodeUint64 } from '../bytes.js';
 import { type AuthRevision, authRevision } from '../numbers.js';
 import type { Permission } from '../operations/action.js';
 import type { Table, TableSource } from '../tables.js';
@@ -19,7 +19,7 @@ const revisionKey = key('authRevision');
 const bootstrappedKey = key('bootstrapped');
 
 /** Users, roles and settings, in tables and in memory. Contains no rules. */
-export class Directory {
+export class AuthStore {
   #auth: Table;
   #userTable: Table;
   #roleTable: Table;
@@ -56,11 +56,11 @@ export class Directory {
   }
 
   users(): readonly User[] {
-    return [...this.#users.values()].sort((a, b) => compareText(a.name, b.name));
+    return [...this.#users.values()].sort((a, b) => compareUtf8(a.name, b.name));
   }
 
   roles(): readonly Role[] {
-    return [...this.#roles.values()].sort((a, b) => compareText(a.name, b.name));
+    return [...this.#roles.values()].sort((a, b) => compareUtf8(a.name, b.name));
   }
 
   saveUser(user: User): void {
@@ -90,7 +90,7 @@ export class Directory {
 
   raiseRevision(): void {
     const next = authRevision(this.#revision + 1);
-    this.#auth.put(revisionKey, eightBytes(next));
+    this.#auth.put(revisionKey, encodeUint64(next));
     this.#revision = next;
   }
 
@@ -146,7 +146,7 @@ const textBytes = (text: string): Uint8Array => Buffer.from(text, 'utf8');
 const bytesText = (bytes: Uint8Array): string => Buffer.from(bytes).toString('utf8');
 
 /** etcd sorts names by their UTF-8 bytes, which differs from JavaScript's string comparison. */
-export const compareText = (a: string, b: string): number => Buffer.compare(textBytes(a), textBytes(b));
+export const compareUtf8 = (a: string, b: string): number => Buffer.compare(textBytes(a), textBytes(b));
 
 function encodeUser(user: User): Uint8Array {
   return authpb.User.encode({

@@ -37,7 +37,7 @@ export interface JwtOptions {
 }
 
 /** JSON Web Tokens, implemented in `jwt`. */
-export interface SignedTokens {
+export interface SignedTokenProvider {
   /** Rejects with ClusterError token-verify-only when there is no private key. */
   sign(caller: Caller): Promise<string>;
   /** Undefined when the token is invalid or has expired. */

@@ -3,7 +3,7 @@ import { jwtVerify, SignJWT } from 'jose';
 import { ClusterError } from '../errors.js';
 import { authRevision } from '../numbers.js';
 import type { Caller } from '../operations/action.js';
-import { type JwtKeys, type JwtOptions, readJwtKeys, type SignedTokens } from './jwt-options.js';
+import { type JwtKeys, type JwtOptions, readJwtKeys, type SignedTokenProvider } from './jwt-options.js';
 
 // Import this file only when JSON Web Tokens are configured: loading jose takes a tenth of a member's start time.
 
@@ -19,7 +19,7 @@ interface Verified {
  * They cannot be revoked individually, but each contains the auth revision and is refused after the next change of
  * users or roles.
  */
-export class JwtTokens implements SignedTokens {
+export class JwtTokens implements SignedTokenProvider {
   readonly #options: JwtOptions;
   readonly #keys: JwtKeys;
   /** Milliseconds since 1970, because members compare these times. */

@@ -20,7 +20,7 @@ interface Account {
 }
 
 /** Hashes and checks passwords outside of the event loop. */
-export class Passwords {
+export class PasswordHasher {
   readonly #cost: number;
   /** A valid hash of the same cost that matches no password. */
   readonly #decoy: string;

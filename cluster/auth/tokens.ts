@@ -8,11 +8,11 @@ const lettersMin = 16;
 const tokenBytesMax = 64;
 
 /** Generates the random part before the sign-in is proposed (91 bits). */
-export const drawToken = (): string =>
+export const randomTokenPrefix = (): string =>
   Array.from({ length: lettersMin }, () => letters[randomInt(letters.length)]).join('');
 
 /** Completes a token once the index of its log entry is known. */
-export const completeToken = (drawn: string, entryIndex: number): string => `${drawn}.${entryIndex}`;
+export const formatSimpleToken = (drawn: string, entryIndex: number): string => `${drawn}.${entryIndex}`;
 
 /** The index in a token; undefined when it is not a simple token. */
 export function tokenIndex(token: string): number | undefined {
@@ -34,7 +34,7 @@ interface Holder {
   expiresAt: number;
 }
 
-export class Tokens {
+export class SimpleTokenStore {
   /**
    * Keyed by digest, so that the time of a lookup reveals nothing about tokens. Sorted by last use, and therefore by
    * expiry.

@@ -35,7 +35,7 @@ const at = {
 };
 export const metaBytes = 64;
 
-export interface Meta {
+export interface BoltMeta {
   readonly pageBytes: number;
   readonly root: number;
   readonly freelist: number;
@@ -61,7 +61,7 @@ export function writePageHeader(page: Buffer, { id, kind, count, overflow }: Pag
 }
 
 export const readPageHeader = (page: Buffer): PageHeader => ({
-  id: readId(page, 0),
+  id: readPageId(page, 0),
   kind: page.readUInt16LE(8),
   count: page.readUInt16LE(10),
   overflow: page.readUInt32LE(12),
@@ -71,13 +71,13 @@ export const readPageHeader = (page: Buffer): PageHeader => ({
  * Reads a page number or another 64-bit count. Larger values than JavaScript can represent occur in no valid file and
  * are capped.
  */
-export function readId(bytes: Buffer, position: number): number {
+export function readPageId(bytes: Buffer, position: number): number {
   const id = bytes.readBigUInt64LE(position);
   return id > BigInt(Number.MAX_SAFE_INTEGER) ? Number.MAX_SAFE_INTEGER : Number(id);
 }
 
 /** A complete meta page. The transaction number selects page 0 or 1. */
-export function encodeMetaPage(meta: Meta): Buffer {
+export function encodeMetaPage(meta: BoltMeta): Buffer {
   const page = Buffer.alloc(meta.pageBytes);
   writePageHeader(page, { id: meta.transaction % 2, kind: pageKinds.meta, count: 0, overflow: 0 });
   const body = page.subarray(pageHeaderBytes, pageHeaderBytes + metaBytes);
@@ -93,17 +93,17 @@ export function encodeMetaPage(meta: Meta): Buffer {
 }
 
 /** Undefined when the bytes are not a valid meta page. */
-export function decodeMetaPage(page: Buffer): Meta | undefined {
+export function decodeMetaPage(page: Buffer): BoltMeta | undefined {
   if (page.length < pageHeaderBytes + metaBytes) return undefined;
   const body = page.subarray(pageHeaderBytes, pageHeaderBytes + metaBytes);
   if (body.readUInt32LE(at.magic) !== magic || body.readUInt32LE(at.version) !== version) return undefined;
   if (body.readBigUInt64LE(at.checksum) !== checksumOf(body)) return undefined;
   return {
     pageBytes: body.readUInt32LE(at.pageBytes),
-    root: readId(body, at.root),
-    freelist: readId(body, at.freelist),
-    pages: readId(body, at.pages),
-    transaction: readId(body, at.transaction),
+    root: readPageId(body, at.root),
+    freelist: readPageId(body, at.freelist),
+    pages: readPageId(body, at.pages),
+    transaction: readPageId(body, at.transaction),
   };
 }
 
@@ -114,7 +114,7 @@ function checksumOf(body: Buffer): bigint {
   return hash;
 }
 
-export const damaged = (path: string, what: string): ClusterError =>
+export const snapshotDamagedError = (path: string, what: string): ClusterError =>
   new ClusterError('snapshot-damaged', `${path} is not a valid snapshot: ${what}`, {
     path,
     hint: 'copy the file again, or take a new snapshot: quorate snapshot save',

@@ -1,4 +1,4 @@
 export type { Row } from './format.js';
 export { BoltReader, digestBytes } from './reader.js';
-export type { Sink } from './tree-writer.js';
+export type { PageSink } from './tree-writer.js';
 export { BoltWriter } from './writer.js';

@@ -1,18 +1,18 @@
 import { closeSync, constants, fstatSync, openSync, readSync } from 'node:fs';
 import { ClusterError } from '../errors.js';
-import { readFailures } from '../given-files.js';
+import { readErrorMessages } from '../given-files.js';
 import {
+  type BoltMeta,
   bucketFlag,
   bucketHeaderBytes,
-  damaged,
   decodeMetaPage,
-  type Meta,
   metaBytes,
   pageHeaderBytes,
   type Row,
-  readId,
+  readPageId,
+  snapshotDamagedError,
 } from './format.js';
-import { Tree } from './tree.js';
+import { TreeReader } from './tree.js';
 
 /** A bucket: its root page, or the content of its only page. */
 type Bucket = { readonly root: number } | { readonly inline: Buffer };
@@ -32,7 +32,7 @@ const sectorBytes = 512;
 export class BoltReader {
   readonly path: string;
   readonly fileBytes: number;
-  readonly meta: Meta;
+  readonly meta: BoltMeta;
   readonly #file: number;
   readonly #buckets: ReadonlyMap<string, Bucket>;
 
@@ -51,7 +51,7 @@ export class BoltReader {
     this.path = path;
     this.#file = file;
     this.fileBytes = fstatSync(file).size;
-    if (this.fileBytes === 0) throw damaged(path, 'it is empty');
+    if (this.fileBytes === 0) throw snapshotDamagedError(path, 'it is empty');
     this.meta = this.#readMeta();
     this.#buckets = this.#readBuckets();
   }
@@ -77,7 +77,7 @@ export class BoltReader {
     const tree = this.#tree();
     const elements = 'inline' in bucket ? tree.leaf(bucket.inline, `bucket "${name}"`) : tree.elements(bucket.root);
     for (const { key, value, flags } of elements) {
-      if (flags !== 0) throw damaged(this.path, `bucket "${name}" holds another bucket`);
+      if (flags !== 0) throw snapshotDamagedError(this.path, `bucket "${name}" holds another bucket`);
       yield [key, value];
     }
   }
@@ -97,23 +97,23 @@ export class BoltReader {
     closeSync(this.#file);
   }
 
-  #tree(): Tree {
-    return new Tree(this.path, this.meta, (position, length) => this.read(position, length));
+  #tree(): TreeReader {
+    return new TreeReader(this.path, this.meta, (position, length) => this.read(position, length));
   }
 
-  #readMeta(): Meta {
+  #readMeta(): BoltMeta {
     const metas = [this.#metaAt(0), this.#secondMeta()].filter((meta) => meta !== undefined);
     const newest = metas.sort((a, b) => b.transaction - a.transaction)[0];
     if (newest === undefined) {
       const unpack = unpackCommand(this.read(0, 8));
       if (unpack !== undefined) throw packed(this.path, unpack);
-      throw damaged(this.path, 'it has no valid meta page of a bbolt file; is it an etcd snapshot?');
+      throw snapshotDamagedError(this.path, 'it has no valid meta page of a bbolt file; is it an etcd snapshot?');
     }
     const { pages, pageBytes, root } = newest;
     const needed = pages * pageBytes;
     const has = this.fileBytes - (this.hasDigest ? digestBytes : 0);
-    if (has < needed) throw damaged(this.path, `it has ${has} bytes instead of ${needed}`);
-    if (root >= pages) throw damaged(this.path, `its root is page ${root} of ${pages}`);
+    if (has < needed) throw snapshotDamagedError(this.path, `it has ${has} bytes instead of ${needed}`);
+    if (root >= pages) throw snapshotDamagedError(this.path, `its root is page ${root} of ${pages}`);
     return newest;
   }
 
@@ -121,7 +121,7 @@ export class BoltReader {
    * Searches the second meta page, whose position depends on the page size: only the first meta page states it
    * reliably.
    */
-  #secondMeta(): Meta | undefined {
+  #secondMeta(): BoltMeta | undefined {
     for (let size = pageBytesMin; size <= pageBytesMax && size < this.fileBytes; size *= 2) {
       const meta = this.#metaAt(size);
       if (meta?.pageBytes === size) return meta;
@@ -129,7 +129,7 @@ export class BoltReader {
     return undefined;
   }
 
-  #metaAt(position: number): Meta | undefined {
+  #metaAt(position: number): BoltMeta | undefined {
     const meta = decodeMetaPage(this.read(position, pageHeaderBytes + metaBytes));
     if (meta === undefined) return undefined;
     const { pageBytes } = meta;
@@ -141,15 +141,16 @@ export class BoltReader {
     const buckets = new Map<string, Bucket>();
     for (const { key, value, flags } of this.#tree().elements(this.meta.root)) {
       const name = Buffer.from(key).toString();
-      if ((flags & bucketFlag) === 0) throw damaged(this.path, `"${name}" is not a bucket`);
+      if ((flags & bucketFlag) === 0) throw snapshotDamagedError(this.path, `"${name}" is not a bucket`);
       buckets.set(name, this.#bucketOf(name, value));
     }
     return buckets;
   }
 
   #bucketOf(name: string, value: Buffer): Bucket {
-    if (value.length < bucketHeaderBytes) throw damaged(this.path, `bucket "${name}" is ${value.length} bytes long`);
-    const root = readId(value, 0);
+    if (value.length < bucketHeaderBytes)
+      throw snapshotDamagedError(this.path, `bucket "${name}" is ${value.length} bytes long`);
+    const root = readPageId(value, 0);
     return root === 0 ? { inline: value.subarray(bucketHeaderBytes) } : { root };
   }
 }
@@ -186,7 +187,7 @@ function openFile(path: string): number {
     closeSync(file);
   } catch (cause) {
     const { code = '', message } = cause as NodeJS.ErrnoException;
-    throw refuse(readFailures[code] ?? message, cause);
+    throw refuse(readErrorMessages[code] ?? message, cause);
   }
   throw refuse('it is not a regular file');
 }

@@ -31,12 +31,12 @@ interface Level {
  * single child.
  */
 export class TreeWriter {
-  readonly #pages: Pages;
+  readonly #pages: PageWriter;
   /** The leaves first. */
   readonly #levels: Level[] = [newLevel()];
   #last: Uint8Array | undefined;
 
-  constructor(pages: Pages) {
+  constructor(pages: PageWriter) {
     this.#pages = pages;
   }
 
@@ -144,7 +144,7 @@ function encodePage(id: number, kind: number, elements: readonly Element[], byte
   return page;
 }
 
-export interface Sink {
+export interface PageSink {
   write(bytes: Uint8Array, position: number): Promise<void>;
 }
 
@@ -152,15 +152,15 @@ export interface Sink {
 const pendingBytesMax = 1 << 20;
 
 /** Numbers pages consecutively and writes them in large pieces. */
-export class Pages {
+export class PageWriter {
   readonly pageBytes: number;
-  readonly #sink: Sink;
+  readonly #sink: PageSink;
   #pending: Buffer[] = [];
   #pendingBytes = 0;
   #next: number;
   #written: number;
 
-  constructor(sink: Sink, pageBytes: number, first: number) {
+  constructor(sink: PageSink, pageBytes: number, first: number) {
     this.#sink = sink;
     this.pageBytes = pageBytes;
     this.#next = first;

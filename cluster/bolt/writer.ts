@@ -7,7 +7,7 @@ import {
   type Row,
   writePageHeader,
 } from './format.js';
-import { Pages, type Sink, TreeWriter } from './tree-writer.js';
+import { type PageSink, PageWriter, TreeWriter } from './tree-writer.js';
 
 export interface WriterOptions {
   readonly pageBytes?: number;
@@ -21,13 +21,13 @@ const firstPage = 3;
  * three pages are written last, when all positions are known; an unfinished file is therefore not a valid bbolt file.
  */
 export class BoltWriter {
-  readonly #sink: Sink;
-  readonly #pages: Pages;
+  readonly #sink: PageSink;
+  readonly #pages: PageWriter;
   readonly #buckets = new Map<string, Buffer>();
 
-  constructor(sink: Sink, { pageBytes = defaultPageBytes }: WriterOptions = {}) {
+  constructor(sink: PageSink, { pageBytes = defaultPageBytes }: WriterOptions = {}) {
     this.#sink = sink;
-    this.#pages = new Pages(sink, pageBytes, firstPage);
+    this.#pages = new PageWriter(sink, pageBytes, firstPage);
   }
 
   /** `lots`: the rows in portions. Full pages are written after each portion. */

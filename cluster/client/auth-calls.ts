@@ -2,10 +2,10 @@ import { ClusterError, hasCode } from '../errors.js';
 import { type AuthRevision, authRevision } from '../numbers.js';
 import type { Permission } from '../operations/action.js';
 import type { KeyRange } from '../operations/kv.js';
-import { keyRangeFields, permissionMessage, permissionOf, toCount } from '../wire/fields.js';
+import { int64ToNumber, keyRangeFields, permissionMessage, permissionOf } from '../wire/fields.js';
 import { authMethods } from '../wire/services.js';
 import type { CallOptions } from './channel.js';
-import type { ClusterCalls } from './cluster-calls.js';
+import type { FailoverCaller } from './cluster-calls.js';
 
 export interface AuthState {
   readonly enabled: boolean;
@@ -14,11 +14,11 @@ export interface AuthState {
 }
 
 /** Users, roles and permissions of a cluster. All calls throw ClusterError, with a code for etcd's reason. */
-export class AuthCalls {
-  readonly #calls: ClusterCalls;
+export class AuthClient {
+  readonly #calls: FailoverCaller;
 
   /** @internal EtcdClient makes it. */
-  constructor(calls: ClusterCalls) {
+  constructor(calls: FailoverCaller) {
     this.#calls = calls;
   }
 
@@ -38,7 +38,7 @@ export class AuthCalls {
   async status(options?: CallOptions): Promise<AuthState> {
     try {
       const response = await this.#calls.anywhere(authMethods.authStatus, {}, 'repeatable', options);
-      return { enabled: response.enabled, revision: authRevision(toCount(response.authRevision)) };
+      return { enabled: response.enabled, revision: authRevision(int64ToNumber(response.authRevision)) };
     } catch (error) {
       if (!(error instanceof ClusterError)) throw error;
       if (error.code === 'user-empty' || error.code === 'permission-denied') return { enabled: true };

@@ -8,13 +8,13 @@ import {
   Metadata,
   type ServiceError,
 } from '@grpc/grpc-js';
-import { TimedOut } from '../deadline.js';
+import { TimeoutError } from '../deadline.js';
 import { ClusterError } from '../errors.js';
 import type { Method } from '../wire/method.js';
-import { type Endpoint, proxyBefore } from './endpoint.js';
-import { failureOf, noAnswer } from './failure.js';
+import { type Endpoint, proxyForEndpoint } from './endpoint.js';
+import { fromGrpcError, noResponseError } from './failure.js';
 
-export interface Attempt {
+export interface AttemptOptions {
   readonly timeoutMs: number;
   readonly token?: string | undefined;
   readonly signal?: AbortSignal | undefined;
@@ -54,7 +54,7 @@ function createClient(endpoint: Endpoint, tls: ClientTls, socket: string | undef
   const create = (address: string, options: ChannelOptions = {}): Client =>
     new Client(address, credentialsFor(endpoint, tls), { ...optionsFor(endpoint), ...options });
   if (socket !== undefined) return create(`unix:${socket}`);
-  const proxy = proxyBefore(endpoint, process.env);
+  const proxy = proxyForEndpoint(endpoint, process.env);
   if (proxy === undefined) return create(target(endpoint));
   return create(`dns:${proxy.address}`, {
     'grpc.http_connect_target': `dns:${target(endpoint)}`,
@@ -63,7 +63,7 @@ function createClient(endpoint: Endpoint, tls: ClientTls, socket: string | undef
 }
 
 /** How a client reaches its endpoints, and who observes it. */
-export interface Transport {
+export interface TransportOptions {
   /** By endpoint: a Unix socket that leads there, such as the end of an SSH tunnel. TLS still verifies the endpoint's host. */
   readonly sockets?: ReadonlyMap<string, string>;
   /** Called before each call, with the path of its gRPC method. */
@@ -74,9 +74,9 @@ export interface Transport {
 export class Channel {
   readonly endpoint: Endpoint;
   readonly #client: Client;
-  readonly #onCall: Transport['onCall'];
+  readonly #onCall: TransportOptions['onCall'];
 
-  constructor(endpoint: Endpoint, tls: ClientTls, { sockets, onCall }: Transport = {}) {
+  constructor(endpoint: Endpoint, tls: ClientTls, { sockets, onCall }: TransportOptions = {}) {
     this.#onCall = onCall;
     this.endpoint = endpoint;
     this.#client = createClient(endpoint, tls, sockets?.get(endpoint.text));
@@ -86,7 +86,7 @@ export class Channel {
   call<Shape, Response>(
     method: Method<Shape, unknown, never, Response>,
     request: Shape,
-    { timeoutMs, token, signal }: Attempt,
+    { timeoutMs, token, signal }: AttemptOptions,
   ): Promise<Response> {
     return new Promise((resolve, reject) => {
       if (signal?.aborted) return reject(brokenOff(this.endpoint, signal));
@@ -104,7 +104,7 @@ export class Channel {
         (error, response) => {
           signal?.removeEventListener('abort', abort);
           if (signal?.aborted) return reject(brokenOff(this.endpoint, signal));
-          if (error !== null) return reject(failureOf(error, this.endpoint, timeoutMs));
+          if (error !== null) return reject(fromGrpcError(error, this.endpoint, timeoutMs));
           resolve(response as Response);
         },
       );
@@ -120,7 +120,7 @@ export class Channel {
   async *stream<Shape, Response>(
     method: Method<Shape, unknown, never, Response>,
     request: Shape,
-    { timeoutMs, token, signal }: Attempt,
+    { timeoutMs, token, signal }: AttemptOptions,
   ): AsyncGenerator<Response> {
     if (signal?.aborted) throw brokenOff(this.endpoint, signal);
     this.#onCall?.(this.endpoint.text, method.path);
@@ -153,7 +153,7 @@ export class Channel {
     } catch (error) {
       if (signal?.aborted) throw brokenOff(this.endpoint, signal);
       if (late) throw silent(this.endpoint, timeoutMs);
-      throw isServiceError(error) ? failureOf(error, this.endpoint, timeoutMs) : error;
+      throw isServiceError(error) ? fromGrpcError(error, this.endpoint, timeoutMs) : error;
     } finally {
       signal?.removeEventListener('abort', abort);
       call.cancel();
@@ -180,8 +180,8 @@ const silent = ({ text }: Endpoint, timeoutMs: number): ClusterError =>
   new ClusterError('connection-failed', `${text}: no data for ${timeoutMs / 1000} s`, { endpoint: text, timeoutMs });
 
 const brokenOff = (endpoint: Endpoint, { reason }: AbortSignal): ClusterError =>
-  reason instanceof TimedOut
-    ? noAnswer(endpoint, 'in time', reason)
+  reason instanceof TimeoutError
+    ? noResponseError(endpoint, 'in time', reason)
     : new ClusterError('cancelled', `${endpoint.text}: the call was cancelled`, {
         endpoint: endpoint.text,
         cause: reason,

@@ -1,34 +1,34 @@
 import { type LeaseId, leaseId, type MemberId, memberId, type Revision, type Term, term } from '../numbers.js';
 import {
-  type AnswerHeader,
   type Bytes,
-  bytes,
   type Compare,
   type DeleteRangeResult,
-  deletion,
+  deleteOperation,
   type KeyRange,
   type KeyValue,
   type Operation,
   type PutResult,
-  put,
+  putOperation,
   type Range,
   type RangeResult,
-  range,
+  type ResponseHeader,
+  rangeOperation,
   type TxnResult,
+  toBytes,
   type WatchEvent,
   type WatchRange,
 } from '../operations/kv.js';
-import { fromId, toCount, toId } from '../wire/fields.js';
+import { bigIntToLong, int64ToBigInt, int64ToNumber } from '../wire/fields.js';
 import { etcdserverpb } from '../wire/generated/messages.js';
-import { deleteRangeMessage, putMessage, rangeMessage, txnMessage } from '../wire/requests.js';
+import { deleteRangeToProto, putToProto, rangeToProto, txnToProto } from '../wire/requests.js';
 import { deleteRangeResultOf, headerOf, putResultOf, rangeResultOf, txnResultOf } from '../wire/responses.js';
 import { clusterMethods, healthMethods, kvMethods, leaseMethods, maintenanceMethods } from '../wire/services.js';
-import { AuthCalls } from './auth-calls.js';
-import type { CallOptions, ClientTls, Transport } from './channel.js';
-import { ClusterCalls } from './cluster-calls.js';
+import { AuthClient } from './auth-calls.js';
+import type { CallOptions, ClientTls, TransportOptions } from './channel.js';
+import { FailoverCaller } from './cluster-calls.js';
 import { watch } from './watch.js';
 
-export interface ConnectOptions extends Transport {
+export interface ConnectOptions extends TransportOptions {
   /** `https://host:port`, `http://host:port` (unencrypted), or `host:port`, which is encrypted if `tls` is given. */
   readonly endpoints: readonly string[];
   readonly tls?: ClientTls;
@@ -36,11 +36,11 @@ export interface ConnectOptions extends Transport {
   readonly token?: string;
 }
 
-export type Answered<Result> = Result & { readonly header: AnswerHeader };
+export type Answered<Result> = Result & { readonly header: ResponseHeader };
 
 /** A member's status. Fields that older etcd versions do not send are '' or 0. */
 export interface MemberStatus {
-  readonly header: AnswerHeader;
+  readonly header: ResponseHeader;
   readonly version: string;
   readonly dbSize: number;
   readonly dbSizeInUse: number;
@@ -76,15 +76,15 @@ export interface MemberInfo {
 }
 
 /** A part of a snapshot. `version` is '' for etcd before 3.6, which does not send the storage version. */
-export interface SnapshotPiece {
+export interface SnapshotChunk {
   readonly bytes: Uint8Array;
   /** Bytes of the database that follow this piece. */
   readonly remaining: number;
   readonly version: string;
 }
 
-export interface KeysHash {
-  readonly header: AnswerHeader;
+export interface HashKvResult {
+  readonly header: ResponseHeader;
   /** CRC-32C */
   readonly hash: number;
   /** -1 when nothing was ever compacted. */
@@ -106,12 +106,12 @@ const healths: readonly Health[] = ['unknown', 'serving', 'not-serving'];
 /** A client for any server of etcd's v3 API, 3.4 or later. All calls throw ClusterError. */
 export class EtcdClient implements AsyncDisposable {
   /** Users, roles, permissions, and enabling auth. */
-  readonly auth: AuthCalls;
-  readonly #calls: ClusterCalls;
+  readonly auth: AuthClient;
+  readonly #calls: FailoverCaller;
 
-  private constructor(calls: ClusterCalls) {
+  private constructor(calls: FailoverCaller) {
     this.#calls = calls;
-    this.auth = new AuthCalls(calls);
+    this.auth = new AuthClient(calls);
   }
 
   /**
@@ -119,7 +119,7 @@ export class EtcdClient implements AsyncDisposable {
    * @throws ClusterError invalid-argument for an invalid endpoint
    */
   static connect({ endpoints, tls, token, ...transport }: ConnectOptions): EtcdClient {
-    return new EtcdClient(new ClusterCalls(endpoints, tls, token, transport));
+    return new EtcdClient(new FailoverCaller(endpoints, tls, token, transport));
   }
 
   get endpoints(): readonly string[] {
@@ -133,24 +133,29 @@ export class EtcdClient implements AsyncDisposable {
 
   /** Reads a single key. */
   async get(key: Bytes, options?: CallOptions): Promise<KeyValue | undefined> {
-    const { kvs } = await this.range({ key: bytes(key) }, options);
+    const { kvs } = await this.range({ key: toBytes(key) }, options);
     return kvs[0];
   }
 
   /** Omitted options have etcd's defaults: linearizable, latest revision, no limit. */
   async range(what: KeyRange & Partial<Range>, options?: CallOptions): Promise<Answered<RangeResult>> {
-    const response = await this.#calls.anywhere(kvMethods.range, rangeMessage(range(what)), 'repeatable', options);
+    const response = await this.#calls.anywhere(
+      kvMethods.range,
+      rangeToProto(rangeOperation(what)),
+      'repeatable',
+      options,
+    );
     return { ...rangeResultOf(response), header: headerOf(response.header) };
   }
 
   async put(key: Bytes, value: Bytes, options?: CallOptions): Promise<Answered<PutResult>> {
-    const response = await this.#calls.anywhere(kvMethods.put, putMessage(put(key, value)), 'once', options);
+    const response = await this.#calls.anywhere(kvMethods.put, putToProto(putOperation(key, value)), 'once', options);
     return { ...putResultOf(response), header: headerOf(response.header) };
   }
 
   /** Deletes a key or a range of keys. */
   async delete(what: Bytes | KeyRange, options?: CallOptions): Promise<Answered<DeleteRangeResult>> {
-    const request = deleteRangeMessage(deletion(what));
+    const request = deleteRangeToProto(deleteOperation(what));
     const response = await this.#calls.anywhere(kvMethods.deleteRange, request, 'once', options);
     return { ...deleteRangeResultOf(response), header: headerOf(response.header) };
   }
@@ -172,7 +177,7 @@ export class EtcdClient implements AsyncDisposable {
     },
     options?: CallOptions,
   ): Promise<Answered<TxnResult>> {
-    const request = txnMessage({ kind: 'txn', compare: [], success: [], failure: [], ...txn });
+    const request = txnToProto({ kind: 'txn', compare: [], success: [], failure: [], ...txn });
     const response = await this.#calls.anywhere(kvMethods.txn, request, 'once', options);
     return { ...txnResultOf(response), header: headerOf(response.header) };
   }
@@ -189,12 +194,12 @@ export class EtcdClient implements AsyncDisposable {
     return {
       header: headerOf(response.header),
       version: response.version,
-      dbSize: toCount(response.dbSize),
-      dbSizeInUse: toCount(response.dbSizeInUse),
-      leader: memberId(toId(response.leader)),
-      term: term(toCount(response.raftTerm)),
-      index: toCount(response.raftIndex),
-      appliedIndex: toCount(response.raftAppliedIndex),
+      dbSize: int64ToNumber(response.dbSize),
+      dbSizeInUse: int64ToNumber(response.dbSizeInUse),
+      leader: memberId(int64ToBigInt(response.leader)),
+      term: term(int64ToNumber(response.raftTerm)),
+      index: int64ToNumber(response.raftIndex),
+      appliedIndex: int64ToNumber(response.raftAppliedIndex),
       learner: response.isLearner,
       errors: response.errors,
       alarms: response.errors.flatMap(alarmIn),
@@ -204,14 +209,14 @@ export class EtcdClient implements AsyncDisposable {
   /** Ids of all leases. etcd does not record who granted them. */
   async leases(options?: CallOptions): Promise<readonly LeaseId[]> {
     const { leases } = await this.#calls.anywhere(leaseMethods.leaseLeases, {}, 'repeatable', options);
-    return leases.map(({ ID }) => leaseId(toId(ID)));
+    return leases.map(({ ID }) => leaseId(int64ToBigInt(ID)));
   }
 
   /** Undefined when the lease has expired or never existed. */
   async lease(id: LeaseId, options?: CallOptions): Promise<LeaseInfo | undefined> {
-    const request = { ID: fromId(id), keys: true };
+    const request = { ID: bigIntToLong(id), keys: true };
     const response = await this.#calls.anywhere(leaseMethods.leaseTimeToLive, request, 'repeatable', options);
-    const ttlSeconds = toCount(response.TTL);
+    const ttlSeconds = int64ToNumber(response.TTL);
     return ttlSeconds < 0 ? undefined : { id, ttlSeconds, keys: response.keys };
   }
 
@@ -223,7 +228,7 @@ export class EtcdClient implements AsyncDisposable {
       options,
     );
     return response.members.map((member) => ({
-      id: memberId(toId(member.ID)),
+      id: memberId(int64ToBigInt(member.ID)),
       name: member.name ?? '',
       peerUrls: member.peerURLs ?? [],
       clientUrls: member.clientURLs ?? [],
@@ -235,16 +240,16 @@ export class EtcdClient implements AsyncDisposable {
   async memberAdd(peerUrls: readonly string[], learner: boolean, options?: CallOptions): Promise<MemberId> {
     const request = { peerURLs: [...peerUrls], isLearner: learner };
     const { member } = await this.#calls.anywhere(clusterMethods.memberAdd, request, 'once', options);
-    return memberId(toId(member?.ID));
+    return memberId(int64ToBigInt(member?.ID));
   }
 
   async memberRemove(id: MemberId, options?: CallOptions): Promise<void> {
-    await this.#calls.anywhere(clusterMethods.memberRemove, { ID: fromId(id) }, 'once', options);
+    await this.#calls.anywhere(clusterMethods.memberRemove, { ID: bigIntToLong(id) }, 'once', options);
   }
 
   /** Changes a member's peer URLs. */
   async memberUpdate(id: MemberId, peerUrls: readonly string[], options?: CallOptions): Promise<void> {
-    const request = { ID: fromId(id), peerURLs: [...peerUrls] };
+    const request = { ID: bigIntToLong(id), peerURLs: [...peerUrls] };
     await this.#calls.anywhere(clusterMethods.memberUpdate, request, 'repeatable', options);
   }
 
@@ -254,17 +259,17 @@ export class EtcdClient implements AsyncDisposable {
    * @throws ClusterError `learner-not-ready` while it is behind the leader
    */
   async memberPromote(endpoint: string, id: MemberId, options?: CallOptions): Promise<void> {
-    await this.#calls.at(endpoint, clusterMethods.memberPromote, { ID: fromId(id) }, options);
+    await this.#calls.at(endpoint, clusterMethods.memberPromote, { ID: bigIntToLong(id) }, options);
   }
 
   /**
    * Downloads one member's store as a file that etcd's tools can restore: the database, followed by its SHA-256.
    * `timeoutMs` applies to each piece; the first one is sent after the member has written the whole file.
    */
-  async *snapshot(endpoint: string, options?: CallOptions): AsyncGenerator<SnapshotPiece> {
+  async *snapshot(endpoint: string, options?: CallOptions): AsyncGenerator<SnapshotChunk> {
     const messages = this.#calls.streamAt(endpoint, maintenanceMethods.snapshot, {}, options);
     for await (const { blob, remainingBytes, version } of messages) {
-      yield { bytes: blob, remaining: toCount(remainingBytes), version };
+      yield { bytes: blob, remaining: int64ToNumber(remainingBytes), version };
     }
   }
 
@@ -276,15 +281,15 @@ export class EtcdClient implements AsyncDisposable {
   /** Clears an alarm of `MemberStatus.alarms`. A member raises it again if its cause remains. */
   async disarm({ member, kind }: RaisedAlarm, options?: CallOptions): Promise<void> {
     const action = etcdserverpb.AlarmRequest.AlarmAction.DEACTIVATE;
-    const request = { action, memberID: fromId(member), alarm: etcdserverpb.AlarmType[kind] };
+    const request = { action, memberID: bigIntToLong(member), alarm: etcdserverpb.AlarmType[kind] };
     await this.#calls.anywhere(maintenanceMethods.alarm, request, 'repeatable', options);
   }
 
   /** Checksum of one member's keys and their history up to a revision, which is equal on all members. */
-  async hashKeys(endpoint: string, at?: Revision, options?: CallOptions): Promise<KeysHash> {
+  async hashKeys(endpoint: string, at?: Revision, options?: CallOptions): Promise<HashKvResult> {
     const response = await this.#calls.at(endpoint, maintenanceMethods.hashKV, { revision: at ?? 0 }, options);
     const { hash, compactRevision, header } = response;
-    return { hash, compactRevision: toCount(compactRevision), header: headerOf(header) };
+    return { hash, compactRevision: int64ToNumber(compactRevision), header: headerOf(header) };
   }
 
   /** Queries gRPC's health service of one member, which does not check the quorum. */

@@ -1,6 +1,6 @@
 import { ClusterError, type ClusterErrorCode } from '../errors.js';
 import type { Method } from '../wire/method.js';
-import { type CallOptions, Channel, type ClientTls, type Transport } from './channel.js';
+import { type CallOptions, Channel, type ClientTls, type TransportOptions } from './channel.js';
 import { parseEndpoint } from './endpoint.js';
 
 /** Whether the request may be sent twice. */
@@ -39,7 +39,7 @@ function noneAnswered(errors: readonly ClusterError[]): ClusterError {
 }
 
 /** Sends calls to the endpoint that answered last, then to the others. */
-export class ClusterCalls {
+export class FailoverCaller {
   token: string | undefined;
   readonly #channels: readonly Channel[];
   #preferred = 0;
@@ -49,7 +49,7 @@ export class ClusterCalls {
     endpoints: readonly string[],
     tls: ClientTls | undefined,
     token: string | undefined,
-    transport?: Transport,
+    transport?: TransportOptions,
   ) {
     if (endpoints.length === 0) throw new ClusterError('invalid-argument', 'no endpoints specified');
     this.token = token;

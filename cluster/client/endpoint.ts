@@ -100,7 +100,7 @@ interface HttpProxy {
 }
 
 /** Undefined without a proxy, or if its variable is not an http URL. */
-export function proxyBefore(endpoint: Endpoint, environment: Environment): HttpProxy | undefined {
+export function proxyForEndpoint(endpoint: Endpoint, environment: Environment): HttpProxy | undefined {
   const variable = variables.find((name) => environment[name]);
   if (variable === undefined) return undefined;
   const host = endpoint.host.toLowerCase();

@@ -1,6 +1,6 @@
 import { status as grpc, type ServiceError } from '@grpc/grpc-js';
-import { ClusterError, type ClusterErrorCode, codeOfText } from '../errors.js';
-import { type Endpoint, proxyBefore } from './endpoint.js';
+import { ClusterError, type ClusterErrorCode, errorCodeFromMessage } from '../errors.js';
+import { type Endpoint, proxyForEndpoint } from './endpoint.js';
 
 interface Reason {
   readonly pattern: RegExp;
@@ -63,7 +63,7 @@ function connectionFailed(endpoint: Endpoint, details: string, sent: boolean, ca
   const candidates = endpoint.secure ? [hungUp, ...reasons] : reasons;
   const known = candidates.find(({ pattern }) => pattern.test(details));
   const said = known?.reason ?? (lastError.exec(details)?.[1] ?? details).trim();
-  const proxy = proxyBefore(endpoint, process.env);
+  const proxy = proxyForEndpoint(endpoint, process.env);
   const reason = proxy === undefined ? said : `by the proxy ${proxy.url} (${proxy.variable}): ${said}`;
   const hint =
     proxy === undefined
@@ -80,7 +80,7 @@ function connectionFailed(endpoint: Endpoint, details: string, sent: boolean, ca
 }
 
 /** @param when for example `within 5 s` */
-export const noAnswer = ({ text }: Endpoint, when: string, cause: unknown): ClusterError =>
+export const noResponseError = ({ text }: Endpoint, when: string, cause: unknown): ClusterError =>
   new ClusterError('timeout', `${text}: no response ${when}`, {
     endpoint: text,
     hint: 'check that a majority of the members is running',
@@ -100,9 +100,9 @@ const tooLarge = /received message larger than max/i;
  * Converts the error of a call. For connection-failed, `details.sent` is false when the request cannot have reached the
  * server, so that it is safe to send it to another one.
  */
-export function failureOf(error: ServiceError, endpoint: Endpoint, timeoutMs: number): ClusterError {
+export function fromGrpcError(error: ServiceError, endpoint: Endpoint, timeoutMs: number): ClusterError {
   const { code, details } = error;
-  const known = codeOfText(details);
+  const known = errorCodeFromMessage(details);
   const where = { endpoint: endpoint.text, grpcCode: code };
   if (tooLarge.test(details)) return new ClusterError('request-too-large', details, { ...where, cause: error });
   if (known !== undefined) return new ClusterError(known, details, { ...where, cause: error });
@@ -110,7 +110,7 @@ export function failureOf(error: ServiceError, endpoint: Endpoint, timeoutMs: nu
     case grpc.UNAVAILABLE:
       return connectionFailed(endpoint, details, !notSent(details), error);
     case grpc.DEADLINE_EXCEEDED:
-      if (!neverConnected(details)) return noAnswer(endpoint, `within ${timeoutMs / 1000} s`, error);
+      if (!neverConnected(details)) return noResponseError(endpoint, `within ${timeoutMs / 1000} s`, error);
       return connectionFailed(endpoint, `no connection within ${timeoutMs / 1000} s`, false, error);
   }
   const plain = plainCodes.get(code) ?? 'remote';

@@ -1,13 +1,13 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { ClusterError, codeOfText } from '../errors.js';
+import { ClusterError, errorCodeFromMessage } from '../errors.js';
 import { revision } from '../numbers.js';
 import type { WatchEvent, WatchRange } from '../operations/kv.js';
-import { keyRangeFields, toCount } from '../wire/fields.js';
+import { int64ToNumber, keyRangeFields } from '../wire/fields.js';
 import { type etcdserverpb, mvccpb } from '../wire/generated/messages.js';
 import { headerOf, keyValueOf } from '../wire/responses.js';
 import { watchMethods } from '../wire/services.js';
 import type { CallOptions } from './channel.js';
-import { type ClusterCalls, retryableCodes } from './cluster-calls.js';
+import { type FailoverCaller, retryableCodes } from './cluster-calls.js';
 
 /** While a cluster restarts its members answer again within seconds. */
 const retriesMax = 50;
@@ -19,7 +19,7 @@ const retryPauseMs = 200;
  * @throws ClusterError `permission-denied`, `compacted`, `cancelled`, `connection-failed` when no member answers
  */
 export async function* watch(
-  calls: ClusterCalls,
+  calls: FailoverCaller,
   { from, ...range }: WatchRange,
   options: CallOptions = {},
 ): AsyncGenerator<readonly WatchEvent[]> {
@@ -60,11 +60,11 @@ const eventOf = ({ type, kv }: mvccpb.Event.$Properties): WatchEvent => ({
 /** A watch that can not begin, or not continue, is answered like any other, and says why. */
 function refuseCanceled({ canceled, cancelReason, compactRevision }: etcdserverpb.WatchResponse.$Properties): void {
   if (!canceled) return;
-  const compacted = toCount(compactRevision);
+  const compacted = int64ToNumber(compactRevision);
   const said = (cancelReason ?? '').replace(/^rpc error: code = \w+ desc = /, '');
   if (compacted > 0) {
     const hint = `watch from revision ${compacted} on`;
     throw new ClusterError('compacted', `revisions before ${compacted} are compacted`, { compacted, hint });
   }
-  throw new ClusterError(codeOfText(said) ?? 'watch-canceled', said || 'the server canceled the watch');
+  throw new ClusterError(errorCodeFromMessage(said) ?? 'watch-canceled', said || 'the server canceled the watch');
 }

@@ -1,4 +1,4 @@
-export { effectiveGates, type FeatureGate, type FeatureGates } from './flags/feature-gates.js';
+export { type FeatureGate, type FeatureGates, implementedFeatureGates } from './flags/feature-gates.js';
 export { type FlagGroup, type FlagHelp, flagHelp } from './flags/flags.js';
 export type { AutoCompaction, FlagFinding, InitialMember, LogRotation } from './flags/texts.js';
 export type { LogConfig, TlsConfig } from './member-config.js';

@@ -3,10 +3,10 @@ import type { AllowedNames, CertificateRules } from '../tls/certificate-rules.js
 import type { TlsFiles } from '../tls/pair.js';
 import type { TlsProtocol } from '../tls/protocol.js';
 import { checkDataFlags, checkFlags } from './checks/checks.js';
-import { idleGates } from './flags/feature-gates.js';
+import { ignoredFeatureGates } from './flags/feature-gates.js';
 import { type FlagValues, initialCluster } from './flags/flags.js';
-import { parseAutoCompaction, parseLogRotation, refuseFlags } from './flags/texts.js';
-import { type ReadFlags, readFileFlags, readFlags } from './sources/values.js';
+import { parseAutoCompaction, parseLogRotation, throwFlagFindings } from './flags/texts.js';
+import { type ParsedFlags, readFileFlags, readFlags } from './sources/values.js';
 import type { Environment } from './sources/written-flags.js';
 import type { ConfigFile } from './sources/yaml-settings.js';
 
@@ -25,8 +25,11 @@ export function readMemberConfig(
 ): { readonly config: MemberConfig; readonly warnings: readonly string[] } {
   const read = file === undefined ? readFlags(args, environment) : readFileFlags(file, args, environment);
   checkFlags(read);
-  if (read.findings.length > 0) refuseFlags(read.findings);
-  return { config: memberConfig(read), warnings: [...read.warnings, ...idleGates(read.values['feature-gates'])] };
+  if (read.findings.length > 0) throwFlagFindings(read.findings);
+  return {
+    config: memberConfig(read),
+    warnings: [...read.warnings, ...ignoredFeatureGates(read.values['feature-gates'])],
+  };
 }
 
 /** The settings that identify a member and its folders, needed to create its data before it starts. */
@@ -39,11 +42,11 @@ export type MemberDataConfig = Pick<
 export function readMemberDataConfig(args: readonly string[]): MemberDataConfig {
   const read = readFlags(args, {});
   checkDataFlags(read);
-  if (read.findings.length > 0) refuseFlags(read.findings);
+  if (read.findings.length > 0) throwFlagFindings(read.findings);
   return memberConfig(read);
 }
 
-const memberConfig = ({ values }: ReadFlags) => ({
+const memberConfig = ({ values }: ParsedFlags) => ({
   name: values.name,
   dataDir: values['data-dir'] || `${values.name}.etcd`,
   /** Undefined when the log is in the data folder. */

@@ -21,7 +21,7 @@ interface BacklogParts {
  * Proposals that raft has not accepted yet, because there is no leader or leadership is being transferred. Their
  * callers have deadlines.
  */
-export class Backlog {
+export class ProposalBacklog {
   readonly #parts: BacklogParts;
   #commands: readonly Proposal[] = [];
   #changes: readonly Proposal[] = [];

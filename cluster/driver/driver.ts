@@ -2,12 +2,12 @@ import type { Cancel } from '../clock.js';
 import { ClusterError, messageOf } from '../errors.js';
 import { RateLimitedLog } from '../logger.js';
 import { type Index, type MemberId, noMember } from '../numbers.js';
-import type { Entry, Message, RaftStatus, Ready, SnapshotMark } from '../raft/types.js';
-import { Backlog } from './backlog.js';
-import { install } from './installation.js';
-import type { DriverOptions, DriverParts, Leadership, Proposal } from './parts.js';
-import { StateCommits } from './state-commits.js';
-import { Turns } from './turns.js';
+import type { Entry, Message, RaftStatus, Ready, SnapshotMetadata } from '../raft/types.js';
+import { ProposalBacklog } from './backlog.js';
+import { installSnapshot } from './installation.js';
+import type { DriverDependencies, DriverOptions, Leadership, Proposal } from './parts.js';
+import { StateCommitter } from './state-commits.js';
+import { TurnScheduler } from './turns.js';
 
 const contradiction = "the leader's log contradicts an entry that is committed here";
 const lateHeartbeat =
@@ -18,12 +18,12 @@ const lateHeartbeat =
  * together in one turn, so that a burst becomes one batch: one append, one message per peer, one sync.
  */
 export class Driver {
-  readonly #parts: DriverParts;
+  readonly #parts: DriverDependencies;
   readonly #options: DriverOptions;
-  readonly #commits: StateCommits;
-  readonly #backlog: Backlog;
+  readonly #commits: StateCommitter;
+  readonly #backlog: ProposalBacklog;
   readonly #log: RateLimitedLog;
-  readonly #turns: Turns;
+  readonly #turns: TurnScheduler;
   readonly #cancels: Cancel[] = [];
   #inbox: Message[] = [];
   #stoppedPeers: MemberId[] = [];
@@ -36,12 +36,12 @@ export class Driver {
   #leadership: Leadership;
   #lastTickAt: number;
 
-  constructor(parts: DriverParts, options: DriverOptions) {
+  constructor(parts: DriverDependencies, options: DriverOptions) {
     this.#parts = parts;
     this.#options = options;
     const { snapshots } = parts;
-    this.#backlog = new Backlog(parts);
-    this.#commits = new StateCommits(
+    this.#backlog = new ProposalBacklog(parts);
+    this.#commits = new StateCommitter(
       {
         ...parts,
         copiesUnderWay: () => snapshots.underWay > 0,
@@ -49,7 +49,7 @@ export class Driver {
       },
       options,
     );
-    this.#turns = new Turns(parts.clock, () => this.#takeTurn());
+    this.#turns = new TurnScheduler(parts.clock, () => this.#takeTurn());
     this.#leadership = leadershipOf(parts.raft);
     this.#lastTickAt = parts.clock.now();
     this.#log = new RateLimitedLog(parts.logger, 10_000, () => parts.clock.now());
@@ -278,7 +278,7 @@ export class Driver {
     );
   }
 
-  #install(ready: Ready, mark: SnapshotMark): void {
+  #install(ready: Ready, mark: SnapshotMetadata): void {
     this.#installing = true;
     const writesBefore = this.#lastWrite;
     const underWay = async () => {
@@ -290,7 +290,7 @@ export class Driver {
       this.#installing = false;
       this.#turns.wake();
     };
-    this.#lastWrite = install(this.#parts, ready, mark, underWay, () => this.#stopped)
+    this.#lastWrite = installSnapshot(this.#parts, ready, mark, underWay, () => this.#stopped)
       .then(done)
       .catch((error: unknown) => this.fail(error));
   }

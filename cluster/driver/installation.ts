@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
-import type { Ready, SnapshotMark } from '../raft/types.js';
-import type { DriverParts } from './parts.js';
+import type { Ready, SnapshotMetadata } from '../raft/types.js';
+import type { DriverDependencies } from './parts.js';
 
 /**
  * Replaces state and log by a received snapshot. The driver's turns are suspended until this is done, and input is
  * queued. Returns false when the driver was stopped meanwhile.
  */
-export async function install(
-  { log, raft, network, snapshots, logger }: DriverParts,
+export async function installSnapshot(
+  { log, raft, network, snapshots, logger }: DriverDependencies,
   { hardState, entries, committed, afterDurable }: Ready,
-  mark: SnapshotMark,
+  mark: SnapshotMetadata,
   /** Resolves when pending writes to state and log are finished. */
   underWay: () => Promise<unknown>,
   isStopped: () => boolean,

@@ -1,5 +1,5 @@
 import type { Index } from '../numbers.js';
-import type { Entry, Membership, SnapshotMark } from '../raft/types.js';
+import type { Entry, Membership, SnapshotMetadata } from '../raft/types.js';
 
 export interface StateMachine {
   /** The last entry applied, in memory. */
@@ -18,5 +18,5 @@ export interface StateMachine {
   /** Writes a copy of the state to `file`, and returns the index of the last entry in it. */
   copyTo(file: string): Promise<Index>;
   /** Replaces the whole state by the copy in `file`, which is moved or deleted. */
-  replaceBy(file: string, mark: SnapshotMark): Promise<void>;
+  replaceBy(file: string, mark: SnapshotMetadata): Promise<void>;
 }

@@ -9,11 +9,11 @@ import type { PeerNetwork } from '../peers/network.js';
 import type { Raft } from '../raft/raft.js';
 import type { Entry, Role } from '../raft/types.js';
 import type { StateMachine } from './machine.js';
-import type { Reads } from './reads.js';
-import type { Snapshots } from './snapshots.js';
-import type { TrimOptions } from './state-commits.js';
+import type { LinearizableReads } from './reads.js';
+import type { SnapshotFiles } from './snapshots.js';
+import type { LogCompactionOptions } from './state-commits.js';
 
-export interface DriverOptions extends TrimOptions {
+export interface DriverOptions extends LogCompactionOptions {
   readonly tickMs: number;
   /** How long applied changes may wait before they are committed to disk. */
   readonly commitMs: number;
@@ -23,13 +23,13 @@ export interface DriverOptions extends TrimOptions {
   readonly slowApplyMs: number;
 }
 
-export interface DriverParts {
+export interface DriverDependencies {
   readonly raft: Raft;
   readonly log: Log;
   readonly machine: StateMachine;
   readonly network: PeerNetwork;
-  readonly snapshots: Snapshots;
-  readonly reads: Reads;
+  readonly snapshots: SnapshotFiles;
+  readonly reads: LinearizableReads;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly measures: Measures;

@@ -4,12 +4,12 @@ import type { Consensus, ConsensusStatus } from '../consensus.js';
 import { ClusterError } from '../errors.js';
 import { Measures } from '../measures.js';
 import { majorityOf } from '../members/reconfiguration.js';
-import { type ClusterId, idText, type MemberId, noMember } from '../numbers.js';
-import { type Action, type Caller, entryKindOf, type Outcome } from '../operations/action.js';
-import type { Proposals } from '../proposals.js';
+import { type ClusterId, formatHexId, type MemberId, noMember } from '../numbers.js';
+import { type Action, type ActionOutcome, type Caller, entryKindOf } from '../operations/action.js';
+import type { PendingProposals } from '../proposals.js';
 import type { Driver } from './driver.js';
 import type { StateMachine } from './machine.js';
-import type { Reads } from './reads.js';
+import type { LinearizableReads } from './reads.js';
 
 export interface ConsensusLimits {
   readonly electionMs: number;
@@ -25,8 +25,8 @@ export interface ConsensusLimits {
 interface ConsensusParts {
   readonly driver: Driver;
   readonly machine: StateMachine;
-  readonly proposals: Proposals;
-  readonly reads: Reads;
+  readonly proposals: PendingProposals;
+  readonly reads: LinearizableReads;
   readonly clock: Clock;
   readonly clusterId: ClusterId;
   readonly memberId: MemberId;
@@ -54,7 +54,7 @@ export class RaftConsensus implements Consensus {
     this.#stopSweeping = parts.clock.every(limits.sweepMs, () => this.#sweep());
   }
 
-  async propose(action: Action, caller: Caller | undefined, signal?: AbortSignal): Promise<Outcome> {
+  async propose(action: Action, caller: Caller | undefined, signal?: AbortSignal): Promise<ActionOutcome> {
     const { driver, proposals, clock } = this.#parts;
     this.#admit(proposals.size);
     const id = proposals.nextId();
@@ -83,7 +83,7 @@ export class RaftConsensus implements Consensus {
       if (clock.now() >= deadline || (to !== memberId && connections.connectedMs(to) === 0)) {
         throw new ClusterError(
           'timeout-leader-transfer',
-          `member ${idText(to)} did not become leader: it may be unreachable or behind`,
+          `member ${formatHexId(to)} did not become leader: it may be unreachable or behind`,
         );
       }
       await new Promise<void>((resolve) => void clock.after(transferPollMs, resolve));

@@ -1,7 +1,7 @@
 import { ClusterError } from '../errors.js';
 import { Measures } from '../measures.js';
 import type { Index } from '../numbers.js';
-import type { ReadGrant } from '../raft/types.js';
+import type { ReadState } from '../raft/types.js';
 
 interface Waiter {
   readonly deadline: number;
@@ -23,7 +23,7 @@ interface Grant {
  * Linearizable reads until they may be served (thesis 6.4):
  * waiting -> asked (one raft read index for all waiting reads) -> granted at an index -> that index is applied.
  */
-export class Reads {
+export class LinearizableReads {
   readonly #asked = new Map<number, Round>();
   readonly #retryMs: number;
   readonly #measures: Measures;
@@ -64,7 +64,7 @@ export class Reads {
     return this.#context;
   }
 
-  granted(grants: readonly ReadGrant[]): void {
+  granted(grants: readonly ReadState[]): void {
     for (const { context, index } of grants) {
       const round = this.#asked.get(context);
       if (round === undefined) continue;

@@ -5,10 +5,10 @@ import type { Log } from '../log/log.js';
 import { nodeDisk } from '../log/node-disk.js';
 import { index, type MemberId, memberId, noMember, term } from '../numbers.js';
 import type { PeerNetwork } from '../peers/network.js';
-import type { HardState, SnapshotMark } from '../raft/types.js';
+import type { HardState, SnapshotMetadata } from '../raft/types.js';
 import type { StateMachine } from './machine.js';
 
-const stateFile = (mark: SnapshotMark) => `received-${mark.index}.db`;
+const stateFile = (mark: SnapshotMetadata) => `received-${mark.index}.db`;
 const receivedFile = /^received-(\d+)\.db$/;
 const markFile = 'installing.json';
 
@@ -19,7 +19,7 @@ const markFile = 'installing.json';
  *   keep      received-INDEX.db is ready; raft decides whether to install it
  *   install   write installing.json; state <- received-INDEX.db; log <- mark; remove installing.json
  */
-export class Snapshots {
+export class SnapshotFiles {
   readonly #outgoing: string;
   readonly #incoming: string;
   readonly #machine: StateMachine;
@@ -56,12 +56,12 @@ export class Snapshots {
     }
   }
 
-  async keep(mark: SnapshotMark, file: string): Promise<void> {
+  async keep(mark: SnapshotMetadata, file: string): Promise<void> {
     await mkdir(this.#incoming, { recursive: true, mode: 0o700 });
     await rename(file, join(this.#incoming, stateFile(mark)));
   }
 
-  async install(mark: SnapshotMark, hardState: HardState): Promise<void> {
+  async install(mark: SnapshotMetadata, hardState: HardState): Promise<void> {
     const intent = join(this.#incoming, markFile);
     await writeFile(`${intent}.new`, encodeMark(mark), { mode: 0o600, flush: true });
     await rename(`${intent}.new`, intent);
@@ -90,7 +90,7 @@ export class Snapshots {
     await rm(this.#outgoing, { recursive: true, force: true });
   }
 
-  async #interrupted(): Promise<SnapshotMark | undefined> {
+  async #interrupted(): Promise<SnapshotMetadata | undefined> {
     try {
       return decodeMark(await readFile(join(this.#incoming, markFile), 'utf8'));
     } catch (error) {
@@ -100,7 +100,7 @@ export class Snapshots {
   }
 
   /** Removes the files of a finished installation and of older copies; a newer copy may have arrived meanwhile. */
-  async #forget(installed: SnapshotMark): Promise<void> {
+  async #forget(installed: SnapshotMetadata): Promise<void> {
     await rm(join(this.#incoming, markFile), { force: true });
     for (const name of await readdir(this.#incoming)) {
       const at = receivedFile.exec(name)?.[1];
@@ -109,7 +109,7 @@ export class Snapshots {
   }
 }
 
-const encodeMark = (mark: SnapshotMark): string =>
+const encodeMark = (mark: SnapshotMetadata): string =>
   JSON.stringify({
     index: mark.index,
     term: mark.term,
@@ -118,7 +118,7 @@ const encodeMark = (mark: SnapshotMark): string =>
     learners: mark.membership.learners.map(String),
   });
 
-function decodeMark(text: string): SnapshotMark {
+function decodeMark(text: string): SnapshotMetadata {
   const {
     index: at,
     term: atTerm,

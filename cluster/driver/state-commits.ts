@@ -12,7 +12,7 @@ interface StateCommitParts {
   onFailure(error: unknown): void;
 }
 
-export interface TrimOptions {
+export interface LogCompactionOptions {
   /** The log is compacted once it has this many durable applied entries more than `catchUpEntries`. */
   readonly snapshotEntries: number;
   /** Number of durable entries kept for followers that are slightly behind. */
@@ -20,12 +20,12 @@ export interface TrimOptions {
 }
 
 /** Commits applied changes to disk, one batch at a time, and compacts the log up to the durable index. */
-export class StateCommits {
+export class StateCommitter {
   readonly #parts: StateCommitParts;
-  readonly #options: TrimOptions;
+  readonly #options: LogCompactionOptions;
   #underWay: Promise<void> | undefined;
 
-  constructor(parts: StateCommitParts, options: TrimOptions) {
+  constructor(parts: StateCommitParts, options: LogCompactionOptions) {
     this.#parts = parts;
     this.#options = options;
   }

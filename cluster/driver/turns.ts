@@ -11,7 +11,7 @@ const busyInputs = 3;
  *     idle    append arrives ▸ turn ▸ its reply is sent │
  *     busy    append, 9 proposals, 2 replies arrive ▸ turn │ its messages are sent, further input arrives ▸ turn │ …
  */
-export class Turns {
+export class TurnScheduler {
   readonly #clock: Pick<Clock, 'immediate' | 'microtask'>;
   readonly #take: () => void;
   #isDue = false;

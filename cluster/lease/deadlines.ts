@@ -1,6 +1,6 @@
 import type { LeaseId } from '../numbers.js';
-import type { LeaseRemains } from '../operations/action.js';
-import type { Lease, LeaseFollower } from './leases.js';
+import type { LeaseCheckpoint } from '../operations/action.js';
+import type { Lease, LeaseObserver } from './leases.js';
 
 /**
  * Remaining times of leases longer than this are stored in the log at this interval, so that a new leader does not
@@ -19,16 +19,16 @@ interface Timer {
   wakesAt: number;
 }
 
-export interface Due {
+export interface DueLeases {
   readonly expired: readonly LeaseId[];
-  readonly checkpoints: readonly LeaseRemains[];
+  readonly checkpoints: readonly LeaseCheckpoint[];
 }
 
 /**
  * The expiry times of leases, by the leader's clock; followers have none. Renewing a lease only changes its deadline.
  * Its position in the heap is corrected when it comes up there, so a renewal costs a single lookup.
  */
-export class Deadlines implements LeaseFollower {
+export class LeaseDeadlines implements LeaseObserver {
   readonly #now: () => number;
   readonly #timers = new Map<LeaseId, Timer>();
   readonly #heap = new Heap<Timer>((a, b) => a.wakesAt < b.wakesAt);
@@ -113,10 +113,10 @@ export class Deadlines implements LeaseFollower {
    * Returns up to `max` leases that have expired or need a checkpoint. Expired ones are returned only once, unless
    * postponed.
    */
-  due(max: number): Due {
+  due(max: number): DueLeases {
     const now = this.#now();
     const expired: LeaseId[] = [];
-    const checkpoints: LeaseRemains[] = [];
+    const checkpoints: LeaseCheckpoint[] = [];
     while (expired.length + checkpoints.length < max) {
       const timer = this.#heap.first;
       if (timer === undefined || timer.wakesAt > now) break;
@@ -160,7 +160,7 @@ export class Deadlines implements LeaseFollower {
     this.#heap.push(timer);
   }
 
-  #checkpoint(timer: Timer, now: number): LeaseRemains {
+  #checkpoint(timer: Timer, now: number): LeaseCheckpoint {
     const leftMs = timer.deadline - now;
     timer.checkpointed = true;
     timer.checkpointAt = leftMs > checkpointMs ? now + checkpointMs : Number.POSITIVE_INFINITY;

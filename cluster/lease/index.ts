@@ -1,4 +1,4 @@
-export { Deadlines } from './deadlines.js';
+export { LeaseDeadlines } from './deadlines.js';
 export { LeaseKeeper } from './keeper.js';
-export { checkLeaseSeconds, type Lease, type LeaseFollower, Leases } from './leases.js';
+export { checkLeaseTtl, type Lease, type LeaseObserver, Leases } from './leases.js';
 export { Lessor } from './lessor.js';

@@ -5,17 +5,17 @@ import { type LeaseId, type MemberId, noMember } from '../numbers.js';
 import type { Caller } from '../operations/action.js';
 import type { Lease } from './leases.js';
 import {
-  type AnsweringParts,
-  answerAsLeader,
   ConfirmedLeadership,
-  decodeAnswers,
-  decodeQuestions,
-  encodeAnswers,
-  encodeQuestions,
-  type LeaseQuestion,
+  decodeLeaseRequests,
+  decodeLeaseResponses,
+  encodeLeaseRequests,
+  encodeLeaseResponses,
+  handleLeaseRequests,
+  type LeaseHandlerDependencies,
+  type LeaseRequest,
 } from './questions.js';
 
-interface KeeperParts extends Omit<AnsweringParts, 'leadership'> {
+interface KeeperParts extends Omit<LeaseHandlerDependencies, 'leadership'> {
   readonly consensus: Pick<Consensus, 'linearize' | 'status'>;
   readonly ask: (leader: MemberId, questions: Uint8Array) => Promise<Uint8Array>;
   readonly clock: Clock;
@@ -26,7 +26,7 @@ interface KeeperParts extends Omit<AnsweringParts, 'leadership'> {
 }
 
 interface Waiter {
-  readonly question: LeaseQuestion;
+  readonly question: LeaseRequest;
   readonly deadline: number;
   resolve(seconds: number | undefined): void;
   reject(error: unknown): void;
@@ -91,7 +91,7 @@ export class LeaseKeeper {
 
   /** Answers requests from another member that considers this one the leader. @throws ClusterError not-leader */
   async answer(questions: Uint8Array): Promise<Uint8Array> {
-    return encodeAnswers(await this.#asLeader(decodeQuestions(questions)));
+    return encodeLeaseResponses(await this.#asLeader(decodeLeaseRequests(questions)));
   }
 
   /** Rejects all new requests at once, and waiting ones when they are next processed. */
@@ -99,7 +99,7 @@ export class LeaseKeeper {
     this.#refusal = reason;
   }
 
-  async #ask(question: LeaseQuestion): Promise<number | undefined> {
+  async #ask(question: LeaseRequest): Promise<number | undefined> {
     if (this.#refusal !== undefined) throw this.#refusal;
     if (this.#waiting >= waitingMax)
       throw new ClusterError('too-many-requests', `${this.#waiting} lease requests are waiting`);
@@ -169,12 +169,12 @@ export class LeaseKeeper {
     }
   }
 
-  async #answersTo(questions: readonly LeaseQuestion[]) {
+  async #answersTo(questions: readonly LeaseRequest[]) {
     const { consensus, ask } = this.#parts;
     const { leader, memberId } = consensus.status();
     if (leader === noMember) throw new ClusterError('no-leader', 'there is no leader');
     if (leader === memberId) return this.#asLeader(questions);
-    const answers = decodeAnswers(await ask(leader, encodeQuestions(questions)));
+    const answers = decodeLeaseResponses(await ask(leader, encodeLeaseRequests(questions)));
     // The caller must be identified again here, so this member first applies the user and role changes that the leader
     // has applied.
     const isStale = answers.some((answer) => answer.kind === 'refused' && answer.error.code === 'auth-old-revision');
@@ -182,8 +182,8 @@ export class LeaseKeeper {
     return answers;
   }
 
-  #asLeader(questions: readonly LeaseQuestion[]) {
-    return answerAsLeader({ leadership: this.#leadership, ...this.#parts }, questions);
+  #asLeader(questions: readonly LeaseRequest[]) {
+    return handleLeaseRequests({ leadership: this.#leadership, ...this.#parts }, questions);
   }
 
   #again(waiters: readonly Waiter[], error: ClusterError): void {

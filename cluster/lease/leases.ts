@@ -1,7 +1,7 @@
-import { asBuffer, eightBytes } from '../bytes.js';
+import { asBuffer, encodeUint64 } from '../bytes.js';
 import { ClusterError } from '../errors.js';
-import { idText, type LeaseId, leaseId, noLease } from '../numbers.js';
-import { leaseSecondsMax } from '../operations/action.js';
+import { formatHexId, type LeaseId, leaseId, noLease } from '../numbers.js';
+import { maxLeaseTtlSeconds } from '../operations/action.js';
 import type { Table, TableSource } from '../tables.js';
 
 export interface Lease {
@@ -13,7 +13,7 @@ export interface Lease {
 }
 
 /** Is notified of changes of the leases. Belongs to a single member, not to the replicated state. */
-export interface LeaseFollower {
+export interface LeaseObserver {
   granted(lease: Lease): void;
   revoked(id: LeaseId): void;
   /** All leases were replaced by those of a snapshot. */
@@ -25,20 +25,20 @@ export interface LeaseFollower {
  * keys.
  */
 export class Leases {
-  readonly #follower: LeaseFollower | undefined;
+  readonly #follower: LeaseObserver | undefined;
   #rows: Table;
 
-  constructor(tables: TableSource, follower?: LeaseFollower) {
+  constructor(tables: TableSource, follower?: LeaseObserver) {
     this.#follower = follower;
     this.#rows = tables('leases');
   }
 
   has(id: LeaseId): boolean {
-    return id !== noLease && this.#rows.get(eightBytes(id)) !== undefined;
+    return id !== noLease && this.#rows.get(encodeUint64(id)) !== undefined;
   }
 
   get(id: LeaseId): Lease | undefined {
-    const row = id === noLease ? undefined : this.#rows.get(eightBytes(id));
+    const row = id === noLease ? undefined : this.#rows.get(encodeUint64(id));
     return row && leaseOf(id, row);
   }
 
@@ -49,8 +49,8 @@ export class Leases {
   /** @throws ClusterError lease-exists, lease-ttl-too-large, lease-not-found (for id 0) */
   grant(id: LeaseId, seconds: number): void {
     if (id === noLease) throw notFound(id);
-    checkLeaseSeconds(seconds);
-    if (this.has(id)) throw new ClusterError('lease-exists', `lease ${idText(id)} already exists`, { lease: id });
+    checkLeaseTtl(seconds);
+    if (this.has(id)) throw new ClusterError('lease-exists', `lease ${formatHexId(id)} already exists`, { lease: id });
     const lease = { id, seconds, remainingSeconds: 0 };
     this.#put(lease);
     this.#follower?.granted(lease);
@@ -64,7 +64,7 @@ export class Leases {
   }
 
   remove(id: LeaseId): void {
-    this.#rows.delete(eightBytes(id));
+    this.#rows.delete(encodeUint64(id));
     this.#follower?.revoked(id);
   }
 
@@ -80,19 +80,19 @@ export class Leases {
   }
 
   #put({ id, seconds, remainingSeconds }: Lease): void {
-    this.#rows.put(eightBytes(id), Buffer.concat([eightBytes(seconds), eightBytes(remainingSeconds)]));
+    this.#rows.put(encodeUint64(id), Buffer.concat([encodeUint64(seconds), encodeUint64(remainingSeconds)]));
   }
 }
 
 /** @throws ClusterError lease-ttl-too-large */
-export function checkLeaseSeconds(seconds: number): void {
-  if (seconds <= leaseSecondsMax) return;
-  const message = `a TTL of ${seconds} s exceeds the limit of ${leaseSecondsMax} s`;
+export function checkLeaseTtl(seconds: number): void {
+  if (seconds <= maxLeaseTtlSeconds) return;
+  const message = `a TTL of ${seconds} s exceeds the limit of ${maxLeaseTtlSeconds} s`;
   throw new ClusterError('lease-ttl-too-large', message, { seconds });
 }
 
 const notFound = (id: LeaseId): ClusterError =>
-  new ClusterError('lease-not-found', `lease ${idText(id)} does not exist`, { lease: id });
+  new ClusterError('lease-not-found', `lease ${formatHexId(id)} does not exist`, { lease: id });
 
 function leaseOf(id: LeaseId, row: Uint8Array): Lease {
   const bytes = asBuffer(row);

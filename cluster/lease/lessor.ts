@@ -4,12 +4,12 @@ import type { Logger } from '../logger.js';
 import type { LeaseMeasures } from '../measures.js';
 import type { LeaseId, Term } from '../numbers.js';
 import type { LeaseAction } from '../operations/action.js';
-import type { Deadlines } from './deadlines.js';
+import type { LeaseDeadlines } from './deadlines.js';
 import type { Leases } from './leases.js';
 
 interface LessorParts {
   readonly leases: Leases;
-  readonly deadlines: Deadlines;
+  readonly deadlines: LeaseDeadlines;
   /** Number of keys attached to a lease; may stop counting at `max`. */
   readonly countKeysOf: (lease: LeaseId, max: number) => number;
   /** Resolves once the action is applied here. */

@@ -1,16 +1,16 @@
 import type { Clock } from '../clock.js';
 import type { Consensus } from '../consensus.js';
-import { ClusterError, codeNamed } from '../errors.js';
+import { ClusterError, parseErrorCode } from '../errors.js';
 import type { LeaseMeasures } from '../measures.js';
 import { authRevision, type LeaseId, leaseId, type Term } from '../numbers.js';
 import type { Caller } from '../operations/action.js';
-import { fromId, toCount, toId } from '../wire/fields.js';
+import { bigIntToLong, int64ToBigInt, int64ToNumber } from '../wire/fields.js';
 import { quorate } from '../wire/generated/messages.js';
-import type { Deadlines } from './deadlines.js';
+import type { LeaseDeadlines } from './deadlines.js';
 import type { Lessor } from './lessor.js';
 
 /** A request that only the leader can answer. */
-export interface LeaseQuestion {
+export interface LeaseRequest {
   /** `renew` restarts the lease; `remaining` only returns the remaining time. */
   readonly kind: 'renew' | 'remaining';
   readonly id: LeaseId;
@@ -26,28 +26,28 @@ type LeaseResponse =
 
 const none = -1;
 
-export const encodeQuestions = (questions: readonly LeaseQuestion[]): Uint8Array =>
+export const encodeLeaseRequests = (questions: readonly LeaseRequest[]): Uint8Array =>
   quorate.LeaseQuestions.encode({
     questions: questions.map(({ kind, id, caller }) => ({
-      id: fromId(id),
+      id: bigIntToLong(id),
       renew: kind === 'renew',
       ...(caller && { user: caller.user, authRevision: caller.authRevision }),
     })),
   }).finish();
 
 /** @throws ClusterError invalid-argument */
-export const decodeQuestions = (bytes: Uint8Array): readonly LeaseQuestion[] =>
+export const decodeLeaseRequests = (bytes: Uint8Array): readonly LeaseRequest[] =>
   readable(() => quorate.LeaseQuestions.decode(bytes)).questions.map(({ id, renew, user, authRevision: at }) => ({
     kind: renew ? 'renew' : 'remaining',
-    id: leaseId(toId(id)),
-    caller: toCount(at) === 0 ? undefined : { user: user ?? '', authRevision: authRevision(toCount(at)) },
+    id: leaseId(int64ToBigInt(id)),
+    caller: int64ToNumber(at) === 0 ? undefined : { user: user ?? '', authRevision: authRevision(int64ToNumber(at)) },
   }));
 
-export const encodeAnswers = (answers: readonly LeaseResponse[]): Uint8Array =>
+export const encodeLeaseResponses = (answers: readonly LeaseResponse[]): Uint8Array =>
   quorate.LeaseAnswers.encode({ answers: answers.map(answerMessage) }).finish();
 
 /** @throws ClusterError invalid-argument */
-export const decodeAnswers = (bytes: Uint8Array): readonly LeaseResponse[] =>
+export const decodeLeaseResponses = (bytes: Uint8Array): readonly LeaseResponse[] =>
   readable(() => quorate.LeaseAnswers.decode(bytes)).answers.map(answerOf);
 
 function answerMessage(answer: LeaseResponse): quorate.LeaseAnswers.Answer.$Properties {
@@ -62,9 +62,9 @@ function answerMessage(answer: LeaseResponse): quorate.LeaseAnswers.Answer.$Prop
 }
 
 function answerOf({ seconds, ending, code, text }: quorate.LeaseAnswers.Answer.$Properties): LeaseResponse {
-  if (code) return { kind: 'refused', error: new ClusterError(codeNamed(code) ?? 'remote', text ?? '') };
+  if (code) return { kind: 'refused', error: new ClusterError(parseErrorCode(code) ?? 'remote', text ?? '') };
   if (ending) return { kind: 'ending' };
-  const left = toCount(seconds);
+  const left = int64ToNumber(seconds);
   return { kind: 'seconds', seconds: left === none ? undefined : left };
 }
 
@@ -76,9 +76,9 @@ function readable<Message>(decode: () => Message): Message {
   }
 }
 
-export interface AnsweringParts {
+export interface LeaseHandlerDependencies {
   readonly lessor: Lessor;
-  readonly deadlines: Deadlines;
+  readonly deadlines: LeaseDeadlines;
   readonly leadership: ConfirmedLeadership;
   readonly measures?: LeaseMeasures | undefined;
   /** @throws ClusterError when the caller may not keep the lease alive */
@@ -90,9 +90,9 @@ export interface AnsweringParts {
  * successor does not know of (etcd#20418). Renewals may rely on a recent read index, time-to-live requests need a new one.
  * @throws ClusterError not-leader, and what `linearize` throws
  */
-export async function answerAsLeader(
-  { lessor, deadlines, leadership, check, measures }: AnsweringParts,
-  questions: readonly LeaseQuestion[],
+export async function handleLeaseRequests(
+  { lessor, deadlines, leadership, check, measures }: LeaseHandlerDependencies,
+  questions: readonly LeaseRequest[],
 ): Promise<readonly LeaseResponse[]> {
   const term = lessor.leading();
   const onlyRenewals = questions.every(({ kind }) => kind === 'renew');
@@ -116,7 +116,7 @@ export async function answerAsLeader(
   });
 }
 
-function refusalOf(check: AnsweringParts['check'], { caller, id }: LeaseQuestion): ClusterError | undefined {
+function refusalOf(check: LeaseHandlerDependencies['check'], { caller, id }: LeaseRequest): ClusterError | undefined {
   try {
     check(caller, id);
     return undefined;

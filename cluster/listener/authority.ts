@@ -3,7 +3,7 @@
 
 import type { Socket } from 'node:net';
 import { Duplex, pipeline, Transform } from 'node:stream';
-import { type Frame, firstFrame, flags, headBytes, prefaceBytes, types } from './frames.js';
+import { type Frame, firstFrame, frameFlags, frameTypes, http2FrameHeaderBytes, prefaceBytes } from './frames.js';
 
 const priorityBytes = 5;
 /**
@@ -13,8 +13,8 @@ const priorityBytes = 5;
 const instead = Buffer.from('\u0004etcd');
 
 function invalidAuthorityIn({ bytes, type, flags: set }: Frame): Span | undefined {
-  if (type !== types.headers || (set & flags.padded) !== 0) return undefined;
-  return invalidAuthority(bytes, headBytes + ((set & flags.priority) === 0 ? 0 : priorityBytes));
+  if (type !== frameTypes.headers || (set & frameFlags.padded) !== 0) return undefined;
+  return invalidAuthority(bytes, http2FrameHeaderBytes + ((set & frameFlags.priority) === 0 ? 0 : priorityBytes));
 }
 
 export const hasInvalidAuthority = (frame: Frame): boolean => invalidAuthorityIn(frame) !== undefined;
@@ -23,7 +23,7 @@ function withValidAuthority(frame: Frame): Buffer {
   const found = invalidAuthorityIn(frame);
   if (found === undefined) return frame.bytes;
   const fixed = Buffer.concat([frame.bytes.subarray(0, found.from), instead, frame.bytes.subarray(found.to)]);
-  fixed.writeUIntBE(fixed.length - headBytes, 0, 3);
+  fixed.writeUIntBE(fixed.length - http2FrameHeaderBytes, 0, 3);
   return fixed;
 }
 
@@ -41,7 +41,7 @@ export function withValidAuthorities(socket: Socket, frameBytesMax: number): Dup
         this.push(withValidAuthority(frame));
         rest = rest.subarray(frame.bytes.length);
       }
-      done(rest.length > headBytes + frameBytesMax ? new Error('a frame is too large') : null);
+      done(rest.length > http2FrameHeaderBytes + frameBytesMax ? new Error('a frame is too large') : null);
     },
   });
   const stream = Duplex.from({ readable: pipeline(socket, readable, () => stream.destroy()), writable: socket });

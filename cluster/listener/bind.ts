@@ -1,7 +1,7 @@
 import type { AddressInfo, Server } from 'node:net';
 import type { Address } from '../address.js';
 import { ClusterError } from '../errors.js';
-import { portHolder } from './port-holder.js';
+import { findPortOwner } from './port-holder.js';
 
 /**
  * Binds the server to an address and returns the port. As in etcd, `localhost` means 127.0.0.1, and 0.0.0.0 all addresses of this
@@ -27,7 +27,7 @@ export async function bind(server: Server, address: Address): Promise<number> {
 async function refusal(address: Address, cause: NodeJS.ErrnoException): Promise<ClusterError> {
   const { text: url, port, host } = address;
   if (cause.code === 'EADDRINUSE') {
-    const holder = await portHolder(port);
+    const holder = await findPortOwner(port);
     const by = holder === undefined ? 'another process' : holder;
     const hint = 'stop that process, or use another port for this member';
     return new ClusterError('address-in-use', `${url} is in use by ${by}`, { url, holder, hint, cause });

@@ -4,7 +4,15 @@ import { getPackedSettings, type Settings } from 'node:http2';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { hasInvalidAuthority, withValidAuthorities } from './authority.js';
-import { connectionFrame, type Frame, firstFrame, flags, headBytes, prefaceBytes, types } from './frames.js';
+import {
+  connectionFrame,
+  type Frame,
+  firstFrame,
+  frameFlags,
+  frameTypes,
+  http2FrameHeaderBytes,
+  prefaceBytes,
+} from './frames.js';
 
 /** Enough for the headers of the first request, and for data that a client sends before it has read our settings. */
 const bytesMax = 128 * 1024;
@@ -13,7 +21,7 @@ const usualFrameBytesMax = 16_384;
 
 /** Go's clients send empty settings, and then wait for the server's. */
 const waits = ({ bytes, type, flags: set }: Frame, unread: Buffer): boolean =>
-  type === types.settings && set === 0 && bytes.length === headBytes && unread.length === 0;
+  type === frameTypes.settings && set === 0 && bytes.length === http2FrameHeaderBytes && unread.length === 0;
 
 /**
  * Reads a connection up to its first request, and puts back what the client has sent. Clients that do not wait for the server are
@@ -45,22 +53,22 @@ export function awaitFirstRequest(socket: Socket, settings: Settings, answerMs: 
       }
       kept.push(unread);
       unread = Buffer.alloc(0);
-      socket.write(connectionFrame(types.settings, 0, getPackedSettings(settings)));
+      socket.write(connectionFrame(frameTypes.settings, 0, getPackedSettings(settings)));
     };
     const handle = (frame: Frame): void => {
       const { bytes, type, flags: set } = frame;
-      const isPing = type === types.ping && set === 0 && bytes.length === headBytes + pingBytes;
-      if (!isAnswered && type === types.settings && set === flags.ack) {
+      const isPing = type === frameTypes.ping && set === 0 && bytes.length === http2FrameHeaderBytes + pingBytes;
+      if (!isAnswered && type === frameTypes.settings && set === frameFlags.ack) {
         // Node does not expect it.
         isAnswered = true;
         clearTimeout(timer);
       } else if (isPing && first === undefined && !socket.writableNeedDrain) {
-        socket.write(connectionFrame(types.ping, flags.ack, bytes.subarray(headBytes)));
+        socket.write(connectionFrame(frameTypes.ping, frameFlags.ack, bytes.subarray(http2FrameHeaderBytes)));
       } else {
         // Copied, so that a small frame does not keep a large chunk in memory.
         kept.push(Buffer.from(bytes));
         keptBytes += bytes.length;
-        if (type !== types.windowUpdate) first ??= frame;
+        if (type !== frameTypes.windowUpdate) first ??= frame;
       }
     };
     const take = (chunk: Buffer): void => {

@@ -1,9 +1,9 @@
 // The framing of HTTP/2 (RFC 9113 4.1, 6).
 
-export const types = { headers: 1, settings: 4, ping: 6, windowUpdate: 8 } as const;
-export const flags = { ack: 1, padded: 8, priority: 32 } as const;
+export const frameTypes = { headers: 1, settings: 4, ping: 6, windowUpdate: 8 } as const;
+export const frameFlags = { ack: 1, padded: 8, priority: 32 } as const;
 export const prefaceBytes = 24;
-export const headBytes = 9;
+export const http2FrameHeaderBytes = 9;
 
 export interface Frame {
   /** With its head. */
@@ -14,8 +14,8 @@ export interface Frame {
 
 /** The first frame in `bytes`; undefined until it is complete. */
 export function firstFrame(bytes: Buffer): Frame | undefined {
-  if (bytes.length < headBytes) return undefined;
-  const end = headBytes + bytes.readUIntBE(0, 3);
+  if (bytes.length < http2FrameHeaderBytes) return undefined;
+  const end = http2FrameHeaderBytes + bytes.readUIntBE(0, 3);
   return bytes.length < end ? undefined : { bytes: bytes.subarray(0, end), type: bytes[3] ?? 0, flags: bytes[4] ?? 0 };
 }
 

@@ -9,7 +9,7 @@ const preface = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');
  * Detects the HTTP version of a connection by its first bytes, and puts them back. Undefined when the connection ended,
  * failed or sent nothing in time.
  */
-export function httpVersionOf(socket: Socket, timeoutMs: number): Promise<HttpVersion | undefined> {
+export function detectHttpVersion(socket: Socket, timeoutMs: number): Promise<HttpVersion | undefined> {
   return new Promise((resolve) => {
     let seen: Buffer = Buffer.alloc(0);
     const settle = (version: HttpVersion | undefined): void => {

@@ -8,17 +8,17 @@ import type { Settings } from 'node:http2';
 import { createServer as createPlainServer, type Server, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { createServer as createTlsServer, type TLSSocket, type Server as TlsServer } from 'node:tls';
-import { type Address, addressOn, remoteOf } from '../address.js';
+import { type Address, remoteHostPort, withPort } from '../address.js';
 import { ClusterError } from '../errors.js';
 import { type Logger, RateLimitedLog } from '../logger.js';
-import { Admission, type Refusal } from '../tls/admission.js';
-import { keepChains, keepChainsWhereLost } from '../tls/certificate-id.js';
+import { type CertificateRejection, TlsAdmissionControl } from '../tls/admission.js';
+import { cachePeerChains, cachePeerChainsIfNeeded } from '../tls/certificate-id.js';
 import type { CertificateRules } from '../tls/certificate-rules.js';
-import { handshakeFailure, isHangUp } from '../tls/handshake-failures.js';
+import { describeHandshakeFailure, isHangUp } from '../tls/handshake-failures.js';
 import type { TlsMaterial } from '../tls/material.js';
 import { bind } from './bind.js';
 import { awaitFirstRequest } from './first-request.js';
-import { type HttpVersion, httpVersionOf } from './http-version.js';
+import { detectHttpVersion, type HttpVersion } from './http-version.js';
 
 interface ListenerTls {
   readonly material: TlsMaterial;
@@ -95,7 +95,7 @@ export class Listener {
   readonly #open = new Set<Socket>();
   /** HTTP/2 connections before their first request. */
   readonly #unused = new Set<Socket>();
-  readonly #admission: Admission | undefined;
+  readonly #admission: TlsAdmissionControl | undefined;
   readonly #stopReloading: () => void;
   #address: Address;
 
@@ -106,7 +106,7 @@ export class Listener {
   static async open(options: ListenerOptions): Promise<Listener> {
     const listener = new Listener(options);
     const port = await bind(listener.#server, options.address);
-    listener.#address = addressOn(options.address, port);
+    listener.#address = withPort(options.address, port);
     return listener;
   }
 
@@ -118,7 +118,7 @@ export class Listener {
     this.#http1 = http1Server(options, this.#limits);
     if (options.address.secure) {
       const server = this.#tlsServer();
-      this.#admission = admissionOf(options, () => keepChains(server));
+      this.#admission = admissionOf(options, () => cachePeerChains(server));
       const material = this.#material();
       this.#server = server;
       this.#stopReloading = material.onChange(() => server.setSecureContext(material.options));
@@ -177,7 +177,7 @@ export class Listener {
       handshakeTimeout: this.#limits.handshakeMs,
       noDelay: true,
     });
-    keepChainsWhereLost(server);
+    cachePeerChainsIfNeeded(server);
     server.on('secureConnection', (socket) => this.#secured(socket));
     server.on('tlsClientError', (error, socket) => this.#failed(error, socket));
     return server;
@@ -222,7 +222,7 @@ export class Listener {
     });
   }
 
-  #settle(socket: TLSSocket, refusal: Refusal | undefined): void {
+  #settle(socket: TLSSocket, refusal: CertificateRejection | undefined): void {
     // Over TLS, HTTP/2 is only used when negotiated by ALPN (RFC 9113 3.2).
     if (refusal === undefined) this.#serve(socket, socket.alpnProtocol === 'h2' ? 'h2' : 'http/1.1');
     else this.#refuse(socket, refusal);
@@ -232,7 +232,7 @@ export class Listener {
     return `rejected connection on ${this.#options.endpoint ?? 'client'} endpoint`;
   }
 
-  #refuse(socket: TLSSocket, refusal: Refusal): void {
+  #refuse(socket: TLSSocket, refusal: CertificateRejection): void {
     const remote = remoteOfClosed(socket);
     const fields = { 'remote-addr': remote, url: this.#address.text, ...refusal };
     this.#log.warn(this.#rejected, fields, `${refusal.serial} ${refusal.reason}`);
@@ -240,7 +240,7 @@ export class Listener {
   }
 
   async #sniff(socket: Socket): Promise<void> {
-    const version = await httpVersionOf(socket, this.#limits.handshakeMs);
+    const version = await detectHttpVersion(socket, this.#limits.handshakeMs);
     if (version === undefined) {
       socket.destroy();
       return;
@@ -275,16 +275,19 @@ export class Listener {
     socket.destroy();
     if (isHangUp(error, socket)) this.#options.logger.debug('a client left during the TLS handshake', fields);
     else {
-      const reason = handshakeFailure(error, socket);
+      const reason = describeHandshakeFailure(error, socket);
       const host = fields['remote-addr'].replace(/:\d+$/, '');
       this.#log.warn(this.#rejected, { ...fields, reason }, `${host} ${reason}`);
     }
   }
 }
 
-const admissionOf = ({ tls, endpoint, logger }: ListenerOptions, onLostChain: () => void): Admission | undefined =>
+const admissionOf = (
+  { tls, endpoint, logger }: ListenerOptions,
+  onLostChain: () => void,
+): TlsAdmissionControl | undefined =>
   tls?.requireClientCertificate === true
-    ? new Admission({
+    ? new TlsAdmissionControl({
         material: tls.material,
         rules: tls.rules ?? {},
         forMembers: endpoint === 'peer',
@@ -298,7 +301,7 @@ const hostPortOf = (socket: Socket): string => `${socket.remoteAddress} ${socket
 // A closed TLS socket has no remote address any more; the TCP socket below it does. Node offers no other access to it.
 function remoteOfClosed(socket: TLSSocket & { readonly _parent?: Socket }): string {
   const known = socket.remoteAddress === undefined ? socket._parent : socket;
-  return known?.remoteAddress === undefined ? 'unknown' : remoteOf(known);
+  return known?.remoteAddress === undefined ? 'unknown' : remoteHostPort(known);
 }
 
 function http1Server({ serveHttp1, serveUpgrade }: ListenerOptions, limits: ListenerLimits): HttpServer {

@@ -7,13 +7,13 @@ import { basename } from 'node:path';
 const listening = '0A';
 
 /** Returns `name (pid N)`, or undefined on other systems and for other users' processes. */
-export async function portHolder(port: number): Promise<string | undefined> {
+export async function findPortOwner(port: number): Promise<string | undefined> {
   const tables = await Promise.all(['/proc/net/tcp', '/proc/net/tcp6'].map(textOf));
   return holderOf(inodesOf(tables, port));
 }
 
 /** The same for a socket name in the abstract namespace, without its leading zero byte. */
-export async function abstractSocketHolder(name: string): Promise<string | undefined> {
+export async function findAbstractSocketOwner(name: string): Promise<string | undefined> {
   const rows = (await textOf('/proc/net/unix')).split('\n').map((line) => line.trim().split(/\s+/));
   // The kernel shows zero bytes as @, also those that pad the name.
   const named = rows.filter((fields) => fields[7]?.replace(/@+$/, '') === `@${name}`);

@@ -1,8 +1,8 @@
 import type { Entry } from '../raft/types.js';
 import {
+  alignTo8,
   entryFieldBytes,
   entryKindNumber,
-  padded,
   type RecordKind,
   recordChecksum,
   recordHeaderBytes,
@@ -13,7 +13,7 @@ import {
 const wordSize = 2 ** 32;
 
 /** Records that are written together to one place of a segment. The buffer is reused for later batches. */
-export class Batch {
+export class RecordBatch {
   #bytes: Buffer<ArrayBuffer>;
   #length = 0;
   #start = 0;
@@ -69,7 +69,7 @@ export class Batch {
 
   #open(bodyBytes: number, kind: RecordKind, detail: number): number {
     const at = this.#length;
-    const end = at + padded(recordHeaderBytes + bodyBytes);
+    const end = at + alignTo8(recordHeaderBytes + bodyBytes);
     if (end > this.#bytes.length) this.#grow(end);
     this.#bytes.writeUInt32LE(bodyBytes, at + 4);
     this.#bytes.writeUInt32LE(this.#start, at + 8);
@@ -84,7 +84,7 @@ export class Batch {
     const end = at + recordHeaderBytes + bodyBytes;
     const checksum = recordChecksum(this.#bytes.subarray(at + 4, end), this.#salt, this.#start + at);
     this.#bytes.writeUInt32LE(checksum, at);
-    this.#length = padded(end);
+    this.#length = alignTo8(end);
     this.#bytes.fill(0, end, this.#length);
     return checksum;
   }

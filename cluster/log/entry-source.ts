@@ -1,7 +1,7 @@
 import type { Entry } from '../raft/types.js';
 import type { EntryTable } from './entry-table.js';
-import { logDamaged } from './failures.js';
-import { entryFields, RecordReader } from './record-reader.js';
+import { logDamagedError } from './failures.js';
+import { decodeEntryFields, RecordReader } from './record-reader.js';
 import { entryKindOf, entryRecordBytes } from './records.js';
 
 const windowBytesMax = 1 << 20;
@@ -33,10 +33,13 @@ function readRun(table: EntryTable, cache: EntryCache, from: number, to: number,
   for (let index = from; index < end; index += 1) {
     const offset = table.offset(index);
     const record = reader.at(offset);
-    const fields = record && entryFields(record.body);
+    const fields = record && decodeEntryFields(record.body);
     const kind = record && entryKindOf(record.detail);
     if (fields?.index !== index || fields.term !== table.term(index) || kind === undefined)
-      throw logDamaged(segment.path, `entry ${index}, at offset ${offset}, can no longer be read`, { offset, index });
+      throw logDamagedError(segment.path, `entry ${index}, at offset ${offset}, can no longer be read`, {
+        offset,
+        index,
+      });
     // Same field order as in raft, so that V8 gives all entries one hidden class.
     entries.push({ index: fields.index, term: fields.term, kind, data: fields.data });
   }

@@ -12,8 +12,8 @@ export class EntryTable {
   #skipped = 0;
   #offsets = new Uint32Array(initialCapacity);
   #lengths = new Uint32Array(initialCapacity);
-  #terms = new Runs<Term>();
-  #segments = new Runs<Segment>();
+  #terms = new RunLengthMap<Term>();
+  #segments = new RunLengthMap<Segment>();
 
   constructor(first: Index) {
     this.#first = first;
@@ -64,8 +64,8 @@ export class EntryTable {
     this.#first = first;
     this.#count = 0;
     this.#skipped = 0;
-    this.#terms = new Runs();
-    this.#segments = new Runs();
+    this.#terms = new RunLengthMap();
+    this.#segments = new RunLengthMap();
   }
 
   term(index: number): Term | undefined {
@@ -103,7 +103,7 @@ export class EntryTable {
 }
 
 /** Stores values that stay the same over many indexes, such as terms and segments, as runs. */
-export class Runs<Value> {
+export class RunLengthMap<Value> {
   readonly #runs: { readonly from: number; readonly value: Value }[] = [];
 
   /** Sets the value for all indexes from `from` on. */

@@ -4,7 +4,7 @@ const rebuildHint =
   'do not repair the file; if the cluster has a quorum without this member, remove its data and let it be rebuilt from the others, otherwise restore the cluster from a snapshot';
 
 /** The log contains something that it cannot have written, or lacks something that it has written. */
-export const logDamaged = (
+export const logDamagedError = (
   path: string,
   message: string,
   details: Readonly<Record<string, unknown>> = {},
@@ -33,7 +33,7 @@ function diskFailure(cause: unknown, path: string, doing: string, bytes: number)
 }
 
 /** Runs one disk operation. A failure names the file, the operation and the number of bytes. */
-export async function attempt<Result>(
+export async function runDiskOperation<Result>(
   path: string,
   doing: string,
   bytes: number,

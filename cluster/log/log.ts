@@ -3,14 +3,27 @@ import { join } from 'node:path';
 import type { Disk } from '../disk.js';
 import { ClusterError } from '../errors.js';
 import { type Index, type Term, index as toIndex } from '../numbers.js';
-import type { Entry, HardState, LogView, SnapshotMark } from '../raft/types.js';
+import type { Entry, HardState, LogView, SnapshotMetadata } from '../raft/types.js';
 import { EntryCache, readEntries } from './entry-source.js';
 import type { EntryTable } from './entry-table.js';
-import { attempt } from './failures.js';
-import { encodeHardState, encodeMark, entryRecordBytes, hardStateRecordBytes, recordKinds } from './records.js';
-import { type Content, createContent, recover } from './recovery.js';
-import { cacheBytesOf, type LogOptions, preallocationOf, readHead, type Segment, sequenceOf } from './segment.js';
-import { type HeadContent, Removals, Writer } from './writer.js';
+import { runDiskOperation } from './failures.js';
+import {
+  encodeHardState,
+  encodeSnapshotMetadata,
+  entryRecordBytes,
+  hardStateRecordBytes,
+  recordKinds,
+} from './records.js';
+import { createEmptyLog, type LogContents, recoverLog } from './recovery.js';
+import {
+  cacheBytesOf,
+  type LogOptions,
+  parseSegmentSequence,
+  preallocationOf,
+  readSegmentHeader,
+  type Segment,
+} from './segment.js';
+import { LogWriter, type SegmentHeaderState, SegmentRemover } from './writer.js';
 
 export type { LogOptions };
 
@@ -26,30 +39,30 @@ export class Log implements LogView {
   readonly #identity: Uint8Array;
   readonly #table: EntryTable;
   readonly #cache: EntryCache;
-  readonly #writer: Writer;
-  readonly #removals: Removals;
+  readonly #writer: LogWriter;
+  readonly #removals: SegmentRemover;
   #segments: readonly Segment[];
   #hardState: HardState;
-  #mark: SnapshotMark;
+  #mark: SnapshotMetadata;
   #closed: Promise<void> | undefined;
 
-  private constructor(disk: Disk, folder: string, content: Content, options: LogOptions) {
+  private constructor(disk: Disk, folder: string, content: LogContents, options: LogOptions) {
     const { segments, current } = content;
     this.#folder = folder;
     this.#identity = content.identity;
     this.#table = content.table;
     this.#cache = new EntryCache(cacheBytesOf(options));
     this.#segments = segments;
-    this.#removals = new Removals(disk, folder);
+    this.#removals = new SegmentRemover(disk, folder);
     this.#hardState = content.hardState;
     this.#mark = content.mark;
     const onWritten = (): void => this.#cache.trim((entry) => this.#isWritten(entry.index));
-    this.#writer = new Writer({ disk, folder, ahead: preallocationOf(options), onWritten }, current);
+    this.#writer = new LogWriter({ disk, folder, ahead: preallocationOf(options), onWritten }, current);
   }
 
   /** Whether the folder contains a log. */
   static async exists(disk: Disk, folder: string): Promise<boolean> {
-    return (await disk.list(folder)).some((name) => sequenceOf(name) !== undefined);
+    return (await disk.list(folder)).some((name) => parseSegmentSequence(name) !== undefined);
   }
 
   /**
@@ -60,12 +73,12 @@ export class Log implements LogView {
     disk: Disk,
     folder: string,
     identity: Uint8Array,
-    mark: SnapshotMark,
+    mark: SnapshotMetadata,
     options: LogOptions = {},
   ): Promise<Log> {
     if (await Log.exists(disk, folder))
       throw new ClusterError('data-dir-refused', `${folder} already contains a log`, { folder });
-    return new Log(disk, folder, await createContent(disk, folder, identity, mark, preallocationOf(options)), options);
+    return new Log(disk, folder, await createEmptyLog(disk, folder, identity, mark, preallocationOf(options)), options);
   }
 
   /**
@@ -73,7 +86,7 @@ export class Log implements LogView {
    * @throws ClusterError `log-damaged` with path and offset; `data-dir-refused` for another format version or a missing log.
    */
   static async open(disk: Disk, folder: string, options: LogOptions = {}): Promise<Log> {
-    const { content, obsolete } = await recover(disk, folder, preallocationOf(options));
+    const { content, obsolete } = await recoverLog(disk, folder, preallocationOf(options));
     const log = new Log(disk, folder, content, options);
     for (const path of obsolete) log.#removals.addFile(path);
     log.#removals.addSegments(log.#releasable());
@@ -83,12 +96,12 @@ export class Log implements LogView {
 
   /** Reads the identity of the log in a folder without reading the whole log. @throws ClusterError as `open` */
   static async identityIn(disk: Disk, folder: string): Promise<Uint8Array> {
-    const newest = (await disk.list(folder)).filter((name) => sequenceOf(name) !== undefined).at(-1);
+    const newest = (await disk.list(folder)).filter((name) => parseSegmentSequence(name) !== undefined).at(-1);
     if (newest === undefined) throw new ClusterError('data-dir-refused', `${folder} contains no log`, { folder });
     const path = join(folder, newest);
-    const file = await attempt(path, 'opening', 0, () => disk.open(path, { create: false }));
+    const file = await runDiskOperation(path, 'opening', 0, () => disk.open(path, { create: false }));
     try {
-      return readHead(path, file).head.identity;
+      return readSegmentHeader(path, file).head.identity;
     } finally {
       await file.close();
     }
@@ -109,7 +122,7 @@ export class Log implements LogView {
     return this.#writer.failure;
   }
 
-  mark(): SnapshotMark {
+  mark(): SnapshotMetadata {
     return this.#mark;
   }
 
@@ -160,12 +173,12 @@ export class Log implements LogView {
   }
 
   /** Drops the entries up to `mark.index`, which a snapshot contains. Resolves when their segments are removed. */
-  async compact(mark: SnapshotMark): Promise<void> {
+  async compact(mark: SnapshotMetadata): Promise<void> {
     const refusal = this.#refusal();
     if (refusal !== undefined) throw refusal;
     if (mark.index <= this.#mark.index) return;
     assert(this.#table.term(mark.index) === mark.term, `the log has no entry ${mark.index} of term ${mark.term}`);
-    this.#writer.add(recordKinds.mark, encodeMark(mark));
+    this.#writer.add(recordKinds.mark, encodeSnapshotMetadata(mark));
     this.#mark = mark;
     this.#table.dropThrough(mark.index);
     this.#cache.dropThrough(mark.index);
@@ -179,7 +192,7 @@ export class Log implements LogView {
    * Replaces the log by an empty one after `mark`, because a snapshot was installed. A crash leaves either the old log
    * or the new one.
    */
-  async reset(mark: SnapshotMark, hardState: HardState): Promise<void> {
+  async reset(mark: SnapshotMetadata, hardState: HardState): Promise<void> {
     const refusal = this.#refusal();
     if (refusal !== undefined) throw refusal;
     this.#mark = mark;
@@ -231,7 +244,7 @@ export class Log implements LogView {
     this.#segments = [...this.#segments, this.#writer.beginSegment(this.#headContent(), false)];
   }
 
-  #headContent(): HeadContent {
+  #headContent(): SegmentHeaderState {
     return { last: this.#table.last, identity: this.#identity, hardState: this.#hardState, mark: this.#mark };
   }
 

@@ -157,7 +157,7 @@ class MeasuredFile implements DiskFile {
 }
 
 /** Wraps a disk and measures how long its writes and syncs take. */
-export const measuredDisk = (disk: Disk, measures: Measures, onSlowSync: OnSlowSync): Disk => ({
+export const instrumentDisk = (disk: Disk, measures: Measures, onSlowSync: OnSlowSync): Disk => ({
   ...disk,
   open: async (path, options) => new MeasuredFile(await disk.open(path, options), measures, onSlowSync),
 });

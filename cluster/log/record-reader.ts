@@ -1,8 +1,8 @@
 import type { DiskFile } from '../disk.js';
 import { type Index, type Term, index as toIndex, term as toTerm } from '../numbers.js';
-import { entryFieldBytes, padded, recordChecksum, recordHeaderBytes, recordSignature } from './records.js';
+import { alignTo8, entryFieldBytes, recordChecksum, recordHeaderBytes, recordSignature } from './records.js';
 
-export interface FoundRecord {
+export interface LogRecord {
   readonly kind: number;
   /** The kind of entry, see records.ts. */
   readonly detail: number;
@@ -32,7 +32,7 @@ export class RecordReader {
   }
 
   /** Returns undefined when there is no complete record with a valid checksum at `offset`. */
-  at(offset: number): FoundRecord | undefined {
+  at(offset: number): LogRecord | undefined {
     const header = this.#buffered(offset, recordHeaderBytes);
     if (header < 0 || this.#window.readUInt16LE(header + 14) !== recordSignature) return undefined;
     const total = recordHeaderBytes + this.#window.readUInt32LE(header + 4);
@@ -47,7 +47,7 @@ export class RecordReader {
       batch: window.readUInt32LE(start + 8),
       body: window.subarray(start + recordHeaderBytes, start + total),
       checksum,
-      end: offset + padded(total),
+      end: offset + alignTo8(total),
     };
   }
 
@@ -81,7 +81,7 @@ interface EntryFields {
 }
 
 /** Returns undefined when the body is too short for an entry. */
-export function entryFields(body: Buffer): EntryFields | undefined {
+export function decodeEntryFields(body: Buffer): EntryFields | undefined {
   if (body.length < entryFieldBytes) return undefined;
   return {
     index: toIndex(body.readUInt32LE(0) + body.readUInt32LE(4) * wordSize),

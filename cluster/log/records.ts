@@ -16,7 +16,7 @@
 
 import { crc32c } from '@node-rs/crc32';
 import { type Index, memberId, index as toIndex, term as toTerm } from '../numbers.js';
-import type { EntryKind, HardState, SnapshotMark } from '../raft/types.js';
+import type { EntryKind, HardState, SnapshotMetadata } from '../raft/types.js';
 
 export const formatVersion = 1;
 export const magic = Buffer.from('quorlog\n', 'latin1');
@@ -42,18 +42,19 @@ const entryKinds: readonly EntryKind[] = ['command', 'empty', 'membership'];
 export const entryKindNumber = (kind: EntryKind): number => entryKinds.indexOf(kind);
 export const entryKindOf = (number: number): EntryKind | undefined => entryKinds[number];
 
-export const padded = (bytes: number): number => (bytes + 7) & ~7;
+export const alignTo8 = (bytes: number): number => (bytes + 7) & ~7;
 /** The size in a segment of an entry with `dataBytes` of data. */
-export const entryRecordBytes = (dataBytes: number): number => padded(recordHeaderBytes + entryFieldBytes + dataBytes);
+export const entryRecordBytes = (dataBytes: number): number =>
+  alignTo8(recordHeaderBytes + entryFieldBytes + dataBytes);
 
-export const hardStateRecordBytes = padded(recordHeaderBytes + 24);
+export const hardStateRecordBytes = alignTo8(recordHeaderBytes + 24);
 
 /** `covered`: the record from its length field to the end of its body. */
 export const recordChecksum = (covered: Uint8Array, salt: number, offset: number): number =>
   crc32c(covered, (salt + offset) >>> 0);
 
 /** Each segment repeats the log's state, so that earlier segments can be removed. */
-export interface Head {
+export interface SegmentHeader {
   readonly sequence: number;
   /** The offset where the previous segment's records end; 0 when there is none. */
   readonly previousEnd: number;
@@ -63,7 +64,7 @@ export interface Head {
   readonly last: Index;
   readonly identity: Uint8Array;
   readonly hardState: HardState;
-  readonly mark: SnapshotMark;
+  readonly mark: SnapshotMetadata;
 }
 
 const putHardState = (fields: FieldWriter, state: HardState): FieldWriter =>
@@ -75,10 +76,10 @@ const takeHardState = (fields: FieldReader): HardState => ({
   commit: toIndex(fields.number()),
 });
 
-const putMark = (fields: FieldWriter, { index, term, membership }: SnapshotMark): FieldWriter =>
+const putMark = (fields: FieldWriter, { index, term, membership }: SnapshotMetadata): FieldWriter =>
   fields.number(index).number(term).ids(membership.voters).ids(membership.outgoing).ids(membership.learners);
 
-const takeMark = (fields: FieldReader): SnapshotMark => ({
+const takeMark = (fields: FieldReader): SnapshotMetadata => ({
   index: toIndex(fields.number()),
   term: toTerm(fields.number()),
   membership: {
@@ -90,10 +91,10 @@ const takeMark = (fields: FieldReader): SnapshotMark => ({
 
 export const encodeHardState = (state: HardState): Uint8Array => putHardState(new FieldWriter(), state).done();
 export const decodeHardState = (body: Uint8Array): HardState => takeHardState(new FieldReader(body));
-export const encodeMark = (mark: SnapshotMark): Uint8Array => putMark(new FieldWriter(), mark).done();
-export const decodeMark = (body: Uint8Array): SnapshotMark => takeMark(new FieldReader(body));
+export const encodeSnapshotMetadata = (mark: SnapshotMetadata): Uint8Array => putMark(new FieldWriter(), mark).done();
+export const decodeSnapshotMetadata = (body: Uint8Array): SnapshotMetadata => takeMark(new FieldReader(body));
 
-export function encodeHead(head: Head): Uint8Array {
+export function encodeSegmentHeader(head: SegmentHeader): Uint8Array {
   const fields = new FieldWriter()
     .number(head.sequence)
     .number(head.previousEnd)
@@ -102,7 +103,7 @@ export function encodeHead(head: Head): Uint8Array {
   return putMark(putHardState(fields, head.hardState), head.mark).done();
 }
 
-export function decodeHead(body: Uint8Array): Head {
+export function decodeSegmentHeader(body: Uint8Array): SegmentHeader {
   const fields = new FieldReader(body);
   return {
     sequence: fields.number(),

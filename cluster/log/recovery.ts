@@ -2,32 +2,39 @@ import { join } from 'node:path';
 import type { Disk, DiskFile } from '../disk.js';
 import { ClusterError } from '../errors.js';
 import { noMember, index as toIndex } from '../numbers.js';
-import type { HardState, SnapshotMark } from '../raft/types.js';
+import type { HardState, SnapshotMetadata } from '../raft/types.js';
 import { EntryTable } from './entry-table.js';
-import { attempt, logDamaged } from './failures.js';
-import { entryFields, type FoundRecord, RecordReader } from './record-reader.js';
-import { decodeHardState, decodeMark, entryKindOf, type Head, recordKinds } from './records.js';
-import { type Preallocation, preparingName, readHead, Segment, segmentName, sequenceOf } from './segment.js';
-import { noteContinuation, settleTail } from './tail.js';
+import { logDamagedError, runDiskOperation } from './failures.js';
+import { decodeEntryFields, type LogRecord, RecordReader } from './record-reader.js';
+import { decodeHardState, decodeSnapshotMetadata, entryKindOf, recordKinds, type SegmentHeader } from './records.js';
+import {
+  type Preallocation,
+  parseSegmentSequence,
+  readSegmentHeader,
+  Segment,
+  segmentName,
+  temporarySegmentName,
+} from './segment.js';
+import { repairTail, writeContinuationRecord } from './tail.js';
 
 interface Recovered {
-  readonly content: Content;
+  readonly content: LogContents;
   /** Files from before the log was restarted, in order. */
   readonly obsolete: readonly string[];
 }
 
 interface Piece {
   readonly segment: Segment;
-  readonly head: Head;
+  readonly head: SegmentHeader;
 }
 
 /** Reads the log. Refuses a damaged log or a missing segment, and removes a torn tail (explained in tail.ts). */
-export async function recover(disk: Disk, folder: string, ahead: Preallocation): Promise<Recovered> {
+export async function recoverLog(disk: Disk, folder: string, ahead: Preallocation): Promise<Recovered> {
   const names = await disk.list(folder);
   // A killed process may have left renames and removals that are visible but not durable yet.
   if (names.length > 0) await disk.syncFolder(folder);
-  if (names.includes(preparingName)) await disk.remove(join(folder, preparingName));
-  const paths = names.filter((name) => sequenceOf(name) !== undefined).map((name) => join(folder, name));
+  if (names.includes(temporarySegmentName)) await disk.remove(join(folder, temporarySegmentName));
+  const paths = names.filter((name) => parseSegmentSequence(name) !== undefined).map((name) => join(folder, name));
   const files: DiskFile[] = [];
   try {
     const pieces = await readHeads(disk, paths, files);
@@ -47,9 +54,9 @@ async function readHeads(disk: Disk, paths: readonly string[], files: DiskFile[]
   for (const path of paths.toReversed()) {
     const next = pieces[0]?.head;
     if (next?.startsLog) break;
-    const file = await attempt(path, 'opening', 0, () => disk.open(path, { create: false }));
+    const file = await runDiskOperation(path, 'opening', 0, () => disk.open(path, { create: false }));
     files.push(file);
-    const piece = readHead(path, file);
+    const piece = readSegmentHeader(path, file);
     if (next !== undefined && next.sequence !== piece.head.sequence + 1)
       throw segmentMissing(join(path, '..'), next.sequence - 1);
     pieces.unshift(piece);
@@ -57,11 +64,11 @@ async function readHeads(disk: Disk, paths: readonly string[], files: DiskFile[]
   return pieces;
 }
 
-async function recoverContent(folder: string, pieces: readonly Piece[], ahead: Preallocation): Promise<Content> {
+async function recoverContent(folder: string, pieces: readonly Piece[], ahead: Preallocation): Promise<LogContents> {
   const [first, last, before] = [pieces[0], pieces.at(-1), pieces.at(-2)];
   if (first === undefined || last === undefined)
     throw new ClusterError('data-dir-refused', `${folder} contains no log`, { folder });
-  const replay = new Replay(first.head);
+  const replay = new LogReplay(first.head);
   let noted = true;
   for (const [position, { segment, head }] of pieces.entries()) {
     noted = replay.continued;
@@ -70,28 +77,28 @@ async function recoverContent(folder: string, pieces: readonly Piece[], ahead: P
   if (replay.continued) throw segmentMissing(folder, last.segment.sequence + 1);
   if (replay.mark.index < replay.table.first - 1) throw segmentMissing(folder, first.segment.sequence - 1);
   replay.table.dropThrough(replay.mark.index);
-  await settleTail(last.segment, replay.lastBatch, replay.closed, ahead);
-  if (before !== undefined && !noted) await noteContinuation(before.segment);
+  await repairTail(last.segment, replay.lastBatch, replay.closed, ahead);
+  if (before !== undefined && !noted) await writeContinuationRecord(before.segment);
   const { identity, hardState, mark, table } = replay;
   return { identity, hardState, mark, table, segments: pieces.map(({ segment }) => segment), current: last.segment };
 }
 
 const segmentMissing = (folder: string, sequence: number): ClusterError =>
-  logDamaged(join(folder, segmentName(sequence)), 'the segment is missing', { sequence });
+  logDamagedError(join(folder, segmentName(sequence)), 'the segment is missing', { sequence });
 
 const windowBytes = 1 << 20;
 
 /** Reads a log's segments in order and builds its state in memory. */
-export class Replay {
+export class LogReplay {
   readonly #table: EntryTable;
   #identity: Uint8Array;
   #hardState: HardState;
-  #mark: SnapshotMark;
+  #mark: SnapshotMetadata;
   #lastBatch = 0;
   #continued = false;
   #closed = false;
 
-  constructor(head: Head) {
+  constructor(head: SegmentHeader) {
     this.#identity = head.identity;
     this.#hardState = head.hardState;
     this.#mark = head.mark;
@@ -106,7 +113,7 @@ export class Replay {
     return this.#identity;
   }
 
-  get mark(): SnapshotMark {
+  get mark(): SnapshotMetadata {
     return this.#mark;
   }
 
@@ -136,9 +143,9 @@ export class Replay {
   }
 
   /** Reads the segment's records up to the first incomplete one, or up to `until`, where the segment has to end. */
-  run(segment: Segment, head: Head, until: number | undefined): void {
+  run(segment: Segment, head: SegmentHeader, until: number | undefined): void {
     if (head.last !== this.#table.last)
-      throw logDamaged(
+      throw logDamagedError(
         segment.path,
         `it continues after entry ${head.last}, but the previous segment ends with entry ${this.#table.last}`,
       );
@@ -155,7 +162,7 @@ export class Replay {
     }
     segment.written = segment.end;
     if (until !== undefined && segment.end !== until)
-      throw logDamaged(
+      throw logDamagedError(
         segment.path,
         `the record at offset ${segment.end} is damaged; the segment's records end at ${until}`,
         {
@@ -164,7 +171,7 @@ export class Replay {
       );
   }
 
-  #apply(segment: Segment, record: FoundRecord): void {
+  #apply(segment: Segment, record: LogRecord): void {
     switch (record.kind) {
       case recordKinds.entry:
         this.#applyEntry(segment, record);
@@ -173,7 +180,7 @@ export class Replay {
         this.#hardState = decodeHardState(record.body);
         return;
       case recordKinds.mark:
-        this.#mark = decodeMark(record.body);
+        this.#mark = decodeSnapshotMetadata(record.body);
         this.#table.dropThrough(this.#mark.index);
         return;
       case recordKinds.closed:
@@ -183,8 +190,8 @@ export class Replay {
     }
   }
 
-  #applyEntry(segment: Segment, { body, detail }: FoundRecord): void {
-    const entry = entryFields(body);
+  #applyEntry(segment: Segment, { body, detail }: LogRecord): void {
+    const entry = decodeEntryFields(body);
     if (entry === undefined || entryKindOf(detail) === undefined) throw refused(segment, 'an entry of unknown form');
     const { index, term, data } = entry;
     if (index <= this.#mark.index || index > this.#table.last + 1)
@@ -196,13 +203,13 @@ export class Replay {
 }
 
 const refused = (segment: Segment, what: string): Error =>
-  logDamaged(segment.path, `at offset ${segment.end} there is ${what}`, { offset: segment.end });
+  logDamagedError(segment.path, `at offset ${segment.end} there is ${what}`, { offset: segment.end });
 
 /** The log's state in memory, for a new log or after recovery. */
-export interface Content {
+export interface LogContents {
   readonly identity: Uint8Array;
   readonly hardState: HardState;
-  readonly mark: SnapshotMark;
+  readonly mark: SnapshotMetadata;
   readonly table: EntryTable;
   /** In order; `current` is the last one. */
   readonly segments: readonly Segment[];
@@ -210,15 +217,15 @@ export interface Content {
 }
 
 /** Creates the first segment of a new log. It is durable when the promise resolves. */
-export async function createContent(
+export async function createEmptyLog(
   disk: Disk,
   folder: string,
   identity: Uint8Array,
-  mark: SnapshotMark,
+  mark: SnapshotMetadata,
   ahead: Preallocation,
-): Promise<Content> {
-  await attempt(folder, 'creating', 0, () => disk.makeFolder(folder));
-  if ((await disk.list(folder)).includes(preparingName)) await disk.remove(join(folder, preparingName));
+): Promise<LogContents> {
+  await runDiskOperation(folder, 'creating', 0, () => disk.makeFolder(folder));
+  if ((await disk.list(folder)).includes(temporarySegmentName)) await disk.remove(join(folder, temporarySegmentName));
   const hardState: HardState = { term: mark.term, vote: noMember, commit: mark.index };
   const known = { identity: Uint8Array.from(identity), hardState, mark };
   const position = { sequence: 1, previousEnd: 0, startsLog: true, last: mark.index };

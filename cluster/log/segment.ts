@@ -3,29 +3,29 @@ import { basename, join } from 'node:path';
 import { crc32c } from '@node-rs/crc32';
 import type { Disk, DiskFile } from '../disk.js';
 import { ClusterError } from '../errors.js';
-import { Batch } from './batch.js';
-import { attempt, logDamaged } from './failures.js';
+import { RecordBatch } from './batch.js';
+import { logDamagedError, runDiskOperation } from './failures.js';
 import { RecordReader } from './record-reader.js';
 import {
-  decodeHead,
-  encodeHead,
+  decodeSegmentHeader,
   encodePreamble,
+  encodeSegmentHeader,
   formatVersion,
-  type Head,
   magic,
   preambleBytes,
   recordKinds,
+  type SegmentHeader,
 } from './records.js';
 
 const suffix = '.segment';
 const nameDigits = 16;
 /** Temporary name of a segment that is not part of the log yet. */
-export const preparingName = 'preparing';
+export const temporarySegmentName = 'preparing';
 
 export const segmentName = (sequence: number): string => `${String(sequence).padStart(nameDigits, '0')}${suffix}`;
 
 /** The number in a segment's file name; undefined for other files. */
-export const sequenceOf = (name: string): number | undefined =>
+export const parseSegmentSequence = (name: string): number | undefined =>
   name.endsWith(suffix) && /^\d{16}$/.test(name.slice(0, -suffix.length))
     ? Number(name.slice(0, nameDigits))
     : undefined;
@@ -61,9 +61,9 @@ export class Segment {
   }
 
   /** Prepares a segment in memory, with the bytes it starts with; `make` creates the file. */
-  static plan(folder: string, head: Head): { readonly segment: Segment; readonly beginning: Uint8Array } {
-    const batch = new Batch(initialHeadBytes).begin(preambleBytes, 0);
-    const salt = batch.add(recordKinds.head, encodeHead(head));
+  static plan(folder: string, head: SegmentHeader): { readonly segment: Segment; readonly beginning: Uint8Array } {
+    const batch = new RecordBatch(initialHeadBytes).begin(preambleBytes, 0);
+    const salt = batch.add(recordKinds.head, encodeSegmentHeader(head));
     const beginning = Buffer.concat([encodePreamble(), batch.bytes()]);
     const path = join(folder, segmentName(head.sequence));
     return { segment: new Segment(path, head.sequence, salt, beginning.length), beginning };
@@ -86,8 +86,8 @@ export class Segment {
   async make(disk: Disk, folder: string, beginning: Uint8Array, ahead: Preallocation): Promise<void> {
     const bytes = new Uint8Array(Math.max(this.begin, Math.min(ahead.chunkBytes, ahead.segmentBytes)));
     bytes.set(beginning);
-    await attempt(this.path, 'creating', bytes.length, async () => {
-      const preparing = join(folder, preparingName);
+    await runDiskOperation(this.path, 'creating', bytes.length, async () => {
+      const preparing = join(folder, temporarySegmentName);
       const file = await disk.open(preparing, { create: true });
       this.#file = file;
       await file.write(bytes, 0);
@@ -104,14 +104,14 @@ export class Segment {
     // Zeros save a small batch the update of the file's size. For large ones they would nearly double the bytes written.
     const isSmall = ahead !== undefined && bytes.length < smallBatchBytes;
     if (!isSmall) this.#zeroed = Math.max(this.#zeroed, end);
-    await attempt(this.path, 'writing', bytes.length, async () => {
+    await runDiskOperation(this.path, 'writing', bytes.length, async () => {
       await Promise.all([this.file.write(bytes, offset), isSmall && this.#zeroAhead(end, ahead)]);
     });
     this.written = Math.max(this.written, end);
   }
 
   sync(): Promise<void> {
-    return attempt(this.path, 'syncing', this.written, () => this.file.sync());
+    return runDiskOperation(this.path, 'syncing', this.written, () => this.file.sync());
   }
 
   async close(): Promise<void> {
@@ -142,14 +142,14 @@ export function zeros(length: number): Uint8Array {
 const windowBytes = 4096;
 
 /** Reads the start of a segment. Refuses damaged segments and other format versions. */
-export function readHead(path: string, file: DiskFile): { segment: Segment; head: Head } {
+export function readSegmentHeader(path: string, file: DiskFile): { segment: Segment; head: SegmentHeader } {
   checkPreamble(path, file);
   const record = new RecordReader(file, 0, windowBytes).at(preambleBytes);
   const head = record?.kind === recordKinds.head ? decoded(path, record.body) : undefined;
   if (record === undefined || head === undefined)
-    throw logDamaged(path, `the head at offset ${preambleBytes} has a wrong checksum`, { offset: preambleBytes });
+    throw logDamagedError(path, `the head at offset ${preambleBytes} has a wrong checksum`, { offset: preambleBytes });
   if (segmentName(head.sequence) !== basename(path))
-    throw logDamaged(path, `its head belongs to segment ${head.sequence}`);
+    throw logDamagedError(path, `its head belongs to segment ${head.sequence}`);
   return { segment: Segment.found(path, head.sequence, record.checksum, record.end, file), head };
 }
 
@@ -158,7 +158,7 @@ function checkPreamble(path: string, file: DiskFile): void {
   const bytes = Buffer.from(read.buffer, read.byteOffset, read.byteLength);
   const whole = bytes.length === preambleBytes && bytes.readUInt32LE(12) === crc32c(bytes.subarray(0, 12));
   if (!whole || !bytes.subarray(0, magic.length).equals(magic))
-    throw logDamaged(path, 'it does not start like a log segment', { offset: 0 });
+    throw logDamagedError(path, 'it does not start like a log segment', { offset: 0 });
   const version = bytes.readUInt32LE(magic.length);
   if (version === formatVersion) return;
   throw new ClusterError(
@@ -173,12 +173,12 @@ function checkPreamble(path: string, file: DiskFile): void {
   );
 }
 
-function decoded(path: string, body: Uint8Array): Head {
+function decoded(path: string, body: Uint8Array): SegmentHeader {
   try {
-    return decodeHead(body);
+    return decodeSegmentHeader(body);
   } catch (cause) {
     if (cause instanceof RangeError)
-      throw logDamaged(path, `the head ends early: ${cause.message}`, { offset: preambleBytes });
+      throw logDamagedError(path, `the head ends early: ${cause.message}`, { offset: preambleBytes });
     throw cause;
   }
 }

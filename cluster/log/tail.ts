@@ -1,5 +1,5 @@
-import { Batch } from './batch.js';
-import { attempt, logDamaged } from './failures.js';
+import { RecordBatch } from './batch.js';
+import { logDamagedError, runDiskOperation } from './failures.js';
 import { RecordReader } from './record-reader.js';
 import { recordKinds } from './records.js';
 import { type Preallocation, type Segment, zeros } from './segment.js';
@@ -30,7 +30,7 @@ const pageBytes = 4096;
  * Checks the end of the last segment: refuses damage, clears a torn tail, and makes the remaining records durable.
  * @param isClosed whether the log was closed, so that nothing can be missing after the last complete record
  */
-export async function settleTail(
+export async function repairTail(
   segment: Segment,
   lastBatch: number,
   isClosed: boolean,
@@ -38,11 +38,11 @@ export async function settleTail(
 ): Promise<void> {
   const { file, end, path } = segment;
   if (!isClosed && file.size() < Math.min(segmentBytes, lastBatch + chunkBytes / 8))
-    throw logDamaged(path, `its end is missing: the file has only ${file.size()} bytes`, { offset: end });
+    throw logDamagedError(path, `its end is missing: the file has only ${file.size()} bytes`, { offset: end });
   const dirtyEnd = endOfData(segment);
   const witness = new RecordReader(file, segment.salt, scanBytes).witness(end, dirtyEnd);
   if (witness !== undefined)
-    throw logDamaged(
+    throw logDamagedError(
       path,
       `the record at offset ${end} is damaged: a later one, at ${witness}, proves that it was durable`,
       {
@@ -50,7 +50,7 @@ export async function settleTail(
         witness,
       },
     );
-  await attempt(path, 'settling', dirtyEnd - lastBatch, async () => {
+  await runDiskOperation(path, 'settling', dirtyEnd - lastBatch, async () => {
     // Written again because after a failed sync the page cache may hold data that the disk does not.
     await file.write(file.readSync(lastBatch, end - lastBatch), lastBatch);
     for (let from = end; from < dirtyEnd; from += scanBytes)
@@ -75,8 +75,8 @@ function endOfData({ file, end }: Segment): number {
 }
 
 /** Records at the end of a segment that another one follows, so that a missing segment is detected. */
-export async function noteContinuation(segment: Segment): Promise<void> {
-  const batch = new Batch(pageBytes).begin(segment.end, segment.salt);
+export async function writeContinuationRecord(segment: Segment): Promise<void> {
+  const batch = new RecordBatch(pageBytes).begin(segment.end, segment.salt);
   batch.add(recordKinds.continued, new Uint8Array());
   await segment.write(batch.bytes(), batch.start);
   await segment.sync();

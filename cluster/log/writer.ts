@@ -1,19 +1,19 @@
 import type { Disk } from '../disk.js';
 import { ClusterError } from '../errors.js';
 import type { Entry } from '../raft/types.js';
-import { Batch } from './batch.js';
-import { attempt } from './failures.js';
-import type { Head, RecordKind } from './records.js';
+import { RecordBatch } from './batch.js';
+import { runDiskOperation } from './failures.js';
+import type { RecordKind, SegmentHeader } from './records.js';
 import { type Preallocation, Segment } from './segment.js';
-import { noteContinuation } from './tail.js';
+import { writeContinuationRecord } from './tail.js';
 
 const initialBatchBytes = 256 << 10;
 const batchBytesMax = 4 << 20;
 
 /** The log's state that a new segment's head repeats. */
-export type HeadContent = Omit<Head, 'sequence' | 'previousEnd' | 'startsLog'>;
+export type SegmentHeaderState = Omit<SegmentHeader, 'sequence' | 'previousEnd' | 'startsLog'>;
 
-export interface WriterOptions {
+export interface LogWriterOptions {
   readonly disk: Disk;
   readonly folder: string;
   readonly ahead: Preallocation;
@@ -25,15 +25,15 @@ export interface WriterOptions {
  * Assigns offsets to records and writes them, with one sync for all that are waiting. While one batch is written and
  * synced, the next one collects in memory; it is written only once the previous one is durable (tail.ts explains why).
  */
-export class Writer {
-  readonly #options: WriterOptions;
-  readonly #pipeline = new Pipeline();
+export class LogWriter {
+  readonly #options: LogWriterOptions;
+  readonly #pipeline = new SerialTaskQueue();
   #current: Segment;
   /** The batch that accepts records. */
-  #open: Batch | undefined;
-  #spare: Batch | undefined;
+  #open: RecordBatch | undefined;
+  #spare: RecordBatch | undefined;
 
-  constructor(options: WriterOptions, current: Segment) {
+  constructor(options: LogWriterOptions, current: Segment) {
     this.#options = options;
     this.#current = current;
   }
@@ -74,7 +74,7 @@ export class Writer {
   }
 
   /** Starts a new segment for all further records. */
-  beginSegment(content: HeadContent, startsLog: boolean): Segment {
+  beginSegment(content: SegmentHeaderState, startsLog: boolean): Segment {
     const { disk, folder, ahead } = this.#options;
     const previous = this.#current;
     const position = { sequence: previous.sequence + 1, previousEnd: previous.end, startsLog };
@@ -83,22 +83,22 @@ export class Writer {
     this.#current = segment;
     this.#pipeline.add(async () => {
       await segment.make(disk, folder, beginning, ahead);
-      await noteContinuation(previous);
+      await writeContinuationRecord(previous);
     });
     return segment;
   }
 
-  #batch(): Batch {
+  #batch(): RecordBatch {
     if (this.#open !== undefined && this.#open.length < batchBytesMax) return this.#open;
     const segment = this.#current;
-    const batch = (this.#spare ?? new Batch(initialBatchBytes)).begin(segment.end, segment.salt);
+    const batch = (this.#spare ?? new RecordBatch(initialBatchBytes)).begin(segment.end, segment.salt);
     this.#spare = undefined;
     this.#open = batch;
     this.#pipeline.add(() => this.#flush(segment, batch));
     return batch;
   }
 
-  async #flush(segment: Segment, batch: Batch): Promise<void> {
+  async #flush(segment: Segment, batch: RecordBatch): Promise<void> {
     if (this.#open === batch) this.#open = undefined;
     await segment.write(batch.bytes(), batch.start, this.#options.ahead);
     this.#options.onWritten();
@@ -117,7 +117,7 @@ interface Step {
  * Runs steps one at a time. A step starts after the current microtasks at the earliest, so that data added in the same
  * turn can share it. After a failure no step runs any more: all waiting and new steps are rejected with that failure.
  */
-export class Pipeline {
+export class SerialTaskQueue {
   readonly #waiting: Step[] = [];
   #running = false;
   #failure: ClusterError | undefined;
@@ -165,10 +165,10 @@ const asClusterError = (cause: unknown): ClusterError =>
  * Removes files in the background, oldest first and each durably, so that a crash leaves no gap in the sequence. A file
  * that cannot be removed only takes disk space; the next start tries again.
  */
-export class Removals {
+export class SegmentRemover {
   readonly #disk: Disk;
   readonly #folder: string;
-  readonly #pipeline = new Pipeline();
+  readonly #pipeline = new SerialTaskQueue();
 
   constructor(disk: Disk, folder: string) {
     this.#disk = disk;
@@ -189,7 +189,7 @@ export class Removals {
 
   addFile(path: string): void {
     this.#pipeline.add(() =>
-      attempt(path, 'removing', 0, async () => {
+      runDiskOperation(path, 'removing', 0, async () => {
         await this.#disk.remove(path);
         await this.#disk.syncFolder(this.#folder);
       }),

@@ -31,7 +31,7 @@ const revisionCheckMs = 300_000;
  *
  *     retention 1h:   record r0   6m: r1   …   54m: r9   60m: compact(r0), record r10   …   120m: compact(r10)
  */
-export class AutoCompaction {
+export class AutoCompactor {
   readonly #parts: AutoCompactionParts;
   readonly #retention: Retention;
   #cancel: Cancel = () => {};

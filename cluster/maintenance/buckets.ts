@@ -1,15 +1,15 @@
 import type { Row } from '../bolt/index.js';
-import { eightBytes } from '../bytes.js';
+import { encodeUint64 } from '../bytes.js';
 import { Leases } from '../lease/index.js';
 import { Members } from '../members/members.js';
-import { type Index, idText, type MemberId, revision, type Term } from '../numbers.js';
+import { formatHexId, type Index, type MemberId, revision, type Term } from '../numbers.js';
 import type { Member } from '../operations/action.js';
 import { type Change, Revisions } from '../store/index.js';
 import type { Table } from '../tables.js';
-import { fromId } from '../wire/fields.js';
+import { bigIntToLong } from '../wire/fields.js';
 import { leasepb } from '../wire/generated/messages.js';
 import { encodeRevision, historyRows } from './key-value.js';
-import { pause, type View } from './view.js';
+import { type ReadView, yieldToEventLoop } from './view.js';
 
 // The state in etcd's format: buckets with keys and values, as in etcd 3.6. Version 3.4 accepts the file as well,
 // because it ignores unknown keys.
@@ -40,7 +40,7 @@ export const metaKeys = {
  * from starting on the file, and a new cluster determines its own. The raft membership (`confState`) is omitted,
  * because it must be that of the new cluster.
  */
-export function bucketsOf(view: View, term: Term, signal?: AbortSignal): readonly Bucket[] {
+export function toEtcdBuckets(view: ReadView, term: Term, signal?: AbortSignal): readonly Bucket[] {
   const tableRows = (name: string): Row[] => [...view.table(name).range()].map(([key, value]) => [key, value]);
   const members = new Members(view.table);
   return [
@@ -63,14 +63,14 @@ const text = (value: string): Buffer => Buffer.from(value);
  * Compactions count as finished in a snapshot, so only what they keep is included, with the deletions at the compacted
  * revision.
  */
-async function* keyLots(view: View, signal: AbortSignal | undefined): AsyncGenerator<readonly Row[]> {
+async function* keyLots(view: ReadView, signal: AbortSignal | undefined): AsyncGenerator<readonly Row[]> {
   const revisions = new Revisions(view.table);
   const { compacted = revision(0), latest } = revisions;
   const counts = (change: Change): boolean =>
     change.changeId.main >= compacted || !revisions.pending || revisions.isCurrentAt(change, compacted);
   for (const rows of historyRows(revisions, latest, counts)) {
     yield rows;
-    await pause(signal);
+    await yieldToEventLoop(signal);
   }
 }
 
@@ -83,15 +83,15 @@ function authRows(table: Table): readonly Row[] {
   });
 }
 
-function leaseRows({ table }: View): readonly Row[] {
+function leaseRows({ table }: ReadView): readonly Row[] {
   return [...new Leases(table).list()]
     .map(({ id, seconds, remainingSeconds }): Row => {
       const lease = {
-        ID: fromId(id),
+        ID: bigIntToLong(id),
         TTL: seconds,
         ...(remainingSeconds > 0 ? { RemainingTTL: remainingSeconds } : {}),
       };
-      return [eightBytes(id), leasepb.Lease.encode(lease).finish()];
+      return [encodeUint64(id), leasepb.Lease.encode(lease).finish()];
     })
     .sort(byKey);
 }
@@ -106,20 +106,20 @@ const memberRows = (members: readonly Member[]): readonly Row[] =>
         ...(name === '' ? {} : { name }),
         ...(clientUrls.length === 0 ? {} : { clientURLs: clientUrls }),
       };
-      return [text(idText(id)), text(`{"id":${BigInt.asUintN(64, id)},${JSON.stringify(fields).slice(1)}`)];
+      return [text(formatHexId(id)), text(`{"id":${BigInt.asUintN(64, id)},${JSON.stringify(fields).slice(1)}`)];
     })
     .sort(byKey);
 
 /** Ids of removed members, which are never reused. */
 const removedRows = (ids: ReadonlySet<MemberId>): readonly Row[] =>
-  [...ids].map((id): Row => [text(idText(id)), text('removed')]).sort(byKey);
+  [...ids].map((id): Row => [text(formatHexId(id)), text('removed')]).sort(byKey);
 
-function metaRows(view: View, term: Term): readonly Row[] {
+function metaRows(view: ReadView, term: Term): readonly Row[] {
   const { compacted } = new Revisions(view.table);
   const compaction = compacted === undefined ? [] : [metaKeys.scheduled, metaKeys.finished];
   return [
-    [text(metaKeys.index), eightBytes(indexOf(view.index))] as const,
-    [text(metaKeys.term), eightBytes(term)] as const,
+    [text(metaKeys.index), encodeUint64(indexOf(view.index))] as const,
+    [text(metaKeys.term), encodeUint64(term)] as const,
     [text(metaKeys.version), text(storageVersion)] as const,
     ...compaction.map((key) => [text(key), encodeRevision({ main: compacted ?? revision(0), sub: 0 }, false)] as const),
   ].sort(byKey);

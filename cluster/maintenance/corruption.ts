@@ -1,14 +1,14 @@
 import { ClusterError, hasCode } from '../errors.js';
 import type { Logger } from '../logger.js';
-import { idText, type MemberId, noMember, type Revision, revision } from '../numbers.js';
-import { toCount } from '../wire/fields.js';
+import { formatHexId, type MemberId, noMember, type Revision, revision } from '../numbers.js';
+import { int64ToNumber } from '../wire/fields.js';
 import { etcdserverpb } from '../wire/generated/messages.js';
-import type { KeyHash } from './hash-kv.js';
+import type { KvHash } from './hash-kv.js';
 
 interface CorruptionOptions {
   readonly self: MemberId;
   readonly peers: () => readonly MemberId[];
-  readonly hashKeys: (at: Revision) => Promise<KeyHash>;
+  readonly hashKeys: (at: Revision) => Promise<KvHash>;
   readonly ask: AskPeer;
   readonly linearize: () => Promise<void>;
   /** Raises the CORRUPT alarm for a member, or for member 0 when it is unclear whose data is wrong. */
@@ -18,10 +18,10 @@ interface CorruptionOptions {
 
 interface PeerHash {
   readonly id: MemberId;
-  readonly hash: KeyHash;
+  readonly hash: KvHash;
 }
 
-export class CorruptionCheck {
+export class CorruptionChecker {
   readonly #options: CorruptionOptions;
 
   constructor(options: CorruptionOptions) {
@@ -39,18 +39,18 @@ export class CorruptionCheck {
     const others = comparable.filter(({ hash }) => differs(own, hash));
     logger.info('compared the data with the other members', {
       revision: own.revision,
-      compared: comparable.map(({ id }) => idText(id)),
-      differing: others.map(({ id }) => idText(id)),
+      compared: comparable.map(({ id }) => formatHexId(id)),
+      differing: others.map(({ id }) => formatHexId(id)),
     });
     const suspects = minority([{ id: self, hash: own }, ...comparable]);
     if (!suspects.includes(self) && !suspects.includes(noMember)) return;
-    const whose = others.map(({ id }) => idText(id)).join(', ');
+    const whose = others.map(({ id }) => formatHexId(id)).join(', ');
     throw new ClusterError(
       'corrupt',
-      `the data of this member, ${idText(self)}, differs from ${whose} at revision ${own.revision}`,
+      `the data of this member, ${formatHexId(self)}, differs from ${whose} at revision ${own.revision}`,
       {
         revision: own.revision,
-        members: others.map(({ id }) => idText(id)),
+        members: others.map(({ id }) => formatHexId(id)),
         hint: 'if most members agree, remove the others, empty their data folders and add them again; otherwise restore a snapshot',
       },
     );
@@ -71,8 +71,8 @@ export class CorruptionCheck {
       logger.error('the data of a member differs from the other members', {
         revision: own.revision,
         'compact-revision': own.compacted ?? -1,
-        member: member === noMember ? 'unknown' : idText(member),
-        hashes: [{ id: self, hash: own }, ...peers].map(({ id, hash }) => `${idText(id)}=${hash.hash}`),
+        member: member === noMember ? 'unknown' : formatHexId(member),
+        hashes: [{ id: self, hash: own }, ...peers].map(({ id, hash }) => `${formatHexId(id)}=${hash.hash}`),
       });
       raise(member);
     }
@@ -80,7 +80,7 @@ export class CorruptionCheck {
   }
 
   /** The hashes at this member's revision, or at the latest one that its peers have too. */
-  async #commonHashes(): Promise<{ readonly own: KeyHash; readonly peers: readonly PeerHash[] }> {
+  async #commonHashes(): Promise<{ readonly own: KvHash; readonly peers: readonly PeerHash[] }> {
     const { hashKeys } = this.#options;
     const own = await hashKeys(revision(0));
     const peers = await this.#peerHashes(own.revision);
@@ -103,7 +103,7 @@ export class CorruptionCheck {
         );
         return [{ id, hash }];
       } catch (error) {
-        logger.info("failed to get a member's hash", { member: idText(id), revision: at, error });
+        logger.info("failed to get a member's hash", { member: formatHexId(id), revision: at, error });
         return [];
       }
     });
@@ -111,10 +111,10 @@ export class CorruptionCheck {
   }
 }
 
-const differs = (a: KeyHash, b: KeyHash): boolean => a.compacted === b.compacted && a.hash !== b.hash;
+const differs = (a: KvHash, b: KvHash): boolean => a.compacted === b.compacted && a.hash !== b.hash;
 
 /** No member can have had more than one that has made a linearizable read since. */
-const isAhead = (hash: KeyHash, current: KeyHash): boolean =>
+const isAhead = (hash: KvHash, current: KvHash): boolean =>
   hash.latest > current.latest || (hash.compacted ?? -1) > (current.compacted ?? -1);
 
 /** The members whose hash differs from the majority's; member 0 when there is no majority. */
@@ -140,17 +140,17 @@ type AskPeer = (to: MemberId, question: Uint8Array) => Promise<Uint8Array>;
  * Answers peers. Computes one hash at a time; a peer that repeats its request after a timeout gets the hash that is
  * being computed.
  */
-export class HashResponses {
-  readonly #hashKeys: (at: Revision) => Promise<KeyHash>;
-  #latest: { readonly at: Revision; readonly hash: Promise<KeyHash> } | undefined;
+export class HashKvResponder {
+  readonly #hashKeys: (at: Revision) => Promise<KvHash>;
+  #latest: { readonly at: Revision; readonly hash: Promise<KvHash> } | undefined;
 
-  constructor(hashKeys: (at: Revision) => Promise<KeyHash>) {
+  constructor(hashKeys: (at: Revision) => Promise<KvHash>) {
     this.#hashKeys = hashKeys;
   }
 
   /** @throws ClusterError compacted, future-revision, stopped */
   async answer(question: Uint8Array): Promise<Uint8Array> {
-    const at = revision(toCount(etcdserverpb.HashKVRequest.decode(question).revision));
+    const at = revision(int64ToNumber(etcdserverpb.HashKVRequest.decode(question).revision));
     const { hash, compacted = -1, latest, revision: upTo } = await this.#hashOf(at);
     const header = { revision: latest };
     return etcdserverpb.HashKVResponse.encode({
@@ -161,7 +161,7 @@ export class HashResponses {
     }).finish();
   }
 
-  async #hashOf(at: Revision): Promise<KeyHash> {
+  async #hashOf(at: Revision): Promise<KvHash> {
     const before = this.#latest;
     if (before?.at === at) return before.hash;
     const hash = (before?.hash ?? Promise.resolve()).catch(() => {}).then(() => this.#hashKeys(at));
@@ -179,7 +179,7 @@ export class HashResponses {
 const asksMax = 12;
 
 /** @throws ClusterError the peer's own error, connection-failed, timeout */
-async function askForHash(ask: AskPeer, peer: MemberId, at: Revision): Promise<KeyHash> {
+async function askForHash(ask: AskPeer, peer: MemberId, at: Revision): Promise<KvHash> {
   const question = etcdserverpb.HashKVRequest.encode({ revision: at }).finish();
   for (let asked = 1; ; asked++) {
     try {
@@ -190,13 +190,13 @@ async function askForHash(ask: AskPeer, peer: MemberId, at: Revision): Promise<K
   }
 }
 
-function hashOf(answer: Uint8Array): KeyHash {
+function hashOf(answer: Uint8Array): KvHash {
   const { hash, compactRevision, hashRevision, header } = etcdserverpb.HashKVResponse.decode(answer);
-  const compacted = toCount(compactRevision);
+  const compacted = int64ToNumber(compactRevision);
   return {
     hash,
-    revision: revision(toCount(hashRevision)),
+    revision: revision(int64ToNumber(hashRevision)),
     compacted: compacted < 0 ? undefined : revision(compacted),
-    latest: revision(toCount(header?.revision)),
+    latest: revision(int64ToNumber(header?.revision)),
   };
 }

@@ -3,10 +3,10 @@ import { type Revision, revision } from '../numbers.js';
 import { type Change, Revisions } from '../store/index.js';
 import { checkRevision } from '../store/keys/view.js';
 import { historyRows } from './key-value.js';
-import { pause, type View } from './view.js';
+import { type ReadView, yieldToEventLoop } from './view.js';
 
 /** The hash that members compare. It must be equal when `revision` and `compacted` are. */
-export interface KeyHash {
+export interface KvHash {
   /** CRC-32C */
   readonly hash: number;
   /** The last revision included. */
@@ -32,7 +32,7 @@ const keysAtOnce = 500;
  * without a key counts as one.
  * @throws ClusterError compacted, future-revision, cancelled, stopped
  */
-export async function hashKeys(view: View, at: Revision, signal?: AbortSignal): Promise<KeyHash> {
+export async function hashKeys(view: ReadView, at: Revision, signal?: AbortSignal): Promise<KvHash> {
   const revisions = new Revisions(view.table);
   const { compacted, latest } = revisions;
   checkRevision(at, latest, compacted ?? revision(0));
@@ -45,7 +45,7 @@ export async function hashKeys(view: View, at: Revision, signal?: AbortSignal): 
   let hash = crc32c('key');
   for (const rows of historyRows(revisions, upTo, counts)) {
     hash = crc32c(Buffer.concat(rows.flat()), hash);
-    await pause(signal);
+    await yieldToEventLoop(signal);
   }
   return { hash, revision: upTo, compacted, latest };
 }
@@ -56,7 +56,7 @@ async function holdsKeys(revisions: Revisions, at: Revision, signal: AbortSignal
   for (const present of revisions.existence(at)) {
     if (present) return true;
     looked += 1;
-    if (looked % keysAtOnce === 0) await pause(signal);
+    if (looked % keysAtOnce === 0) await yieldToEventLoop(signal);
   }
   return false;
 }

@@ -6,10 +6,10 @@
 // Written by hand for speed, because a snapshot may have a million rows. The bytes must equal etcd's, because they are hashed.
 
 import type { Row } from '../bolt/index.js';
-import { writeNumber } from '../bytes.js';
+import { writeUint64 } from '../bytes.js';
 import { leaseId, noLease, type Revision, revision } from '../numbers.js';
 import type { Change, Revisions } from '../store/index.js';
-import { toCount, toId } from '../wire/fields.js';
+import { int64ToBigInt, int64ToNumber } from '../wire/fields.js';
 import { mvccpb } from '../wire/generated/messages.js';
 
 type Record = Change['record'];
@@ -22,9 +22,9 @@ const two32 = 2 ** 32;
 
 export function encodeRevision({ main, sub }: ChangeId, tombstone: boolean): Buffer {
   const key = Buffer.allocUnsafe(tombstone ? revisionBytes + 1 : revisionBytes);
-  writeNumber(key, main, 0);
+  writeUint64(key, main, 0);
   key[8] = separator;
-  writeNumber(key, sub, 9);
+  writeUint64(key, sub, 9);
   if (tombstone) key[revisionBytes] = tombstoneMark;
   return key;
 }
@@ -60,9 +60,9 @@ export function decodeKeyValue(bytes: Uint8Array): Pick<Record, 'key' | 'value' 
   return {
     key: message.key,
     value: message.value,
-    create: revision(toCount(message.createRevision)),
-    version: toCount(message.version),
-    lease: leaseId(toId(message.lease)),
+    create: revision(int64ToNumber(message.createRevision)),
+    version: int64ToNumber(message.version),
+    lease: leaseId(int64ToBigInt(message.lease)),
   };
 }
 

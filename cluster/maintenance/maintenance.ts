@@ -7,13 +7,13 @@ import { BoltWriter } from '../bolt/index.js';
 import { ClusterError, hasCode, isDiskFull } from '../errors.js';
 import { type Histogram, Measures } from '../measures.js';
 import { type Revision, type Term, term } from '../numbers.js';
-import { type Bucket, bucketsOf, metaKeys } from './buckets.js';
-import { hashKeys, type KeyHash } from './hash-kv.js';
-import { pause, type StoredView, type View } from './view.js';
+import { type Bucket, metaKeys, toEtcdBuckets } from './buckets.js';
+import { hashKeys, type KvHash } from './hash-kv.js';
+import { type ReadView, type VerifiableReadView, yieldToEventLoop } from './view.js';
 
 interface MaintenanceOptions {
   /** Returns the current state, which is closed here. */
-  readonly view: () => Promise<StoredView>;
+  readonly view: () => Promise<VerifiableReadView>;
   readonly term: () => Term;
   /** Folder for snapshots while they are being sent. */
   readonly folder: string;
@@ -39,7 +39,7 @@ export class Maintenance {
   }
 
   /** @throws ClusterError compacted, future-revision, cancelled, stopped */
-  hashKeys(at: Revision, signal?: AbortSignal): Promise<KeyHash> {
+  hashKeys(at: Revision, signal?: AbortSignal): Promise<KvHash> {
     return this.#timed(this.#measures.hashKeysSeconds, (view) => hashKeys(view, at, signal));
   }
 
@@ -65,10 +65,10 @@ export class Maintenance {
     this.#snapshots += 1;
     try {
       return await this.#viewed(async (view) => {
-        const file = await SnapshotFile.write(folder, bucketsOf(view, term(), signal));
+        const file = await SnapshotFile.write(folder, toEtcdBuckets(view, term(), signal));
         try {
           // Verified after it was read.
-          await this.#verify(view, () => pause(signal));
+          await this.#verify(view, () => yieldToEventLoop(signal));
           return file;
         } catch (error) {
           await file.close();
@@ -80,7 +80,7 @@ export class Maintenance {
     }
   }
 
-  async #verify(view: StoredView, rest: () => Promise<unknown>): Promise<void> {
+  async #verify(view: VerifiableReadView, rest: () => Promise<unknown>): Promise<void> {
     try {
       await view.verify(rest);
     } catch (error) {
@@ -89,14 +89,14 @@ export class Maintenance {
     }
   }
 
-  async #timed<Result>(seconds: Histogram, work: (view: StoredView) => Promise<Result>): Promise<Result> {
+  async #timed<Result>(seconds: Histogram, work: (view: VerifiableReadView) => Promise<Result>): Promise<Result> {
     const began = performance.now();
     const result = await this.#viewed(work);
     seconds.observe((performance.now() - began) / 1000);
     return result;
   }
 
-  async #viewed<Result>(work: (view: StoredView) => Promise<Result>): Promise<Result> {
+  async #viewed<Result>(work: (view: VerifiableReadView) => Promise<Result>): Promise<Result> {
     const view = await this.#options.view();
     try {
       return await work(view);
@@ -110,9 +110,9 @@ export class Maintenance {
 const leftOut: ReadonlySet<string> = new Set([metaKeys.index, metaKeys.term, metaKeys.version]);
 
 /** etcd's Hash: CRC-32C of all buckets, as a snapshot contains them. @throws ClusterError cancelled, stopped */
-async function hashState(view: View, signal?: AbortSignal): Promise<number> {
+async function hashState(view: ReadView, signal?: AbortSignal): Promise<number> {
   let hash = 0;
-  for (const { name, lots } of bucketsOf(view, term(0), signal)) {
+  for (const { name, lots } of toEtcdBuckets(view, term(0), signal)) {
     hash = crc32c(name, hash);
     for await (const rows of lots) {
       const counted = name === 'meta' ? rows.filter(([key]) => !leftOut.has(Buffer.from(key).toString())) : rows;

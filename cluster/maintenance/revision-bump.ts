@@ -6,8 +6,8 @@ import { type Revision, revision } from '../numbers.js';
 import { metaKeys } from './buckets.js';
 import { encodeRevision } from './key-value.js';
 import { writeBuckets } from './maintenance.js';
-import { portions, type Reading, SnapshotReader } from './snapshot-reader.js';
-import { pause } from './view.js';
+import { batchRows, SnapshotReader, type SnapshotReadOptions } from './snapshot-reader.js';
+import { yieldToEventLoop } from './view.js';
 
 // What `etcdutl snapshot restore --bump-revision --mark-compacted` does, for versions of etcd's tools that lack it.
 
@@ -23,7 +23,7 @@ export interface SnapshotSummary {
 export async function summarizeSnapshot(
   path: string,
   prefix: string,
-  { signal }: Reading = {},
+  { signal }: SnapshotReadOptions = {},
 ): Promise<SnapshotSummary> {
   const snapshot = SnapshotReader.open(path);
   try {
@@ -36,7 +36,7 @@ export async function summarizeSnapshot(
         latest = Math.max(latest, changeId.main);
         hasPrefix ||= wanted.equals(key.subarray(0, wanted.length));
       }
-      await pause(signal);
+      await yieldToEventLoop(signal);
     }
     return { revision: revision(latest), hasPrefix, hasDigest: !missing };
   } finally {
@@ -53,7 +53,7 @@ export async function writeBumpedSnapshot(
   path: string,
   target: string,
   to: number,
-  { signal }: Reading = {},
+  { signal }: SnapshotReadOptions = {},
 ): Promise<void> {
   const snapshot = SnapshotReader.open(path);
   const mark = encodeRevision({ main: revision(to), sub: 0 }, false);
@@ -64,9 +64,9 @@ export async function writeBumpedSnapshot(
       yield [...others, [scheduled, mark] as const].sort(([a], [b]) => Buffer.compare(a, b));
       return;
     }
-    for (const portion of portions(snapshot.file.rows(bucket))) {
+    for (const portion of batchRows(snapshot.file.rows(bucket))) {
       yield portion;
-      await pause(signal);
+      await yieldToEventLoop(signal);
     }
     if (bucket === 'key') yield [[mark, new Uint8Array()]];
   }

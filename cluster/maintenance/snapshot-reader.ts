@@ -3,19 +3,19 @@ import { crc32c } from '@node-rs/crc32';
 import { BoltReader, digestBytes, type Row } from '../bolt/index.js';
 import { ClusterError, messageOf } from '../errors.js';
 import { type LeaseId, leaseId, type Revision, revision } from '../numbers.js';
-import type { Change, CompactionState, ForeignChange } from '../store/index.js';
-import { toCount, toId } from '../wire/fields.js';
+import type { Change, CompactionState, ImportedChange } from '../store/index.js';
+import { int64ToBigInt, int64ToNumber } from '../wire/fields.js';
 import { leasepb } from '../wire/generated/messages.js';
 import { metaKeys } from './buckets.js';
 import { decodeKeyValue, decodeRevision } from './key-value.js';
-import { pause } from './view.js';
+import { yieldToEventLoop } from './view.js';
 
 const readBytes = 1 << 20;
 const portionMax = 250;
 const portionBytesMax = 1 << 20;
 
 /** A change in the snapshot's history. A raised revision is marked by a change without a key. */
-interface SnapshotChange extends ForeignChange {
+interface SnapshotChange extends ImportedChange {
   readonly changeId: Change['changeId'];
 }
 
@@ -25,7 +25,7 @@ interface SnapshotLease {
   readonly remainingSeconds: number;
 }
 
-export interface Reading {
+export interface SnapshotReadOptions {
   readonly signal?: AbortSignal;
   /** Called with the number of bytes read and the total. */
   readonly progress?: (done: number, whole: number) => void;
@@ -56,7 +56,10 @@ export class SnapshotReader {
    * Computes the SHA-256 of the database and compares it with the digest at the end of the file. `missing`: the file
    * has no digest, because it comes from a data folder. @throws ClusterError snapshot-damaged, cancelled
    */
-  async digest({ signal, progress }: Reading = {}): Promise<{ readonly sha256: string; readonly missing: boolean }> {
+  async digest({
+    signal,
+    progress,
+  }: SnapshotReadOptions = {}): Promise<{ readonly sha256: string; readonly missing: boolean }> {
     const { file } = this;
     const end = file.fileBytes - (file.hasDigest ? digestBytes : 0);
     const hash = createHash('sha256');
@@ -64,7 +67,7 @@ export class SnapshotReader {
     for (let at = 0; at < end; at += readBytes) {
       hash.update(file.read(at, Math.min(readBytes, end - at), buffer));
       progress?.(at, end);
-      await pause(signal);
+      await yieldToEventLoop(signal);
     }
     const sha256 = hash.digest();
     if (file.hasDigest && !sha256.equals(file.read(end, digestBytes))) {
@@ -90,13 +93,17 @@ export class SnapshotReader {
 
   /** In portions, in the order of the changes. */
   *changes(): Generator<readonly SnapshotChange[]> {
-    for (const portion of portions(this.file.rows('key'))) yield portion.map((row) => this.#change(row));
+    for (const portion of batchRows(this.file.rows('key'))) yield portion.map((row) => this.#change(row));
   }
 
   leases(): readonly SnapshotLease[] {
     return [...this.file.rows('lease')].map(([, value]) => {
       const { ID, TTL, RemainingTTL } = this.#decoded('a lease', () => leasepb.Lease.decode(value));
-      return { id: leaseId(toId(ID)), seconds: toCount(TTL), remainingSeconds: toCount(RemainingTTL) };
+      return {
+        id: leaseId(int64ToBigInt(ID)),
+        seconds: int64ToNumber(TTL),
+        remainingSeconds: int64ToNumber(RemainingTTL),
+      };
     });
   }
 
@@ -138,7 +145,7 @@ export class SnapshotReader {
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes.subarray(0, 40)).toString('hex');
 
 /** Groups rows into portions, after which other work may run. */
-export function* portions(rows: Iterable<Row>): Generator<readonly Row[]> {
+export function* batchRows(rows: Iterable<Row>): Generator<readonly Row[]> {
   let portion: Row[] = [];
   let bytes = 0;
   for (const row of rows) {
@@ -170,7 +177,7 @@ export interface SnapshotStatus {
 }
 
 /** Reads the whole file. @throws ClusterError snapshot-refused, snapshot-damaged, cancelled */
-export async function snapshotStatus(path: string, reading: Reading = {}): Promise<SnapshotStatus> {
+export async function snapshotStatus(path: string, reading: SnapshotReadOptions = {}): Promise<SnapshotStatus> {
   const snapshot = SnapshotReader.open(path);
   try {
     const { missing } = await snapshot.digest(reading);
@@ -179,10 +186,10 @@ export async function snapshotStatus(path: string, reading: Reading = {}): Promi
     let [hash, rows] = [0, 0];
     for (const bucket of file.buckets) {
       hash = crc32c(bucket, hash);
-      for (const portion of portions(file.rows(bucket))) {
+      for (const portion of batchRows(file.rows(bucket))) {
         for (const [key, value] of portion) hash = crc32c(value, crc32c(key, hash));
         rows += portion.length;
-        await pause(reading.signal);
+        await yieldToEventLoop(reading.signal);
       }
     }
     return { hash, revision, keys, rows, size: file.bytes, version, hasDigest: !missing };
@@ -191,7 +198,7 @@ export async function snapshotStatus(path: string, reading: Reading = {}): Promi
   }
 }
 
-async function countKeys(snapshot: SnapshotReader, { signal }: Reading) {
+async function countKeys(snapshot: SnapshotReader, { signal }: SnapshotReadOptions) {
   const there = new Set<string>();
   let revision = 0;
   for (const portion of snapshot.changes()) {
@@ -202,7 +209,7 @@ async function countKeys(snapshot: SnapshotReader, { signal }: Reading) {
       if (tombstone) there.delete(name);
       else there.add(name);
     }
-    await pause(signal);
+    await yieldToEventLoop(signal);
   }
   return { revision, keys: there.size };
 }

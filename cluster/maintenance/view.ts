@@ -3,13 +3,13 @@ import { ClusterError } from '../errors.js';
 import type { StateView } from '../store/index.js';
 
 /** The state at one index, implemented by the store's StateView. */
-export type View = Pick<StateView, 'index' | 'table' | 'close'>;
+export type ReadView = Pick<StateView, 'index' | 'table' | 'close'>;
 
 /** A view that can also check the state on disk for damage. */
-export type StoredView = Pick<StateView, keyof View | 'verify'>;
+export type VerifiableReadView = Pick<StateView, keyof ReadView | 'verify'>;
 
 /** Lets other work run. @throws ClusterError cancelled when the caller has disconnected */
-export async function pause(signal: AbortSignal | undefined): Promise<void> {
+export async function yieldToEventLoop(signal: AbortSignal | undefined): Promise<void> {
   await setImmediate();
   if (signal?.aborted) throw new ClusterError('cancelled', 'the caller disconnected', { cause: signal.reason });
 }

@@ -1,19 +1,19 @@
 import type { RequestListener } from 'node:http';
 import type { Address } from '../address.js';
 import { GrpcServer } from '../api/grpc/server.js';
-import { probePageHandler } from '../api/http/pages.js';
+import { createProbeHttpHandler } from '../api/http/pages.js';
 import type { ApiState } from '../api/state.js';
 import type { MemberConfig } from '../config/index.js';
 import { Listener, type ListenerLimits, type ListenerOptions } from '../listener/listener.js';
 import type { Logger } from '../logger.js';
 import { processLimit } from '../process-limits.js';
-import type { Closing } from './closing.js';
+import type { CleanupStack } from './closing.js';
 
 interface ClientPorts extends Pick<ListenerOptions, 'tls'> {
   readonly config: MemberConfig;
   readonly logger: Logger;
   readonly state: ApiState;
-  readonly closing: Closing;
+  readonly closing: CleanupStack;
 }
 
 /** Opens the ports for clients. @returns their addresses */
@@ -61,7 +61,7 @@ export async function serveProbes({ config, logger, state, tls, closing }: Clien
     const listener = await Listener.open({
       address,
       ...(tls && { tls }),
-      serveHttp1: probePageHandler({ state, logger }),
+      serveHttp1: createProbeHttpHandler({ state, logger }),
       logger,
       limits: probeLimits,
     });
@@ -72,7 +72,7 @@ export async function serveProbes({ config, logger, state, tls, closing }: Clien
 // Each port has its own share, so that clients of one cannot block the others.
 function connectionLimits({ config, logger }: ClientPorts): Pick<ListenerLimits, 'connectionsMax'> {
   const { listenClientUrls, listenClientHttpUrls } = config;
-  const { connectionsMax, warning } = openFiles();
+  const { connectionsMax, warning } = fileDescriptorBudget();
   if (warning !== undefined) logger.warn(warning);
   return { connectionsMax: Math.ceil(connectionsMax / (listenClientUrls.length + listenClientHttpUrls.length)) };
 }
@@ -99,7 +99,7 @@ interface OpenFiles {
  * Computes how many connections clients may use. Some file descriptors are reserved, because a member that cannot open files must stop.
  * @param max the process's limit for open files, which Node has raised to the hard limit
  */
-export function openFiles(max = processLimit('Max open files')): OpenFiles {
+export function fileDescriptorBudget(max = processLimit('Max open files')): OpenFiles {
   if (max === undefined) return { connectionsMax: 100_000 };
   const connectionsMax = Math.max(max - ownFiles, 16);
   if (max >= wantedFiles) return { connectionsMax };

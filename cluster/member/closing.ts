@@ -1,7 +1,7 @@
 type Close = () => void | Promise<void>;
 
 /** Closes resources in the reverse order of their opening. */
-export class Closing {
+export class CleanupStack {
   #steps: Close[] = [];
   #closed: Promise<void> | undefined;
 

@@ -1,7 +1,7 @@
 import type { Cancel, Clock } from '../clock.js';
 import type { MemberConfig } from '../config/index.js';
 import type { Logger } from '../logger.js';
-import { CorruptionCheck, HashResponses } from '../maintenance/index.js';
+import { CorruptionChecker, HashKvResponder } from '../maintenance/index.js';
 import type { MemberId } from '../numbers.js';
 import type { PeerNetwork } from '../peers/network.js';
 import { proposeUntilApplied } from './own-proposals.js';
@@ -21,9 +21,9 @@ const topic = 'hash-kv';
 const verifyMs = 12 * 3600 * 1000;
 
 /** Periodically verifies the state on disk, and compares it with the other members as configured by flags. */
-export class CorruptionChecks {
+export class CorruptionMonitor {
   readonly #parts: CorruptionCheckParts;
-  readonly #check: CorruptionCheck;
+  readonly #check: CorruptionChecker;
   readonly #cancels: readonly Cancel[];
   #underWay = false;
 
@@ -31,7 +31,7 @@ export class CorruptionChecks {
     const { replica, network, self, config, clock, logger } = parts;
     const { maintenance, consensus, state } = replica;
     this.#parts = parts;
-    this.#check = new CorruptionCheck({
+    this.#check = new CorruptionChecker({
       self,
       peers: () => state.members.list().flatMap(({ id }) => (id === self ? [] : [id])),
       hashKeys: (at) => maintenance.hashKeys(at),
@@ -43,7 +43,7 @@ export class CorruptionChecks {
       },
       logger,
     });
-    const answers = new HashResponses((at) => maintenance.hashKeys(at));
+    const answers = new HashKvResponder((at) => maintenance.hashKeys(at));
     network.onQuestion(topic, (_, question) => answers.answer(question));
     // Unlike etcd's, our hash does not depend on how far a compaction has progressed, so both flags use the same
     // comparison.

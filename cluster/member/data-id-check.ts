@@ -1,11 +1,11 @@
 import type { Clock } from '../clock.js';
 import { ClusterError, hasCode, messageOf } from '../errors.js';
 import type { Logger } from '../logger.js';
-import { idText, type MemberId } from '../numbers.js';
+import { formatHexId, type MemberId } from '../numbers.js';
 import type { Member } from '../operations/action.js';
 import type { PeerNetwork } from '../peers/network.js';
-import { type DataIds, type Ids, idsFromJson, idsToJson } from './data/ids.js';
-import type { KnownMembers, LookUp, MembersState } from './known-members.js';
+import { type DataIdMap, type DataIdStore, dataIdsFromJson, dataIdsToJson } from './data/ids.js';
+import type { KnownMembers, MemberLookup, MembersState } from './known-members.js';
 
 const topic = 'introduction';
 const againMsMin = 10;
@@ -15,12 +15,12 @@ const quietMs = 2000;
 interface DataIdCheckOptions {
   readonly self: Pick<Member, 'id' | 'name'>;
   readonly data: string;
-  readonly dataIds: DataIds;
+  readonly dataIds: DataIdStore;
   /** Whether this member has taken part already, or its data has no id, as after a restore. */
   readonly hasRun: boolean;
   readonly state: MembersState;
   readonly knownMembers: Pick<KnownMembers, 'findMembers' | 'membersOf'>;
-  readonly lookUpAnyCluster?: LookUp | undefined;
+  readonly lookUpAnyCluster?: MemberLookup | undefined;
   readonly network: Pick<PeerNetwork, 'ask' | 'onQuestion'>;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -47,7 +47,7 @@ interface DataIdCheckOptions {
 export class DataIdCheck {
   readonly #options: DataIdCheckOptions;
   /** By each member that accepted this one: the ids that this one knew when it asked. */
-  readonly #acceptedWith = new Map<MemberId, Ids>();
+  readonly #acceptedWith = new Map<MemberId, DataIdMap>();
   readonly #asking = new Set<MemberId>();
   /** The last error for each member that has not answered. */
   readonly #failures = new Map<MemberId, string>();
@@ -132,14 +132,15 @@ export class DataIdCheck {
     const { network, data, knownMembers, self } = this.#options;
     try {
       const { admitted, hasBegun, members } = parse(await network.ask(id, topic, encode({ data })));
-      if (admitted === true) await this.#learn(id, idsFromJson(members), hasBegun);
+      if (admitted === true) await this.#learn(id, dataIdsFromJson(members), hasBegun);
       return admitted === true;
     } catch (error) {
       if (!hasCode(error, 'unimplemented')) throw error;
     }
     // Older versions do not store ids, but know which members have started.
     const known = (await knownMembers.membersOf(member)).find((one) => one.id === self.id);
-    if (known === undefined) throw new ClusterError('member-not-found', `${idText(id)} does not know this member yet`);
+    if (known === undefined)
+      throw new ClusterError('member-not-found', `${formatHexId(id)} does not know this member yet`);
     return !hasStarted(known);
   }
 
@@ -150,7 +151,7 @@ export class DataIdCheck {
   }
 
   /** Stores the ids that a member answered with. @param hasBegun see #answer */
-  #learn(from: MemberId, ids: Ids, hasBegun: unknown): Promise<void> {
+  #learn(from: MemberId, ids: DataIdMap, hasBegun: unknown): Promise<void> {
     const { dataIds } = this.#options;
     if (!this.#isBeginning) return dataIds.add(ids);
     if (hasBegun === true) return dataIds.confirm(ids);
@@ -168,7 +169,7 @@ export class DataIdCheck {
     const isBeginning = this.#isBeginning;
     // Only a member that knows the cluster can tell whether a joining one has lost its data. It asks again.
     if (isBeginning && !state.members.membership.voters.includes(from))
-      throw new ClusterError('member-not-found', `${idText(from)} is not known here yet`);
+      throw new ClusterError('member-not-found', `${formatHexId(from)} is not known here yet`);
     const hasBegun = dataIds.isConfirmed || (isBeginning ? false : undefined);
     const before = dataIds.members.get(from);
     const isNew = before === undefined && !hasStarted(state.members.member(from));
@@ -178,13 +179,15 @@ export class DataIdCheck {
       const name = state.members.member(from)?.name;
       logger.warn('refused a member that lost its data', { 'remote-peer-id': from, name, hint: replace(name) });
     }
-    return encode({ admitted, hasBegun, members: idsToJson(new Map([...dataIds.members, [self.id, own]])) });
+    return encode({ admitted, hasBegun, members: dataIdsToJson(new Map([...dataIds.members, [self.id, own]])) });
   }
 
   #warnOfMissing(missing: readonly Member[]): void {
     const { logger } = this.#options;
     logger.warn('waiting for other members before this one starts for the first time', {
-      missing: missing.map(({ name, id }) => `${name || idText(id)}: ${this.#failures.get(id) ?? 'no answer yet'}`),
+      missing: missing.map(
+        ({ name, id }) => `${name || formatHexId(id)}: ${this.#failures.get(id) ?? 'no answer yet'}`,
+      ),
       hint: this.#isFounder
         ? 'a new cluster starts when all members of --initial-cluster are up'
         : 'a member joins when a majority of the other members answers. If they are lost for good: quorate recover, or restart the one with the most recent data with --force-new-cluster',
@@ -200,8 +203,8 @@ const replace = (name: string | undefined): string => `quorate member replace ${
 const dataLost = ({ id, name }: Pick<Member, 'id' | 'name'>, by: Member): ClusterError =>
   new ClusterError(
     'data-dir-refused',
-    `the data of ${name} is lost: member ${idText(id)} has already been bootstrapped, according to ${by.name || idText(by.id)}`,
-    { id: idText(id), name, hint: `start it with its previous data folder, or replace it: ${replace(name)}` },
+    `the data of ${name} is lost: member ${formatHexId(id)} has already been bootstrapped, according to ${by.name || formatHexId(by.id)}`,
+    { id: formatHexId(id), name, hint: `start it with its previous data folder, or replace it: ${replace(name)}` },
   );
 
 const encode = (content: Readonly<Record<string, unknown>>): Uint8Array => Buffer.from(JSON.stringify(content));

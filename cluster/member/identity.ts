@@ -4,16 +4,16 @@ import type { Disk } from '../disk.js';
 import { ClusterError } from '../errors.js';
 import { Log } from '../log/log.js';
 import { initialClusterId, initialMembers } from '../members/members.js';
-import { idText } from '../numbers.js';
+import { formatHexId } from '../numbers.js';
 import type { Member } from '../operations/action.js';
 import type { TlsMaterial } from '../tls/material.js';
-import { checkOwner, type DataDir, decodeIdentity, type Identity } from './data/folder.js';
-import { withToken } from './data/token.js';
-import { askForMembers, type KnownCluster } from './peer-pages.js';
-import { readRestoredMark, tokenOf } from './restore/mark.js';
+import { checkDataDirMember, type DataDir, decodeIdentity, type MemberIdentity } from './data/folder.js';
+import { recoverClusterToken } from './data/token.js';
+import { fetchMembers, type KnownCluster } from './peer-pages.js';
+import { effectiveClusterToken, readRestoreId } from './restore/mark.js';
 
 interface Origin {
-  readonly identity: Identity;
+  readonly identity: MemberIdentity;
   /** The members known before it has a state. */
   readonly members: readonly Member[];
   /** Whether it joins an existing cluster and needs that cluster's state. */
@@ -24,12 +24,12 @@ interface Origin {
  * The initial cluster according to the flags, and this member's identity in it.
  * @param restored the restored mark in the member's data, if it was restored from a snapshot
  */
-export function identityOf(
+export function deriveInitialIdentity(
   config: MemberConfig,
   restored?: string,
-): { readonly identity: Identity; readonly members: readonly Member[] } {
+): { readonly identity: MemberIdentity; readonly members: readonly Member[] } {
   const servers = config.initialCluster.map(({ name, urls }) => ({ name, peerUrls: urls.map(({ text }) => text) }));
-  const members = initialMembers(servers, tokenOf(config.initialClusterToken, restored));
+  const members = initialMembers(servers, effectiveClusterToken(config.initialClusterToken, restored));
   const self = members.find(({ name }) => name === config.name);
   if (self === undefined)
     throw new ClusterError('flag-refused', `--initial-cluster has no member named ${config.name}`);
@@ -43,7 +43,7 @@ export function identityOf(
  * it was created.
  * @throws ClusterError data-dir-refused, flag-refused, connection-failed
  */
-export async function originOf(
+export async function resolveMemberIdentity(
   config: MemberConfig,
   dir: DataDir,
   disk: Disk,
@@ -51,11 +51,11 @@ export async function originOf(
   clock: Clock,
   signal: AbortSignal,
 ): Promise<Origin> {
-  const founding = identityOf(config, await readRestoredMark(dir.root));
+  const founding = deriveInitialIdentity(config, await readRestoreId(dir.root));
   if (await Log.exists(disk, dir.log)) {
     const configured = { token: config.initialClusterToken, memberIds: founding.members.map(({ id }) => id) };
-    const found = await withToken(decodeIdentity(await Log.identityIn(disk, dir.log)), configured, dir, disk);
-    checkOwner(found, founding.identity, dir.root);
+    const found = await recoverClusterToken(decodeIdentity(await Log.identityIn(disk, dir.log)), configured, dir, disk);
+    checkDataDirMember(found, founding.identity, dir.root);
     return { identity: found, members: founding.members, isJoining: false };
   }
   if (config.initialClusterState === 'new') return { ...founding, isJoining: false };
@@ -76,7 +76,7 @@ export async function joinCluster(
   material: TlsMaterial | undefined,
   clock: Clock,
   signal: AbortSignal,
-): Promise<{ readonly identity: Identity; readonly members: readonly Member[] }> {
+): Promise<{ readonly identity: MemberIdentity; readonly members: readonly Member[] }> {
   const urls = config.initialCluster
     .filter(({ name }) => name !== config.name)
     .flatMap((member) => member.urls.map(({ text }) => text))
@@ -95,7 +95,7 @@ async function findMembers(config: MemberConfig, urls: readonly string[], materi
   let failure = noAnswer(urls, undefined);
   for (const url of urls) {
     try {
-      return { found: identityIn(config, await askForMembers(url, material)), failure };
+      return { found: identityIn(config, await fetchMembers(url, material)), failure };
     } catch (error) {
       if (!(error instanceof ClusterError)) throw error;
       // Wrong flags are a better explanation than unreachable members.
@@ -126,7 +126,10 @@ function identityIn(config: MemberConfig, { clusterId, members }: KnownCluster) 
   if (named.length !== members.length) throw mismatch(members, 'member count is unequal');
   for (const { id, peerUrls } of members) {
     if (named.some(({ urls }) => urls === urlsOf(peerUrls))) continue;
-    throw mismatch(members, `PeerURLs: no match found for existing member (${idText(id)}, [${peerUrls.join(' ')}])`);
+    throw mismatch(
+      members,
+      `PeerURLs: no match found for existing member (${formatHexId(id)}, [${peerUrls.join(' ')}])`,
+    );
   }
   const own = named.find(({ name }) => name === config.name);
   const self = members.find(({ peerUrls }) => urlsOf(peerUrls) === own?.urls);
@@ -144,8 +147,8 @@ const mismatch = (members: readonly Member[], why: string): ClusterError => {
 
 /** The member has data somewhere, and may have acknowledged entries that are missing here. */
 const alreadyStarted = ({ id, name }: Member): ClusterError =>
-  new ClusterError('flag-refused', `member ${idText(id)} has already been bootstrapped, as ${name}`, {
-    id: idText(id),
+  new ClusterError('flag-refused', `member ${formatHexId(id)} has already been bootstrapped, as ${name}`, {
+    id: formatHexId(id),
     name,
     hint: 'start it with its previous --data-dir; if that is lost, remove the member and add it again',
   });

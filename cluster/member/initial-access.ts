@@ -1,8 +1,8 @@
 import { readFile } from 'node:fs/promises';
 import * as z from 'zod';
-import { checkDeclaration } from '../auth/declaration.js';
+import { checkAccessDeclaration } from '../auth/declaration.js';
 import { ClusterError } from '../errors.js';
-import { fileProblem, readFailures } from '../given-files.js';
+import { fileProblem, readErrorMessages } from '../given-files.js';
 import type { AccessDeclaration } from '../operations/action.js';
 
 /** Enough for a million users. */
@@ -47,7 +47,7 @@ export async function readInitialAccess(path: string): Promise<AccessDeclaration
   const problem = fileProblem(path, bytesMax);
   if (problem !== undefined) throw refuse(problem, undefined);
   const text = await readFile(path, 'utf8').catch((cause: Error) => {
-    throw refuse(readFailures[(cause as NodeJS.ErrnoException).code ?? ''] ?? cause.message, cause);
+    throw refuse(readErrorMessages[(cause as NodeJS.ErrnoException).code ?? ''] ?? cause.message, cause);
   });
   let json: unknown;
   try {
@@ -62,7 +62,7 @@ export async function readInitialAccess(path: string): Promise<AccessDeclaration
       error,
     );
   try {
-    checkDeclaration(data);
+    checkAccessDeclaration(data);
   } catch (cause) {
     if (cause instanceof ClusterError) throw refuse(cause.message, cause);
     throw cause;

@@ -3,7 +3,7 @@ import { Kv, type KvOptions } from '../store/index.js';
 import type { TableSource } from '../tables.js';
 
 /** Always refers to the current Kv, which changes when a snapshot is installed. */
-export class Keys {
+export class KvProxy {
   readonly #options: KvOptions;
   #kv: Kv;
   readonly range: Kv['range'] = (range) => this.#kv.range(range);

@@ -4,7 +4,7 @@ import type { Index, MemberId } from '../numbers.js';
 import type { Member } from '../operations/action.js';
 import type { Peer, PeerNetwork } from '../peers/network.js';
 
-export type LookUp = (known: readonly Member[]) => Promise<readonly Member[]>;
+export type MemberLookup = (known: readonly Member[]) => Promise<readonly Member[]>;
 
 const againMs = 1000;
 const durableCheckMs = 20;
@@ -27,14 +27,14 @@ export class KnownMembers {
   readonly #state: MembersState;
   readonly #network: PeerNetwork;
   readonly #clock: Clock;
-  readonly #lookUp: LookUp;
+  readonly #lookUp: MemberLookup;
   #peers: readonly Member[] = [];
   /** Removed members, and the log entry that must be durable here before they are told. */
   readonly #leaving = new Map<MemberId, Index>();
   #reportedMembers: readonly Member[] = [];
   #isAsking = false;
 
-  constructor(self: MemberId, state: MembersState, network: PeerNetwork, clock: Clock, lookUp: LookUp) {
+  constructor(self: MemberId, state: MembersState, network: PeerNetwork, clock: Clock, lookUp: MemberLookup) {
     this.#self = self;
     this.#state = state;
     this.#network = network;

@@ -1,13 +1,13 @@
-import { Permissions } from '../apply/permissions.js';
+import { PermissionChecker } from '../apply/permissions.js';
 import type { Consensus } from '../consensus.js';
-import { type Deadlines, LeaseKeeper, Lessor } from '../lease/index.js';
+import { type LeaseDeadlines, LeaseKeeper, Lessor } from '../lease/index.js';
 import type { LeaseMeasures } from '../measures.js';
 import type { ReplicaOptions } from './replica-options.js';
-import type { State } from './state.js';
+import type { MemberState } from './state.js';
 
 interface LeasingParts extends Pick<ReplicaOptions, 'network' | 'clock' | 'logger' | 'electionMs'> {
-  readonly state: State;
-  readonly deadlines: Deadlines;
+  readonly state: MemberState;
+  readonly deadlines: LeaseDeadlines;
   readonly consensus: Consensus;
   readonly timeoutMs: number;
   readonly measures: LeaseMeasures;
@@ -16,7 +16,7 @@ interface LeasingParts extends Pick<ReplicaOptions, 'network' | 'clock' | 'logge
 const topic = 'leases';
 
 /** Creates the lessor and the keeper, and answers other members' lease questions. */
-export function leasing(parts: LeasingParts): { readonly lessor: Lessor; readonly keeper: LeaseKeeper } {
+export function createLeaseServices(parts: LeasingParts): { readonly lessor: Lessor; readonly keeper: LeaseKeeper } {
   const { state, deadlines, consensus, network, clock, logger, electionMs, timeoutMs, measures } = parts;
   const { leases, keys, auth } = state;
   const lessor = new Lessor({
@@ -30,7 +30,7 @@ export function leasing(parts: LeasingParts): { readonly lessor: Lessor; readonl
     extendMs: electionMs,
     measures,
   });
-  const permissions = new Permissions(auth, keys);
+  const permissions = new PermissionChecker(auth, keys);
   const keeper = new LeaseKeeper({
     lessor,
     deadlines,

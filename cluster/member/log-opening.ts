@@ -5,8 +5,8 @@ import { Log } from '../log/log.js';
 import { index, type MemberId, term } from '../numbers.js';
 import type { Member } from '../operations/action.js';
 import type { Membership } from '../raft/types.js';
-import { checkIdentity, type DataDir, encodeIdentity, type Identity } from './data/folder.js';
-import type { State } from './state.js';
+import { checkIdentity, type DataDir, encodeIdentity, type MemberIdentity } from './data/folder.js';
+import type { MemberState } from './state.js';
 
 interface OpenedLog {
   readonly log: Log;
@@ -22,7 +22,7 @@ interface OpenedLog {
 export async function openLog(
   disk: Disk,
   dir: DataDir,
-  identity: Identity,
+  identity: MemberIdentity,
   membership: Membership,
   appliedIndex: number,
 ): Promise<OpenedLog> {
@@ -41,8 +41,8 @@ export async function openLog(
  * Restores the initial members after the state was lost. Everything else is replayed from the log, if it is complete,
  * but the log does not contain the founding members.
  */
-export async function restoreBeginning(
-  state: State,
+export async function restoreInitialMembers(
+  state: MemberState,
   log: Log,
   founders: readonly Member[],
   dir: DataDir,
@@ -60,7 +60,7 @@ export async function restoreBeginning(
  * after an interrupted snapshot installation was completed, which replaces the state first. @throws ClusterError
  * log-damaged
  */
-export function checkLogReaches(log: Log, appliedIndex: number, dir: DataDir): void {
+export function checkLogCoversApplied(log: Log, appliedIndex: number, dir: DataDir): void {
   const [last, known] = [log.lastIndex(), Math.max(appliedIndex, log.hardState().commit)];
   if (known <= last) return;
   const what = `the end of the log in ${dir.log} is missing: its last entry is ${last}, but entry ${known} existed`;
@@ -81,7 +81,7 @@ const lost = (dir: DataDir, what: string): ClusterError =>
   });
 
 /** @throws ClusterError flag-refused if another member leads: --force-new-cluster would end a working cluster */
-export function refuseBesideLeader(leader: Member | undefined): void {
+export function rejectForceIfLeaderExists(leader: Member | undefined): void {
   if (leader === undefined) return;
   throw new ClusterError(
     'flag-refused',
@@ -98,7 +98,7 @@ export function refuseBesideLeader(leader: Member | undefined): void {
  * majority has agreed to this, so no other member may still be running. Data that only the others had is lost.
  * @throws ClusterError data-dir-refused when this member has no state
  */
-export async function forceNewCluster(log: Log, state: State, self: MemberId): Promise<void> {
+export async function forceNewCluster(log: Log, state: MemberState, self: MemberId): Promise<void> {
   if (state.membership.voters.length === 0) {
     throw new ClusterError(
       'data-dir-refused',

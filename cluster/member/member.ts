@@ -1,20 +1,20 @@
 import type { Address } from '../address.js';
 import { DeniedRequests } from '../api/denied.js';
 import { transferLeadershipFrom } from '../api/services/cluster.js';
-import type { ApiState, Reconfiguration } from '../api/state.js';
+import type { ApiState, ReconfigurationPolicy } from '../api/state.js';
 import { etcdVersion } from '../api/version.js';
-import { Permissions } from '../apply/permissions.js';
+import { PermissionChecker } from '../apply/permissions.js';
 import { Authenticator } from '../auth/authenticator.js';
-import type { SignedTokens } from '../auth/jwt-options.js';
-import { Passwords } from '../auth/passwords.js';
-import { Tokens } from '../auth/tokens.js';
+import type { SignedTokenProvider } from '../auth/jwt-options.js';
+import { PasswordHasher } from '../auth/passwords.js';
+import { SimpleTokenStore } from '../auth/tokens.js';
 import { systemClock } from '../clock.js';
-import { effectiveGates, type MemberConfig } from '../config/index.js';
+import { implementedFeatureGates, type MemberConfig } from '../config/index.js';
 import { ClusterError } from '../errors.js';
 import type { ListenerOptions } from '../listener/listener.js';
-import { measuredDisk, nodeDisk } from '../log/node-disk.js';
+import { instrumentDisk, nodeDisk } from '../log/node-disk.js';
 import type { Logger } from '../logger.js';
-import { AutoCompaction } from '../maintenance/index.js';
+import { AutoCompactor } from '../maintenance/index.js';
 import { Measures } from '../measures.js';
 import type { AccessDeclaration } from '../operations/action.js';
 import { type PeerNetworkOptions, TcpPeerNetwork } from '../peers/peer-network.js';
@@ -22,18 +22,18 @@ import { TlsMaterial } from '../tls/material.js';
 import type { TlsFiles } from '../tls/pair.js';
 import type { TlsProtocol } from '../tls/protocol.js';
 import { serveClients, serveProbes } from './client-ports.js';
-import { Closing } from './closing.js';
-import { CorruptionChecks } from './corruption-checks.js';
-import { checkForeignData, dataDir, type Identity, makeDataDir } from './data/folder.js';
+import { CleanupStack } from './closing.js';
+import { CorruptionMonitor } from './corruption-checks.js';
+import { checkForEtcdData, createDataDir, dataDir, type MemberIdentity } from './data/folder.js';
 import { FolderLock } from './data/lock.js';
-import { originOf } from './identity.js';
+import { resolveMemberIdentity } from './identity.js';
 import { AuditLog } from './logs/audit-log.js';
 import { proposeUntilApplied } from './own-proposals.js';
-import { askAnyForMembers, askForLeader, type PeerPages, peerHandler } from './peer-pages.js';
-import { reconfiguration } from './reconfiguration.js';
+import { fetchLeader, fetchMembersFromAnyPeer, type PeerHttpState, peerHandler } from './peer-pages.js';
+import { createReconfigurationPolicy } from './reconfiguration.js';
 import { withReplaceHint } from './replace-hint.js';
 import { Replica } from './replica.js';
-import { startFields } from './start-fields.js';
+import { startupLogFields } from './start-fields.js';
 
 export interface MemberOptions {
   readonly config: MemberConfig;
@@ -47,7 +47,7 @@ export class Member implements AsyncDisposable {
   /** Resolves with the reason when the member cannot continue; it must then be closed. */
   readonly failed: Promise<ClusterError>;
   readonly #options: MemberOptions;
-  readonly #closing = new Closing();
+  readonly #closing = new CleanupStack();
   readonly #measures: Measures;
   #fail: (error: ClusterError) => void = () => {};
   #failure: ClusterError | undefined;
@@ -93,16 +93,23 @@ export class Member implements AsyncDisposable {
     const { config, logger } = this.#options;
     const dir = dataDir(config.dataDir, config.walDir);
     const access = await this.#initialAccess();
-    logger.info('starting a member', { ...startFields(config), 'server-version': this.#options.version });
-    checkForeignData(dir, config, logger);
-    await makeDataDir(dir);
+    logger.info('starting a member', { ...startupLogFields(config), 'server-version': this.#options.version });
+    checkForEtcdData(dir, config, logger);
+    await createDataDir(dir);
     const lock = await FolderLock.take(dir.root);
     this.#closing.add(() => lock.release());
 
     const peerTls = this.#peerTls();
     const peerMaterial = peerTls.dialMaterial ?? peerTls.material;
-    const disk = measuredDisk(nodeDisk, this.#measures, (tookMs) => this.#warnOfSlowSync(tookMs));
-    const { identity, members, isJoining } = await originOf(config, dir, disk, peerMaterial, systemClock, signal);
+    const disk = instrumentDisk(nodeDisk, this.#measures, (tookMs) => this.#warnOfSlowSync(tookMs));
+    const { identity, members, isJoining } = await resolveMemberIdentity(
+      config,
+      dir,
+      disk,
+      peerMaterial,
+      systemClock,
+      signal,
+    );
     const urls = config.advertisePeerUrls.map(({ text }) => text);
     let replica: Replica | undefined;
     const network = await TcpPeerNetwork.open({
@@ -118,15 +125,15 @@ export class Member implements AsyncDisposable {
     this.#closing.add(() => network.close());
 
     const jwt = await this.#jwtTokens();
-    const tokens = new Tokens({ now: systemClock.now, ttlMs: config.authTokenSeconds * 1000 });
+    const tokens = new SimpleTokenStore({ now: systemClock.now, ttlMs: config.authTokenSeconds * 1000 });
     const opened = await Replica.open({
       dir,
       identity,
       initialMembers: members,
       isJoining,
-      lookUpMembers: (known) => askAnyForMembers(known, identity.clusterId, peerMaterial),
-      lookUpAnyCluster: (known) => askAnyForMembers(known, 'any', peerMaterial),
-      findLeader: (others) => askForLeader(others, identity.clusterId, peerMaterial),
+      lookUpMembers: (known) => fetchMembersFromAnyPeer(known, identity.clusterId, peerMaterial),
+      lookUpAnyCluster: (known) => fetchMembersFromAnyPeer(known, 'any', peerMaterial),
+      findLeader: (others) => fetchLeader(others, identity.clusterId, peerMaterial),
       forceNewCluster: config.forceNewCluster,
       access,
       heartbeatMs: config.heartbeatMs,
@@ -146,7 +153,7 @@ export class Member implements AsyncDisposable {
     });
     replica = opened;
     this.#closing.add(() => opened.close());
-    const changes = reconfiguration({
+    const changes = createReconfigurationPolicy({
       replica: opened,
       logger,
       material: peerMaterial,
@@ -163,7 +170,7 @@ export class Member implements AsyncDisposable {
       name: identity.name,
     });
 
-    const checks = new CorruptionChecks({
+    const checks = new CorruptionMonitor({
       replica: opened,
       network,
       self: identity.memberId,
@@ -192,7 +199,7 @@ export class Member implements AsyncDisposable {
    * Proposes the member's name and client URLs. When this is applied, so is everything acknowledged before the member
    * started; only then may clients be served.
    */
-  async #publish({ consensus }: Replica, { memberId: id, name }: Identity): Promise<void> {
+  async #publish({ consensus }: Replica, { memberId: id, name }: MemberIdentity): Promise<void> {
     const { config, logger } = this.#options;
     const clientUrls = config.advertiseClientUrls.map(({ text }) => text);
     const attributes = { kind: 'member-attributes', id, name, clientUrls } as const;
@@ -200,7 +207,7 @@ export class Member implements AsyncDisposable {
   }
 
   /** Logged after clients are served, because scripts connect as soon as they read one of these lines. */
-  #announce({ memberId: id, name }: Identity, serving: readonly Address[]): void {
+  #announce({ memberId: id, name }: MemberIdentity, serving: readonly Address[]): void {
     const { config, logger } = this.#options;
     const clientUrls = config.advertiseClientUrls.map(({ text }) => text);
     logger.info('enabled capabilities for version', { 'cluster-version': etcdVersion });
@@ -235,7 +242,7 @@ export class Member implements AsyncDisposable {
   }
 
   /** Imported on demand, because jose takes time to load. */
-  async #jwtTokens(): Promise<SignedTokens | undefined> {
+  async #jwtTokens(): Promise<SignedTokenProvider | undefined> {
     const { authToken } = this.#options.config;
     if (authToken.kind === 'simple') return undefined;
     const { JwtTokens } = await import('../auth/jwt.js');
@@ -253,10 +260,15 @@ export class Member implements AsyncDisposable {
     return opened;
   }
 
-  #apiState(replica: Replica, tokens: Tokens, jwt: SignedTokens | undefined, changes: Reconfiguration): ApiState {
+  #apiState(
+    replica: Replica,
+    tokens: SimpleTokenStore,
+    jwt: SignedTokenProvider | undefined,
+    changes: ReconfigurationPolicy,
+  ): ApiState {
     const { config, version } = this.#options;
     const { state, consensus, leaseKeeper } = replica;
-    const passwords = new Passwords(config.bcryptCost);
+    const passwords = new PasswordHasher(config.bcryptCost);
     const authenticator = new Authenticator({
       auth: state.auth,
       tokens,
@@ -273,7 +285,7 @@ export class Member implements AsyncDisposable {
       auth: state.auth,
       authenticator,
       passwords,
-      permissions: new Permissions(state.auth, state.keys),
+      permissions: new PermissionChecker(state.auth, state.keys),
       leases: state.leases,
       leaseKeeper,
       leaseSecondsMin: Math.ceil((1.5 * config.electionMs) / 1000),
@@ -297,7 +309,7 @@ export class Member implements AsyncDisposable {
       pendingProposals: () => replica.pendingProposals,
       watchProgressMs: config.watchProgressMs,
       txnOpsMax: config.txnOpsMax,
-      features: effectiveGates(config.featureGates),
+      features: implementedFeatureGates(config.featureGates),
       version,
     };
   }
@@ -315,7 +327,7 @@ export class Member implements AsyncDisposable {
   #compactByItself(replica: Replica): void {
     const { config, logger } = this.#options;
     if (config.autoCompaction.kind === 'off') return;
-    const compaction = new AutoCompaction(config.autoCompaction, {
+    const compaction = new AutoCompactor(config.autoCompaction, {
       clock: systemClock,
       logger,
       revision: () => replica.state.keys.revision,
@@ -348,7 +360,7 @@ export class Member implements AsyncDisposable {
   }
 }
 
-const pagesOf = (replica: Replica, { clusterId }: Identity): PeerPages => ({
+const pagesOf = (replica: Replica, { clusterId }: MemberIdentity): PeerHttpState => ({
   clusterId,
   members: () => replica.state.members.list(),
   learner: (id) => replica.learner(id),

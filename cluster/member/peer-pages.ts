@@ -4,7 +4,7 @@ import { connect as connectPlain, type Socket } from 'node:net';
 import { parseAddress } from '../address.js';
 import { etcdVersions } from '../api/version.js';
 import { ClusterError, messageOf } from '../errors.js';
-import { type ClusterId, clusterId, idIn, idText, type MemberId, memberId } from '../numbers.js';
+import { type ClusterId, clusterId, formatHexId, type MemberId, memberId, parseHexId } from '../numbers.js';
 import type { Member } from '../operations/action.js';
 import type { RaftStatus } from '../raft/types.js';
 import type { TlsMaterial } from '../tls/material.js';
@@ -14,10 +14,10 @@ import type { TlsMaterial } from '../tls/material.js';
 const membersPath = '/members';
 /** Returns etcd's versions; quorate's own is only for clients. */
 const versionPath = '/version';
-const learnerPath = (id: MemberId): string => `/members/${idText(id)}/ready`;
+const learnerPath = (id: MemberId): string => `/members/${formatHexId(id)}/ready`;
 const learnerPattern = /^\/members\/([0-9a-f]{1,16})\/ready$/;
 
-export interface PeerPages {
+export interface PeerHttpState {
   readonly clusterId: ClusterId;
   members(): readonly Member[];
   learner(id: MemberId): LearnerReadiness;
@@ -25,13 +25,13 @@ export interface PeerPages {
 
 /** The member list, which joining members read. Ids are strings, because JSON numbers would lose their last digits. */
 const membersJson = (clusterId: ClusterId, members: readonly Member[]) => ({
-  clusterId: idText(clusterId),
-  members: members.map((member) => ({ ...member, id: idText(member.id) })),
+  clusterId: formatHexId(clusterId),
+  members: members.map((member) => ({ ...member, id: formatHexId(member.id) })),
 });
 
 /** Until `pages` returns something, the member is starting: all pages but the version answer 503. */
 export const peerHandler =
-  (pages: () => PeerPages | undefined): RequestListener =>
+  (pages: () => PeerHttpState | undefined): RequestListener =>
   ({ method, url }, response) => {
     const answer = (status: number, body: unknown, headers: Readonly<Record<string, string>> = {}) =>
       response.writeHead(status, { 'content-type': 'application/json', ...headers }).end(`${JSON.stringify(body)}\n`);
@@ -104,7 +104,7 @@ export interface KnownCluster {
 }
 
 /** @throws ClusterError connection-failed */
-export async function askForMembers(url: string, material: TlsMaterial | undefined): Promise<KnownCluster> {
+export async function fetchMembers(url: string, material: TlsMaterial | undefined): Promise<KnownCluster> {
   const answer = await ask(url, membersPath, material);
   const cluster = parsed(answer);
   if (cluster !== undefined && cluster.members.length > 0) return cluster;
@@ -112,20 +112,20 @@ export async function askForMembers(url: string, material: TlsMaterial | undefin
 }
 
 /** The member list from the first known member that answers and belongs to the cluster; [] when none does. */
-export async function askAnyForMembers(
+export async function fetchMembersFromAnyPeer(
   known: readonly Member[],
   clusterId: ClusterId | 'any',
   material: TlsMaterial | undefined,
 ): Promise<readonly Member[]> {
   for (const url of known.flatMap(({ peerUrls }) => peerUrls)) {
-    const cluster = await askForMembers(url, material).catch(() => undefined);
+    const cluster = await fetchMembers(url, material).catch(() => undefined);
     if (cluster !== undefined && (clusterId === 'any' || cluster.clusterId === clusterId)) return cluster.members;
   }
   return [];
 }
 
 /** The one of these members that says that it leads this cluster. */
-export async function askForLeader(
+export async function fetchLeader(
   members: readonly Member[],
   clusterId: ClusterId,
   material: TlsMaterial | undefined,
@@ -134,8 +134,8 @@ export async function askForLeader(
     member.peerUrls.map(async (url) => {
       // Only a leader knows the progress of members.
       const [cluster, said] = await Promise.all([
-        askForMembers(url, material),
-        askForLearner(url, member.id, material),
+        fetchMembers(url, material),
+        fetchLearnerReadiness(url, member.id, material),
       ]);
       return cluster.clusterId === clusterId && said !== 'not-leader' ? member : Promise.reject(new Error('no leader'));
     }),
@@ -144,7 +144,7 @@ export async function askForLeader(
 }
 
 /** @throws ClusterError connection-failed */
-export async function askForLearner(
+export async function fetchLearnerReadiness(
   url: string,
   id: MemberId,
   material: TlsMaterial | undefined,
@@ -158,7 +158,7 @@ export async function askForLearner(
 
 function parsed(answer: unknown): KnownCluster | undefined {
   if (!isObject(answer) || !Array.isArray(answer.members)) return undefined;
-  const id = idIn(answer.clusterId);
+  const id = parseHexId(answer.clusterId);
   const members = answer.members.map(memberOf).filter((member) => member !== undefined);
   if (id === undefined || members.length !== answer.members.length) return undefined;
   return { clusterId: clusterId(id), members };
@@ -167,7 +167,7 @@ function parsed(answer: unknown): KnownCluster | undefined {
 function memberOf(row: unknown): Member | undefined {
   if (!isObject(row)) return undefined;
   const { name, peerUrls, clientUrls, isLearner } = row;
-  const id = idIn(row.id);
+  const id = parseHexId(row.id);
   if (id === undefined || typeof name !== 'string' || typeof isLearner !== 'boolean') return undefined;
   if (!areTexts(peerUrls) || !areTexts(clientUrls)) return undefined;
   return { id: memberId(id), name, peerUrls, clientUrls, isLearner };

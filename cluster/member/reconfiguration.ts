@@ -1,9 +1,9 @@
-import type { Reconfiguration } from '../api/state.js';
+import type { ReconfigurationPolicy } from '../api/state.js';
 import { ClusterError } from '../errors.js';
 import type { Logger } from '../logger.js';
-import { idText, type MemberId } from '../numbers.js';
+import { formatHexId, type MemberId } from '../numbers.js';
 import type { TlsMaterial } from '../tls/material.js';
-import { askForLearner, type LearnerReadiness } from './peer-pages.js';
+import { fetchLearnerReadiness, type LearnerReadiness } from './peer-pages.js';
 import type { Replica } from './replica.js';
 
 interface ReconfigurationOptions {
@@ -15,13 +15,13 @@ interface ReconfigurationOptions {
   connectedMs(id: MemberId): number;
 }
 
-export function reconfiguration(options: ReconfigurationOptions): Reconfiguration {
+export function createReconfigurationPolicy(options: ReconfigurationOptions): ReconfigurationPolicy {
   const { strict, learnersMax, connectedMs } = options;
   const now = () => Math.floor(Date.now() / 1000);
   const checkLearnerIsReady = async (id: MemberId): Promise<void> => {
     const said = await readiness(options, id);
     if (said === 'not-leader') throw new ClusterError('no-leader', 'the leader has changed');
-    const text = idText(id);
+    const text = formatHexId(id);
     if (said === 'unknown')
       throw new ClusterError('member-not-found', `the leader does not replicate to member ${text}`, { id: text });
     if (said === 'behind')
@@ -42,8 +42,8 @@ async function readiness({ replica, material }: ReconfigurationOptions, id: Memb
   const leader = replica.state.members.member(replica.leadership.leader);
   if (leader === undefined) throw new ClusterError('no-leader', 'there is no leader');
   for (const url of leader.peerUrls) {
-    const said = await askForLearner(url, id, material).catch(() => undefined);
+    const said = await fetchLearnerReadiness(url, id, material).catch(() => undefined);
     if (said !== undefined) return said;
   }
-  throw new ClusterError('timeout', `the leader did not return the state of member ${idText(id)}`);
+  throw new ClusterError('timeout', `the leader did not return the state of member ${formatHexId(id)}`);
 }

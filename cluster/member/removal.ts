@@ -1,13 +1,13 @@
 import type { Cancel, Clock } from '../clock.js';
 import { ClusterError } from '../errors.js';
-import { idText, type MemberId } from '../numbers.js';
+import { formatHexId, type MemberId } from '../numbers.js';
 import type { Member } from '../operations/action.js';
-import type { Identity } from './data/folder.js';
+import type { MemberIdentity } from './data/folder.js';
 
-export const wasRemoved = ({ name, memberId }: Identity): ClusterError =>
-  new ClusterError('member-removed', `this member, ${name} (${idText(memberId)}), was removed from the cluster`, {
+export const memberRemovedError = ({ name, memberId }: MemberIdentity): ClusterError =>
+  new ClusterError('member-removed', `this member, ${name} (${formatHexId(memberId)}), was removed from the cluster`, {
     name,
-    id: idText(memberId),
+    id: formatHexId(memberId),
     hint: 'its data cannot be used again: add the member again (etcdctl member add), then start it with an empty --data-dir and --initial-cluster-state=existing',
   });
 
@@ -35,7 +35,7 @@ interface RemovalOptions {
  * removal is committed: without it, a cluster that shrinks from two members to one could remain without a leader.
  * Learners' confirmations do not count, because learners cannot vote.
  */
-export class Removal {
+export class RemovalDetector {
   readonly #options: RemovalOptions;
   readonly #confirmedBy = new Set<MemberId>();
   #began: number | undefined;

@@ -1,4 +1,4 @@
-import type { Tokens } from '../auth/tokens.js';
+import type { SimpleTokenStore } from '../auth/tokens.js';
 import type { Clock } from '../clock.js';
 import type { Disk } from '../disk.js';
 import type { DriverOptions } from '../driver/parts.js';
@@ -10,9 +10,9 @@ import type { Measures } from '../measures.js';
 import type { AccessDeclaration, Member } from '../operations/action.js';
 import type { PeerNetwork } from '../peers/network.js';
 import { Raft } from '../raft/raft.js';
-import type { DataDir, Identity } from './data/folder.js';
-import type { LookUp } from './known-members.js';
-import type { State } from './state.js';
+import type { DataDir, MemberIdentity } from './data/folder.js';
+import type { MemberLookup } from './known-members.js';
+import type { MemberState } from './state.js';
 
 // Options and default settings of a replica.
 
@@ -24,15 +24,15 @@ export interface CompactionPace {
 
 export interface ReplicaOptions {
   readonly dir: DataDir;
-  readonly identity: Identity;
+  readonly identity: MemberIdentity;
   /** On a first start: the members of the new cluster, or of the cluster to join. */
   readonly initialMembers: readonly Member[];
   /** Whether this member joins an existing cluster without data, and needs that cluster's state. */
   readonly isJoining?: boolean;
   /** See KnownMembers. */
-  readonly lookUpMembers?: LookUp;
+  readonly lookUpMembers?: MemberLookup;
   /** The same, from members of any cluster. */
-  readonly lookUpAnyCluster?: LookUp;
+  readonly lookUpAnyCluster?: MemberLookup;
   /** Asks these members which of them leads. */
   readonly findLeader?: (members: readonly Member[]) => Promise<Member | undefined>;
   /** --force-new-cluster */
@@ -50,7 +50,7 @@ export interface ReplicaOptions {
   readonly clock: Clock;
   /** In [0, 1). */
   readonly random: () => number;
-  readonly tokens: Tokens;
+  readonly tokens: SimpleTokenStore;
   readonly logger: Logger;
   readonly measures?: Measures;
   /** --warning-apply-duration */
@@ -62,7 +62,7 @@ export interface ReplicaOptions {
 }
 
 /** A slice takes a few milliseconds. */
-export const usualCompaction: CompactionPace = { changes: 500, pauseMs: 20 };
+export const defaultCompactionPace: CompactionPace = { changes: 500, pauseMs: 20 };
 
 export const consensusLimits = (electionMs: number): ConsensusLimits => ({
   electionMs,
@@ -87,7 +87,11 @@ export const driverOptions = ({
   slowApplyMs,
 });
 
-export function raftOf({ identity, random, heartbeatMs, electionMs }: ReplicaOptions, log: Log, state: State): Raft {
+export function createRaft(
+  { identity, random, heartbeatMs, electionMs }: ReplicaOptions,
+  log: Log,
+  state: MemberState,
+): Raft {
   return new Raft({
     id: identity.memberId,
     log,
@@ -103,4 +107,4 @@ export function raftOf({ identity, random, heartbeatMs, electionMs }: ReplicaOpt
 }
 
 /** A random start value, so that numbers from before a restart are not reused. */
-export const drawCount = (random: () => number): number => Math.floor(random() * 2 ** 47);
+export const randomCounterStart = (random: () => number): number => Math.floor(random() * 2 ** 47);

@@ -1,38 +1,44 @@
 import { join } from 'node:path';
-import type { Applied } from '../apply/applier.js';
+import type { ApplyResult } from '../apply/applier.js';
 import type { Cancel } from '../clock.js';
 import { Driver } from '../driver/driver.js';
 import type { Leadership } from '../driver/parts.js';
 import { RaftConsensus } from '../driver/raft-consensus.js';
-import { Reads } from '../driver/reads.js';
-import { Snapshots } from '../driver/snapshots.js';
+import { LinearizableReads } from '../driver/reads.js';
+import { SnapshotFiles } from '../driver/snapshots.js';
 import { ClusterError } from '../errors.js';
-import { Deadlines, type LeaseKeeper, type Lessor } from '../lease/index.js';
+import { LeaseDeadlines, type LeaseKeeper, type Lessor } from '../lease/index.js';
 import { Log } from '../log/log.js';
 import { Maintenance } from '../maintenance/index.js';
 import { Measures } from '../measures.js';
-import { idText, type MemberId, noMember } from '../numbers.js';
-import { Proposals } from '../proposals.js';
+import { formatHexId, type MemberId, noMember } from '../numbers.js';
+import { PendingProposals } from '../proposals.js';
 import { decodeIdentity } from './data/folder.js';
-import { DataIds, newDataId } from './data/ids.js';
+import { DataIdStore, newDataId } from './data/ids.js';
 import { DataIdCheck } from './data-id-check.js';
 import { KnownMembers } from './known-members.js';
-import { leasing } from './leasing.js';
-import { checkLogReaches, forceNewCluster, openLog, refuseBesideLeader, restoreBeginning } from './log-opening.js';
-import { slowApplies } from './logs/slow-applies.js';
+import { createLeaseServices } from './leasing.js';
+import {
+  checkLogCoversApplied,
+  forceNewCluster,
+  openLog,
+  rejectForceIfLeaderExists,
+  restoreInitialMembers,
+} from './log-opening.js';
+import { createSlowApplyLogger } from './logs/slow-applies.js';
 import { proposeUntilApplied } from './own-proposals.js';
 import { type LearnerReadiness, learnerReadiness } from './peer-pages.js';
-import { Removal, wasRemoved } from './removal.js';
+import { memberRemovedError, RemovalDetector } from './removal.js';
 import {
   type CompactionPace,
   consensusLimits,
-  drawCount,
+  createRaft,
+  defaultCompactionPace,
   driverOptions,
   type ReplicaOptions,
-  raftOf,
-  usualCompaction,
+  randomCounterStart,
 } from './replica-options.js';
-import { State } from './state.js';
+import { MemberState } from './state.js';
 
 /** Interval at which the first member of a new cluster campaigns until there is a leader. */
 const firstCampaignMs = 20;
@@ -42,7 +48,7 @@ const firstCampaignMs = 20;
  * knows nothing about clients.
  */
 export class Replica {
-  readonly state: State;
+  readonly state: MemberState;
   readonly consensus: RaftConsensus;
   readonly maintenance: Maintenance;
   readonly leaseKeeper: LeaseKeeper;
@@ -52,7 +58,7 @@ export class Replica {
   readonly #log: Log;
   readonly #lessor: Lessor;
   readonly #driver: Driver;
-  readonly #proposals: Proposals;
+  readonly #proposals: PendingProposals;
   readonly #isNew: boolean;
   readonly #compaction: CompactionPace;
   readonly #cancelCompaction: Cancel;
@@ -64,7 +70,7 @@ export class Replica {
   #isLearner = false;
   #isRemoved = false;
   #takesPart = false;
-  readonly #removal: Removal;
+  readonly #removal: RemovalDetector;
   readonly #knownMembers: KnownMembers;
   readonly #dataIdCheck: DataIdCheck;
   /** Whether the other members have already accepted this member's data. */
@@ -73,18 +79,18 @@ export class Replica {
   /** @throws ClusterError data-dir-refused, log-damaged, store-damaged, disk-full */
   static async open(options: ReplicaOptions): Promise<Replica> {
     const { dir, identity, initialMembers, tokens, disk, measures = new Measures() } = options;
-    const proposals = new Proposals(identity.memberId, drawCount(options.random), measures);
+    const proposals = new PendingProposals(identity.memberId, randomCounterStart(options.random), measures);
     let replica: Replica | undefined;
-    const onApplied = ({ proposal, outcome }: Applied) => {
+    const onApplied = ({ proposal, outcome }: ApplyResult) => {
       proposals.settle(proposal, outcome);
       replica?.checkBootstrap();
     };
     const onReplaced = () => replica?.checkBootstrap();
     const onMembers = () => replica?.membersChanged();
-    const deadlines = new Deadlines(() => options.clock.now());
+    const deadlines = new LeaseDeadlines(() => options.clock.now());
     const inline = options.inlineState ?? false;
     const { immediate } = options.clock;
-    const state = await State.open(dir, {
+    const state = await MemberState.open(dir, {
       tokens,
       leaseFollower: deadlines,
       onApplied,
@@ -101,19 +107,19 @@ export class Replica {
       else if (isFirstStart) await state.initialise(initialMembers);
       const withData = { data: newDataId(options.random), ...identity };
       const { log, isNew } = await openLog(disk, dir, withData, state.membership, state.appliedIndex);
-      await restoreBeginning(state, log, initialMembers, dir);
-      const snapshots = new Snapshots(dir.snapshots, state, log);
+      await restoreInitialMembers(state, log, initialMembers, dir);
+      const snapshots = new SnapshotFiles(dir.snapshots, state, log);
       await snapshots.finishInterrupted();
-      checkLogReaches(log, state.appliedIndex, dir);
+      checkLogCoversApplied(log, state.appliedIndex, dir);
       if (options.forceNewCluster) {
         const others = state.members.list().filter(({ id }) => id !== identity.memberId);
-        refuseBesideLeader(await options.findLeader?.(others));
+        rejectForceIfLeaderExists(await options.findLeader?.(others));
         await forceNewCluster(log, state, identity.memberId);
         options.logger.warn('--force-new-cluster removes all other members; start without it from now on', {
-          removed: others.map(({ id, name }) => name || idText(id)),
+          removed: others.map(({ id, name }) => name || formatHexId(id)),
         });
       }
-      const dataIds = await DataIds.open(disk, dir.log);
+      const dataIds = await DataIdStore.open(disk, dir.log);
       replica = new Replica(options, { state, deadlines, log, isNew, dataIds, snapshots, proposals, measures });
       return replica;
     } catch (error) {
@@ -125,13 +131,13 @@ export class Replica {
   private constructor(
     options: ReplicaOptions,
     parts: {
-      state: State;
-      deadlines: Deadlines;
+      state: MemberState;
+      deadlines: LeaseDeadlines;
       log: Log;
       isNew: boolean;
-      dataIds: DataIds;
-      snapshots: Snapshots;
-      proposals: Proposals;
+      dataIds: DataIdStore;
+      snapshots: SnapshotFiles;
+      proposals: PendingProposals;
       measures: Measures;
     },
   ) {
@@ -142,10 +148,10 @@ export class Replica {
     this.#log = log;
     this.#isNew = isNew;
     this.#proposals = proposals;
-    const reads = new Reads(drawCount(random), 500, measures);
+    const reads = new LinearizableReads(randomCounterStart(random), 500, measures);
     this.#driver = new Driver(
       {
-        raft: raftOf(options, log, state),
+        raft: createRaft(options, log, state),
         log,
         machine: state,
         network,
@@ -154,7 +160,7 @@ export class Replica {
         clock,
         logger,
         measures,
-        onSlowApply: slowApplies(logger, measures, options.slowApplyMs ?? 100),
+        onSlowApply: createSlowApplyLogger(logger, measures, options.slowApplyMs ?? 100),
         awaited: (id) => proposals.has(id),
         refuse: (id) => proposals.settle(id, new ClusterError('too-many-requests', 'too many uncommitted proposals')),
         abandon: (last) => proposals.abandon(last),
@@ -177,7 +183,7 @@ export class Replica {
       measures,
       onDamage: (error) => this.#driver.fail(error),
     });
-    const { lessor, keeper } = leasing({
+    const { lessor, keeper } = createLeaseServices({
       state,
       deadlines,
       consensus: this.consensus,
@@ -205,13 +211,13 @@ export class Replica {
       lookUpAnyCluster: options.lookUpAnyCluster,
     });
     const others = () => state.members.list().filter(({ id }) => id !== memberId);
-    this.#removal = new Removal({
+    this.#removal = new RemovalDetector({
       ...{ clock, electionMs, others },
       findRemaining: (informed) => this.#knownMembers.findRemaining(informed),
       isLeader: () => this.leadership.role === 'leader',
-      onEnd: () => this.#failed(wasRemoved(identity)),
+      onEnd: () => this.#failed(memberRemovedError(identity)),
     });
-    const { changes, pauseMs } = options.compaction ?? usualCompaction;
+    const { changes, pauseMs } = options.compaction ?? defaultCompactionPace;
     this.#compaction = { changes, pauseMs: Math.max(1, pauseMs) };
     this.#cancelCompaction = clock.every(this.#compaction.pauseMs, () => this.#compactStep());
   }
@@ -334,7 +340,7 @@ export class Replica {
     this.#isRemoved = true;
     this.consensus.leave();
     // Who takes no part has no vote that the others could need, and must not begin a cluster with others that were removed.
-    if (!this.#takesPart && !this.#halted) this.#failed(wasRemoved(this.#options.identity));
+    if (!this.#takesPart && !this.#halted) this.#failed(memberRemovedError(this.#options.identity));
     if (this.#takesPart && this.#removal.begin())
       this.#options.logger.warn('this member was removed from the cluster and will stop');
   }
@@ -372,7 +378,7 @@ export class Replica {
       'local-member-id': identity.memberId,
       role,
       term,
-      leader: leader === noMember ? 'none' : idText(leader),
+      leader: leader === noMember ? 'none' : formatHexId(leader),
     });
     this.consensus.leaderIs(leader);
     this.#lessor.leadsIn(role === 'leader' ? term : undefined);

@@ -4,7 +4,7 @@ import type { MemberConfig } from '../config/index.js';
 const texts = (addresses: readonly Address[]): readonly string[] => addresses.map(({ text }) => text);
 
 /** The member's settings for the first log line, with etcd's field names. */
-export const startFields = (config: MemberConfig): Readonly<Record<string, unknown>> => ({
+export const startupLogFields = (config: MemberConfig): Readonly<Record<string, unknown>> => ({
   name: config.name,
   'data-dir': config.dataDir,
   'listen-peer-urls': texts(config.listenPeerUrls),

@@ -1,30 +1,30 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { Alarms } from '../alarms/alarms.js';
-import { type Applied, Applier, operationNames } from '../apply/applier.js';
-import { watchGrants } from '../apply/permissions.js';
+import { Applier, type ApplyResult, operationNames } from '../apply/applier.js';
+import { createWatchAuthorizer } from '../apply/permissions.js';
 import { Auth } from '../auth/auth.js';
-import type { Tokens } from '../auth/tokens.js';
+import type { SimpleTokenStore } from '../auth/tokens.js';
 import type { StateMachine } from '../driver/machine.js';
 import { ClusterError } from '../errors.js';
-import { type LeaseFollower, Leases } from '../lease/index.js';
+import { type LeaseObserver, Leases } from '../lease/index.js';
 import { type LeaseMeasures, Measures } from '../measures.js';
-import { Downgrade } from '../members/downgrade.js';
+import { DowngradeState } from '../members/downgrade.js';
 import { Members } from '../members/members.js';
 import type { Index } from '../numbers.js';
 import type { Member } from '../operations/action.js';
-import type { Entry, Membership, SnapshotMark } from '../raft/types.js';
+import type { Entry, Membership, SnapshotMetadata } from '../raft/types.js';
 import { Backend, type BackendOptions, type StateView } from '../store/index.js';
 import { WatchHub } from '../watch/index.js';
 import type { DataDir } from './data/folder.js';
-import { Keys } from './keys.js';
+import { KvProxy } from './keys.js';
 
 interface StateOptions {
-  readonly tokens: Tokens;
-  readonly leaseFollower: LeaseFollower;
+  readonly tokens: SimpleTokenStore;
+  readonly leaseFollower: LeaseObserver;
   readonly measures?: Measures;
   /** Called for every entry with a command, right after it was applied. */
-  readonly onApplied: (applied: Applied) => void;
+  readonly onApplied: (applied: ApplyResult) => void;
   /** Called when an installed snapshot has replaced the whole state. */
   readonly onReplaced: () => void;
   /** Called when the members have changed, by an entry or a snapshot. */
@@ -39,13 +39,13 @@ interface StateOptions {
  * The replicated state of one member: everything stored in the tables of the store, as the state machine that raft
  * drives.
  */
-export class State implements StateMachine {
-  readonly keys: Keys;
+export class MemberState implements StateMachine {
+  readonly keys: KvProxy;
   readonly auth: Auth;
   readonly leases: Leases;
   readonly members: Members;
   readonly alarms: Alarms;
-  readonly downgrade: Downgrade;
+  readonly downgrade: DowngradeState;
   readonly watches: WatchHub;
   readonly applier: Applier;
   readonly #backendOptions: BackendOptions;
@@ -57,9 +57,9 @@ export class State implements StateMachine {
   #membersSeen = 0;
 
   /** @throws ClusterError store-damaged, disk-full */
-  static async open({ store }: DataDir, options: StateOptions): Promise<State> {
+  static async open({ store }: DataDir, options: StateOptions): Promise<MemberState> {
     const backendOptions = { path: join(store, 'data.mdb'), inline: options.inline ?? false };
-    return new State(await Backend.open(backendOptions), backendOptions, options);
+    return new MemberState(await Backend.open(backendOptions), backendOptions, options);
   }
 
   private constructor(backend: Backend, backendOptions: BackendOptions, options: StateOptions) {
@@ -69,17 +69,17 @@ export class State implements StateMachine {
     this.#options = options;
     this.#measures = measures;
     this.leases = new Leases(backend.table, counting(leaseFollower, measures.leases));
-    this.keys = new Keys(backend.table, {
+    this.keys = new KvProxy(backend.table, {
       leaseExists: (id) => this.leases.has(id),
       onChange: (at, change) => this.watches.note(at, change),
       measures: measures.keys,
     });
     this.auth = new Auth(backend.table, tokens);
-    this.watches = new WatchHub({ history: this.keys, grants: watchGrants(this.auth), immediate });
+    this.watches = new WatchHub({ history: this.keys, grants: createWatchAuthorizer(this.auth), immediate });
     this.members = new Members(backend.table);
     this.#membersSeen = this.members.version;
     this.alarms = new Alarms(backend.table);
-    this.downgrade = new Downgrade(backend.table);
+    this.downgrade = new DowngradeState(backend.table);
     this.applier = new Applier({
       backend: { transact: (index, work) => this.#backend.transact(index, work) },
       kv: this.keys,
@@ -187,11 +187,11 @@ export class State implements StateMachine {
   }
 
   /** Existing reads continue on the old file, which is unlinked but still open. */
-  replaceBy(file: string, mark: SnapshotMark): Promise<void> {
+  replaceBy(file: string, mark: SnapshotMetadata): Promise<void> {
     return this.#inTurn(() => this.#replaceBy(file, mark));
   }
 
-  async #replaceBy(file: string, mark: SnapshotMark): Promise<void> {
+  async #replaceBy(file: string, mark: SnapshotMetadata): Promise<void> {
     const before = this.#backend;
     await Backend.install(this.#backendOptions.path, file);
     this.#backend = await Backend.open(this.#backendOptions);
@@ -209,7 +209,7 @@ export class State implements StateMachine {
     assert.equal(this.appliedIndex, mark.index, 'the copy ends where its mark says');
   }
 
-  #noteApplied({ action, outcome }: Applied, seconds: number): void {
+  #noteApplied({ action, outcome }: ApplyResult, seconds: number): void {
     const name = operationNames[action];
     // As in etcd, compacting an already compacted revision does not count as a failure.
     const succeeded = !(outcome instanceof ClusterError) || outcome.code === 'compacted';
@@ -233,7 +233,7 @@ export class State implements StateMachine {
   }
 }
 
-const counting = (follower: LeaseFollower, counted: LeaseMeasures): LeaseFollower => ({
+const counting = (follower: LeaseObserver, counted: LeaseMeasures): LeaseObserver => ({
   granted(lease) {
     counted.granted += 1;
     counted.grantedSeconds.observe(lease.seconds);

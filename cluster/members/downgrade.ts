@@ -7,7 +7,7 @@ const key = Buffer.from('downgrade');
  * The version to which the cluster is being downgraded, as replicated state in table `cluster`, under etcd's key and in
  * its JSON format. It only announces the downgrade: snapshots contain it for the etcd that is restored from them.
  */
-export class Downgrade {
+export class DowngradeState {
   #table: Table;
 
   constructor(tables: TableSource) {

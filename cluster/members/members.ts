@@ -1,11 +1,11 @@
 import { createHash } from 'node:crypto';
-import { eightBytes } from '../bytes.js';
+import { encodeUint64 } from '../bytes.js';
 import { type ClusterId, clusterId, type Index, index, type MemberId, memberId } from '../numbers.js';
 import type { Action, Member, MemberChange } from '../operations/action.js';
 import type { Membership } from '../raft/types.js';
 import type { Table, TableSource } from '../tables.js';
-import { decodeMember, encodeMember, idOfRow, Memberships, membershipOf } from './memberships.js';
-import { memberOf, membersAfter } from './reconfiguration.js';
+import { decodeMember, decodeMemberKey, encodeMember, MembershipHistory, membershipOf } from './memberships.js';
+import { applyMemberChange, requireMember } from './reconfiguration.js';
 
 export type MemberAttributes = Extract<Action, { kind: 'member-attributes' }>;
 
@@ -25,7 +25,7 @@ export const initialMembers = (
 export class Members {
   #table: Table;
   #removed: Table;
-  readonly #memberships: Memberships;
+  readonly #memberships: MembershipHistory;
   readonly #members = new Map<MemberId, Member>();
   readonly #removedIds = new Set<MemberId>();
   #membership: Membership = membershipOf([]);
@@ -34,7 +34,7 @@ export class Members {
   constructor(tables: TableSource) {
     this.#table = tables('members');
     this.#removed = tables('members-removed');
-    this.#memberships = new Memberships(tables);
+    this.#memberships = new MembershipHistory(tables);
     this.#read();
   }
 
@@ -79,7 +79,7 @@ export class Members {
   initialiseJoining(members: readonly Member[]): void {
     // Removes members stored by an earlier attempt.
     for (const id of [...this.#members.keys()]) {
-      this.#table.delete(eightBytes(id));
+      this.#table.delete(encodeUint64(id));
       this.#members.delete(id);
     }
     for (const member of members) this.#save(member);
@@ -88,7 +88,7 @@ export class Members {
 
   /** A member has started and announces its name and client URLs. Throws ClusterError: member-not-found. */
   apply({ id, name, clientUrls }: MemberAttributes): void {
-    this.#save({ ...memberOf(this.list(), id), name, clientUrls });
+    this.#save({ ...requireMember(this.list(), id), name, clientUrls });
   }
 
   /**
@@ -97,7 +97,7 @@ export class Members {
    */
   change(change: MemberChange, at: Index): readonly Member[] {
     const before = this.list();
-    const after = membersAfter(before, this.#removedIds, change);
+    const after = applyMemberChange(before, this.#removedIds, change);
     for (const { id } of before) if (!after.some((member) => member.id === id)) this.#forget(id);
     for (const member of after) if (!before.includes(member)) this.#save(member);
     this.#setMembership(at, membershipOf(this.list()));
@@ -116,20 +116,20 @@ export class Members {
     this.#members.clear();
     this.#removedIds.clear();
     for (const [, row] of this.#table.range()) this.#remember(decodeMember(row));
-    for (const [key] of this.#removed.range()) this.#removedIds.add(idOfRow(key));
+    for (const [key] of this.#removed.range()) this.#removedIds.add(decodeMemberKey(key));
     this.#membership = this.#memberships.at(index(Number.MAX_SAFE_INTEGER)) ?? membershipOf(this.list());
   }
 
   #save(member: Member): void {
     this.#version += 1;
-    this.#table.put(eightBytes(member.id), encodeMember(member));
+    this.#table.put(encodeUint64(member.id), encodeMember(member));
     this.#remember(member);
   }
 
   #forget(id: MemberId): void {
     this.#version += 1;
-    this.#table.delete(eightBytes(id));
-    this.#removed.put(eightBytes(id), new Uint8Array());
+    this.#table.delete(encodeUint64(id));
+    this.#removed.put(encodeUint64(id), new Uint8Array());
     this.#members.delete(id);
     this.#removedIds.add(id);
   }

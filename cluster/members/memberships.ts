@@ -1,9 +1,9 @@
-import { eightBytes } from '../bytes.js';
+import { encodeUint64 } from '../bytes.js';
 import { type Index, type MemberId, memberId } from '../numbers.js';
 import type { Member } from '../operations/action.js';
 import type { Membership } from '../raft/types.js';
 import type { Table, TableSource } from '../tables.js';
-import { fromId, toId, toMemberId, type Wide } from '../wire/fields.js';
+import { bigIntToLong, int64ToBigInt, type ProtoInt64, toMemberId } from '../wire/fields.js';
 import { etcdserverpb, quorate } from '../wire/generated/messages.js';
 
 export function membershipOf(members: readonly Member[]): Membership {
@@ -19,7 +19,7 @@ export function membershipOf(members: readonly Member[]): Membership {
  * The membership history: table `memberships`, index -> membership from that entry on. A snapshot or a compacted log
  * carries the membership of its last entry. Rows are never removed; there is one per change.
  */
-export class Memberships {
+export class MembershipHistory {
   #table: Table;
 
   constructor(tables: TableSource) {
@@ -28,12 +28,13 @@ export class Memberships {
 
   /** Undefined when the members never changed and the state was written before this table existed. */
   at(index: Index): Membership | undefined {
-    for (const [, row] of this.#table.range({ to: eightBytes(index + 1), reverse: true })) return decodeMembership(row);
+    for (const [, row] of this.#table.range({ to: encodeUint64(index + 1), reverse: true }))
+      return decodeMembership(row);
     return undefined;
   }
 
   note(from: Index, membership: Membership): void {
-    this.#table.put(eightBytes(from), encodeMembership(membership));
+    this.#table.put(encodeUint64(from), encodeMembership(membership));
   }
 
   reload(tables: TableSource): void {
@@ -43,11 +44,11 @@ export class Memberships {
 
 // Rows of the member tables. Keys are ids or indexes, 8 bytes, big-endian.
 
-export const idOfRow = (key: Uint8Array): MemberId => memberId(Buffer.from(key).readBigUInt64BE());
+export const decodeMemberKey = (key: Uint8Array): MemberId => memberId(Buffer.from(key).readBigUInt64BE());
 
 export const encodeMember = ({ id, name, peerUrls, clientUrls, isLearner }: Member): Uint8Array =>
   etcdserverpb.Member.encode({
-    ID: fromId(id),
+    ID: bigIntToLong(id),
     name,
     peerURLs: [...peerUrls],
     clientURLs: [...clientUrls],
@@ -56,14 +57,14 @@ export const encodeMember = ({ id, name, peerUrls, clientUrls, isLearner }: Memb
 
 export function decodeMember(bytes: Uint8Array): Member {
   const { ID, name, peerURLs, clientURLs, isLearner } = etcdserverpb.Member.decode(bytes);
-  return { id: memberId(toId(ID)), name, peerUrls: peerURLs, clientUrls: clientURLs, isLearner };
+  return { id: memberId(int64ToBigInt(ID)), name, peerUrls: peerURLs, clientUrls: clientURLs, isLearner };
 }
 
 const encodeMembership = ({ voters, outgoing, learners }: Membership): Uint8Array =>
   quorate.PeerMark.encode({
-    voters: voters.map(fromId),
-    outgoing: outgoing.map(fromId),
-    learners: learners.map(fromId),
+    voters: voters.map(bigIntToLong),
+    outgoing: outgoing.map(bigIntToLong),
+    learners: learners.map(bigIntToLong),
   }).finish();
 
 function decodeMembership(bytes: Uint8Array): Membership {
@@ -71,4 +72,4 @@ function decodeMembership(bytes: Uint8Array): Membership {
   return { voters: ids(voters), outgoing: ids(outgoing), learners: ids(learners) };
 }
 
-const ids = (wide: readonly Wide[]): readonly MemberId[] => wide.map((id) => toMemberId(id));
+const ids = (wide: readonly ProtoInt64[]): readonly MemberId[] => wide.map((id) => toMemberId(id));

@@ -1,5 +1,5 @@
 import { ClusterError } from '../errors.js';
-import { idText, type MemberId } from '../numbers.js';
+import { formatHexId, type MemberId } from '../numbers.js';
 import type { Member, MemberChange } from '../operations/action.js';
 
 // The checks that etcd makes on membership changes, based on the member list alone. All throw ClusterError.
@@ -8,10 +8,10 @@ export const majorityOf = (count: number): number => Math.floor(count / 2) + 1;
 const isVoter = ({ isLearner }: Member): boolean => !isLearner;
 const isStarted = ({ name }: Member): boolean => name !== '';
 
-export function memberOf(members: readonly Member[], id: MemberId): Member {
+export function requireMember(members: readonly Member[], id: MemberId): Member {
   const member = members.find((one) => one.id === id);
   if (member !== undefined) return member;
-  throw new ClusterError('member-not-found', `no member has the id ${idText(id)}`, { id: idText(id) });
+  throw new ClusterError('member-not-found', `no member has the id ${formatHexId(id)}`, { id: formatHexId(id) });
 }
 
 function checkUrlsAreFree(members: readonly Member[], urls: readonly string[]): void {
@@ -49,7 +49,7 @@ export function checkMayRemoveVoter(members: readonly Member[], id: MemberId): v
 /** Always checked: without a voter, no member could be added any more. */
 function checkVoterRemains(members: readonly Member[], id: MemberId): void {
   if (members.some((member) => isVoter(member) && member.id !== id)) return;
-  throw new ClusterError('not-enough-started', `${idText(id)} is the last voting member`, { id: idText(id) });
+  throw new ClusterError('not-enough-started', `${formatHexId(id)} is the last voting member`, { id: formatHexId(id) });
 }
 
 function assertMajority(started: number, voters: number): void {
@@ -59,7 +59,7 @@ function assertMajority(started: number, voters: number): void {
 }
 
 /** The members after a change. @param removed ids that must not return */
-export function membersAfter(
+export function applyMemberChange(
   members: readonly Member[],
   removed: ReadonlySet<MemberId>,
   change: MemberChange,
@@ -67,11 +67,11 @@ export function membersAfter(
   const { id } = change;
   // etcd answers requests for a removed id as if it had never existed.
   if (change.kind !== 'member-keep' && removed.has(id))
-    throw new ClusterError('member-not-found', `member ${idText(id)} was removed and cannot return`, {
-      id: idText(id),
+    throw new ClusterError('member-not-found', `member ${formatHexId(id)} was removed and cannot return`, {
+      id: formatHexId(id),
     });
   if (change.kind === 'member-add') return [...members, memberAdded(members, change)];
-  const member = memberOf(members, id);
+  const member = requireMember(members, id);
   const others = members.filter((one) => one !== member);
   switch (change.kind) {
     case 'member-remove':
@@ -84,7 +84,7 @@ export function membersAfter(
       return [...others, { ...member, peerUrls: change.peerUrls }];
     case 'member-promote':
       if (isVoter(member))
-        throw new ClusterError('not-learner', `member ${idText(id)} is a voter already`, { id: idText(id) });
+        throw new ClusterError('not-learner', `member ${formatHexId(id)} is a voter already`, { id: formatHexId(id) });
       if (change.strict) checkMayPromote(members);
       return [...others, { ...member, isLearner: false }];
     case 'member-keep':
@@ -97,7 +97,7 @@ function memberAdded(
   { id, peerUrls, isLearner, learnersMax, strict }: Extract<MemberChange, { kind: 'member-add' }>,
 ): Member {
   if (members.some((member) => member.id === id))
-    throw new ClusterError('member-exists', `member ${idText(id)} already exists`, { id: idText(id) });
+    throw new ClusterError('member-exists', `member ${formatHexId(id)} already exists`, { id: formatHexId(id) });
   checkUrlsAreFree(members, peerUrls);
   if (isLearner) checkLearners(members, learnersMax);
   else if (strict) checkMayAddVoter(members);

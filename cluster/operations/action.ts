@@ -45,7 +45,7 @@ export type ActionResult =
   | { readonly kind: 'done' };
 
 /** The outcome of a proposal. `revision` is the store's revision after it. */
-export interface Outcome {
+export interface ActionOutcome {
   readonly result: ActionResult;
   readonly revision: Revision;
 }
@@ -100,9 +100,9 @@ export interface AccessDeclaration {
 // expired.
 
 /** etcd's limit, about 285 years. */
-export const leaseSecondsMax = 9_000_000_000;
+export const maxLeaseTtlSeconds = 9_000_000_000;
 
-export interface LeaseRemains {
+export interface LeaseCheckpoint {
   readonly id: LeaseId;
   /** The remaining seconds; 0 means the whole time to live. */
   readonly seconds: number;
@@ -118,7 +118,7 @@ export type LeaseAction =
    * deadlines and may have promised more time since.
    */
   | { readonly kind: 'lease-expire'; readonly ids: readonly LeaseId[]; readonly term: Term }
-  | { readonly kind: 'lease-checkpoint'; readonly leases: readonly LeaseRemains[]; readonly term: Term };
+  | { readonly kind: 'lease-checkpoint'; readonly leases: readonly LeaseCheckpoint[]; readonly term: Term };
 
 export type AlarmKind = 'no-space' | 'corrupt';
 

@@ -8,7 +8,7 @@ const keyMax = 128;
 const operationsMax = 16;
 
 /** Quotes a key. Bytes that are not valid UTF-8 are escaped as in Go; long keys are truncated. */
-export function keyText(key: Uint8Array): string {
+export function describeKey(key: Uint8Array): string {
   const shown = Buffer.from(key.subarray(0, keyMax));
   const text = shown.toString();
   const isText = key.length > keyMax || Buffer.from(text).equals(shown);
@@ -22,7 +22,7 @@ const escaped = (byte: number): string =>
     : `\\x${byte.toString(16).padStart(2, '0')}`;
 
 const rangeText = ({ key, end }: KeyRange): string =>
-  `key:${keyText(key)}${end === undefined || end.length === 0 ? '' : ` range_end:${keyText(end)}`}`;
+  `key:${describeKey(key)}${end === undefined || end.length === 0 ? '' : ` range_end:${describeKey(end)}`}`;
 
 const flag = (name: string, value: boolean | number | bigint): string =>
   value === false || value === 0 || value === 0n ? '' : ` ${name}:${value}`;
@@ -31,7 +31,7 @@ const readText = (range: Range): string =>
   `range:<${rangeText(range)}${flag('limit', range.limit)}${flag('revision', range.revision)}` +
   `${flag('serializable', range.serializable)}${flag('keys_only', range.keysOnly)}${flag('count_only', range.countOnly)} >`;
 
-export function operationText(operation: Operation): string {
+export function describeOperation(operation: Operation): string {
   switch (operation.kind) {
     case 'range':
       return readText(operation);
@@ -46,7 +46,7 @@ export function operationText(operation: Operation): string {
 
 function txnText({ compare, success, failure }: Txn): string {
   const compared = listText('compare', compare.map(rangeText));
-  return `txn:<${compared}${listText('success', success.map(operationText))}${listText('failure', failure.map(operationText))}>`;
+  return `txn:<${compared}${listText('success', success.map(describeOperation))}${listText('failure', failure.map(describeOperation))}>`;
 }
 
 function listText(name: string, items: readonly string[]): string {
@@ -55,12 +55,12 @@ function listText(name: string, items: readonly string[]): string {
   return `${name}:<${items.slice(0, operationsMax).join(' ')}${more}> `;
 }
 
-export function actionText(action: Action): string {
+export function describeAction(action: Action): string {
   switch (action.kind) {
     case 'put':
     case 'delete-range':
     case 'txn':
-      return operationText(action);
+      return describeOperation(action);
     case 'compact':
       return `compaction:<revision:${action.revision} >`;
     default: {

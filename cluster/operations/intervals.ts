@@ -1,4 +1,4 @@
-import { keyText } from '../bytes.js';
+import { keyToLatin1 } from '../bytes.js';
 import type { KeyRange } from './kv.js';
 
 // Sets of keys as sorted intervals, for permissions and for the keys that a transaction writes.
@@ -10,22 +10,22 @@ export interface Interval {
 }
 
 /** Sorted, neither empty nor adjacent. So equal sets are equal lists. */
-export type Intervals = readonly Interval[];
+export type IntervalSet = readonly Interval[];
 
 /** Converts a key and range_end by etcd's conventions. Empty if the end is not after the key. */
 export function intervalOf({ key, end }: KeyRange): Interval {
-  const from = keyText(key);
+  const from = keyToLatin1(key);
   if (end === undefined || end.length === 0) return { from, to: `${from}\0` };
-  return { from, to: end.length === 1 && end[0] === 0 ? undefined : keyText(end) };
+  return { from, to: end.length === 1 && end[0] === 0 ? undefined : keyToLatin1(end) };
 }
 
-export function union(intervals: Iterable<Interval>): Intervals {
+export function union(intervals: Iterable<Interval>): IntervalSet {
   const set: Interval[] = [];
-  for (const interval of intervals) add(set, interval);
+  for (const interval of intervals) addInterval(set, interval);
   return set;
 }
 
-export function add(set: Interval[], { from, to }: Interval): void {
+export function addInterval(set: Interval[], { from, to }: Interval): void {
   if (to !== undefined && from >= to) return;
   const position = firstEndingAfter(set, from);
   const first = set[position - 1]?.to === from ? position - 1 : position;
@@ -37,22 +37,23 @@ export function add(set: Interval[], { from, to }: Interval): void {
   set.splice(first, after - first, { from: low, to: high });
 }
 
-export const contains = (set: Intervals, key: string): boolean => {
+export const containsKey = (set: IntervalSet, key: string): boolean => {
   const interval = set[firstEndingAfter(set, key)];
   return interval !== undefined && interval.from <= key;
 };
 
 /** Whether the set has all keys of the interval. For an empty one, as in etcd, whether it has the key `from`. */
-export function includes(set: Intervals, { from, to }: Interval): boolean {
+export function containsInterval(set: IntervalSet, { from, to }: Interval): boolean {
   const candidate = set[firstEndingAfter(set, from)];
   return candidate !== undefined && candidate.from <= from && !before(candidate.to, to);
 }
 
 /** Whether `a` has all keys of `b`. */
-export const covers = (a: Intervals, b: Intervals): boolean => b.every((interval) => includes(a, interval));
+export const coversIntervals = (a: IntervalSet, b: IntervalSet): boolean =>
+  b.every((interval) => containsInterval(a, interval));
 
 /** The keys of `a` that are not in `b`. */
-export function minus(a: Intervals, b: Intervals): Intervals {
+export function subtractIntervals(a: IntervalSet, b: IntervalSet): IntervalSet {
   return a.flatMap(({ from, to }) => {
     const left: Interval[] = [];
     let start: string | undefined = from;
@@ -69,7 +70,7 @@ export function minus(a: Intervals, b: Intervals): Intervals {
 /** Compares ends; `undefined` is after all others. */
 const before = (a: string | undefined, b: string | undefined): boolean => a !== undefined && (b === undefined || a < b);
 
-function firstEndingAfter(set: Intervals, key: string): number {
+function firstEndingAfter(set: IntervalSet, key: string): number {
   let low = 0;
   let high = set.length;
   while (low < high) {

@@ -114,7 +114,7 @@ export interface TxnResult {
 export type OperationResult = RangeResult | PutResult | DeleteRangeResult | TxnResult;
 
 /** The header of every answer: the member that answered, and the store's revision. */
-export interface AnswerHeader {
+export interface ResponseHeader {
   readonly clusterId: ClusterId;
   readonly memberId: MemberId;
   readonly revision: Revision;
@@ -137,11 +137,11 @@ export interface WatchRange extends KeyRange {
 /** Strings are encoded as UTF-8. */
 export type Bytes = string | Uint8Array;
 
-export const bytes = (value: Bytes): Uint8Array => (typeof value === 'string' ? Buffer.from(value) : value);
+export const toBytes = (value: Bytes): Uint8Array => (typeof value === 'string' ? Buffer.from(value) : value);
 
 const latest = revision(0);
 
-export const range = (what: KeyRange & Partial<Range>): Range => ({
+export const rangeOperation = (what: KeyRange & Partial<Range>): Range => ({
   limit: 0,
   revision: latest,
   order: 'none',
@@ -157,20 +157,20 @@ export const range = (what: KeyRange & Partial<Range>): Range => ({
   kind: 'range',
 });
 
-export const put = (key: Bytes, value: Bytes): Put => ({
+export const putOperation = (key: Bytes, value: Bytes): Put => ({
   kind: 'put',
-  key: bytes(key),
-  value: bytes(value),
+  key: toBytes(key),
+  value: toBytes(value),
   lease: noLease,
   prevKv: false,
   ignoreValue: false,
   ignoreLease: false,
 });
 
-export const deletion = (what: Bytes | KeyRange): DeleteRange => ({
+export const deleteOperation = (what: Bytes | KeyRange): DeleteRange => ({
   kind: 'delete-range',
   prevKv: false,
-  ...(typeof what === 'string' || what instanceof Uint8Array ? { key: bytes(what) } : what),
+  ...(typeof what === 'string' || what instanceof Uint8Array ? { key: toBytes(what) } : what),
 });
 
 export const everything: KeyRange = { key: Uint8Array.of(0), end: Uint8Array.of(0) };
@@ -180,7 +180,7 @@ export const everything: KeyRange = { key: Uint8Array.of(0), end: Uint8Array.of(
  * @example keysWithPrefix('/app/') // key "/app/", end "/app0"
  */
 export function keysWithPrefix(prefix: Bytes): KeyRange {
-  const key = bytes(prefix);
+  const key = toBytes(prefix);
   if (key.length === 0) return everything;
   const last = key.findLastIndex((byte) => byte < 0xff);
   if (last === -1) return { key, end: Uint8Array.of(0) };
@@ -190,4 +190,4 @@ export function keysWithPrefix(prefix: Bytes): KeyRange {
 }
 
 /** A minimal read. */
-export const anyRead = range({ key: Uint8Array.of(0), limit: 1, serializable: true, keysOnly: true });
+export const minimalRead = rangeOperation({ key: Uint8Array.of(0), limit: 1, serializable: true, keysOnly: true });

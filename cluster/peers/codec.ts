@@ -3,8 +3,8 @@
 
 import { ClusterError } from '../errors.js';
 import { type Index, index, type MemberId, type Term, term } from '../numbers.js';
-import type { Entry, EntryKind, Message, SnapshotMark } from '../raft/types.js';
-import { fromId, toCount, toMemberId, type Wide } from '../wire/fields.js';
+import type { Entry, EntryKind, Message, SnapshotMetadata } from '../raft/types.js';
+import { bigIntToLong, int64ToNumber, type ProtoInt64, toMemberId } from '../wire/fields.js';
 import { quorate } from '../wire/generated/messages.js';
 
 type Fields = quorate.PeerMessage.$Properties;
@@ -31,8 +31,8 @@ const kinds: readonly Message['kind'][] = [
 const entryKinds: readonly EntryKind[] = ['command', 'empty', 'membership'];
 
 const noBytes = new Uint8Array();
-const indexOf = (field: Fields['index']): Index => index(toCount(field));
-const termOf = (field: Fields['term']): Term => term(toCount(field));
+const indexOf = (field: Fields['index']): Index => index(int64ToNumber(field));
+const termOf = (field: Fields['term']): Term => term(int64ToNumber(field));
 
 export const encodeBatch = (messages: readonly Message[]): Uint8Array =>
   quorate.PeerBatch.encode({ messages: messages.map(fieldsOf) }).finish();
@@ -46,13 +46,13 @@ function fieldsOf(message: Message): Fields {
       return { kind, term, prevIndex, prevTerm, commit, entries: message.entries.map(entryFields) };
     }
     case 'snapshot':
-      return { kind, term, mark: markFields(message.mark) };
+      return { kind, term, mark: snapshotMetadataToProto(message.mark) };
     case 'propose':
       return { kind, term, data: [...message.data] };
     case 'propose-membership':
       return { kind, term, data: [message.data] };
     case 'transfer-leader':
-      return { kind, term, transferee: fromId(message.transferee) };
+      return { kind, term, transferee: bigIntToLong(message.transferee) };
     default:
       return { ...message, kind };
   }
@@ -81,7 +81,7 @@ function messageOf(fields: Fields, from: MemberId, to: MemberId): Message {
   const term = termOf(fields.term);
   const kind = kinds[fields.kind ?? 0];
   const rejected = fields.rejected ?? false;
-  const context = toCount(fields.context);
+  const context = int64ToNumber(fields.context);
   switch (kind) {
     case 'append': {
       const prevIndex = indexOf(fields.prevIndex);
@@ -113,7 +113,7 @@ function messageOf(fields: Fields, from: MemberId, to: MemberId): Message {
       return { kind, from, to, term, rejected, commit, commitTerm };
     }
     case 'snapshot':
-      return { kind, from, to, term, mark: markOf(fields.mark) };
+      return { kind, from, to, term, mark: snapshotMetadataFromProto(fields.mark) };
     case 'timeout-now':
       return { kind, from, to, term };
     case 'propose':
@@ -146,19 +146,20 @@ export function bytesOfMessage(message: Message): number {
 
 type MarkFields = quorate.PeerMark.$Properties;
 
-const idsOf = (ids: readonly Wide[] | null | undefined): readonly MemberId[] => (ids ?? []).map((id) => toMemberId(id));
+const idsOf = (ids: readonly ProtoInt64[] | null | undefined): readonly MemberId[] =>
+  (ids ?? []).map((id) => toMemberId(id));
 
-export const markFields = ({ index: at, term: atTerm, membership }: SnapshotMark): MarkFields => ({
+export const snapshotMetadataToProto = ({ index: at, term: atTerm, membership }: SnapshotMetadata): MarkFields => ({
   index: at,
   term: atTerm,
-  voters: membership.voters.map(fromId),
-  outgoing: membership.outgoing.map(fromId),
-  learners: membership.learners.map(fromId),
+  voters: membership.voters.map(bigIntToLong),
+  outgoing: membership.outgoing.map(bigIntToLong),
+  learners: membership.learners.map(bigIntToLong),
 });
 
-export const markOf = (fields: MarkFields | null | undefined): SnapshotMark => ({
-  index: index(toCount(fields?.index)),
-  term: term(toCount(fields?.term)),
+export const snapshotMetadataFromProto = (fields: MarkFields | null | undefined): SnapshotMetadata => ({
+  index: index(int64ToNumber(fields?.index)),
+  term: term(int64ToNumber(fields?.term)),
   membership: {
     voters: idsOf(fields?.voters),
     outgoing: idsOf(fields?.outgoing),

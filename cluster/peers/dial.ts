@@ -7,23 +7,23 @@ import { Deadline } from '../deadline.js';
 import { ClusterError } from '../errors.js';
 import type { Measures } from '../measures.js';
 import type { MemberId } from '../numbers.js';
-import type { Admission } from '../tls/admission.js';
-import { certificateOf } from '../tls/certificate-id.js';
-import { handshakeFailure } from '../tls/handshake-failures.js';
+import type { TlsAdmissionControl } from '../tls/admission.js';
+import { peerCertificateOf } from '../tls/certificate-id.js';
+import { describeHandshakeFailure } from '../tls/handshake-failures.js';
 import type { TlsMaterial } from '../tls/material.js';
-import { askToUpgrade, assertCertified, helloHeaders, type Identity } from './handshake.js';
+import { assertPeerCertificate, helloHeaders, type PeerIdentity, requestUpgrade } from './handshake.js';
 import type { PeerLimits } from './limits.js';
 import type { Peer } from './network.js';
 import { PeerStream } from './peer-stream.js';
 
-export interface Dialing {
-  readonly identity: Identity;
+export interface DialOptions {
+  readonly identity: PeerIdentity;
   /** All current members but this one. */
   readonly peers: () => ReadonlyMap<MemberId, Peer>;
   /** Undefined in a cluster without TLS. */
   readonly material: TlsMaterial | undefined;
   /** Checks the certificates that peers present; set together with `material`. */
-  readonly admission?: Admission;
+  readonly admission?: TlsAdmissionControl;
   readonly limits: PeerLimits;
   readonly measures?: Measures;
 }
@@ -34,7 +34,7 @@ export interface Dialing {
  * refuses the stream
  */
 export async function dial(
-  dialing: Dialing,
+  dialing: DialOptions,
   peer: Peer,
   url: string,
   path: string,
@@ -44,7 +44,7 @@ export async function dial(
   const address = parseAddress(url);
   try {
     const socket = await connect(dialing, peer, address, deadline.signal);
-    await askToUpgrade(socket, address, path, helloHeaders(dialing.identity, peer.id), deadline.signal);
+    await requestUpgrade(socket, address, path, helloHeaders(dialing.identity, peer.id), deadline.signal);
     const measures = dialing.measures?.peer(peer.id);
     const onRoundTrip = (ms: number): void => measures?.roundTripSeconds.observe(ms / 1000);
     return new PeerStream(addAbortSignal(stop, socket), 'dialled', dialing.limits, onRoundTrip);
@@ -56,7 +56,7 @@ export async function dial(
 }
 
 /** Like `dial`, trying the peer's URLs in order. */
-export async function dialAny(dialing: Dialing, peer: Peer, path: string, stop: AbortSignal): Promise<PeerStream> {
+export async function dialAny(dialing: DialOptions, peer: Peer, path: string, stop: AbortSignal): Promise<PeerStream> {
   let failure: unknown;
   for (const url of peer.urls) {
     try {
@@ -69,7 +69,7 @@ export async function dialAny(dialing: Dialing, peer: Peer, path: string, stop: 
   throw failure;
 }
 
-async function connect(dialing: Dialing, peer: Peer, address: Address, signal: AbortSignal): Promise<Socket> {
+async function connect(dialing: DialOptions, peer: Peer, address: Address, signal: AbortSignal): Promise<Socket> {
   const socket = address.secure
     ? connectSecurely(dialing, address)
     : connectPlain({ host: address.host, port: address.port });
@@ -84,7 +84,7 @@ async function connect(dialing: Dialing, peer: Peer, address: Address, signal: A
   }
 }
 
-function connectSecurely({ material }: Dialing, address: Address): TLSSocket {
+function connectSecurely({ material }: DialOptions, address: Address): TLSSocket {
   if (material === undefined) {
     throw new ClusterError('certificate-refused', `connecting to ${address.text} needs a certificate for this member`, {
       url: address.text,
@@ -95,7 +95,7 @@ function connectSecurely({ material }: Dialing, address: Address): TLSSocket {
 
 // Node has verified the chain and that the certificate matches the host. Members may share a host, so the member is
 // checked here.
-async function assertServer({ identity, peers, admission }: Dialing, peer: Peer, socket: TLSSocket): Promise<void> {
+async function assertServer({ identity, peers, admission }: DialOptions, peer: Peer, socket: TLSSocket): Promise<void> {
   const refusal = await admission?.decide(socket);
   if (refusal !== undefined) {
     const { reason, hint, ...details } = refusal;
@@ -104,14 +104,14 @@ async function assertServer({ identity, peers, admission }: Dialing, peer: Peer,
       hint,
     });
   }
-  const certificate = certificateOf(socket);
+  const certificate = peerCertificateOf(socket);
   if (certificate === undefined) throw new Error('the connection was closed');
-  assertCertified(certificate, peer, [...peers().values(), identity.self], identity.rules);
+  assertPeerCertificate(certificate, peer, [...peers().values(), identity.self], identity.rules);
 }
 
 function failed(peer: Peer, { text: url }: Address, error: unknown): ClusterError {
   const cause = error instanceof Error && error.name === 'AbortError' ? error.cause : error;
-  const reason = cause instanceof Error ? handshakeFailure(cause) : String(cause);
+  const reason = cause instanceof Error ? describeHandshakeFailure(cause) : String(cause);
   const details = { member: peer.id, name: peer.name, url, reason };
   return new ClusterError('connection-failed', `cannot connect to ${peer.name} at ${url}: ${reason}`, {
     ...details,

@@ -2,12 +2,12 @@ import type { X509Certificate } from 'node:crypto';
 import { type IncomingHttpHeaders, type OutgoingHttpHeaders, request as requestHttp } from 'node:http';
 import { isIP, type Socket } from 'node:net';
 import { parseAddress } from '../address.js';
-import { ClusterError, codeNamed, messageOf } from '../errors.js';
-import { type ClusterId, idIn, idText, type MemberId, memberId } from '../numbers.js';
-import { type AllowedNames, type CertificateRules, commonNameOf, isAllowed } from '../tls/certificate-rules.js';
+import { ClusterError, messageOf, parseErrorCode } from '../errors.js';
+import { type ClusterId, formatHexId, type MemberId, memberId, parseHexId } from '../numbers.js';
+import { type AllowedNames, type CertificateRules, commonNameOf, hasAllowedName } from '../tls/certificate-rules.js';
 import type { Peer } from './network.js';
 
-export interface Identity {
+export interface PeerIdentity {
   readonly clusterId: ClusterId;
   readonly self: Peer;
   readonly rules?: CertificateRules;
@@ -17,18 +17,18 @@ export interface Identity {
 const protocolVersion = '2';
 
 /** The headers that open a stream: protocol, cluster, sender and receiver. */
-export const helloHeaders = ({ clusterId, self }: Identity, to: MemberId): OutgoingHttpHeaders => ({
+export const helloHeaders = ({ clusterId, self }: PeerIdentity, to: MemberId): OutgoingHttpHeaders => ({
   'quorate-protocol': protocolVersion,
-  'quorate-cluster': idText(clusterId),
-  'quorate-from': idText(self.id),
-  'quorate-to': idText(to),
+  'quorate-cluster': formatHexId(clusterId),
+  'quorate-from': formatHexId(self.id),
+  'quorate-to': formatHexId(to),
   'quorate-urls': self.urls.join(),
 });
 
 const urlsBytesMax = 4096;
 
 /** The sender of a hello, according to its headers. */
-export function strangerIn(headers: IncomingHttpHeaders): Peer {
+export function peerFromHeaders(headers: IncomingHttpHeaders): Peer {
   const { 'quorate-from': from, 'quorate-urls': urls } = headers;
   const isUsable = typeof urls === 'string' && urls.length <= urlsBytesMax;
   return { id: idOf(from), name: '', urls: isUsable ? urls.split(',').filter((url) => URL.canParse(url)) : [] };
@@ -43,9 +43,9 @@ const refuseCluster = (message: string, details: Readonly<Record<string, unknown
  * verified one; undefined in a cluster without TLS, where senders cannot be verified.
  * @throws ClusterError wrong-cluster, member-removed, member-not-found, certificate-refused
  */
-export function admit(
+export function authenticatePeer(
   headers: IncomingHttpHeaders,
-  { clusterId, self, rules }: Identity,
+  { clusterId, self, rules }: PeerIdentity,
   peers: ReadonlyMap<MemberId, Peer>,
   certificate: X509Certificate | undefined,
   isRemoved: (id: MemberId) => boolean = () => false,
@@ -55,14 +55,14 @@ export function admit(
     const message = `this member uses peer protocol version ${protocolVersion}, the other one ${protocol ?? 'none'}`;
     refuseCluster(message, { protocol }, sameVersion);
   }
-  if (cluster !== idText(clusterId)) {
+  if (cluster !== formatHexId(clusterId)) {
     const hint =
       'compare --initial-cluster and --initial-cluster-token of both members, or remove the data directory of an older cluster';
-    refuseCluster(`this is cluster ${idText(clusterId)}, not ${cluster}`, { cluster }, hint);
+    refuseCluster(`this is cluster ${formatHexId(clusterId)}, not ${cluster}`, { cluster }, hint);
   }
-  if (to !== idText(self.id)) {
+  if (to !== formatHexId(self.id)) {
     const hint = 'the peer URL in --initial-cluster belongs to another member';
-    refuseCluster(`this is member ${idText(self.id)} (${self.name}), not ${to}`, { to }, hint);
+    refuseCluster(`this is member ${formatHexId(self.id)} (${self.name}), not ${to}`, { to }, hint);
   }
   const id = idOf(headers['quorate-from']);
   if (isRemoved(id)) throw removed(id);
@@ -71,21 +71,21 @@ export function admit(
     const from = headers['quorate-from'];
     throw new ClusterError('member-not-found', `member ${from} does not belong to this cluster`, { from });
   }
-  if (certificate !== undefined) assertCertified(certificate, peer, [...peers.values(), self], rules);
+  if (certificate !== undefined) assertPeerCertificate(certificate, peer, [...peers.values(), self], rules);
   return peer;
 }
 
 const removed = (id: MemberId): ClusterError =>
-  new ClusterError('member-removed', `member ${idText(id)} was removed from the cluster`, { id: idText(id) });
+  new ClusterError('member-removed', `member ${formatHexId(id)} was removed from the cluster`, { id: formatHexId(id) });
 
 /** @throws ClusterError certificate-refused when the certificate does not belong to `peer`, or not only to it */
-export function assertCertified(
+export function assertPeerCertificate(
   certificate: X509Certificate,
   peer: Peer,
   all: readonly Peer[],
   rules: CertificateRules | undefined,
 ): void {
-  if (certifies(certificate, peer, all, rules?.allowed)) return;
+  if (certificateMatchesPeer(certificate, peer, all, rules?.allowed)) return;
   const subject = certificate.subject?.replaceAll('\n', ', ') ?? 'without a subject';
   throw new ClusterError('certificate-refused', `certificate "${subject}" does not belong to member ${peer.name}`, {
     member: peer.id,
@@ -96,7 +96,7 @@ export function assertCertified(
   });
 }
 
-const idOf = (text: string | string[] | undefined): MemberId => memberId(idIn(text) ?? 0n);
+const idOf = (text: string | string[] | undefined): MemberId => memberId(parseHexId(text) ?? 0n);
 
 // Opens a stream between two members: an HTTP/1.1 upgrade request (RFC 9110 7.8) with the hello in its headers, and a response
 // that accepts it. After that the connection carries frames (peer-stream.ts).
@@ -110,7 +110,7 @@ export const isUpgrade = ({ upgrade }: IncomingHttpHeaders): boolean => upgrade 
  * @throws ClusterError the reason for a refusal; wrong-cluster when the other side is not a member of this version; Error when
  * it does not answer in time
  */
-export function askToUpgrade(
+export function requestUpgrade(
   socket: Socket,
   { host, port }: { readonly host: string; readonly port: number },
   path: string,
@@ -128,7 +128,7 @@ export function askToUpgrade(
       if (head.length > 0) socket.unshift(head);
       resolve();
     });
-    request.once('response', ({ headers, statusCode }) => fail(refusalOf(headers) ?? noMember(statusCode)));
+    request.once('response', ({ headers, statusCode }) => fail(errorFromHeaders(headers) ?? noMember(statusCode)));
     request.on('error', fail);
     request.end();
   });
@@ -142,12 +142,12 @@ const noMember = (status: number | undefined): ClusterError =>
   );
 
 /** Accepts the request. @param head the bytes received after the request */
-export function agree(socket: Socket, head: Buffer): void {
+export function acceptUpgrade(socket: Socket, head: Buffer): void {
   if (head.length > 0) socket.unshift(head);
   socket.write(`HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: ${protocol}\r\n\r\n`);
 }
 
-export function refuse(socket: Socket, error: unknown): void {
+export function rejectUpgrade(socket: Socket, error: unknown): void {
   const lines = Object.entries(refusalHeaders(error)).map(([name, value]) => `${name}: ${value}\r\n`);
   socket.write(`HTTP/1.1 403 Forbidden\r\nConnection: close\r\nContent-Length: 0\r\n${lines.join('')}\r\n`);
   socket.destroySoon();
@@ -159,26 +159,26 @@ const sameVersion = 'run the same version of quorate on all members';
 
 function refusalHeaders(error: unknown): OutgoingHttpHeaders {
   const message = messageOf(error);
-  return { 'quorate-refusal': codeOf(error), 'quorate-reason': encodeText(message) };
+  return { 'quorate-refusal': errorCodeOf(error), 'quorate-reason': percentEncode(message) };
 }
 
 /** Reads a refusal from the response headers; undefined when there is none. */
-export function refusalOf(headers: IncomingHttpHeaders): ClusterError | undefined {
+export function errorFromHeaders(headers: IncomingHttpHeaders): ClusterError | undefined {
   const { 'quorate-refusal': code, 'quorate-reason': reason } = headers;
-  return code === undefined ? undefined : errorNamed(String(code), decodeText(String(reason ?? code)));
+  return code === undefined ? undefined : errorFromCode(String(code), decodeText(String(reason ?? code)));
 }
 
 /** The code sent to other members: the error's own, or `remote` for errors other than ClusterError. */
-export const codeOf = (error: unknown): string => (error instanceof ClusterError ? error.code : 'remote');
+export const errorCodeOf = (error: unknown): string => (error instanceof ClusterError ? error.code : 'remote');
 
-export const errorNamed = (code: string, message: string): ClusterError =>
-  new ClusterError(codeNamed(code) ?? 'remote', message);
+export const errorFromCode = (code: string, message: string): ClusterError =>
+  new ClusterError(parseErrorCode(code) ?? 'remote', message);
 
 /**
  * Encodes a text for a header, like grpc-message: percent-encodes everything but printable ASCII, and `%`. Unpaired
  * surrogates are replaced.
  */
-export const encodeText = (text: string): string =>
+export const percentEncode = (text: string): string =>
   text.replace(/\p{Surrogate}/gu, '\ufffd').replace(/[^\x20-\x24\x26-\x7e]+/g, encodeURIComponent);
 
 function decodeText(text: string): string {
@@ -211,7 +211,7 @@ const hostsOf = (peer: Peer): readonly string[] => peer.urls.map((url) => parseA
  *   CN=node, IP:10.0.0.3            m3, by rule 3
  *   CN=m2, IP:10.0.0.3              m2, by rule 1, and not m3
  */
-export function certifies(
+export function certificateMatchesPeer(
   certificate: X509Certificate,
   peer: Peer,
   all: readonly Peer[],
@@ -219,7 +219,7 @@ export function certifies(
 ): boolean {
   const commonName = commonNameOf(certificate);
   if (all.some(({ name }) => name !== '' && name === commonName)) return commonName === peer.name;
-  if (allowed !== undefined && isAllowed(certificate, allowed)) return true;
+  if (allowed !== undefined && hasAllowedName(certificate, allowed)) return true;
   if (hostsOf(peer).some((host) => hasWildcardFor(certificate, host))) return true;
   if (peer.name === '') return certifiesUnnamed(certificate, peer, all);
   const others = all.filter(({ id }) => id !== peer.id).flatMap(hostsOf);
@@ -230,7 +230,7 @@ export function certifies(
 
 function certifiesUnnamed(certificate: X509Certificate, peer: Peer, all: readonly Peer[]): boolean {
   const named = all.filter(({ name }) => name !== '');
-  if (named.some((other) => certifies(certificate, other, all))) return false;
+  if (named.some((other) => certificateMatchesPeer(certificate, other, all))) return false;
   return hostsOf(peer).some((host) => names(certificate, host));
 }
 

@@ -6,15 +6,23 @@ import { remoteAddressOf } from '../address.js';
 import { ClusterError, hasCode } from '../errors.js';
 import { type Logger, RateLimitedLog } from '../logger.js';
 import type { MemberId } from '../numbers.js';
-import { certificateOf } from '../tls/certificate-id.js';
-import { admit, agree, certifies, type Identity, isUpgrade, refuse, strangerIn } from './handshake.js';
+import { peerCertificateOf } from '../tls/certificate-id.js';
+import {
+  acceptUpgrade,
+  authenticatePeer,
+  certificateMatchesPeer,
+  isUpgrade,
+  type PeerIdentity,
+  peerFromHeaders,
+  rejectUpgrade,
+} from './handshake.js';
 import type { PeerLimits } from './limits.js';
-import { hasNamedItself, type Peer } from './network.js';
+import { isSamePeerNowNamed, type Peer } from './network.js';
 import { messagesPath } from './peer-link.js';
 import { PeerStream } from './peer-stream.js';
 
 interface InboundOptions {
-  readonly identity: Identity;
+  readonly identity: PeerIdentity;
   /** Undefined until this member knows the others. */
   readonly peers: () => ReadonlyMap<MemberId, Peer> | undefined;
   readonly isRemoved: (id: MemberId) => boolean;
@@ -27,7 +35,7 @@ interface InboundOptions {
 }
 
 /** Streams opened by other members. Each one is accepted for a single member, by its certificate. */
-export class Inbound {
+export class InboundStreams {
   readonly #options: InboundOptions;
   readonly #log: RateLimitedLog;
   readonly #streams = new Map<Socket, Peer>();
@@ -49,10 +57,10 @@ export class Inbound {
       const serve = this.#method(request);
       const peers = this.#options.peers();
       if (peers === undefined) throw new ClusterError('stopped', 'this member is still starting');
-      const peer = admit(request.headers, identity, peers, certificateIn(socket), isRemoved);
+      const peer = authenticatePeer(request.headers, identity, peers, certificateIn(socket), isRemoved);
       this.#streams.set(socket, peer);
       socket.once('close', () => this.#streams.delete(socket));
-      agree(socket, head);
+      acceptUpgrade(socket, head);
       serve(new PeerStream(socket, 'accepted', limits), peer);
       onPeer(peer);
       if (request.url === messagesPath) this.#watchForClone(socket, peer);
@@ -82,7 +90,8 @@ export class Inbound {
     for (const [socket, peer] of this.#streams) {
       const now = peers?.get(peer.id);
       if (now === peer) continue;
-      if (now !== undefined && hasNamedItself(peer, now) && this.#isStill(socket, now)) this.#streams.set(socket, now);
+      if (now !== undefined && isSamePeerNowNamed(peer, now) && this.#isStill(socket, now))
+        this.#streams.set(socket, now);
       else socket.destroy();
     }
   }
@@ -91,7 +100,7 @@ export class Inbound {
     const certificate = certificateIn(socket);
     const { identity, peers } = this.#options;
     const all = [...(peers()?.values() ?? []), identity.self];
-    return certificate === undefined || certifies(certificate, peer, all, identity.rules?.allowed);
+    return certificate === undefined || certificateMatchesPeer(certificate, peer, all, identity.rules?.allowed);
   }
 
   close(): void {
@@ -107,9 +116,9 @@ export class Inbound {
   }
 
   #refuse({ headers }: IncomingMessage, socket: Socket, error: unknown): void {
-    refuse(socket, error);
+    rejectUpgrade(socket, error);
     if (hasCode(error, 'stopped')) return;
-    if (hasCode(error, 'member-not-found')) this.#options.onStranger(strangerIn(headers));
+    if (hasCode(error, 'member-not-found')) this.#options.onStranger(peerFromHeaders(headers));
     const from = headers['quorate-from'];
     const hint = error instanceof ClusterError && error.hint !== undefined ? { hint: error.hint } : {};
     const fields = { 'remote-addr': remoteAddressOf(socket), from, error, ...hint };
@@ -119,7 +128,7 @@ export class Inbound {
 
 function certificateIn(socket: Socket): X509Certificate | undefined {
   if (!(socket instanceof TLSSocket)) return undefined;
-  const certificate = certificateOf(socket);
+  const certificate = peerCertificateOf(socket);
   if (certificate !== undefined && socket.authorized) return certificate;
   throw new ClusterError('certificate-refused', 'the connection has no verified certificate');
 }

@@ -1,5 +1,5 @@
 import type { MemberId } from '../numbers.js';
-import type { Message, SnapshotMark } from '../raft/types.js';
+import type { Message, SnapshotMetadata } from '../raft/types.js';
 
 /** A member as the network knows it: its URLs, and the name that its certificate must have. */
 export interface Peer {
@@ -9,9 +9,9 @@ export interface Peer {
   readonly urls: readonly string[];
 }
 
-export type AnswerQuestion = (from: MemberId, question: Uint8Array) => Promise<Uint8Array>;
+export type RpcHandler = (from: MemberId, question: Uint8Array) => Promise<Uint8Array>;
 /** Whether `now` only adds the name that the member announced at its first start. */
-export const hasNamedItself = (before: Peer, now: Peer): boolean =>
+export const isSamePeerNowNamed = (before: Peer, now: Peer): boolean =>
   before.id === now.id && before.name === '' && before.urls.join() === now.urls.join();
 
 /**
@@ -43,13 +43,13 @@ export interface PeerNetwork {
    * resolved. Rejects with ClusterError: connection-failed, snapshot-damaged, stopped, cancelled (the peer was
    * removed). The file must exist until then. The caller reports the result to raft.
    */
-  sendSnapshot(to: MemberId, mark: SnapshotMark, file: string): Promise<void>;
+  sendSnapshot(to: MemberId, mark: SnapshotMetadata, file: string): Promise<void>;
   /**
    * Calls back with a complete, verified and synced file in the snapshot folder, which the callback takes over. The
    * sender waits for the callback; if it rejects, so does the sender's `sendSnapshot`, and the file is removed if it
    * still exists.
    */
-  onSnapshot(callback: (from: MemberId, mark: SnapshotMark, file: string) => Promise<void>): void;
+  onSnapshot(callback: (from: MemberId, mark: SnapshotMetadata, file: string) => Promise<void>): void;
   /**
    * Sends a question, which is a request outside of raft, to a peer. The peer may have received it even if this
    * rejects, with ClusterError: connection-failed, timeout, too-many-requests, cancelled, or the error thrown by the
@@ -57,7 +57,7 @@ export interface PeerNetwork {
    */
   ask(to: MemberId, topic: string, question: Uint8Array): Promise<Uint8Array>;
   /** Answers peers' questions on a topic; `from` is verified. One callback per topic. */
-  onQuestion(topic: string, answer: AnswerQuestion): void;
+  onQuestion(topic: string, answer: RpcHandler): void;
   /**
    * Replaces the list of the other members: connects to new ones, disconnects removed ones, and keeps unchanged ones.
    * Members in `removed` are told of their removal when they connect.

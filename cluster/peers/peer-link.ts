@@ -1,10 +1,10 @@
 import { ClusterError, type ClusterErrorCode, hasCode } from '../errors.js';
 import { type Logger, RateLimitedLog } from '../logger.js';
 import { PeerMeasures } from '../measures.js';
-import { idText } from '../numbers.js';
+import { formatHexId } from '../numbers.js';
 import type { Message } from '../raft/types.js';
 import { encodeBatch } from './codec.js';
-import { type Dialing, dial } from './dial.js';
+import { type DialOptions, dial } from './dial.js';
 import { SendQueue } from './limits.js';
 import type { Peer } from './network.js';
 import type { PeerStream } from './peer-stream.js';
@@ -32,7 +32,7 @@ interface PeerEvents {
 
 /** The connection to one peer, reopened whenever it breaks, and the messages waiting for it. */
 export class PeerLink {
-  readonly #dialing: Dialing;
+  readonly #dialing: DialOptions;
   readonly #logger: Logger;
   readonly #log: RateLimitedLog;
   readonly #events: PeerEvents;
@@ -50,7 +50,7 @@ export class PeerLink {
   #wasConnected = false;
 
   /** @param stop closes the connection for good */
-  constructor(peer: Peer, dialing: Dialing, logger: Logger, events: PeerEvents, stop: AbortSignal) {
+  constructor(peer: Peer, dialing: DialOptions, logger: Logger, events: PeerEvents, stop: AbortSignal) {
     this.peer = peer;
     this.#dialing = dialing;
     this.#stop = stop;
@@ -160,7 +160,7 @@ export class PeerLink {
     const refused = error instanceof ClusterError && !passing.has(error.code);
     if (refused) this.#retryMs = limits.retryMaxMs;
     if (!refused && performance.now() - this.#disconnectedSince < quietMs) return;
-    const fields = { 'remote-peer-id': idText(this.peer.id), name: this.peer.name, error };
+    const fields = { 'remote-peer-id': formatHexId(this.peer.id), name: this.peer.name, error };
     const hint = error instanceof ClusterError && error.hint !== undefined ? { hint: error.hint } : {};
     this.#log.warn(refused ? 'peer refused the connection' : 'cannot connect to peer', { ...fields, ...hint });
   }

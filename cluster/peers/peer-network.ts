@@ -6,21 +6,21 @@ import { Listener } from '../listener/listener.js';
 import type { Logger } from '../logger.js';
 import { Measures } from '../measures.js';
 import type { MemberId } from '../numbers.js';
-import type { Message, SnapshotMark } from '../raft/types.js';
-import { Admission } from '../tls/admission.js';
+import type { Message, SnapshotMetadata } from '../raft/types.js';
+import { TlsAdmissionControl } from '../tls/admission.js';
 import type { TlsMaterial } from '../tls/material.js';
 import { decodeBatch } from './codec.js';
-import type { Dialing } from './dial.js';
-import type { Identity } from './handshake.js';
-import { Inbound } from './inbound.js';
+import type { DialOptions } from './dial.js';
+import type { PeerIdentity } from './handshake.js';
+import { InboundStreams } from './inbound.js';
 import { defaultLimits, type PeerLimits } from './limits.js';
-import { type AnswerQuestion, hasNamedItself, type Peer, type PeerNetwork } from './network.js';
+import { isSamePeerNowNamed, type Peer, type PeerNetwork, type RpcHandler } from './network.js';
 import { messagesPath, PeerLink } from './peer-link.js';
 import type { PeerStream } from './peer-stream.js';
-import { answerQuestions, encodeAnswer, encodeFailure, Questions, questionsPath } from './questions.js';
-import { receiveSnapshot, removeLeftovers, sendSnapshot, snapshotPath } from './snapshots.js';
+import { encodeRpcError, encodeRpcResponse, RpcClient, rpcPath, serveRpc } from './questions.js';
+import { receiveSnapshot, removeStaleSnapshots, sendSnapshot, snapshotPath } from './snapshots.js';
 
-export interface PeerNetworkOptions extends Identity {
+export interface PeerNetworkOptions extends PeerIdentity {
   readonly listen: readonly Address[];
   /** This member's certificate. The caller closes it. Undefined in a cluster without TLS. */
   readonly material?: TlsMaterial;
@@ -45,13 +45,13 @@ const portLimits = { connectionsMax: 128, pendingMax: 64 };
 /** This member's connections to a peer. */
 interface Connections {
   readonly link: PeerLink;
-  readonly questions: Questions;
+  readonly questions: RpcClient;
   /** Ends them all, and snapshots being sent. */
   readonly stop: AbortController;
 }
 
 type OnMessages = (messages: readonly Message[]) => void;
-type OnSnapshot = (from: MemberId, mark: SnapshotMark, file: string) => Promise<void>;
+type OnSnapshot = (from: MemberId, mark: SnapshotMetadata, file: string) => Promise<void>;
 
 /** A snapshot is the only request on its stream, so its answer has a fixed id. */
 const snapshotId = 1;
@@ -59,12 +59,12 @@ const snapshotId = 1;
 /** PeerNetwork over TCP with mutual TLS. README.md describes how members verify each other. */
 export class TcpPeerNetwork implements PeerNetwork {
   readonly #options: PeerNetworkOptions;
-  readonly #dialing: Dialing;
-  readonly #admission: Admission | undefined;
-  readonly #inbound: Inbound;
+  readonly #dialing: DialOptions;
+  readonly #admission: TlsAdmissionControl | undefined;
+  readonly #inbound: InboundStreams;
   readonly #measures: Measures;
   readonly #connections = new Map<MemberId, Connections>();
-  readonly #topics = new Map<string, AnswerQuestion>();
+  readonly #topics = new Map<string, RpcHandler>();
   readonly #receiving = new Map<MemberId, PeerStream>();
   #closed = false;
   #listeners: readonly Listener[] = [];
@@ -80,7 +80,7 @@ export class TcpPeerNetwork implements PeerNetwork {
   /** @throws ClusterError address-in-use, flag-refused */
   static async open(options: PeerNetworkOptions): Promise<TcpPeerNetwork> {
     const network = new TcpPeerNetwork(options);
-    await removeLeftovers(options.snapshotFolder);
+    await removeStaleSnapshots(options.snapshotFolder);
     try {
       for (const address of options.listen)
         network.#listeners = [...network.#listeners, await network.#listen(address)];
@@ -107,7 +107,7 @@ export class TcpPeerNetwork implements PeerNetwork {
       limits,
       measures,
     };
-    this.#inbound = new Inbound({
+    this.#inbound = new InboundStreams({
       identity: options,
       peers,
       isRemoved: (id) => this.#removed.has(id),
@@ -115,7 +115,7 @@ export class TcpPeerNetwork implements PeerNetwork {
       logger: options.logger,
       methods: {
         [messagesPath]: (stream, peer) => this.#receive(stream, peer),
-        [questionsPath]: (stream, peer) => answerQuestions(stream, peer, this.#topics),
+        [rpcPath]: (stream, peer) => serveRpc(stream, peer, this.#topics),
         [snapshotPath]: (stream, peer) => void this.#receiveSnapshot(stream, peer),
       },
       onPeer: (peer) => this.#connections.get(peer.id)?.link.retryNow(),
@@ -162,7 +162,7 @@ export class TcpPeerNetwork implements PeerNetwork {
     return this.#connections.get(id)?.link.connectedMs ?? 0;
   }
 
-  async sendSnapshot(to: MemberId, mark: SnapshotMark, file: string): Promise<void> {
+  async sendSnapshot(to: MemberId, mark: SnapshotMetadata, file: string): Promise<void> {
     const { link, stop } = this.#connectionsTo(to);
     await this.#measured(to, () => sendSnapshot(this.#dialing, link.peer, mark, file, stop.signal));
   }
@@ -193,7 +193,7 @@ export class TcpPeerNetwork implements PeerNetwork {
     throw new ClusterError('cancelled', `member ${to} is not a peer`, { member: to });
   }
 
-  onQuestion(topic: string, answer: AnswerQuestion): void {
+  onQuestion(topic: string, answer: RpcHandler): void {
     this.#topics.set(topic, answer);
   }
 
@@ -205,7 +205,7 @@ export class TcpPeerNetwork implements PeerNetwork {
     for (const [id, peer] of before) {
       const now = next.get(id);
       if (now === peer) continue;
-      if (now !== undefined && hasNamedItself(peer, now)) this.#rename(now);
+      if (now !== undefined && isSamePeerNowNamed(peer, now)) this.#rename(now);
       else this.#forget(peer, new ClusterError('cancelled', `${peer.name} is no longer a peer`));
     }
     for (const [id, peer] of next) if (!this.#connections.has(id)) this.#meet(peer);
@@ -250,7 +250,7 @@ export class TcpPeerNetwork implements PeerNetwork {
     const stop = new AbortController();
     this.#connections.set(peer.id, {
       link: new PeerLink(peer, this.#dialing, this.#options.logger, events, stop.signal),
-      questions: new Questions(peer, this.#dialing, stop.signal),
+      questions: new RpcClient(peer, this.#dialing, stop.signal),
       stop,
     });
   }
@@ -292,11 +292,11 @@ export class TcpPeerNetwork implements PeerNetwork {
       await this.#handOver(peer, mark, file);
       measures.snapshotsReceived += 1;
       measures.snapshotReceiveSeconds.observe((performance.now() - began) / 1000);
-      stream.write(encodeAnswer(snapshotId));
+      stream.write(encodeRpcResponse(snapshotId));
     } catch (error) {
       measures.snapshotReceiveFailures += 1;
       this.#options.logger.warn('failed to receive a snapshot', { 'remote-peer-id': peer.id, name: peer.name, error });
-      stream.write(encodeFailure(snapshotId, error));
+      stream.write(encodeRpcError(snapshotId, error));
     } finally {
       stream.end();
       measures.snapshotsBeingReceived -= 1;
@@ -304,7 +304,7 @@ export class TcpPeerNetwork implements PeerNetwork {
     }
   }
 
-  async #handOver(peer: Peer, mark: SnapshotMark, file: string): Promise<void> {
+  async #handOver(peer: Peer, mark: SnapshotMetadata, file: string): Promise<void> {
     try {
       if (this.#onSnapshot === undefined || this.#closed)
         throw new ClusterError('stopped', 'this member does not accept snapshots');
@@ -317,10 +317,12 @@ export class TcpPeerNetwork implements PeerNetwork {
 }
 
 /** For outgoing connections. The address need not be checked, because this member chose it. */
-function admissionOf({ material, rules = {}, logger }: PeerNetworkOptions): Admission | undefined {
+function admissionOf({ material, rules = {}, logger }: PeerNetworkOptions): TlsAdmissionControl | undefined {
   const { allowed } = rules;
   const asked = allowed === undefined ? {} : { allowed };
-  return material === undefined ? undefined : new Admission({ material, rules: asked, forMembers: true, logger });
+  return material === undefined
+    ? undefined
+    : new TlsAdmissionControl({ material, rules: asked, forMembers: true, logger });
 }
 
 function byReceiver(messages: readonly Message[]): ReadonlyMap<MemberId, readonly Message[]> {

@@ -4,7 +4,7 @@ import { FrameReader, frameHeaderBytes, writeFrame } from '../wire/grpc-frames.j
 import type { PeerLimits } from './limits.js';
 
 /** The side that opened the connection sends pings; the other side returns them. */
-export type Side = 'dialled' | 'accepted';
+export type ConnectionSide = 'dialled' | 'accepted';
 
 type Limits = Pick<PeerLimits, 'pingMs' | 'pingsMissedMax' | 'frameBytesMax'>;
 
@@ -25,7 +25,7 @@ export class PeerStream {
   /** Resolves once the connection has ended, for any reason. */
   readonly closed: Promise<void>;
   readonly #socket: Socket;
-  readonly #side: Side;
+  readonly #side: ConnectionSide;
   readonly #limits: Limits;
   readonly #onRoundTrip: (ms: number) => void;
   #givenBytes = 0;
@@ -34,7 +34,7 @@ export class PeerStream {
   #pingedAt = 0;
   #onRoom = (): void => {};
 
-  constructor(socket: Socket, side: Side, limits: Limits, onRoundTrip: (ms: number) => void = () => {}) {
+  constructor(socket: Socket, side: ConnectionSide, limits: Limits, onRoundTrip: (ms: number) => void = () => {}) {
     this.#socket = socket;
     this.#side = side;
     this.#limits = limits;

@@ -1,12 +1,12 @@
 import { ClusterError, messageOf } from '../errors.js';
-import { toCount } from '../wire/fields.js';
+import { int64ToNumber } from '../wire/fields.js';
 import { quorate } from '../wire/generated/messages.js';
-import { type Dialing, dialAny } from './dial.js';
-import { codeOf, errorNamed } from './handshake.js';
-import type { AnswerQuestion, Peer } from './network.js';
+import { type DialOptions, dialAny } from './dial.js';
+import { errorCodeOf, errorFromCode } from './handshake.js';
+import type { Peer, RpcHandler } from './network.js';
 import type { PeerStream } from './peer-stream.js';
 
-export const questionsPath = '/quorate.Peer/Questions';
+export const rpcPath = '/quorate.Peer/Questions';
 
 /** Limit for unanswered questions, in each direction. */
 const openMax = 1024;
@@ -21,8 +21,8 @@ interface Waiter {
  * Sends questions to one peer, over a stream that is opened with the first question and reopened after it breaks.
  * Answers may arrive in any order. A question without an answer may still have been received.
  */
-export class Questions {
-  readonly #dialing: Dialing;
+export class RpcClient {
+  readonly #dialing: DialOptions;
   readonly #stop: AbortSignal;
   /** Later connections require a certificate for its name. */
   peer: Peer;
@@ -31,7 +31,7 @@ export class Questions {
   #id = 0;
 
   /** @param stop fails all questions with its reason */
-  constructor(peer: Peer, dialing: Dialing, stop: AbortSignal) {
+  constructor(peer: Peer, dialing: DialOptions, stop: AbortSignal) {
     this.peer = peer;
     this.#dialing = dialing;
     this.#stop = stop;
@@ -69,7 +69,7 @@ export class Questions {
 
   async #connect(): Promise<PeerStream> {
     try {
-      const stream = await dialAny(this.#dialing, this.peer, questionsPath, this.#stop);
+      const stream = await dialAny(this.#dialing, this.peer, rpcPath, this.#stop);
       stream.read((message) => this.#receive(message));
       void stream.closed.then(() => this.#broken());
       return stream;
@@ -85,7 +85,7 @@ export class Questions {
   }
 
   #receive(message: Buffer): void {
-    const { id, answer, failure } = decodeAnswer(message);
+    const { id, answer, failure } = decodeRpcResponse(message);
     if (failure === undefined) this.#take(id)?.resolve(answer);
     else this.#fail(id, failure);
   }
@@ -107,7 +107,7 @@ export class Questions {
 }
 
 /** Answers a peer's questions on a stream, each as soon as its answer is ready. */
-export function answerQuestions(stream: PeerStream, peer: Peer, topics: ReadonlyMap<string, AnswerQuestion>): void {
+export function serveRpc(stream: PeerStream, peer: Peer, topics: ReadonlyMap<string, RpcHandler>): void {
   let open = 0;
   const answer = async ({ topic, question }: quorate.PeerQuestion): Promise<Uint8Array> => {
     const known = topics.get(topic);
@@ -116,13 +116,13 @@ export function answerQuestions(stream: PeerStream, peer: Peer, topics: Readonly
     return known(peer.id, question);
   };
   stream.read((message) => {
-    const question = parsed('a question', () => quorate.PeerQuestion.decode(message));
-    const id = toCount(question.id);
+    const question = decodeOrThrow('a question', () => quorate.PeerQuestion.decode(message));
+    const id = int64ToNumber(question.id);
     open += 1;
     void answer(question)
       .then(
-        (bytes) => encodeAnswer(id, bytes),
-        (error: unknown) => encodeFailure(id, error),
+        (bytes) => encodeRpcResponse(id, bytes),
+        (error: unknown) => encodeRpcError(id, error),
       )
       .then((frame) => {
         open -= 1;
@@ -143,24 +143,24 @@ interface PeerAnswer {
   readonly failure?: ClusterError;
 }
 
-export const encodeAnswer = (id: number, answer: Uint8Array = new Uint8Array()): Uint8Array =>
+export const encodeRpcResponse = (id: number, answer: Uint8Array = new Uint8Array()): Uint8Array =>
   quorate.PeerAnswer.encode({ id, answer }).finish();
 
-export const encodeFailure = (id: number, error: unknown): Uint8Array =>
+export const encodeRpcError = (id: number, error: unknown): Uint8Array =>
   quorate.PeerAnswer.encode({
     id,
-    code: codeOf(error),
+    code: errorCodeOf(error),
     text: messageOf(error),
   }).finish();
 
 /** @throws ClusterError invalid-argument */
-export function decodeAnswer(bytes: Uint8Array): PeerAnswer {
-  const { id, answer, code, text } = parsed('an answer', () => quorate.PeerAnswer.decode(bytes));
-  return { id: toCount(id), answer, ...(code === '' ? {} : { failure: errorNamed(code, text) }) };
+export function decodeRpcResponse(bytes: Uint8Array): PeerAnswer {
+  const { id, answer, code, text } = decodeOrThrow('an answer', () => quorate.PeerAnswer.decode(bytes));
+  return { id: int64ToNumber(id), answer, ...(code === '' ? {} : { failure: errorFromCode(code, text) }) };
 }
 
 /** @throws ClusterError invalid-argument when `decode` throws */
-export function parsed<Message>(what: string, decode: () => Message): Message {
+export function decodeOrThrow<Message>(what: string, decode: () => Message): Message {
   try {
     return decode();
   } catch (cause) {

@@ -3,23 +3,23 @@ import { type FileHandle, mkdir, open, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { syncPath } from '../disk.js';
 import { ClusterError, isDiskFull } from '../errors.js';
-import { idText } from '../numbers.js';
-import type { SnapshotMark } from '../raft/types.js';
-import { toCount } from '../wire/fields.js';
+import { formatHexId } from '../numbers.js';
+import type { SnapshotMetadata } from '../raft/types.js';
+import { int64ToNumber } from '../wire/fields.js';
 import { quorate } from '../wire/generated/messages.js';
-import { markFields, markOf } from './codec.js';
-import { type Dialing, dialAny } from './dial.js';
+import { snapshotMetadataFromProto, snapshotMetadataToProto } from './codec.js';
+import { type DialOptions, dialAny } from './dial.js';
 import type { Peer } from './network.js';
 import type { PeerStream } from './peer-stream.js';
-import { decodeAnswer } from './questions.js';
+import { decodeRpcResponse } from './questions.js';
 
 export const snapshotPath = '/quorate.Peer/Snapshot';
 
 /** Sends a file over its own connection, so that it does not delay messages. See PeerNetwork.sendSnapshot. */
 export async function sendSnapshot(
-  dialing: Dialing,
+  dialing: DialOptions,
   peer: Peer,
-  mark: SnapshotMark,
+  mark: SnapshotMetadata,
   file: string,
   stop: AbortSignal,
 ): Promise<void> {
@@ -49,10 +49,10 @@ async function opened(file: string): Promise<FileHandle> {
   }
 }
 
-async function write(stream: PeerStream, file: FileHandle, mark: SnapshotMark, chunkBytes: number) {
+async function write(stream: PeerStream, file: FileHandle, mark: SnapshotMetadata, chunkBytes: number) {
   const { size } = await file.stat();
   const hash = createHash('sha256');
-  await part(stream, { head: { mark: markFields(mark), size } });
+  await part(stream, { head: { mark: snapshotMetadataToProto(mark), size } });
   for await (const chunk of file.createReadStream({ highWaterMark: chunkBytes, autoClose: false })) {
     hash.update(chunk);
     await part(stream, { chunk });
@@ -71,7 +71,7 @@ const room = (stream: PeerStream): Promise<void> => new Promise((resolve) => str
 function answerOf(stream: PeerStream, peer: Peer): Promise<void> {
   return new Promise((resolve, reject) => {
     stream.read((message) => {
-      const { failure } = decodeAnswer(message);
+      const { failure } = decodeRpcResponse(message);
       if (failure === undefined) resolve();
       else reject(failure);
     });
@@ -89,13 +89,13 @@ const lost = (peer: Peer): ClusterError =>
 const partBytesMax = 4 * 1024 ** 2;
 const suffix = '.part';
 
-export interface Received {
-  readonly mark: SnapshotMark;
+export interface ReceivedSnapshot {
+  readonly mark: SnapshotMetadata;
   readonly file: string;
 }
 
 /** Removes unfinished files of a member that stopped while receiving. */
-export async function removeLeftovers(folder: string): Promise<void> {
+export async function removeStaleSnapshots(folder: string): Promise<void> {
   const names = await readdir(folder).catch(() => []);
   await Promise.all(
     names.filter((name) => name.endsWith(suffix)).map((name) => rm(join(folder, name), { force: true })),
@@ -107,9 +107,9 @@ export async function removeLeftovers(folder: string): Promise<void> {
  * messages are in memory.
  * @throws ClusterError snapshot-damaged, disk-full, connection-failed; the file is then removed
  */
-export async function receiveSnapshot(stream: PeerStream, peer: Peer, folder: string): Promise<Received> {
+export async function receiveSnapshot(stream: PeerStream, peer: Peer, folder: string): Promise<ReceivedSnapshot> {
   await mkdir(folder, { recursive: true, mode: 0o700 });
-  const file = join(folder, `from-${idText(peer.id)}-${randomUUID()}${suffix}`);
+  const file = join(folder, `from-${formatHexId(peer.id)}-${randomUUID()}${suffix}`);
   const handle = await open(file, 'wx', 0o600);
   try {
     const mark = await receive(stream, handle, peer);
@@ -128,15 +128,15 @@ const damaged = (peer: Peer, what: string): ClusterError =>
   new ClusterError('snapshot-damaged', `the snapshot from ${peer.name} ${what}`, { member: peer.id, name: peer.name });
 
 /** Reads head, chunks and checksum, in that order. */
-async function receive(stream: PeerStream, handle: FileHandle, peer: Peer): Promise<SnapshotMark> {
+async function receive(stream: PeerStream, handle: FileHandle, peer: Peer): Promise<SnapshotMetadata> {
   const hash = createHash('sha256');
-  let head: { readonly mark: SnapshotMark; readonly size: number } | undefined;
+  let head: { readonly mark: SnapshotMetadata; readonly size: number } | undefined;
   let received = 0;
   let isWhole = false;
   const take = async (frame: Buffer): Promise<'more' | 'enough'> => {
     const { head: first, chunk, sha256 } = decoded(frame, peer);
     if (first && head !== undefined) throw damaged(peer, 'has two heads');
-    if (first) head = { mark: markOf(first.mark), size: toCount(first.size) };
+    if (first) head = { mark: snapshotMetadataFromProto(first.mark), size: int64ToNumber(first.size) };
     if (head === undefined) throw damaged(peer, 'does not start with its head');
     if (chunk?.length) {
       hash.update(chunk);

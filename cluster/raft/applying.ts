@@ -1,8 +1,8 @@
 import { strict as assert } from 'node:assert';
 import { type Index, index } from '../numbers.js';
-import { Window } from './progress.js';
+import { Inflights } from './progress.js';
 import type { RaftLog } from './raft-log.js';
-import { bytesOf } from './replication.js';
+import { entriesBytes } from './replication.js';
 import type { Entry } from './types.js';
 
 const nothing: readonly Entry[] = [];
@@ -11,10 +11,10 @@ const nothing: readonly Entry[] = [];
  * Hands out committed entries that are durable here: in order, once each, and at most `bytesMax` ahead of what is
  * applied.
  */
-export class Applying {
+export class ApplyQueue {
   readonly #log: RaftLog;
   readonly #bytesMax: number;
-  readonly #unapplied = new Window();
+  readonly #unapplied = new Inflights();
   #handed: Index;
   #applied: Index;
 
@@ -40,7 +40,7 @@ export class Applying {
     const entries = this.#log.entries(from, to, this.#bytesMax - this.#unapplied.bytes);
     const last = entries?.at(-1)?.index;
     assert(entries !== undefined && last !== undefined, `committed entries from ${from} are not in the log`);
-    this.#unapplied.open(last, bytesOf(entries));
+    this.#unapplied.open(last, entriesBytes(entries));
     this.#handed = last;
     return entries;
   }

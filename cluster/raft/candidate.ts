@@ -1,19 +1,19 @@
 import { type MemberId, noMember, term } from '../numbers.js';
-import type { Behaviour, CampaignCause, Core, ProposeResult, Transitions } from './core.js';
+import type { CampaignCause, ProposeResult, RaftCore, RoleBehaviour, RoleTransitions } from './core.js';
 import type { Message } from './types.js';
 
 /**
  * Collects votes. A `pre-vote` asks whether this member would win, without changing the term; a `vote` starts a new
  * term, in which it votes for itself.
  */
-export class Candidate implements Behaviour {
-  readonly #core: Core;
-  readonly #transitions: Transitions;
+export class Candidate implements RoleBehaviour {
+  readonly #core: RaftCore;
+  readonly #transitions: RoleTransitions;
   readonly #ballot: 'pre-vote' | 'vote';
   readonly #cause: CampaignCause;
   readonly #votes = new Map<MemberId, boolean>();
 
-  constructor(core: Core, transitions: Transitions, ballot: 'pre-vote' | 'vote', cause: CampaignCause) {
+  constructor(core: RaftCore, transitions: RoleTransitions, ballot: 'pre-vote' | 'vote', cause: CampaignCause) {
     this.#core = core;
     this.#transitions = transitions;
     this.#ballot = ballot;

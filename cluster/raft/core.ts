@@ -39,14 +39,14 @@ export type ProposeResult = 'accepted' | 'forwarded' | 'no-leader' | 'transferri
 export type CampaignCause = 'timeout' | 'transfer' | 'leader-stopped';
 
 /** Role changes that a role can start. */
-export interface Transitions {
+export interface RoleTransitions {
   follow(term: Term, leader: MemberId): void;
   campaign(ballot: 'pre-vote' | 'vote', cause: CampaignCause): void;
   lead(electedAlone: boolean): void;
 }
 
 /** One role's reactions. Messages arrive with the current term or without one. `leave` is the last call. */
-export interface Behaviour {
+export interface RoleBehaviour {
   readonly role: Role;
   tick(): void;
   step(message: Message): void;
@@ -63,10 +63,10 @@ export interface Behaviour {
  * crash.
  */
 const impliedCommit = ({ log, applied }: RaftOptions): Index =>
-  changesIn(log, applied + 1, log.lastIndex()).at(-2) ?? index(0);
+  findMembershipChanges(log, applied + 1, log.lastIndex()).at(-2) ?? index(0);
 
 /** State shared by all roles: term, vote, log, commit index, membership and outgoing messages. */
-export class Core {
+export class RaftCore {
   readonly id: MemberId;
   readonly options: RaftOptions;
   readonly log: RaftLog;
@@ -176,7 +176,7 @@ export class Core {
    */
   get mayCampaign(): boolean {
     if (!this.#quorum.includes(this.id) || this.log.installing !== undefined) return false;
-    return this.applied >= this.#commit || changesIn(this.log, this.applied + 1, this.#commit).length === 0;
+    return this.applied >= this.#commit || findMembershipChanges(this.log, this.applied + 1, this.#commit).length === 0;
   }
 
   /**
@@ -195,7 +195,11 @@ export class Core {
 const bytesMax = 1 << 20;
 
 /** The indexes of membership changes with from <= index <= to. Skips compacted entries. */
-export function changesIn(log: Pick<LogView, 'entries' | 'firstIndex'>, from: number, to: Index): readonly Index[] {
+export function findMembershipChanges(
+  log: Pick<LogView, 'entries' | 'firstIndex'>,
+  from: number,
+  to: Index,
+): readonly Index[] {
   const found: Index[] = [];
   let at = index(Math.max(from, log.firstIndex()));
   while (at <= to) {

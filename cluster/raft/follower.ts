@@ -1,7 +1,7 @@
 import { type Index, index, type MemberId, noMember, term } from '../numbers.js';
-import type { Behaviour, Core, ProposeResult, Transitions } from './core.js';
+import type { ProposeResult, RaftCore, RoleBehaviour, RoleTransitions } from './core.js';
 import type { ForwardedReads } from './reads.js';
-import type { Entry, Message, SnapshotMark } from './types.js';
+import type { Entry, Message, SnapshotMetadata } from './types.js';
 
 type Append = Extract<Message, { kind: 'append' }>;
 type Commit = Extract<Message, { kind: 'commit' }>;
@@ -10,13 +10,13 @@ type Snapshot = Extract<Message, { kind: 'snapshot' }>;
 type ReadReply = Extract<Message, { kind: 'read-index-reply' }>;
 
 /** Follows the leader's log and forwards proposals and reads to the leader. */
-export class Follower implements Behaviour {
+export class Follower implements RoleBehaviour {
   readonly role = 'follower';
-  readonly #core: Core;
-  readonly #transitions: Transitions;
+  readonly #core: RaftCore;
+  readonly #transitions: RoleTransitions;
   readonly #reads: ForwardedReads;
 
-  constructor(core: Core, transitions: Transitions, reads: ForwardedReads) {
+  constructor(core: RaftCore, transitions: RoleTransitions, reads: ForwardedReads) {
     this.#core = core;
     this.#transitions = transitions;
     this.#reads = reads;
@@ -164,7 +164,7 @@ export class Follower implements Behaviour {
   }
 
   /** Installs the snapshot, unless the log already contains its last entry. */
-  #installUnlessPresent(mark: SnapshotMark): void {
+  #installUnlessPresent(mark: SnapshotMetadata): void {
     const { log } = this.#core;
     if (log.term(mark.index) !== mark.term) {
       log.install(mark);

@@ -1,9 +1,9 @@
 import { type Index, index, type MemberId, noMember } from '../numbers.js';
-import type { Behaviour, Core, ProposeResult, Transitions } from './core.js';
-import { type Progress, Window } from './progress.js';
-import { Reads } from './reads.js';
+import type { ProposeResult, RaftCore, RoleBehaviour, RoleTransitions } from './core.js';
+import { Inflights, type Progress } from './progress.js';
+import { ReadIndexQueue } from './reads.js';
 import { Replication } from './replication.js';
-import { Changes, Transfer } from './transfer.js';
+import { LeadershipTransfer, MembershipChangeQueue } from './transfer.js';
 import type { EntryKind, FollowerProgress, Message } from './types.js';
 
 const uncommittedBytesMaxDefault = 64 * 1024 * 1024;
@@ -13,29 +13,29 @@ const noData = new Uint8Array();
  * Takes proposals and reads. Output is collected until `flush`, which runs when a Ready is taken, so that the
  * proposals, commit updates and reads of one turn share messages.
  */
-export class Leader implements Behaviour {
+export class Leader implements RoleBehaviour {
   readonly role = 'leader';
-  readonly #core: Core;
-  readonly #transitions: Transitions;
+  readonly #core: RaftCore;
+  readonly #transitions: RoleTransitions;
   readonly #replication: Replication;
-  readonly #reads = new Reads();
-  readonly #transfer: Transfer;
-  readonly #uncommitted = new Window();
+  readonly #reads = new ReadIndexQueue();
+  readonly #transfer: LeadershipTransfer;
+  readonly #uncommitted = new Inflights();
   readonly #uncommittedBytesMax: number;
-  readonly #changes: Changes;
+  readonly #changes: MembershipChangeQueue;
   readonly #roundOf = (id: MemberId): number =>
     id === this.#core.id ? this.#reads.round : (this.#replication.progress.get(id)?.readRound ?? 0);
   #heartbeatElapsed = 0;
 
-  constructor(core: Core, transitions: Transitions, electedAlone: boolean) {
+  constructor(core: RaftCore, transitions: RoleTransitions, electedAlone: boolean) {
     this.#core = core;
     this.#transitions = transitions;
     this.#replication = new Replication(core, electedAlone);
-    this.#transfer = new Transfer(core.options.electionTicks);
+    this.#transfer = new LeadershipTransfer(core.options.electionTicks);
     this.#uncommittedBytesMax = core.options.uncommittedBytesMax ?? uncommittedBytesMaxDefault;
     // Raft §8: committing an entry of its own term tells a leader which entries are committed.
     this.#append('empty', [noData], 0);
-    this.#changes = new Changes(core.log.lastIndex());
+    this.#changes = new MembershipChangeQueue(core.log.lastIndex());
   }
 
   /** Whether `flush` would send something. */

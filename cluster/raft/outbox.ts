@@ -1,15 +1,15 @@
 import type { Index } from '../numbers.js';
-import type { Message, ReadGrant } from './types.js';
+import type { Message, ReadState } from './types.js';
 
 const noMessages: readonly Message[] = [];
-const noReads: readonly ReadGrant[] = [];
+const noReads: readonly ReadState[] = [];
 const noContexts: readonly number[] = [];
 
 /** Collects what the next Ready contains. */
 export class Outbox {
   #messages: Message[] = [];
   #afterDurable: Message[] = [];
-  #reads: ReadGrant[] = [];
+  #reads: ReadState[] = [];
   #readsLost: number[] = [];
 
   get isEmpty(): boolean {
@@ -52,7 +52,7 @@ export class Outbox {
     return taken;
   }
 
-  takeReads(): readonly ReadGrant[] {
+  takeReads(): readonly ReadState[] {
     if (this.#reads.length === 0) return noReads;
     const taken = this.#reads;
     this.#reads = [];

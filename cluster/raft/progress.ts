@@ -18,7 +18,7 @@ export class Progress {
   commitSent = index(0);
   /** Whether an append may have been lost: the follower is probed even when there are no new entries. */
   needsProbe = false;
-  readonly #inFlight = new Window();
+  readonly #inFlight = new Inflights();
   readonly #inFlightMax: number;
   #match = index(0);
   #next: Index;
@@ -137,7 +137,7 @@ export class Progress {
  * Counts and sizes work in flight, each item ending at a log index: appends to a follower, uncommitted proposals, or
  * entries handed out and not yet applied. Items are added in index order and released from the front.
  */
-export class Window {
+export class Inflights {
   #last: Index[] = [];
   #sizes: number[] = [];
   #head = 0;

@@ -1,7 +1,7 @@
 import type { MemberId } from '../numbers.js';
 import type { Membership } from './types.js';
 
-export type Tally = 'won' | 'lost' | 'pending';
+export type VoteResult = 'won' | 'lost' | 'pending';
 
 /** A majority of the voters; during a joint change, a majority of both the old and the new voters (thesis 4.3). */
 export class Quorum {
@@ -30,7 +30,7 @@ export class Quorum {
     return this.#halves.every((half) => count(half, test) * 2 > half.length);
   }
 
-  tally(votes: ReadonlyMap<MemberId, boolean>): Tally {
+  tally(votes: ReadonlyMap<MemberId, boolean>): VoteResult {
     if (this.holds((id) => votes.get(id) === true)) return 'won';
     const stillPossible = this.holds((id) => votes.get(id) !== false);
     return stillPossible ? 'pending' : 'lost';

@@ -1,6 +1,6 @@
 import { strict as assert } from 'node:assert';
 import { type Index, index, type Term, term } from '../numbers.js';
-import type { Entry, LogView, SnapshotMark } from './types.js';
+import type { Entry, LogView, SnapshotMetadata } from './types.js';
 
 const nothing: readonly Entry[] = [];
 
@@ -14,14 +14,14 @@ const nothing: readonly Entry[] = [];
  */
 export class RaftLog {
   readonly #stored: LogView;
-  readonly #durability: Durability;
+  readonly #durability: DurableIndexTracker;
   #tail: Entry[] = [];
-  #installing: SnapshotMark | undefined;
+  #installing: SnapshotMetadata | undefined;
   #snapshotTaken = true;
 
   constructor(stored: LogView) {
     this.#stored = stored;
-    this.#durability = new Durability(stored.lastIndex());
+    this.#durability = new DurableIndexTracker(stored.lastIndex());
   }
 
   get durableIndex(): Index {
@@ -37,11 +37,11 @@ export class RaftLog {
   }
 
   /** The snapshot being installed: set by `install`, cleared by `installed`. */
-  get installing(): SnapshotMark | undefined {
+  get installing(): SnapshotMetadata | undefined {
     return this.#installing;
   }
 
-  mark(): SnapshotMark {
+  mark(): SnapshotMetadata {
     return this.#installing ?? this.#stored.mark();
   }
 
@@ -125,20 +125,20 @@ export class RaftLog {
     if (tailFirst !== undefined) this.#durability.overwritten(tailFirst);
   }
 
-  install(mark: SnapshotMark): void {
+  install(mark: SnapshotMetadata): void {
     this.#tail = [];
     this.#installing = mark;
     this.#snapshotTaken = false;
     this.#durability.restart(index(0));
   }
 
-  takeSnapshot(): SnapshotMark | undefined {
+  takeSnapshot(): SnapshotMetadata | undefined {
     if (this.#snapshotTaken) return undefined;
     this.#snapshotTaken = true;
     return this.#installing;
   }
 
-  installed(mark: SnapshotMark): void {
+  installed(mark: SnapshotMetadata): void {
     assert(
       this.#stored.lastIndex() >= mark.index,
       `the stored log ends before the installed snapshot at ${mark.index}`,
@@ -175,7 +175,7 @@ interface Write {
  *     first finishes     → durable up to 3: 4 and 5 are about to be overwritten
  *     second finishes                        → durable up to 4
  */
-export class Durability {
+export class DurableIndexTracker {
   #index: Index;
   #writes: Write[] = [];
 

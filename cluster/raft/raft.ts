@@ -1,20 +1,20 @@
 import { strict as assert } from 'node:assert';
 import { type Index, type MemberId, noMember, type Term, term as termOf } from '../numbers.js';
-import { Applying } from './applying.js';
+import { ApplyQueue } from './applying.js';
 import { Candidate } from './candidate.js';
 import {
-  type Behaviour,
   type CampaignCause,
-  Core,
   type ProposeResult,
+  RaftCore,
   type RaftOptions,
-  type Transitions,
+  type RoleBehaviour,
+  type RoleTransitions,
 } from './core.js';
 import { Follower } from './follower.js';
 import { Leader } from './leader.js';
 import { ForwardedReads } from './reads.js';
-import { answerOldTerm, answerVote } from './replies.js';
-import type { FollowerProgress, Membership, Message, RaftStatus, Ready, Role, SnapshotMark } from './types.js';
+import { handleVoteRequest, respondToStaleTerm } from './replies.js';
+import type { FollowerProgress, Membership, Message, RaftStatus, Ready, Role, SnapshotMetadata } from './types.js';
 
 export type { ProposeResult, RaftOptions } from './core.js';
 
@@ -31,21 +31,21 @@ const noProgress: ReadonlyMap<MemberId, FollowerProgress> = new Map();
  * lost data.
  */
 export class Raft {
-  readonly #core: Core;
-  readonly #applying: Applying;
+  readonly #core: RaftCore;
+  readonly #applying: ApplyQueue;
   readonly #forwardedReads: ForwardedReads;
-  readonly #transitions: Transitions = {
+  readonly #transitions: RoleTransitions = {
     follow: (term, leader) => this.#follow(term, leader),
     campaign: (ballot, cause) => this.#campaign(ballot, cause),
     lead: (electedAlone) => this.#lead(electedAlone),
   };
-  #behaviour: Behaviour;
+  #behaviour: RoleBehaviour;
   /** Equals #behaviour while this member leads. */
   #leading: Leader | undefined;
 
   constructor(options: RaftOptions) {
-    this.#core = new Core(options);
-    this.#applying = new Applying(
+    this.#core = new RaftCore(options);
+    this.#applying = new ApplyQueue(
       this.#core.log,
       options.applied,
       options.unappliedBytesMax ?? unappliedBytesMaxDefault,
@@ -87,7 +87,7 @@ export class Raft {
   step(message: Message): void {
     if (message.to !== this.#core.id) return;
     if (isRequestToLeader(message)) this.#behaviour.step(message);
-    else if (message.term < this.#core.term) answerOldTerm(this.#core, message);
+    else if (message.term < this.#core.term) respondToStaleTerm(this.#core, message);
     else if (message.term === this.#core.term || this.#enterNewTerm(message)) this.#stepInTerm(message);
   }
 
@@ -164,7 +164,7 @@ export class Raft {
   }
 
   /** Reports that a Ready's snapshot has durably replaced the log and the state. */
-  snapshotInstalled(mark: SnapshotMark): void {
+  snapshotInstalled(mark: SnapshotMetadata): void {
     const installing = this.#core.log.installing?.index;
     assert(installing === mark.index, `snapshot ${mark.index} installed instead of ${installing}`);
     this.#core.log.installed(mark);
@@ -239,7 +239,7 @@ export class Raft {
     }
     if (message.kind === 'pre-vote' && this.#behaviour instanceof Candidate && this.#behaviour.contests(message))
       return;
-    if (message.kind === 'vote' || message.kind === 'pre-vote') answerVote(this.#core, message);
+    if (message.kind === 'vote' || message.kind === 'pre-vote') handleVoteRequest(this.#core, message);
     else this.#behaviour.step(message);
   }
 
@@ -270,7 +270,7 @@ export class Raft {
     this.#leading = leader;
   }
 
-  #enter(behaviour: Behaviour): void {
+  #enter(behaviour: RoleBehaviour): void {
     this.#behaviour = behaviour;
     this.#leading = undefined;
   }

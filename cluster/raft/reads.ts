@@ -3,7 +3,7 @@ import { type Index, index, type MemberId } from '../numbers.js';
 /** More waiting reads than this are refused. */
 const waitingMax = 16_384;
 
-export interface Read {
+export interface ReadIndexRequest {
   readonly from: MemberId;
   readonly context: number;
 }
@@ -12,12 +12,12 @@ interface Round {
   readonly number: number;
   /** The commit index when the round started. */
   index: Index;
-  readonly reads: Read[];
+  readonly reads: ReadIndexRequest[];
 }
 
 interface ConfirmedRound {
   readonly index: Index;
-  readonly reads: readonly Read[];
+  readonly reads: readonly ReadIndexRequest[];
 }
 
 /**
@@ -25,7 +25,7 @@ interface ConfirmedRound {
  * share a round of heartbeats; a reply to a round also confirms earlier rounds. No round starts before the first commit
  * of the leader's term, which tells it the commit index.
  */
-export class Reads {
+export class ReadIndexQueue {
   #open: Round = { number: 1, index: index(0), reads: [] };
   #started: Round[] = [];
   #waiting = 0;
@@ -40,7 +40,7 @@ export class Reads {
   }
 
   /** Returns false when too many reads wait. */
-  ask(read: Read): boolean {
+  ask(read: ReadIndexRequest): boolean {
     if (this.#waiting >= waitingMax) return false;
     this.#waiting += 1;
     this.#open.reads.push(read);
@@ -62,7 +62,7 @@ export class Reads {
     return confirmed;
   }
 
-  waiting(): readonly Read[] {
+  waiting(): readonly ReadIndexRequest[] {
     return [...this.#started, this.#open].flatMap(({ reads }) => reads);
   }
 }

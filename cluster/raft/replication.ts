@@ -1,6 +1,6 @@
 import { strict as assert } from 'node:assert';
 import { type Index, index, type MemberId, type Term } from '../numbers.js';
-import type { Core } from './core.js';
+import type { RaftCore } from './core.js';
 import { Progress } from './progress.js';
 import type { Entry, Message } from './types.js';
 
@@ -9,7 +9,7 @@ type AppendReply = Extract<Message, { kind: 'append-reply' }>;
 /** Replicates the leader's log to its followers and advances the commit index. */
 export class Replication {
   readonly progress = new Map<MemberId, Progress>();
-  readonly #core: Core;
+  readonly #core: RaftCore;
   /** Messages of this term wait until this index is durable. */
   readonly #holdUntil: Index;
   readonly #matchOf = (id: MemberId): number =>
@@ -19,7 +19,7 @@ export class Replication {
    * A leader elected by its own vote alone (`electedAlone`) has told no member of its term. If its appends left before
    * the vote is durable, it could lead the same term again after a crash, with other entries.
    */
-  constructor(core: Core, electedAlone: boolean) {
+  constructor(core: RaftCore, electedAlone: boolean) {
     this.#core = core;
     this.#holdUntil = electedAlone ? index(core.log.lastIndex() + 1) : index(0);
     this.reconcile();
@@ -139,7 +139,7 @@ export class Replication {
   #sendEntries(to: MemberId, progress: Progress, prevIndex: Index, prevTerm: Term, entries: readonly Entry[]): void {
     const { id: from, term, commit } = this.#core;
     const last = index(prevIndex + entries.length);
-    progress.appended(last, bytesOf(entries));
+    progress.appended(last, entriesBytes(entries));
     progress.commitSent = index(Math.max(progress.commitSent, Math.min(commit, last)));
     this.#send({ kind: 'append', from, to, term, prevIndex, prevTerm, entries, commit });
   }
@@ -158,7 +158,7 @@ export class Replication {
   }
 }
 
-export function bytesOf(entries: readonly Entry[]): number {
+export function entriesBytes(entries: readonly Entry[]): number {
   let bytes = 0;
   for (const entry of entries) bytes += entry.data.length;
   return bytes;

@@ -1,11 +1,11 @@
 import { noMember, term as termOf } from '../numbers.js';
-import type { Core } from './core.js';
+import type { RaftCore } from './core.js';
 import type { Message } from './types.js';
 
 type VoteRequest = Extract<Message, { kind: 'vote' | 'pre-vote' }>;
 
 /** Sends our term to a sender of an older one: a deposed leader, or a member that was disconnected (thesis 9.6). */
-export function answerOldTerm(core: Core, { kind, from: to }: Message): void {
+export function respondToStaleTerm(core: RaftCore, { kind, from: to }: Message): void {
   const { id: from, term, outbox } = core;
   if (kind === 'vote' || kind === 'pre-vote') {
     outbox.send({ kind: `${kind}-reply`, from, to, term, rejected: true, ...committed(core) });
@@ -17,13 +17,13 @@ export function answerOldTerm(core: Core, { kind, from: to }: Message): void {
 /**
  * Answers a vote request that the leader's lease did not block. For a `vote`, our term already equals the candidate's.
  */
-export function answerVote(core: Core, request: VoteRequest): void {
+export function handleVoteRequest(core: RaftCore, request: VoteRequest): void {
   const upToDate = core.log.isUpToDate(request.lastIndex, request.lastTerm);
   if (request.kind === 'pre-vote') answerPreVote(core, request, upToDate && request.term > core.term);
   else answerRealVote(core, request, upToDate && mayVoteFor(core, request));
 }
 
-function mayVoteFor(core: Core, { from, term }: VoteRequest): boolean {
+function mayVoteFor(core: RaftCore, { from, term }: VoteRequest): boolean {
   if (term < core.term) return false;
   return core.vote === from || (core.vote === noMember && core.leader === noMember);
 }
@@ -32,7 +32,7 @@ function mayVoteFor(core: Core, { from, term }: VoteRequest): boolean {
  * A granted pre-vote carries the candidate's future term; a refused one carries ours, from which a pre-candidate that
  * fell behind learns the current term (thesis 9.6).
  */
-function answerPreVote(core: Core, { from, term }: VoteRequest, granted: boolean): void {
+function answerPreVote(core: RaftCore, { from, term }: VoteRequest, granted: boolean): void {
   const answerTerm = granted ? term : core.term;
   core.outbox.send({
     kind: 'pre-vote-reply',
@@ -44,7 +44,7 @@ function answerPreVote(core: Core, { from, term }: VoteRequest, granted: boolean
   });
 }
 
-function answerRealVote(core: Core, { from }: VoteRequest, granted: boolean): void {
+function answerRealVote(core: RaftCore, { from }: VoteRequest, granted: boolean): void {
   if (granted) {
     core.castVote(from);
     core.timer.restart();
@@ -59,4 +59,4 @@ function answerRealVote(core: Core, { from }: VoteRequest, granted: boolean): vo
   });
 }
 
-const committed = ({ log, commit }: Core) => ({ commit, commitTerm: log.term(commit) ?? termOf(0) });
+const committed = ({ log, commit }: RaftCore) => ({ commit, commitTerm: log.term(commit) ?? termOf(0) });

@@ -2,7 +2,7 @@ import { strict as assert } from 'node:assert';
 import { type Index, type MemberId, noMember } from '../numbers.js';
 
 /** A leadership transfer in progress (thesis 3.10); aborted after an election timeout. */
-export class Transfer {
+export class LeadershipTransfer {
   readonly #ticksMax: number;
   #transferee: MemberId = noMember;
   #elapsed = 0;
@@ -59,7 +59,7 @@ const waitingMax = 64;
  * The leader's queue of membership changes. The next one is appended once this member has applied the previous change
  * and the first entry of the leader's term (README.md explains why).
  */
-export class Changes {
+export class MembershipChangeQueue {
   readonly #waiting: Uint8Array[] = [];
   #appliedFirst: Index;
 

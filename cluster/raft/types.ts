@@ -27,7 +27,7 @@ export interface Membership {
 }
 
 /** The last log entry that a snapshot contains, and the membership at that entry. */
-export interface SnapshotMark {
+export interface SnapshotMetadata {
   readonly index: Index;
   readonly term: Term;
   readonly membership: Membership;
@@ -90,7 +90,7 @@ export type Message = Envelope &
      * Out of raft: send the snapshot to the member. Its data travels outside raft, and each such message must end in
      * reportSnapshot.
      */
-    | { readonly kind: 'snapshot'; readonly mark: SnapshotMark }
+    | { readonly kind: 'snapshot'; readonly mark: SnapshotMetadata }
     | { readonly kind: 'timeout-now' }
     /** Follower to leader. */
     | { readonly kind: 'propose'; readonly data: readonly Uint8Array[] }
@@ -107,7 +107,7 @@ export type Message = Envelope &
  */
 export interface LogView {
   /** The snapshot that the log continues from; index 0, term 0 when nothing was compacted. */
-  mark(): SnapshotMark;
+  mark(): SnapshotMetadata;
   firstIndex(): Index;
   lastIndex(): Index;
   term(index: Index): Term | undefined;
@@ -119,7 +119,7 @@ export interface LogView {
 }
 
 /** A linearizable read may be served once the store has applied `index` (thesis 6.4). */
-export interface ReadGrant {
+export interface ReadState {
   readonly context: number;
   readonly index: Index;
 }
@@ -131,7 +131,7 @@ export interface Ready {
   /** Must become durable together with `entries`; undefined when unchanged. */
   readonly hardState: HardState | undefined;
   /** Must be installed before anything below; it replaces the log and the state. */
-  readonly snapshot: SnapshotMark | undefined;
+  readonly snapshot: SnapshotMetadata | undefined;
   /** To append; they replace the log from entries[0].index on. */
   readonly entries: readonly Entry[];
   /** May be sent at once: a leader's own write runs in parallel (thesis 10.2.1). */
@@ -140,7 +140,7 @@ export interface Ready {
   readonly afterDurable: readonly Message[];
   /** To apply in order; committed and durable here. */
   readonly committed: readonly Entry[];
-  readonly reads: readonly ReadGrant[];
+  readonly reads: readonly ReadState[];
   /** Contexts of reads that failed (no leader, or leader lost); the driver retries them. */
   readonly readsLost: readonly number[];
 }

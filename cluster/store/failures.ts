@@ -4,7 +4,7 @@ import { ClusterError } from '../errors.js';
 
 // Converts errors of LMDB and the file system into the store's errors.
 
-export const damaged = (path: string, why: string, cause?: unknown): ClusterError =>
+export const storeDamagedError = (path: string, why: string, cause?: unknown): ClusterError =>
   new ClusterError('store-damaged', `${path} is damaged: ${why}`, {
     path,
     hint: 'do not repair the file; go back to the latest snapshot: quorate snapshot restore FILE',
@@ -33,11 +33,11 @@ export function storeError(error: unknown, path: string, freeBytes: number): unk
     });
   }
   const isLmdb = typeof code === 'number' && code <= -30700 && code > -30800;
-  return isLmdb ? damaged(path, error.message, error) : error;
+  return isLmdb ? storeDamagedError(path, error.message, error) : error;
 }
 
 /** Converts the error of a failed commit or copy. */
-export async function failureOf(error: unknown, path: string): Promise<unknown> {
+export async function diagnoseStoreError(error: unknown, path: string): Promise<unknown> {
   return storeError(await causeOf(error), path, await freeBytes(path));
 }
 

@@ -1,6 +1,12 @@
 export { Kv, type KvOptions } from './keys/kv.js';
-export { type Change, type CompactionState, type ForeignChange, HistoryImport, Revisions } from './keys/revisions.js';
+export {
+  type Change,
+  type CompactionState,
+  HistoryImporter,
+  type ImportedChange,
+  Revisions,
+} from './keys/revisions.js';
 export { checkOverlaps } from './keys/txn-check.js';
-export { isPlain } from './keys/view.js';
+export { isUnfilteredKeyOrder } from './keys/view.js';
 export { Backend, type BackendOptions } from './tables/backend.js';
 export type { StateView } from './tables/state-view.js';

@@ -2,10 +2,10 @@
 // numbers are small.
 
 /** Maximum length of a number of 53 bits. */
-export const numberBytesMax = 8;
+export const maxVarintBytes = 8;
 
 /** Returns the offset after the number. */
-export function putNumber(bytes: Uint8Array, value: number, at: number): number {
+export function writeVarint(bytes: Uint8Array, value: number, at: number): number {
   let rest = value;
   let offset = at;
   for (; rest > 0x7f; rest = Math.floor(rest / 128)) bytes[offset++] = (rest % 128) | 0x80;
@@ -14,7 +14,7 @@ export function putNumber(bytes: Uint8Array, value: number, at: number): number 
 }
 
 /** Reads the numbers of a row one after another. */
-export class NumberReader {
+export class VarintReader {
   /** Offset of the next field. */
   at: number;
   readonly #bytes: Uint8Array;

@@ -1,17 +1,17 @@
 import type { X509Certificate } from 'node:crypto';
 import type { TLSSocket } from 'node:tls';
-import { remoteAddressOf, remoteOf } from '../address.js';
+import { remoteAddressOf, remoteHostPort } from '../address.js';
 import type { Logger } from '../logger.js';
 import {
   type CertificateId,
-  certificateOf,
-  idOf,
+  cachedPeerChain,
   isMemberChain,
-  keptChainOf,
-  mayBeMember,
+  mayBeMemberCertificate,
+  peerCertificateOf,
   profileOf,
+  toCertificateId,
 } from './certificate-id.js';
-import { type CertificateRules, isAllowed, isFrom, systemResolver } from './certificate-rules.js';
+import { type CertificateRules, hasAllowedName, matchesRemoteAddress, systemResolver } from './certificate-rules.js';
 import type { TlsMaterial } from './material.js';
 
 interface AdmissionOptions {
@@ -25,7 +25,7 @@ interface AdmissionOptions {
 }
 
 /** Why a connection with a valid certificate is rejected or closed. */
-export interface Refusal {
+export interface CertificateRejection {
   readonly reason: string;
   readonly hint: string;
   /** Identifies the certificate in the log. */
@@ -46,7 +46,7 @@ const expiryMs = 1000;
  *
  * OpenSSL could check revocation lists itself, but would then reject every certificate once a list is outdated.
  */
-export class Admission {
+export class TlsAdmissionControl {
   readonly #options: AdmissionOptions;
   readonly #material: TlsMaterial;
   /** Accepted connections with their certificate chains. */
@@ -67,11 +67,11 @@ export class Admission {
   /**
    * Returns undefined when the connection is accepted; it is then monitored. Synchronous unless names must be resolved.
    */
-  decide(socket: TLSSocket): Refusal | undefined | Promise<Refusal | undefined> {
-    const certificate = certificateOf(socket);
+  decide(socket: TLSSocket): CertificateRejection | undefined | Promise<CertificateRejection | undefined> {
+    const certificate = peerCertificateOf(socket);
     // Already closed.
     if (certificate === undefined) return undefined;
-    const chain = this.#completed(keptChainOf(socket), certificate);
+    const chain = this.#completed(cachedPeerChain(socket), certificate);
     if (chain === undefined) {
       this.#options.onLostChain?.();
       const hint = `Node ${process.version} lost it (nodejs/node#65579); connect again, from now on chains are kept`;
@@ -91,7 +91,7 @@ export class Admission {
     const [own, ...more] = chain;
     if (own === undefined || more.length > 0 || this.#holders.has(own.holder)) return chain;
     const issuers = this.#material.pair.authorities.filter((each) => certificate.verify(each.publicKey));
-    return issuers.length === 0 ? undefined : [own, ...issuers.map(idOf)];
+    return issuers.length === 0 ? undefined : [own, ...issuers.map(toCertificateId)];
   }
 
   close(): void {
@@ -106,7 +106,7 @@ export class Admission {
     socket.once('close', () => this.#inside.delete(socket));
   }
 
-  #distrust(chain: readonly CertificateId[]): Refusal | undefined {
+  #distrust(chain: readonly CertificateId[]): CertificateRejection | undefined {
     const revoked = this.#material.pair.revocation?.revokedOf(chain);
     if (revoked === undefined) return undefined;
     const whose = revoked === chain[0] ? 'its certificate was' : 'a CA of its certificate was';
@@ -114,11 +114,11 @@ export class Admission {
     return { reason: `${whose} revoked`, hint, subject: revoked.subject, serial: revoked.serial };
   }
 
-  #misused(certificate: X509Certificate, chain: readonly CertificateId[]): Refusal | undefined {
+  #misused(certificate: X509Certificate, chain: readonly CertificateId[]): CertificateRejection | undefined {
     if (!this.#options.forMembers) return undefined;
     const { certificate: own, authorities } = this.#material.pair;
     const hint = 'issue one for a member: quorate cert issue peer NAME';
-    if (!mayBeMember(certificate, own)) {
+    if (!mayBeMemberCertificate(certificate, own)) {
       const reason = `its certificate has the profile ${profileOf(certificate) ?? 'client'}, but members need the profile peer`;
       return { reason, hint, ...describe(certificate) };
     }
@@ -126,9 +126,9 @@ export class Admission {
     return { reason: 'its certificate is not from a CA that may certify members', hint, ...describe(certificate) };
   }
 
-  #forbidden(certificate: X509Certificate): Refusal | undefined {
+  #forbidden(certificate: X509Certificate): CertificateRejection | undefined {
     const { allowed } = this.#options.rules;
-    if (allowed === undefined || isAllowed(certificate, allowed)) return undefined;
+    if (allowed === undefined || hasAllowedName(certificate, allowed)) return undefined;
     const what = allowed.kind === 'common-names' ? 'CN is' : 'names are';
     return {
       reason: `its certificate's ${what} not allowed`,
@@ -137,10 +137,13 @@ export class Admission {
     };
   }
 
-  #misplaced(socket: TLSSocket, certificate: X509Certificate): Refusal | undefined | Promise<Refusal | undefined> {
+  #misplaced(
+    socket: TLSSocket,
+    certificate: X509Certificate,
+  ): CertificateRejection | undefined | Promise<CertificateRejection | undefined> {
     const address = remoteAddressOf(socket);
-    const verdict = isFrom(certificate, address, systemResolver);
-    const refusal: Refusal = {
+    const verdict = matchesRemoteAddress(certificate, address, systemResolver);
+    const refusal: CertificateRejection = {
       reason: `it connects from ${address}, which its certificate does not contain: ${certificate.subjectAltName}`,
       hint: `issue a certificate that contains ${address}, or behind NAT start with --peer-skip-client-san-verification`,
       ...describe(certificate),
@@ -162,7 +165,7 @@ export class Admission {
   }
 
   // A new certificate of the same CA, with the same name and key, counts as the same CA.
-  #orphaned(chain: readonly CertificateId[]): Refusal | undefined {
+  #orphaned(chain: readonly CertificateId[]): CertificateRejection | undefined {
     const [own] = chain;
     if (own === undefined || chain.some(({ holder }) => this.#holders.has(holder))) return undefined;
     const hint = 'issue a certificate from a trusted CA';
@@ -180,16 +183,16 @@ export class Admission {
     }
   }
 
-  #end(socket: TLSSocket, refusal: Refusal): void {
-    this.#options.logger.warn('closed a connection', { 'remote-addr': remoteOf(socket), ...refusal });
+  #end(socket: TLSSocket, refusal: CertificateRejection): void {
+    this.#options.logger.warn('closed a connection', { 'remote-addr': remoteHostPort(socket), ...refusal });
     socket.destroy();
   }
 }
 
 function describe(certificate: X509Certificate): { readonly subject: string; readonly serial: string } {
-  const { subject, serial } = idOf(certificate);
+  const { subject, serial } = toCertificateId(certificate);
   return { subject, serial };
 }
 
 const holdersOf = (authorities: readonly X509Certificate[]): ReadonlySet<string> =>
-  new Set(authorities.map((authority) => idOf(authority).holder));
+  new Set(authorities.map((authority) => toCertificateId(authority).holder));

@@ -33,11 +33,11 @@ function certificateId(raw: Buffer, subject: string): CertificateId {
   };
 }
 
-export const idOf = (certificate: X509Certificate): CertificateId =>
+export const toCertificateId = (certificate: X509Certificate): CertificateId =>
   certificateId(certificate.raw, certificate.subject?.replaceAll('\n', ', ') ?? '');
 
 /** The certificate's subject name in DER, as a latin1 string. */
-export function nameOf(certificate: X509Certificate): string {
+export function subjectNameDer(certificate: X509Certificate): string {
   const [body] = derSequence(readDer(certificate.raw));
   const fields = body === undefined ? [] : derItems(body);
   return fields[fields[0]?.tag === 0xa0 ? 5 : 4]?.whole.toString('latin1') ?? '';
@@ -51,13 +51,13 @@ const authorityIdsMax = 1000;
 // 24): the next call would return a shorter chain, or nothing.
 
 /** The other side's own certificate. Undefined when it sent none or has disconnected. */
-export function certificateOf(socket: TLSSocket): X509Certificate | undefined {
+export function peerCertificateOf(socket: TLSSocket): X509Certificate | undefined {
   const { raw } = socket.getPeerCertificate() as Partial<PeerCertificate>;
   return raw === undefined ? undefined : new X509Certificate(raw);
 }
 
 /** The other side's verified certificates, from its own to the root. Empty when it sent none or has disconnected. */
-export function chainOf(socket: TLSSocket): readonly CertificateId[] {
+export function peerChainOf(socket: TLSSocket): readonly CertificateId[] {
   const chain: CertificateId[] = [];
   const seen = new Set<string>();
   let next: DetailedPeerCertificate | undefined = socket.getPeerCertificate(true);
@@ -99,25 +99,25 @@ const kept = new WeakMap<TLSSocket, readonly CertificateId[]>();
 /**
  * Keeps the chains of all later connections. The `keylog` event is the first one with the socket; its keys are ignored.
  */
-export function keepChains(server: TlsServer): void {
+export function cachePeerChains(server: TlsServer): void {
   if (keeping.has(server)) return;
   keeping.add(server);
   server.on('keylog', (_, socket) => {
     if (kept.has(socket)) return;
     kept.set(socket, []);
     // Runs before Node's own listener.
-    socket.prependOnceListener('secure', () => kept.set(socket, chainOf(socket)));
+    socket.prependOnceListener('secure', () => kept.set(socket, peerChainOf(socket)));
   });
 }
 
-export function keepChainsWhereLost(server: TlsServer): void {
-  if (losesChains) keepChains(server);
+export function cachePeerChainsIfNeeded(server: TlsServer): void {
+  if (losesChains) cachePeerChains(server);
 }
 
 /** Like `chainOf`, or the chain as it was during the handshake. */
-export function keptChainOf(socket: TLSSocket): readonly CertificateId[] {
+export function cachedPeerChain(socket: TLSSocket): readonly CertificateId[] {
   const chain = kept.get(socket) ?? [];
-  return chain.length > 0 ? chain : chainOf(socket);
+  return chain.length > 0 ? chain : peerChainOf(socket);
 }
 
 /** nsComment: free text that is ignored in verification. quorate stores the profile of a certificate in it. */
@@ -141,7 +141,7 @@ const clientAuth = '1.3.6.1.5.5.7.3.2';
  * in etcd only the CA matters, or from an earlier quorate. So if this member's own certificate has a profile,
  * certificates for client use only are refused.
  */
-export function mayBeMember(certificate: X509Certificate, own: X509Certificate): boolean {
+export function mayBeMemberCertificate(certificate: X509Certificate, own: X509Certificate): boolean {
   const profile = profileOf(certificate);
   if (profile !== undefined) return profile === 'peer';
   return !isForClients(certificate) || profileOf(own) === undefined;

@@ -41,7 +41,7 @@ const names = (certificate: X509Certificate, host: string): boolean =>
     ? certificate.checkHost(host, { subject: 'never', partialWildcards: false }) !== undefined
     : certificate.checkIP(host) !== undefined;
 
-export const isAllowed = (certificate: X509Certificate, allowed: AllowedNames): boolean =>
+export const hasAllowedName = (certificate: X509Certificate, allowed: AllowedNames): boolean =>
   allowed.kind === 'common-names'
     ? allowed.names.includes(commonNameOf(certificate) ?? '')
     : allowed.names.some((name) => names(certificate, name));
@@ -64,7 +64,7 @@ function namesIn({ subjectAltName = '' }: X509Certificate): Names {
  * the address, or an address of a name, matches a DNS SAN; or there are no such SANs. Synchronous unless names must be
  * resolved.
  */
-export function isFrom(
+export function matchesRemoteAddress(
   certificate: X509Certificate,
   address: string,
   resolver: Resolver,

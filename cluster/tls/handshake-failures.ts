@@ -42,7 +42,7 @@ export const isHangUp = (error: NodeJS.ErrnoException, socket?: TLSSocket): bool
   hangUps.has(error.code ?? '') && !socket?.authorizationError;
 
 /** Works on both sides. A server's socket has the reason why a client's certificate was rejected. */
-export function handshakeFailure(error: NodeJS.ErrnoException, socket?: TLSSocket): string {
+export function describeHandshakeFailure(error: NodeJS.ErrnoException, socket?: TLSSocket): string {
   const verified = socket?.authorizationError;
   const code = typeof verified === 'string' ? verified : (error.code ?? '');
   return verification[code] ?? protocol[code] ?? (typeof verified === 'string' ? verified : error.message);

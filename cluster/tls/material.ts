@@ -6,7 +6,7 @@ import type { Address } from '../address.js';
 import { ClusterError } from '../errors.js';
 import type { Logger } from '../logger.js';
 import { readTlsPair, type TlsFiles, type TlsPair } from './pair.js';
-import { cipherMismatch, standardProtocol, type TlsProtocol } from './protocol.js';
+import { cipherMismatch, defaultTlsProtocol, type TlsProtocol } from './protocol.js';
 
 interface TlsMaterialOptions {
   readonly logger: Logger;
@@ -37,7 +37,7 @@ export class TlsMaterial {
   constructor(files: TlsFiles, options: TlsMaterialOptions) {
     this.files = files;
     this.#logger = options.logger;
-    this.#protocol = options.protocol ?? standardProtocol;
+    this.#protocol = options.protocol ?? defaultTlsProtocol;
     this.now = options.now ?? (() => new Date());
     this.#state = stateOf(files);
     this.#pair = readTlsPair(files, this.#protocol);

@@ -4,7 +4,7 @@ import { createSecureContext, type SecureContext, type SecureContextOptions } fr
 import { ClusterError, messageOf } from '../errors.js';
 import { fileProblem } from '../given-files.js';
 import { cipherMismatch, protocolOptions, type TlsProtocol } from './protocol.js';
-import { Revocation, readCrls } from './revocation-list.js';
+import { CrlSet, readCrls } from './revocation-list.js';
 
 /** The complete and checked contents of the files. */
 export interface TlsPair {
@@ -14,7 +14,7 @@ export interface TlsPair {
   readonly options: SecureContextOptions;
   readonly context: SecureContext;
   /** Undefined when no revocation list is configured. */
-  readonly revocation: Revocation | undefined;
+  readonly revocation: CrlSet | undefined;
   /** Compares the contents: equal texts mean equal contents. */
   readonly content: string;
 }
@@ -59,9 +59,9 @@ function assertUsable(files: TlsFiles, key: string, certificate: X509Certificate
 const below = (chain: readonly X509Certificate[], authorities: readonly X509Certificate[]) =>
   chain.filter((one) => authorities.some((other) => one.checkIssued(other) && one.verify(other.publicKey)));
 
-function revocationOf(file: string | undefined, content: string, authorities: readonly X509Certificate[]): Revocation {
+function revocationOf(file: string | undefined, content: string, authorities: readonly X509Certificate[]): CrlSet {
   try {
-    return new Revocation(readCrls(Buffer.from(content, 'latin1'), authorities));
+    return new CrlSet(readCrls(Buffer.from(content, 'latin1'), authorities));
   } catch (error) {
     const reason = messageOf(error);
     const hint = 'create one with your CA: openssl ca -gencrl, or quorate cert crl';

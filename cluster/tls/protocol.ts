@@ -9,7 +9,7 @@ export interface TlsProtocol {
   readonly cipherSuites: readonly CipherSuite[];
 }
 
-export const standardProtocol: TlsProtocol = { minVersion: 'TLSv1.2', cipherSuites: [] };
+export const defaultTlsProtocol: TlsProtocol = { minVersion: 'TLSv1.2', cipherSuites: [] };
 
 /**
  * OpenSSL's security level for 112 bits: RSA keys of at least 2048 bits and no SHA-1 signatures, on both sides. The

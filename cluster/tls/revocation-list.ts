@@ -1,5 +1,5 @@
 import { constants, type VerifyPublicKeyInput, verify, type X509Certificate } from 'node:crypto';
-import { type CertificateId, nameOf } from './certificate-id.js';
+import { type CertificateId, subjectNameDer } from './certificate-id.js';
 import {
   type DerValue,
   derItems,
@@ -64,7 +64,7 @@ function assertSigned(
   issuer: string,
   authorities: readonly X509Certificate[],
 ): void {
-  const named = authorities.filter((authority) => nameOf(authority) === issuer);
+  const named = authorities.filter((authority) => subjectNameDer(authority) === issuer);
   if (named.length === 0) throw new Error('it was issued by a CA that is not trusted here');
   const { hash, padding } = signatureMethod(algorithm);
   const isBy = (authority: X509Certificate): boolean => {
@@ -132,7 +132,7 @@ function assertUnderstood(extensions: DerValue | undefined): void {
 const uniqueLength = 32;
 
 /** Revoked certificates by issuer and serial number, because two CAs may use the same serial numbers. */
-export class Revocation {
+export class CrlSet {
   readonly #revoked = new Map<string, ReadonlySet<string>>();
   /** The earliest time at which one of the lists should have been replaced. */
   readonly nextUpdate: Date | undefined;

@@ -1,4 +1,4 @@
-import { keyText } from '../bytes.js';
+import { keyToLatin1 } from '../bytes.js';
 import { type Revision, revision } from '../numbers.js';
 import type { Change } from '../operations/kv.js';
 import type { Event, Watcher } from './watcher.js';
@@ -12,13 +12,13 @@ export interface History {
   changes(from: Revision): Iterable<Event>;
 }
 
-export interface SliceLimits {
+export interface CatchUpBatchLimits {
   readonly changesMax: number;
   readonly bytesMax: number;
 }
 
 interface CatchUpOptions {
-  readonly slice: SliceLimits;
+  readonly slice: CatchUpBatchLimits;
   readonly history: History;
   /** Calls back in a later event loop turn. */
   readonly immediate: (callback: () => void) => void;
@@ -36,7 +36,7 @@ interface CatchUpOptions {
  *
  * Every other slice is for the watchers near the end, so that a client that reconnects need not wait for one that reads all.
  */
-export class CatchUp {
+export class UnsyncedWatchers {
   readonly #options: CatchUpOptions;
   readonly #index = new WatcherIndex();
   #due = false;
@@ -103,7 +103,7 @@ export class CatchUp {
       end = event.revision;
       changes += 1;
       bytes += sizeOf(event.change);
-      this.#index.visit(keyText(event.change.key), (watcher) => {
+      this.#index.visit(keyToLatin1(event.change.key), (watcher) => {
         if (sharing.has(watcher) && watcher.wants(event)) watcher.collect(event);
       });
     }

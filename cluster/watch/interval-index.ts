@@ -6,7 +6,7 @@
 //       [a, b)     [b, d)
 
 /** Greater than all keys, whose characters are bytes. */
-export const noEnd = '\uffff';
+export const unboundedEnd = '\uffff';
 
 interface Node<Item> {
   readonly from: string;
@@ -24,7 +24,7 @@ type Branch<Item> = Node<Item> | undefined;
 export class IntervalIndex<Item> {
   #root: Branch<Item>;
 
-  /** @param to exclusive; `noEnd` for a range without end */
+  /** @param to exclusive; `unboundedEnd` for a range without end */
   add(from: string, to: string, item: Item): void {
     this.#root = insert(this.#root, from, to, item);
   }

@@ -1,13 +1,13 @@
-import { keyText } from '../bytes.js';
+import { keyToLatin1 } from '../bytes.js';
 import { type Revision, revision } from '../numbers.js';
 import type { Change, KeyRange } from '../operations/kv.js';
-import { CatchUp, type History, type SliceLimits } from './catch-up.js';
-import { type Feed, type UnsentLimits, WatchStream } from './watch-stream.js';
+import { type CatchUpBatchLimits, type History, UnsyncedWatchers } from './catch-up.js';
+import { type WatchEventSource, type WatchQueueLimits, WatchStream } from './watch-stream.js';
 import type { Event, Watcher } from './watcher.js';
 import { WatcherIndex } from './watcher-index.js';
 
 /** Read permissions on the current replicated state. */
-export interface Grants {
+export interface WatchAuthorizer {
   /** Changes whenever permissions may have changed. */
   readonly version: number;
   /** Whether a user may read the whole range; `user` is undefined without authentication. */
@@ -16,7 +16,7 @@ export interface Grants {
 
 export interface WatchHubOptions {
   readonly history: History;
-  readonly grants: Grants;
+  readonly grants: WatchAuthorizer;
   /** Calls back in a later event loop turn. */
   readonly immediate: (callback: () => void) => void;
   readonly limits?: WatchLimits;
@@ -24,9 +24,9 @@ export interface WatchHubOptions {
 
 interface WatchLimits {
   /** Limit for answers waiting for a slow client. Further events are read from the history later. */
-  readonly unsent: UnsentLimits;
+  readonly unsent: WatchQueueLimits;
   /** How much history is read before other work runs. A revision is never split. */
-  readonly slice: SliceLimits;
+  readonly slice: CatchUpBatchLimits;
 }
 
 const defaultLimits: WatchLimits = {
@@ -43,12 +43,12 @@ const defaultLimits: WatchLimits = {
  *                                                                no room ──▶ CatchUp, from its first event on
  * ```
  */
-export class WatchHub implements Feed {
+export class WatchHub implements WatchEventSource {
   readonly #options: WatchHubOptions;
   readonly #synced = new WatcherIndex();
-  readonly #unsynced: CatchUp;
+  readonly #unsynced: UnsyncedWatchers;
   readonly #streams = new Set<WatchStream>();
-  readonly #unsentLimits: UnsentLimits;
+  readonly #unsentLimits: WatchQueueLimits;
   #revision: Revision;
   #grantsVersion: number;
   /** Watchers that have collected events in this turn. */
@@ -60,7 +60,7 @@ export class WatchHub implements Feed {
     this.#unsentLimits = limits.unsent;
     this.#grantsVersion = grants.version;
     this.#revision = history.revision;
-    this.#unsynced = new CatchUp({
+    this.#unsynced = new UnsyncedWatchers({
       history,
       immediate,
       slice: limits.slice,
@@ -98,7 +98,7 @@ export class WatchHub implements Feed {
     this.#revision = at;
     if (this.#synced.size === 0) return;
     const event: Event = { revision: at, change };
-    this.#synced.visit(keyText(change.key), (watcher) => {
+    this.#synced.visit(keyToLatin1(change.key), (watcher) => {
       if (!watcher.wants(event) || !watcher.collect(event)) return;
       if (this.#touched.length === 0) queueMicrotask(() => this.flush());
       this.#touched.push(watcher);

@@ -1,8 +1,8 @@
 import type { Revision } from '../numbers.js';
 import type { KeyRange } from '../operations/kv.js';
-import { type Event, type Recipient, type Watch, Watcher } from './watcher.js';
+import { type Event, type WatchEventSink, Watcher, type WatchOptions } from './watcher.js';
 
-export type WatchRefusal = 'duplicate-id' | 'empty-range';
+export type WatchRejectionReason = 'duplicate-id' | 'empty-range';
 
 /**
  * Messages for the client, in order. `revision`: the store's revision up to which the watcher has received all changes.
@@ -22,7 +22,7 @@ export type WatchMessage =
       readonly revision: Revision;
     };
 
-export interface Feed {
+export interface WatchEventSource {
   readonly revision: Revision;
   add(watcher: Watcher): void;
   remove(watcher: Watcher): void;
@@ -34,7 +34,7 @@ export interface Feed {
 }
 
 /** Limits for waiting answers. Both are soft: a queue with room accepts an answer of any size. */
-export interface UnsentLimits {
+export interface WatchQueueLimits {
   readonly bytesMax: number;
   readonly itemsMax: number;
 }
@@ -53,10 +53,10 @@ interface Taker {
 }
 
 /** The watchers of one client stream, and the bounded queue of answers for the client. */
-export class WatchStream implements Recipient, AsyncIterableIterator<WatchMessage> {
-  readonly #feed: Feed;
+export class WatchStream implements WatchEventSink, AsyncIterableIterator<WatchMessage> {
+  readonly #feed: WatchEventSource;
   readonly #watchers = new Map<bigint, Watcher>();
-  readonly #limits: UnsentLimits;
+  readonly #limits: WatchQueueLimits;
   readonly #waiting: { readonly answer: WatchMessage; readonly bytes: number }[] = [];
   /** How many of them were sent. They are removed in bulk: `shift` copies a long array each time. */
   #sent = 0;
@@ -67,7 +67,7 @@ export class WatchStream implements Recipient, AsyncIterableIterator<WatchMessag
   #closed = false;
   #onRoom: (() => void)[] = [];
 
-  constructor(feed: Feed, limits: UnsentLimits) {
+  constructor(feed: WatchEventSource, limits: WatchQueueLimits) {
     this.#feed = feed;
     this.#limits = limits;
   }
@@ -96,7 +96,7 @@ export class WatchStream implements Recipient, AsyncIterableIterator<WatchMessag
   }
 
   /** Creates a watch. The client gets `created` before anything else about it. */
-  watch(watch: Watch): WatchRefusal | undefined {
+  watch(watch: WatchOptions): WatchRejectionReason | undefined {
     if (isEmpty(watch.range)) return 'empty-range';
     if (watch.id !== anyId && this.#watchers.has(watch.id)) return 'duplicate-id';
     const watcher = new Watcher(this, watch, this.#idFor(watch), watch.from);
@@ -266,7 +266,7 @@ export class WatchStream implements Recipient, AsyncIterableIterator<WatchMessag
     this.#feed.resume();
   }
 
-  #idFor({ id }: Watch): bigint {
+  #idFor({ id }: WatchOptions): bigint {
     if (id !== anyId) return id;
     while (this.#watchers.has(this.#nextId)) this.#nextId += 1n;
     const picked = this.#nextId;

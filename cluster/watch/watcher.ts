@@ -1,9 +1,9 @@
-import { keyText } from '../bytes.js';
+import { keyToLatin1 } from '../bytes.js';
 import type { Revision } from '../numbers.js';
 import type { Change, KeyRange } from '../operations/kv.js';
-import { noEnd } from './interval-index.js';
+import { unboundedEnd } from './interval-index.js';
 
-export interface Watch {
+export interface WatchOptions {
   readonly range: KeyRange;
   /** The first revision to report; 0 for changes from now on. */
   readonly from: Revision;
@@ -27,7 +27,7 @@ export interface Event {
   readonly change: Change;
 }
 
-export interface Recipient {
+export interface WatchEventSink {
   readonly hasRoom: boolean;
   /** Returns false when the queue is full; the events must then be offered again later. */
   offer(watcher: Watcher, events: readonly Event[], revision: Revision): boolean;
@@ -42,7 +42,7 @@ const none: readonly Event[] = [];
 /** One watch of a stream. There may be many thousands, so it stores as little as possible. */
 export class Watcher {
   readonly id: bigint;
-  readonly stream: Recipient;
+  readonly stream: WatchEventSink;
   /** The key, or the start of the range, as a string. */
   readonly from: string;
   /** The end of the range (exclusive); undefined for a single key. */
@@ -63,13 +63,17 @@ export class Watcher {
   quiet = true;
   #collected: Event[] | undefined;
 
-  constructor(stream: Recipient, watch: Watch, id: bigint, next: Revision) {
+  constructor(stream: WatchEventSink, watch: WatchOptions, id: bigint, next: Revision) {
     const { key, end } = watch.range;
     this.id = id;
     this.stream = stream;
-    this.from = keyText(key);
+    this.from = keyToLatin1(key);
     this.to =
-      end === undefined || end.length === 0 ? undefined : end.length === 1 && end[0] === 0 ? noEnd : keyText(end);
+      end === undefined || end.length === 0
+        ? undefined
+        : end.length === 1 && end[0] === 0
+          ? unboundedEnd
+          : keyToLatin1(end);
     this.user = watch.user;
     this.previous = watch.previous;
     this.fragments = watch.fragments;
@@ -82,7 +86,7 @@ export class Watcher {
   get range(): KeyRange {
     const key = Buffer.from(this.from, 'latin1');
     if (this.to === undefined) return { key };
-    return { key, end: this.to === noEnd ? Buffer.of(0) : Buffer.from(this.to, 'latin1') };
+    return { key, end: this.to === unboundedEnd ? Buffer.of(0) : Buffer.from(this.to, 'latin1') };
   }
 
   /** Whether the watcher must receive this change of its keys. */

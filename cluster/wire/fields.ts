@@ -6,26 +6,27 @@ import type { KeyRange } from '../operations/kv.js';
 import type { authpb } from './generated/messages.js';
 
 /** A 64-bit field: decoded as a Long; encoding accepts either type. */
-export type Wide = number | Long;
+export type ProtoInt64 = number | Long;
 
 /** Converts counts and revisions, which fit 2^53. A missing field is 0. */
-export const toCount = (value: Wide | null | undefined): number =>
+export const int64ToNumber = (value: ProtoInt64 | null | undefined): number =>
   typeof value === 'number' ? value : value ? value.toNumber() : 0;
 
 /** Converts ids, which use all 64 bits; signed like their field. A missing field is 0. */
-export function toId(value: Wide | null | undefined): bigint {
+export function int64ToBigInt(value: ProtoInt64 | null | undefined): bigint {
   if (!value) return 0n;
   if (typeof value === 'number') return BigInt(value);
   return value.isZero() ? 0n : value.toBigInt();
 }
 
-export const toMemberId = (value: Wide | null | undefined): MemberId => memberId(BigInt.asUintN(64, toId(value)));
+export const toMemberId = (value: ProtoInt64 | null | undefined): MemberId =>
+  memberId(BigInt.asUintN(64, int64ToBigInt(value)));
 
 /** protobufjs encodes signed and unsigned fields with the same bits. */
-export const fromId = (id: bigint): Long => (id === 0n ? Long.UZERO : Long.fromBigInt(id, true));
+export const bigIntToLong = (id: bigint): Long => (id === 0n ? Long.UZERO : Long.fromBigInt(id, true));
 
 const noBytes = new Uint8Array();
-export const bytesOf = (bytes: Uint8Array | null | undefined): Uint8Array => bytes ?? noBytes;
+export const bytesOrEmpty = (bytes: Uint8Array | null | undefined): Uint8Array => bytes ?? noBytes;
 
 interface RangeFields {
   key?: Uint8Array | null | undefined;
@@ -34,7 +35,7 @@ interface RangeFields {
 
 /** An empty `range_end` on the wire means no `end`. */
 export function keyRangeOf(message: RangeFields): KeyRange {
-  const key = bytesOf(message.key);
+  const key = bytesOrEmpty(message.key);
   return message.rangeEnd?.length ? { key, end: message.rangeEnd } : { key };
 }
 

@@ -10,7 +10,7 @@ const root = Root.fromJSON(descriptors);
 root.resolveAll();
 
 /** The messages of a method by its gRPC path, such as `/etcdserverpb.KV/Range`. @throws Error when it is unknown */
-export function messagesOfMethod(path: string) {
+export function methodMessageTypes(path: string) {
   const [, serviceName = '', name = ''] = path.split('/');
   const service = root.lookupService(serviceName);
   const { requestType = '', responseType = '' } = service.methods[name] ?? {};
@@ -18,7 +18,7 @@ export function messagesOfMethod(path: string) {
 }
 
 /** A JSON number that a double cannot represent: `{"wide": "9223372036854775807"}`. */
-export interface WideNumber {
+export interface JsonBigInteger {
   readonly wide: string;
 }
 
@@ -29,7 +29,7 @@ const depthMax = 100;
 type Report = (path: readonly string[], what: string) => void;
 
 /** Returns the encoded message, or all problems with the JSON. Like etcd, ignores unknown fields. */
-export function messageOfJson(type: protobuf.Type, json: unknown): Buffer | { readonly findings: readonly string[] } {
+export function jsonToProto(type: protobuf.Type, json: unknown): Buffer | { readonly findings: readonly string[] } {
   const findings: string[] = [];
   const findingsMax = 20;
   const message = messageFrom(type, json, [], (path, what) => {
@@ -112,7 +112,7 @@ const isBase64 = (text: string): boolean =>
 
 const isObject = (value: unknown): value is JsonObject =>
   typeof value === 'object' && value !== null && !Array.isArray(value) && !isWide(value);
-const isWide = (value: unknown): value is WideNumber =>
+const isWide = (value: unknown): value is JsonBigInteger =>
   typeof value === 'object' && value !== null && Object.keys(value).join() === 'wide';
 
 /** Describes the type only, because the value may be a password. */
@@ -125,7 +125,7 @@ const named = (type: string): string => (type === 'object' ? 'an object' : `a ${
  * Returns a value for JSON.stringify, as etcd's gateway does: names and order as in the .proto files; fields with default
  * values omitted; 64-bit numbers as strings, bytes as base64, enums by name.
  */
-export const jsonOfMessage = (type: protobuf.Type, bytes: Uint8Array): JsonObject =>
+export const protoToJson = (type: protobuf.Type, bytes: Uint8Array): JsonObject =>
   jsonOf(type, type.decode(bytes) as unknown as JsonObject);
 
 function jsonOf(type: protobuf.Type, message: JsonObject): JsonObject {

@@ -52,7 +52,7 @@ const framer =
   };
 
 /** A response that was encoded in parts, including the header. */
-export class Pieces {
+export class EncodedChunks {
   readonly pieces: readonly Buffer[];
   readonly length: number;
 
@@ -92,6 +92,6 @@ const method =
     responseDeserialize: deserializer(response),
   });
 
-export const unary = method(false, false);
-export const serverStream = method(false, true);
-export const bidirectional = method(true, true);
+export const unaryMethod = method(false, false);
+export const serverStreamMethod = method(false, true);
+export const bidirectionalMethod = method(true, true);

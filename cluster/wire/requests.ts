@@ -1,16 +1,16 @@
-// Converts between the store's operations and etcd's request messages: `putOf` reads a message, `putMessage` creates
+// Converts between the store's operations and etcd's request messages: `putFromProto` reads a message, `putToProto` creates
 // one. Keys and values are views into the decoded buffer, not copies.
 
 import { ClusterError } from '../errors.js';
 import { leaseId, type Revision, revision } from '../numbers.js';
 import type { Compare, DeleteRange, Operation, Put, Range, SortOrder, SortTarget, Txn } from '../operations/kv.js';
-import { bytesOf, fromId, keyRangeFields, keyRangeOf, toCount, toId } from './fields.js';
+import { bigIntToLong, bytesOrEmpty, int64ToBigInt, int64ToNumber, keyRangeFields, keyRangeOf } from './fields.js';
 import type { etcdserverpb } from './generated/messages.js';
 
 const orders: readonly SortOrder[] = ['none', 'ascend', 'descend'];
 const targets: readonly SortTarget[] = ['key', 'version', 'create', 'mod', 'value'];
 
-const revisionOf = (value: Parameters<typeof toCount>[0]): Revision => revision(toCount(value));
+const revisionOf = (value: Parameters<typeof int64ToNumber>[0]): Revision => revision(int64ToNumber(value));
 
 function named<Name>(names: readonly Name[], number: number | null | undefined, field: string): Name {
   const name = names[number ?? 0];
@@ -20,10 +20,10 @@ function named<Name>(names: readonly Name[], number: number | null | undefined, 
 }
 
 /** @throws ClusterError invalid-sort-option */
-export const rangeOf = (message: etcdserverpb.RangeRequest.$Properties): Range => ({
+export const rangeFromProto = (message: etcdserverpb.RangeRequest.$Properties): Range => ({
   kind: 'range',
   ...keyRangeOf(message),
-  limit: toCount(message.limit),
+  limit: int64ToNumber(message.limit),
   revision: revisionOf(message.revision),
   order: named(orders, message.sortOrder, 'sort_order'),
   target: named(targets, message.sortTarget, 'sort_target'),
@@ -36,7 +36,7 @@ export const rangeOf = (message: etcdserverpb.RangeRequest.$Properties): Range =
   maxCreateRevision: revisionOf(message.maxCreateRevision),
 });
 
-export const rangeMessage = (range: Range): etcdserverpb.RangeRequest.$Properties => ({
+export const rangeToProto = (range: Range): etcdserverpb.RangeRequest.$Properties => ({
   limit: range.limit,
   revision: range.revision,
   sortOrder: orders.indexOf(range.order),
@@ -51,67 +51,67 @@ export const rangeMessage = (range: Range): etcdserverpb.RangeRequest.$Propertie
   ...keyRangeFields(range),
 });
 
-export const putOf = (message: etcdserverpb.PutRequest.$Properties): Put => ({
+export const putFromProto = (message: etcdserverpb.PutRequest.$Properties): Put => ({
   kind: 'put',
-  key: bytesOf(message.key),
-  value: bytesOf(message.value),
-  lease: leaseId(toId(message.lease)),
+  key: bytesOrEmpty(message.key),
+  value: bytesOrEmpty(message.value),
+  lease: leaseId(int64ToBigInt(message.lease)),
   prevKv: message.prevKv ?? false,
   ignoreValue: message.ignoreValue ?? false,
   ignoreLease: message.ignoreLease ?? false,
 });
 
-export const putMessage = (put: Put): etcdserverpb.PutRequest.$Properties => ({
+export const putToProto = (put: Put): etcdserverpb.PutRequest.$Properties => ({
   key: put.key,
   value: put.value,
-  lease: fromId(put.lease),
+  lease: bigIntToLong(put.lease),
   prevKv: put.prevKv,
   ignoreValue: put.ignoreValue,
   ignoreLease: put.ignoreLease,
 });
 
-export const deleteRangeOf = (message: etcdserverpb.DeleteRangeRequest.$Properties): DeleteRange => ({
+export const deleteRangeFromProto = (message: etcdserverpb.DeleteRangeRequest.$Properties): DeleteRange => ({
   kind: 'delete-range',
   ...keyRangeOf(message),
   prevKv: message.prevKv ?? false,
 });
 
-export const deleteRangeMessage = (operation: DeleteRange): etcdserverpb.DeleteRangeRequest.$Properties => ({
+export const deleteRangeToProto = (operation: DeleteRange): etcdserverpb.DeleteRangeRequest.$Properties => ({
   prevKv: operation.prevKv,
   ...keyRangeFields(operation),
 });
 
-/** @throws ClusterError key-not-found for an empty operation (as etcd does), and errors of `rangeOf` */
+/** @throws ClusterError key-not-found for an empty operation (as etcd does), and errors of `rangeFromProto` */
 function operationOf(message: etcdserverpb.RequestOp.$Properties): Operation {
-  if (message.requestRange) return rangeOf(message.requestRange);
-  if (message.requestPut) return putOf(message.requestPut);
-  if (message.requestDeleteRange) return deleteRangeOf(message.requestDeleteRange);
-  if (message.requestTxn) return txnOf(message.requestTxn);
+  if (message.requestRange) return rangeFromProto(message.requestRange);
+  if (message.requestPut) return putFromProto(message.requestPut);
+  if (message.requestDeleteRange) return deleteRangeFromProto(message.requestDeleteRange);
+  if (message.requestTxn) return txnFromProto(message.requestTxn);
   throw new ClusterError('key-not-found', 'the transaction contains an empty operation');
 }
 
 function operationMessage(operation: Operation): etcdserverpb.RequestOp.$Properties {
   switch (operation.kind) {
     case 'range':
-      return { requestRange: rangeMessage(operation) };
+      return { requestRange: rangeToProto(operation) };
     case 'put':
-      return { requestPut: putMessage(operation) };
+      return { requestPut: putToProto(operation) };
     case 'delete-range':
-      return { requestDeleteRange: deleteRangeMessage(operation) };
+      return { requestDeleteRange: deleteRangeToProto(operation) };
     case 'txn':
-      return { requestTxn: txnMessage(operation) };
+      return { requestTxn: txnToProto(operation) };
   }
 }
 
 /** @throws errors of `operationOf` and `compareOf` */
-export const txnOf = (message: etcdserverpb.TxnRequest.$Properties): Txn => ({
+export const txnFromProto = (message: etcdserverpb.TxnRequest.$Properties): Txn => ({
   kind: 'txn',
   compare: (message.compare ?? []).map(compareOf),
   success: (message.success ?? []).map(operationOf),
   failure: (message.failure ?? []).map(operationOf),
 });
 
-export const txnMessage = (txn: Txn): etcdserverpb.TxnRequest.$Properties => ({
+export const txnToProto = (txn: Txn): etcdserverpb.TxnRequest.$Properties => ({
   compare: txn.compare.map(compareMessage),
   success: txn.success.map(operationMessage),
   failure: txn.failure.map(operationMessage),
@@ -128,15 +128,15 @@ function againstOf(message: Message): Against {
   const target = compareTargets[message.target ?? 0];
   switch (target) {
     case 'version':
-      return { target, number: toCount(message.version) };
+      return { target, number: int64ToNumber(message.version) };
     case 'create':
-      return { target, number: toCount(message.createRevision) };
+      return { target, number: int64ToNumber(message.createRevision) };
     case 'mod':
-      return { target, number: toCount(message.modRevision) };
+      return { target, number: int64ToNumber(message.modRevision) };
     case 'value':
-      return { target, value: bytesOf(message.value) };
+      return { target, value: bytesOrEmpty(message.value) };
     case 'lease':
-      return { target, lease: leaseId(toId(message.lease)) };
+      return { target, lease: leaseId(int64ToBigInt(message.lease)) };
     default:
       throw new ClusterError('invalid-argument', `unknown compare target ${message.target}`, {
         target: message.target,
@@ -155,7 +155,7 @@ function againstFields(against: Against): Message {
     case 'value':
       return { value: against.value };
     case 'lease':
-      return { lease: fromId(against.lease) };
+      return { lease: bigIntToLong(against.lease) };
   }
 }
 

@@ -4,28 +4,28 @@ import { Writer } from 'protobufjs/minimal.js';
 import { ClusterError } from '../errors.js';
 import { clusterId, leaseId, memberId, noLease, type Revision, revision, term } from '../numbers.js';
 import type {
-  AnswerHeader,
   Change,
   DeleteRangeResult,
   KeyValue,
   OperationResult,
   PutResult,
   RangeResult,
+  ResponseHeader,
   TxnResult,
 } from '../operations/kv.js';
-import { bytesOf, fromId, toCount, toId } from './fields.js';
+import { bigIntToLong, bytesOrEmpty, int64ToBigInt, int64ToNumber } from './fields.js';
 import { etcdserverpb, mvccpb } from './generated/messages.js';
 import { frameHeaderBytes } from './grpc-frames.js';
 
 export type Header = etcdserverpb.ResponseHeader.$Properties;
 
 export const keyValueOf = (message: mvccpb.KeyValue.$Properties): KeyValue => ({
-  key: bytesOf(message.key),
-  value: bytesOf(message.value),
-  createRevision: revision(toCount(message.createRevision)),
-  modRevision: revision(toCount(message.modRevision)),
-  version: toCount(message.version),
-  lease: leaseId(toId(message.lease)),
+  key: bytesOrEmpty(message.key),
+  value: bytesOrEmpty(message.value),
+  createRevision: revision(int64ToNumber(message.createRevision)),
+  modRevision: revision(int64ToNumber(message.modRevision)),
+  version: int64ToNumber(message.version),
+  lease: leaseId(int64ToBigInt(message.lease)),
 });
 
 export const keyValueMessage = (kv: KeyValue): mvccpb.KeyValue.$Properties => ({
@@ -34,14 +34,14 @@ export const keyValueMessage = (kv: KeyValue): mvccpb.KeyValue.$Properties => ({
   modRevision: kv.modRevision,
   version: kv.version,
   value: kv.value,
-  lease: kv.lease === noLease ? 0 : fromId(kv.lease),
+  lease: kv.lease === noLease ? 0 : bigIntToLong(kv.lease),
 });
 
 export const rangeResultOf = (message: etcdserverpb.RangeResponse.$Properties): RangeResult => ({
   kind: 'range',
   kvs: (message.kvs ?? []).map(keyValueOf),
   more: message.more ?? false,
-  count: toCount(message.count),
+  count: int64ToNumber(message.count),
 });
 
 export const rangeResponse = (result: RangeResult, header: Header): etcdserverpb.RangeResponse.$Properties => ({
@@ -59,7 +59,7 @@ export const putResponse = (result: PutResult, header: Header): etcdserverpb.Put
 
 export const deleteRangeResultOf = (message: etcdserverpb.DeleteRangeResponse.$Properties): DeleteRangeResult => ({
   kind: 'delete-range',
-  deleted: toCount(message.deleted),
+  deleted: int64ToNumber(message.deleted),
   prevKvs: (message.prevKvs ?? []).map(keyValueOf),
 });
 
@@ -123,7 +123,7 @@ function operationResponses(result: TxnResult, after: number): etcdserverpb.Resp
 export const txnResponse = (result: TxnResult, header: Header): etcdserverpb.TxnResponse.$Properties => ({
   header,
   succeeded: result.succeeded,
-  responses: operationResponses(result, toCount(header.revision)),
+  responses: operationResponses(result, int64ToNumber(header.revision)),
 });
 
 const { PUT, DELETE } = mvccpb.Event.EventType;
@@ -140,11 +140,11 @@ export function eventMessage(
   return { type: PUT, kv, prevKv };
 }
 
-export const headerOf = (message: etcdserverpb.ResponseHeader.$Properties | null | undefined): AnswerHeader => ({
-  clusterId: clusterId(toId(message?.clusterId)),
-  memberId: memberId(toId(message?.memberId)),
-  revision: revision(toCount(message?.revision)),
-  term: term(toCount(message?.raftTerm)),
+export const headerOf = (message: etcdserverpb.ResponseHeader.$Properties | null | undefined): ResponseHeader => ({
+  clusterId: clusterId(int64ToBigInt(message?.clusterId)),
+  memberId: memberId(int64ToBigInt(message?.memberId)),
+  revision: revision(int64ToNumber(message?.revision)),
+  term: term(int64ToNumber(message?.raftTerm)),
 });
 
 // Encodes each event only once for all watchers, and appends it to the rest of each message. This equals encoding the

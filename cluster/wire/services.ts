@@ -1,5 +1,5 @@
 import { etcdserverpb, grpc, v3electionpb, v3lockpb } from './generated/messages.js';
-import { bidirectional, serverStream, unary } from './method.js';
+import { bidirectionalMethod, serverStreamMethod, unaryMethod } from './method.js';
 
 // The methods of etcd's services (etcd 3.7) and of gRPC's health service.
 
@@ -7,79 +7,87 @@ const pb = etcdserverpb;
 const health = grpc.health.v1;
 
 export const kvMethods = {
-  range: unary('/etcdserverpb.KV/Range', pb.RangeRequest, pb.RangeResponse),
-  rangeStream: serverStream('/etcdserverpb.KV/RangeStream', pb.RangeRequest, pb.RangeStreamResponse),
-  put: unary('/etcdserverpb.KV/Put', pb.PutRequest, pb.PutResponse),
-  deleteRange: unary('/etcdserverpb.KV/DeleteRange', pb.DeleteRangeRequest, pb.DeleteRangeResponse),
-  txn: unary('/etcdserverpb.KV/Txn', pb.TxnRequest, pb.TxnResponse),
-  compact: unary('/etcdserverpb.KV/Compact', pb.CompactionRequest, pb.CompactionResponse),
+  range: unaryMethod('/etcdserverpb.KV/Range', pb.RangeRequest, pb.RangeResponse),
+  rangeStream: serverStreamMethod('/etcdserverpb.KV/RangeStream', pb.RangeRequest, pb.RangeStreamResponse),
+  put: unaryMethod('/etcdserverpb.KV/Put', pb.PutRequest, pb.PutResponse),
+  deleteRange: unaryMethod('/etcdserverpb.KV/DeleteRange', pb.DeleteRangeRequest, pb.DeleteRangeResponse),
+  txn: unaryMethod('/etcdserverpb.KV/Txn', pb.TxnRequest, pb.TxnResponse),
+  compact: unaryMethod('/etcdserverpb.KV/Compact', pb.CompactionRequest, pb.CompactionResponse),
 };
 
 export const watchMethods = {
-  watch: bidirectional('/etcdserverpb.Watch/Watch', pb.WatchRequest, pb.WatchResponse),
+  watch: bidirectionalMethod('/etcdserverpb.Watch/Watch', pb.WatchRequest, pb.WatchResponse),
 };
 
 export const leaseMethods = {
-  leaseGrant: unary('/etcdserverpb.Lease/LeaseGrant', pb.LeaseGrantRequest, pb.LeaseGrantResponse),
-  leaseRevoke: unary('/etcdserverpb.Lease/LeaseRevoke', pb.LeaseRevokeRequest, pb.LeaseRevokeResponse),
-  leaseKeepAlive: bidirectional(
+  leaseGrant: unaryMethod('/etcdserverpb.Lease/LeaseGrant', pb.LeaseGrantRequest, pb.LeaseGrantResponse),
+  leaseRevoke: unaryMethod('/etcdserverpb.Lease/LeaseRevoke', pb.LeaseRevokeRequest, pb.LeaseRevokeResponse),
+  leaseKeepAlive: bidirectionalMethod(
     '/etcdserverpb.Lease/LeaseKeepAlive',
     pb.LeaseKeepAliveRequest,
     pb.LeaseKeepAliveResponse,
   ),
-  leaseTimeToLive: unary('/etcdserverpb.Lease/LeaseTimeToLive', pb.LeaseTimeToLiveRequest, pb.LeaseTimeToLiveResponse),
-  leaseLeases: unary('/etcdserverpb.Lease/LeaseLeases', pb.LeaseLeasesRequest, pb.LeaseLeasesResponse),
+  leaseTimeToLive: unaryMethod(
+    '/etcdserverpb.Lease/LeaseTimeToLive',
+    pb.LeaseTimeToLiveRequest,
+    pb.LeaseTimeToLiveResponse,
+  ),
+  leaseLeases: unaryMethod('/etcdserverpb.Lease/LeaseLeases', pb.LeaseLeasesRequest, pb.LeaseLeasesResponse),
 };
 
 export const clusterMethods = {
-  memberAdd: unary('/etcdserverpb.Cluster/MemberAdd', pb.MemberAddRequest, pb.MemberAddResponse),
-  memberRemove: unary('/etcdserverpb.Cluster/MemberRemove', pb.MemberRemoveRequest, pb.MemberRemoveResponse),
-  memberUpdate: unary('/etcdserverpb.Cluster/MemberUpdate', pb.MemberUpdateRequest, pb.MemberUpdateResponse),
-  memberList: unary('/etcdserverpb.Cluster/MemberList', pb.MemberListRequest, pb.MemberListResponse),
-  memberPromote: unary('/etcdserverpb.Cluster/MemberPromote', pb.MemberPromoteRequest, pb.MemberPromoteResponse),
+  memberAdd: unaryMethod('/etcdserverpb.Cluster/MemberAdd', pb.MemberAddRequest, pb.MemberAddResponse),
+  memberRemove: unaryMethod('/etcdserverpb.Cluster/MemberRemove', pb.MemberRemoveRequest, pb.MemberRemoveResponse),
+  memberUpdate: unaryMethod('/etcdserverpb.Cluster/MemberUpdate', pb.MemberUpdateRequest, pb.MemberUpdateResponse),
+  memberList: unaryMethod('/etcdserverpb.Cluster/MemberList', pb.MemberListRequest, pb.MemberListResponse),
+  memberPromote: unaryMethod('/etcdserverpb.Cluster/MemberPromote', pb.MemberPromoteRequest, pb.MemberPromoteResponse),
 };
 
 export const maintenanceMethods = {
-  alarm: unary('/etcdserverpb.Maintenance/Alarm', pb.AlarmRequest, pb.AlarmResponse),
-  status: unary('/etcdserverpb.Maintenance/Status', pb.StatusRequest, pb.StatusResponse),
-  defragment: unary('/etcdserverpb.Maintenance/Defragment', pb.DefragmentRequest, pb.DefragmentResponse),
-  hash: unary('/etcdserverpb.Maintenance/Hash', pb.HashRequest, pb.HashResponse),
-  hashKV: unary('/etcdserverpb.Maintenance/HashKV', pb.HashKVRequest, pb.HashKVResponse),
-  snapshot: serverStream('/etcdserverpb.Maintenance/Snapshot', pb.SnapshotRequest, pb.SnapshotResponse),
-  moveLeader: unary('/etcdserverpb.Maintenance/MoveLeader', pb.MoveLeaderRequest, pb.MoveLeaderResponse),
-  downgrade: unary('/etcdserverpb.Maintenance/Downgrade', pb.DowngradeRequest, pb.DowngradeResponse),
+  alarm: unaryMethod('/etcdserverpb.Maintenance/Alarm', pb.AlarmRequest, pb.AlarmResponse),
+  status: unaryMethod('/etcdserverpb.Maintenance/Status', pb.StatusRequest, pb.StatusResponse),
+  defragment: unaryMethod('/etcdserverpb.Maintenance/Defragment', pb.DefragmentRequest, pb.DefragmentResponse),
+  hash: unaryMethod('/etcdserverpb.Maintenance/Hash', pb.HashRequest, pb.HashResponse),
+  hashKV: unaryMethod('/etcdserverpb.Maintenance/HashKV', pb.HashKVRequest, pb.HashKVResponse),
+  snapshot: serverStreamMethod('/etcdserverpb.Maintenance/Snapshot', pb.SnapshotRequest, pb.SnapshotResponse),
+  moveLeader: unaryMethod('/etcdserverpb.Maintenance/MoveLeader', pb.MoveLeaderRequest, pb.MoveLeaderResponse),
+  downgrade: unaryMethod('/etcdserverpb.Maintenance/Downgrade', pb.DowngradeRequest, pb.DowngradeResponse),
 };
 
 export const authMethods = {
-  authEnable: unary('/etcdserverpb.Auth/AuthEnable', pb.AuthEnableRequest, pb.AuthEnableResponse),
-  authDisable: unary('/etcdserverpb.Auth/AuthDisable', pb.AuthDisableRequest, pb.AuthDisableResponse),
-  authStatus: unary('/etcdserverpb.Auth/AuthStatus', pb.AuthStatusRequest, pb.AuthStatusResponse),
-  authenticate: unary('/etcdserverpb.Auth/Authenticate', pb.AuthenticateRequest, pb.AuthenticateResponse),
-  userAdd: unary('/etcdserverpb.Auth/UserAdd', pb.AuthUserAddRequest, pb.AuthUserAddResponse),
-  userGet: unary('/etcdserverpb.Auth/UserGet', pb.AuthUserGetRequest, pb.AuthUserGetResponse),
-  userList: unary('/etcdserverpb.Auth/UserList', pb.AuthUserListRequest, pb.AuthUserListResponse),
-  userDelete: unary('/etcdserverpb.Auth/UserDelete', pb.AuthUserDeleteRequest, pb.AuthUserDeleteResponse),
-  userChangePassword: unary(
+  authEnable: unaryMethod('/etcdserverpb.Auth/AuthEnable', pb.AuthEnableRequest, pb.AuthEnableResponse),
+  authDisable: unaryMethod('/etcdserverpb.Auth/AuthDisable', pb.AuthDisableRequest, pb.AuthDisableResponse),
+  authStatus: unaryMethod('/etcdserverpb.Auth/AuthStatus', pb.AuthStatusRequest, pb.AuthStatusResponse),
+  authenticate: unaryMethod('/etcdserverpb.Auth/Authenticate', pb.AuthenticateRequest, pb.AuthenticateResponse),
+  userAdd: unaryMethod('/etcdserverpb.Auth/UserAdd', pb.AuthUserAddRequest, pb.AuthUserAddResponse),
+  userGet: unaryMethod('/etcdserverpb.Auth/UserGet', pb.AuthUserGetRequest, pb.AuthUserGetResponse),
+  userList: unaryMethod('/etcdserverpb.Auth/UserList', pb.AuthUserListRequest, pb.AuthUserListResponse),
+  userDelete: unaryMethod('/etcdserverpb.Auth/UserDelete', pb.AuthUserDeleteRequest, pb.AuthUserDeleteResponse),
+  userChangePassword: unaryMethod(
     '/etcdserverpb.Auth/UserChangePassword',
     pb.AuthUserChangePasswordRequest,
     pb.AuthUserChangePasswordResponse,
   ),
-  userGrantRole: unary('/etcdserverpb.Auth/UserGrantRole', pb.AuthUserGrantRoleRequest, pb.AuthUserGrantRoleResponse),
-  userRevokeRole: unary(
+  userGrantRole: unaryMethod(
+    '/etcdserverpb.Auth/UserGrantRole',
+    pb.AuthUserGrantRoleRequest,
+    pb.AuthUserGrantRoleResponse,
+  ),
+  userRevokeRole: unaryMethod(
     '/etcdserverpb.Auth/UserRevokeRole',
     pb.AuthUserRevokeRoleRequest,
     pb.AuthUserRevokeRoleResponse,
   ),
-  roleAdd: unary('/etcdserverpb.Auth/RoleAdd', pb.AuthRoleAddRequest, pb.AuthRoleAddResponse),
-  roleGet: unary('/etcdserverpb.Auth/RoleGet', pb.AuthRoleGetRequest, pb.AuthRoleGetResponse),
-  roleList: unary('/etcdserverpb.Auth/RoleList', pb.AuthRoleListRequest, pb.AuthRoleListResponse),
-  roleDelete: unary('/etcdserverpb.Auth/RoleDelete', pb.AuthRoleDeleteRequest, pb.AuthRoleDeleteResponse),
-  roleGrantPermission: unary(
+  roleAdd: unaryMethod('/etcdserverpb.Auth/RoleAdd', pb.AuthRoleAddRequest, pb.AuthRoleAddResponse),
+  roleGet: unaryMethod('/etcdserverpb.Auth/RoleGet', pb.AuthRoleGetRequest, pb.AuthRoleGetResponse),
+  roleList: unaryMethod('/etcdserverpb.Auth/RoleList', pb.AuthRoleListRequest, pb.AuthRoleListResponse),
+  roleDelete: unaryMethod('/etcdserverpb.Auth/RoleDelete', pb.AuthRoleDeleteRequest, pb.AuthRoleDeleteResponse),
+  roleGrantPermission: unaryMethod(
     '/etcdserverpb.Auth/RoleGrantPermission',
     pb.AuthRoleGrantPermissionRequest,
     pb.AuthRoleGrantPermissionResponse,
   ),
-  roleRevokePermission: unary(
+  roleRevokePermission: unaryMethod(
     '/etcdserverpb.Auth/RoleRevokePermission',
     pb.AuthRoleRevokePermissionRequest,
     pb.AuthRoleRevokePermissionResponse,
@@ -87,20 +95,24 @@ export const authMethods = {
 };
 
 export const lockMethods = {
-  lock: unary('/v3lockpb.Lock/Lock', v3lockpb.LockRequest, v3lockpb.LockResponse),
-  unlock: unary('/v3lockpb.Lock/Unlock', v3lockpb.UnlockRequest, v3lockpb.UnlockResponse),
+  lock: unaryMethod('/v3lockpb.Lock/Lock', v3lockpb.LockRequest, v3lockpb.LockResponse),
+  unlock: unaryMethod('/v3lockpb.Lock/Unlock', v3lockpb.UnlockRequest, v3lockpb.UnlockResponse),
 };
 
 export const electionMethods = {
-  campaign: unary('/v3electionpb.Election/Campaign', v3electionpb.CampaignRequest, v3electionpb.CampaignResponse),
-  proclaim: unary('/v3electionpb.Election/Proclaim', v3electionpb.ProclaimRequest, v3electionpb.ProclaimResponse),
-  leader: unary('/v3electionpb.Election/Leader', v3electionpb.LeaderRequest, v3electionpb.LeaderResponse),
-  observe: serverStream('/v3electionpb.Election/Observe', v3electionpb.LeaderRequest, v3electionpb.LeaderResponse),
-  resign: unary('/v3electionpb.Election/Resign', v3electionpb.ResignRequest, v3electionpb.ResignResponse),
+  campaign: unaryMethod('/v3electionpb.Election/Campaign', v3electionpb.CampaignRequest, v3electionpb.CampaignResponse),
+  proclaim: unaryMethod('/v3electionpb.Election/Proclaim', v3electionpb.ProclaimRequest, v3electionpb.ProclaimResponse),
+  leader: unaryMethod('/v3electionpb.Election/Leader', v3electionpb.LeaderRequest, v3electionpb.LeaderResponse),
+  observe: serverStreamMethod(
+    '/v3electionpb.Election/Observe',
+    v3electionpb.LeaderRequest,
+    v3electionpb.LeaderResponse,
+  ),
+  resign: unaryMethod('/v3electionpb.Election/Resign', v3electionpb.ResignRequest, v3electionpb.ResignResponse),
 };
 
 export const healthMethods = {
-  check: unary('/grpc.health.v1.Health/Check', health.HealthCheckRequest, health.HealthCheckResponse),
-  list: unary('/grpc.health.v1.Health/List', health.HealthListRequest, health.HealthListResponse),
-  watch: serverStream('/grpc.health.v1.Health/Watch', health.HealthCheckRequest, health.HealthCheckResponse),
+  check: unaryMethod('/grpc.health.v1.Health/Check', health.HealthCheckRequest, health.HealthCheckResponse),
+  list: unaryMethod('/grpc.health.v1.Health/List', health.HealthListRequest, health.HealthListResponse),
+  watch: serverStreamMethod('/grpc.health.v1.Health/Watch', health.HealthCheckRequest, health.HealthCheckResponse),
 };

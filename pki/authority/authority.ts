@@ -4,30 +4,36 @@ import type { KeyObject } from 'node:crypto';
 import { PkiError } from '../errors.js';
 import { listFolder } from '../files/read-files.js';
 import { quote } from '../files/text.js';
-import { createFolder, type NewFile, privateMode, publicMode } from '../files/write-files.js';
+import { createFolderWithFiles, type NewFile, privateMode, publicMode } from '../files/write-files.js';
 import type { LedgerEntry } from '../ledger/entry.js';
-import { Ledger, type LedgerContents, operator } from '../ledger/ledger.js';
-import type { NextList } from '../ledger/revocations.js';
-import { assertCertifiable, type CertifyRequest, csrNotes } from '../policy/csr-policy.js';
+import { currentUsername, Ledger, type LedgerContents } from '../ledger/ledger.js';
+import type { PendingCrl } from '../ledger/revocations.js';
+import { assertCsrAllowed, type CertifyRequest, csrNotes } from '../policy/csr-policy.js';
 import {
-  delegationFindings,
+  computeValidity,
+  intermediateCaFindings,
+  type LeafRequest,
   organizationOf,
-  type Request,
-  refuse,
+  rejectRequest,
   requestFindings,
-  validity,
 } from '../policy/policy.js';
 import type { RevocationList } from '../signing/revocation-list.js';
 import type { Issuer } from '../signing/signer.js';
-import { signing } from '../signing.js';
+import { loadSigningModule } from '../signing.js';
 import { type AuthorityKey, isOnToken } from '../token/key.js';
 import { pathLengthOf } from '../verify/chain.js';
 import { type AuthorityChain, type Certificate, parseCertificate, pemOf, rootOf } from '../x509/certificate.js';
 import { generateKey, type KeyType, keyFromPem, keyToPem } from '../x509/keys.js';
-import { clientsOnly, memberNames, profileName, profileOf } from '../x509/profiles.js';
-import { certifiedKey, type NewAuthority, type NewAuthorityOptions, newAuthority } from './create.js';
-import { type AuthorityParts, authorityAbsent, authorityFiles, authorityState, readParts } from './folder.js';
-import { type Certified, certifiedBy, signLeaf } from './leaf.js';
+import { clientCaProfile, profileName, reservedMemberNames, resolveProfile } from '../x509/profiles.js';
+import { type NewAuthority, type NewAuthorityOptions, newAuthority, publicKeyFields } from './create.js';
+import {
+  type AuthorityMaterial,
+  authorityAbsentError,
+  authorityFiles,
+  authorityState,
+  readAuthorityMaterial,
+} from './folder.js';
+import { type Certified, signLeaf, toCertified } from './leaf.js';
 import { keyFileContent } from './opened-key.js';
 import { checkPassphrase } from './passphrase.js';
 
@@ -38,7 +44,7 @@ export interface CreateAuthorityOptions extends NewAuthorityOptions {
   readonly passphrase?: string | undefined;
 }
 
-export interface IssueRequest extends Request {
+export interface IssueRequest extends LeafRequest {
   /** The type of a new key. */
   readonly keyType: KeyType;
   /** An existing key to certify instead of a new one. */
@@ -52,7 +58,7 @@ export interface Issued extends Certified {
 }
 
 /** A CA to be signed that issues client certificates only. */
-export interface Delegation {
+export interface IntermediateCaOptions {
   readonly commonName: string;
   readonly days: number;
   /** The type of a new key. */
@@ -70,7 +76,7 @@ export class Authority implements AuthorityChain {
   readonly #key: AuthorityKey;
 
   /** @internal Use openAuthority or createAuthority. */
-  constructor(parts: AuthorityParts, ledger: Ledger) {
+  constructor(parts: AuthorityMaterial, ledger: Ledger) {
     this.certificate = parts.certificate;
     this.issuers = parts.issuers;
     this.#key = parts.key;
@@ -92,7 +98,7 @@ export class Authority implements AuthorityChain {
     const { keyPem, keyType, now } = request;
     const given = keyPem === undefined ? undefined : keyFromPem(keyPem, 'the key to be certified');
     const reasons = requestFindings(request, this.certificate, now, given);
-    if (reasons.length > 0) refuse(`${profileName(request.profile)} ${quote(request.commonName)}`, reasons);
+    if (reasons.length > 0) rejectRequest(`${profileName(request.profile)} ${quote(request.commonName)}`, reasons);
     const key = given ?? (await generateKey(keyType));
     return { ...(await this.#certify(request, now, key)), keyPem: keyToPem(key) };
   }
@@ -103,11 +109,14 @@ export class Authority implements AuthorityChain {
    */
   async certify(request: CertifyRequest): Promise<Certified> {
     const { csr, now } = request;
-    assertCertifiable(request, this.certificate);
+    assertCsrAllowed(request, this.certificate);
     const certified = await this.#certify(request, now, csr.publicKey);
     return {
       ...certified,
-      notes: [...csrNotes(csr, profileOf(request.profile), organizationOf(request), request.names), ...certified.notes],
+      notes: [
+        ...csrNotes(csr, resolveProfile(request.profile), organizationOf(request), request.names),
+        ...certified.notes,
+      ],
     };
   }
 
@@ -115,15 +124,15 @@ export class Authority implements AuthorityChain {
    * Certifies the key of an earlier certificate again. The caller has to have checked that certificate.
    * @throws PkiError `request-refused` with every reason
    */
-  async recertify(request: Request, key: KeyObject, now: Date): Promise<Certified> {
+  async recertify(request: LeafRequest, key: KeyObject, now: Date): Promise<Certified> {
     const reasons = requestFindings(request, this.certificate, now, key);
-    if (reasons.length > 0) refuse(`${profileName(request.profile)} ${quote(request.commonName)}`, reasons);
+    if (reasons.length > 0) rejectRequest(`${profileName(request.profile)} ${quote(request.commonName)}`, reasons);
     return this.#certify(request, now, key);
   }
 
   /** @internal Used by renewRevocationList, which writes the files. */
-  async signRevocationList({ revocations, number, updates }: NextList): Promise<RevocationList> {
-    const { signRevocationList } = await signing();
+  async signRevocationList({ revocations, number, updates }: PendingCrl): Promise<RevocationList> {
+    const { signRevocationList } = await loadSigningModule();
     return signRevocationList(this.#issuer, revocations, number, updates);
   }
 
@@ -132,23 +141,32 @@ export class Authority implements AuthorityChain {
    * Its key can be kept on another machine. Uses the existing key, if one is given.
    * @throws PkiError `request-refused` with every reason, such as that this CA may not sign other CAs
    */
-  async delegate({ commonName, days, keyType, keyPem, now }: Delegation): Promise<Issued> {
-    const reasons = delegationFindings(
+  async delegate({ commonName, days, keyType, keyPem, now }: IntermediateCaOptions): Promise<Issued> {
+    const reasons = intermediateCaFindings(
       { commonName, days },
       { ...this.certificate, signsAuthorities: this.#signsAuthorities },
       now,
     );
-    if (reasons.length > 0) refuse(`the CA ${quote(commonName)}`, reasons);
+    if (reasons.length > 0) rejectRequest(`the CA ${quote(commonName)}`, reasons);
     const key = keyPem === undefined ? await generateKey(keyType) : keyFromPem(keyPem, 'the key of the CA');
     const serial = await this.ledger.reserve(now);
-    const granted = { serial, commonName, names: [], ...certifiedKey(key), ...validity(now, days, this.certificate) };
-    const { signCertificate } = await signing();
-    const pem = await signCertificate({ ...granted, profile: clientsOnly, excluded: memberNames }, this.#issuer);
-    return { ...(await this.#record('intermediate', certifiedBy(this, pem), now)), keyPem: keyToPem(key) };
+    const granted = {
+      serial,
+      commonName,
+      names: [],
+      ...publicKeyFields(key),
+      ...computeValidity(now, days, this.certificate),
+    };
+    const { signCertificate } = await loadSigningModule();
+    const pem = await signCertificate(
+      { ...granted, profile: clientCaProfile, excluded: reservedMemberNames },
+      this.#issuer,
+    );
+    return { ...(await this.#record('intermediate', toCertified(this, pem), now)), keyPem: keyToPem(key) };
   }
 
   /** Signs a request that the policy allows. */
-  async #certify(request: Request, now: Date, key: KeyObject): Promise<Certified> {
+  async #certify(request: LeafRequest, now: Date, key: KeyObject): Promise<Certified> {
     const serial = await this.ledger.reserve(now);
     const certified = await signLeaf({ ...this.#issuer, chain: this }, { request, serial, now, key });
     return this.#record(profileName(request.profile), certified, now);
@@ -183,34 +201,34 @@ interface AuthorityContents {
 export async function createAuthority(options: CreateAuthorityOptions): Promise<Authority> {
   const { folder, now, passphrase } = options;
   if (passphrase !== undefined) checkPassphrase(passphrase);
-  await refuseExisting(folder);
+  await rejectExistingAuthority(folder);
   const made = await newAuthority(options);
-  await placeAuthority(folder, made, now, passphrase);
+  await writeAuthority(folder, made, now, passphrase);
   if (isOnToken(made.key)) made.key.close();
   return openAuthority(folder, options.token?.pin ?? passphrase);
 }
 
 /** Creates the folder of a CA, completely or not at all. */
-export async function placeAuthority(
+export async function writeAuthority(
   folder: string,
   made: NewAuthority,
   now: Date,
   passphrase?: string,
 ): Promise<void> {
-  const { files, ledger } = await contentsOf(made, now);
+  const { files, ledger } = await buildAuthorityFiles(made, now);
   const { key, rootKey } = made;
   const keys = [
     { name: authorityFiles.key, content: await keyFileContent(key, passphrase), mode: privateMode },
     ...(rootKey === undefined ? [] : await rootFiles(rootOf(made), rootKey, passphrase)),
   ];
-  await createFolder(folder, [...keys, ...files], (staging) => Ledger.create(staging, ledger));
+  await createFolderWithFiles(folder, [...keys, ...files], (staging) => Ledger.create(staging, ledger));
 }
 
 /** Returns the files of a CA except its keys, the certificate first. */
-export async function contentsOf(made: Omit<NewAuthority, 'rootKey'>, now: Date): Promise<AuthorityContents> {
+export async function buildAuthorityFiles(made: Omit<NewAuthority, 'rootKey'>, now: Date): Promise<AuthorityContents> {
   const { certificate, issuers, key } = made;
   const updates = { thisUpdate: now, nextUpdate: certificate.notAfter };
-  const { signRevocationList } = await signing();
+  const { signRevocationList } = await loadSigningModule();
   const crl = await signRevocationList({ certificatePem: certificate.pem, key }, [], 1, updates);
   const files = [
     { name: authorityFiles.certificate, content: pemOf([certificate, ...issuers]), mode: publicMode },
@@ -221,7 +239,7 @@ export async function contentsOf(made: Omit<NewAuthority, 'rootKey'>, now: Date)
     ...issuers.map((each) => ['root', each] as const),
     [issuers.length === 0 ? 'root' : 'intermediate', certificate] as const,
   ];
-  const signed = { by: operator(), at: now.toISOString() };
+  const signed = { by: currentUsername(), at: now.toISOString() };
   const entries = first.map(([profile, each]) => ({
     entry: { ...ledgerEntry(profile, each), ...signed },
     der: derOfPem(each.pem),
@@ -240,8 +258,8 @@ const rootFiles = async (root: Certificate, key: KeyObject, passphrase?: string)
  * or a file error
  */
 export async function openAuthority(folder: string, passphrase?: string): Promise<Authority> {
-  const parts = await readParts(folder, passphrase);
-  if (parts === undefined) throw authorityAbsent(folder);
+  const parts = await readAuthorityMaterial(folder, passphrase);
+  if (parts === undefined) throw authorityAbsentError(folder);
   return new Authority(parts, await Ledger.open(folder));
 }
 
@@ -251,11 +269,11 @@ export async function openAuthority(folder: string, passphrase?: string): Promis
  */
 export async function openLedger(folder: string): Promise<Ledger> {
   const present = await listFolder(folder);
-  if (!present.includes(authorityFiles.ledger)) throw authorityAbsent(folder);
+  if (!present.includes(authorityFiles.ledger)) throw authorityAbsentError(folder);
   return Ledger.open(folder);
 }
 
-export async function refuseExisting(folder: string): Promise<void> {
+export async function rejectExistingAuthority(folder: string): Promise<void> {
   const existing = await authorityState(folder);
   if (existing.state === 'absent') return;
   if (existing.state !== 'whole') throw existing.error;

@@ -2,15 +2,15 @@
 import type { KeyObject } from 'node:crypto';
 import type { Ledger } from '../ledger/ledger.js';
 import { newSerial } from '../ledger/serials.js';
-import { about, refuse, requestFindings } from '../policy/policy.js';
+import { fieldFindings, rejectRequest, requestFindings } from '../policy/policy.js';
 import { type Certificate, parseCertificate } from '../x509/certificate.js';
-import { type KeyType, keyFromPem, keyReasons, keyTypeOf } from '../x509/keys.js';
+import { type KeyType, keyFromPem, keyProblems, keyTypeOf } from '../x509/keys.js';
 import { derOfPem, ledgerEntry } from './authority.js';
 import { type Certified, signLeaf } from './leaf.js';
 
 const minutesPerDay = 24 * 60;
 
-export interface ClientRequest {
+export interface ClientCertificateRequest {
   readonly commonName: string;
   readonly organization?: string;
   readonly key: KeyObject;
@@ -34,15 +34,15 @@ export class ClientAuthority {
 
   /** @throws PkiError `request-refused` for a key that is too weak or of an unknown type */
   checkKey(key: KeyObject): void {
-    const reasons = about('key', keyReasons(key));
-    if (reasons.length > 0) refuse('this key', reasons);
+    const reasons = fieldFindings('key', keyProblems(key));
+    if (reasons.length > 0) rejectRequest('this key', reasons);
   }
 
   /** @throws PkiError `request-refused` with every reason */
-  async issue({ key, now, minutes, ...subject }: ClientRequest): Promise<Certified> {
+  async issue({ key, now, minutes, ...subject }: ClientCertificateRequest): Promise<Certified> {
     const request = { ...subject, profile: 'client', names: [] } as const;
     const reasons = requestFindings(request, this.certificate, now, key);
-    if (reasons.length > 0) refuse(`the client ${JSON.stringify(subject.commonName)}`, reasons);
+    if (reasons.length > 0) rejectRequest(`the client ${JSON.stringify(subject.commonName)}`, reasons);
     const { certificate } = this;
     // The root is not needed: it is never presented.
     const chain = { certificate, issuers: [certificate] };

@@ -2,9 +2,9 @@
 
 import type { KeyObject } from 'node:crypto';
 import { newSerial } from '../ledger/serials.js';
-import { authoritySubjectFindings, refuse, validity } from '../policy/policy.js';
-import { signing } from '../signing.js';
-import { type AuthorityKey, openTokenKey, publicHalf, type TokenLogin } from '../token/key.js';
+import { authoritySubjectFindings, computeValidity, rejectRequest } from '../policy/policy.js';
+import { loadSigningModule } from '../signing.js';
+import { type AuthorityKey, authorityPublicKey, openTokenKey, type TokenLogin } from '../token/key.js';
 import type { AuthorityChain } from '../x509/certificate.js';
 import { type Certificate, parseCertificate } from '../x509/certificate.js';
 import { generateKey, type KeyType, publicKeyDer } from '../x509/keys.js';
@@ -38,8 +38,8 @@ export interface NewAuthority extends AuthorityChain {
 export async function newAuthority(options: NewAuthorityOptions): Promise<NewAuthority> {
   const { root, now } = options;
   const findings = [options, ...(root === undefined ? [] : [root])].flatMap((each) => authoritySubjectFindings(each));
-  if (findings.length > 0) refuse(`the CA ${JSON.stringify(options.commonName)}`, findings);
-  const key = await newKey(options);
+  if (findings.length > 0) rejectRequest(`the CA ${JSON.stringify(options.commonName)}`, findings);
+  const key = await createAuthorityKey(options);
   if (root === undefined) return { key, certificate: await newCertificate('root', options, key, now), issuers: [] };
   const rootKey = await generateKey(options.keyType);
   const above = await newCertificate('root', root, rootKey, now);
@@ -48,7 +48,7 @@ export async function newAuthority(options: NewAuthorityOptions): Promise<NewAut
 }
 
 /** Generates a key. On a token, opens the existing key or creates one. */
-export const newKey = async ({
+export const createAuthorityKey = async ({
   keyType,
   token,
 }: Pick<NewAuthorityOptions, 'keyType' | 'token'>): Promise<AuthorityKey> =>
@@ -63,10 +63,10 @@ async function newCertificate(
 ): Promise<Certificate> {
   const grant = {
     ...{ serial: newSerial(now), profile: profiles[profile], commonName, names: [], permitted },
-    ...certifiedKey(key),
-    ...validity(now, days, issuer?.certificate),
+    ...publicKeyFields(key),
+    ...computeValidity(now, days, issuer?.certificate),
   };
-  const { signCertificate } = await signing();
+  const { signCertificate } = await loadSigningModule();
   const pem = await signCertificate(
     grant,
     issuer === undefined ? key : { key: issuer.key, certificatePem: issuer.certificate.pem },
@@ -75,7 +75,7 @@ async function newCertificate(
 }
 
 /** The data of a key that its certificate contains. */
-export const certifiedKey = (key: AuthorityKey): { publicKey: Uint8Array; isRsa: boolean } => ({
-  publicKey: publicKeyDer(publicHalf(key)),
-  isRsa: publicHalf(key).asymmetricKeyType === 'rsa',
+export const publicKeyFields = (key: AuthorityKey): { publicKey: Uint8Array; isRsa: boolean } => ({
+  publicKey: publicKeyDer(authorityPublicKey(key)),
+  isRsa: authorityPublicKey(key).asymmetricKeyType === 'rsa',
 });

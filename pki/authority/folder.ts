@@ -4,13 +4,13 @@ import { join } from 'node:path';
 import { PkiError } from '../errors.js';
 import { listFolder, readText } from '../files/read-files.js';
 import { ledgerFile } from '../ledger/ledger.js';
-import { type AuthorityKey, authorityKeyType, isOnToken, publicHalf } from '../token/key.js';
+import { type AuthorityKey, authorityKeyType, authorityPublicKey, isOnToken } from '../token/key.js';
 import { isTokenUri } from '../token/uri.js';
 import { parseCertificates } from '../x509/bundle.js';
-import { type AuthorityChain, isKeyOf, issuersOf, rootOf } from '../x509/certificate.js';
+import { type AuthorityChain, issuersOf, keyMatchesCertificate, rootOf } from '../x509/certificate.js';
 import { describeKey, isEncrypted } from '../x509/keys.js';
 import { openAuthorityKey } from './opened-key.js';
-import { checkEnvelope } from './passphrase.js';
+import { checkEncryptedKeyFormat } from './passphrase.js';
 
 export type AuthorityState =
   | { readonly state: 'absent' }
@@ -44,7 +44,7 @@ export const authorityFiles = {
 } as const;
 
 /** A signing certificate with its key. */
-export interface AuthorityParts extends AuthorityChain {
+export interface AuthorityMaterial extends AuthorityChain {
   readonly key: AuthorityKey;
 }
 
@@ -69,7 +69,10 @@ export async function authorityState(folder: string): Promise<AuthorityState> {
  * Reads a CA. Returns undefined if there is none.
  * @throws PkiError `authority-broken`, `passphrase-needed`, `passphrase-wrong`, or a file error
  */
-export async function readParts(folder: string, passphrase?: string): Promise<AuthorityParts | undefined> {
+export async function readAuthorityMaterial(
+  folder: string,
+  passphrase?: string,
+): Promise<AuthorityMaterial | undefined> {
   const files = await readFiles(folder);
   return files === undefined ? undefined : joinParts(folder, files, passphrase);
 }
@@ -78,19 +81,19 @@ export async function readParts(folder: string, passphrase?: string): Promise<Au
  * Returns the root certificate, which clients and servers trust, in PEM. @throws PkiError `authority-broken`,
  * `authority-absent`, or a file error
  */
-export async function readTrust(folder: string): Promise<string> {
+export async function readRootPem(folder: string): Promise<string> {
   const files = await readFiles(folder);
-  if (files === undefined) throw authorityAbsent(folder);
+  if (files === undefined) throw authorityAbsentError(folder);
   return rootOf(checkWithoutKey(folder, files)).pem;
 }
 
-export function authorityWaiting(folder: string): PkiError {
+export function authorityPendingError(folder: string): PkiError {
   const request = join(folder, authorityFiles.request);
   const hint = `let the root CA sign ${request} as a CA certificate, then run: quorate cert ca-install CERTIFICATE --root ROOT`;
   return new PkiError('authority-waiting', `the CA in ${folder} is waiting for its certificate`, { folder, hint });
 }
 
-export function authorityAbsent(folder: string): PkiError {
+export function authorityAbsentError(folder: string): PkiError {
   const hint = 'create it with quorate init, or with quorate apply if there is a plan';
   return new PkiError('authority-absent', `there is no CA in ${folder}`, { folder, hint });
 }
@@ -107,7 +110,7 @@ async function readFiles(folder: string): Promise<AuthorityTexts | undefined> {
   if (missing.length === wanted.length) return undefined;
   const { certificate, key, request } = authorityFiles;
   if (missing.includes(certificate) && [key, request].every((name) => present.includes(name)))
-    throw authorityWaiting(folder);
+    throw authorityPendingError(folder);
   if (missing.length > 0) {
     const there = wanted.filter((name) => present.includes(name)).join(' and ');
     throw broken(folder, `it has ${there} but no ${missing.join(' and no ')}`, missing);
@@ -134,20 +137,20 @@ function checkWithoutKey(folder: string, { certificatePem, keyPem }: AuthorityTe
       [certificateName],
     );
   }
-  orBroken(folder, keyName, () => checkEnvelope(keyPem, keyName));
+  orBroken(folder, keyName, () => checkEncryptedKeyFormat(keyPem, keyName));
   return { certificate, issuers };
 }
 
-async function joinParts(folder: string, files: AuthorityTexts, passphrase?: string): Promise<AuthorityParts> {
+async function joinParts(folder: string, files: AuthorityTexts, passphrase?: string): Promise<AuthorityMaterial> {
   const { certificate: certificateName, key: keyName } = authorityFiles;
   const { keyPem } = files;
   const chain = checkWithoutKey(folder, files);
   const opening = openAuthorityKey(keyPem, join(folder, keyName), passphrase);
   const key = await opening.catch((error: unknown) => throwBroken(folder, keyName, error));
   if (authorityKeyType(key) === undefined) {
-    throw broken(folder, `${keyName} has an unsupported type: ${describeKey(publicHalf(key))}`, [keyName]);
+    throw broken(folder, `${keyName} has an unsupported type: ${describeKey(authorityPublicKey(key))}`, [keyName]);
   }
-  if (!isKeyOf(publicHalf(key), chain.certificate)) {
+  if (!keyMatchesCertificate(authorityPublicKey(key), chain.certificate)) {
     if (isOnToken(key)) key.close();
     throw broken(folder, `${keyName} is not the key of ${certificateName}`, [keyName]);
   }

@@ -5,19 +5,25 @@ import type { KeyObject } from 'node:crypto';
 import { PkiError } from '../errors.js';
 import { pathLengthOf } from '../verify/chain.js';
 import { strengthFindings } from '../verify/content.js';
-import { type AuthorityChain, type Certificate, isKeyOf, issuersOf, publicKeyOf } from '../x509/certificate.js';
+import {
+  type AuthorityChain,
+  type Certificate,
+  issuersOf,
+  keyMatchesCertificate,
+  publicKeyOf,
+} from '../x509/certificate.js';
 import { DerError } from '../x509/der.js';
 import {
   anyExtendedKeyUsage,
   clientAuth,
   extendedUsages,
-  extension,
+  findExtension,
   keyUsages,
   serverAuth,
   type UsageBit,
 } from '../x509/extensions.js';
-import { type CertificateFields, fieldsOf } from '../x509/fields.js';
-import { keyReasons } from '../x509/keys.js';
+import { type CertificateFields, certificateFieldsOf } from '../x509/fields.js';
+import { keyProblems } from '../x509/keys.js';
 
 interface ForeignAuthority {
   /** The signing certificate, then its issuers up to the root, in any order. */
@@ -34,12 +40,12 @@ const known: readonly string[] = ['2.5.29.15', '2.5.29.17', '2.5.29.19', '2.5.29
  * Returns the chain of a CA that can be used.
  * @throws PkiError `authority-refused` with every reason
  */
-export function acceptedChain({ certificates, key, now }: ForeignAuthority): AuthorityChain {
+export function validateAuthorityChain({ certificates, key, now }: ForeignAuthority): AuthorityChain {
   const [certificate, ...others] = certificates;
   const issuers = issuersOf(certificate, others);
   const publicKey = publicKeyOf(certificate);
-  const reasons = publicKey === undefined ? [`${nameOf(certificate)} has an unreadable key`] : keyReasons(publicKey);
-  if (!isKeyOf(key, certificate)) reasons.push(`the key is not that of ${nameOf(certificate)}`);
+  const reasons = publicKey === undefined ? [`${nameOf(certificate)} has an unreadable key`] : keyProblems(publicKey);
+  if (!keyMatchesCertificate(key, certificate)) reasons.push(`the key is not that of ${nameOf(certificate)}`);
   for (const [below, each] of [certificate, ...(issuers ?? [])].entries()) {
     reasons.push(...reasonsAgainst(each, below, now).map((reason) => `${nameOf(each)}: ${reason}`));
   }
@@ -66,7 +72,7 @@ function reasonsAgainst(certificate: Certificate, below: number, now: Date): str
     reasons.push(`it allows ${allowed} CAs below it, but there would be ${below}`);
   }
   try {
-    return [...reasons, ...fieldReasons(fieldsOf(certificate))];
+    return [...reasons, ...fieldReasons(certificateFieldsOf(certificate))];
   } catch (error) {
     if (!(error instanceof DerError)) throw error;
     return [...reasons, `it is not DER: ${error.message}`];
@@ -77,7 +83,7 @@ function reasonsAgainst(certificate: Certificate, below: number, now: Date): str
 const mayUse = (fields: CertificateFields, usage: UsageBit): boolean => keyUsages(fields)?.includes(usage) ?? true;
 
 /** Whether programs that check signatures accept the CA's revocation lists. Many CAs, as of kubeadm, lack cRLSign. */
-export const maySignLists = (certificate: Certificate): boolean => mayUse(fieldsOf(certificate), 'cRLSign');
+export const canSignCrls = (certificate: Certificate): boolean => mayUse(certificateFieldsOf(certificate), 'cRLSign');
 
 function fieldReasons(fields: CertificateFields): string[] {
   const reasons = fields.version === 3 ? [] : [`it has version ${fields.version}, and only version 3 has extensions`];
@@ -94,4 +100,4 @@ function fieldReasons(fields: CertificateFields): string[] {
 
 /** Whether a CA has name constraints. Verifiers then reject certificates with other names. */
 export const hasNameConstraints = (certificate: Certificate): boolean =>
-  extension(fieldsOf(certificate), 'nameConstraints') !== undefined;
+  findExtension(certificateFieldsOf(certificate), 'nameConstraints') !== undefined;

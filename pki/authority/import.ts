@@ -4,21 +4,35 @@ import type { KeyObject } from 'node:crypto';
 import { join } from 'node:path';
 import { PkiError } from '../errors.js';
 import { readText } from '../files/read-files.js';
-import { createFolder, privateMode, publicMode, removeIfPresent, replaceFile, writeNew } from '../files/write-files.js';
+import {
+  createFolderWithFiles,
+  privateMode,
+  publicMode,
+  removeIfPresent,
+  replaceFile,
+  writeNewFile,
+} from '../files/write-files.js';
 import { Ledger } from '../ledger/ledger.js';
-import { about, attributeReasons, refuse } from '../policy/policy.js';
-import { signing } from '../signing.js';
-import { type AuthorityKey, authorityKeyType, isOnToken, publicHalf, type TokenLogin } from '../token/key.js';
-import { type AuthorityChain, type Certificate, isKeyOf, openCertificate, pemOf, rootOf } from '../x509/certificate.js';
+import { fieldFindings, rejectRequest, subjectAttributeProblems } from '../policy/policy.js';
+import { loadSigningModule } from '../signing.js';
+import { type AuthorityKey, authorityKeyType, authorityPublicKey, isOnToken, type TokenLogin } from '../token/key.js';
+import {
+  type AuthorityChain,
+  type Certificate,
+  keyMatchesCertificate,
+  pemOf,
+  rootOf,
+  toX509Certificate,
+} from '../x509/certificate.js';
 import { parseCertificateRequest } from '../x509/csr.js';
-import { fieldsOf } from '../x509/fields.js';
+import { certificateFieldsOf } from '../x509/fields.js';
 import { describeKey, type KeyType } from '../x509/keys.js';
 import type { Subtree } from '../x509/name-constraints.js';
 import { profiles } from '../x509/profiles.js';
-import { contentsOf, derOfPem, ledgerEntry, placeAuthority, refuseExisting } from './authority.js';
-import { certifiedKey, newKey } from './create.js';
+import { buildAuthorityFiles, derOfPem, ledgerEntry, rejectExistingAuthority, writeAuthority } from './authority.js';
+import { createAuthorityKey, publicKeyFields } from './create.js';
 import { authorityFiles, authorityState } from './folder.js';
-import { acceptedChain, hasNameConstraints, maySignLists } from './foreign-authority.js';
+import { canSignCrls, hasNameConstraints, validateAuthorityChain } from './foreign-authority.js';
 import { keyFileContent, openAuthorityKey } from './opened-key.js';
 import { checkPassphrase } from './passphrase.js';
 
@@ -43,14 +57,14 @@ export interface ImportOptions {
 export async function importAuthority(options: ImportOptions): Promise<ImportNotes> {
   const { folder, key, now, passphrase } = options;
   if (passphrase !== undefined) checkPassphrase(passphrase);
-  await refuseExisting(folder);
-  const chain = acceptedChain({ ...options, key: publicHalf(key) });
-  await placeAuthority(folder, { ...chain, key: usable(key) }, now, passphrase);
+  await rejectExistingAuthority(folder);
+  const chain = validateAuthorityChain({ ...options, key: authorityPublicKey(key) });
+  await writeAuthority(folder, { ...chain, key: usable(key) }, now, passphrase);
   const list = 'its revocation list starts empty: certificates that were revoked earlier are not in it';
   return [list, ...rootNotes(chain), ...certificateNotes(chain.certificate)];
 }
 
-export interface AuthorityRequest {
+export interface AuthorityCsrOptions {
   /** Must be missing or empty. */
   readonly folder: string;
   readonly commonName: string;
@@ -67,18 +81,18 @@ export interface AuthorityRequest {
  * @returns the path of the CSR
  * @throws PkiError `authority-exists`, `authority-waiting`, `request-refused`, `passphrase-refused`
  */
-export async function requestAuthority(request: AuthorityRequest): Promise<string> {
+export async function createAuthorityCsr(request: AuthorityCsrOptions): Promise<string> {
   const { folder, commonName, passphrase, permitted } = request;
   if (passphrase !== undefined) checkPassphrase(passphrase);
-  const reasons = about('commonName', attributeReasons(commonName));
-  if (reasons.length > 0) refuse(`the CA ${JSON.stringify(commonName)}`, reasons);
-  await refuseExisting(folder);
-  const key = await newKey(request);
+  const reasons = fieldFindings('commonName', subjectAttributeProblems(commonName));
+  if (reasons.length > 0) rejectRequest(`the CA ${JSON.stringify(commonName)}`, reasons);
+  await rejectExistingAuthority(folder);
+  const key = await createAuthorityKey(request);
   const subject = { commonName, names: [] };
-  const wanted = { profile: profiles.intermediate, isRsa: certifiedKey(key).isRsa, permitted };
-  const csr = await (await signing()).signRequest(subject, key, wanted);
+  const wanted = { profile: profiles.intermediate, isRsa: publicKeyFields(key).isRsa, permitted };
+  const csr = await (await loadSigningModule()).createCsr(subject, key, wanted);
   if (isOnToken(key)) key.close();
-  await createFolder(folder, [
+  await createFolderWithFiles(folder, [
     { name: authorityFiles.key, content: await keyFileContent(key, passphrase), mode: privateMode },
     { name: authorityFiles.request, content: csr, mode: publicMode },
   ]);
@@ -114,16 +128,16 @@ export async function installAuthority({
   if (found.state === 'absent') throw nothingAsked(folder);
   const requestPath = at(authorityFiles.request);
   const { publicKey } = parseCertificateRequest(Buffer.from(await readText(requestPath)), requestPath);
-  const chain = acceptedChain({ certificates, key: publicKey, now });
+  const chain = validateAuthorityChain({ certificates, key: publicKey, now });
   const key = await openAuthorityKey(await readText(at(authorityFiles.key)), at(authorityFiles.key), passphrase);
-  acceptedChain({ certificates, key: publicHalf(key), now });
-  const { files, ledger } = await contentsOf({ ...chain, key: usable(key) }, now);
+  validateAuthorityChain({ certificates, key: authorityPublicKey(key), now });
+  const { files, ledger } = await buildAuthorityFiles({ ...chain, key: usable(key) }, now);
   // Left by an interrupted run. No certificate can have been issued since.
   for (const name of [authorityFiles.ledger, `${authorityFiles.ledger}-lock`]) await removeIfPresent(at(name));
   await Ledger.create(folder, ledger);
   const [certificate, ...lists] = files;
   for (const { name, content, mode } of lists) await replaceFile(at(name), content, mode);
-  await writeNew(at(certificate.name), certificate.content, certificate.mode);
+  await writeNewFile(at(certificate.name), certificate.content, certificate.mode);
   return certificateNotes(chain.certificate);
 }
 
@@ -137,12 +151,15 @@ async function renewAuthority(
   existing: AuthorityChain,
   { folder, certificates, now }: InstallOptions,
 ): Promise<ImportNotes> {
-  const chain = acceptedChain({ certificates, key: keyOf(existing.certificate), now });
+  const chain = validateAuthorityChain({ certificates, key: keyOf(existing.certificate), now });
   const { certificate, issuers } = chain;
-  if (certificate.fingerprint === existing.certificate.fingerprint) return refuseExisting(folder).then(() => []);
+  if (certificate.fingerprint === existing.certificate.fingerprint)
+    return rejectExistingAuthority(folder).then(() => []);
   const reasons = [
-    ...(fieldsOf(certificate).subject.equals(fieldsOf(existing.certificate).subject) ? [] : ['its subject differs']),
-    ...(isKeyOf(keyOf(rootOf(chain)), rootOf(existing)) ? [] : ['its root differs']),
+    ...(certificateFieldsOf(certificate).subject.equals(certificateFieldsOf(existing.certificate).subject)
+      ? []
+      : ['its subject differs']),
+    ...(keyMatchesCertificate(keyOf(rootOf(chain)), rootOf(existing)) ? [] : ['its root differs']),
   ];
   if (reasons.length > 0) {
     const hint = 'members and clients would reject it; quorate cert rotate-ca replaces a CA step by step';
@@ -160,11 +177,14 @@ async function renewAuthority(
   return certificateNotes(certificate);
 }
 
-const keyOf = ({ pem }: Certificate): KeyObject => openCertificate(pem, 'the certificate').publicKey;
+const keyOf = ({ pem }: Certificate): KeyObject => toX509Certificate(pem, 'the certificate').publicKey;
 
 function usable(key: AuthorityKey): AuthorityKey {
   if (authorityKeyType(key) !== undefined) return key;
-  throw new PkiError('authority-refused', `keys of type ${describeKey(publicHalf(key))} cannot be used for a CA`);
+  throw new PkiError(
+    'authority-refused',
+    `keys of type ${describeKey(authorityPublicKey(key))} cannot be used for a CA`,
+  );
 }
 
 const rootNotes = (chain: AuthorityChain): string[] =>
@@ -178,7 +198,7 @@ const certificateNotes = (certificate: Certificate): string[] => [
   ...(hasNameConstraints(certificate)
     ? [`${certificate.commonName} has name constraints: certificates with other names are rejected`]
     : []),
-  ...(maySignLists(certificate)
+  ...(canSignCrls(certificate)
     ? []
     : [
         `${certificate.commonName} lacks the key usage cRLSign: members use its revocation list, but openssl and other programs reject it`,

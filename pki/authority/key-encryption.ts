@@ -16,7 +16,7 @@ const ivOctets = 16;
  * The number that OWASP recommends for PBKDF2 with HMAC-SHA-256. Testing one passphrase takes about a quarter of a
  * second.
  */
-export const rounds = 600_000;
+export const pbkdf2Iterations = 600_000;
 
 const oids = {
   pbes2: '1.2.840.113549.1.5.13',
@@ -54,7 +54,7 @@ function parametersOf(salt: Buffer, iv: Buffer): AlgorithmIdentifier {
   const prf = new AlgorithmIdentifier({ algorithm: oids.hmacSha256, parameters: derNull });
   const derivation = Object.assign(new Pbkdf2Parameters(), {
     salt: new OctetString(salt),
-    iterationCount: rounds,
+    iterationCount: pbkdf2Iterations,
     prf,
   });
   const scheme = Object.assign(new Pbes2Parameters(), {
@@ -70,7 +70,7 @@ function parametersOf(salt: Buffer, iv: Buffer): AlgorithmIdentifier {
  */
 export async function encryptKey(key: KeyObject, passphrase: string): Promise<string> {
   const [salt, iv] = [randomBytes(saltOctets), randomBytes(ivOctets)];
-  const secret = await promisify(pbkdf2)(passphrase, salt, rounds, keyOctets, 'sha256');
+  const secret = await promisify(pbkdf2)(passphrase, salt, pbkdf2Iterations, keyOctets, 'sha256');
   const cipher = createCipheriv('aes-256-cbc', secret, iv);
   const plain = key.export({ type: 'pkcs8', format: 'der' });
   const encrypted = new EncryptedData(Buffer.concat([cipher.update(plain), cipher.final()]));

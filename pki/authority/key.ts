@@ -6,9 +6,9 @@ import { isLink, readTextIfPresent } from '../files/read-files.js';
 import { privateMode, replaceFile } from '../files/write-files.js';
 import { isOnToken } from '../token/key.js';
 import { publicKeyDer } from '../x509/keys.js';
-import { authorityAbsent, authorityFiles, readParts } from './folder.js';
+import { authorityAbsentError, authorityFiles, readAuthorityMaterial } from './folder.js';
 import { keyFileContent } from './opened-key.js';
-import { checkPassphrase, openKey } from './passphrase.js';
+import { checkPassphrase, loadPrivateKey } from './passphrase.js';
 
 export interface PassphraseChange {
   readonly folder: string;
@@ -26,8 +26,8 @@ export interface PassphraseChange {
  */
 export async function changePassphrase({ folder, current, next }: PassphraseChange): Promise<void> {
   if (next !== undefined) checkPassphrase(next);
-  const parts = await readParts(folder, current);
-  if (parts === undefined) throw authorityAbsent(folder);
+  const parts = await readAuthorityMaterial(folder, current);
+  if (parts === undefined) throw authorityAbsentError(folder);
   const { key } = parts;
   if (isOnToken(key)) throw onToken(key.uri);
   const [path, rootPath] = [join(folder, authorityFiles.key), join(folder, authorityFiles.rootKey)];
@@ -43,16 +43,16 @@ export async function changePassphrase({ folder, current, next }: PassphraseChan
 /** Opens the root's key, which already has the new passphrase if the previous run was interrupted. */
 function openRoot(pem: string, path: string, { current, next }: PassphraseChange): KeyObject {
   try {
-    return openKey(pem, path, current);
+    return loadPrivateKey(pem, path, current);
   } catch (error) {
     if (next === undefined || !(error instanceof PkiError) || !error.code.startsWith('passphrase-')) throw error;
-    return openKey(pem, path, next);
+    return loadPrivateKey(pem, path, next);
   }
 }
 
 async function seal(path: string, key: KeyObject, passphrase: string | undefined): Promise<void> {
   const content = await keyFileContent(key, passphrase);
-  if (!publicKeyDer(openKey(content, path, passphrase)).equals(publicKeyDer(key))) {
+  if (!publicKeyDer(loadPrivateKey(content, path, passphrase)).equals(publicKeyDer(key))) {
     throw new Error(`${path}: the encrypted file contains another key`);
   }
   await replaceFile(path, content, privateMode);

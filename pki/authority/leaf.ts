@@ -1,8 +1,8 @@
 // Signs certificates for members and clients, which the policy has allowed before.
 import type { KeyObject } from 'node:crypto';
-import { grantedNames, organizationOf, type Request, validity } from '../policy/policy.js';
+import { computeValidity, type LeafRequest, normalizeSubjectNames, organizationOf } from '../policy/policy.js';
 import type { Issuer } from '../signing/signer.js';
-import { signing } from '../signing.js';
+import { loadSigningModule } from '../signing.js';
 import {
   type AuthorityChain,
   type Certificate,
@@ -10,8 +10,8 @@ import {
   parseCertificate,
   pemOf,
 } from '../x509/certificate.js';
-import { profileName, profileOf } from '../x509/profiles.js';
-import { certifiedKey } from './create.js';
+import { profileName, resolveProfile } from '../x509/profiles.js';
+import { publicKeyFields } from './create.js';
 
 /** A certificate for a key that was generated elsewhere. */
 export interface Certified {
@@ -29,14 +29,14 @@ export interface Certified {
 }
 
 /** What a certificate of this CA is handed out with. */
-export function certifiedBy(chain: AuthorityChain, pem: string): Certified {
+export function toCertified(chain: AuthorityChain, pem: string): Certified {
   const { serial, notBefore, notAfter, fingerprint } = parseCertificate(pem, 'the new certificate');
   const chainPem = pem + pemOf(intermediatesOf(chain));
   return { certificatePem: pem, chainPem, serial, notBefore, notAfter, fingerprint, notes: [] };
 }
 
 interface Leaf {
-  readonly request: Request;
+  readonly request: LeafRequest;
   /** Never used before. */
   readonly serial: string;
   readonly now: Date;
@@ -49,13 +49,13 @@ export async function signLeaf(
 ): Promise<Certified> {
   const { chain, ...signer } = issuer;
   const { profile: choice, commonName, days, names } = request;
-  const subject = { commonName, organization: organizationOf(request), names: grantedNames(names) };
-  const period = validity(now, days, chain.certificate);
-  const usage = { issuedAs: profileName(choice), profile: profileOf(choice), ...certifiedKey(key) };
-  const { signCertificate } = await signing();
+  const subject = { commonName, organization: organizationOf(request), names: normalizeSubjectNames(names) };
+  const period = computeValidity(now, days, chain.certificate);
+  const usage = { issuedAs: profileName(choice), profile: resolveProfile(choice), ...publicKeyFields(key) };
+  const { signCertificate } = await loadSigningModule();
   const pem = await signCertificate({ serial, ...subject, ...usage, ...period }, signer);
-  const certified = certifiedBy(chain, pem);
-  return { ...certified, notes: lifetimeNotes(certified, validity(now, days).notAfter) };
+  const certified = toCertified(chain, pem);
+  return { ...certified, notes: lifetimeNotes(certified, computeValidity(now, days).notAfter) };
 }
 
 function lifetimeNotes({ notAfter }: Pick<Certificate, 'notAfter'>, wanted: Date): string[] {

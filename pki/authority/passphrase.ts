@@ -2,16 +2,16 @@
 // needed.
 import { createPrivateKey, type KeyObject } from 'node:crypto';
 import { PkiError } from '../errors.js';
-import { DerError, derTags, readInside, readValue } from '../x509/der.js';
+import { DerError, derTags, readChildren, readValue } from '../x509/der.js';
 import { isEncrypted, keyFromPem } from '../x509/keys.js';
-import { derOf } from '../x509/pem.js';
+import { decodeToDer } from '../x509/pem.js';
 
 const lengthMin = 8;
 /** OpenSSL's own limit (PEM_BUFSIZE): no tool accepts a longer passphrase. */
 const bytesMax = 1024;
 
 /** What is wrong with a new passphrase. */
-export function passphraseReasons(passphrase: string): string[] {
+export function passphraseProblems(passphrase: string): string[] {
   const reasons: string[] = [];
   const [length, bytes] = [[...passphrase].length, Buffer.byteLength(passphrase)];
   if (length < lengthMin) reasons.push(`a passphrase needs at least ${lengthMin} characters, this one has ${length}`);
@@ -22,7 +22,7 @@ export function passphraseReasons(passphrase: string): string[] {
 
 /** @throws PkiError `passphrase-refused` */
 export function checkPassphrase(passphrase: string): void {
-  const reasons = passphraseReasons(passphrase);
+  const reasons = passphraseProblems(passphrase);
   if (reasons.length > 0) throw new PkiError('passphrase-refused', reasons.join('; '));
 }
 
@@ -30,9 +30,9 @@ export function checkPassphrase(passphrase: string): void {
  * Opens a key, with the passphrase if it is encrypted. For an unencrypted key the passphrase is ignored.
  * @throws PkiError `passphrase-needed`, `passphrase-wrong`, `key-unreadable`
  */
-export function openKey(pem: string, where: string, passphrase?: string): KeyObject {
+export function loadPrivateKey(pem: string, where: string, passphrase?: string): KeyObject {
   if (!isEncrypted(pem)) return keyFromPem(pem, where);
-  checkEnvelope(pem, where);
+  checkEncryptedKeyFormat(pem, where);
   if (passphrase === undefined) {
     const hint = 'enter it at a terminal, or use --ca-passphrase-fd N or QUORATE_CA_PASSPHRASE';
     throw new PkiError('passphrase-needed', `${where} is encrypted, and there is no passphrase`, { where, hint });
@@ -48,12 +48,12 @@ export function openKey(pem: string, where: string, passphrase?: string): KeyObj
 }
 
 /** Checks that an encrypted key is complete, without its passphrase. @throws PkiError `key-unreadable` */
-export function checkEnvelope(pem: string, where: string): void {
+export function checkEncryptedKeyFormat(pem: string, where: string): void {
   const label = 'ENCRYPTED PRIVATE KEY';
   if (!pem.includes(`-----BEGIN ${label}-----`)) return;
-  const der = derOf(Buffer.from(pem), { code: 'key-unreadable', what: 'encrypted key', labels: [label], where });
+  const der = decodeToDer(Buffer.from(pem), { code: 'key-unreadable', what: 'encrypted key', labels: [label], where });
   try {
-    readInside(readValue(der), derTags.sequence, 'the encrypted key');
+    readChildren(readValue(der), derTags.sequence, 'the encrypted key');
   } catch (cause) {
     if (!(cause instanceof DerError)) throw cause;
     const hint = 'restore it from a backup; it was truncated or changed';

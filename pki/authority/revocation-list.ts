@@ -4,7 +4,7 @@ import { publicMode, replaceFile } from '../files/write-files.js';
 import type { Authority } from './authority.js';
 import { authorityFiles } from './folder.js';
 
-export interface RenewListOptions {
+export interface RenewCrlOptions {
   readonly authority: Authority;
   /** The folder of the CA. */
   readonly folder: string;
@@ -22,7 +22,7 @@ export interface RenewListOptions {
  * @returns the number of certificates in the list
  * @throws PkiError for file errors
  */
-export async function renewRevocationList({ authority, folder, now, days, after }: RenewListOptions): Promise<number> {
+export async function renewRevocationList({ authority, folder, now, days, after }: RenewCrlOptions): Promise<number> {
   const { ledger, certificate } = authority;
   const next = await ledger.beginList({ now, days, after, authorityEnds: certificate.notAfter });
   const { pem, der } = await authority.signRevocationList(next);

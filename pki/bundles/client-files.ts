@@ -2,7 +2,7 @@
 
 import { PkiError } from '../errors.js';
 import { readCertificates } from '../x509/bundle.js';
-import { isKeyOf, pemOf } from '../x509/certificate.js';
+import { keyMatchesCertificate, pemOf } from '../x509/certificate.js';
 import { keyToPem } from '../x509/keys.js';
 import { readPrivateKey } from './key-pair.js';
 
@@ -31,7 +31,7 @@ export async function readClientFiles({ ca, certificate, key }: ClientFilePaths)
     key === undefined ? undefined : readPrivateKey(key),
   ]);
   const [leaf] = chain ?? [];
-  if (leaf !== undefined && privateKey !== undefined && !isKeyOf(privateKey, leaf)) {
+  if (leaf !== undefined && privateKey !== undefined && !keyMatchesCertificate(privateKey, leaf)) {
     const hint = 'use a certificate with its own key; quorate cert verify checks them';
     throw new PkiError('bundle-refused', `${key} is not the key of ${certificate}`, { certificate, key, hint });
   }

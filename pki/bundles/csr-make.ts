@@ -1,7 +1,7 @@
 // Creates certificate signing requests (PKCS #10, RFC 2986).
 import type { KeyObject } from 'node:crypto';
-import { about, attributeReasons, grantedNames, refuse } from '../policy/policy.js';
-import { signing } from '../signing.js';
+import { fieldFindings, normalizeSubjectNames, rejectRequest, subjectAttributeProblems } from '../policy/policy.js';
+import { loadSigningModule } from '../signing.js';
 import { describeKey, keyTypeOf } from '../x509/keys.js';
 
 export interface NewCertificateRequest {
@@ -13,10 +13,13 @@ export interface NewCertificateRequest {
 }
 
 /** @returns the CSR in PEM. @throws PkiError `request-refused` with every reason */
-export async function makeCertificateRequest(request: NewCertificateRequest): Promise<string> {
+export async function createCertificateRequest(request: NewCertificateRequest): Promise<string> {
   const { key, commonName, names = [] } = request;
   const unsupported = keyTypeOf(key) === undefined ? [`keys of type ${describeKey(key)} are not supported`] : [];
-  const reasons = [...about('commonName', attributeReasons(commonName)), ...about('key', unsupported)];
-  if (reasons.length > 0) refuse(JSON.stringify(commonName), reasons);
-  return (await signing()).signRequest({ commonName, names: grantedNames(names) }, key);
+  const reasons = [
+    ...fieldFindings('commonName', subjectAttributeProblems(commonName)),
+    ...fieldFindings('key', unsupported),
+  ];
+  if (reasons.length > 0) rejectRequest(JSON.stringify(commonName), reasons);
+  return (await loadSigningModule()).createCsr({ commonName, names: normalizeSubjectNames(names) }, key);
 }

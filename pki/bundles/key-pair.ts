@@ -2,20 +2,27 @@
 import type { KeyObject } from 'node:crypto';
 import { PkiError } from '../errors.js';
 import { readText, readTextIfPresent } from '../files/read-files.js';
-import { privateMode, publicMode, replaceFile, replaceTogether, writeAllNew, writeNew } from '../files/write-files.js';
-import { type FieldFinding, grantedNames, organizationOf, type Request } from '../policy/policy.js';
+import {
+  privateMode,
+  publicMode,
+  replaceFile,
+  replaceFiles,
+  writeNewFile,
+  writeNewFiles,
+} from '../files/write-files.js';
+import { type FieldFinding, type LeafRequest, normalizeSubjectNames, organizationOf } from '../policy/policy.js';
 import { parseCertificates } from '../x509/bundle.js';
 import {
   type AuthorityChain,
   type Certificate,
   intermediatesOf,
-  isKeyOf,
+  isSignedBy,
+  keyMatchesCertificate,
   pemOf,
-  signedBy,
 } from '../x509/certificate.js';
 import { parseCertificateRequest } from '../x509/csr.js';
 import { keyFromPem, keyToPem } from '../x509/keys.js';
-import { profileName, profileOf } from '../x509/profiles.js';
+import { profileName, resolveProfile } from '../x509/profiles.js';
 
 export interface KeyPairPaths {
   readonly certificate: string;
@@ -44,11 +51,11 @@ export const readKeyIfPresent = readTextIfPresent;
 export const readPrivateKey = async (path: string): Promise<KeyObject> => keyFromPem(await readText(path), path);
 
 /** @throws PkiError if a file exists but cannot be read, or has other content */
-export const observeKeyPair = ({ certificate, key }: KeyPairPaths): Promise<ExistingKeyPair> =>
+export const readExistingKeyPair = ({ certificate, key }: KeyPairPaths): Promise<ExistingKeyPair> =>
   observe(certificate, key, (pem) => keyFromPem(pem, key));
 
 /** Like observeKeyPair, for a key that is kept elsewhere: the CSR has its public half. */
-export const observeCertified = (paths: {
+export const readExistingCertificateAndCsr = (paths: {
   readonly certificate: string;
   readonly csr: string;
 }): Promise<ExistingKeyPair> =>
@@ -66,7 +73,7 @@ async function observe(path: string, keyPath: string, keyIn: (text: string) => K
   if (keyText === undefined) return { ...presented, key: 'absent' };
   const key = keyIn(keyText);
   if (certificate === undefined) return { certificate, key: 'alone' };
-  return { ...presented, key: isKeyOf(key, certificate) ? 'matches' : 'differs' };
+  return { ...presented, key: keyMatchesCertificate(key, certificate) ? 'matches' : 'differs' };
 }
 
 /**
@@ -75,7 +82,7 @@ async function observe(path: string, keyPath: string, keyIn: (text: string) => K
  */
 export function keyPairFindings(
   existing: ExistingKeyPair,
-  wanted: Omit<Request, 'days'>,
+  wanted: Omit<LeafRequest, 'days'>,
   authority: AuthorityChain,
   now: Date,
 ): FieldFinding[] {
@@ -93,7 +100,7 @@ export function keyPairFindings(
 
 function trustFindings(certificate: Certificate, ca: Certificate, now: Date): FieldFinding[] {
   const found: FieldFinding[] = [];
-  if (!signedBy(certificate, ca)) found.push({ field: 'authority', reason: `not signed by ${ca.commonName}` });
+  if (!isSignedBy(certificate, ca)) found.push({ field: 'authority', reason: `not signed by ${ca.commonName}` });
   if (now >= certificate.notAfter) {
     found.push({ field: 'validity', reason: `it expired at ${certificate.notAfter.toISOString()}` });
   }
@@ -103,7 +110,7 @@ function trustFindings(certificate: Certificate, ca: Certificate, now: Date): Fi
   return found;
 }
 
-function contentFindings(certificate: Certificate, wanted: Omit<Request, 'days'>): FieldFinding[] {
+function contentFindings(certificate: Certificate, wanted: Omit<LeafRequest, 'days'>): FieldFinding[] {
   const found: FieldFinding[] = [];
   if (certificate.commonName !== wanted.commonName) {
     found.push({ field: 'commonName', reason: `it is ${certificate.commonName}, not ${wanted.commonName}` });
@@ -116,11 +123,11 @@ function contentFindings(certificate: Certificate, wanted: Omit<Request, 'days'>
     });
   }
   const has = new Set(certificate.names.map(({ value }) => value));
-  const wants = new Set(grantedNames(wanted.names).map(({ value }) => value));
+  const wants = new Set(normalizeSubjectNames(wanted.names).map(({ value }) => value));
   for (const name of wants) if (!has.has(name)) found.push({ field: 'names', reason: `${name} is missing` });
   const surplus = [...[...has].filter((name) => !wants.has(name)), ...certificate.otherNames];
   for (const name of surplus) found.push({ field: 'names', reason: `${name} is not wanted` });
-  const usages = profileOf(wanted.profile).extendedUsages;
+  const usages = resolveProfile(wanted.profile).extendedUsages;
   if (usages.toSorted().join() !== certificate.extendedUsages.toSorted().join()) {
     found.push({
       field: 'usages',
@@ -140,7 +147,7 @@ const presence = (organization: string | undefined): string =>
  */
 export async function writeKeyPair(paths: KeyPairPaths, { keyPem, chainPem }: KeyPair): Promise<void> {
   try {
-    await writeNew(paths.key, keyPem, privateMode);
+    await writeNewFile(paths.key, keyPem, privateMode);
   } catch (error) {
     if (!(error instanceof PkiError) || error.code !== 'file-exists') throw error;
     if (!(await isSameKey(paths.key, keyPem))) throw error;
@@ -154,7 +161,7 @@ export async function writeKeyPair(paths: KeyPairPaths, { keyPem, chainPem }: Ke
  * reads both for every handshake, and could reject one.
  */
 export const replaceKeyPair = (paths: KeyPairPaths, { keyPem, chainPem }: KeyPair): Promise<void> =>
-  replaceTogether([
+  replaceFiles([
     { path: paths.key, content: keyPem, mode: privateMode },
     { path: paths.certificate, content: chainPem, mode: publicMode },
   ]);
@@ -170,17 +177,17 @@ export async function writeNewCertificate(
 ): Promise<void> {
   const { certificate, key } = paths;
   const published = { path: certificate, content: chainPem, mode: publicMode };
-  if (key === undefined || keyPem === undefined) return writeAllNew([published]);
-  return writeAllNew([{ path: key, content: keyPem, mode: privateMode }, published]);
+  if (key === undefined || keyPem === undefined) return writeNewFiles([published]);
+  return writeNewFiles([{ path: key, content: keyPem, mode: privateMode }, published]);
 }
 
 /** Like writeNewCertificate, for a key and its CSR. */
-export const writeRequest = (
+export const writeKeyAndCsr = (
   paths: { readonly key: string; readonly csr: string },
   keyPem: string,
   csrPem: string,
 ): Promise<void> =>
-  writeAllNew([
+  writeNewFiles([
     { path: paths.key, content: keyPem, mode: privateMode },
     { path: paths.csr, content: csrPem, mode: publicMode },
   ]);

@@ -3,7 +3,7 @@
 import { createCipheriv, createHash, randomBytes } from 'node:crypto';
 
 /** As in files of `openssl pkcs12 -legacy`. */
-export const legacyRounds = 2048;
+export const legacyKdfIterations = 2048;
 
 const blockOctets = 64;
 const purposes = { key: 1, iv: 2 } as const;
@@ -31,7 +31,7 @@ function derived(purpose: number, password: Buffer, salt: Buffer): Buffer {
 
 function hashed(purpose: number, input: Buffer): Buffer {
   let hash = Buffer.concat([Buffer.alloc(blockOctets, purpose), input]);
-  for (let round = 0; round < legacyRounds; round += 1) hash = createHash('sha1').update(hash).digest();
+  for (let round = 0; round < legacyKdfIterations; round += 1) hash = createHash('sha1').update(hash).digest();
   return hash;
 }
 

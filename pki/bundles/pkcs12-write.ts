@@ -20,8 +20,8 @@ import {
   SafeContents,
 } from 'pkijs';
 import type { Bundle } from '../x509/bundle.js';
-import { type Certificate, openCertificate } from '../x509/certificate.js';
-import { encryptLegacy, legacyRounds } from './pkcs12-legacy.js';
+import { type Certificate, toX509Certificate } from '../x509/certificate.js';
+import { encryptLegacy, legacyKdfIterations } from './pkcs12-legacy.js';
 
 export interface Pkcs12Options {
   readonly bundle: Bundle & { readonly keyPem: string };
@@ -106,7 +106,7 @@ async function sealedLegacy(
 ): Promise<Buffer> {
   const encrypt = (content: Uint8Array) => {
     const { salt, encrypted } = encryptLegacy(content, password);
-    const parameters = [new OctetString({ valueHex: own(salt) }), new Integer({ value: legacyRounds })];
+    const parameters = [new OctetString({ valueHex: own(salt) }), new Integer({ value: legacyKdfIterations })];
     return {
       algorithm: new AlgorithmIdentifier({
         algorithmId: oids.sha1And3Des,
@@ -138,7 +138,7 @@ async function sealedLegacy(
       }),
     ],
   });
-  return sealed(safe, { password: own(Buffer.from(password)), iterationCount: legacyRounds }, 'SHA-1');
+  return sealed(safe, { password: own(Buffer.from(password)), iterationCount: legacyKdfIterations }, 'SHA-1');
 }
 
 const encryptionOf = (password: string, iterationCount: number) => ({
@@ -156,7 +156,7 @@ const shroud = (keyPem: string): PKCS8ShroudedKeyBag =>
     parsedValue: PrivateKeyInfo.fromBER(own(createPrivateKey(keyPem).export({ type: 'pkcs8', format: 'der' }))),
   });
 
-const rawOf = ({ pem }: Certificate): Buffer => openCertificate(pem, 'the certificate').raw;
+const rawOf = ({ pem }: Certificate): Buffer => toX509Certificate(pem, 'the certificate').raw;
 
 const certBag = (certificate: Certificate, bagAttributes?: Attribute[]): SafeBag =>
   new SafeBag({

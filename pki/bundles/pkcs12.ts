@@ -23,13 +23,13 @@ export function pkcs12PasswordProblem(password: string): string | undefined {
  * Contains the key, its certificate, the intermediates and the CA. Uses AES-256-CBC with PBKDF2 and HMAC-SHA256, and a
  * MAC with SHA-256, both with 250,000 rounds: .NET refuses more than 300,000 each or 1,000,000 in all. With `isLegacy`, 3DES and SHA-1. Loads pkijs.
  */
-export async function makePkcs12(options: Pkcs12Options): Promise<Buffer> {
+export async function createPkcs12(options: Pkcs12Options): Promise<Buffer> {
   const { writePkcs12 } = await import('./pkcs12-write.js');
   return writePkcs12(options);
 }
 
 /** Contains trusted certificates without a key, each under its common name, as Java expects them. Loads pkijs. */
-export async function makeTruststore(options: TruststoreOptions): Promise<Buffer> {
+export async function createTruststore(options: TruststoreOptions): Promise<Buffer> {
   const { writeTruststore } = await import('./pkcs12-write.js');
   return writeTruststore(options);
 }

@@ -1,23 +1,23 @@
 // Writes several related files: all or none, and without replacing existing ones unless asked to.
 import { createPublicKey } from 'node:crypto';
 import { PkiError } from '../errors.js';
-import { isTaken, readBytes } from '../files/read-files.js';
-import { privateMode, publicMode, replaceFile, writeAllNew } from '../files/write-files.js';
+import { pathExists, readBytes } from '../files/read-files.js';
+import { privateMode, publicMode, replaceFile, writeNewFiles } from '../files/write-files.js';
 import { keyFromPem, publicKeyDer } from '../x509/keys.js';
 
-export interface PlacedFile {
+export interface OutputFile {
   readonly path: string;
   readonly content: string | Uint8Array;
   /** Whether only its owner may read the file. */
   readonly secret: boolean;
 }
 
-export interface PlaceOptions {
+export interface WriteOutputOptions {
   /** Whether to replace existing files. Another private key is never replaced. */
   readonly replace: boolean;
 }
 
-const modeOf = ({ secret }: PlacedFile): number => (secret ? privateMode : publicMode);
+const modeOf = ({ secret }: OutputFile): number => (secret ? privateMode : publicMode);
 
 /**
  * Writes all files. Without `replace`, fails before writing if anything exists at one of the paths, including a
@@ -25,37 +25,37 @@ const modeOf = ({ secret }: PlacedFile): number => (secret ? privateMode : publi
  * before it are removed again. With `replace`, symbolic links are replaced, not followed.
  * @throws PkiError `file-exists` with all existing paths, or a file error
  */
-export async function placeFiles(files: readonly PlacedFile[], { replace }: PlaceOptions): Promise<void> {
+export async function writeOutputFiles(files: readonly OutputFile[], { replace }: WriteOutputOptions): Promise<void> {
   if (replace) {
     await refuseOtherKeys(files);
     for (const file of files) await replaceFile(file.path, file.content, modeOf(file));
     return;
   }
   const missing = await refuseExistingFiles(files);
-  await writeAllNew(missing.map((file) => ({ ...file, mode: modeOf(file) })));
+  await writeNewFiles(missing.map((file) => ({ ...file, mode: modeOf(file) })));
 }
 
 /**
  * @returns the files that still have to be written. Public files that exist with the same content, such as the CA
  * exported earlier, do not.
  */
-async function refuseExistingFiles(files: readonly PlacedFile[]): Promise<PlacedFile[]> {
+async function refuseExistingFiles(files: readonly OutputFile[]): Promise<OutputFile[]> {
   const same = await whichOf(files, isThere);
   const missing = files.filter(({ path }) => !same.includes(path));
-  const taken = await whichOf(missing, ({ path }) => isTaken(path));
+  const taken = await whichOf(missing, ({ path }) => pathExists(path));
   if (taken.length === 0) return missing;
   const hint = 'move the existing files away, choose another folder with --out, or replace them with --force';
   throw exists(taken, 'already there, and not overwritten', hint);
 }
 
-async function refuseOtherKeys(files: readonly PlacedFile[]): Promise<void> {
+async function refuseOtherKeys(files: readonly OutputFile[]): Promise<void> {
   const precious = await whichOf(files, isOtherKey);
   if (precious.length === 0) return;
   const hint = 'the key may be the only copy: move it away yourself, or choose another folder with --out';
   throw exists(precious, 'another private key, which is never replaced', hint);
 }
 
-async function whichOf(files: readonly PlacedFile[], is: (file: PlacedFile) => Promise<boolean>): Promise<string[]> {
+async function whichOf(files: readonly OutputFile[], is: (file: OutputFile) => Promise<boolean>): Promise<string[]> {
   const answers = await Promise.all(files.map(is));
   return files.filter((_, index) => answers[index]).map(({ path }) => path);
 }
@@ -64,7 +64,7 @@ const exists = (paths: readonly string[], why: string, hint: string): PkiError =
   new PkiError('file-exists', `${paths.join(', ')} ${paths.length === 1 ? 'is' : 'are'} ${why}`, { paths, hint });
 
 /** Not for secret files, whose mode would also have to match. */
-async function isThere({ path, content, secret }: PlacedFile): Promise<boolean> {
+async function isThere({ path, content, secret }: OutputFile): Promise<boolean> {
   if (secret) return false;
   const there = await readBytes(path, content.length).catch(() => undefined);
   return there?.equals(Buffer.from(content)) === true;
@@ -73,7 +73,7 @@ async function isThere({ path, content, secret }: PlacedFile): Promise<boolean> 
 const keySizeMax = 65_536;
 
 /** Whether a file has a private key that the new content does not have. An encrypted key counts as a different one. */
-async function isOtherKey({ path, content }: PlacedFile): Promise<boolean> {
+async function isOtherKey({ path, content }: OutputFile): Promise<boolean> {
   const there = await readBytes(path, keySizeMax).catch(() => undefined);
   if (there === undefined || !/-----BEGIN [A-Z ]*PRIVATE KEY-----/.test(there.toString('latin1'))) return false;
   const [old, next] = [there.toString('utf8'), content.toString()].map(publicHalf);

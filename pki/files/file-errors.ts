@@ -29,7 +29,11 @@ const explanations: Readonly<Record<string, readonly [code: PkiErrorCode, what: 
 /**
  * Runs `work`, and converts Node's errors to a PkiError with an explanation and the path. A PkiError passes unchanged.
  */
-export async function guarded<Result>(action: string, path: string, work: () => Promise<Result>): Promise<Result> {
+export async function withFileErrors<Result>(
+  action: string,
+  path: string,
+  work: () => Promise<Result>,
+): Promise<Result> {
   try {
     return await work();
   } catch (cause) {
@@ -40,7 +44,7 @@ export async function guarded<Result>(action: string, path: string, work: () => 
   }
 }
 
-export async function unlessMissing<Result>(work: Promise<Result>): Promise<Result | undefined> {
+export async function ignoreMissing<Result>(work: Promise<Result>): Promise<Result | undefined> {
   try {
     return await work;
   } catch (error) {

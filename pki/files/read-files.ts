@@ -2,7 +2,7 @@ import { closeSync, lstatSync, openSync, readSync, type Stats, statSync } from '
 import { type FileHandle, open, readdir, realpath, statfs } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { PkiError } from '../errors.js';
-import { guarded, unlessMissing } from './file-errors.js';
+import { ignoreMissing, withFileErrors } from './file-errors.js';
 import { isTemporary } from './temporary-files.js';
 import { decodeText } from './text.js';
 
@@ -40,7 +40,7 @@ function pipeRefused(path: string): PkiError {
  * to look at the files of 10,000 users.
  */
 export const readBytes = (path: string, bytesMax: number): Promise<Buffer> =>
-  guarded('read', path, async () => {
+  withFileErrors('read', path, async () => {
     const found = statSync(path);
     if (found.isFIFO() && !shellPipes.test(path)) throw pipeRefused(path);
     if (found.isFile() && found.size > 0) return readSized(path, Math.min(found.size, bytesMax) + 1);
@@ -73,8 +73,8 @@ async function readStream(file: FileHandle, bytesMax: number): Promise<Buffer> {
 }
 
 /** Reads at most `length` bytes of a file, starting at `at`. */
-export const readPart = (path: string, at: number, length: number): Promise<Buffer> =>
-  guarded('read', path, async () => {
+export const readByteRange = (path: string, at: number, length: number): Promise<Buffer> =>
+  withFileErrors('read', path, async () => {
     const file = await open(path, 'r');
     try {
       const { buffer, bytesRead } = await file.read(Buffer.alloc(length), 0, length, at);
@@ -86,7 +86,7 @@ export const readPart = (path: string, at: number, length: number): Promise<Buff
 
 /** What exists at `path`, or where its link leads. */
 const fileAt = (path: string): Promise<Stats | undefined> =>
-  guarded('look at', path, async () => statSync(path, { throwIfNoEntry: false }));
+  withFileErrors('look at', path, async () => statSync(path, { throwIfNoEntry: false }));
 
 /** The size in bytes. Undefined if nothing exists at `path`. */
 export const sizeOf = async (path: string): Promise<number | undefined> => (await fileAt(path))?.size;
@@ -95,30 +95,30 @@ export const sizeOf = async (path: string): Promise<number | undefined> => (awai
 export const changeTimeOf = async (path: string): Promise<number | undefined> => (await fileAt(path))?.ctimeMs;
 
 /** Identifies a file, whatever its name. Undefined if nothing exists at `path`. */
-export async function identityOf(path: string): Promise<string | undefined> {
+export async function fileIdOf(path: string): Promise<string | undefined> {
   const file = await fileAt(path);
   return file === undefined ? undefined : `${file.dev}:${file.ino}`;
 }
 
 /** The path with all symbolic links resolved. */
-export const realPath = (path: string): Promise<string> => guarded('look at', path, () => realpath(path));
+export const realPath = (path: string): Promise<string> => withFileErrors('look at', path, () => realpath(path));
 
 /** The free space on the file system of `path`. */
-export const freeBytesBeside = (path: string): Promise<number> =>
-  guarded('look at', dirname(path), async () => {
+export const freeDiskBytes = (path: string): Promise<number> =>
+  withFileErrors('look at', dirname(path), async () => {
     const { bavail, bsize } = await statfs(dirname(path));
     return bavail * bsize;
   });
 
 /** Whether anything exists at `path`, including a dangling symbolic link. */
-export const isTaken = (path: string): Promise<boolean> =>
-  guarded('look at', path, async () => lstatSync(path, { throwIfNoEntry: false }) !== undefined);
+export const pathExists = (path: string): Promise<boolean> =>
+  withFileErrors('look at', path, async () => lstatSync(path, { throwIfNoEntry: false }) !== undefined);
 
 export const isLink = (path: string): Promise<boolean> =>
-  guarded('look at', path, async () => lstatSync(path).isSymbolicLink());
+  withFileErrors('look at', path, async () => lstatSync(path).isSymbolicLink());
 
 export const readTextIfPresent = (path: string, limit?: SizeLimit): Promise<string | undefined> =>
-  unlessMissing(readText(path, limit));
+  ignoreMissing(readText(path, limit));
 
 /** The permission bits. Undefined if nothing exists at `path`. */
 export async function modeOf(path: string): Promise<number | undefined> {
@@ -130,10 +130,10 @@ export async function modeOf(path: string): Promise<number | undefined> {
 export const isFolder = async (path: string): Promise<boolean> => (await fileAt(path))?.isDirectory() === true;
 
 /** Whether `path` is, or links to, something other than a file: a folder, a device or a pipe. */
-export const isSpecial = async (path: string): Promise<boolean> => (await fileAt(path))?.isFile() === false;
+export const isNonRegularFile = async (path: string): Promise<boolean> => (await fileAt(path))?.isFile() === false;
 
 /** The names in a folder. Empty if there is no folder. Omits temporary files of interrupted runs. */
 export async function listFolder(path: string): Promise<string[]> {
-  const names = (await unlessMissing(guarded('list', path, () => readdir(path)))) ?? [];
+  const names = (await ignoreMissing(withFileErrors('list', path, () => readdir(path)))) ?? [];
   return names.filter((name) => !isTemporary(name));
 }

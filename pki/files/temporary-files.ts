@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { readdir, rm } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { errnoOf, guarded, unlessMissing } from './file-errors.js';
+import { errnoOf, ignoreMissing, withFileErrors } from './file-errors.js';
 
 // A file is first written under a temporary name. What killed processes leave is swept by later ones.
 
@@ -19,9 +19,9 @@ export const temporaryName = (path: string): string =>
  * Removes temporary files that killed processes left in a folder, and returns their number. Files of running processes
  * stay, and so do those that this user may not remove: they do no harm.
  */
-export async function sweepFolder(path: string): Promise<number> {
+export async function removeStaleTempFiles(path: string): Promise<number> {
   let swept = 0;
-  for (const name of (await unlessMissing(guarded('list', path, () => readdir(path)))) ?? []) {
+  for (const name of (await ignoreMissing(withFileErrors('list', path, () => readdir(path)))) ?? []) {
     const [, pid] = temporary.exec(name) ?? [];
     if (pid === undefined || isRunning(Number(pid))) continue;
     swept += await rm(join(path, name), { recursive: true, force: true }).then(
@@ -38,11 +38,11 @@ const swept = new Set<string>();
  * Sweeps a folder before this process writes to it for the first time. Files of earlier runs exist by then, and a sweep
  * takes longer the more files there are.
  */
-export async function sweepOnce(path: string): Promise<void> {
+export async function removeStaleTempFilesOnce(path: string): Promise<void> {
   const run = `${process.pid} ${path}`;
   if (swept.has(run)) return;
   swept.add(run);
-  await sweepFolder(path);
+  await removeStaleTempFiles(path);
 }
 
 function isRunning(pid: number): boolean {

@@ -10,7 +10,7 @@ const utf16Of = (bytes: Buffer): 'utf-16le' | 'utf-16be' | undefined =>
   utf16Marks[bytes.toString('hex', 0, 2) as keyof typeof utf16Marks];
 
 /** Whether the text has the byte-order mark of UTF-16. etcd only accepts such text in its YAML. */
-export const isMarkedUtf16 = (bytes: Buffer): boolean => utf16Of(bytes) !== undefined;
+export const hasUtf16Bom = (bytes: Buffer): boolean => utf16Of(bytes) !== undefined;
 
 /**
  * Decodes the content of a text file, without its byte-order mark.
@@ -79,7 +79,7 @@ function unreadable(where: string, what: string, encoding: string, cause?: unkno
  * Invisible characters: control, format and unassigned ones, also those that reverse the direction of text. Not the joiners
  * that Arabic and Indic scripts have between letters, as in ශ්‍රී: they follow an Arabic letter or a mark of the script itself.
  */
-export const unseen =
+export const invisibleCharacters =
   /(?<!\p{Script=Arabic}\p{M}*|(?!\p{Script=Inherited})\p{M})[\u200c\u200d]|(?![\u200c\u200d])[\p{C}\p{Zl}\p{Zp}]/gu;
 
 const lengthMax = 80;
@@ -90,7 +90,7 @@ const lengthMax = 80;
  */
 export function quote(text: string): string {
   const cut = text.length > lengthMax ? `${text.slice(0, lengthMax - 1)}…` : text;
-  return JSON.stringify(cut).replace(unseen, (character) => {
+  return JSON.stringify(cut).replace(invisibleCharacters, (character) => {
     const code = character.codePointAt(0) ?? 0;
     return `\\u{${code.toString(16)}}`;
   });

@@ -14,9 +14,9 @@ import {
 import { appendFile, mkdir, rename, rm, unlink, writeFile } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { PkiError } from '../errors.js';
-import { errnoOf, guarded } from './file-errors.js';
-import { isFolder, isSpecial, readBytes } from './read-files.js';
-import { sweepFolder, sweepOnce, temporaryName } from './temporary-files.js';
+import { errnoOf, withFileErrors } from './file-errors.js';
+import { isFolder, isNonRegularFile, readBytes } from './read-files.js';
+import { removeStaleTempFiles, removeStaleTempFilesOnce, temporaryName } from './temporary-files.js';
 
 export const privateMode = 0o600;
 export const publicMode = 0o644;
@@ -34,7 +34,7 @@ interface PathFile extends Omit<NewFile, 'name'> {
 
 /** Sets the permission bits of what is at `path`. */
 export const setMode = (path: string, mode: number): Promise<void> =>
-  guarded('set the permissions of', path, async () => chmodSync(path, mode));
+  withFileErrors('set the permissions of', path, async () => chmodSync(path, mode));
 
 /**
  * Like mkdir -p, but with the system's error. Node's recursive mkdir reports another error on a read-only file system,
@@ -66,8 +66,8 @@ async function makeOne(path: string): Promise<string | undefined> {
 }
 
 /** Creates a folder (0700) and its missing parents. Returns once they are durable. */
-export const makeFolder = (path: string): Promise<void> =>
-  guarded('create the folder', path, async () => {
+export const ensureFolder = (path: string): Promise<void> =>
+  withFileErrors('create the folder', path, async () => {
     const first = await makeFolders(resolve(path));
     if (first === undefined) return;
     for (let made = resolve(path); made.length >= first.length; made = dirname(made)) await syncFolder(dirname(made));
@@ -78,7 +78,7 @@ export const makeFolder = (path: string): Promise<void> =>
  * link.
  * @throws PkiError `file-exists`
  */
-export async function writeNew(path: string, content: string | Uint8Array, mode: number): Promise<void> {
+export async function writeNewFile(path: string, content: string | Uint8Array, mode: number): Promise<void> {
   await viaTemporary([{ path, content, mode }], (temporaryPath) => {
     linkSync(temporaryPath, path);
     unlinkSync(temporaryPath);
@@ -91,7 +91,7 @@ export async function writeNew(path: string, content: string | Uint8Array, mode:
  * @throws PkiError `file-exists` for a device or a pipe, such as /dev/null
  */
 export async function replaceFile(path: string, content: string | Uint8Array, mode: number): Promise<void> {
-  if (await isSpecial(path)) {
+  if (await isNonRegularFile(path)) {
     const hint = 'use the path of a regular file';
     throw new PkiError('file-exists', `${path} is not a regular file and is not replaced`, { path, hint });
   }
@@ -99,17 +99,17 @@ export async function replaceFile(path: string, content: string | Uint8Array, mo
 }
 
 export const removeIfPresent = (path: string): Promise<void> =>
-  guarded('remove', path, () => rm(path, { force: true }));
+  withFileErrors('remove', path, () => rm(path, { force: true }));
 
 /** Replaces several files of one folder, in the given order. */
-export const replaceTogether = (files: readonly [PathFile, ...PathFile[]]): Promise<void> =>
+export const replaceFiles = (files: readonly [PathFile, ...PathFile[]]): Promise<void> =>
   viaTemporary(files, renameSync);
 
 /** Creates all of these files. If one cannot be written, those before it are removed again. */
-export async function writeAllNew(files: readonly PathFile[]): Promise<void> {
+export async function writeNewFiles(files: readonly PathFile[]): Promise<void> {
   for (const [at, { path, content, mode }] of files.entries()) {
     try {
-      await writeNew(path, content, mode);
+      await writeNewFile(path, content, mode);
     } catch (error) {
       // An existing file is another run's, even with the same content. After other errors, this run's may be there.
       const existed = error instanceof PkiError && error.code === 'file-exists';
@@ -124,7 +124,7 @@ async function removeIfWritten({ path, content }: PathFile): Promise<void> {
   if ((await readBytes(path, bytes.length)).equals(bytes)) await removeFile(path);
 }
 
-const removeFile = (path: string): Promise<void> => guarded('remove', path, () => unlink(path));
+const removeFile = (path: string): Promise<void> => withFileErrors('remove', path, () => unlink(path));
 
 /**
  * Creates a folder with all of `files` in one step: moves a complete folder into place with rename(2), which fails
@@ -132,15 +132,15 @@ const removeFile = (path: string): Promise<void> => guarded('remove', path, () =
  * further files.
  * @throws PkiError `file-exists`
  */
-export async function createFolder(
+export async function createFolderWithFiles(
   path: string,
   files: readonly NewFile[],
   more: (staging: string) => Promise<void> = async () => {},
 ): Promise<void> {
-  await makeFolder(dirname(path));
-  await sweepFolder(dirname(path));
+  await ensureFolder(dirname(path));
+  await removeStaleTempFiles(dirname(path));
   const staging = temporaryName(path);
-  await guarded('create', path, async () => {
+  await withFileErrors('create', path, async () => {
     try {
       await mkdir(staging, { mode: folderMode });
       for (const { name, content, mode } of files) await writeWhole(join(staging, name), content, mode);
@@ -168,11 +168,11 @@ function atFinalPath(error: unknown, staging: string, path: string): unknown {
 
 /** Appends zeros to a file. */
 export const appendZeros = (path: string, count: number): Promise<void> =>
-  guarded('write', path, () => appendFile(path, Buffer.alloc(count)));
+  withFileErrors('write', path, () => appendFile(path, Buffer.alloc(count)));
 
 /** @throws PkiError if a file of `count` bytes does not fit in the folder of `path` */
-export const checkRoom = (path: string, count: number): Promise<void> =>
-  guarded('write', path, async () => {
+export const checkFreeSpace = (path: string, count: number): Promise<void> =>
+  withFileErrors('write', path, async () => {
     const probe = temporaryName(path);
     try {
       await writeFile(probe, Buffer.alloc(count), { flag: 'wx', mode: privateMode });
@@ -190,10 +190,10 @@ async function viaTemporary(
   place: (temporaryPath: string, path: string) => void,
 ): Promise<void> {
   const folder = dirname(files[0].path);
-  await makeFolder(folder);
-  await sweepOnce(folder);
+  await ensureFolder(folder);
+  await removeStaleTempFilesOnce(folder);
   const staged = files.map((file) => ({ ...file, temporaryPath: temporaryName(file.path) }));
-  await guarded('write', files[0].path, async () => {
+  await withFileErrors('write', files[0].path, async () => {
     try {
       for (const { temporaryPath, content, mode } of staged) await writeWhole(temporaryPath, content, mode);
       if (files.length > 1) await syncFolder(folder);

@@ -32,7 +32,7 @@ export interface RevocationEntry {
 /**
  * A serial that was reserved, but for which no certificate was recorded: the process was stopped, or is still running.
  */
-export interface Reservation {
+export interface SerialReservation {
   readonly serial: string;
   readonly at: string;
   readonly by: string;
@@ -60,12 +60,13 @@ export function encodeEntry({ serial: _, revocation: __, ...entry }: LedgerEntry
 /** @throws PkiError `ledger-damaged` */
 export function decodeEntry(serial: string, row: Buffer, path: string): LedgerEntry {
   const entry = parseRow(row.length < 4 ? row : row.subarray(4, 4 + row.readUInt32BE()));
-  if (entry === undefined) throw ledgerDamaged(path, `its entry for serial ${serial} is unreadable`);
+  if (entry === undefined) throw ledgerDamagedError(path, `its entry for serial ${serial} is unreadable`);
   return { serial, ...entry };
 }
 
 /** The certificate in a row, in DER. Empty if it is not known. */
-export const derOf = (row: Buffer): Buffer => (row.length < 4 ? row : row.subarray(4 + row.readUInt32BE()));
+export const certificateDerFromRow = (row: Buffer): Buffer =>
+  row.length < 4 ? row : row.subarray(4 + row.readUInt32BE());
 
 function parseRow(json: Buffer): Omit<LedgerEntry, 'serial'> | undefined {
   const value = parseJson(json.toString());
@@ -87,7 +88,7 @@ function isEntry(value: unknown): value is Omit<LedgerEntry, 'serial'> {
   return Array.isArray(names) && texts.every((field) => typeof field === 'string');
 }
 
-export function ledgerDamaged(path: string, what: string, cause?: unknown): PkiError {
+export function ledgerDamagedError(path: string, what: string, cause?: unknown): PkiError {
   const hint = 'restore the ledger from a backup: without it, serials could be used twice';
   return new PkiError('ledger-damaged', `the ledger ${path} is damaged: ${what}`, { path, hint, cause });
 }

@@ -3,30 +3,30 @@
 
 import type { Database, Key, RootDatabase } from 'lmdb';
 import { PkiError } from '../errors.js';
-import { identityOf, readPart, realPath, sizeOf } from '../files/read-files.js';
-import { appendZeros, checkRoom, privateMode, writeNew } from '../files/write-files.js';
-import { ledgerDamaged } from './entry.js';
-import { FileSpace, orLedgerError, pagesEach } from './room.js';
+import { fileIdOf, readByteRange, realPath, sizeOf } from '../files/read-files.js';
+import { appendZeros, checkFreeSpace, privateMode, writeNewFile } from '../files/write-files.js';
+import { ledgerDamagedError } from './entry.js';
+import { FileSpace, maxPagesPerCertificate, withLedgerErrors } from './room.js';
 
-export type Rows = Database<Buffer, Key>;
-export type Texts = Database<unknown, Key>;
+export type BinaryTable = Database<Buffer, Key>;
+export type JsonTable = Database<unknown, Key>;
 
 /** The tables of an open ledger. */
 export interface LedgerTables {
   readonly path: string;
   readonly root: RootDatabase;
   /** serial -> row of ledger-entry, in the order of issue, since serials start with the time */
-  readonly entries: Rows;
+  readonly entries: BinaryTable;
   /** [subject, serial] */
-  readonly subjects: Rows;
+  readonly subjects: BinaryTable;
   /** [profile, notAfter in ms, serial] */
-  readonly profiles: Rows;
+  readonly profiles: BinaryTable;
   /** serial -> Reservation without its serial */
-  readonly reserved: Texts;
+  readonly reserved: JsonTable;
   /** serial -> RevocationEntry */
-  readonly revoked: Texts;
+  readonly revoked: JsonTable;
   /** `format`, `list` */
-  readonly about: Texts;
+  readonly about: JsonTable;
   readonly room: FileSpace;
 }
 
@@ -34,7 +34,7 @@ export interface LedgerTables {
 const mapBytes = 4 * 1024 ** 3;
 const tablesMax = 16;
 /** Always in `reserved`: LMDB leaves pages of the file unwritten when a table is emptied and filled again. */
-export const neverReserved = '-';
+export const placeholderSerial = '-';
 /** The version of the row format. */
 const format = 1;
 
@@ -67,7 +67,7 @@ export async function closeTables(tables: LedgerTables): Promise<void> {
 }
 
 async function openShared(givenPath: string, create: boolean): Promise<LedgerTables> {
-  const known = shared.get((await identityOf(givenPath)) ?? '');
+  const known = shared.get((await fileIdOf(givenPath)) ?? '');
   if (known !== undefined) {
     known.users += 1;
     return known.tables;
@@ -75,7 +75,7 @@ async function openShared(givenPath: string, create: boolean): Promise<LedgerTab
   // Resolve links: LMDB's lock beside a symbolic link would not lock out processes that use the real path.
   const path = create ? givenPath : await realPath(givenPath);
   const tables = await openFile(path, create);
-  shared.set((await identityOf(path)) ?? path, { tables, users: 1 });
+  shared.set((await fileIdOf(path)) ?? path, { tables, users: 1 });
   return tables;
 }
 
@@ -84,12 +84,12 @@ const beginningBytes = 512 * 1024;
 
 async function openFile(path: string, create: boolean): Promise<LedgerTables> {
   const begins = create && ((await sizeOf(path)) ?? 0) === 0;
-  if (begins) await checkRoom(path, beginningBytes);
+  if (begins) await checkFreeSpace(path, beginningBytes);
   const short = begins ? 0 : await missingBytes(path);
   if (short > 0) await appendZeros(path, short);
   await placeLock(path);
   const { open } = await import('lmdb');
-  const root = await orLedgerError('open', path, async () =>
+  const root = await withLedgerErrors('open', path, async () =>
     open({
       path,
       ...{ noSubdir: true, maxDbs: tablesMax, mapSize: mapBytes, permissionsMode: privateMode },
@@ -100,8 +100,8 @@ async function openFile(path: string, create: boolean): Promise<LedgerTables> {
   try {
     const room = new FileSpace(path, root);
     // Reading needs no space.
-    if (create) await room.reserve(pagesEach);
-    return await orLedgerError(create ? 'write' : 'read', path, () =>
+    if (create) await room.reserve(maxPagesPerCertificate);
+    return await withLedgerErrors(create ? 'write' : 'read', path, () =>
       readTables({ path, root, room }, create, short > 0),
     );
   } catch (error) {
@@ -116,8 +116,8 @@ async function readTables(file: LedgerFile, create: boolean, filledUp: boolean):
   const { path, root } = file;
   // Readers of killed processes would prevent the reuse of pages.
   root.readerCheck();
-  const rows = (name: string): Rows => root.openDB<Buffer, Key>(name, { encoding: 'binary' });
-  const texts = (name: string): Texts => root.openDB<unknown, Key>(name, { encoding: 'json' });
+  const rows = (name: string): BinaryTable => root.openDB<Buffer, Key>(name, { encoding: 'binary' });
+  const texts = (name: string): JsonTable => root.openDB<unknown, Key>(name, { encoding: 'json' });
   const tables = {
     ...{ ...file, entries: rows('entries'), subjects: rows('subjects'), profiles: rows('profiles') },
     ...{ reserved: texts('reserved'), revoked: texts('revoked'), about: texts('about') },
@@ -126,11 +126,11 @@ async function readTables(file: LedgerFile, create: boolean, filledUp: boolean):
     await root.transaction(() => {
       if (tables.about.doesExist('format')) return;
       tables.about.put('format', format);
-      tables.reserved.put(neverReserved, {});
+      tables.reserved.put(placeholderSerial, {});
     });
   }
   const found = tables.about.get('format');
-  if (found !== format) throw ledgerDamaged(path, `its format is ${found}, but this version reads ${format}`);
+  if (found !== format) throw ledgerDamagedError(path, `its format is ${found}, but this version reads ${format}`);
   if (filledUp) walk(tables);
   return tables;
 }
@@ -142,7 +142,7 @@ async function readTables(file: LedgerFile, create: boolean, filledUp: boolean):
 async function placeLock(path: string): Promise<void> {
   if ((await sizeOf(lockOf(path))) !== undefined) return;
   try {
-    await writeNew(lockOf(path), Buffer.alloc(lockBytes), privateMode);
+    await writeNewFile(lockOf(path), Buffer.alloc(lockBytes), privateMode);
   } catch (error) {
     if (!(error instanceof PkiError && error.code === 'file-exists')) throw error;
   }
@@ -158,7 +158,7 @@ function walk({ path, root, about, entries, subjects, profiles, reserved, revoke
       if (found !== entryCount) throw new Error(`${found} of ${entryCount} rows`);
     }
   } catch (cause) {
-    throw ledgerDamaged(path, 'its end is missing', cause);
+    throw ledgerDamagedError(path, 'its end is missing', cause);
   }
 }
 
@@ -188,14 +188,14 @@ async function missingBytes(path: string): Promise<number> {
 }
 
 async function readMeta(path: string, at: number) {
-  const page = await readPart(path, at, metaBytes);
-  if (page.length < metaBytes) throw ledgerDamaged(path, 'it is truncated within its first pages');
+  const page = await readByteRange(path, at, metaBytes);
+  if (page.length < metaBytes) throw ledgerDamagedError(path, 'it is truncated within its first pages');
   const body = page.subarray(meta.headerBytes);
   if (body.readUInt32LE(0) !== meta.magic || body.readUInt16LE(4) !== meta.version)
-    throw ledgerDamaged(path, 'it is not an LMDB file of this version');
+    throw ledgerDamagedError(path, 'it is not an LMDB file of this version');
   const pageSize = body.readUInt32LE(meta.pageSizeAt);
   const known = pageSize >= 512 && pageSize <= 65536 && (pageSize & (pageSize - 1)) === 0;
-  if (!known) throw ledgerDamaged(path, `its page size is ${pageSize} bytes`);
+  if (!known) throw ledgerDamagedError(path, `its page size is ${pageSize} bytes`);
   const number = (offset: number): number => Number(body.readBigUInt64LE(offset));
   return { pageSize, lastPage: number(meta.lastPageAt), transaction: number(meta.transactionAt) };
 }

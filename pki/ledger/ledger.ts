@@ -6,21 +6,27 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { PkiError } from '../errors.js';
 import { toPem } from '../x509/pem.js';
 import type { RevocationReason } from '../x509/revocation-reasons.js';
-import { derOf, encodeEntry, type LedgerEntry, type Reservation, type RevocationEntry } from './entry.js';
-import { closeTables, type LedgerTables, neverReserved, openTables } from './file.js';
-import { entryOf, type LedgerQuery, select } from './query.js';
 import {
-  beginList,
-  endList,
-  type ListOptions,
-  type ListState,
-  listStateOf,
-  type NextList,
-  putListState,
+  certificateDerFromRow,
+  encodeEntry,
+  type LedgerEntry,
+  type RevocationEntry,
+  type SerialReservation,
+} from './entry.js';
+import { closeTables, type LedgerTables, openTables, placeholderSerial } from './file.js';
+import { findLedgerEntry, type LedgerQuery, queryLedger } from './query.js';
+import {
+  beginCrl,
+  type CrlOptions,
+  type CrlState,
+  type CrlValidity,
+  commitCrl,
+  type PendingCrl,
+  readCrlState,
   revokeAll,
-  type Updates,
+  writeCrlState,
 } from './revocations.js';
-import { orLedgerError, pagesEach } from './room.js';
+import { maxPagesPerCertificate, withLedgerErrors } from './room.js';
 import { newSerial, SerialPool } from './serials.js';
 
 /**
@@ -37,7 +43,7 @@ export const ledgerFile = 'ledger.mdb';
 /** The first content of a ledger: the CA's own certificates, and the validity of its first revocation list. */
 export interface LedgerContents {
   readonly entries: readonly { readonly entry: LedgerEntry; readonly der: Uint8Array }[];
-  readonly updates: Updates;
+  readonly updates: CrlValidity;
 }
 
 interface LedgerOptions {
@@ -46,7 +52,7 @@ interface LedgerOptions {
 }
 
 /** The current user's name in the operating system. */
-export function operator(): string {
+export function currentUsername(): string {
   try {
     return userInfo().username;
   } catch {
@@ -56,7 +62,7 @@ export function operator(): string {
 
 export class Ledger {
   readonly #tables: LedgerTables;
-  readonly #by = operator();
+  readonly #by = currentUsername();
   readonly #pool: SerialPool;
   /** The number of reserved serials without a recorded certificate. */
   #signing = 0;
@@ -75,7 +81,7 @@ export class Ledger {
     await ledger.#write(() => {
       for (const { entry, der } of entries) ledger.#put(entry, der);
       const [thisUpdate, nextUpdate] = [updates.thisUpdate.toISOString(), updates.nextUpdate.toISOString()];
-      putListState(ledger.#tables, { number: 1, thisUpdate, nextUpdate, pending: false });
+      writeCrlState(ledger.#tables, { number: 1, thisUpdate, nextUpdate, pending: false });
     });
     await ledger.close();
   }
@@ -95,13 +101,13 @@ export class Ledger {
 
   /** @throws PkiError `ledger-damaged` */
   find(serial: string): LedgerEntry | undefined {
-    return entryOf(this.#tables, serial);
+    return findLedgerEntry(this.#tables, serial);
   }
 
   /** Returns the certificate in PEM. Undefined for old entries, which have none. */
   certificateOf(serial: string): string | undefined {
     const row = this.#tables.entries.get(serial);
-    const der = row === undefined ? empty : derOf(row);
+    const der = row === undefined ? empty : certificateDerFromRow(row);
     return der.length === 0 ? undefined : toPem('CERTIFICATE', der);
   }
 
@@ -110,14 +116,14 @@ export class Ledger {
    * @throws PkiError `ledger-damaged`
    */
   select(query: LedgerQuery): Generator<LedgerEntry> {
-    return select(this.#tables, query);
+    return queryLedger(this.#tables, query);
   }
 
   /** Reserved serials without a recorded certificate. */
-  reservations(): Reservation[] {
+  reservations(): SerialReservation[] {
     return [...this.#tables.reserved.getRange()]
-      .filter(({ key }) => key !== neverReserved)
-      .map(({ key, value }) => ({ serial: String(key), ...(value as Omit<Reservation, 'serial'>) }));
+      .filter(({ key }) => key !== placeholderSerial)
+      .map(({ key, value }) => ({ serial: String(key), ...(value as Omit<SerialReservation, 'serial'>) }));
   }
 
   /**
@@ -158,7 +164,7 @@ export class Ledger {
     if (added.length === 0) return;
     await this.#write(() => {
       for (const { entry, der } of added) this.#put({ ...entry, by: this.#by, at: now.toISOString() }, der);
-    }, pagesEach * added.length);
+    }, maxPagesPerCertificate * added.length);
   }
 
   /**
@@ -167,7 +173,10 @@ export class Ledger {
    */
   revoke(serials: readonly string[], reason: RevocationReason, now: Date): Promise<readonly string[]> {
     const revocation = { at: now.toISOString(), reason, by: this.#by };
-    return this.#write(() => revokeAll(this.#tables, serials, revocation), pagesEach + Math.ceil(serials.length / 8));
+    return this.#write(
+      () => revokeAll(this.#tables, serials, revocation),
+      maxPagesPerCertificate + Math.ceil(serials.length / 8),
+    );
   }
 
   /** Returns the revocation of a serial, if any. This includes serials of a previous CA that this one replaced. */
@@ -188,21 +197,21 @@ export class Ledger {
       () => {
         for (const [serial, revocation] of missing) revokeAll(this.#tables, [serial], revocation);
       },
-      pagesEach + Math.ceil(missing.length / 8),
+      maxPagesPerCertificate + Math.ceil(missing.length / 8),
     );
   }
 
   /** Returns the state of the latest revocation list, and whether a new one is needed. */
-  listState(): ListState {
-    return listStateOf(this.#tables);
+  listState(): CrlState {
+    return readCrlState(this.#tables);
   }
 
-  beginList(options: ListOptions): Promise<NextList> {
-    return this.#write(() => beginList(this.#tables, options));
+  beginList(options: CrlOptions): Promise<PendingCrl> {
+    return this.#write(() => beginCrl(this.#tables, options));
   }
 
-  async endList(list: NextList): Promise<void> {
-    await this.#write(() => endList(this.#tables, list));
+  async endList(list: PendingCrl): Promise<void> {
+    await this.#write(() => commitCrl(this.#tables, list));
   }
 
   /** Releases reserved serials that were not used. */
@@ -247,12 +256,12 @@ export class Ledger {
    * Runs `change` in a transaction, possibly shared with other callers. It is durable when this returns. `change` must
    * not throw after its first write.
    */
-  async #write<Result>(change: () => Result, pages = pagesEach): Promise<Result> {
+  async #write<Result>(change: () => Result, pages = maxPagesPerCertificate): Promise<Result> {
     const { root, path, room } = this.#tables;
     this.#writingPages += pages;
     try {
       await room.reserve(this.#writingPages);
-      return await orLedgerError('write', path, () => root.transaction(change));
+      return await withLedgerErrors('write', path, () => root.transaction(change));
     } finally {
       this.#writingPages -= pages;
     }

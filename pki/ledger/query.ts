@@ -3,7 +3,7 @@ import type { Key } from 'lmdb';
 import { type CertificateState, decodeEntry, type LedgerEntry, type RevocationEntry, stateOf } from './entry.js';
 import type { LedgerTables } from './file.js';
 
-export type LedgerOrder = 'expiry' | 'issue' | 'subject';
+export type LedgerSortOrder = 'expiry' | 'issue' | 'subject';
 
 /** Filters and order. Missing filters match everything. */
 export interface LedgerQuery {
@@ -17,12 +17,12 @@ export interface LedgerQuery {
   /** Expires at this time or earlier. */
   readonly endsUntil?: Date | undefined;
   /** By default by expiry. */
-  readonly order?: LedgerOrder | undefined;
+  readonly order?: LedgerSortOrder | undefined;
   readonly reverse?: boolean | undefined;
 }
 
 /** Returns an entry, if it exists. @throws PkiError `ledger-damaged` */
-export function entryOf(tables: LedgerTables, serial: string): LedgerEntry | undefined {
+export function findLedgerEntry(tables: LedgerTables, serial: string): LedgerEntry | undefined {
   const row = tables.entries.get(serial);
   if (row === undefined) return undefined;
   const revocation = tables.revoked.get(serial) as RevocationEntry | undefined;
@@ -30,9 +30,9 @@ export function entryOf(tables: LedgerTables, serial: string): LedgerEntry | und
 }
 
 /** Consume the result completely or stop at once: it does not include later changes. */
-export function* select(tables: LedgerTables, query: LedgerQuery): Generator<LedgerEntry> {
+export function* queryLedger(tables: LedgerTables, query: LedgerQuery): Generator<LedgerEntry> {
   for (const serial of serialsFor(tables, query)) {
-    const entry = entryOf(tables, serial);
+    const entry = findLedgerEntry(tables, serial);
     if (entry !== undefined && fits(entry, query)) yield entry;
   }
 }
@@ -95,7 +95,7 @@ function* last(keys: Iterable<Key>): Generator<string> {
   for (const key of keys) yield String((key as Key[]).at(-1));
 }
 
-const orders: Readonly<Record<LedgerOrder, (a: LedgerEntry, b: LedgerEntry) => number>> = {
+const orders: Readonly<Record<LedgerSortOrder, (a: LedgerEntry, b: LedgerEntry) => number>> = {
   expiry: (a, b) => Date.parse(a.notAfter) - Date.parse(b.notAfter) || compare(a.serial, b.serial),
   issue: (a, b) => compare(a.serial, b.serial),
   subject: (a, b) => compare(a.subject, b.subject) || compare(a.serial, b.serial),
@@ -103,7 +103,7 @@ const orders: Readonly<Record<LedgerOrder, (a: LedgerEntry, b: LedgerEntry) => n
 const compare = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);
 
 function sorted(tables: LedgerTables, serials: Iterable<Key>, { order = 'expiry', reverse }: LedgerQuery): string[] {
-  const entries = [...serials].flatMap((serial) => entryOf(tables, String(serial)) ?? []);
+  const entries = [...serials].flatMap((serial) => findLedgerEntry(tables, String(serial)) ?? []);
   entries.sort(orders[order]);
   return (reverse ? entries.reverse() : entries).map(({ serial }) => serial);
 }

@@ -5,7 +5,7 @@ import { dayMs } from '../x509/certificate.js';
 import type { RevocationReason } from '../x509/revocation-reasons.js';
 import type { LedgerEntry, RevocationEntry } from './entry.js';
 import type { LedgerTables } from './file.js';
-import { entryOf } from './query.js';
+import { findLedgerEntry } from './query.js';
 
 /** A revoked certificate. */
 export interface Revocation {
@@ -15,13 +15,13 @@ export interface Revocation {
 }
 
 /** The validity of a list: its creation, and when the next one is due. */
-export interface Updates {
+export interface CrlValidity {
   readonly thisUpdate: Date;
   readonly nextUpdate: Date;
 }
 
 /** The latest revocation list. */
-export interface ListState {
+export interface CrlState {
   /** Increases with each list (RFC 5280 5.2.3). */
   readonly number: number;
   /** ISO 8601 in UTC, like `nextUpdate`. Missing for lists of older versions. */
@@ -34,21 +34,20 @@ export interface ListState {
 }
 
 /** A revocation list to be created. */
-export interface NextList {
+export interface PendingCrl {
   readonly number: number;
   readonly revocations: readonly Revocation[];
-  readonly updates: Updates;
+  readonly updates: CrlValidity;
   /** The number of revoked certificates at this time, including those that are no longer listed. */
   readonly revoked: number;
 }
 
 /** Older versions did not record lists, and only created the first one. */
-const first: ListState = { number: 1, pending: false };
+const first: CrlState = { number: 1, pending: false };
 
-export const listStateOf = ({ about }: LedgerTables): ListState =>
-  (about.get('list') as ListState | undefined) ?? first;
+export const readCrlState = ({ about }: LedgerTables): CrlState => (about.get('list') as CrlState | undefined) ?? first;
 
-export function putListState({ about }: LedgerTables, state: ListState): void {
+export function writeCrlState({ about }: LedgerTables, state: CrlState): void {
   about.put('list', state);
 }
 
@@ -60,11 +59,11 @@ export function revokeAll(
 ): readonly string[] {
   const fresh = serials.filter((serial) => !tables.revoked.doesExist(serial));
   for (const serial of fresh) tables.revoked.put(serial, revocation);
-  if (fresh.length > 0) putListState(tables, { ...listStateOf(tables), pending: true });
+  if (fresh.length > 0) writeCrlState(tables, { ...readCrlState(tables), pending: true });
   return fresh;
 }
 
-export interface ListOptions {
+export interface CrlOptions {
   readonly now: Date;
   /** Also applies to later lists. When absent, the last value is used. */
   readonly days?: number | undefined;
@@ -75,14 +74,14 @@ export interface ListOptions {
 }
 
 /** Starts a new list with the next number. A list that is never finished leaves a gap, which is allowed. */
-export function beginList(tables: LedgerTables, options: ListOptions): NextList {
+export function beginCrl(tables: LedgerTables, options: CrlOptions): PendingCrl {
   const { now, days: wanted, after = 0, authorityEnds } = options;
-  const last = listStateOf(tables);
+  const last = readCrlState(tables);
   const days = wanted ?? last.days;
   const ends = days === undefined ? authorityEnds.getTime() : now.getTime() + days * dayMs;
   const updates = { thisUpdate: now, nextUpdate: new Date(Math.min(ends, authorityEnds.getTime())) };
   const number = Math.max(last.number, after) + 1;
-  putListState(tables, {
+  writeCrlState(tables, {
     number,
     thisUpdate: now.toISOString(),
     nextUpdate: updates.nextUpdate.toISOString(),
@@ -93,10 +92,10 @@ export function beginList(tables: LedgerTables, options: ListOptions): NextList 
 }
 
 /** Call when the files of the list are in place. Has no effect if another list was started since. */
-export function endList(tables: LedgerTables, { number, revoked }: NextList): void {
-  const state = listStateOf(tables);
+export function commitCrl(tables: LedgerTables, { number, revoked }: PendingCrl): void {
+  const state = readCrlState(tables);
   const isLast = state.number === number && revokedCount(tables) === revoked;
-  if (isLast) putListState(tables, { ...state, pending: false });
+  if (isLast) writeCrlState(tables, { ...state, pending: false });
 }
 
 const revokedCount = ({ revoked }: LedgerTables): number => (revoked.getStats() as { entryCount: number }).entryCount;
@@ -105,10 +104,10 @@ const revokedCount = ({ revoked }: LedgerTables): number => (revoked.getStats() 
  * Lists all revoked certificates but those that had already expired when the last list was created (RFC 5280 3.3),
  * whatever the clock said then.
  */
-function listed(tables: LedgerTables, last: ListState, now: Date): Revocation[] {
+function listed(tables: LedgerTables, last: CrlState, now: Date): Revocation[] {
   const before = Math.min(now.getTime(), last.thisUpdate === undefined ? 0 : Date.parse(last.thisUpdate));
   return [...tables.revoked.getRange()].flatMap(({ key, value }) => {
-    const entry = entryOf(tables, String(key));
+    const entry = findLedgerEntry(tables, String(key));
     if (entry !== undefined && hasEnded(entry, before)) return [];
     const { at, reason } = value as RevocationEntry;
     return [{ serial: String(key), revokedAt: new Date(at), reason }];

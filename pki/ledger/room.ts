@@ -3,13 +3,13 @@
 
 import type { RootDatabase } from 'lmdb';
 import { PkiError } from '../errors.js';
-import { errnoOf, guarded } from '../files/file-errors.js';
-import { freeBytesBeside, sizeOf } from '../files/read-files.js';
+import { errnoOf, withFileErrors } from '../files/file-errors.js';
+import { freeDiskBytes, sizeOf } from '../files/read-files.js';
 import { appendZeros } from '../files/write-files.js';
-import { ledgerDamaged } from './entry.js';
+import { ledgerDamagedError } from './entry.js';
 
 /** The maximum number of pages that one certificate writes, and the overhead of each transaction. */
-export const pagesEach = 12;
+export const maxPagesPerCertificate = 12;
 const pagesOnTop = 40;
 const growthBytes = 128 * 1024;
 
@@ -62,7 +62,7 @@ const mapFull = -30792;
 const spareBytesMin = 1 << 20;
 
 /** Runs `work`. @throws PkiError for all errors, with the action and the file */
-export async function orLedgerError<Result>(
+export async function withLedgerErrors<Result>(
   action: string,
   path: string,
   work: () => Promise<Result>,
@@ -72,7 +72,7 @@ export async function orLedgerError<Result>(
   } catch (thrown) {
     const error = await explained(thrown, path);
     if (error instanceof PkiError) throw error;
-    return guarded(action, path, () => Promise.reject(error));
+    return withFileErrors(action, path, () => Promise.reject(error));
   }
 }
 
@@ -81,9 +81,9 @@ async function explained(thrown: unknown, path: string): Promise<unknown> {
   const error = await causeOf(thrown);
   const code = error instanceof Error && 'code' in error ? error.code : undefined;
   if (typeof code !== 'number') return error;
-  if (code === mapFull || (code === 5 && (await freeBytesBeside(path)) < spareBytesMin))
+  if (code === mapFull || (code === 5 && (await freeDiskBytes(path)) < spareBytesMin))
     return withErrno('ENOSPC', error);
-  if (code <= -30700 && code > -30800) return ledgerDamaged(path, (error as Error).message, error);
+  if (code <= -30700 && code > -30800) return ledgerDamagedError(path, (error as Error).message, error);
   return withErrno(systemErrors[code] ?? errnoOf(error), error);
 }
 

@@ -1,21 +1,21 @@
 // RFC 5280 4.1: the fields of a certificate.
 
 import { createPublicKey } from 'node:crypto';
-import { derTags, readable } from '../x509/der.js';
+import { derTags, tryParseDer } from '../x509/der.js';
 import type { CertificateFields } from '../x509/fields.js';
-import { exponentMin } from '../x509/keys.js';
+import { minRsaExponent } from '../x509/keys.js';
 import {
   type Attribute,
-  all,
   attributesOf,
   isAfter,
   isAuthority,
   isEmptyName,
-  isMinimal,
+  isMinimalDerInteger,
   isSelfIssued,
-  must,
+  joinViolations,
+  mustRule,
   type Rules,
-  should,
+  shouldRule,
   signatureRules,
   timeProblem,
 } from './rule.js';
@@ -54,61 +54,62 @@ const lengthOf = ({ tag, content }: Attribute): number =>
   tag === derTags.utf8String ? [...content.toString('utf8')].length : content.length;
 
 /** Empty if a name cannot be read, which the rule names-readable reports. */
-const attributes = (fields: CertificateFields): Attribute[] => readable(() => both(fields)) ?? [];
+const attributes = (fields: CertificateFields): Attribute[] => tryParseDer(() => both(fields)) ?? [];
 
 const serialOctetsMax = 20;
 
 export const certificateRules: Rules<CertificateFields> = {
-  version: must('RFC 5280 4.1.2.1', ({ version, extensions }) =>
-    all(
+  version: mustRule('RFC 5280 4.1.2.1', ({ version, extensions }) =>
+    joinViolations(
       extensions !== undefined && version !== 3 && `it has extensions, but its version is ${version}, not 3`,
       version > 3 && `there is no version ${version}`,
     ),
   ),
-  'version-3': should(
+  'version-3': shouldRule(
     'RFC 5280 4.1.2.1',
     ({ version, extensions }) =>
       version === 1 && extensions === undefined && 'it has version 1, without names, usages and CA flag',
   ),
-  'serial-positive': must('RFC 5280 4.1.2.2', ({ serial }) =>
-    all(
+  'serial-positive': mustRule('RFC 5280 4.1.2.2', ({ serial }) =>
+    joinViolations(
       serial.length === 0 && 'its serial number has no octets',
       serial.length > 0 && serial.every((octet) => octet === 0) && 'its serial number is 0',
       ((serial[0] ?? 0) & 0x80) !== 0 && 'its serial number is negative',
     ),
   ),
-  'serial-length': must(
+  'serial-length': mustRule(
     'RFC 5280 4.1.2.2',
     ({ serial }) =>
       serial.length > serialOctetsMax &&
       `its serial number has ${serial.length} octets, the maximum is ${serialOctetsMax}`,
   ),
-  'serial-minimal': must(
+  'serial-minimal': mustRule(
     'X.690 8.3.2',
-    ({ serial }) => serial.length > 0 && !isMinimal(serial) && 'its serial number has more octets than it needs',
+    ({ serial }) =>
+      serial.length > 0 && !isMinimalDerInteger(serial) && 'its serial number has more octets than it needs',
   ),
   ...signatureRules('4.1.1.2', isSelfIssued),
-  'time-encoding': must('RFC 5280 4.1.2.5', ({ notBefore, notAfter }) =>
-    all(timeProblem('notBefore', notBefore), timeProblem('notAfter', notAfter)),
+  'time-encoding': mustRule('RFC 5280 4.1.2.5', ({ notBefore, notAfter }) =>
+    joinViolations(timeProblem('notBefore', notBefore), timeProblem('notAfter', notAfter)),
   ),
-  'validity-order': must(
+  'validity-order': mustRule(
     'RFC 5280 4.1.2.5',
     ({ notBefore, notAfter }) => isAfter(notBefore, notAfter) && 'it ends before it begins',
   ),
-  'unique-ids': must(
+  'unique-ids': mustRule(
     'RFC 5280 4.1.2.8',
     ({ hasUniqueIds }) => hasUniqueIds && 'it has a unique identifier of its issuer or subject, which RFC 5280 forbids',
   ),
-  'names-readable': must('RFC 5280 4.1.2.4', (fields) => {
+  'names-readable': mustRule('RFC 5280 4.1.2.4', (fields) => {
     both(fields);
     return undefined;
   }),
-  'issuer-not-empty': must('RFC 5280 4.1.2.4', ({ issuer }) => isEmptyName(issuer) && 'its issuer is empty'),
-  'authority-subject': must(
+  'issuer-not-empty': mustRule('RFC 5280 4.1.2.4', ({ issuer }) => isEmptyName(issuer) && 'its issuer is empty'),
+  'authority-subject': mustRule(
     'RFC 5280 4.1.2.6',
     (fields) => isAuthority(fields) && isEmptyName(fields.subject) && 'it is a CA without a subject',
   ),
-  'name-strings': should('RFC 5280 4.1.2.4', (fields) => {
+  'name-strings': shouldRule('RFC 5280 4.1.2.4', (fields) => {
     const odd = attributes(fields).find(({ oid, tag }) => {
       const usual = ia5Attributes.includes(oid) ? [derTags.ia5String] : [derTags.printableString, derTags.utf8String];
       return !usual.some((each) => each === tag);
@@ -117,7 +118,7 @@ export const certificateRules: Rules<CertificateFields> = {
     const kind = stringTags.get(odd.tag) ?? `value with tag ${odd.tag}`;
     return `a part of a name (${odd.oid}) is a ${kind}, not a UTF8String or PrintableString`;
   }),
-  'name-lengths': must('RFC 5280 A.1', (fields) => {
+  'name-lengths': mustRule('RFC 5280 A.1', (fields) => {
     const long = attributes(fields).find(
       (each) => lengthOf(each) > (bounds[each.oid]?.[1] ?? Number.POSITIVE_INFINITY),
     );
@@ -125,12 +126,12 @@ export const certificateRules: Rules<CertificateFields> = {
     const [name, max] = bounds[long.oid] ?? ['', 0];
     return `${name} has ${lengthOf(long)} characters, the maximum is ${max}`;
   }),
-  country: must('RFC 5280 A.1', (fields) => {
+  country: mustRule('RFC 5280 A.1', (fields) => {
     const isOdd = ({ oid, tag, content }: Attribute): boolean =>
       oid === country && (tag !== derTags.printableString || content.length !== 2);
     return attributes(fields).some(isOdd) && 'the country is not a PrintableString of two letters';
   }),
-  'public-key': must('RFC 5280 4.1.2.7', keyProblem),
+  'public-key': mustRule('RFC 5280 4.1.2.7', keyProblem),
 };
 
 const rsaBitsMin = 2048;
@@ -139,11 +140,12 @@ const rsaBitsMin = 2048;
 function keyProblem({ publicKey }: CertificateFields): string | undefined {
   try {
     const key = createPublicKey({ key: publicKey, format: 'der', type: 'spki' });
-    const { modulusLength, publicExponent = exponentMin } = key.asymmetricKeyDetails ?? {};
+    const { modulusLength, publicExponent = minRsaExponent } = key.asymmetricKeyDetails ?? {};
     const weak = key.asymmetricKeyType === 'rsa' && modulusLength !== undefined && modulusLength < rsaBitsMin;
-    return all(
+    return joinViolations(
       weak && `its RSA key has ${modulusLength} bits, the minimum is ${rsaBitsMin}`,
-      publicExponent < exponentMin && `its RSA key has the exponent ${publicExponent}, the minimum is ${exponentMin}`,
+      publicExponent < minRsaExponent &&
+        `its RSA key has the exponent ${publicExponent}, the minimum is ${minRsaExponent}`,
     );
   } catch {
     return 'its public key cannot be read';

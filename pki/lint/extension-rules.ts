@@ -1,47 +1,47 @@
 // RFC 5280 4.2: rules for all extensions, and which extensions are critical.
 
-import { contextTag, derTags, readable, readInside, readOid } from '../x509/der.js';
+import { contextTag, derTags, readChildren, readOid, tryParseDer } from '../x509/der.js';
 import {
   anyExtendedKeyUsage,
-  type Extended,
+  type ExtensionHolder,
   type ExtensionName,
   extendedUsages,
-  extension,
   extensionName,
+  findExtension,
   generalNameTags,
-  innerValue,
   isKnownExtension,
-  partsOf,
+  readExtensionSequence,
+  readExtensionValue,
   serverAuth,
 } from '../x509/extensions.js';
 import type { CertificateFields } from '../x509/fields.js';
 import {
-  has,
+  hasExtension,
   isAuthority,
   isCritical,
   isEmptyName,
   isSelfIssued,
-  must,
+  mustRule,
   type Rule,
   type Rules,
-  should,
+  shouldRule,
 } from './rule.js';
 
 /** For certificates, revocation lists and their entries. @param section of RFC 5280 about these extensions */
-export const commonExtensionRules = (section: string): Rules<Extended> => ({
-  'extensions-once': must(`RFC 5280 ${section}`, ({ extensions = [] }) => {
+export const commonExtensionRules = (section: string): Rules<ExtensionHolder> => ({
+  'extensions-once': mustRule(`RFC 5280 ${section}`, ({ extensions = [] }) => {
     const twice = extensions.find(({ oid }, index) => extensions.findIndex((each) => each.oid === oid) !== index);
     return twice && `it has the extension ${extensionName(twice.oid)} twice`;
   }),
-  'extensions-not-empty': must(
+  'extensions-not-empty': mustRule(
     `RFC 5280 ${section}`,
     ({ extensions }) => extensions?.length === 0 && 'its list of extensions is present but empty',
   ),
-  'critical-known': must(`RFC 5280 ${section}`, ({ extensions = [] }) => {
+  'critical-known': mustRule(`RFC 5280 ${section}`, ({ extensions = [] }) => {
     const unknown = extensions.find(({ oid, critical }) => critical && !isKnownExtension(oid));
     return unknown && `the extension ${unknown.oid} is critical but unknown, so verifiers reject it`;
   }),
-  'default-left-out': must('X.690 11.5', ({ extensions = [] }) => {
+  'default-left-out': mustRule('X.690 11.5', ({ extensions = [] }) => {
     const marked = extensions.find(({ critical, marked }) => marked && !critical);
     return marked && `the extension ${extensionName(marked.oid)} contains critical=FALSE, the default, which DER omits`;
   }),
@@ -50,23 +50,25 @@ export const commonExtensionRules = (section: string): Rules<Extended> => ({
 type Criticality = readonly [ExtensionName, 'must' | 'must not' | 'should' | 'should not', section: string];
 
 /** Whether each extension is critical, as a rule for each. */
-export const criticalityRules = (rows: readonly Criticality[]): Rules<Extended> =>
+export const criticalityRules = (rows: readonly Criticality[]): Rules<ExtensionHolder> =>
   Object.fromEntries(
     rows.map(([name, wanted, section]) => {
       const critical = !wanted.endsWith('not');
-      const rule = wanted.startsWith('must') ? must : should;
-      const check = (subject: Extended): string | false =>
-        has(subject, name) && isCritical(subject, name) !== critical && `${name} is ${critical ? 'not ' : ''}critical`;
+      const rule = wanted.startsWith('must') ? mustRule : shouldRule;
+      const check = (subject: ExtensionHolder): string | false =>
+        hasExtension(subject, name) &&
+        isCritical(subject, name) !== critical &&
+        `${name} is ${critical ? 'not ' : ''}critical`;
       return [`${name}-${critical ? 'critical' : 'not-critical'}`, rule(`RFC 5280 ${section}`, check)];
     }),
   );
 
 /** @param section of RFC 5280 about it */
-export const authorityKeyIdRule = (section: string): Rule<Extended> =>
-  must(`RFC 5280 ${section}`, (subject) => {
-    const field = extension(subject, 'authorityKeyIdentifier');
+export const authorityKeyIdRule = (section: string): Rule<ExtensionHolder> =>
+  mustRule(`RFC 5280 ${section}`, (subject) => {
+    const field = findExtension(subject, 'authorityKeyIdentifier');
     if (field === undefined) return 'it has no authorityKeyIdentifier';
-    const identifies = partsOf(field, 'authorityKeyIdentifier').some(({ tag }) => tag === contextTag(0));
+    const identifies = readExtensionSequence(field, 'authorityKeyIdentifier').some(({ tag }) => tag === contextTag(0));
     return !identifies && 'its authorityKeyIdentifier has no key identifier';
   });
 
@@ -93,62 +95,64 @@ export const extensionRules: Rules<CertificateFields> = {
     ...authorityKeyId,
     check: (fields) => !isSelfIssued(fields) && fields.extensions !== undefined && authorityKeyId.check(fields),
   },
-  'subject-key-id': must(
+  'subject-key-id': mustRule(
     'RFC 5280 4.2.1.2',
     (fields) =>
-      isAuthority(fields) && !has(fields, 'subjectKeyIdentifier') && 'it is a CA without a subjectKeyIdentifier',
+      isAuthority(fields) &&
+      !hasExtension(fields, 'subjectKeyIdentifier') &&
+      'it is a CA without a subjectKeyIdentifier',
   ),
-  'subject-key-id-of-leaf': should(
+  'subject-key-id-of-leaf': shouldRule(
     'RFC 5280 4.2.1.2',
     (fields) =>
       !isAuthority(fields) &&
       fields.extensions !== undefined &&
-      !has(fields, 'subjectKeyIdentifier') &&
+      !hasExtension(fields, 'subjectKeyIdentifier') &&
       'it has no subjectKeyIdentifier',
   ),
-  'subject-key-id-form': must('RFC 5280 4.2.1.2', (fields) => {
-    const field = extension(fields, 'subjectKeyIdentifier');
+  'subject-key-id-form': mustRule('RFC 5280 4.2.1.2', (fields) => {
+    const field = findExtension(fields, 'subjectKeyIdentifier');
     if (field === undefined) return undefined;
-    const { tag, content } = innerValue(field);
+    const { tag, content } = readExtensionValue(field);
     return !(tag === derTags.octetString && content.length > 0) && 'its subjectKeyIdentifier is not an OCTET STRING';
   }),
-  'alt-name-when-no-subject': must(
+  'alt-name-when-no-subject': mustRule(
     'RFC 5280 4.1.2.6',
     (fields) =>
       isEmptyName(fields.subject) &&
       !isCritical(fields, 'subjectAltName') &&
       'its subject is empty, but it has no critical subjectAltName',
   ),
-  'alt-name-not-critical': should(
+  'alt-name-not-critical': shouldRule(
     'RFC 5280 4.2.1.6',
     (fields) =>
       !isEmptyName(fields.subject) &&
       isCritical(fields, 'subjectAltName') &&
       'subjectAltName is critical although there is a subject',
   ),
-  'extended-usages': must(
+  'extended-usages': mustRule(
     'RFC 5280 4.2.1.12',
     (fields) => extendedUsages(fields)?.length === 0 && 'its extKeyUsage is empty',
   ),
-  'extended-usage-any': should(
+  'extended-usage-any': shouldRule(
     'RFC 5280 4.2.1.12',
     (fields) =>
       isCritical(fields, 'extKeyUsage') &&
       extendedUsages(fields)?.includes(anyExtendedKeyUsage) &&
       'its extKeyUsage allows any use, but is critical',
   ),
-  'server-names': must(
+  'server-names': mustRule(
     'RFC 9525 2',
     (fields) =>
       extendedUsages(fields)?.includes(serverAuth) &&
-      !has(fields, 'subjectAltName') &&
+      !hasExtension(fields, 'subjectAltName') &&
       'it is for servers, but has no subjectAltName; clients ignore the common name',
   ),
   ...notEmptyRules('cRLDistributionPoints', 'authorityInfoAccess', 'subjectInfoAccess', 'certificatePolicies'),
-  'policies-once': must('RFC 5280 4.2.1.4', (fields) => {
-    const field = extension(fields, 'certificatePolicies');
-    const policies = (field === undefined ? [] : partsOf(field, 'certificatePolicies')).map((policy) =>
-      readOid(readInside(policy, derTags.sequence, 'a policy')[0], 'a policy'),
+  'policies-once': mustRule('RFC 5280 4.2.1.4', (fields) => {
+    const field = findExtension(fields, 'certificatePolicies');
+    const policies = (field === undefined ? [] : readExtensionSequence(field, 'certificatePolicies')).map((policy) =>
+      readOid(readChildren(policy, derTags.sequence, 'a policy')[0], 'a policy'),
     );
     return new Set(policies).size !== policies.length && 'it has a policy twice';
   }),
@@ -156,13 +160,13 @@ export const extensionRules: Rules<CertificateFields> = {
 
 function notEmptyRules(...names: readonly ExtensionName[]): Rules<CertificateFields> {
   const isEmpty = (fields: CertificateFields, name: ExtensionName): boolean => {
-    const field = extension(fields, name);
-    return field !== undefined && partsOf(field, name).length === 0;
+    const field = findExtension(fields, name);
+    return field !== undefined && readExtensionSequence(field, name).length === 0;
   };
   return Object.fromEntries(
     names.map((name) => [
       `${name}-not-empty`,
-      must('RFC 5280 4.2', (fields) => isEmpty(fields, name) && `${name} is empty`),
+      mustRule('RFC 5280 4.2', (fields) => isEmpty(fields, name) && `${name} is empty`),
     ]),
   );
 }
@@ -175,9 +179,9 @@ interface AltName {
 }
 
 const namesOf = (fields: CertificateFields): AltName[] =>
-  readable(() => {
-    const field = extension(fields, 'subjectAltName');
-    return field === undefined ? [] : partsOf(field, 'subjectAltName');
+  tryParseDer(() => {
+    const field = findExtension(fields, 'subjectAltName');
+    return field === undefined ? [] : readExtensionSequence(field, 'subjectAltName');
   }) ?? [];
 
 const texts = (fields: CertificateFields, tag: number): string[] =>
@@ -194,40 +198,44 @@ const isDnsName = (text: string): boolean =>
 const shown = (text: string): string => JSON.stringify(text.length > 60 ? `${text.slice(0, 59)}…` : text);
 
 export const altNameRules: Rules<CertificateFields> = {
-  'alt-name-not-empty': must('RFC 5280 4.2.1.6', (fields) => {
-    const field = extension(fields, 'subjectAltName');
-    return field !== undefined && partsOf(field, 'subjectAltName').length === 0 && 'its subjectAltName is empty';
+  'alt-name-not-empty': mustRule('RFC 5280 4.2.1.6', (fields) => {
+    const field = findExtension(fields, 'subjectAltName');
+    return (
+      field !== undefined &&
+      readExtensionSequence(field, 'subjectAltName').length === 0 &&
+      'its subjectAltName is empty'
+    );
   }),
-  'alt-name-kinds': must('RFC 5280 4.2.1.6', (fields) => {
+  'alt-name-kinds': mustRule('RFC 5280 4.2.1.6', (fields) => {
     const known: readonly number[] = Object.values(generalNameTags);
     const odd = namesOf(fields).find(({ tag }) => !known.includes(tag));
     return odd && `its subjectAltName has a name of an unknown kind (tag ${odd.tag})`;
   }),
-  'alt-name-dns': must('RFC 5280 4.2.1.6', (fields) => {
+  'alt-name-dns': mustRule('RFC 5280 4.2.1.6', (fields) => {
     const odd = texts(fields, generalNameTags.dns).find((name) => !isDnsName(name));
     return odd !== undefined && `${shown(odd)} is not a DNS name`;
   }),
-  'alt-name-address-in-dns': must('RFC 9525 6.2', (fields) => {
+  'alt-name-address-in-dns': mustRule('RFC 9525 6.2', (fields) => {
     const odd = texts(fields, generalNameTags.dns).find((name) => /^\d+(\.\d+){3}$/.test(name));
     return odd !== undefined && `${odd} is an address in a DNS name, where clients do not look for it`;
   }),
-  'alt-name-address': must('RFC 5280 4.2.1.6', (fields) => {
+  'alt-name-address': mustRule('RFC 5280 4.2.1.6', (fields) => {
     const odd = namesOf(fields).find(
       ({ tag, content }) => tag === generalNameTags.ip && content.length !== 4 && content.length !== 16,
     );
     return odd && `an address of its subjectAltName has ${odd.content.length} octets, not 4 or 16`;
   }),
-  'alt-name-email': must('RFC 5280 4.2.1.6', (fields) => {
+  'alt-name-email': mustRule('RFC 5280 4.2.1.6', (fields) => {
     const odd = texts(fields, generalNameTags.email).find((name) => !isAscii(name) || !/^[^@<>]+@[^@<>]+$/.test(name));
     return odd !== undefined && `${shown(odd)} is not a mailbox`;
   }),
-  'alt-name-uri': must('RFC 5280 4.2.1.6', (fields) => {
+  'alt-name-uri': mustRule('RFC 5280 4.2.1.6', (fields) => {
     const odd = texts(fields, generalNameTags.uri).find(
       (name) => !isAscii(name) || !/^[a-z][a-z0-9+.-]*:./i.test(name),
     );
     return odd !== undefined && `${shown(odd)} is not an absolute URI`;
   }),
-  'alt-name-once': should('RFC 5280 4.2.1.6', (fields) => {
+  'alt-name-once': shouldRule('RFC 5280 4.2.1.6', (fields) => {
     const all = namesOf(fields).map(({ tag, content }) => `${tag}:${content.toString('hex')}`);
     return new Set(all).size !== all.length && 'a name is in its subjectAltName twice';
   }),

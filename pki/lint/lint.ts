@@ -2,13 +2,13 @@
 
 import { PkiError } from '../errors.js';
 import { readBytes } from '../files/read-files.js';
-import { describeItems, itemsOf } from '../x509/contents.js';
+import { describePemItems, parsePemItems } from '../x509/contents.js';
 import { DerError } from '../x509/der.js';
 import { type CertificateFields, readCertificateFields, readRevocationListFields } from '../x509/fields.js';
 import { authorityRules } from './authority-rules.js';
 import { certificateRules } from './certificate-rules.js';
 import { altNameRules, extensionRules } from './extension-rules.js';
-import { listRules } from './list-rules.js';
+import { crlRules } from './list-rules.js';
 import type { Rule, Rules } from './rule.js';
 
 /** Every rule for certificates, in the order of RFC 5280. */
@@ -28,7 +28,7 @@ export interface LintFinding {
 }
 
 /** A certificate or revocation list of a file. */
-export interface Linted {
+export interface LintResult {
   /** Its number in the file, starting at 1. */
   readonly place: number;
   readonly kind: 'certificate' | 'revocation list' | 'unreadable';
@@ -42,7 +42,7 @@ const lintSizeMax = 67_108_864;
  * Checks all certificates and revocation lists in a file, in PEM or DER. Ignores other blocks such as keys.
  * @throws PkiError `certificate-unreadable` if there are none, or a file error
  */
-export async function lintFile(path: string): Promise<readonly Linted[]> {
+export async function lintFile(path: string): Promise<readonly LintResult[]> {
   const bytes = await readBytes(path, lintSizeMax);
   const hint = 'use certificates and revocation lists in PEM or DER';
   if (bytes.length > lintSizeMax) {
@@ -52,21 +52,21 @@ export async function lintFile(path: string): Promise<readonly Linted[]> {
 }
 
 /** Like lintFile, for the content of a file. @param where its source, for messages */
-export function lintBytes(bytes: Buffer, where: string): readonly Linted[] {
+export function lintBytes(bytes: Buffer, where: string): readonly LintResult[] {
   const wanted = {
     code: 'certificate-unreadable',
     what: 'certificate or revocation list',
     labels: ['CERTIFICATE'],
     where,
   } as const;
-  const items = itemsOf(bytes, wanted);
+  const items = parsePemItems(bytes, wanted);
   const known = items.filter(({ kind }) => kind === 'certificate' || kind === 'revocation list');
   if (known.length > 0)
     return known.map(({ kind, der }, index) => ({
       place: index + 1,
       ...(kind === 'certificate' ? lintCertificate(der) : lintList(der)),
     }));
-  const held = describeItems(items);
+  const held = describePemItems(items);
   const hint =
     'only certificates and revocation lists are checked; certificate requests are checked by quorate cert issue --csr';
   throw new PkiError('certificate-unreadable', `${where} contains no certificate or revocation list, only: ${held}`, {
@@ -75,17 +75,17 @@ export function lintBytes(bytes: Buffer, where: string): readonly Linted[] {
   });
 }
 
-const lintCertificate = (der: Buffer): Omit<Linted, 'place'> =>
+const lintCertificate = (der: Buffer): Omit<LintResult, 'place'> =>
   lintAs('certificate', () => readCertificateFields(der), certificateLintRules);
 
-const lintList = (der: Buffer): Omit<Linted, 'place'> =>
-  lintAs('revocation list', () => readRevocationListFields(der), listRules);
+const lintList = (der: Buffer): Omit<LintResult, 'place'> =>
+  lintAs('revocation list', () => readRevocationListFields(der), crlRules);
 
 function lintAs<Fields>(
   kind: 'certificate' | 'revocation list',
   read: () => Fields,
   rules: Rules<Fields>,
-): Omit<Linted, 'place'> {
+): Omit<LintResult, 'place'> {
   try {
     return { kind, findings: findingsOf(rules, read()) };
   } catch (error) {
@@ -93,7 +93,7 @@ function lintAs<Fields>(
   }
 }
 
-function unreadable(what: 'certificate' | 'revocation list', error: unknown): Omit<Linted, 'place'> {
+function unreadable(what: 'certificate' | 'revocation list', error: unknown): Omit<LintResult, 'place'> {
   if (!(error instanceof DerError)) throw error;
   const source = what === 'certificate' ? 'RFC 5280 4.1' : 'RFC 5280 5.1';
   const message = `it is not a ${what} in DER: ${error.message}`;

@@ -1,18 +1,18 @@
 // RFC 5280 5: revocation lists and their entries.
 
 import { derTags, expectTag } from '../x509/der.js';
-import { extension, innerValue } from '../x509/extensions.js';
-import type { RevocationListFields, RevokedField } from '../x509/fields.js';
+import { findExtension, readExtensionValue } from '../x509/extensions.js';
+import type { CrlEntryFields, RevocationListFields } from '../x509/fields.js';
 import { authorityKeyIdRule, commonExtensionRules, criticalityRules } from './extension-rules.js';
 import {
-  all,
   type Check,
   isAfter,
   isEmptyName,
-  isMinimal,
-  must,
+  isMinimalDerInteger,
+  joinViolations,
+  mustRule,
   type Rules,
-  should,
+  shouldRule,
   signatureRules,
   timeProblem,
 } from './rule.js';
@@ -21,7 +21,7 @@ const numberOctetsMax = 20;
 
 /** Checks each entry, and reports the first that violates the rule. */
 const ofEach =
-  (check: Check<RevokedField>): Check<RevocationListFields> =>
+  (check: Check<CrlEntryFields>): Check<RevocationListFields> =>
   (list) => {
     for (const entry of list.revoked ?? []) {
       const message = check(entry);
@@ -31,20 +31,20 @@ const ofEach =
   };
 
 const entryRules: Rules<RevocationListFields> = {
-  'revoked-not-empty': must(
+  'revoked-not-empty': mustRule(
     'RFC 5280 5.1.2.6',
     ({ revoked }) => revoked?.length === 0 && 'its list of revoked certificates is present but empty',
   ),
-  'revoked-once': must('RFC 5280 5.1.2.6', ({ revoked = [] }) => {
+  'revoked-once': mustRule('RFC 5280 5.1.2.6', ({ revoked = [] }) => {
     const seen = new Set<string>();
     const twice = revoked.find(({ serial }) => seen.size === seen.add(serial).size);
     return twice && `${twice.serial} is listed twice`;
   }),
-  'revoked-serial': must(
+  'revoked-serial': mustRule(
     'X.690 8.3.2',
-    ofEach(({ octets }) => !isMinimal(octets) && 'its serial number is empty or has unneeded octets'),
+    ofEach(({ octets }) => !isMinimalDerInteger(octets) && 'its serial number is empty or has unneeded octets'),
   ),
-  'revoked-time': must(
+  'revoked-time': mustRule(
     'RFC 5280 5.1.2.6',
     ofEach(({ revokedAt }) => timeProblem('its revocation date', revokedAt)),
   ),
@@ -54,50 +54,54 @@ const entryRules: Rules<RevocationListFields> = {
       { ...rule, check: ofEach(rule.check) },
     ]),
   ),
-  reason: must(
+  reason: mustRule(
     'RFC 5280 5.3.1',
     ofEach((entry) => {
-      const field = extension(entry, 'reasonCode');
+      const field = findExtension(entry, 'reasonCode');
       if (field === undefined) return undefined;
-      const { tag, content } = innerValue(field);
+      const { tag, content } = readExtensionValue(field);
       const [code = -1] = content;
       const known = tag === 0x0a && content.length === 1 && code <= 10 && code !== 7;
-      return all(!known && 'its reason is unknown', field.critical && 'its reason is critical');
+      return joinViolations(!known && 'its reason is unknown', field.critical && 'its reason is critical');
     }),
   ),
-  'reason-unspecified': should(
+  'reason-unspecified': shouldRule(
     'RFC 5280 5.3.1',
     ofEach((entry) => {
-      const field = extension(entry, 'reasonCode');
-      return field && innerValue(field).content[0] === 0 && 'its reason is "unspecified", which should be omitted';
+      const field = findExtension(entry, 'reasonCode');
+      return (
+        field && readExtensionValue(field).content[0] === 0 && 'its reason is "unspecified", which should be omitted'
+      );
     }),
   ),
-  'invalidity-date': must(
+  'invalidity-date': mustRule(
     'RFC 5280 5.3.2',
     ofEach((entry) => {
-      const field = extension(entry, 'invalidityDate');
+      const field = findExtension(entry, 'invalidityDate');
       return (
-        field && innerValue(field).tag !== derTags.generalizedTime && 'its invalidityDate is not a GeneralizedTime'
+        field &&
+        readExtensionValue(field).tag !== derTags.generalizedTime &&
+        'its invalidityDate is not a GeneralizedTime'
       );
     }),
   ),
 };
 
-export const listRules: Rules<RevocationListFields> = {
-  version: must('RFC 5280 5.1.2.1', ({ version, extensions, revoked = [] }) => {
+export const crlRules: Rules<RevocationListFields> = {
+  version: mustRule('RFC 5280 5.1.2.1', ({ version, extensions, revoked = [] }) => {
     const extended = extensions !== undefined || revoked.some((entry) => entry.extensions !== undefined);
-    return all(
+    return joinViolations(
       extended && version !== 2 && `it has extensions, but its version is ${version}, not 2`,
       version > 2 && `there is no version ${version}`,
     );
   }),
   ...signatureRules('5.1.1.2'),
-  'issuer-not-empty': must('RFC 5280 5.1.2.3', ({ issuer }) => isEmptyName(issuer) && 'its issuer is empty'),
-  'this-update': must('RFC 5280 5.1.2.4', ({ thisUpdate }) => timeProblem('thisUpdate', thisUpdate)),
-  'next-update': must('RFC 5280 5.1.2.5', ({ nextUpdate }) =>
+  'issuer-not-empty': mustRule('RFC 5280 5.1.2.3', ({ issuer }) => isEmptyName(issuer) && 'its issuer is empty'),
+  'this-update': mustRule('RFC 5280 5.1.2.4', ({ thisUpdate }) => timeProblem('thisUpdate', thisUpdate)),
+  'next-update': mustRule('RFC 5280 5.1.2.5', ({ nextUpdate }) =>
     nextUpdate === undefined ? 'it has no nextUpdate' : timeProblem('nextUpdate', nextUpdate),
   ),
-  'update-order': must(
+  'update-order': mustRule(
     'RFC 5280 5.1.2.5',
     ({ thisUpdate, nextUpdate }) => isAfter(thisUpdate, nextUpdate) && 'its nextUpdate is before its thisUpdate',
   ),
@@ -112,11 +116,11 @@ export const listRules: Rules<RevocationListFields> = {
     ['authorityInfoAccess', 'must not', '5.2.7'],
   ]),
   'authority-key-id': authorityKeyIdRule('5.2.1'),
-  'list-number': must('RFC 5280 5.2.3', (list) => {
-    const field = extension(list, 'cRLNumber');
+  'list-number': mustRule('RFC 5280 5.2.3', (list) => {
+    const field = findExtension(list, 'cRLNumber');
     if (field === undefined) return 'it has no number (cRLNumber)';
-    const { content } = expectTag(innerValue(field), derTags.integer, 'cRLNumber');
-    return all(
+    const { content } = expectTag(readExtensionValue(field), derTags.integer, 'cRLNumber');
+    return joinViolations(
       content.length > numberOctetsMax && `its number has ${content.length} octets, the maximum is ${numberOctetsMax}`,
       ((content[0] ?? 0) & 0x80) !== 0 && 'its number is negative',
     );

@@ -1,7 +1,13 @@
 // A lint rule: its source, and a function that checks it.
 
-import { DerError, derTags, readable, readInside, readOid, readValue } from '../x509/der.js';
-import { basicConstraints, type Extended, type ExtensionName, extension, keyUsages } from '../x509/extensions.js';
+import { DerError, derTags, readChildren, readOid, readValue, tryParseDer } from '../x509/der.js';
+import {
+  basicConstraints,
+  type ExtensionHolder,
+  type ExtensionName,
+  findExtension,
+  keyUsages,
+} from '../x509/extensions.js';
 import type { AlgorithmField, CertificateFields, SignedFields, TimeField } from '../x509/fields.js';
 import { weakSignatureAlgorithms } from '../x509/signature-algorithms.js';
 
@@ -19,26 +25,26 @@ export type Rules<Subject> = Readonly<Record<string, Rule<Subject>>>;
 
 export type Check<Subject> = Rule<Subject>['check'];
 
-export const must = <Subject>(source: string, check: Check<Subject>): Rule<Subject> => ({
+export const mustRule = <Subject>(source: string, check: Check<Subject>): Rule<Subject> => ({
   source,
   severity: 'error',
   check,
 });
 
-export const should = <Subject>(source: string, check: Check<Subject>): Rule<Subject> => ({
+export const shouldRule = <Subject>(source: string, check: Check<Subject>): Rule<Subject> => ({
   source,
   severity: 'warning',
   check,
 });
 
 /** Joins the messages of all violations. */
-export const all = (...messages: readonly (string | undefined | false)[]): string | undefined => {
+export const joinViolations = (...messages: readonly (string | undefined | false)[]): string | undefined => {
   const said = messages.filter((message) => typeof message === 'string');
   return said.length === 0 ? undefined : said.join('; ');
 };
 
 /** X.690 8.3.2: whether an integer has no unneeded octets. */
-export const isMinimal = (octets: Buffer): boolean =>
+export const isMinimalDerInteger = (octets: Buffer): boolean =>
   octets.length > 0 && !/^(00[0-7]|ff[89a-f])/.test(octets.toString('hex', 0, 2));
 
 const lastOfUtcTime = 2049;
@@ -50,7 +56,7 @@ export function timeProblem(what: string, time: TimeField | undefined): string |
   if (date === undefined) return `${what} is not a time (${JSON.stringify(text)})`;
   const wanted = date.getUTCFullYear() <= lastOfUtcTime ? 'UTCTime' : 'GeneralizedTime';
   const form = kind === 'UTCTime' ? /^\d{12}Z$/ : /^\d{14}Z$/;
-  return all(
+  return joinViolations(
     kind !== wanted && `${what} is a ${kind}, but the year ${date.getUTCFullYear()} needs a ${wanted}`,
     !form.test(text) && `${what} (${text}) lacks seconds, has fractions of seconds, or is not in UTC (Z)`,
   );
@@ -63,14 +69,15 @@ export const isAfter = (one: TimeField | undefined, other: TimeField | undefined
 // Reads what rules check from the fields of a certificate or revocation list.
 
 /** Whether it is a CA certificate, as far as it can be read. */
-export const isAuthority = (subject: Extended): boolean =>
-  readable(() => basicConstraints(subject)?.isAuthority) ??
-  readable(() => keyUsages(subject)?.includes('keyCertSign')) ??
+export const isAuthority = (subject: ExtensionHolder): boolean =>
+  tryParseDer(() => basicConstraints(subject)?.isAuthority) ??
+  tryParseDer(() => keyUsages(subject)?.includes('keyCertSign')) ??
   false;
 
-export const has = (subject: Extended, name: ExtensionName): boolean => extension(subject, name) !== undefined;
-export const isCritical = (subject: Extended, name: ExtensionName): boolean =>
-  extension(subject, name)?.critical === true;
+export const hasExtension = (subject: ExtensionHolder, name: ExtensionName): boolean =>
+  findExtension(subject, name) !== undefined;
+export const isCritical = (subject: ExtensionHolder, name: ExtensionName): boolean =>
+  findExtension(subject, name)?.critical === true;
 
 /** Whether issuer and subject are the same name. */
 export const isSelfIssued = ({ issuer, subject }: CertificateFields): boolean => issuer.equals(subject);
@@ -84,11 +91,11 @@ export interface Attribute {
 
 /** @throws DerError */
 export const attributesOf = (name: Buffer): Attribute[] =>
-  readInside(readValue(name), derTags.sequence, 'a name').flatMap((part) => {
-    const fields = readInside(part, derTags.set, 'a part of a name');
+  readChildren(readValue(name), derTags.sequence, 'a name').flatMap((part) => {
+    const fields = readChildren(part, derTags.set, 'a part of a name');
     if (fields.length === 0) throw new DerError('a part of a name is empty');
     return fields.map((field) => {
-      const [oid, value, ...rest] = readInside(field, derTags.sequence, 'a field of a name');
+      const [oid, value, ...rest] = readChildren(field, derTags.sequence, 'a field of a name');
       if (value === undefined || rest.length > 0) throw new DerError('a field of a name is not a type and a value');
       return { oid: readOid(oid, "a name field's type"), tag: value.tag, content: value.content };
     });
@@ -98,7 +105,7 @@ export const attributesOf = (name: Buffer): Attribute[] =>
 export const isEmptyName = (name: Buffer): boolean => name.length === 2;
 
 /** The signature fields that certificates and revocation lists share. */
-export interface Signed extends SignedFields {
+export interface SignedObject extends SignedFields {
   readonly innerAlgorithm: AlgorithmField;
 }
 
@@ -117,25 +124,29 @@ const parameters: Readonly<Record<string, readonly [wanted: 'NULL' | 'none', sou
  * @param section of RFC 5280 about the two algorithm fields: `4.1.1.2` for certificates
  * @param isExempt whether nobody relies on its signature, as on that of a self-signed certificate
  */
-export const signatureRules = <Subject extends Signed>(
+export const signatureRules = <Subject extends SignedObject>(
   section: string,
   isExempt: (subject: Subject) => boolean = () => false,
 ): Rules<Subject> => ({
-  'algorithms-equal': must(
+  'algorithms-equal': mustRule(
     `RFC 5280 ${section}`,
     ({ algorithm, innerAlgorithm }) =>
       !algorithm.whole.equals(innerAlgorithm.whole) &&
       `its signed part names the algorithm ${innerAlgorithm.oid}, but its signature ${algorithm.oid}`,
   ),
-  'algorithm-parameters': must(`RFC 5280 ${section}`, ({ innerAlgorithm }) => {
+  'algorithm-parameters': mustRule(`RFC 5280 ${section}`, ({ innerAlgorithm }) => {
     const [wanted, source] = parameters[innerAlgorithm.oid] ?? [];
     if (wanted === undefined) return undefined;
-    const [, given, ...more] = readInside(readValue(innerAlgorithm.whole), derTags.sequence, 'the signature algorithm');
+    const [, given, ...more] = readChildren(
+      readValue(innerAlgorithm.whole),
+      derTags.sequence,
+      'the signature algorithm',
+    );
     const fine = wanted === 'none' ? given === undefined : given?.whole.toString('hex') === '0500';
     return !(fine && more.length === 0) && `the parameters of its signature algorithm are not ${wanted} (${source})`;
   }),
   // From RFC 6151 and RFC 9155.
-  'signature-strong': must('RFC 9155', (subject) => {
+  'signature-strong': mustRule('RFC 9155', (subject) => {
     const weak = weakSignatureAlgorithms[subject.innerAlgorithm.oid];
     return weak !== undefined && !isExempt(subject) && `it is signed with ${weak}, which can be forged`;
   }),

@@ -4,27 +4,35 @@
 // are ignored, with a note.
 
 import { quote } from '../files/text.js';
-import { type Certificate, isKeyOf } from '../x509/certificate.js';
+import { type Certificate, keyMatchesCertificate } from '../x509/certificate.js';
 import { type CertificateRequest, subjectValues } from '../x509/csr.js';
-import type { AskedName } from '../x509/csr-extensions.js';
+import type { RequestedName } from '../x509/csr-extensions.js';
 import { checkName } from '../x509/names.js';
 import { type Profile, profileName } from '../x509/profiles.js';
-import { about, type FieldFinding, grantedNames, namesMax, type Request, refuse, requestFindings } from './policy.js';
+import {
+  type FieldFinding,
+  fieldFindings,
+  type LeafRequest,
+  maxSubjectAltNames,
+  normalizeSubjectNames,
+  rejectRequest,
+  requestFindings,
+} from './policy.js';
 
 const authorityUsages = ['keyCertSign', 'cRLSign'];
 
 const again = 'ask for a new request: quorate user request NAME';
 
 /** Returns every reason why `csr` cannot be certified as `request` says. */
-function csrFindings(csr: CertificateRequest, request: Pick<Request, 'commonName' | 'names'>): FieldFinding[] {
+function csrFindings(csr: CertificateRequest, request: Pick<LeafRequest, 'commonName' | 'names'>): FieldFinding[] {
   return [
-    ...about('csr', csr.unproven === undefined ? [] : [csr.unproven], again),
-    ...about('commonName', commonNameReasons(csr, request.commonName)),
+    ...fieldFindings('csr', csr.unproven === undefined ? [] : [csr.unproven], again),
+    ...fieldFindings('commonName', commonNameReasons(csr, request.commonName)),
     ...askedNameFindings(
       csr.names.filter((name) => !isLeftOut(name, request.names) && !isCommonName(name, request)),
       request.names,
     ),
-    ...about('csr', authorityReasons(csr), again),
+    ...fieldFindings('csr', authorityReasons(csr), again),
   ];
 }
 
@@ -37,19 +45,20 @@ function commonNameReasons(csr: CertificateRequest, granted: string): string[] {
 }
 
 /** cfssl writes an empty name for `"hosts": [""]`. Users have no names in their certificates, but tools add their mail address. */
-const isLeftOut = ({ kind, value }: AskedName, granted: readonly string[]): boolean =>
+const isLeftOut = ({ kind, value }: RequestedName, granted: readonly string[]): boolean =>
   value === '' || (granted.length === 0 && kind === 'email');
 
 /** Common tools repeat the common name among the names. A certificate without names has it in its subject. */
 const isCommonName = (
-  { kind, value }: AskedName,
-  { names, commonName }: Pick<Request, 'commonName' | 'names'>,
+  { kind, value }: RequestedName,
+  { names, commonName }: Pick<LeafRequest, 'commonName' | 'names'>,
 ): boolean => names.length === 0 && kind !== 'other' && value.toLowerCase() === commonName.toLowerCase();
 
-function askedNameFindings(asked: readonly AskedName[], granted: readonly string[]): FieldFinding[] {
+function askedNameFindings(asked: readonly RequestedName[], granted: readonly string[]): FieldFinding[] {
   const refusal = (reason: string, hint = again): FieldFinding => ({ field: 'names', reason, hint });
-  if (asked.length > namesMax) return [refusal(`the request has ${asked.length}, at most ${namesMax} are allowed`)];
-  const allowed = new Set(grantedNames(granted).map(({ kind, value }) => `${kind}:${value}`));
+  if (asked.length > maxSubjectAltNames)
+    return [refusal(`the request has ${asked.length}, at most ${maxSubjectAltNames} are allowed`)];
+  const allowed = new Set(normalizeSubjectNames(granted).map(({ kind, value }) => `${kind}:${value}`));
   return asked.flatMap(({ kind, value }) => {
     if (kind === 'other') return [refusal(`the request has a name of an unsupported kind: ${quote(value)}`)];
     const verdict = checkName(value);
@@ -79,7 +88,7 @@ function authorityReasons({ asksForAuthority, keyUsages, otherExtensions }: Cert
 }
 
 /** A request to certify a key that was generated elsewhere. */
-export interface CertifyRequest extends Request {
+export interface CertifyRequest extends LeafRequest {
   /** The CSR with the public key, and with the proof of possession of the private key. */
   readonly csr: CertificateRequest;
   readonly now: Date;
@@ -89,11 +98,12 @@ export interface CertifyRequest extends Request {
  * Checks whether a CA would grant this. Needs no key.
  * @throws PkiError `request-refused` with every reason
  */
-export function assertCertifiable(request: CertifyRequest, authority: Certificate): void {
+export function assertCsrAllowed(request: CertifyRequest, authority: Certificate): void {
   const { csr, now, commonName } = request;
   const reasons = [...requestFindings(request, authority, now, csr.publicKey), ...csrFindings(csr, request)];
-  if (isKeyOf(csr.publicKey, authority)) reasons.push({ field: 'key', reason: "it is the CA's own key" });
-  if (reasons.length > 0) refuse(`${profileName(request.profile)} ${quote(commonName)} from ${csr.where}`, reasons);
+  if (keyMatchesCertificate(csr.publicKey, authority)) reasons.push({ field: 'key', reason: "it is the CA's own key" });
+  if (reasons.length > 0)
+    rejectRequest(`${profileName(request.profile)} ${quote(commonName)} from ${csr.where}`, reasons);
 }
 
 /** Lists what the CSR asks for but does not get, for the user. */
@@ -110,7 +120,7 @@ export function csrNotes(
   const left = [
     ...fields.map(({ name, value }) => `${name} ${quote(value)} of its subject`),
     ...csr.names
-      .slice(0, namesMax)
+      .slice(0, maxSubjectAltNames)
       .filter((name) => isLeftOut(name, names) && !commonNames.includes(name.value.toLowerCase()))
       .map(({ value }) => `the name ${quote(value)}`),
     ...csr.keyUsages.filter((usage) => !usages.includes(usage)).map((usage) => `the key usage ${usage}`),

@@ -2,24 +2,24 @@
 // at once.
 import type { KeyObject } from 'node:crypto';
 import { PkiError } from '../errors.js';
-import { quote, unseen } from '../files/text.js';
+import { invisibleCharacters, quote } from '../files/text.js';
 import { dayMs } from '../x509/certificate.js';
-import { keyReasons } from '../x509/keys.js';
-import { constraintReasons } from '../x509/name-constraints.js';
+import { keyProblems } from '../x509/keys.js';
+import { nameConstraintViolations } from '../x509/name-constraints.js';
 import { checkName, type SubjectName } from '../x509/names.js';
 import {
-  clientsOnly,
+  clientCaProfile,
   isPeerName,
   type Profile,
   type ProfileChoice,
   profileName,
-  profileOf,
-  profileReasons,
+  profileProblems,
   profiles,
+  resolveProfile,
 } from '../x509/profiles.js';
 
 /** A request for a certificate. */
-export interface Request {
+export interface LeafRequest {
   readonly profile: ProfileChoice;
   /** A user's name in the store, or a member's host name. Empty for profiles without one. At most 64 characters. */
   readonly commonName: string;
@@ -31,7 +31,7 @@ export interface Request {
 
 /** What is wrong with a field of a request, or of a certificate that should match one. */
 export interface FieldFinding {
-  readonly field: keyof Request | 'key' | 'csr' | 'authority' | 'certificate' | 'chain' | 'validity' | 'usages';
+  readonly field: keyof LeafRequest | 'key' | 'csr' | 'authority' | 'certificate' | 'chain' | 'validity' | 'usages';
   readonly reason: string;
   /** What to do, if the reason does not make it obvious. */
   readonly hint?: string;
@@ -44,33 +44,36 @@ export interface Validity {
 
 /** X.520's upper bounds for a common name and an organisation (RFC 5280 appendix A.1). */
 const attributeLengthMax = 64;
-export const namesMax = 100;
+export const maxSubjectAltNames = 100;
 /** Clocks differ, so certificates are valid from a little before their creation, but not before their CA is. */
 const backdatedMs = 5 * 60_000;
 
 export function requestFindings(
-  request: Request,
+  request: LeafRequest,
   authority: Validity & { readonly pem?: string },
   now: Date,
   key?: KeyObject,
 ): FieldFinding[] {
-  const profile = profileOf(request.profile);
+  const profile = resolveProfile(request.profile);
   return [
-    ...about('profile', typeof request.profile === 'string' ? [] : profileReasons(request.profile)),
-    ...about('commonName', commonNameReasons(request, profile)),
+    ...fieldFindings('profile', typeof request.profile === 'string' ? [] : profileProblems(request.profile)),
+    ...fieldFindings('commonName', commonNameReasons(request, profile)),
     ...peerNameFindings(request),
-    ...about('organization', organizationReasons(organizationOf(request))),
-    ...about('names', nameReasons(request, profile)),
+    ...fieldFindings('organization', organizationReasons(organizationOf(request))),
+    ...fieldFindings('names', nameReasons(request, profile)),
     ...constraintFindings(request, authority),
-    ...about('days', daysReasons(request.days, profile)),
+    ...fieldFindings('days', daysReasons(request.days, profile)),
     ...authorityFindings(authority, now),
-    ...about('key', key === undefined ? [] : keyReasons(key)),
+    ...fieldFindings('key', key === undefined ? [] : keyProblems(key)),
   ];
 }
 
 /** These reasons, which are all about one field. */
-export const about = (field: FieldFinding['field'], reasons: readonly string[], hint?: string): FieldFinding[] =>
-  reasons.map((reason) => (hint === undefined ? { field, reason } : { field, reason, hint }));
+export const fieldFindings = (
+  field: FieldFinding['field'],
+  reasons: readonly string[],
+  hint?: string,
+): FieldFinding[] => reasons.map((reason) => (hint === undefined ? { field, reason } : { field, reason, hint }));
 
 /**
  * Replaces mail addresses and URIs by their hosts. Verifiers would accept them whatever domains a CA is limited to, but the
@@ -83,20 +86,24 @@ function withHost(name: SubjectName): SubjectName {
   return verdict.accepted ? verdict.name : name;
 }
 
-function constraintFindings({ names, commonName }: Request, { pem }: { readonly pem?: string }): FieldFinding[] {
+function constraintFindings({ names, commonName }: LeafRequest, { pem }: { readonly pem?: string }): FieldFinding[] {
   if (pem === undefined) return [];
   const hint = 'add the names to pki.nameConstraints and replace the CA first (quorate cert rotate-ca)';
-  return about('names', constraintReasons({ pem }, grantedNames(names).map(withHost), commonName), hint);
+  return fieldFindings(
+    'names',
+    nameConstraintViolations({ pem }, normalizeSubjectNames(names).map(withHost), commonName),
+    hint,
+  );
 }
 
-function peerNameFindings({ profile, commonName, names }: Request): FieldFinding[] {
+function peerNameFindings({ profile, commonName, names }: LeafRequest): FieldFinding[] {
   if (profile === 'peer') return [];
   const reason = (name: string): string =>
     `${quote(name)} identifies members, so only certificates of the profile peer may have it`;
-  const values = grantedNames(names).map(({ value }) => value);
+  const values = normalizeSubjectNames(names).map(({ value }) => value);
   return [
-    ...about('commonName', [commonName].filter(isPeerName).map(reason)),
-    ...about('names', values.filter(isPeerName).map(reason)),
+    ...fieldFindings('commonName', [commonName].filter(isPeerName).map(reason)),
+    ...fieldFindings('names', values.filter(isPeerName).map(reason)),
   ];
 }
 
@@ -104,20 +111,21 @@ function peerNameFindings({ profile, commonName, names }: Request): FieldFinding
 export const organizationOf = ({
   organization,
   profile,
-}: Pick<Request, 'organization' | 'profile'>): string | undefined => organization ?? profileOf(profile).organization;
+}: Pick<LeafRequest, 'organization' | 'profile'>): string | undefined =>
+  organization ?? resolveProfile(profile).organization;
 
 const organizationReasons = (organization: string | undefined): string[] =>
-  organization === undefined ? [] : attributeReasons(organization);
+  organization === undefined ? [] : subjectAttributeProblems(organization);
 
-function commonNameReasons({ commonName, profile: choice }: Request, profile: Profile): string[] {
-  if (profile.commonName === 'required') return attributeReasons(commonName);
+function commonNameReasons({ commonName, profile: choice }: LeafRequest, profile: Profile): string[] {
+  if (profile.commonName === 'required') return subjectAttributeProblems(commonName);
   return commonName === ''
     ? []
     : [`a ${profileName(choice)} certificate has no common name, but ${quote(commonName)} was requested`];
 }
 
 /** @throws PkiError `request-refused` with every reason in `details.refusals`. */
-export function refuse(what: string, reasons: readonly FieldFinding[]): never {
+export function rejectRequest(what: string, reasons: readonly FieldFinding[]): never {
   const list = reasons.map(({ field, reason }) => `${field === 'authority' ? 'CA' : field}: ${reason}`).join('; ');
   const hints = new Set(reasons.flatMap(({ hint }) => (hint === undefined ? [] : [hint])));
   const options = hints.size === 0 ? {} : { hint: [...hints].join('; ') };
@@ -126,22 +134,22 @@ export function refuse(what: string, reasons: readonly FieldFinding[]): never {
 
 /** Checks the subject and the lifetime of a CA. */
 export const authoritySubjectFindings = (
-  { commonName, days }: Pick<Request, 'commonName' | 'days'>,
+  { commonName, days }: Pick<LeafRequest, 'commonName' | 'days'>,
   profile: Profile = profiles.root,
 ): FieldFinding[] => [
-  ...about('commonName', attributeReasons(commonName)),
-  ...about('days', daysReasons(days, profile)),
+  ...fieldFindings('commonName', subjectAttributeProblems(commonName)),
+  ...fieldFindings('days', daysReasons(days, profile)),
 ];
 
 /** Checks a CA that is to be signed by `authority`. */
-export const delegationFindings = (
-  subject: Pick<Request, 'commonName' | 'days'>,
+export const intermediateCaFindings = (
+  subject: Pick<LeafRequest, 'commonName' | 'days'>,
   authority: Validity & { readonly signsAuthorities: boolean },
   now: Date,
 ): FieldFinding[] => [
-  ...authoritySubjectFindings(subject, clientsOnly),
+  ...authoritySubjectFindings(subject, clientCaProfile),
   ...authorityFindings(authority, now),
-  ...about(
+  ...fieldFindings(
     'authority',
     authority.signsAuthorities ? [] : ['its path length does not allow another CA below it'],
     'quorate cert rotate-ca makes a CA that may sign one for the portal',
@@ -149,7 +157,7 @@ export const delegationFindings = (
 ];
 
 /** Returns the names of a valid request, normalised and without duplicates, in their order. */
-export function grantedNames(texts: readonly string[]): SubjectName[] {
+export function normalizeSubjectNames(texts: readonly string[]): SubjectName[] {
   const granted = new Map<string, SubjectName>();
   for (const text of texts) {
     const verdict = checkName(text);
@@ -162,7 +170,7 @@ export function grantedNames(texts: readonly string[]): SubjectName[] {
  * Returns a validity of `days`, starting a little before `now`, and within that of the CA. Verifiers reject a leaf once
  * its CA has expired, and a later notAfter would mislead those who plan renewals.
  */
-export function validity(now: Date, days: number, within?: Validity): Validity {
+export function computeValidity(now: Date, days: number, within?: Validity): Validity {
   // DER has no fractions of seconds here (RFC 5280 4.1.2.5).
   const start = Math.floor(now.getTime() / 1000) * 1000;
   const notBefore = Math.max(start - backdatedMs, within?.notBefore.getTime() ?? Number.NEGATIVE_INFINITY);
@@ -171,20 +179,20 @@ export function validity(now: Date, days: number, within?: Validity): Validity {
 }
 
 /** Returns what is wrong with a common name or organization. */
-export function attributeReasons(text: string): string[] {
+export function subjectAttributeProblems(text: string): string[] {
   const reasons: string[] = [];
   const length = [...text].length;
   if (length === 0) reasons.push('it is empty');
   if (length > attributeLengthMax) reasons.push(`it has ${length} characters, the maximum is ${attributeLengthMax}`);
-  if (text.search(unseen) !== -1) reasons.push('it contains a control or invisible character');
+  if (text.search(invisibleCharacters) !== -1) reasons.push('it contains a control or invisible character');
   if (text !== text.trim()) reasons.push('it begins or ends with white space');
   if (text !== text.normalize('NFC')) reasons.push('it is not normalised Unicode (NFC)');
   return reasons;
 }
 
-function nameReasons({ names, profile: choice }: Request, profile: Profile): string[] {
+function nameReasons({ names, profile: choice }: LeafRequest, profile: Profile): string[] {
   const reasons: string[] = [];
-  if (names.length > namesMax) return [`there are ${names.length}, the maximum is ${namesMax}`];
+  if (names.length > maxSubjectAltNames) return [`there are ${names.length}, the maximum is ${maxSubjectAltNames}`];
   if (names.length === 0 && profile.namesRequired) {
     reasons.push(`a ${profileName(choice)} certificate needs the names and addresses that ${whatNamesAreFor(profile)}`);
   }

@@ -37,7 +37,7 @@ export interface Usages {
 }
 
 /** The content of a certificate that the policy has granted. */
-export interface Grant extends Validity, Subject, Usages {
+export interface CertificateTemplate extends Validity, Subject, Usages {
   /** Hexadecimal. */
   readonly serial: string;
   /** The key in the certificate: SubjectPublicKeyInfo in DER. */
@@ -50,15 +50,19 @@ export interface Grant extends Validity, Subject, Usages {
  * Signs a certificate (RFC 5280 4.1); self-signed without an issuer.
  * @returns the certificate in PEM
  */
-export async function certificateOf(grant: Grant, signing: SigningKey, issuer?: Signer): Promise<string> {
-  const subject = subjectOf(grant);
+export async function buildCertificate(
+  grant: CertificateTemplate,
+  signing: SigningKey,
+  issuer?: Signer,
+): Promise<string> {
+  const subject = buildSubjectName(grant);
   const certificate = await x509.X509CertificateGenerator.create(
     {
       serialNumber: grant.serial,
       subject,
       issuer: issuer?.certificate.subjectName ?? subject,
-      notBefore: wholeSeconds(grant.notBefore),
-      notAfter: wholeSeconds(grant.notAfter),
+      notBefore: truncateToSeconds(grant.notBefore),
+      notAfter: truncateToSeconds(grant.notAfter),
       publicKey: grant.publicKey,
       extensions: [...extensionsOf(grant), ...(issuer === undefined ? [] : [issuer.authorityKeyId])],
       signingKey: signing.key,
@@ -70,9 +74,9 @@ export async function certificateOf(grant: Grant, signing: SigningKey, issuer?: 
 }
 
 /** RFC 5280 4.1.2.5 allows no fractions of a second. */
-export const wholeSeconds = (time: Date): Date => new Date(Math.floor(time.getTime() / 1000) * 1000);
+export const truncateToSeconds = (time: Date): Date => new Date(Math.floor(time.getTime() / 1000) * 1000);
 
-const extensionsOf = (grant: Grant): Extension[] => [
+const extensionsOf = (grant: CertificateTemplate): Extension[] => [
   ...usageExtensions(grant),
   ...nameExtensions(grant),
   subjectKeyId(grant.publicKey),
@@ -84,7 +88,7 @@ const comment = (text: string): Extension =>
   new x509.Extension('2.16.840.1.113730.1.13', false, new IA5String({ value: text }).toBER());
 
 /** Uses UTF8String explicitly: in plain text the generator would interpret `#` and quotes. */
-export function subjectOf({ commonName, organization }: Subject): Name {
+export function buildSubjectName({ commonName, organization }: Subject): Name {
   return new x509.Name([
     ...(organization === undefined ? [] : [{ O: [{ utf8String: organization }] }]),
     ...(commonName === '' ? [] : [{ CN: [{ utf8String: commonName }] }]),

@@ -11,10 +11,10 @@ import {
   Time,
 } from '@peculiar/asn1-x509';
 import type { Extension } from '@peculiar/x509';
-import type { Revocation, Updates } from '../ledger/revocations.js';
+import type { CrlValidity, Revocation } from '../ledger/revocations.js';
 import { toPem } from '../x509/pem.js';
 import { reasonCodes } from '../x509/revocation-reasons.js';
-import { wholeSeconds } from './certificate.js';
+import { truncateToSeconds } from './certificate.js';
 import type { Signer } from './signer.js';
 import { x509 } from './x509.js';
 
@@ -29,17 +29,17 @@ export interface RevocationList {
  * expires: verifiers reject all connections when a list is overdue, and nobody renews the lists of an offline CA.
  * @param number at most 2^53 - 1
  */
-export async function revocationListOf(
+export async function buildCrl(
   signer: Signer,
   revocations: readonly Revocation[],
   number: number,
-  { thisUpdate, nextUpdate }: Updates,
+  { thisUpdate, nextUpdate }: CrlValidity,
 ): Promise<RevocationList> {
   const empty = await x509.X509CrlGenerator.create(
     {
       issuer: signer.certificate.subjectName,
-      thisUpdate: wholeSeconds(thisUpdate),
-      nextUpdate: wholeSeconds(nextUpdate),
+      thisUpdate: truncateToSeconds(thisUpdate),
+      nextUpdate: truncateToSeconds(nextUpdate),
       extensions: [signer.authorityKeyId, crlNumber(number)],
       signingKey: signer.key,
       signingAlgorithm: signer.algorithm,
@@ -74,7 +74,7 @@ function entryOf({ serial, revokedAt, reason }: Revocation): RevokedCertificate 
   const octets = Buffer.from(serial.replace(/^(00)+(?=.)/, ''), 'hex');
   // Serials of imported CAs may need a sign octet; ours do not.
   const userCertificate = new Uint8Array((octets[0] ?? 0) & 0x80 ? [0, ...octets] : octets).buffer;
-  const entry = new RevokedCertificate({ userCertificate, revocationDate: new Time(wholeSeconds(revokedAt)) });
+  const entry = new RevokedCertificate({ userCertificate, revocationDate: new Time(truncateToSeconds(revokedAt)) });
   if (reason === 'unspecified') return entry;
   const extnValue = new OctetString(AsnConvert.serialize(new CRLReason(reasonCodes[reason])));
   entry.crlEntryExtensions = [new Asn1Extension({ extnID: id_ce_cRLReasons, critical: false, extnValue })];

@@ -1,19 +1,19 @@
 // Everything that is signed, and the only way to the X.509 library.
 
-import type { Revocation, Updates } from '../ledger/revocations.js';
+import type { CrlValidity, Revocation } from '../ledger/revocations.js';
 import { type AuthorityKey, isOnToken } from '../token/key.js';
 import { toPem } from '../x509/pem.js';
 import {
-  certificateOf,
-  type Grant,
+  buildCertificate,
+  buildSubjectName,
+  type CertificateTemplate,
   nameExtensions,
   type Subject,
-  subjectOf,
   type Usages,
   usageExtensions,
 } from './certificate.js';
-import { type RevocationList, revocationListOf } from './revocation-list.js';
-import { type Issuer, openSigner, type Signer, signingKey, signingPair } from './signer.js';
+import { buildCrl, type RevocationList } from './revocation-list.js';
+import { type Issuer, openSigner, type Signer, toSigningKey, toSigningKeyPair } from './signer.js';
 import { x509 } from './x509.js';
 
 const signers = new Map<string, Promise<Signer>>();
@@ -27,29 +27,29 @@ function signerOf(issuer: Issuer): Promise<Signer> {
 }
 
 /** @returns the certificate in PEM; self-signed by `issuer` if that is only a key */
-export async function signCertificate(grant: Grant, issuer: Issuer | AuthorityKey): Promise<string> {
-  if (!('certificatePem' in issuer)) return certificateOf(grant, await signingKey(issuer));
+export async function signCertificate(grant: CertificateTemplate, issuer: Issuer | AuthorityKey): Promise<string> {
+  if (!('certificatePem' in issuer)) return buildCertificate(grant, await toSigningKey(issuer));
   const signer = await signerOf(issuer);
-  return certificateOf(grant, signer, signer);
+  return buildCertificate(grant, signer, signer);
 }
 
 export const signRevocationList = async (
   issuer: Issuer,
   revocations: readonly Revocation[],
   number: number,
-  updates: Updates,
-): Promise<RevocationList> => revocationListOf(await signerOf(issuer), revocations, number, updates);
+  updates: CrlValidity,
+): Promise<RevocationList> => buildCrl(await signerOf(issuer), revocations, number, updates);
 
 /**
  * Creates a certificate signing request: PKCS #10 (RFC 2986).
  * @param wanted usages to ask for, besides names. @returns the CSR in PEM
  */
-export async function signRequest(subject: Subject, key: AuthorityKey, wanted?: Usages): Promise<string> {
-  const { keys, algorithm, crypto } = await signingPair(key);
+export async function createCsr(subject: Subject, key: AuthorityKey, wanted?: Usages): Promise<string> {
+  const { keys, algorithm, crypto } = await toSigningKeyPair(key);
   const usages = wanted === undefined ? [] : usageExtensions(wanted);
   const made = await x509.Pkcs10CertificateRequestGenerator.create(
     {
-      name: subjectOf(subject),
+      name: buildSubjectName(subject),
       extensions: [...usages, ...nameExtensions(subject)],
       signingAlgorithm: algorithm,
       keys,

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import type { webcrypto } from 'node:crypto';
 import type { Crypto } from '@peculiar/webcrypto';
 import type { Extension, X509Certificate } from '@peculiar/x509';
-import { type AuthorityKey, authorityKeyType, isOnToken, publicHalf, type TokenKey } from '../token/key.js';
+import { type AuthorityKey, authorityKeyType, authorityPublicKey, isOnToken, type TokenKey } from '../token/key.js';
 import { type KeyType, publicKeyDer } from '../x509/keys.js';
 import { crypto, x509 } from './x509.js';
 
@@ -46,7 +46,7 @@ export interface Signer extends SigningKey {
   readonly authorityKeyId: Extension;
 }
 
-export async function signingKey(key: AuthorityKey): Promise<SigningKey> {
+export async function toSigningKey(key: AuthorityKey): Promise<SigningKey> {
   const type = authorityKeyType(key);
   assert(type, 'types of keys are checked before they sign');
   const algorithm = algorithms[type];
@@ -71,11 +71,17 @@ function tokenSigningKey(token: TokenKey, algorithm: SigningAlgorithm): SigningK
 }
 
 /** Returns the key with its public half, which a CSR needs. */
-export async function signingPair(key: AuthorityKey): Promise<SigningKey & { readonly keys: webcrypto.CryptoKeyPair }> {
-  const signing = await signingKey(key);
-  const publicKey = await crypto.subtle.importKey('spki', publicKeyDer(publicHalf(key)), signing.algorithm, true, [
-    'verify',
-  ]);
+export async function toSigningKeyPair(
+  key: AuthorityKey,
+): Promise<SigningKey & { readonly keys: webcrypto.CryptoKeyPair }> {
+  const signing = await toSigningKey(key);
+  const publicKey = await crypto.subtle.importKey(
+    'spki',
+    publicKeyDer(authorityPublicKey(key)),
+    signing.algorithm,
+    true,
+    ['verify'],
+  );
   return { ...signing, keys: { privateKey: signing.key, publicKey } };
 }
 
@@ -85,5 +91,5 @@ export async function openSigner(issuer: Issuer): Promise<Signer> {
     certificate.getExtension(x509.SubjectKeyIdentifierExtension) ??
     (await x509.SubjectKeyIdentifierExtension.create(certificate.publicKey));
   const authorityKeyId = new x509.AuthorityKeyIdentifierExtension(subjectKeyId.keyId);
-  return { ...(await signingKey(issuer.key)), certificate, authorityKeyId };
+  return { ...(await toSigningKey(issuer.key)), certificate, authorityKeyId };
 }

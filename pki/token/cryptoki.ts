@@ -47,7 +47,7 @@ export interface Cryptoki {
   C_Sign(session: Handle, data: Buffer, out: Buffer): Buffer;
 }
 
-export const constants = {
+export const pkcs11Constants = {
   attribute: {
     class: 0,
     token: 1,
@@ -84,7 +84,7 @@ export const constants = {
 } as const;
 
 /** Returns the PKCS#11 result code of an error, if it has one. */
-export const resultOf = (error: unknown): number | undefined =>
+export const pkcs11ErrorCode = (error: unknown): number | undefined =>
   error instanceof Error && 'code' in error && typeof error.code === 'number' ? error.code : undefined;
 
 /**
@@ -102,7 +102,7 @@ export async function loadModule(path: string): Promise<Cryptoki> {
     cryptoki.load(path);
     cryptoki.C_Initialize();
   } catch (cause) {
-    if (resultOf(cause) !== constants.result.initialized) {
+    if (pkcs11ErrorCode(cause) !== pkcs11Constants.result.initialized) {
       const hint = 'module-path must be the library for the token, for example /usr/lib/softhsm/libsofthsm2.so';
       const what = cause instanceof Error ? cause.message : String(cause);
       throw new PkiError('token-failed', `${path} is not a PKCS#11 library: ${what}`, { path, hint, cause });

@@ -3,10 +3,17 @@ import { createHash, createPublicKey, type KeyObject } from 'node:crypto';
 import { PkiError } from '../errors.js';
 import { derTags, expectTag, readValue } from '../x509/der.js';
 import { type KeyType, keyTypeOf } from '../x509/keys.js';
-import { type Cryptoki, constants, type Handle, loadModule, resultOf, type TokenInfo } from './cryptoki.js';
+import {
+  type Cryptoki,
+  type Handle,
+  loadModule,
+  pkcs11Constants,
+  pkcs11ErrorCode,
+  type TokenInfo,
+} from './cryptoki.js';
 import { parseTokenUri, type TokenUri } from './uri.js';
 
-const { attribute, object, keyType: keyTypes, mechanism, session: sessionFlags, result } = constants;
+const { attribute, object, keyType: keyTypes, mechanism, session: sessionFlags, result } = pkcs11Constants;
 
 /** What is needed to open a key on a token. */
 export interface TokenLogin {
@@ -58,7 +65,7 @@ export class TokenKey {
           .digest();
     try {
       this.#cryptoki.C_SignInit(this.#session, { mechanism: isRsa ? mechanism.sha256Rsa : mechanism.ecdsa }, this.#key);
-      if (this.#pin !== undefined) this.#cryptoki.C_Login(this.#session, constants.contextSpecific, this.#pin);
+      if (this.#pin !== undefined) this.#cryptoki.C_Login(this.#session, pkcs11Constants.contextSpecific, this.#pin);
       return Buffer.from(this.#cryptoki.C_Sign(this.#session, data, Buffer.alloc(signatureOctetsMax)));
     } catch (cause) {
       const what = cause instanceof Error ? cause.message : String(cause);
@@ -142,9 +149,9 @@ function findSlot(cryptoki: Cryptoki, { token }: TokenUri, where: string): Handl
 
 function signIn({ cryptoki, session }: OpenSession, pin: string, where: string): void {
   try {
-    cryptoki.C_Login(session, constants.user, pin);
+    cryptoki.C_Login(session, pkcs11Constants.user, pin);
   } catch (cause) {
-    const code = resultOf(cause);
+    const code = pkcs11ErrorCode(cause);
     if (code === result.loggedIn) return;
     if (code === result.pinLocked)
       throw failed(`the PIN of ${where} is locked`, 'its security officer can set a new one', cause);
@@ -239,6 +246,6 @@ export type AuthorityKey = KeyObject | TokenKey;
 export const isOnToken = (key: unknown): key is TokenKey => key instanceof TokenKey;
 
 /** The public half of a key. A private key in memory also serves as one. */
-export const publicHalf = (key: AuthorityKey): KeyObject => (isOnToken(key) ? key.publicKey : key);
+export const authorityPublicKey = (key: AuthorityKey): KeyObject => (isOnToken(key) ? key.publicKey : key);
 
-export const authorityKeyType = (key: AuthorityKey): KeyType | undefined => keyTypeOf(publicHalf(key));
+export const authorityKeyType = (key: AuthorityKey): KeyType | undefined => keyTypeOf(authorityPublicKey(key));

@@ -28,7 +28,7 @@ const tokenFields: Readonly<Record<string, keyof TokenUri['token']>> = {
 
 /** @throws PkiError `token-refused` with every reason */
 export function parseTokenUri(text: string): TokenUri {
-  const reasons = tokenUriReasons(text);
+  const reasons = tokenUriProblems(text);
   if (reasons.length > 0) {
     const hint = 'pkcs11:token=NAME;object=NAME?module-path=/usr/lib/softhsm/libsofthsm2.so';
     const what = `${JSON.stringify(text)} does not identify a key: ${reasons.join('; ')}`;
@@ -48,7 +48,7 @@ export function parseTokenUri(text: string): TokenUri {
 }
 
 /** Returns every reason why a text does not identify a key on a token. */
-export function tokenUriReasons(text: string): string[] {
+export function tokenUriProblems(text: string): string[] {
   if (!isTokenUri(text)) return ['it does not begin with pkcs11:'];
   const attributes = attributesOf(text);
   if (attributes === undefined) return ['an attribute has no value or an invalid % encoding'];

@@ -1,12 +1,12 @@
 // Checks a certificate chain as a server would present it.
 
 import type { X509Certificate } from 'node:crypto';
-import { chainOf } from '../x509/bundle.js';
-import { type Certificate, openCertificate, signedBy } from '../x509/certificate.js';
-import { readable } from '../x509/der.js';
+import { buildChain } from '../x509/bundle.js';
+import { type Certificate, isSignedBy, toX509Certificate } from '../x509/certificate.js';
+import { tryParseDer } from '../x509/der.js';
 import { basicConstraints } from '../x509/extensions.js';
-import { fieldsOf } from '../x509/fields.js';
-import { constraintReasons } from '../x509/name-constraints.js';
+import { certificateFieldsOf } from '../x509/fields.js';
+import { nameConstraintViolations } from '../x509/name-constraints.js';
 import { errorFinding, type Finding, warningFinding } from './finding.js';
 
 export interface ChainOptions {
@@ -28,7 +28,7 @@ export function chainFindings(options: ChainOptions): Finding[] {
   const { served, path, trusted, caPath, now } = options;
   const leaf = leafOf(served);
   const rest = served.filter((each) => each !== leaf);
-  const chain = chainOf(leaf, rest, trusted);
+  const chain = buildChain(leaf, rest, trusted);
   if (chain === undefined) return [...orderFindings(options, leaf, []), chainProblem(leaf, options)];
   const above = [...chain.intermediates, chain.authority];
   const findings = [
@@ -57,7 +57,7 @@ export function chainFindings(options: ChainOptions): Finding[] {
 function chainProblem(leaf: Certificate, { served, path, trusted, caPath }: ChainOptions): Finding {
   const between = served.filter((each) => each.isAuthority);
   let top = leaf;
-  for (const _ of between) top = between.find((each) => each !== top && signedBy(top, each)) ?? top;
+  for (const _ of between) top = between.find((each) => each !== top && isSignedBy(top, each)) ?? top;
   const opened = opener(top);
   const others = [...trusted, ...served.filter((each) => each !== top)].filter(
     (each) => opener(each).subject === opened.issuer,
@@ -74,7 +74,7 @@ function chainProblem(leaf: Certificate, { served, path, trusted, caPath }: Chai
   return errorFinding(path, 'chain-incomplete', message, hint);
 }
 
-const opener = ({ pem }: Certificate): X509Certificate => openCertificate(pem, 'the certificate');
+const opener = ({ pem }: Certificate): X509Certificate => toX509Certificate(pem, 'the certificate');
 
 function orderFindings({ served, path }: ChainOptions, leaf: Certificate, way: readonly Certificate[]): Finding[] {
   const hint = 'order the certificates: the leaf first, then each issuer, without the root';
@@ -96,7 +96,7 @@ function surplusFindings({ served, path }: ChainOptions, leaf: Certificate, way:
     if (needed.has(each.fingerprint) && !again) return [];
     const what = again
       ? 'is included twice'
-      : signedBy(each, each)
+      : isSignedBy(each, each)
         ? 'is a root certificate, which is not needed'
         : 'is not part of the chain';
     return [warningFinding(path, 'chain-surplus', `${each.commonName} ${what}`, `remove it from ${path}`)];
@@ -117,7 +117,7 @@ function lengthFindings(above: readonly Certificate[], path: string): Finding[] 
 function constraintFindings(above: readonly Certificate[], leaf: Certificate, path: string): Finding[] {
   const hint = 'issue the certificate without these names, or extend pki.nameConstraints and replace the CA';
   return above.flatMap((authority) => {
-    const reasons = readable(() => constraintReasons(authority, leaf.names, leaf.commonName)) ?? [];
+    const reasons = tryParseDer(() => nameConstraintViolations(authority, leaf.names, leaf.commonName)) ?? [];
     return reasons.map((reason) =>
       errorFinding(path, 'outside-authority', `${reason} (${authority.commonName})`, hint),
     );
@@ -126,7 +126,7 @@ function constraintFindings(above: readonly Certificate[], leaf: Certificate, pa
 
 /** Returns the path length: the maximum number of CAs below this one. Undefined means no limit (RFC 5280 4.2.1.9). */
 export function pathLengthOf(certificate: Certificate): number | undefined {
-  const length = readable(() => basicConstraints(fieldsOf(certificate))?.pathLength);
+  const length = tryParseDer(() => basicConstraints(certificateFieldsOf(certificate))?.pathLength);
   return length === undefined || length.length > 4 || length.length === 0
     ? undefined
     : length.readUIntBE(0, length.length);

@@ -1,9 +1,9 @@
 // Checks the key, usages and names of a certificate.
 
-import { type Certificate, publicKeyOf, signedBy } from '../x509/certificate.js';
-import { readable } from '../x509/der.js';
-import { extension, keyUsages } from '../x509/extensions.js';
-import { type CertificateFields, fieldsOf } from '../x509/fields.js';
+import { type Certificate, isSignedBy, publicKeyOf } from '../x509/certificate.js';
+import { tryParseDer } from '../x509/der.js';
+import { findExtension, keyUsages } from '../x509/extensions.js';
+import { type CertificateFields, certificateFieldsOf } from '../x509/fields.js';
 import { describeKey } from '../x509/keys.js';
 import { checkName } from '../x509/names.js';
 import type { ExtendedUsage } from '../x509/profiles.js';
@@ -13,7 +13,7 @@ import { errorFinding, type Finding, warningFinding } from './finding.js';
 /** The purpose of a certificate. */
 export type CertificateUse = 'server' | 'peer' | 'client' | 'authority';
 
-export interface Expected {
+export interface CertificateExpectations {
   /** When absent, no particular usage is required. */
   readonly use?: CertificateUse;
   readonly commonName?: string;
@@ -51,10 +51,10 @@ function keyStrength(certificate: Certificate, path: string): Finding[] {
 }
 
 function signatureStrength(certificate: Certificate, path: string): Finding[] {
-  const oid = readable(() => fieldsOf(certificate))?.algorithm.oid ?? '';
+  const oid = tryParseDer(() => certificateFieldsOf(certificate))?.algorithm.oid ?? '';
   const digest = weakSignatureAlgorithms[oid];
   // Nothing verifies a root's own signature.
-  if (digest === undefined || signedBy(certificate, certificate)) return [];
+  if (digest === undefined || isSignedBy(certificate, certificate)) return [];
   return [errorFinding(path, 'weak-signature', `${certificate.commonName} is signed with ${digest}`, again)];
 }
 
@@ -71,8 +71,8 @@ export function usageFindings(leaf: Certificate, path: string, use: CertificateU
   if (leaf.isAuthority) {
     findings.push(errorFinding(path, 'is-authority', `${leaf.commonName} is a CA certificate`, again));
   }
-  const fields = readable(() => fieldsOf(leaf));
-  if (fields !== undefined && extension(fields, 'extKeyUsage') === undefined) {
+  const fields = tryParseDer(() => certificateFieldsOf(leaf));
+  if (fields !== undefined && findExtension(fields, 'extKeyUsage') === undefined) {
     findings.push(warningFinding(path, 'no-usages', 'it has no extended key usage', again));
   } else if (use !== undefined) {
     const [wanted, why] = usagesOf[use];
@@ -89,10 +89,10 @@ export function usageFindings(leaf: Certificate, path: string, use: CertificateU
 }
 
 const signs = (fields: CertificateFields): boolean =>
-  readable(() => keyUsages(fields)?.includes('digitalSignature') ?? true) ?? false;
+  tryParseDer(() => keyUsages(fields)?.includes('digitalSignature') ?? true) ?? false;
 
 /** Checks the common name and the subject alternative names. */
-export function nameFindings(leaf: Certificate, path: string, expected: Expected): Finding[] {
+export function nameFindings(leaf: Certificate, path: string, expected: CertificateExpectations): Finding[] {
   const { commonName, names, forbiddenDomain } = expected;
   const has = leaf.names.map(({ value }) => value);
   const findings: Finding[] = [];

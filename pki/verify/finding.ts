@@ -1,7 +1,7 @@
 // The codes of findings, with their consequences.
 
 /** Each code with its consequence, for users. */
-export const findingReasons = {
+export const findingImpacts = {
   'certificate-missing': 'programs that use it do not start',
   'certificate-unreadable': 'programs that use it do not start',
   'key-missing': 'a certificate cannot be used without its key',
@@ -51,7 +51,7 @@ export const findingReasons = {
   valid: '',
 } as const;
 
-export type FindingCode = keyof typeof findingReasons;
+export type FindingCode = keyof typeof findingImpacts;
 
 export interface Finding {
   readonly code: FindingCode;

@@ -6,42 +6,48 @@ import { readText } from '../files/read-files.js';
 import { readCertificates } from '../x509/bundle.js';
 import { type Certificate, parseCertificate } from '../x509/certificate.js';
 import { type ChainOptions, chainFindings, leafOf } from './chain.js';
-import { type Expected, nameFindings, strengthFindings, usageFindings } from './content.js';
+import { type CertificateExpectations, nameFindings, strengthFindings, usageFindings } from './content.js';
 import { dateFindings, daysLeft } from './dates.js';
 import { errorFinding, type Finding } from './finding.js';
-import { exposureFindings, keyFindings, serverPemFindings, unreadable, writableFindings } from './key-file.js';
-import { type ReadList, type Register, registerFindings, revocationFindings } from './revocation.js';
+import {
+  keyFindings,
+  keyPermissionFindings,
+  serverPemFindings,
+  unreadableFileFinding,
+  writableFindings,
+} from './key-file.js';
+import { type LedgerLookup, ledgerFindings, type ParsedCrl, revocationFindings } from './revocation.js';
 
-export interface InspectedCertificate extends Expected {
+export interface InspectCertificateOptions extends CertificateExpectations {
   readonly certificate: string;
   /** Absent if the key is elsewhere. */
   readonly key?: string | undefined;
   /** Without it, the chain is not checked. */
   readonly ca: string | undefined;
-  readonly list?: ReadList | undefined;
-  readonly register?: Register | undefined;
+  readonly list?: ParsedCrl | undefined;
+  readonly register?: LedgerLookup | undefined;
   readonly now: Date;
 }
 
 /**
  * Returns all findings about a certificate's file, key and chain. Without findings, returns the days it is still valid.
  */
-export async function inspectCertificate(options: InspectedCertificate): Promise<Finding[]> {
+export async function inspectCertificate(options: InspectCertificateOptions): Promise<Finding[]> {
   const { certificate, key, ca, now } = options;
-  const { findings, served, trusted } = await readServed(certificate, ca);
+  const { findings, served, trusted } = await readChainAndCa(certificate, ca);
   const leaf = served === undefined ? undefined : leafOf(served);
   if (served !== undefined && leaf !== undefined) {
-    findings.push(...servedFindings({ served, path: certificate, trusted, caPath: ca ?? '', now }, options));
+    findings.push(...servedChainFindings({ served, path: certificate, trusted, caPath: ca ?? '', now }, options));
     findings.push(...(await writableFindings(certificate)));
   }
   if (key !== undefined) findings.push(...(await keyFindings(leaf, key)));
-  return findings.length > 0 || leaf === undefined ? findings : [valid(leaf, certificate, now)];
+  return findings.length > 0 || leaf === undefined ? findings : [validCertificateFinding(leaf, certificate, now)];
 }
 
 /** The same checks for a chain that a server presented. */
-export function servedFindings(
+export function servedChainFindings(
   chain: Omit<ChainOptions, 'trusted'> & { readonly trusted: readonly ChainOptions['served'][number][] | undefined },
-  expected: Expected & Pick<InspectedCertificate, 'list' | 'register'>,
+  expected: CertificateExpectations & Pick<InspectCertificateOptions, 'list' | 'register'>,
 ): Finding[] {
   const { served, path, trusted, now } = chain;
   const leaf = leafOf(served);
@@ -51,7 +57,7 @@ export function servedFindings(
     ...(trusted === undefined ? [] : chainFindings({ ...chain, trusted })),
     ...revoked,
     // A revocation is reported once.
-    ...(revoked.length > 0 ? [] : registerFindings(leaf, path, expected.register)),
+    ...(revoked.length > 0 ? [] : ledgerFindings(leaf, path, expected.register)),
     ...usageFindings(leaf, path, expected.use),
     ...(expected.use === 'authority' ? [] : nameFindings(leaf, path, expected)),
     ...served.flatMap((each) => strengthFindings(each, path)),
@@ -63,21 +69,21 @@ export function servedFindings(
  * encrypted.
  */
 export async function inspectAuthority(ca: string, keys: readonly string[], now: Date): Promise<Finding[]> {
-  const { findings, trusted = [] } = await readServed(ca, ca);
+  const { findings, trusted = [] } = await readChainAndCa(ca, ca);
   // The same file was read twice: drop the second, identical finding.
   findings.splice(1);
   for (const each of trusted) {
     // A trusted certificate needs no issuer.
     const chain = { served: [each] as const, path: ca, trusted: undefined, caPath: ca, now };
-    findings.push(...servedFindings(chain, { use: 'authority' }));
+    findings.push(...servedChainFindings(chain, { use: 'authority' }));
     if (each.isAuthority) continue;
     const hint = 'only use CA certificates as trusted certificates';
     findings.push(errorFinding(ca, 'wrong-usage', `${each.commonName} is not a CA certificate`, hint));
   }
   if (trusted.length > 0) findings.push(...(await writableFindings(ca)));
-  for (const key of keys) findings.push(...(await exposureFindings(key)));
+  for (const key of keys) findings.push(...(await keyPermissionFindings(key)));
   const [first] = trusted;
-  return findings.length > 0 || first === undefined ? findings : [valid(first, ca, now)];
+  return findings.length > 0 || first === undefined ? findings : [validCertificateFinding(first, ca, now)];
 }
 
 // Checks a certificate and its key before a program starts with them.
@@ -98,7 +104,7 @@ export interface InspectOptions extends KeyPairPaths {
  * throws for a finding.
  */
 export async function inspectKeyPair({ certificate, key, ca, now }: InspectOptions): Promise<Finding[]> {
-  const { findings, served, trusted } = await readServed(certificate, ca);
+  const { findings, served, trusted } = await readChainAndCa(certificate, ca);
   const leaf = served === undefined ? undefined : leafOf(served);
   if (leaf !== undefined)
     findings.push(...dateFindings(leaf, certificate, now), ...nameFindings(leaf, certificate, {}));
@@ -106,10 +112,10 @@ export async function inspectKeyPair({ certificate, key, ca, now }: InspectOptio
     findings.push(...chainFindings({ served, path: certificate, trusted, caPath: ca, now }));
   }
   findings.push(...(await keyFindings(leaf, key)));
-  return findings.length > 0 || leaf === undefined ? findings : [valid(leaf, certificate, now)];
+  return findings.length > 0 || leaf === undefined ? findings : [validCertificateFinding(leaf, certificate, now)];
 }
 
-export function valid(leaf: Certificate, path: string, now: Date): Finding {
+export function validCertificateFinding(leaf: Certificate, path: string, now: Date): Finding {
   const left = daysLeft(leaf, now);
   return { code: 'valid', severity: 'info', message: `valid for ${left} more days`, path, daysLeft: left };
 }
@@ -122,7 +128,7 @@ interface Served {
 }
 
 /** Reads a certificate file and its CA file. */
-export async function readServed(certificate: string, ca: string | undefined): Promise<Served> {
+export async function readChainAndCa(certificate: string, ca: string | undefined): Promise<Served> {
   const [served, trusted] = await Promise.all([
     readFile(certificate, 'certificate'),
     ca === undefined ? undefined : readFile(ca, 'authority'),
@@ -141,7 +147,7 @@ async function readFile(
   try {
     return { certificates: await readCertificates(path), findings: await serverPemFindings(path, what) };
   } catch (error) {
-    if (error instanceof PkiError) return { findings: [unreadable(error, path, what)] };
+    if (error instanceof PkiError) return { findings: [unreadableFileFinding(error, path, what)] };
     throw error;
   }
 }

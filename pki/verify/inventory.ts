@@ -4,13 +4,13 @@ import { createPrivateKey, type KeyObject } from 'node:crypto';
 import { readdir, stat } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { PkiError } from '../errors.js';
-import { guarded } from '../files/file-errors.js';
+import { withFileErrors } from '../files/file-errors.js';
 import { isFolder, readBytes } from '../files/read-files.js';
-import { certificatesOf, chainOf } from '../x509/bundle.js';
-import { type Certificate, isKeyOf, isRoot } from '../x509/certificate.js';
-import { type Item, itemsOf } from '../x509/contents.js';
+import { buildChain, certificatesFromItems } from '../x509/bundle.js';
+import { type Certificate, isRoot, keyMatchesCertificate } from '../x509/certificate.js';
+import { type PemItem, parsePemItems } from '../x509/contents.js';
 import { toPem } from '../x509/pem.js';
-import { isListSignedBy } from './revocation.js';
+import { isCrlSignedBy } from './revocation.js';
 
 export interface InventoryFile {
   /** Absolute. */
@@ -32,7 +32,7 @@ const maxFiles = 20_000;
 const usualName = /\.(crt|cer|cert|pem|der|crl|p7b)$/i;
 const maxOtherFileBytes = 1024 * 1024;
 
-function keysOf(items: readonly Item[]): KeyObject[] {
+function keysOf(items: readonly PemItem[]): KeyObject[] {
   return items.flatMap(({ kind, label, der }) => {
     try {
       return kind === 'key' ? [createPrivateKey(toPem(label, der))] : [];
@@ -42,7 +42,7 @@ function keysOf(items: readonly Item[]): KeyObject[] {
   });
 }
 
-function kindOf(items: readonly Item[], certificates: readonly Certificate[]): InventoryFile['kind'] {
+function kindOf(items: readonly PemItem[], certificates: readonly Certificate[]): InventoryFile['kind'] {
   if (certificates.length > 0)
     return certificates.every(({ isAuthority }) => isAuthority) ? 'authority' : 'certificate';
   return (['revocation list', 'key'] as const).find((kind) => items.some((item) => item.kind === kind)) ?? 'request';
@@ -54,13 +54,13 @@ async function readFile(path: string): Promise<InventoryFile> {
     const bytes = await readBytes(path, maxFileBytes);
     // Keys that are encrypted in OpenSSL's old format have headers, which RFC 7468 does not allow.
     if (bytes.includes('Proc-Type: 4,ENCRYPTED')) return { ...empty, kind: 'key' };
-    const items = itemsOf(bytes, {
+    const items = parsePemItems(bytes, {
       code: 'certificate-unreadable',
       what: 'certificate',
       labels: ['CERTIFICATE'],
       where: path,
     });
-    const certificates = certificatesOf(items, path);
+    const certificates = certificatesFromItems(items, path);
     const lists = items.filter(({ kind }) => kind === 'revocation list').map(({ der }) => der);
     return { path, kind: kindOf(items, certificates), certificates, keys: keysOf(items), lists };
   } catch (error) {
@@ -70,7 +70,7 @@ async function readFile(path: string): Promise<InventoryFile> {
 }
 
 async function readFolder(folder: string, recursive: boolean): Promise<InventoryFile[]> {
-  const names = await guarded('read', folder, () => readdir(folder, { recursive }));
+  const names = await withFileErrors('read', folder, () => readdir(folder, { recursive }));
   if (names.length > maxFiles)
     throw new PkiError('file-failed', `${folder} has more than ${maxFiles} files`, {
       path: folder,
@@ -127,14 +127,15 @@ export class Inventory {
   /** The file with the private key of a certificate. */
   keyOf({ path, certificates: [leaf] }: InventoryFile): InventoryFile | undefined {
     const near = this.#candidates.filter((file) => dirname(file.path) === dirname(path));
-    const hasKey = ({ keys }: InventoryFile): boolean => leaf !== undefined && keys.some((key) => isKeyOf(key, leaf));
+    const hasKey = ({ keys }: InventoryFile): boolean =>
+      leaf !== undefined && keys.some((key) => keyMatchesCertificate(key, leaf));
     return nearestTo(path, near.filter(hasKey)) ?? this.#candidates.find(hasKey);
   }
 
   /** The file with the certificate of a key. */
   certificateOf({ path, keys }: InventoryFile): InventoryFile | undefined {
     const isOwn = ({ certificates: [leaf] }: InventoryFile): boolean =>
-      leaf !== undefined && keys.some((key) => isKeyOf(key, leaf));
+      leaf !== undefined && keys.some((key) => keyMatchesCertificate(key, leaf));
     return nearestTo(path, this.#candidates.filter(isOwn));
   }
 
@@ -142,8 +143,8 @@ export class Inventory {
   authorityOf({ path, certificates: [leaf, ...chain], lists: [list] }: InventoryFile): InventoryFile | undefined {
     const hasSigned = ({ certificates }: InventoryFile): boolean =>
       leaf === undefined
-        ? list !== undefined && certificates.some((each) => isListSignedBy(list, each))
-        : chainOf(leaf, chain, certificates) !== undefined;
+        ? list !== undefined && certificates.some((each) => isCrlSignedBy(list, each))
+        : buildChain(leaf, chain, certificates) !== undefined;
     const issuers = this.#candidates.filter((file) => file.kind === 'authority' && hasSigned(file));
     return (
       nearestTo(

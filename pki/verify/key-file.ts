@@ -1,7 +1,7 @@
 import { dirname } from 'node:path';
 import { PkiError } from '../errors.js';
 import { modeOf, readBytes, readText } from '../files/read-files.js';
-import { type Certificate, isKeyOf } from '../x509/certificate.js';
+import { type Certificate, keyMatchesCertificate } from '../x509/certificate.js';
 import { keyFromPem } from '../x509/keys.js';
 import { errorFinding, type Finding, warningFinding } from './finding.js';
 
@@ -10,19 +10,19 @@ export async function keyFindings(leaf: Certificate | undefined, path: string): 
   try {
     const key = keyFromPem(await readText(path), path);
     const findings = await serverPemFindings(path, 'key');
-    if (leaf !== undefined && !isKeyOf(key, leaf)) {
+    if (leaf !== undefined && !keyMatchesCertificate(key, leaf)) {
       const hint = 'use the key that was issued with the certificate, or issue a new certificate';
       findings.push(errorFinding(path, 'key-mismatch', 'it is not the key of the certificate', hint));
     }
-    return [...findings, ...(await exposureFindings(path))];
+    return [...findings, ...(await keyPermissionFindings(path))];
   } catch (error) {
-    if (error instanceof PkiError) return [unreadable(error, path, 'key')];
+    if (error instanceof PkiError) return [unreadableFileFinding(error, path, 'key')];
     throw error;
   }
 }
 
 /** Checks that only its owner can read a key. */
-export async function exposureFindings(path: string): Promise<Finding[]> {
+export async function keyPermissionFindings(path: string): Promise<Finding[]> {
   const mode = (await modeOf(path)) ?? 0;
   if (!(mode & 0o077)) return [];
   const message = `other users can read the key (mode ${mode.toString(8)})`;
@@ -44,7 +44,11 @@ export async function writableFindings(path: string): Promise<Finding[]> {
   return findings;
 }
 
-export function unreadable(error: PkiError, path: string, what: 'certificate' | 'key' | 'authority'): Finding {
+export function unreadableFileFinding(
+  error: PkiError,
+  path: string,
+  what: 'certificate' | 'key' | 'authority',
+): Finding {
   const missing = error.code === 'file-missing' && what !== 'authority';
   const code = missing ? (`${what}-missing` as const) : (`${what}-unreadable` as const);
   const { message, hint } = error;

@@ -3,12 +3,12 @@
 import { PkiError } from '../errors.js';
 import { readBytes } from '../files/read-files.js';
 import type { LedgerEntry } from '../ledger/entry.js';
-import { type Certificate, openCertificate, signedBy } from '../x509/certificate.js';
-import { DerError, readable, readValue } from '../x509/der.js';
-import { extension } from '../x509/extensions.js';
+import { type Certificate, isSignedBy, toX509Certificate } from '../x509/certificate.js';
+import { DerError, readValue, tryParseDer } from '../x509/der.js';
+import { findExtension } from '../x509/extensions.js';
 import { type RevocationListFields, readRevocationListFields } from '../x509/fields.js';
-import { blocksOf, derOf } from '../x509/pem.js';
-import { signatureHolds } from '../x509/signature-algorithms.js';
+import { decodeToDer, parsePemBlocks } from '../x509/pem.js';
+import { verifySignature } from '../x509/signature-algorithms.js';
 import { errorFinding, type Finding } from './finding.js';
 
 /** Enough for about a million entries. */
@@ -20,7 +20,7 @@ const reasons: readonly string[] = [
 ];
 
 /** A revocation list: times and reasons by serial, in lower-case hexadecimal. */
-export interface ReadList {
+export interface ParsedCrl {
   readonly path: string;
   readonly revoked: ReadonlyMap<string, string>;
 }
@@ -45,9 +45,9 @@ async function readLists(path: string): Promise<Lists> {
   const code = 'list-unreadable';
   if (bytes.length > listSizeMax) throw new PkiError(code, `${path} has more than ${listSizeMax} bytes`, { path });
   const wanted = { code, what: 'revocation list', labels: ['X509 CRL', 'CRL'], where: path } as const;
-  const blocks = blocksOf(bytes, wanted);
+  const blocks = parsePemBlocks(bytes, wanted);
   const onlyLists = blocks.every(({ label }) => wanted.labels.some((each) => each === label));
-  const [first = derOf(bytes, wanted), ...more] = onlyLists ? blocks.map(({ der }) => der) : [];
+  const [first = decodeToDer(bytes, wanted), ...more] = onlyLists ? blocks.map(({ der }) => der) : [];
   try {
     return [readRevocationListFields(first), ...more.map((der) => readRevocationListFields(der))];
   } catch (cause) {
@@ -57,11 +57,11 @@ async function readLists(path: string): Promise<Lists> {
 }
 
 /** Checks a revocation list. Returns its entries unless it cannot be trusted. */
-export async function inspectList(
+export async function inspectCrl(
   path: string,
   trusted: readonly Certificate[],
   now: Date,
-): Promise<{ readonly findings: Finding[]; readonly list?: ReadList }> {
+): Promise<{ readonly findings: Finding[]; readonly list?: ParsedCrl }> {
   const renew = 'create a new one: quorate cert crl --renew';
   let lists: Lists;
   try {
@@ -88,7 +88,7 @@ export async function inspectList(
 type Revoked = NonNullable<RevocationListFields['revoked']>[number];
 
 function revocationText({ revokedAt, extensions }: Revoked): string {
-  const reason = reasons[reasonOf(extension({ extensions }, 'reasonCode')?.value)] ?? '';
+  const reason = reasons[reasonOf(findExtension({ extensions }, 'reasonCode')?.value)] ?? '';
   return `${revokedAt.date?.toISOString() ?? revokedAt.text}${reason === '' ? '' : ` (${reason})`}`;
 }
 
@@ -104,19 +104,19 @@ function reasonOf(value: Buffer | undefined): number {
 
 function hasSigned({ pem }: Certificate, { algorithm, signed, signature }: RevocationListFields): boolean {
   try {
-    return signatureHolds(algorithm.oid, openCertificate(pem, 'the authority').publicKey, signed, signature);
+    return verifySignature(algorithm.oid, toX509Certificate(pem, 'the authority').publicKey, signed, signature);
   } catch {
     return false;
   }
 }
 
 /** @param der a revocation list, which may be damaged */
-export function isListSignedBy(der: Buffer, authority: Certificate): boolean {
-  const fields = readable(() => readRevocationListFields(der));
+export function isCrlSignedBy(der: Buffer, authority: Certificate): boolean {
+  const fields = tryParseDer(() => readRevocationListFields(der));
   return fields !== undefined && hasSigned(authority, fields);
 }
 
-export function revocationFindings({ serial }: Certificate, path: string, list: ReadList | undefined): Finding[] {
+export function revocationFindings({ serial }: Certificate, path: string, list: ParsedCrl | undefined): Finding[] {
   const when = list?.revoked.get(serial);
   if (when === undefined) return [];
   return [
@@ -127,14 +127,14 @@ export function revocationFindings({ serial }: Certificate, path: string, list: 
 // Checks a certificate against the ledger of its CA.
 
 /** A ledger and its CA. */
-export interface Register {
+export interface LedgerLookup {
   /** The ledger's CA certificates. Certificates of other CAs are not checked. */
   readonly authorities: readonly Certificate[];
   find(serial: string): Pick<LedgerEntry, 'fingerprint' | 'revocation'> | undefined;
 }
 
-export function registerFindings(leaf: Certificate, path: string, register: Register | undefined): Finding[] {
-  if (register === undefined || !register.authorities.some((each) => signedBy(leaf, each))) return [];
+export function ledgerFindings(leaf: Certificate, path: string, register: LedgerLookup | undefined): Finding[] {
+  if (register === undefined || !register.authorities.some((each) => isSignedBy(leaf, each))) return [];
   const entry = register.find(leaf.serial);
   if (entry?.fingerprint === leaf.fingerprint) {
     const { revocation } = entry;

@@ -3,8 +3,8 @@
 import type { KeyObject } from 'node:crypto';
 import { PkiError } from '../errors.js';
 import { readBytes } from '../files/read-files.js';
-import { type Certificate, isKeyOf, parseCertificate, signedBy } from './certificate.js';
-import { describeItems, type Item, itemsOf } from './contents.js';
+import { type Certificate, isSignedBy, keyMatchesCertificate, parseCertificate } from './certificate.js';
+import { describePemItems, type PemItem, parsePemItems } from './contents.js';
 import { keyFromPem, keyToPem } from './keys.js';
 import { toPem } from './pem.js';
 
@@ -49,14 +49,14 @@ export async function readCertificates(path: string): Promise<readonly [Certific
 /** Like readCertificates, for the content of a file. @throws PkiError `certificate-unreadable` */
 export function parseCertificates(bytes: Buffer, path: string): readonly [Certificate, ...Certificate[]] {
   const code = 'certificate-unreadable';
-  const items = itemsOf(bytes, { code, what: 'certificate', labels: ['CERTIFICATE'], where: path });
-  const [first, ...rest] = certificatesOf(items, path);
+  const items = parsePemItems(bytes, { code, what: 'certificate', labels: ['CERTIFICATE'], where: path });
+  const [first, ...rest] = certificatesFromItems(items, path);
   if (first !== undefined) return [first, ...rest];
-  throw new PkiError(code, `${path} contains no certificate, only: ${describeItems(items)}`, { where: path });
+  throw new PkiError(code, `${path} contains no certificate, only: ${describePemItems(items)}`, { where: path });
 }
 
 /** @throws PkiError `certificate-unreadable` */
-export function certificatesOf(items: readonly Item[], path: string): readonly Certificate[] {
+export function certificatesFromItems(items: readonly PemItem[], path: string): readonly Certificate[] {
   const parsed = items
     .filter(({ kind }) => kind === 'certificate')
     .map(({ der }) => parseCertificate(toPem('CERTIFICATE', der), path));
@@ -65,12 +65,13 @@ export function certificatesOf(items: readonly Item[], path: string): readonly C
 
 /** PKCS #7 has no order: the leaf is the one that signed none of the others. */
 function leafFirst(certificates: readonly Certificate[]): readonly Certificate[] {
-  const isLeaf = (each: Certificate): boolean => !certificates.some((other) => other !== each && signedBy(other, each));
+  const isLeaf = (each: Certificate): boolean =>
+    !certificates.some((other) => other !== each && isSignedBy(other, each));
   return [...certificates.filter(isLeaf), ...certificates.filter((each) => !isLeaf(each))];
 }
 
 /** Parses the chain that a server presented, in DER. @throws PkiError `certificate-unreadable` */
-export function parseServed(chain: readonly Buffer[], where: string): readonly [Certificate, ...Certificate[]] {
+export function parseServedChain(chain: readonly Buffer[], where: string): readonly [Certificate, ...Certificate[]] {
   const [first, ...rest] = chain.map((der) => parseCertificate(der, where));
   if (first !== undefined) return [first, ...rest];
   throw new PkiError('certificate-unreadable', `${where} presents no certificate`, { where });
@@ -86,10 +87,10 @@ export async function readBundle(paths: BundlePaths): Promise<Bundle> {
     readCertificates(paths.ca),
   ]);
   const key = paths.key === undefined || leaf.isAuthority ? undefined : await readKey(paths.key);
-  const chain = chainOf(leaf, rest, trusted);
+  const chain = buildChain(leaf, rest, trusted);
   const reasons: string[] = [];
-  if (key && !isKeyOf(key, leaf)) reasons.push(`${paths.key} is not the key of ${paths.certificate}`);
-  const signer = key && [...rest, ...trusted].find((each) => each.isAuthority && isKeyOf(key, each));
+  if (key && !keyMatchesCertificate(key, leaf)) reasons.push(`${paths.key} is not the key of ${paths.certificate}`);
+  const signer = key && [...rest, ...trusted].find((each) => each.isAuthority && keyMatchesCertificate(key, each));
   if (signer)
     reasons.push(`${paths.key} is the private key of the CA ${signer.commonName}, which must never be exported`);
   if (chain === undefined) {
@@ -103,8 +104,8 @@ const readKey = async (path: string): Promise<KeyObject> =>
   keyFromPem((await readBytes(path, bundleSizeMax)).toString('utf8'), path);
 
 /** The certificates that clients must trust: those that no other trusted certificate has signed. */
-export const anchorsOf = ({ trusted }: Pick<Bundle, 'trusted'>): readonly Certificate[] =>
-  trusted.filter((each) => !trusted.some((other) => other !== each && signedBy(each, other)));
+export const trustAnchorsOf = ({ trusted }: Pick<Bundle, 'trusted'>): readonly Certificate[] =>
+  trusted.filter((each) => !trusted.some((other) => other !== each && isSignedBy(each, other)));
 
 function refused(reasons: readonly string[], paths: BundlePaths): PkiError {
   const hint = 'use files that were issued together (--key, --ca); quorate cert verify checks them';
@@ -115,18 +116,18 @@ function refused(reasons: readonly string[], paths: BundlePaths): PkiError {
  * Builds the chain from the leaf up, by signatures and not by the order of the file. It ends at a trusted self-signed
  * certificate, or at a trusted one whose issuer is missing: a CA whose root is kept elsewhere.
  */
-export function chainOf(
+export function buildChain(
   leaf: Certificate,
   rest: readonly Certificate[],
   trusted: readonly Certificate[],
 ): Pick<Bundle, 'intermediates' | 'authority'> | undefined {
-  const roots = trusted.filter((each) => signedBy(each, each));
-  const between = [...rest, ...trusted].filter((each) => each.isAuthority && !signedBy(each, each));
+  const roots = trusted.filter((each) => isSignedBy(each, each));
+  const between = [...rest, ...trusted].filter((each) => each.isAuthority && !isSignedBy(each, each));
   const way: Certificate[] = [];
   for (let at = leaf; ; ) {
-    const root = roots.find((each) => signedBy(at, each));
+    const root = roots.find((each) => isSignedBy(at, each));
     if (root !== undefined) return { intermediates: way, authority: root };
-    const next = between.find((each) => !way.includes(each) && signedBy(at, each));
+    const next = between.find((each) => !way.includes(each) && isSignedBy(at, each));
     if (next === undefined) break;
     way.push(next);
     at = next;

@@ -43,7 +43,7 @@ const kindsByLabel: Readonly<Record<string, NameKind>> = { DNS: 'dns', 'IP Addre
  * `certificate-unreadable`
  */
 export function parseCertificate(pem: string | Buffer, where: string): Certificate {
-  const x509 = openCertificate(pem, where);
+  const x509 = toX509Certificate(pem, where);
   const subject = fieldsOf(x509.subject);
   const usages = x509.keyUsage ?? [];
   return {
@@ -83,7 +83,7 @@ const opened = new Map<string, X509Certificate>();
 const openedMax = 256;
 
 /** Returns Node's object for a certificate, to check signatures and keys. */
-export function openCertificate(pem: string | Buffer, where: string): X509Certificate {
+export function toX509Certificate(pem: string | Buffer, where: string): X509Certificate {
   const known = typeof pem === 'string' ? opened.get(pem) : undefined;
   if (known !== undefined) return known;
   const certificate = readX509(pem, where);
@@ -138,9 +138,9 @@ function namesOf(printed: string): { names: SubjectName[]; otherNames: string[] 
  * Whether `ca` signed `leaf`: the names match and the signature is valid. False for keys and algorithms that OpenSSL
  * does not support.
  */
-export function signedBy(leaf: Pick<Certificate, 'pem'>, ca: Pick<Certificate, 'pem'>): boolean {
-  const issuer = openCertificate(ca.pem, 'the authority');
-  const subject = openCertificate(leaf.pem, 'the certificate');
+export function isSignedBy(leaf: Pick<Certificate, 'pem'>, ca: Pick<Certificate, 'pem'>): boolean {
+  const issuer = toX509Certificate(ca.pem, 'the authority');
+  const subject = toX509Certificate(leaf.pem, 'the certificate');
   try {
     return subject.checkIssued(issuer) && subject.verify(issuer.publicKey);
   } catch {
@@ -150,7 +150,7 @@ export function signedBy(leaf: Pick<Certificate, 'pem'>, ca: Pick<Certificate, '
 
 /** Undefined if the key is damaged or of an unknown type, which does not keep the certificate from being parsed. */
 export function publicKeyOf({ pem }: Pick<Certificate, 'pem'>): KeyObject | undefined {
-  const certificate = openCertificate(pem, 'the certificate');
+  const certificate = toX509Certificate(pem, 'the certificate');
   try {
     return certificate.publicKey;
   } catch {
@@ -162,7 +162,7 @@ export function publicKeyOf({ pem }: Pick<Certificate, 'pem'>): KeyObject | unde
  * Whether a certificate is for this public key. Does not use `KeyObject.equals`: for keys of different types it leaves
  * an error in OpenSSL's queue, with which the next unrelated read of a key then fails.
  */
-export function isKeyOf(key: KeyObject, certificate: Pick<Certificate, 'pem'>): boolean {
+export function keyMatchesCertificate(key: KeyObject, certificate: Pick<Certificate, 'pem'>): boolean {
   const own = publicKeyOf(certificate);
   return own !== undefined && publicKeyDer(own).equals(publicKeyDer(key));
 }
@@ -186,7 +186,7 @@ export const intermediatesOf = ({ certificate, issuers }: AuthorityChain): reado
 export const pemOf = (certificates: readonly Certificate[]): string => certificates.map(({ pem }) => pem).join('');
 
 /** Whether a certificate is self-signed. This includes a renewed root: a new certificate for the same key. */
-export const isRoot = (certificate: Certificate): boolean => signedBy(certificate, certificate);
+export const isRoot = (certificate: Certificate): boolean => isSignedBy(certificate, certificate);
 
 /**
  * Returns the issuers of a certificate, by signatures and not by the order of the file.
@@ -198,7 +198,7 @@ export function issuersOf(
 ): readonly Certificate[] | undefined {
   const way: Certificate[] = [];
   for (let at = certificate; !isRoot(at); ) {
-    const issuer = others.find((each) => each.isAuthority && !way.includes(each) && signedBy(at, each));
+    const issuer = others.find((each) => each.isAuthority && !way.includes(each) && isSignedBy(at, each));
     if (issuer === undefined) return undefined;
     way.push(issuer);
     at = issuer;

@@ -1,19 +1,19 @@
 // Recognises certificates, revocation lists, keys and requests by their content, in any of the usual containers.
 
 import { PkiError } from '../errors.js';
-import { contextTag, DerError, derTags, expectTag, readInside, readOid, readValue } from './der.js';
+import { contextTag, DerError, derTags, expectTag, readChildren, readOid, readValue } from './der.js';
 import { looksLikeRevocationList } from './fields.js';
-import { blocksOf, type PemBlock, type Wanted } from './pem.js';
+import { type PemBlock, type PemReadOptions, parsePemBlocks } from './pem.js';
 
-export type ItemKind = 'certificate' | 'revocation list' | 'key' | 'request' | 'other';
+export type PemItemKind = 'certificate' | 'revocation list' | 'key' | 'request' | 'other';
 
-export interface Item extends PemBlock {
-  readonly kind: ItemKind;
+export interface PemItem extends PemBlock {
+  readonly kind: PemItemKind;
   /** Whether it came from PKCS #7, which has no order. */
   readonly isUnordered?: true;
 }
 
-function kindOf(label: string): ItemKind {
+function kindOf(label: string): PemItemKind {
   if (/^((TRUSTED|X509) )?CERTIFICATE$/.test(label)) return 'certificate';
   if (/^(X509 )?CRL$/.test(label)) return 'revocation list';
   if (label.endsWith('PRIVATE KEY')) return 'key';
@@ -30,11 +30,11 @@ const isPkcs12 = (bytes: Buffer): boolean => /^30(?:80|8[1-4]..(?:..){0,3}|..)02
  * Returns all that a file contains: in PEM, DER, PKCS #7, or PEM within base64. DER that is damaged counts as a certificate.
  * @throws PkiError with the wanted code
  */
-export function itemsOf(bytes: Buffer, wanted: Wanted): Item[] {
+export function parsePemItems(bytes: Buffer, wanted: PemReadOptions): PemItem[] {
   const text = bytes.toString('latin1');
   const encoded = text.includes('-----BEGIN ') ? [] : [...text.matchAll(encodedPem)];
   const decoded = encoded.map(([base64]) => `${Buffer.from(base64, 'base64').toString('latin1')}\n`).join('');
-  const blocks = blocksOf(encoded.length > 0 ? Buffer.from(decoded, 'latin1') : bytes, wanted);
+  const blocks = parsePemBlocks(encoded.length > 0 ? Buffer.from(decoded, 'latin1') : bytes, wanted);
   if (blocks.length > 0) return blocks.flatMap(unpack);
   const { code, where } = wanted;
   if (isPkcs12(bytes)) {
@@ -47,7 +47,7 @@ export function itemsOf(bytes: Buffer, wanted: Wanted): Item[] {
   });
 }
 
-function unpack({ label, der }: PemBlock): Item[] {
+function unpack({ label, der }: PemBlock): PemItem[] {
   const kind = label === 'PKCS7' ? 'certificate' : kindOf(label);
   const packed = kind === 'certificate' ? unlessDamaged(() => pkcs7Certificates(der)) : undefined;
   return (
@@ -68,17 +68,17 @@ const signedData = '1.2.840.113549.1.7.2';
 
 /** The certificates of PKCS #7 (RFC 2315), which Windows writes as .p7b; undefined for other DER. @throws DerError */
 function pkcs7Certificates(der: Buffer): Buffer[] | undefined {
-  const [type, content] = readInside(readValue(der), derTags.sequence, 'the file');
+  const [type, content] = readChildren(readValue(der), derTags.sequence, 'the file');
   if (type?.tag !== derTags.oid || readOid(type, 'its type') !== signedData) return undefined;
-  const [data] = readInside(content, contextTag(0, true), 'its content');
-  const parts = readInside(data, derTags.sequence, 'its signed data');
+  const [data] = readChildren(content, contextTag(0, true), 'its content');
+  const parts = readChildren(data, derTags.sequence, 'its signed data');
   const certificates = parts.find(({ tag }) => tag === contextTag(0, true));
   if (certificates === undefined) throw new DerError('it contains no certificates');
-  return readInside(certificates, certificates.tag, 'its certificates').map(
+  return readChildren(certificates, certificates.tag, 'its certificates').map(
     (each) => expectTag(each, derTags.sequence, 'a certificate').whole,
   );
 }
 
 /** For messages: `private key, certificate request`. */
-export const describeItems = (items: readonly Item[]): string =>
+export const describePemItems = (items: readonly PemItem[]): string =>
   [...new Set(items.map(({ label }) => label.toLowerCase()))].join(', ');

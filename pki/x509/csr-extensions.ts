@@ -1,29 +1,29 @@
 // What a CSR asks for by its extensions.
 
 import { isIP } from 'node:net';
-import { ascii, DerError, type DerValue } from './der.js';
+import { DerError, type DerValue, decodeAscii } from './der.js';
 import {
   basicConstraints,
-  type Extended,
+  type ExtensionHolder,
   extendedUsages,
-  extension,
   extensionName,
+  findExtension,
   generalNameTags,
   keyUsages,
-  partsOf,
+  readExtensionSequence,
 } from './extensions.js';
 import { readExtensions } from './fields.js';
 import type { NameKind } from './names.js';
 
 /** A requested name, neither checked nor normalised. */
-export interface AskedName {
+export interface RequestedName {
   /** The kind according to the CSR; `other` for kinds that we do not support. */
   readonly kind: NameKind | 'other';
   readonly value: string;
 }
 
-export interface AskedExtensions {
-  readonly names: readonly AskedName[];
+export interface RequestedExtensions {
+  readonly names: readonly RequestedName[];
   /** Whether the CSR asks for a CA certificate. */
   readonly asksForAuthority: boolean;
   /** Named as in RFC 5280 4.2.1.3. */
@@ -49,7 +49,7 @@ const understood = ['keyUsage', 'subjectAltName', 'basicConstraints', 'extKeyUsa
 const nameOf = (oid: string): string => (oid === '1.3.6.1.5.5.7.1.24' ? 'tlsFeature' : extensionName(oid));
 
 /** @param list absent if the CSR asks for none. @throws DerError */
-export function askedExtensions(list: DerValue | undefined): AskedExtensions {
+export function readRequestedExtensions(list: DerValue | undefined): RequestedExtensions {
   const extensions = list === undefined ? [] : readExtensions(list);
   const last = new Map(extensions.map((each) => [each.oid, each]));
   const twice = extensions.find((each) => last.get(each.oid) !== each);
@@ -72,13 +72,13 @@ const nameKinds = new Map<number, NameKind>([
   [generalNameTags.ip, 'ip'],
 ]);
 
-function namesOf(asked: Extended): AskedName[] {
-  const field = extension(asked, 'subjectAltName');
+function namesOf(asked: ExtensionHolder): RequestedName[] {
+  const field = findExtension(asked, 'subjectAltName');
   if (field === undefined) return [];
-  return partsOf(field, 'the subject alternative names').map(({ tag, content, whole }) => {
+  return readExtensionSequence(field, 'the subject alternative names').map(({ tag, content, whole }) => {
     const kind = nameKinds.get(tag);
     if (kind === undefined) return { kind: 'other', value: `0x${whole.toString('hex')}` };
-    return { kind, value: kind === 'ip' ? addressOf(content) : ascii(content) };
+    return { kind, value: kind === 'ip' ? addressOf(content) : decodeAscii(content) };
   });
 }
 

@@ -2,24 +2,24 @@
 // key signed them.
 import { createPublicKey, type KeyObject } from 'node:crypto';
 import { PkiError } from '../errors.js';
-import { type AskedExtensions, askedExtensions } from './csr-extensions.js';
+import { type RequestedExtensions, readRequestedExtensions } from './csr-extensions.js';
 import {
   contextTag,
   DerError,
   type DerValue,
   derTags,
   expectTag,
-  readInside,
+  readChildren,
+  readDerString,
   readOid,
   readValue,
-  textOf,
 } from './der.js';
-import { derOf, toPem } from './pem.js';
+import { decodeToDer, toPem } from './pem.js';
 import {
   pssAlgorithm,
-  pssSignatureHolds,
   signatureAlgorithms,
-  signatureHolds,
+  verifyPssSignature,
+  verifySignature,
   weakSignatureAlgorithms,
 } from './signature-algorithms.js';
 
@@ -31,7 +31,7 @@ interface SubjectField {
 }
 
 /** The content of a CSR. What is granted is decided by the policy. */
-export interface CertificateRequest extends AskedExtensions {
+export interface CertificateRequest extends RequestedExtensions {
   /** The source of the CSR, for messages. */
   readonly where: string;
   /** The whole CSR, also if it was read in DER. */
@@ -45,7 +45,7 @@ export interface CertificateRequest extends AskedExtensions {
 }
 
 /** Larger than any CSR that could be granted. */
-export const requestSizeMax = 65_536;
+export const maxCsrBytes = 65_536;
 
 const subjectNames: Readonly<Record<string, string>> = {
   '2.5.4.3': 'CN',
@@ -73,12 +73,12 @@ const extensionRequest = '1.2.840.113549.1.9.14';
  * @throws PkiError `request-unreadable`
  */
 export function parseCertificateRequest(bytes: Buffer, where: string): CertificateRequest {
-  if (bytes.length > requestSizeMax) {
-    const what = `${where} has ${bytes.length} bytes; a certificate request has at most ${requestSizeMax}`;
+  if (bytes.length > maxCsrBytes) {
+    const what = `${where} has ${bytes.length} bytes; a certificate request has at most ${maxCsrBytes}`;
     throw new PkiError('request-unreadable', what, { where, bytes: bytes.length, hint: 'ask for fewer names' });
   }
   const labels = ['CERTIFICATE REQUEST', 'NEW CERTIFICATE REQUEST'] as const;
-  const encoded = derOf(bytes, { code: 'request-unreadable', what: 'certificate request', labels, where });
+  const encoded = decodeToDer(bytes, { code: 'request-unreadable', what: 'certificate request', labels, where });
   try {
     return { where, pem: toPem(labels[0], encoded), ...fromDer(encoded) };
   } catch (cause) {
@@ -90,9 +90,9 @@ export function parseCertificateRequest(bytes: Buffer, where: string): Certifica
 }
 
 function fromDer(encoded: Buffer): Omit<CertificateRequest, 'where' | 'pem'> {
-  const [info, algorithm, signature, ...rest] = readInside(readValue(encoded), derTags.sequence, 'the request');
+  const [info, algorithm, signature, ...rest] = readChildren(readValue(encoded), derTags.sequence, 'the request');
   if (rest.length > 0) throw new DerError('data follows its signature');
-  const [version, subject, key, attributes, ...more] = readInside(info, derTags.sequence, 'the signed part');
+  const [version, subject, key, attributes, ...more] = readChildren(info, derTags.sequence, 'the signed part');
   if (expectTag(version, derTags.integer, 'the version').content.toString('hex') !== '00') {
     throw new DerError('its version is not 1');
   }
@@ -116,21 +116,21 @@ function publicKeyOf({ whole }: DerValue): KeyObject {
 }
 
 function subjectOf(value: DerValue | undefined): SubjectField[] {
-  return readInside(value, derTags.sequence, 'the subject').flatMap((part) =>
-    readInside(part, derTags.set, 'a part of the subject').map((field) => {
-      const [oid, text] = readInside(field, derTags.sequence, 'a field of the subject');
+  return readChildren(value, derTags.sequence, 'the subject').flatMap((part) =>
+    readChildren(part, derTags.set, 'a part of the subject').map((field) => {
+      const [oid, text] = readChildren(field, derTags.sequence, 'a field of the subject');
       const type = readOid(oid, "a subject field's type");
       const name = subjectNames[type] ?? type;
-      return { name, value: textOf(text, `${name} of the subject`) };
+      return { name, value: readDerString(text, `${name} of the subject`) };
     }),
   );
 }
 
-function attributesOf(value: DerValue | undefined): AskedExtensions & Pick<CertificateRequest, 'otherAttributes'> {
+function attributesOf(value: DerValue | undefined): RequestedExtensions & Pick<CertificateRequest, 'otherAttributes'> {
   // Some programs omit an empty set.
-  const all = value === undefined ? [] : readInside(value, contextTag(0, true), 'the attributes');
+  const all = value === undefined ? [] : readChildren(value, contextTag(0, true), 'the attributes');
   const attributes = all.map((attribute) => {
-    const [oid, values] = readInside(attribute, derTags.sequence, 'an attribute');
+    const [oid, values] = readChildren(attribute, derTags.sequence, 'an attribute');
     return { oid: readOid(oid, "an attribute's type"), values };
   });
   const requests = attributes.filter(({ oid }) => oid === extensionRequest);
@@ -139,10 +139,10 @@ function attributesOf(value: DerValue | undefined): AskedExtensions & Pick<Certi
     .filter(({ oid }) => oid !== extensionRequest)
     .map(({ oid }) => attributeNames[oid] ?? oid);
   const [request] = requests;
-  if (request === undefined) return { ...askedExtensions(undefined), otherAttributes };
-  const lists = readInside(request.values, derTags.set, 'the requested extensions');
+  if (request === undefined) return { ...readRequestedExtensions(undefined), otherAttributes };
+  const lists = readChildren(request.values, derTags.set, 'the requested extensions');
   if (lists.length !== 1) throw new DerError('it has two lists of extensions');
-  return { ...askedExtensions(lists[0]), otherAttributes };
+  return { ...readRequestedExtensions(lists[0]), otherAttributes };
 }
 
 /**
@@ -155,7 +155,7 @@ function signatureProblem(
   key: KeyObject,
   signed: Buffer,
 ): string | undefined {
-  const [type, parameters, ...more] = readInside(algorithm, derTags.sequence, 'the signature algorithm');
+  const [type, parameters, ...more] = readChildren(algorithm, derTags.sequence, 'the signature algorithm');
   const oid = readOid(type, 'the signature algorithm');
   const [unused, ...octets] = expectTag(signature, derTags.bitString, 'the signature').content;
   const bytes = Buffer.from(octets);
@@ -170,7 +170,7 @@ function signatureProblem(
   if (keyType !== key.asymmetricKeyType) {
     return `its signature algorithm is for keys of type ${keyType}, but its key is of type ${key.asymmetricKeyType}`;
   }
-  const holds = isPss ? pssSignatureHolds(parameters, key, signed, bytes) : signatureHolds(oid, key, signed, bytes);
+  const holds = isPss ? verifyPssSignature(parameters, key, signed, bytes) : verifySignature(oid, key, signed, bytes);
   if (holds === undefined) return 'it is signed with RSA-PSS and a weak or unknown digest: sign it with SHA-256';
   return unused === 0 && holds
     ? undefined

@@ -13,7 +13,7 @@ export class DerError extends Error {
 }
 
 /** Returns undefined for what is not DER. */
-export function readable<Result>(read: () => Result): Result | undefined {
+export function tryParseDer<Result>(read: () => Result): Result | undefined {
   try {
     return read();
   } catch (error) {
@@ -59,7 +59,7 @@ export function readValue(bytes: Buffer): DerValue {
 }
 
 /** Parses the values inside a value that must have `tag`. @throws DerError */
-export function readInside(value: DerValue | undefined, tag: number, what: string): DerValue[] {
+export function readChildren(value: DerValue | undefined, tag: number, what: string): DerValue[] {
   return readValues(expectTag(value, tag, what).content);
 }
 
@@ -123,14 +123,14 @@ const utf16 = new TextDecoder('utf-16be', { fatal: true, ignoreBOM: true });
 const decoders: Readonly<Record<number, (content: Buffer) => string>> = {
   [derTags.utf8String]: (content) => utf8.decode(content),
   [derTags.bmpString]: (content) => utf16.decode(content),
-  [derTags.printableString]: ascii,
-  [derTags.ia5String]: ascii,
+  [derTags.printableString]: decodeAscii,
+  [derTags.ia5String]: decodeAscii,
   // In practice Latin-1, not T.61.
   [derTags.teletexString]: (content) => content.toString('latin1'),
 };
 
 /** Decodes a string of any type. Keeps NUL and control characters, for the policy to check. @throws DerError */
-export function textOf(value: DerValue | undefined, what: string): string {
+export function readDerString(value: DerValue | undefined, what: string): string {
   if (value === undefined) throw new DerError(`${what} is missing`);
   const decode = decoders[value.tag];
   if (decode === undefined) throw new DerError(`${what} has an unsupported string type`);
@@ -142,7 +142,7 @@ export function textOf(value: DerValue | undefined, what: string): string {
 }
 
 /** @throws DerError */
-export function ascii(content: Buffer): string {
+export function decodeAscii(content: Buffer): string {
   if (content.some((octet) => octet > 0x7f)) throw new DerError('an ASCII string contains other characters');
   return content.toString('latin1');
 }

@@ -1,5 +1,5 @@
 // The extensions of certificates, revocation lists and CSRs: their object identifiers, and parsers of their values.
-import { contextTag, DerError, type DerValue, derTags, expectTag, readInside, readOid, readValue } from './der.js';
+import { contextTag, DerError, type DerValue, derTags, expectTag, readChildren, readOid, readValue } from './der.js';
 import type { ExtensionField } from './fields.js';
 
 /** Extensions by their names in RFC 5280. */
@@ -63,19 +63,19 @@ export const generalNameTags = {
 } as const;
 
 /** A structure with extensions. */
-export interface Extended {
+export interface ExtensionHolder {
   readonly extensions: readonly ExtensionField[] | undefined;
 }
 
-export const extension = ({ extensions }: Extended, name: ExtensionName): ExtensionField | undefined =>
+export const findExtension = ({ extensions }: ExtensionHolder, name: ExtensionName): ExtensionField | undefined =>
   extensions?.find(({ oid }) => oid === extensionOids[name]);
 
 /** Parses the value of an extension. @throws DerError */
-export const innerValue = ({ value }: ExtensionField): DerValue => readValue(value);
+export const readExtensionValue = ({ value }: ExtensionField): DerValue => readValue(value);
 
 /** Parses the values of an extension that is a sequence. @throws DerError */
-export const partsOf = (field: ExtensionField, what: string): DerValue[] =>
-  readInside(innerValue(field), derTags.sequence, what);
+export const readExtensionSequence = (field: ExtensionField, what: string): DerValue[] =>
+  readChildren(readExtensionValue(field), derTags.sequence, what);
 
 interface BasicConstraints {
   readonly isAuthority: boolean;
@@ -85,10 +85,10 @@ interface BasicConstraints {
 }
 
 /** @throws DerError */
-export function basicConstraints(subject: Extended): BasicConstraints | undefined {
-  const field = extension(subject, 'basicConstraints');
+export function basicConstraints(subject: ExtensionHolder): BasicConstraints | undefined {
+  const field = findExtension(subject, 'basicConstraints');
   if (field === undefined) return undefined;
-  const parts = partsOf(field, 'basicConstraints');
+  const parts = readExtensionSequence(field, 'basicConstraints');
   const mark = parts[0]?.tag === derTags.boolean ? parts[0] : undefined;
   const [length, ...rest] = mark === undefined ? parts : parts.slice(1);
   if (rest.length > 0) throw new DerError('basicConstraints has more than a CA flag and a path length');
@@ -100,15 +100,15 @@ export function basicConstraints(subject: Extended): BasicConstraints | undefine
 }
 
 /** The object identifiers of extKeyUsage; undefined if there is none. @throws DerError */
-export function extendedUsages(subject: Extended): string[] | undefined {
-  const field = extension(subject, 'extKeyUsage');
-  return field && partsOf(field, 'extKeyUsage').map((usage) => readOid(usage, 'an extended key usage'));
+export function extendedUsages(subject: ExtensionHolder): string[] | undefined {
+  const field = findExtension(subject, 'extKeyUsage');
+  return field && readExtensionSequence(field, 'extKeyUsage').map((usage) => readOid(usage, 'an extended key usage'));
 }
 
 /** Undefined if there is no such extension. @throws DerError */
-export function keyUsages(subject: Extended): UsageBit[] | undefined {
-  const field = extension(subject, 'keyUsage');
+export function keyUsages(subject: ExtensionHolder): UsageBit[] | undefined {
+  const field = findExtension(subject, 'keyUsage');
   if (field === undefined) return undefined;
-  const [, ...octets] = expectTag(innerValue(field), derTags.bitString, 'keyUsage').content;
+  const [, ...octets] = expectTag(readExtensionValue(field), derTags.bitString, 'keyUsage').content;
   return usageBits.filter((_, bit) => (octets[bit >> 3] ?? 0) & (0x80 >> (bit & 7)));
 }

@@ -1,7 +1,7 @@
 // Parses the common parts of certificates and revocation lists (RFC 5280 4.1, 5.1), without checking their values.
 
-import { openCertificate } from './certificate.js';
-import { contextTag, DerError, type DerValue, derTags, expectTag, readInside, readOid, readValue } from './der.js';
+import { toX509Certificate } from './certificate.js';
+import { contextTag, DerError, type DerValue, derTags, expectTag, readChildren, readOid, readValue } from './der.js';
 
 export interface AlgorithmField {
   readonly oid: string;
@@ -34,10 +34,10 @@ export interface SignedFields {
 }
 
 /** Parses the three parts of a signed structure. @throws DerError */
-export function readSigned(value: DerValue): SignedFields & { readonly inner: readonly DerValue[] } {
-  const [signed, algorithm, signature, ...rest] = readInside(value, derTags.sequence, 'it');
+export function readSignedFields(value: DerValue): SignedFields & { readonly inner: readonly DerValue[] } {
+  const [signed, algorithm, signature, ...rest] = readChildren(value, derTags.sequence, 'it');
   if (rest.length > 0) throw new DerError('data follows its signature');
-  const inner = readInside(signed, derTags.sequence, 'the signed part');
+  const inner = readChildren(signed, derTags.sequence, 'the signed part');
   const [unused, ...octets] = expectTag(signature, derTags.bitString, 'the signature').content;
   if (unused !== 0) throw new DerError('its signature does not have whole octets');
   return {
@@ -50,7 +50,7 @@ export function readSigned(value: DerValue): SignedFields & { readonly inner: re
 
 /** @throws DerError */
 export function readAlgorithm(value: DerValue | undefined): AlgorithmField {
-  const [oid] = readInside(value, derTags.sequence, 'the signature algorithm');
+  const [oid] = readChildren(value, derTags.sequence, 'the signature algorithm');
   return { oid: readOid(oid, 'the signature algorithm'), whole: value?.whole ?? Buffer.alloc(0) };
 }
 
@@ -88,8 +88,8 @@ function dateOf(text: string): Date | undefined {
 
 /** @throws DerError */
 export const readExtensions = (value: DerValue | undefined): ExtensionField[] =>
-  readInside(value, derTags.sequence, 'the list of extensions').map((extension) => {
-    const [oid, ...rest] = readInside(extension, derTags.sequence, 'an extension');
+  readChildren(value, derTags.sequence, 'the list of extensions').map((extension) => {
+    const [oid, ...rest] = readChildren(extension, derTags.sequence, 'an extension');
     const octets = expectTag(rest.at(-1), derTags.octetString, "an extension's value").content;
     if (rest.length > 2) throw new DerError('an extension has more than a critical flag and a value');
     const mark =
@@ -102,7 +102,7 @@ export const readExtensions = (value: DerValue | undefined): ExtensionField[] =>
 export function readTagged(values: readonly DerValue[], number: number, what: string): DerValue | undefined {
   const found = values.find(({ tag }) => tag === contextTag(number, true));
   if (found === undefined) return undefined;
-  const [value, ...rest] = readInside(found, contextTag(number, true), what);
+  const [value, ...rest] = readChildren(found, contextTag(number, true), what);
   if (value === undefined || rest.length > 0) throw new DerError(`${what} is not a single value`);
   return value;
 }
@@ -129,12 +129,12 @@ export interface CertificateFields extends SignedFields {
 
 /** @throws DerError */
 export function readCertificateFields(der: Buffer): CertificateFields {
-  const { inner, ...around } = readSigned(readValue(der));
+  const { inner, ...around } = readSignedFields(readValue(der));
   const versioned = readTagged(inner, 0, 'the version');
   const version =
     versioned === undefined ? 1 : 1 + (expectTag(versioned, derTags.integer, 'the version').content[0] ?? 0);
   const [serial, algorithm, issuer, validity, subject, key, ...more] = versioned === undefined ? inner : inner.slice(1);
-  const [notBefore, notAfter, ...rest] = readInside(validity, derTags.sequence, 'the validity');
+  const [notBefore, notAfter, ...rest] = readChildren(validity, derTags.sequence, 'the validity');
   if (rest.length > 0) throw new DerError('its validity has more than two times');
   const list = readTagged(more, 3, 'the extensions');
   return {
@@ -154,10 +154,10 @@ export function readCertificateFields(der: Buffer): CertificateFields {
 }
 
 /** The fields of a certificate that OpenSSL has parsed. @throws DerError if it is not DER, of which OpenSSL accepts more */
-export const fieldsOf = ({ pem }: { readonly pem: string }): CertificateFields =>
-  readCertificateFields(openCertificate(pem, 'the certificate').raw);
+export const certificateFieldsOf = ({ pem }: { readonly pem: string }): CertificateFields =>
+  readCertificateFields(toX509Certificate(pem, 'the certificate').raw);
 
-export interface RevokedField {
+export interface CrlEntryFields {
   /** Lower-case hexadecimal, as Node shows a certificate's serial. */
   readonly serial: string;
   /** The octets of the integer. */
@@ -175,13 +175,13 @@ export interface RevocationListFields extends SignedFields {
   readonly thisUpdate: TimeField;
   readonly nextUpdate: TimeField | undefined;
   /** Undefined if there is no list. */
-  readonly revoked: readonly RevokedField[] | undefined;
+  readonly revoked: readonly CrlEntryFields[] | undefined;
   readonly extensions: readonly ExtensionField[] | undefined;
 }
 
 /** @throws DerError */
 export function readRevocationListFields(der: Buffer): RevocationListFields {
-  const { inner, ...around } = readSigned(readValue(der));
+  const { inner, ...around } = readSignedFields(readValue(der));
   const versioned = inner[0]?.tag === derTags.integer;
   const [algorithm, issuer, thisUpdate, ...rest] = versioned ? inner.slice(1) : inner;
   const nextUpdate = isTime(rest[0]) ? readTime(rest[0], 'nextUpdate') : undefined;
@@ -198,13 +198,13 @@ export function readRevocationListFields(der: Buffer): RevocationListFields {
     revoked:
       revoked === undefined
         ? undefined
-        : readInside(revoked, derTags.sequence, 'the revoked certificates').map(readRevoked),
+        : readChildren(revoked, derTags.sequence, 'the revoked certificates').map(readRevoked),
     extensions: list === undefined ? undefined : readExtensions(list),
   };
 }
 
-function readRevoked(value: Parameters<typeof readInside>[0]): RevokedField {
-  const [serial, revokedAt, extensions] = readInside(value, derTags.sequence, 'a revoked certificate');
+function readRevoked(value: Parameters<typeof readChildren>[0]): CrlEntryFields {
+  const [serial, revokedAt, extensions] = readChildren(value, derTags.sequence, 'a revoked certificate');
   const { content } = expectTag(serial, derTags.integer, 'a revoked serial number');
   return {
     serial: content.toString('hex').replace(/^00(?=[89a-f])/, ''),
@@ -219,8 +219,8 @@ function readRevoked(value: Parameters<typeof readInside>[0]): RevokedField {
  * and its third part is then not a time.
  */
 export function looksLikeRevocationList(der: Buffer): boolean {
-  const [signed] = readInside(readValue(der), derTags.sequence, 'it');
-  const parts = readInside(signed, derTags.sequence, 'the signed part');
+  const [signed] = readChildren(readValue(der), derTags.sequence, 'it');
+  const parts = readChildren(signed, derTags.sequence, 'the signed part');
   const [first] = parts;
   if (first?.tag === contextTag(0, true)) return false;
   return isTime(first?.tag === derTags.integer ? parts[3] : parts[2]);

@@ -4,7 +4,7 @@ import { createHash, createPrivateKey, createPublicKey, generateKeyPair, type Ke
 import { promisify } from 'node:util';
 import { PkiError } from '../errors.js';
 import { derKeyHint } from '../files/text.js';
-import { isOnOneLine, linesCommand } from './pem.js';
+import { isSingleLinePem, rewrapPemCommand } from './pem.js';
 
 export const keyTypes = ['ecdsa-p256', 'ecdsa-p384', 'ed25519', 'rsa-2048', 'rsa-3072', 'rsa-4096'] as const;
 export type KeyType = (typeof keyTypes)[number];
@@ -42,7 +42,7 @@ export function keyFromPem(pem: string, where: string): KeyObject {
 }
 
 function unreadableHint(pem: string, where: string): string {
-  if (isOnOneLine(pem)) return `its text is on one line, as copied from JSON; break it: ${linesCommand(where)}`;
+  if (isSingleLinePem(pem)) return `its text is on one line, as copied from JSON; break it: ${rewrapPemCommand(where)}`;
   if (isEncrypted(pem)) return 'it is encrypted; remove the passphrase with "openssl pkey -in KEY -out KEY.plain"';
   if (pem.startsWith('0')) return derKeyHint(where);
   if (pem.includes('\0')) return `it is text in UTF-16: iconv -f UTF-16 -t UTF-8 ${where} >NEW`;
@@ -66,14 +66,14 @@ export function describeKey(key: KeyObject): string {
 }
 
 /** With smaller exponents, mistakes in other programs make signatures forgeable (FIPS 186-5 5.1). */
-export const exponentMin = 65_537n;
+export const minRsaExponent = 65_537n;
 
 /** Why we do not issue certificates for a private or public key. */
-export function keyReasons(key: KeyObject): string[] {
+export function keyProblems(key: KeyObject): string[] {
   const reasons = keyTypeOf(key) === undefined ? [`keys of type ${describeKey(key)} are not supported`] : [];
   const exponent = key.asymmetricKeyDetails?.publicExponent;
-  if (exponent !== undefined && (exponent < exponentMin || exponent % 2n === 0n)) {
-    reasons.push(`RSA keys with the exponent ${exponent} are not supported; use ${exponentMin}`);
+  if (exponent !== undefined && (exponent < minRsaExponent || exponent % 2n === 0n)) {
+    reasons.push(`RSA keys with the exponent ${exponent} are not supported; use ${minRsaExponent}`);
   }
   return reasons;
 }
@@ -106,7 +106,7 @@ export const keyFingerprint = (key: KeyObject): string =>
  * A fingerprint to read out on the phone: `3f9a 12c4 88d0 71be 0c55`, the first 80 bits. That is enough to prevent a
  * second key with the same one.
  */
-export const spokenFingerprint = (key: KeyObject): string =>
+export const shortFingerprint = (key: KeyObject): string =>
   createHash('sha256')
     .update(publicKeyDer(key))
     .digest('hex')

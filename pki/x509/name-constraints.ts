@@ -4,8 +4,8 @@
 import { isIP } from 'node:net';
 import { quote } from '../files/text.js';
 import { contextTag, type DerValue, derTags, expectTag, readValues } from './der.js';
-import { extension, partsOf } from './extensions.js';
-import { fieldsOf } from './fields.js';
+import { findExtension, readExtensionSequence } from './extensions.js';
+import { certificateFieldsOf } from './fields.js';
 import { checkName, type SubjectName } from './names.js';
 
 /** A domain with its subdomains, or a network: `example.org`, `10.0.0.0/8`, `::1/128`. */
@@ -39,13 +39,13 @@ export function parseSubtree(text: string): Subtree | undefined {
 /** The address and the mask, as in the extension. */
 export function networkOctets({ value }: Subtree): Buffer {
   const [address = '', prefix = '0'] = value.split('/');
-  const octets = octetsOf(address);
+  const octets = ipToBytes(address);
   const mask = Buffer.alloc(octets.length);
   for (let bit = 0; bit < Number(prefix); bit += 1) mask[bit >> 3] = (mask[bit >> 3] ?? 0) | (0x80 >> (bit & 7));
   return Buffer.concat([octets.map((octet, index) => octet & (mask[index] ?? 0)), mask]);
 }
 
-export function octetsOf(address: string): Buffer {
+export function ipToBytes(address: string): Buffer {
   if (isIP(address) === 4) return Buffer.from(address.split('.').map(Number));
   const [left = '', right] = new URL(`http://[${address}]/`).hostname.slice(1, -1).split('::');
   const groups = (text: string): string[] => (text === '' ? [] : text.split(':'));
@@ -64,9 +64,9 @@ function constraintsOf({ pem }: { readonly pem: string }): Constraints | undefin
 
 /** @throws DerError */
 function readConstraints(pem: string): Constraints | undefined {
-  const field = extension(fieldsOf({ pem }), 'nameConstraints');
+  const field = findExtension(certificateFieldsOf({ pem }), 'nameConstraints');
   if (field === undefined) return undefined;
-  const lists = partsOf(field, 'the name constraints');
+  const lists = readExtensionSequence(field, 'the name constraints');
   const subtrees = (number: number): Known[] =>
     lists
       .filter(({ tag }) => tag === contextTag(number, true))
@@ -88,7 +88,7 @@ function isWithin({ kind, value }: SubjectName, subtree: Known): boolean {
     const domain = subtree.domain.replace(/^\./, '');
     return value.endsWith(`.${domain}`) || (value === domain && domain === subtree.domain) || domain === '';
   }
-  const octets = octetsOf(value);
+  const octets = ipToBytes(value);
   if (subtree.octets.length !== 2 * octets.length) return false;
   const [net, mask] = [subtree.octets.subarray(0, octets.length), subtree.octets.subarray(octets.length)];
   return octets.every((octet, index) => (octet & (mask[index] ?? 0)) === ((net[index] ?? 0) & (mask[index] ?? 0)));
@@ -108,7 +108,7 @@ export const looksLikeHost = (commonName: string): boolean =>
   commonName.includes('.') && /^\w(?:[\w.-]*\w)?$/.test(commonName) && !/\.\.|-\.|\.-/.test(commonName);
 
 /** Returns why verifiers would reject a certificate with these names: the CA must not sign them. */
-export function constraintReasons(
+export function nameConstraintViolations(
   authority: { readonly pem: string },
   names: readonly SubjectName[],
   commonName: string,

@@ -11,7 +11,7 @@ export type SubjectName =
 
 export type NameKind = SubjectName['kind'];
 
-export type NameVerdict =
+export type NameCheckResult =
   | { readonly accepted: true; readonly name: SubjectName }
   | { readonly accepted: false; readonly reasons: readonly string[] };
 
@@ -22,11 +22,11 @@ const textLengthMax = 2048;
 /** Control and format characters (soft hyphen, zero-width, bidi) and lone surrogates, which readers cannot see. */
 const invisible = /\p{C}/u;
 
-const accept = (kind: NameKind, value: string): NameVerdict => ({ accepted: true, name: { kind, value } });
-const refuse = (...reasons: string[]): NameVerdict => ({ accepted: false, reasons });
+const accept = (kind: NameKind, value: string): NameCheckResult => ({ accepted: true, name: { kind, value } });
+const refuse = (...reasons: string[]): NameCheckResult => ({ accepted: false, reasons });
 
 /** Returns the name, or every reason why `text` is not a name. */
-export function checkName(text: string): NameVerdict {
+export function checkName(text: string): NameCheckResult {
   const reasons: string[] = [];
   if (text === '') reasons.push('it is empty');
   if (text.length > textLengthMax) reasons.push(`it has ${text.length} characters, the maximum is ${textLengthMax}`);
@@ -47,7 +47,7 @@ export function checkName(text: string): NameVerdict {
  */
 const endsInNumber = (text: string): boolean => /(^|\.)(\d+|0x[0-9a-f]*)\.?$/i.test(text);
 
-function checkIpv4(text: string): NameVerdict {
+function checkIpv4(text: string): NameCheckResult {
   const parts = text.split('.');
   const reasons: string[] = [];
   if (parts.length !== 4)
@@ -62,7 +62,7 @@ function checkIpv4(text: string): NameVerdict {
   return reasons.length > 0 ? refuse(...reasons) : accept('ip', text);
 }
 
-function checkIpv6(text: string): NameVerdict {
+function checkIpv6(text: string): NameCheckResult {
   if (text.startsWith('[')) return refuse('write IPv6 addresses without brackets and port');
   if (text.includes('%')) return refuse('a zone ("%") is only valid on one host');
   if (!isIPv6(text)) {
@@ -83,7 +83,7 @@ function unmapped(normal: string): string | undefined {
   return bytes.flatMap((group) => [group >> 8, group & 0xff]).join('.');
 }
 
-function checkDns(text: string): NameVerdict {
+function checkDns(text: string): NameCheckResult {
   const wildcard = text.startsWith('*.');
   const host = wildcard ? text.slice(2) : text;
   const ascii = asciiHost(host);
@@ -127,7 +127,7 @@ function hostReasons(host: string): string[] {
   return [...new Set(reasons)];
 }
 
-function checkEmail(text: string): NameVerdict {
+function checkEmail(text: string): NameCheckResult {
   const at = text.lastIndexOf('@');
   const local = text.slice(0, at);
   const domain = checkDns(text.slice(at + 1));
@@ -142,7 +142,7 @@ function checkEmail(text: string): NameVerdict {
     : refuse(...reasons);
 }
 
-function checkUri(text: string): NameVerdict {
+function checkUri(text: string): NameCheckResult {
   if (/[^\x21-\x7e]/.test(text)) return refuse('a URI only has ASCII characters; encode others with "%"');
   if (!URL.canParse(text)) return refuse('it is not an absolute URI');
   const uri = new URL(text);

@@ -2,7 +2,7 @@
 import { PkiError, type PkiErrorCode } from '../errors.js';
 
 /** What a caller wants to read, and its error. */
-export interface Wanted {
+export interface PemReadOptions {
   readonly code: PkiErrorCode;
   /** For messages, such as `certificate request`. */
   readonly what: string;
@@ -26,8 +26,8 @@ const countOf = (text: string): number => text.split('-----BEGIN ').length - 1;
  * 7468 5.2).
  * @throws PkiError with the wanted code
  */
-export function derOf(bytes: Buffer, wanted: Wanted): Buffer {
-  const [first, ...more] = blocksOf(bytes, wanted);
+export function decodeToDer(bytes: Buffer, wanted: PemReadOptions): Buffer {
+  const [first, ...more] = parsePemBlocks(bytes, wanted);
   if (first === undefined) return bytes;
   if (more.length > 0) {
     const labels = [first, ...more].map(({ label }) => label).join(', ');
@@ -42,7 +42,7 @@ export function derOf(bytes: Buffer, wanted: Wanted): Buffer {
  * Returns all blocks of a PEM file. Empty for a DER file.
  * @throws PkiError with the wanted code
  */
-export function blocksOf(bytes: Buffer, wanted: Wanted): PemBlock[] {
+export function parsePemBlocks(bytes: Buffer, wanted: PemReadOptions): PemBlock[] {
   const text = bytes.toString('latin1');
   if (countOf(text) > 0) return fromPem(text, wanted);
   if (bytes[0] === 0x30) return [];
@@ -60,13 +60,13 @@ export function blocksOf(bytes: Buffer, wanted: Wanted): PemBlock[] {
 const isUtf16 = (bytes: Buffer): boolean =>
   /^(fffe|feff)/.test(bytes.toString('hex', 0, 2)) || /^(-\0){5}|^(\0-){5}/.test(bytes.toString('latin1', 0, 10));
 
-function fromPem(text: string, wanted: Wanted): PemBlock[] {
+function fromPem(text: string, wanted: PemReadOptions): PemBlock[] {
   const blocks = [...text.matchAll(block)];
   if (blocks.length < countOf(text)) {
     if (/-----\r[^\n]/.test(text))
       refuse(wanted, 'has lines that end with CR alone', `tr '\\r' '\\n' <${wanted.where} >NEW`);
-    if (isOnOneLine(text))
-      refuse(wanted, 'has its text on one line, as copied from JSON', `break it: ${linesCommand(wanted.where)}`);
+    if (isSingleLinePem(text))
+      refuse(wanted, 'has its text on one line, as copied from JSON', `break it: ${rewrapPemCommand(wanted.where)}`);
     refuse(wanted, 'is truncated: a block has no END line');
   }
   return blocks.map(([, label = '', body = '', end = '']) => {
@@ -76,10 +76,10 @@ function fromPem(text: string, wanted: Wanted): PemBlock[] {
 }
 
 /** Whether text in PEM lost its line breaks, as in JSON or in a variable of a shell. */
-export const isOnOneLine = (text: string): boolean => /-----BEGIN [^\n]*-----END /.test(text);
+export const isSingleLinePem = (text: string): boolean => /-----BEGIN [^\n]*-----END /.test(text);
 
 /** A command that breaks the lines of such a file again. */
-export const linesCommand = (path: string): string =>
+export const rewrapPemCommand = (path: string): string =>
   `sed -E 's/\\\\[nr]/ /g; s/"//g; s/ *(-----BEGIN [^-]+-----) */\\1\\n/g; s/ *(-----END [^-]+-----) */\\n\\1\\n/g' ${path} | fold -w 64 >NEW`;
 
 const separately = (labels: string): string =>
@@ -87,7 +87,7 @@ const separately = (labels: string): string =>
     ? 'keep the private key, and only send the certificate request'
     : 'use a separate file for each';
 
-function fromBase64(body: string, wanted: Wanted): Buffer {
+function fromBase64(body: string, wanted: PemReadOptions): Buffer {
   const packed = body.replace(/\s+/g, '');
   const bytes = Buffer.from(packed, 'base64');
   if (bytes.toString('base64') !== packed) refuse(wanted, 'has a block that is not base64: it is damaged');
@@ -97,7 +97,7 @@ function fromBase64(body: string, wanted: Wanted): Buffer {
   return bytes;
 }
 
-function refuse({ code, where, labels }: Wanted, is: string, hint?: string): never {
+function refuse({ code, where, labels }: PemReadOptions, is: string, hint?: string): never {
   const usual = `PEM files begin with -----BEGIN ${labels[0]}-----; DER is supported too`;
   throw new PkiError(code, `${where} ${is}`, { where, hint: hint ?? usual });
 }

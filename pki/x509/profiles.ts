@@ -54,7 +54,7 @@ export type ProfileChoice = LeafProfile | CustomProfile;
 export const peerName = 'peer.quorate.internal';
 
 /** Names that only the CA itself may give: etcd takes a certificate with `peerName`, or a wildcard for it, for a member's. */
-export const memberNames = [{ kind: 'dns', value: 'quorate.internal' }] as const;
+export const reservedMemberNames = [{ kind: 'dns', value: 'quorate.internal' }] as const;
 
 /** Go matches a host by its name, by a wildcard for the first label, and before 1.15 by the common name. */
 export const isPeerName = (text: string): boolean =>
@@ -139,7 +139,7 @@ export const profiles: Readonly<Record<'root' | 'intermediate' | LeafProfile, Pr
 };
 
 /** A CA for client certificates: verifiers refuse servers below it (RFC 5280 4.2.1.12). */
-export const clientsOnly: Profile = {
+export const clientCaProfile: Profile = {
   ...profiles.intermediate,
   pathLength: 0,
   extendedUsages: ['clientAuth'],
@@ -152,7 +152,7 @@ export const isLeafProfile = (name: string): name is LeafProfile => leafProfiles
 export const profileName = (choice: ProfileChoice): string => (typeof choice === 'string' ? choice : choice.name);
 
 /** Returns the rules of a profile. Profiles of a plan have the key usages of all leaves. */
-export function profileOf(choice: ProfileChoice): Profile {
+export function resolveProfile(choice: ProfileChoice): Profile {
   if (typeof choice === 'string') return profiles[choice];
   // Field by field, to drop any other properties of the object.
   const { extendedUsages, nameKinds, namesRequired, commonName, organization, daysDefault, daysMax } = choice;
@@ -166,7 +166,7 @@ const reservedNames: readonly string[] = [...leafProfiles, 'root', 'ca', 'interm
  * Returns everything that is wrong with a plan's profile. Called when a plan is read, and again before anything is
  * signed.
  */
-export function profileReasons(profile: CustomProfile): string[] {
+export function profileProblems(profile: CustomProfile): string[] {
   const { name, extendedUsages, nameKinds, namesRequired, commonName, daysDefault, daysMax } = profile;
   const reasons: string[] = [];
   if (!/^[a-z][a-z0-9-]{0,39}$/.test(name))

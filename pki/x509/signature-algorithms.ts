@@ -1,6 +1,6 @@
 // Signature algorithms of certificates, CSRs and revocation lists, by object identifier.
 import { constants, type KeyObject, verify } from 'node:crypto';
-import { contextTag, type DerValue, derTags, readInside, readOid, readValue } from './der.js';
+import { contextTag, type DerValue, derTags, readChildren, readOid, readValue } from './der.js';
 
 /** The type of key, and Node's name of the digest. */
 export const signatureAlgorithms: Readonly<Record<string, readonly [keyType: string, digest: string | null]>> = {
@@ -37,15 +37,15 @@ const digests: Readonly<Record<string, string>> = {
  * Whether an RSA-PSS signature is valid, as Windows makes them; undefined for a digest that is weak or not supported.
  * @param parameters RFC 8017 A.2.3
  */
-export function pssSignatureHolds(
+export function verifyPssSignature(
   parameters: DerValue | undefined,
   key: KeyObject,
   signed: Buffer,
   signature: Buffer,
 ): boolean | undefined {
-  const fields = readInside(parameters, derTags.sequence, 'the parameters of the signature');
+  const fields = readChildren(parameters, derTags.sequence, 'the parameters of the signature');
   const [hash] = fields.filter(({ tag }) => tag === contextTag(0, true));
-  const algorithm = hash && readInside(readValue(hash.content), derTags.sequence, 'the digest')[0];
+  const algorithm = hash && readChildren(readValue(hash.content), derTags.sequence, 'the digest')[0];
   const digest = algorithm && digests[readOid(algorithm, 'the digest')];
   if (digest === undefined) return undefined;
   const options = { padding: constants.RSA_PKCS1_PSS_PADDING, saltLength: constants.RSA_PSS_SALTLEN_AUTO };
@@ -55,7 +55,7 @@ export function pssSignatureHolds(
 /**
  * Whether `signature` is valid for `signed` and `key`. False for unsupported algorithms, and for keys of another type.
  */
-export function signatureHolds(oid: string, key: KeyObject, signed: Buffer, signature: Buffer): boolean {
+export function verifySignature(oid: string, key: KeyObject, signed: Buffer, signature: Buffer): boolean {
   const [keyType, digest = null] = signatureAlgorithms[oid] ?? [];
   if (keyType === undefined || keyType !== key.asymmetricKeyType) return false;
   const padding = keyType === 'rsa' ? { padding: constants.RSA_PKCS1_PADDING } : {};

@@ -1,4 +1,4 @@
-import { type Monitored, membersJob, nodesJob, selector } from './prometheus.js';
+import { etcdJobName, labelSelector, type MonitoredCluster, nodeExporterJobName } from './prometheus.js';
 
 interface Panel {
   readonly title: string;
@@ -12,9 +12,9 @@ interface Panel {
 }
 
 /** Single figures, for the top of the page. */
-function figures(monitored: Monitored): readonly Panel[] {
-  const members = selector({ job: membersJob(monitored) });
-  const own = selector({ job: nodesJob(monitored), dir: monitored.dir });
+function figures(monitored: MonitoredCluster): readonly Panel[] {
+  const members = labelSelector({ job: etcdJobName(monitored) });
+  const own = labelSelector({ job: nodeExporterJobName(monitored), dir: monitored.dir });
   return [
     {
       title: 'Members that respond',
@@ -44,8 +44,8 @@ function figures(monitored: Monitored): readonly Panel[] {
   ];
 }
 
-function requestGraphs(monitored: Monitored): readonly Panel[] {
-  const job = JSON.stringify(membersJob(monitored));
+function requestGraphs(monitored: MonitoredCluster): readonly Panel[] {
+  const job = JSON.stringify(etcdJobName(monitored));
   const members = `{job=${job}}`;
   return [
     {
@@ -89,9 +89,9 @@ function requestGraphs(monitored: Monitored): readonly Panel[] {
   ];
 }
 
-function resourceGraphs(monitored: Monitored): readonly Panel[] {
-  const members = selector({ job: membersJob(monitored) });
-  const nodes = selector({ job: nodesJob(monitored) });
+function resourceGraphs(monitored: MonitoredCluster): readonly Panel[] {
+  const members = labelSelector({ job: etcdJobName(monitored) });
+  const nodes = labelSelector({ job: nodeExporterJobName(monitored) });
   return [
     {
       title: 'Size of the store',
@@ -158,7 +158,7 @@ const placed = (panels: readonly Panel[], { type, perLine, height, top }: Row): 
   }));
 
 /** A dashboard to import into Grafana. */
-export function dashboard(monitored: Monitored): string {
+export function renderDashboard(monitored: MonitoredCluster): string {
   const graphs = [...requestGraphs(monitored), ...resourceGraphs(monitored)];
   const panels = [
     ...placed(figures(monitored), { type: 'stat', perLine: 4, height: 4, top: 0 }),

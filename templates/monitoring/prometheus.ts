@@ -1,30 +1,30 @@
 import { stringify } from 'yaml';
-import { shellArgument } from '../quoting.js';
+import { quoteShellIfNeeded } from '../quoting.js';
 
 /** The first line of the configuration, by which a later run recognizes it. */
-export const monitoringMark = '# written by quorate monitoring; file names are relative to this folder';
+export const monitoringFileHeader = '# written by quorate monitoring; file names are relative to this folder';
 
 /** A complete configuration of Prometheus. File names in it are relative to its own folder. */
-export function prometheusConfiguration(monitored: Monitored): string {
+export function prometheusConfiguration(monitored: MonitoredCluster): string {
   const { ca, certificate, key, rules } = monitoringFiles;
   const configuration = {
     global: { scrape_interval: '15s', evaluation_interval: '15s' },
     rule_files: [rules],
     scrape_configs: [
       {
-        job_name: membersJob(monitored),
+        job_name: etcdJobName(monitored),
         scheme: 'https',
         tls_config: { ca_file: ca, cert_file: certificate, key_file: key },
         static_configs: monitored.members.map(({ name, target }) => ({ targets: [target], labels: { member: name } })),
       },
-      { job_name: nodesJob(monitored), static_configs: [{ targets: monitored.nodes }] },
+      { job_name: nodeExporterJobName(monitored), static_configs: [{ targets: monitored.nodes }] },
     ],
   };
-  return `${monitoringMark}\n${stringify(configuration, { version: '1.1', lineWidth: 0 })}`;
+  return `${monitoringFileHeader}\n${stringify(configuration, { version: '1.1', lineWidth: 0 })}`;
 }
 
 /** What the files for Prometheus and Grafana need to know of a cluster. */
-export interface Monitored {
+export interface MonitoredCluster {
   readonly cluster: string;
   /** `target`: HOST:PORT, where it serves metrics over TLS. */
   readonly members: readonly { readonly name: string; readonly target: string }[];
@@ -52,11 +52,11 @@ export const monitoringFiles = {
 } as const;
 
 /** With `etcd` in the name, because etcd's own rules and dashboards select their jobs by it. */
-export const membersJob = ({ cluster }: Monitored): string => `etcd-${cluster}`;
-export const nodesJob = ({ cluster }: Monitored): string => `node-${cluster}`;
+export const etcdJobName = ({ cluster }: MonitoredCluster): string => `etcd-${cluster}`;
+export const nodeExporterJobName = ({ cluster }: MonitoredCluster): string => `node-${cluster}`;
 
 /** A selector of PromQL: `{job="etcd-demo"}`. Its strings have the escapes of Go, which include those of JSON. */
-export const selector = (labels: Readonly<Record<string, string>>): string =>
+export const labelSelector = (labels: Readonly<Record<string, string>>): string =>
   `{${Object.entries(labels)
     .map(([name, value]) => `${name}=${JSON.stringify(value)}`)
     .join(',')}}`;
@@ -80,8 +80,8 @@ const metricsFolder = '/var/lib/prometheus/node-exporter';
 const hourSeconds = 3600;
 const daySeconds = 24 * hourSeconds;
 
-function quorumAlerts(monitored: Monitored): readonly Alert[] {
-  const members = selector({ job: membersJob(monitored) });
+function quorumAlerts(monitored: MonitoredCluster): readonly Alert[] {
+  const members = labelSelector({ job: etcdJobName(monitored) });
   const count = monitored.members.length;
   const majority = Math.floor(count / 2) + 1;
   const atRisk: Alert = {
@@ -95,7 +95,7 @@ function quorumAlerts(monitored: Monitored): readonly Alert[] {
       ...{ name: 'NoLeader', severity: 'critical', lasts: '1m' },
       when: `etcd_server_has_leader${members} == 0`,
       summary: '{{ $labels.member }} has no leader and refuses writes',
-      runbook: plain(`quorate status --dir ${shellArgument(monitored.dir)} # shows which members respond`),
+      runbook: plain(`quorate status --dir ${quoteShellIfNeeded(monitored.dir)} # shows which members respond`),
     },
     {
       ...{ name: 'QuorumLost', severity: 'critical', lasts: '1m' },
@@ -117,11 +117,11 @@ function quorumAlerts(monitored: Monitored): readonly Alert[] {
 /** Memory file systems, and those that are always full. */
 const otherFileSystems = 'tmpfs|ramfs|squashfs|iso9660|fuse.*';
 
-function diskAlerts(monitored: Monitored): readonly Alert[] {
-  const members = selector({ job: membersJob(monitored) });
-  const nodes = selector({ job: nodesJob(monitored) });
-  const disks = `{job=${JSON.stringify(nodesJob(monitored))},fstype!~"${otherFileSystems}"}`;
-  const dir = shellArgument(monitored.dir);
+function diskAlerts(monitored: MonitoredCluster): readonly Alert[] {
+  const members = labelSelector({ job: etcdJobName(monitored) });
+  const nodes = labelSelector({ job: nodeExporterJobName(monitored) });
+  const disks = `{job=${JSON.stringify(nodeExporterJobName(monitored))},fstype!~"${otherFileSystems}"}`;
+  const dir = quoteShellIfNeeded(monitored.dir);
   return [
     {
       ...{ name: 'DiskNearlyFull', severity: 'warning', lasts: '10m' },
@@ -151,11 +151,11 @@ function diskAlerts(monitored: Monitored): readonly Alert[] {
 }
 
 /** Of what `quorate upkeep` does, and of the file with its metrics. */
-function upkeepAlerts(monitored: Monitored): readonly Alert[] {
-  const own = selector({ job: nodesJob(monitored), dir: monitored.dir });
-  const dir = `--dir ${shellArgument(monitored.dir)}`;
+function upkeepAlerts(monitored: MonitoredCluster): readonly Alert[] {
+  const own = labelSelector({ job: nodeExporterJobName(monitored), dir: monitored.dir });
+  const dir = `--dir ${quoteShellIfNeeded(monitored.dir)}`;
   const backupSeconds = 2 * monitored.backupEveryHours * hourSeconds;
-  const file = shellArgument(`${metricsFolder}/quorate-${monitored.cluster}.prom`);
+  const file = quoteShellIfNeeded(`${metricsFolder}/quorate-${monitored.cluster}.prom`);
   return [
     {
       ...{ name: 'CertificateEndsSoon', severity: 'warning', lasts: '1h' },
@@ -195,10 +195,10 @@ function upkeepAlerts(monitored: Monitored): readonly Alert[] {
 }
 
 /** These need neither DIR nor its machine. */
-function hostAlerts(monitored: Monitored): readonly Alert[] {
+function hostAlerts(monitored: MonitoredCluster): readonly Alert[] {
   const { cluster, backupEveryHours, hostUpkeepUnit } = monitored;
   if (hostUpkeepUnit === undefined) return [];
-  const hosts = selector({ job: nodesJob(monitored), cluster });
+  const hosts = labelSelector({ job: nodeExporterJobName(monitored), cluster });
   const runbook = `on the hosts: journalctl --unit=${hostUpkeepUnit}`;
   return [
     {
@@ -221,7 +221,7 @@ function hostAlerts(monitored: Monitored): readonly Alert[] {
 }
 
 /** Alert rules of Prometheus. Each has a `runbook`: what to type when it fires. */
-export function alertRules(monitored: Monitored): string {
+export function alertRules(monitored: MonitoredCluster): string {
   const { cluster } = monitored;
   const alerts = [quorumAlerts, diskAlerts, upkeepAlerts, hostAlerts].flatMap((group) => group(monitored));
   const rules = alerts.map(({ name, severity, lasts, when, summary, runbook }) => ({

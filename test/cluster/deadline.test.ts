@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import test from 'ava';
-import { Expiry, within } from '../../cluster/deadline.js';
+import { DeadlineTimer, withTimeout } from '../../cluster/deadline.js';
 
 setFlagsFromString('--expose-gc');
 const collectGarbage = runInNewContext('gc') as () => void;
@@ -11,26 +11,26 @@ const never = new AbortController().signal;
 const untilAborted = (signal: AbortSignal): Promise<unknown> => once(signal, 'abort');
 
 test('a deadline fires even if garbage collection ran before', async (t) => {
-  const waits = Promise.all([1, 2, 3].map(() => within(100, never, untilAborted)));
+  const waits = Promise.all([1, 2, 3].map(() => withTimeout(100, never, untilAborted)));
   collectGarbage();
   await t.notThrowsAsync(waits);
 });
 
 test('an aborted signal fires immediately, before or after the start', async (t) => {
   const stop = new AbortController();
-  const waits = within(60_000, stop.signal, untilAborted);
+  const waits = withTimeout(60_000, stop.signal, untilAborted);
   stop.abort(new Error('enough'));
   await t.notThrowsAsync(waits);
-  await within(60_000, stop.signal, async (signal) => {
+  await withTimeout(60_000, stop.signal, async (signal) => {
     t.true(signal.aborted);
     t.is((signal.reason as Error).message, 'enough');
   });
 });
 
 test('a task that finishes in time returns immediately', async (t) => {
-  t.is(await within(60_000, never, async () => 1), 1);
+  t.is(await withTimeout(60_000, never, async () => 1), 1);
   await t.throwsAsync(
-    within(60_000, never, async () => {
+    withTimeout(60_000, never, async () => {
       throw new Error('no');
     }),
     { message: 'no' },
@@ -39,7 +39,7 @@ test('a task that finishes in time returns immediately', async (t) => {
 
 const waited = (ms: number): Promise<number> => {
   const began = performance.now();
-  return new Promise((resolve) => new Expiry(ms, () => resolve(performance.now() - began)));
+  return new Promise((resolve) => new DeadlineTimer(ms, () => resolve(performance.now() - began)));
 };
 
 test('no deadline fires early, even if it started late in a busy turn of the event loop', async (t) => {
@@ -54,7 +54,7 @@ test('no deadline fires early, even if it started late in a busy turn of the eve
 test('a cleared deadline does not fire, even if its timer fired early before', async (t) => {
   for (const busyUntil = performance.now() + 25; performance.now() < busyUntil; );
   let expired = false;
-  const expiry = new Expiry(30, () => {
+  const expiry = new DeadlineTimer(30, () => {
     expired = true;
   });
   await new Promise((resolve) => setTimeout(resolve, 20));

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { consoleLine, jsonLogger } from '../../cluster/logger.js';
+import { formatConsoleLine, jsonLogger } from '../../cluster/logger.js';
 
 test('a log line is JSON with level, time, message and fields; ids are hexadecimal', (t) => {
   const lines: string[] = [];
@@ -14,7 +14,7 @@ test('a log line is JSON with level, time, message and fields; ids are hexadecim
 });
 
 test('in console format a line has level, time, message and fields, separated by tabs, and never line breaks', (t) => {
-  const line = consoleLine('warn', new Date(0), 'refused\n"x"', { member: 255n });
+  const line = formatConsoleLine('warn', new Date(0), 'refused\n"x"', { member: 255n });
   t.is(line, '1970-01-01T00:00:00.000Z\twarn\trefused\\n\\"x\\"\t{"member":"ff"}');
-  t.is(consoleLine('info', new Date(0), 'ready', {}), '1970-01-01T00:00:00.000Z\tinfo\tready');
+  t.is(formatConsoleLine('info', new Date(0), 'ready', {}), '1970-01-01T00:00:00.000Z\tinfo\tready');
 });

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import test, { type ExecutionContext } from 'ava';
 import { parseDocument } from 'yaml';
-import { idText } from '#cluster';
+import { formatHexId } from '#cluster';
 import { checkCopies, copyOf } from './copies.js';
 import { LocalCluster } from './local-cluster.js';
 import { Writers } from './writers.js';
@@ -23,7 +23,7 @@ const leader = (): Promise<string> =>
   cluster.as('root', async (client) => {
     const { leader } = await client.status(cluster.endpoints[0] ?? '');
     const name = (await client.memberList()).find(({ id }) => id === leader)?.name;
-    if (name === undefined) throw new Error(`no member has the leader's id ${idText(leader)}`);
+    if (name === undefined) throw new Error(`no member has the leader's id ${formatHexId(leader)}`);
     return name;
   });
 

@@ -1,7 +1,7 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
-import { pidOf } from '../../wizard/runtime/local/pid-files.js';
+import { readMemberPid } from '../../wizard/runtime/local/pid-files.js';
 import { LocalCluster } from './local-cluster.js';
 import { until } from './until.js';
 
@@ -24,7 +24,7 @@ test('a member whose data folder was emptied does not outvote a write that it ha
 
   await cluster.startMember('m3', {});
   await cluster.startMember('m2', {});
-  const ended = async (): Promise<boolean> => (await pidOf(cluster.dir, 'm2')) === undefined;
+  const ended = async (): Promise<boolean> => (await readMemberPid(cluster.dir, 'm2')) === undefined;
   await until('m2 ends, or takes part', async () => (await ended()) || (await read('m2', 'm3')) !== undefined);
   await cluster.startMember('m1', {});
   let kept: string | undefined;

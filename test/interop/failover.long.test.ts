@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import test from 'ava';
-import { pidOf } from '../../wizard/runtime/local/pid-files.js';
+import { readMemberPid } from '../../wizard/runtime/local/pid-files.js';
 import { asEtcd3 } from './as-etcd3.js';
 import { LocalCluster } from './local-cluster.js';
 import { Writers } from './writers.js';
@@ -43,7 +43,7 @@ test.serial(
   async (t) => {
     t.timeout(120_000);
     const paused = await leader();
-    const pid = (await pidOf(cluster.dir, paused)) ?? 0;
+    const pid = (await readMemberPid(cluster.dir, paused)) ?? 0;
     const writers = new Writers(cluster, '/app/paused/', 4);
     try {
       await writers.progress(50);

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
 import { EtcdClient } from '#cluster';
 import { parsePlanText } from '../../wizard/plan/parse.js';
-import { launchOf } from '../../wizard/runtime/local/launch.js';
+import { buildLaunchCommand } from '../../wizard/runtime/local/launch.js';
 import { judge } from '../judges.js';
 import { appliedCluster, eventually, type TestCluster } from '../wizard/run/cluster.js';
 
@@ -15,7 +15,7 @@ async function startWith(t: ExecutionContext, cluster: TestCluster, name: string
   const { plan } = parsePlanText(readFileSync(cluster.at('quorate.yaml'), 'utf8'), 'a plan');
   const member = plan.members.find((each) => each.name === name);
   if (member === undefined) throw new Error(`there is no ${name}`);
-  const { file, args, environment } = await launchOf(plan, member, cluster.dir);
+  const { file, args, environment } = await buildLaunchCommand(plan, member, cluster.dir);
   const child = spawn(file, [...args, ...flags], { env: environment, stdio: ['ignore', 'ignore', 'pipe'] });
   let said = '';
   child.stderr.on('data', (chunk: Buffer) => {

@@ -10,10 +10,10 @@ import { parsePlan } from '../../wizard/plan/parse.js';
 import type { EngineName, Plan } from '../../wizard/plan/plan.js';
 import { clientUrl } from '../../wizard/plan/plan.js';
 import { printPlan } from '../../wizard/plan/print.js';
-import { launchOf } from '../../wizard/runtime/local/launch.js';
+import { buildLaunchCommand } from '../../wizard/runtime/local/launch.js';
 import { logPath } from '../../wizard/runtime/local/member-log.js';
 import { startMember } from '../../wizard/runtime/local/member-process.js';
-import { pidOf } from '../../wizard/runtime/local/pid-files.js';
+import { readMemberPid } from '../../wizard/runtime/local/pid-files.js';
 import { kitFiles } from '../../wizard/workspace/layout.js';
 import { freePorts } from '../ports.js';
 import { type Ended, main, quorate } from '../wizard/cli/commands/quorate.js';
@@ -95,9 +95,9 @@ export class LocalCluster {
 
   /** Ends members, all at once, by killing them unless another signal is named; resolves when they are gone. */
   async kill(names: readonly string[], signal: NodeJS.Signals = 'SIGKILL'): Promise<void> {
-    const pids = await Promise.all(names.map((name) => pidOf(this.dir, name)));
+    const pids = await Promise.all(names.map((name) => readMemberPid(this.dir, name)));
     for (const pid of pids) if (pid !== undefined) process.kill(pid, signal);
-    while ((await Promise.all(names.map((name) => pidOf(this.dir, name)))).some(Boolean)) await delay(5);
+    while ((await Promise.all(names.map((name) => readMemberPid(this.dir, name)))).some(Boolean)) await delay(5);
   }
 
   tls(user: string): Required<ClientTls> {
@@ -133,7 +133,7 @@ export class LocalCluster {
   async startMember(name: string, settings: Readonly<Record<string, string>>): Promise<void> {
     const member = this.plan.members.find((each) => each.name === name);
     if (member === undefined) throw new Error(`there is no member ${name}`);
-    const command = await launchOf(this.plan, member, this.dir);
+    const command = await buildLaunchCommand(this.plan, member, this.dir);
     await startMember(this.dir, name, { ...command, environment: { ...command.environment, ...settings } });
   }
 

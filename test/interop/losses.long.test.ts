@@ -5,7 +5,7 @@ import { cp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import type { Member } from '../../wizard/plan/plan.js';
-import { launchOf } from '../../wizard/runtime/local/launch.js';
+import { buildLaunchCommand } from '../../wizard/runtime/local/launch.js';
 import { judge } from '../judges.js';
 import { freePorts } from '../ports.js';
 import { LocalCluster } from './local-cluster.js';
@@ -93,7 +93,11 @@ serial('a second process with the data of a member is reported', async (t) => {
   await cluster.kill(['m3'], 'SIGTERM');
   await cp(join(cluster.dir, 'data/m3'), clone, { recursive: true });
   const [client, peer] = (await freePorts(2)).map((port) => `https://127.0.0.1:${port}`);
-  const { file, args, environment } = await launchOf(cluster.plan, cluster.plan.members[2] as Member, cluster.dir);
+  const { file, args, environment } = await buildLaunchCommand(
+    cluster.plan,
+    cluster.plan.members[2] as Member,
+    cluster.dir,
+  );
   const settings = { ETCD_DATA_DIR: clone, ETCD_LISTEN_CLIENT_URLS: client, ETCD_LISTEN_PEER_URLS: peer };
   const child = spawn(file, args, { env: { ...environment, ...settings }, stdio: 'ignore' });
   t.teardown(() => child.kill('SIGKILL'));

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { connect } from 'node:http2';
 import { fileURLToPath } from 'node:url';
 import test, { type ExecutionContext } from 'ava';
-import { pidOf } from '../../wizard/runtime/local/pid-files.js';
+import { readMemberPid } from '../../wizard/runtime/local/pid-files.js';
 import { kitFiles } from '../../wizard/workspace/layout.js';
 import { LocalCluster } from './local-cluster.js';
 
@@ -72,7 +72,7 @@ test('a well-behaved client is served beside all that behave badly', async (t) =
     const found = await client.get('/app/bystander');
     t.is(Buffer.from(found?.value ?? []).toString(), '99');
   });
-  const pid = await pidOf(cluster.dir, 'm1');
+  const pid = await readMemberPid(cluster.dir, 'm1');
   const [, kilobytes = ''] = /^VmHWM:\s+(\d+) kB/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8')) ?? [];
   t.log(`the slowest of 100 puts took ${Math.round(slowest)} ms; the member had ${Number(kilobytes) >> 10} MB at most`);
   t.is((await cluster.quorate('status')).code, 0);

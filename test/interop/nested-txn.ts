@@ -1,4 +1,4 @@
-import { ClusterCalls } from '../../cluster/client/cluster-calls.js';
+import { FailoverCaller } from '../../cluster/client/cluster-calls.js';
 import type { etcdserverpb } from '../../cluster/wire/generated/messages.js';
 import { kvMethods } from '../../cluster/wire/services.js';
 import type { LocalCluster } from './local-cluster.js';
@@ -41,7 +41,7 @@ const plain = (name: string, content: unknown): unknown =>
 
 /** All answers as JSON, without what differs from cluster to cluster. */
 export async function nestedAnswers(cluster: LocalCluster): Promise<readonly string[]> {
-  const calls = new ClusterCalls(cluster.endpoints, cluster.tls('root'), undefined);
+  const calls = new FailoverCaller(cluster.endpoints, cluster.tls('root'), undefined);
   try {
     const answers: string[] = [];
     for (const each of transactions) {

@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, lstatSync, symlinkSync, writeFileSync } from 'node:fs';
-import { makeFolder, PkiError, readBundle, readClientFiles, replaceFile } from '#pki';
+import { ensureFolder, PkiError, readBundle, readClientFiles, replaceFile } from '#pki';
 import { judge } from '../judges.js';
 import { authority, workshop } from './workshop.js';
 
@@ -49,8 +49,8 @@ openssl.test('a pipe is never replaced, also behind a link, and nothing can be c
       message: /is not a regular file and is not replaced/,
     });
   t.true(lstatSync(path('pipe')).isFIFO() && lstatSync(path('link')).isSymbolicLink());
-  await t.throwsAsync(makeFolder('/proc/nothing/can/be/made'), { instanceOf: PkiError });
-  await makeFolder(path('a/b/c'));
+  await t.throwsAsync(ensureFolder('/proc/nothing/can/be/made'), { instanceOf: PkiError });
+  await ensureFolder(path('a/b/c'));
   t.true(existsSync(path('a/b/c')));
-  await t.notThrowsAsync(makeFolder(path('a/b/c')));
+  await t.notThrowsAsync(ensureFolder(path('a/b/c')));
 });

@@ -5,10 +5,10 @@ import test, { type ExecutionContext } from 'ava';
 import fc from 'fast-check';
 import {
   type Certified,
+  createCertificateRequest,
   type FieldFinding,
   type KeyType,
   keyTypes,
-  makeCertificateRequest,
   PkiError,
   parseCertificateRequest,
 } from '#pki';
@@ -100,7 +100,7 @@ for (const keyType of keyTypes) {
     const key = await keyOf(keyType);
     writeFileSync(
       `${folder}/a.csr`,
-      await makeCertificateRequest({ key, commonName: 'Zoë', names: ['a.example', '2001:db8::1'] }),
+      await createCertificateRequest({ key, commonName: 'Zoë', names: ['a.example', '2001:db8::1'] }),
     );
     const options = ['-noout', '-verify', '-text', '-nameopt', 'utf8,sname,sep_multiline'];
     const text = await ask('openssl', 'req', '-in', `${folder}/a.csr`, ...options);
@@ -111,7 +111,7 @@ for (const keyType of keyTypes) {
 
   certtool.test(`certtool verifies our request with a ${keyType} key`, async (t) => {
     const folder = await freshFolder(t);
-    writeFileSync(`${folder}/a.csr`, await makeCertificateRequest({ key: await keyOf(keyType), commonName: 'app' }));
+    writeFileSync(`${folder}/a.csr`, await createCertificateRequest({ key: await keyOf(keyType), commonName: 'app' }));
     const text = await ask('certtool', '--crq-info', '--infile', `${folder}/a.csr`);
     t.regex(text, /Subject: CN=app\n/);
     t.regex(text, /Self signature: verified/);
@@ -131,7 +131,7 @@ for (const [keyType, csr] of Object.entries(stepRequests)) {
 test('only names that are both requested and granted are issued', async (t) => {
   const setting = await bench(t);
   const key = await generateKey('ecdsa-p256');
-  const csr = await makeCertificateRequest({ key, commonName: 'app', names: ['::1', 'App.Example'] });
+  const csr = await createCertificateRequest({ key, commonName: 'app', names: ['::1', 'App.Example'] });
   const { certificatePem } = await certify(setting, csr, { names: ['app.example', '0:0::1', '10.0.0.1'] });
   const names = new X509Certificate(certificatePem).subjectAltName;
   t.is(names, 'DNS:app.example, IP Address:0:0:0:0:0:0:0:1, IP Address:10.0.0.1');
@@ -317,13 +317,13 @@ openssl.test('explicit curve parameters and a compressed point are converted to 
 test("a request for the CA's own key is refused", async (t) => {
   const setting = await bench(t);
   const key = createPrivateKey(readFileSync(setting.path('pki/ca.key'), 'utf8'));
-  const csr = await makeCertificateRequest({ key, commonName: 'app' });
+  const csr = await createCertificateRequest({ key, commonName: 'app' });
   await refusesWith(t, setting, Buffer.from(csr), 'key', /the CA's own key/);
 });
 
 test('all reasons against a request are reported at once', async (t) => {
   const setting = await bench(t);
-  const pem = await makeCertificateRequest({ key: anyKey, commonName: 'root', names: ['evil.example'] });
+  const pem = await createCertificateRequest({ key: anyKey, commonName: 'root', names: ['evil.example'] });
   const csr = { ...parseCertificateRequest(Buffer.from(pem), 'app.csr'), unproven: 'its signature is invalid' };
   const request = { profile: 'client', commonName: 'app', names: ['a b'], days: 0, csr, now } as const;
   const error = await t.throwsAsync<PkiError>(setting.authority.certify(request), { code: 'request-refused' });
@@ -333,7 +333,7 @@ test('all reasons against a request are reported at once', async (t) => {
 });
 
 const { privateKey: anyKey } = generateKeyPairSync('ec', { namedCurve: 'prime256v1' });
-const whole = makeCertificateRequest({ key: anyKey, commonName: 'app', names: ['app.example'] });
+const whole = createCertificateRequest({ key: anyKey, commonName: 'app', names: ['app.example'] });
 const bytesOf = (pem: string): Buffer => Buffer.from(pem.replace(/-----[^-]+-----/g, ''), 'base64');
 
 test('a request with any changed octet is refused', async (t) => {

@@ -5,7 +5,7 @@ import {
   leafProfiles,
   type ProfileChoice,
   profileName,
-  profileOf,
+  resolveProfile,
 } from '#pki';
 import { generateKey, keyToPem } from '../../pki/x509/keys.js';
 import type { Bench } from './setting.js';
@@ -46,7 +46,13 @@ export async function specimens({ authority }: Bench, keyType: KeyType, now: Dat
   const keyPem = await keyPemOf(keyType);
   return Promise.all(
     everyProfile.map(async (profile): Promise<Specimen> => {
-      const { commonName, commonNameDefault = 'm1', namesRequired, extendedUsages, daysDefault } = profileOf(profile);
+      const {
+        commonName,
+        commonNameDefault = 'm1',
+        namesRequired,
+        extendedUsages,
+        daysDefault,
+      } = resolveProfile(profile);
       const issued = await authority.issue({
         profile,
         commonName: commonName === 'absent' ? '' : commonNameDefault,

@@ -4,8 +4,16 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import test, { type ExecutionContext } from 'ava';
-import { authorityState, createAuthority, PkiError, readTextIfPresent, replaceFile, sweepFolder, writeNew } from '#pki';
-import { writeAllNew } from '../../pki/files/write-files.js';
+import {
+  authorityState,
+  createAuthority,
+  PkiError,
+  readTextIfPresent,
+  removeStaleTempFiles,
+  replaceFile,
+  writeNewFile,
+} from '#pki';
+import { writeNewFiles } from '../../pki/files/write-files.js';
 import { ask, freshFolder, now } from './setting.js';
 
 // Serial: some of these change who this process is.
@@ -42,7 +50,12 @@ test.serial('unreadable files and read-only folders cause errors with their path
     await writeFile(secret, 'x', { mode: 0 });
     isPkiError(t, await caught(readTextIfPresent(secret)), 'permission-denied', secret);
     await mkdir(locked, { mode: 0o500 });
-    isPkiError(t, await caught(writeNew(join(locked, 'key'), 'x', 0o600)), 'permission-denied', join(locked, 'key'));
+    isPkiError(
+      t,
+      await caught(writeNewFile(join(locked, 'key'), 'x', 0o600)),
+      'permission-denied',
+      join(locked, 'key'),
+    );
     t.deepEqual(await readdir(locked), []);
     await chmod(locked, 0);
     isPkiError(t, await caught(authorityState(locked)), 'permission-denied', locked);
@@ -62,7 +75,7 @@ test.serial('a file has the requested mode from the beginning, whatever the umas
   const folder = await freshFolder(t);
   const before = process.umask(0o277);
   try {
-    await writeNew(join(folder, 'key'), 'x', 0o600);
+    await writeNewFile(join(folder, 'key'), 'x', 0o600);
     await replaceFile(join(folder, 'certificate'), 'x', 0o644);
   } finally {
     process.umask(before);
@@ -78,7 +91,7 @@ test.serial('a new file does not replace a file, folder or symbolic link', async
   await symlink('nowhere', join(folder, 'link'));
   for (const name of ['file', 'folder', 'link']) {
     const path = join(folder, name);
-    isPkiError(t, await caught(writeNew(path, 'x', 0o600)), 'file-exists', path);
+    isPkiError(t, await caught(writeNewFile(path, 'x', 0o600)), 'file-exists', path);
   }
   t.is(await readFile(join(folder, 'file'), 'utf8'), 'mine');
   t.true((await lstat(join(folder, 'link'))).isSymbolicLink());
@@ -92,9 +105,9 @@ test.serial('temporary files of killed processes are removed, those of running p
   const lookalikes = ['.m1.key.tmp', `m1.key.${pid}-0123abcd.tmp`, `.m1.key.${pid}-0123abcd.tmp.old`];
   for (const name of [alive, ...lookalikes, `.m1.key.${pid}-0123abcd.tmp`]) await writeFile(join(folder, name), 'x');
   await mkdir(join(folder, `.pki.${pid}-89abcdef.tmp`, 'full'), { recursive: true });
-  t.is(await sweepFolder(folder), 2);
+  t.is(await removeStaleTempFiles(folder), 2);
   t.deepEqual((await readdir(folder)).toSorted(), [alive, ...lookalikes].toSorted());
-  t.is(await sweepFolder(join(folder, 'missing')), 0);
+  t.is(await removeStaleTempFiles(join(folder, 'missing')), 0);
 });
 
 const script = fileURLToPath(new URL('write-there.js', import.meta.url));
@@ -137,7 +150,7 @@ onMount(
 test.serial('files that are written together leave an equal one of another run when they fail', async (t) => {
   const folder = await freshFolder(t);
   const file = (name: string) => ({ path: join(folder, name), content: name, mode: 0o600 });
-  await writeAllNew([file('ca.crt')]);
-  await t.throwsAsync(writeAllNew([file('b.key'), file('ca.crt')]), { code: 'file-exists' });
+  await writeNewFiles([file('ca.crt')]);
+  await t.throwsAsync(writeNewFiles([file('b.key'), file('ca.crt')]), { code: 'file-exists' });
   t.deepEqual(await readdir(folder), ['ca.crt']);
 });

@@ -3,7 +3,7 @@ import { X509Certificate } from 'node:crypto';
 import { chmodSync, copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import test from 'ava';
 import fc from 'fast-check';
-import { type Finding, inspectAuthority, inspectCertificate, inspectList, readCertificates } from '#pki';
+import { type Finding, inspectAuthority, inspectCertificate, inspectCrl, readCertificates } from '#pki';
 import { judge } from '../judges.js';
 import { hostileOctets } from './hostile-octets.js';
 import { bench, later, now as then } from './setting.js';
@@ -187,7 +187,7 @@ openssl.test("openssl's revocation list is checked: entries, CA, and the date of
   run('-revoke', certificate, '-crl_reason', 'keyCompromise');
   run('-gencrl', '-crldays', '10', '-out', path('ca.crl'));
   const trusted = [{ ...(await read(root)) }];
-  const { findings, list } = await inspectList(path('ca.crl'), trusted, new Date());
+  const { findings, list } = await inspectCrl(path('ca.crl'), trusted, new Date());
   t.deepEqual(codes(findings), []);
   const found = await inspectCertificate({
     ...expected,
@@ -199,10 +199,10 @@ openssl.test("openssl's revocation list is checked: entries, CA, and the date of
   });
   t.deepEqual(codes(found), ['revoked']);
   t.regex(found[0]?.message ?? '', /\(keyCompromise\)/);
-  t.deepEqual(codes((await inspectList(path('ca.crl'), trusted, later(11, new Date()))).findings), ['list-overdue']);
-  t.deepEqual(codes((await inspectList(path('ca.crl'), [await read(stranger)], new Date())).findings), ['list-forged']);
+  t.deepEqual(codes((await inspectCrl(path('ca.crl'), trusted, later(11, new Date()))).findings), ['list-overdue']);
+  t.deepEqual(codes((await inspectCrl(path('ca.crl'), [await read(stranger)], new Date())).findings), ['list-forged']);
   copyFileSync(certificate, path('no.crl'));
-  t.deepEqual(codes((await inspectList(path('no.crl'), trusted, new Date())).findings), ['list-unreadable']);
+  t.deepEqual(codes((await inspectCrl(path('no.crl'), trusted, new Date())).findings), ['list-unreadable']);
 });
 
 async function read({ certificate }: Piece) {
@@ -246,7 +246,7 @@ test('a file with any octets gives findings, as a certificate and as a revocatio
   await fc.assert(
     fc.asyncProperty(octets, async (bytes) => {
       writeFileSync(file, bytes);
-      const { findings } = await inspectList(file, trusted, then);
+      const { findings } = await inspectCrl(file, trusted, then);
       const all = [
         ...findings,
         ...(await inspectCertificate({ ...expected, certificate: file, key, ca: setting.ca, now: then })),

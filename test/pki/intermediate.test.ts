@@ -8,9 +8,9 @@ import {
   createAuthority,
   inspectKeyPair,
   keyPairFindings,
-  observeKeyPair,
   openAuthority,
   type PkiError,
+  readExistingKeyPair,
   writeKeyPair,
 } from '#pki';
 import { judge } from '../judges.js';
@@ -95,11 +95,11 @@ test("the root's key is not needed to issue certificates, and has the same passp
 
 test('a certificate file without the right intermediate is issued again', async (t) => {
   const { authority, paths, ca } = await placed(t);
-  t.deepEqual(keyPairFindings(await observeKeyPair(paths), request, authority, now), []);
+  t.deepEqual(keyPairFindings(await readExistingKeyPair(paths), request, authority, now), []);
   const [leaf = ''] = (await readFile(paths.certificate, 'utf8')).split(/(?<=END CERTIFICATE-----\n)/);
   for (const behind of ['', await readFile(ca, 'utf8')]) {
     await writeFile(paths.certificate, leaf + behind);
-    t.deepEqual(keyPairFindings(await observeKeyPair(paths), request, authority, now), [
+    t.deepEqual(keyPairFindings(await readExistingKeyPair(paths), request, authority, now), [
       { field: 'chain', reason: 'its file does not contain the intermediate certificates up to the root' },
     ]);
     const codes = (await inspectKeyPair({ ...paths, ca, now })).map(({ code }) => code);

@@ -6,9 +6,9 @@ import {
   createAuthority,
   type Issued,
   keyPairFindings,
-  observeKeyPair,
   openAuthority,
   PkiError,
+  readExistingKeyPair,
   readKeyIfPresent,
   replaceKeyPair,
   writeKeyPair,
@@ -72,7 +72,7 @@ test.serial('if the creation of a CA fails at any step, no files are left and th
 async function provision({ authority, folder }: Bench, issue: Bench['issue']): Promise<Issued | undefined> {
   const paths = pathsIn(folder);
   const wanted = { profile: 'server', commonName: 'm1', names: ['m1.example'] } as const;
-  if (keyPairFindings(await observeKeyPair(paths), wanted, authority, now).length === 0) return undefined;
+  if (keyPairFindings(await readExistingKeyPair(paths), wanted, authority, now).length === 0) return undefined;
   const issued = await issue({ ...wanted, keyPem: await readKeyIfPresent(paths.key) });
   await writeKeyPair(paths, issued);
   return issued;
@@ -97,7 +97,7 @@ test.serial(
       t.true(key === undefined || key === issued.keyPem, `killed at ${step}: the key is whole or absent`);
       if (key !== undefined) t.is((await stat(paths.key)).mode & 0o777, 0o600);
       await provision(setting, setting.issue);
-      t.is((await observeKeyPair(paths)).key, 'matches');
+      t.is((await readExistingKeyPair(paths)).key, 'matches');
       if (key !== undefined) t.is(await readKeyIfPresent(paths.key), key);
       t.is(await provision(setting, setting.issue), undefined, 'a third run has nothing to do');
       t.deepEqual(await readdir(join(setting.folder, 'm1')), ['m1.crt', 'm1.key']);
@@ -139,7 +139,7 @@ test.serial(
       t.true(error instanceof PkiError && error.code === 'disk-full', String(error));
       t.deepEqual(await readdir(join(setting.folder, 'm1')), [], `step ${step}`);
       await writeNewCertificate(paths, issued);
-      t.is((await observeKeyPair(paths)).key, 'matches');
+      t.is((await readExistingKeyPair(paths)).key, 'matches');
       return false;
     });
     t.true(steps > 10, `${steps} steps`);
@@ -167,7 +167,7 @@ test.serial(
       const found = [key === next.keyPem, certificate === next.chainPem].join();
       t.true(['false,false', 'true,false', 'true,true'].includes(found), `killed at ${step}: ${found}`);
       await provision(setting, setting.issue);
-      t.is((await observeKeyPair(paths)).key, 'matches');
+      t.is((await readExistingKeyPair(paths)).key, 'matches');
       t.is(await readKeyIfPresent(paths.key), key);
       return done;
     });
@@ -200,7 +200,7 @@ test.serial('a new key pair that does not fit on the disk leaves the old pair, a
     // From the first rename on nothing more is written but names.
     if (key === old.keyPem) t.is(await readFile(paths.certificate, 'utf8'), old.chainPem, `step ${step}`);
     await replaceKeyPair(paths, next);
-    t.is((await observeKeyPair(paths)).key, 'matches');
+    t.is((await readExistingKeyPair(paths)).key, 'matches');
     return false;
   });
   t.true(steps > 10, `${steps} steps`);

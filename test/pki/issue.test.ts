@@ -1,7 +1,7 @@
 import { generateKeyPairSync, X509Certificate } from 'node:crypto';
 import test from 'ava';
 import fc from 'fast-check';
-import { type FieldFinding, type KeyType, keyTypes, type PkiError, type Request } from '#pki';
+import { type FieldFinding, type KeyType, keyTypes, type LeafRequest, type PkiError } from '#pki';
 import { newSerial } from '../../pki/ledger/serials.js';
 import { judge } from '../judges.js';
 import { ask, bench, later, memberNames, now } from './setting.js';
@@ -193,7 +193,7 @@ for (const commonName of hostileCommonNames) {
   );
 }
 
-const refusedRequest = test.macro<[string, Partial<Request>, FieldFinding['field'], RegExp]>({
+const refusedRequest = test.macro<[string, Partial<LeafRequest>, FieldFinding['field'], RegExp]>({
   title: (_, what) => `a request with ${what} is refused`,
   async exec(t, _, request, field, reason) {
     const { issue, authority } = await bench(t);

@@ -4,9 +4,9 @@ import test, { type ExecutionContext } from 'ava';
 import {
   type FieldFinding,
   keyPairFindings,
-  observeKeyPair,
+  type LeafRequest,
   type PkiError,
-  type Request,
+  readExistingKeyPair,
   replaceKeyPair,
   writeKeyPair,
 } from '#pki';
@@ -56,7 +56,7 @@ test('if many processes write a key to the same path, one succeeds, and key and 
   const issued = await Promise.all(Array.from({ length: 8 }, () => issue()));
   const results = await Promise.allSettled(issued.map((pair) => writeKeyPair(paths, pair)));
   t.is(results.filter(({ status }) => status === 'fulfilled').length, 1);
-  t.is((await observeKeyPair(paths)).key, 'matches');
+  t.is((await readExistingKeyPair(paths)).key, 'matches');
 });
 
 for (const kind of ['existing', 'missing'] as const) {
@@ -105,17 +105,17 @@ test('a certificate replaces a symbolic link, and its target does not change', a
 
 test('missing, single, matching and different keys and certificates are distinguished', async (t) => {
   const { paths, issue, authority } = await placed(t);
-  const whole = await observeKeyPair(paths);
+  const whole = await readExistingKeyPair(paths);
   t.is(whole.key, 'matches');
   t.is(whole.certificate?.commonName, 'm1');
   await writeFile(paths.certificate, (await issue()).certificatePem);
-  t.is((await observeKeyPair(paths)).key, 'differs');
+  t.is((await readExistingKeyPair(paths)).key, 'differs');
   await rm(paths.certificate);
-  t.deepEqual(await observeKeyPair(paths), { certificate: undefined, key: 'alone' });
+  t.deepEqual(await readExistingKeyPair(paths), { certificate: undefined, key: 'alone' });
   await rm(paths.key);
-  t.deepEqual(await observeKeyPair(paths), { certificate: undefined, key: 'absent' });
+  t.deepEqual(await readExistingKeyPair(paths), { certificate: undefined, key: 'absent' });
   await writeFile(paths.certificate, authority.certificate.pem);
-  const { certificate, key } = await observeKeyPair(paths);
+  const { certificate, key } = await readExistingKeyPair(paths);
   t.is(key, 'absent');
   t.is(certificate?.isAuthority, true);
 });
@@ -123,12 +123,12 @@ test('missing, single, matching and different keys and certificates are distingu
 test('an invalid certificate or key causes an error with its path', async (t) => {
   const { paths } = await placed(t);
   await writeFile(paths.key, 'garbage');
-  await t.throwsAsync(observeKeyPair(paths), {
+  await t.throwsAsync(readExistingKeyPair(paths), {
     code: 'key-unreadable',
     message: /m1\.key contains no readable private key/,
   });
   await writeFile(paths.certificate, '-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n');
-  await t.throwsAsync(observeKeyPair(paths), {
+  await t.throwsAsync(readExistingKeyPair(paths), {
     code: 'certificate-unreadable',
     message: /m1\.crt contains no readable certificate/,
   });
@@ -137,14 +137,14 @@ test('an invalid certificate or key causes an error with its path', async (t) =>
 test('an issued key pair matches its request, whatever the order and spelling of the names', async (t) => {
   const { paths, authority } = await placed(t);
   const names = ['M1.example.', '0:0::1', ...memberNames.toReversed()];
-  t.deepEqual(keyPairFindings(await observeKeyPair(paths), { ...wanted, names }, authority, now), []);
+  t.deepEqual(keyPairFindings(await readExistingKeyPair(paths), { ...wanted, names }, authority, now), []);
 });
 
-const mismatch = test.macro<[string, Partial<Request>, readonly FieldFinding[], Date?]>({
+const mismatch = test.macro<[string, Partial<LeafRequest>, readonly FieldFinding[], Date?]>({
   title: (_, what) => `a pair is issued again for ${what}`,
   async exec(t, _, change, expected, at = now) {
     const { paths, authority } = await placed(t);
-    t.deepEqual(keyPairFindings(await observeKeyPair(paths), { ...wanted, ...change }, authority, at), expected);
+    t.deepEqual(keyPairFindings(await readExistingKeyPair(paths), { ...wanted, ...change }, authority, at), expected);
   },
 });
 
@@ -177,9 +177,9 @@ test(
 test('a key pair is issued again if another CA of the same name signed it, or if a part is missing', async (t) => {
   const { paths } = await placed(t);
   const { authority } = await bench(t);
-  const pair = await observeKeyPair(paths);
+  const pair = await readExistingKeyPair(paths);
   t.deepEqual(keyPairFindings(pair, wanted, authority, now), [{ field: 'authority', reason: 'not signed by Test CA' }]);
-  const nothing = await observeKeyPair(pathsIn(await freshFolder(t)));
+  const nothing = await readExistingKeyPair(pathsIn(await freshFolder(t)));
   t.deepEqual(keyPairFindings(nothing, wanted, authority, now), [
     { field: 'key', reason: 'there is no key' },
     { field: 'certificate', reason: 'there is no certificate' },
@@ -193,6 +193,6 @@ test('unusual common names and names of all kinds match again', async (t) => {
     const paths = pathsIn(join(folder, Buffer.from(commonName).toString('hex')));
     const request = { profile: 'client', commonName, organization: commonName, names } as const;
     await writeKeyPair(paths, await issue(request));
-    t.deepEqual(keyPairFindings(await observeKeyPair(paths), request, authority, now), [], commonName);
+    t.deepEqual(keyPairFindings(await readExistingKeyPair(paths), request, authority, now), [], commonName);
   }
 });

@@ -7,7 +7,7 @@ import {
   createAuthority,
   openAuthority,
   type PkiError,
-  passphraseReasons,
+  passphraseProblems,
 } from '#pki';
 import { judge } from '../judges.js';
 import { ask, freshFolder, now } from './setting.js';
@@ -141,7 +141,7 @@ test('the passphrase of a key behind a symbolic link is not changed, because its
 });
 
 test('all reasons against a passphrase are reported at once', (t) => {
-  t.deepEqual(passphraseReasons('zehn Äpfel'), []);
-  t.is(passphraseReasons('a\nb').length, 2);
-  t.is(passphraseReasons('é'.repeat(513)).length, 1);
+  t.deepEqual(passphraseProblems('zehn Äpfel'), []);
+  t.is(passphraseProblems('a\nb').length, 2);
+  t.is(passphraseProblems('é'.repeat(513)).length, 1);
 });

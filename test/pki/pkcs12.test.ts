@@ -2,7 +2,7 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { createPrivateKey, createPublicKey, X509Certificate } from 'node:crypto';
 import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
 import test, { type ExecutionContext } from 'ava';
-import { type KeyType, makePkcs12, pkcs12PasswordProblem, readBundle } from '#pki';
+import { createPkcs12, type KeyType, pkcs12PasswordProblem, readBundle } from '#pki';
 import { judge } from '../judges.js';
 import { bench } from './setting.js';
 
@@ -22,7 +22,7 @@ async function made(t: ExecutionContext, keyType: KeyType, isLegacy: boolean): P
   const { certificate, key } = await write('app', { profile: 'client', commonName: 'app', names: [], keyType });
   const { keyPem = '', ...bundle } = await readBundle({ certificate, key, ca });
   const file = path('app.p12');
-  writeFileSync(file, await makePkcs12({ bundle: { ...bundle, keyPem }, name: alias, password, isLegacy }));
+  writeFileSync(file, await createPkcs12({ bundle: { ...bundle, keyPem }, name: alias, password, isLegacy }));
   return {
     file,
     path,

@@ -1,10 +1,10 @@
-import { derTags, readInside, readValue } from '../../pki/x509/der.js';
+import { derTags, readChildren, readValue } from '../../pki/x509/der.js';
 import { der, derOid, derSequence } from './der-write.js';
 
 // Faults that no tool makes, planted into what one has made. The signatures do not hold any more, which is no linter's business.
 
 const partsIn = (value: Buffer): Buffer[] =>
-  readInside(readValue(value), value[0] ?? 0, 'it').map(({ whole }) => whole);
+  readChildren(readValue(value), value[0] ?? 0, 'it').map(({ whole }) => whole);
 
 /** Changes the parts of what is signed, in a certificate or a list. */
 export function plant(whole: Buffer, change: (parts: Buffer[]) => readonly Buffer[]): Buffer {

@@ -1,8 +1,8 @@
 import { X509Certificate } from 'node:crypto';
 import test from 'ava';
 import fc from 'fast-check';
-import { leafProfiles, PkiError, profileOf, profiles } from '#pki';
-import { grantedNames, requestFindings, validity } from '../../pki/policy/policy.js';
+import { leafProfiles, PkiError, profiles, resolveProfile } from '#pki';
+import { computeValidity, normalizeSubjectNames, requestFindings } from '../../pki/policy/policy.js';
 import { declared } from './every-profile.js';
 import { bench, later, now } from './setting.js';
 
@@ -44,7 +44,7 @@ test('only certificates of the profile peer get the name by which etcd accepts m
   await t.notThrowsAsync(issue({ profile: 'peer', names: ['peer.quorate.internal'] }));
   for (const profile of [...leafProfiles.filter((each) => each !== 'peer'), ...declared]) {
     for (const name of ['peer.quorate.internal', 'Peer.Quorate。Internal.', '*.quorate.internal']) {
-      const { nameKinds, commonName } = profileOf(profile);
+      const { nameKinds, commonName } = resolveProfile(profile);
       const asked = {
         profile,
         commonName: commonName === 'absent' ? '' : 'x',
@@ -74,14 +74,14 @@ test('every request is granted as it was made, within its profile, or refused', 
       granted += 1;
       const { certificatePem, notBefore, notAfter } = outcome as Awaited<ReturnType<typeof authority.issue>>;
       const certificate = new X509Certificate(certificatePem);
-      const profile = profileOf(request.profile);
+      const profile = resolveProfile(request.profile);
       t.false(certificate.ca);
       t.is(certificate.keyUsage.length, profile.extendedUsages.length);
       t.true(
         request.days <= profile.daysMax && notAfter.getTime() - notBefore.getTime() <= request.days * dayMs + 300_000,
       );
       const count = (certificate.subjectAltName ?? '').split(', ').filter((name) => name !== '').length;
-      t.is(count, grantedNames(request.names).length);
+      t.is(count, normalizeSubjectNames(request.names).length);
       const subject = (certificate.subject as string | undefined) ?? '';
       t.is(subject.includes('CN='), request.commonName !== '');
     }),
@@ -111,7 +111,7 @@ test('a certificate is valid within the validity of its CA, from before now, and
     fc.property(times, times, times, fc.integer({ min: 1, max: profiles.server.daysMax }), (at, a, b, days) => {
       const [notBefore, notAfter] = a < b ? [a, b] : [b, a];
       if (at < notBefore || at >= notAfter) return true;
-      const granted = validity(at, days, { notBefore, notAfter });
+      const granted = computeValidity(at, days, { notBefore, notAfter });
       const length = granted.notAfter.getTime() - granted.notBefore.getTime();
       return (
         granted.notBefore >= notBefore &&

@@ -4,12 +4,12 @@ import { access, readdir, writeFile } from 'node:fs/promises';
 import test from 'ava';
 import {
   authorityState,
+  createAuthorityCsr,
   importAuthority,
   installAuthority,
   openAuthority,
   type PkiError,
   readCertificates,
-  requestAuthority,
 } from '#pki';
 import { judge } from '../judges.js';
 import { ask, freshFolder } from './setting.js';
@@ -168,10 +168,10 @@ openssl.test('an offline root signs a request, and the CA waits until its certif
   const { make, path } = await workshop(t);
   const root = make('root', { extensions: authority, key: ec });
   const folder = path('pki');
-  const csr = await requestAuthority({ folder, commonName: 'Test CA', keyType: 'ecdsa-p384' });
+  const csr = await createAuthorityCsr({ folder, commonName: 'Test CA', keyType: 'ecdsa-p384' });
   t.like(await authorityState(folder), { state: 'waiting' });
   await t.throwsAsync(openAuthority(folder), { code: 'authority-waiting' });
-  await t.throwsAsync(requestAuthority({ folder, commonName: 'Test CA', keyType: 'ecdsa-p384' }), {
+  await t.throwsAsync(createAuthorityCsr({ folder, commonName: 'Test CA', keyType: 'ecdsa-p384' }), {
     code: 'authority-waiting',
   });
   const text = await ask('openssl', 'req', '-in', csr, '-noout', '-text', '-verify');
@@ -219,7 +219,7 @@ openssl.test("a certificate is refused if the CA's key was exchanged after the r
   const { make, path } = await workshop(t);
   const folder = path('pki');
   const root = make('root', { extensions: authority });
-  const csr = await requestAuthority({ folder, commonName: 'Test CA', keyType: 'ecdsa-p256' });
+  const csr = await createAuthorityCsr({ folder, commonName: 'Test CA', keyType: 'ecdsa-p256' });
   const signed = path('signed.crt');
   const sign = ['x509', '-req', '-in', csr, '-CA', root.certificate, '-CAkey', root.key, '-out', signed];
   await ask('openssl', ...sign, '-copy_extensions', 'copy');
@@ -235,7 +235,7 @@ openssl.test('a certificate with the same key, subject and root renews a CA, and
   const { make, path } = await workshop(t);
   const [root, other] = [make('root', { extensions: authority }), make('other', { extensions: authority })];
   const folder = path('pki');
-  const csr = await requestAuthority({
+  const csr = await createAuthorityCsr({
     folder,
     commonName: 'Test CA',
     keyType: 'ecdsa-p256',

@@ -4,15 +4,15 @@ import test, { type ImplementationFn } from 'ava';
 import {
   changePassphrase,
   createAuthority,
+  createAuthorityCsr,
   importAuthority,
   openAuthority,
   openAuthorityKey,
   type PkiError,
   readCertificates,
-  requestAuthority,
-  tokenUriReasons,
+  tokenUriProblems,
 } from '#pki';
-import { constants, type Handle, loadModule } from '../../pki/token/cryptoki.js';
+import { type Handle, loadModule, pkcs11Constants } from '../../pki/token/cryptoki.js';
 import { unavailable } from '../judges.js';
 import { ask, freshFolder } from './setting.js';
 import { canSpeak, makeToken, modulePath, softhsm, type Token } from './softhsm.js';
@@ -90,13 +90,16 @@ judged('a key that wants the PIN for each signature signs', async (t) => {
   const folder = await freshFolder(t);
   const cryptoki = await loadModule(modulePath);
   const slot = cryptoki.C_GetSlotList(true).find((each) => /^my token/.test(cryptoki.C_GetTokenInfo(each).label));
-  const session = cryptoki.C_OpenSession(slot as Handle, constants.session.serial | constants.session.readWrite);
+  const session = cryptoki.C_OpenSession(
+    slot as Handle,
+    pkcs11Constants.session.serial | pkcs11Constants.session.readWrite,
+  );
   try {
-    cryptoki.C_Login(session, constants.user, token.pin);
+    cryptoki.C_Login(session, pkcs11Constants.user, token.pin);
   } catch {
     // An earlier test has logged in.
   }
-  const { attribute } = constants;
+  const { attribute } = pkcs11Constants;
   const common = [
     { type: attribute.token, value: true },
     { type: attribute.label, value: Buffer.from('card') },
@@ -104,7 +107,7 @@ judged('a key that wants the PIN for each signature signs', async (t) => {
   const curve = { type: attribute.ecParameters, value: Buffer.from('06082a8648ce3d030107', 'hex') };
   cryptoki.C_GenerateKeyPair(
     session,
-    { mechanism: constants.mechanism.generateEc },
+    { mechanism: pkcs11Constants.mechanism.generateEc },
     [...common, { type: attribute.verify, value: true }, curve],
     [
       ...common,
@@ -124,7 +127,7 @@ judged('a request for an offline root is signed on the token', async (t) => {
   const token = theToken();
   const folder = `${await freshFolder(t)}/pki`;
   const access = { uri: token.uri('below'), pin: token.pin };
-  const csr = await requestAuthority({ folder, commonName: 'Test CA', keyType: 'ecdsa-p256', token: access });
+  const csr = await createAuthorityCsr({ folder, commonName: 'Test CA', keyType: 'ecdsa-p256', token: access });
   t.regex(await ask('openssl', 'req', '-in', csr, '-noout', '-verify'), /verify OK/);
 });
 
@@ -162,8 +165,8 @@ judged('a wrong PIN, token, key or library causes an error with the reason', asy
 
 test('a URI that does not identify a key, or contains a PIN, is refused with all reasons', (t) => {
   const whole = `pkcs11:token=a;object=b?module-path=${modulePath}`;
-  t.deepEqual(tokenUriReasons(whole), []);
-  t.deepEqual(tokenUriReasons(`pkcs11:serial=a;id=%01%fF;type=private?module-path=${modulePath}`), []);
+  t.deepEqual(tokenUriProblems(whole), []);
+  t.deepEqual(tokenUriProblems(`pkcs11:serial=a;id=%01%fF;type=private?module-path=${modulePath}`), []);
   for (const [text, ...reasons] of [
     ['softhsm', /does not begin with pkcs11:/],
     ['pkcs11:', /not name a token/, /not name a key/, /module-path/],
@@ -175,7 +178,7 @@ test('a URI that does not identify a key, or contains a PIN, is refused with all
     ['pkcs11:token;object=b?module-path=/x', /has no value/],
     ['pkcs11:token=a;object=b;slot-id=7?module-path=/x', /slot-id is not supported/],
   ] as const) {
-    const found = tokenUriReasons(text);
+    const found = tokenUriProblems(text);
     t.is(found.length, reasons.length, `${text}: ${found.join('; ')}`);
     for (const [index, reason] of reasons.entries()) t.regex(found[index] ?? '', reason);
   }

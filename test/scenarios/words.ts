@@ -1,4 +1,4 @@
-import type { Entry, Membership, Message, RaftStatus, Ready, SnapshotMark } from '../../cluster/raft/types.js';
+import type { Entry, Membership, Message, RaftStatus, Ready, SnapshotMetadata } from '../../cluster/raft/types.js';
 
 // How the stories put raft's data into words. An entry is index/term and its content, a log's end index/term.
 
@@ -7,7 +7,7 @@ const entryText = ({ index, term, kind, data }: Entry): string =>
 
 const entriesText = (entries: readonly Entry[]): string => `[${entries.map(entryText).join(', ')}]`;
 
-const markText = ({ index, term }: SnapshotMark): string => `${index}/${term}`;
+const markText = ({ index, term }: SnapshotMetadata): string => `${index}/${term}`;
 
 const ids = (members: readonly bigint[]): string => members.join(' ');
 
@@ -88,5 +88,5 @@ export function statusLines(id: bigint, status: RaftStatus): readonly string[] {
   return [head, ...followers];
 }
 
-export const logText = (id: bigint, mark: SnapshotMark, entries: readonly Entry[]): string =>
+export const logText = (id: bigint, mark: SnapshotMetadata, entries: readonly Entry[]): string =>
   `${id} ${mark.index > 0 ? `${markText(mark)} | ` : ''}${entries.map(entryText).join(', ')}`;

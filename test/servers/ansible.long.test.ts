@@ -4,7 +4,7 @@ import { execFile } from 'node:child_process';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { engines } from '../../wizard/plan/values.js';
+import { engineNames } from '../../wizard/plan/values.js';
 import { judge } from '../judges.js';
 import { main } from '../wizard/cli/commands/quorate.js';
 import { adminOf, programOf } from './quorate.js';
@@ -12,7 +12,7 @@ import { bootServers, onServers } from './servers.js';
 
 const ansible = judge('ansible-playbook');
 
-for (const engine of engines)
+for (const engine of engineNames)
   (ansible.present ? onServers : ansible).test(
     `the manual's playbook installs and updates a cluster: ${engine}`,
     async (t) => {

@@ -4,13 +4,13 @@ import { copyFile, mkdir, rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { serviceName } from '../../wizard/plan/plan.js';
-import { engines } from '../../wizard/plan/values.js';
+import { engineNames } from '../../wizard/plan/values.js';
 import { main } from '../wizard/cli/commands/quorate.js';
 import { adminOf, programOf } from './quorate.js';
 import { bootServers, onServers } from './servers.js';
 import { underLoad } from './under-load.js';
 
-for (const engine of engines) {
+for (const engine of engineNames) {
   onServers.test(`no request of a retrying client fails while hosts are changed: ${engine}`, async (t) => {
     t.timeout(900_000);
     const servers = await bootServers(t, 3);

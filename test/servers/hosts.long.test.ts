@@ -1,7 +1,7 @@
 import { copyFile, readFile, writeFile } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
 import { serviceName } from '../../wizard/plan/plan.js';
-import { engines } from '../../wizard/plan/values.js';
+import { engineNames } from '../../wizard/plan/values.js';
 import { temporaryFolder } from '../certificates.js';
 import { adminOf, programOf } from './quorate.js';
 import { bootServers, onServers, type Servers } from './servers.js';
@@ -19,7 +19,7 @@ esac
 exec ssh "$@"
 `;
 
-for (const engine of engines) {
+for (const engine of engineNames) {
   const [unit, program] = [serviceName({ engine }), programOf(engine)];
 
   onServers.test(

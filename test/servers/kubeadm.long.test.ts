@@ -4,7 +4,7 @@ import { appendFile, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { parse } from 'yaml';
-import { engines } from '../../wizard/plan/values.js';
+import { engineNames } from '../../wizard/plan/values.js';
 import { temporaryFolder } from '../certificates.js';
 import { eventually, type KubernetesNode, nodeAddress, onKubernetes, startNode, whileWriting } from './node.js';
 import { type Admin, adminIn, adminOf, programOf } from './quorate.js';
@@ -75,7 +75,7 @@ onKubernetes.serial("kubeadm's etcd is backed up, renewed and restored in its ow
   t.not(code, 1, stdout);
 });
 
-for (const engine of engines)
+for (const engine of engineNames)
   onKubernetes.serial(`an API server keeps serving through renewal, CA rotation and restore: ${engine}`, async (t) => {
     t.timeout(1_200_000);
     const servers = await bootServers(t, 3);

@@ -7,10 +7,10 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import test, { type ExecutionContext } from 'ava';
 import { findInPath } from '../../wizard/find-in-path.js';
-import { switchTo, writeProgram } from '../../wizard/packaging/archive.js';
+import { switchReleaseCommand, writeReleaseFile } from '../../wizard/packaging/archive.js';
 import { ownPlatform } from '../../wizard/packaging/own-platform.js';
 import type { EngineName } from '../../wizard/plan/plan.js';
-import { engines } from '../../wizard/plan/values.js';
+import { engineNames } from '../../wizard/plan/values.js';
 import { version } from '../../wizard/version.js';
 import { temporaryFolder } from '../certificates.js';
 import { main } from '../wizard/cli/commands/quorate.js';
@@ -28,7 +28,7 @@ async function programFolder(): Promise<string> {
   if (unpacked !== undefined) return unpacked;
   unpacked = mkdtempSync(join(tmpdir(), 'quorate-program-'));
   const archive = join(unpacked, 'program.tar.gz');
-  await writeProgram(archive, ownPlatform());
+  await writeReleaseFile(archive, ownPlatform());
   await execute('tar', ['-xzf', archive, '-C', unpacked]);
   return unpacked;
 }
@@ -42,7 +42,7 @@ async function installProgram(engine: EngineName, servers: readonly Server[]): P
   }
   const program = join(await programFolder(), 'opt');
   for (const { disk } of servers) await execute('cp', ['-r', program, disk]);
-  await Promise.all(servers.map((server) => server.run(switchTo(version()))));
+  await Promise.all(servers.map((server) => server.run(switchReleaseCommand(version()))));
 }
 
 /** Makes the files of a cluster. @returns DIR */
@@ -67,7 +67,7 @@ const serving = "timeout 30 sh -c 'until ss -Hltn sport = 2379 | grep -q .; do s
 const serialIn = (path: string): string => new X509Certificate(readFileSync(path)).serialNumber;
 const requests = fileURLToPath(new URL('requests.js', import.meta.url));
 
-for (const engine of engines) {
+for (const engine of engineNames) {
   const unit = unitOf(engine);
   onServers.serial(
     `${engine} members start one after the other, reload copied certificates, and survive a power cut`,

@@ -9,7 +9,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
 import pRetry from 'p-retry';
-import { shellArgument } from '#templates';
+import { quoteShellIfNeeded } from '#templates';
 import { judge } from '../judges.js';
 import { onServers, type Servers } from './servers.js';
 
@@ -84,7 +84,9 @@ export async function startNode(t: ExecutionContext, network: Network): Promise<
       const phases = ['certs all', 'kubeconfig all', 'etcd local', 'control-plane all'].map(
         (phase) => `kubeadm init phase ${phase} --config /run/kubeadm.yaml`,
       );
-      await run([`printf %s ${shellArgument(text)} >/run/kubeadm.yaml`, ...phases, 'touch /run/join'].join(' && '));
+      await run(
+        [`printf %s ${quoteShellIfNeeded(text)} >/run/kubeadm.yaml`, ...phases, 'touch /run/join'].join(' && '),
+      );
       await writeFile(kubeconfig, await run('cat /etc/kubernetes/super-admin.conf'));
       await eventually(() =>
         shell('kubectl wait --for=condition=Ready node/node1 && kubectl get serviceaccount default'),

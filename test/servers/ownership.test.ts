@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import type { EngineName } from '../../wizard/plan/plan.js';
 import { serviceName } from '../../wizard/plan/plan.js';
-import { engines } from '../../wizard/plan/values.js';
+import { engineNames } from '../../wizard/plan/values.js';
 import { releasedMain } from '../interop/released.js';
 import { until } from '../interop/until.js';
 import { judge } from '../judges.js';
@@ -29,7 +29,7 @@ const needs = judge('tcsh', 'strace', 'etcdctl');
 async function otherClustersAreRefused({ t, engine, network, host }: Site): Promise<void> {
   const before = await stateOf(host);
   const ports = ', clientPort: 2479, peerPort: 2480';
-  for (const other of engines) {
+  for (const other of engineNames) {
     const events = await folderWithPlan(t, network, { engine: other, name: 'events', ports });
     t.regex(await refused(t, events, 'deploy', '--yes', ...programOf(other)), /member m1 of cluster demo/);
     t.regex(await refused(t, events, 'deploy', '--remove', '--yes', '--data'), /member m1 of cluster demo/);

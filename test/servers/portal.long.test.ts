@@ -1,7 +1,7 @@
 import { cp, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { engines } from '../../wizard/plan/values.js';
+import { engineNames } from '../../wizard/plan/values.js';
 import { until } from '../interop/until.js';
 import { adminOf, programOf } from './quorate.js';
 import { bootServers, onServers, type Server } from './servers.js';
@@ -46,7 +46,7 @@ async function checkSchedules(t: ExecutionContext, machine: Server, kit: string)
   await renewsWhenDue(asAnn, 'crontab -l | tail -n 1 | cut -d" " -f6- | sed "s/.%/%/" | sh');
 }
 
-for (const engine of engines)
+for (const engine of engineNames)
   onServers.serial(`deploy runs the portal beside a member, moves it, and removes it: ${engine}`, async (t) => {
     t.timeout(900_000);
     const servers = await bootServers(t, 3);

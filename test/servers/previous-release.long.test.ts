@@ -1,7 +1,7 @@
 import { cp, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { engines } from '../../wizard/plan/values.js';
+import { engineNames } from '../../wizard/plan/values.js';
 import { releasedMain } from '../interop/released.js';
 import { main } from '../wizard/cli/commands/quorate.js';
 import { adminAt, adminOf } from './quorate.js';
@@ -16,7 +16,7 @@ async function install(t: ExecutionContext, booted: Servers<4>, machine: Server,
   );
 }
 
-for (const engine of engines)
+for (const engine of engineNames)
   onServers.serial(`a cluster that c15eedb deployed is taken over under load: ${engine}`, async (t) => {
     t.timeout(900_000);
     const booted = await bootServers(t, 4);

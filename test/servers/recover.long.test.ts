@@ -8,9 +8,9 @@ import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
 import { dayMs } from '#pki';
 import { Backend } from '../../cluster/store/index.js';
-import { apply } from '../../wizard/apply/apply.js';
+import { applyArtifacts } from '../../wizard/apply/apply.js';
 import { parsePlanText } from '../../wizard/plan/parse.js';
-import { engines } from '../../wizard/plan/values.js';
+import { engineNames } from '../../wizard/plan/values.js';
 import { temporaryFolder } from '../certificates.js';
 import { judge } from '../judges.js';
 import { eventually } from './node.js';
@@ -51,7 +51,7 @@ async function alterValue(engine: string, path: string): Promise<void> {
 
 const firstThree = ({ servers: [h1, h2, h3], ...rest }: Servers<5>): Servers<3> => ({ ...rest, servers: [h1, h2, h3] });
 
-for (const engine of engines)
+for (const engine of engineNames)
   onServers.test(
     `two of three hosts are replaced in one command, and do no harm when they return: ${engine}`,
     async (t) => {
@@ -88,7 +88,7 @@ for (const engine of engines)
     },
   );
 
-for (const engine of engines)
+for (const engine of engineNames)
   onServers.test(`recover repairs expired certificates, a full store and single members: ${engine}`, async (t) => {
     t.timeout(600_000);
     const booted = await bootServers(t, 5);
@@ -105,7 +105,7 @@ for (const engine of engines)
     await writeFile(file, text);
     const longAgo = new Date(Date.now() - 400 * dayMs);
     const { signal } = new AbortController();
-    await apply({
+    await applyArtifacts({
       plan: parsePlanText(text, file).plan,
       dir,
       now: () => longAgo,
@@ -177,7 +177,7 @@ async function startS3(t: ExecutionContext, { admin }: Pick<Servers<0>, 'admin'>
   return bucket;
 }
 
-for (const engine of engines)
+for (const engine of engineNames)
   onServersWithS3.test(`hosts back up by themselves, and a key restores all that was lost: ${engine}`, async (t) => {
     t.timeout(900_000);
     const booted = await bootServers(t, 5);

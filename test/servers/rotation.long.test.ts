@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import { cp } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { engines } from '../../wizard/plan/values.js';
+import { engineNames } from '../../wizard/plan/values.js';
 import { temporaryFolder } from '../certificates.js';
 import { until } from '../interop/until.js';
 import { certificateAt, type KitCopy, kitIn } from '../wizard/certificates/kit-copies.js';
@@ -11,7 +11,7 @@ import { bootServers, onServers } from './servers.js';
 
 const execute = promisify(execFile);
 
-for (const engine of engines)
+for (const engine of engineNames)
   onServers.test(
     `copies of kits work throughout a rotation with new keys, also with a host down: ${engine}`,
     async (t) => {

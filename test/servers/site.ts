@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
 import type { EngineName } from '../../wizard/plan/plan.js';
-import { engines } from '../../wizard/plan/values.js';
+import { engineNames } from '../../wizard/plan/values.js';
 import { temporaryFolder } from '../certificates.js';
 import { type Admin, adminAt, adminIn } from './quorate.js';
 import type { Server, Servers } from './servers.js';
@@ -88,4 +88,4 @@ export const stateOf = (server: Server): Promise<string> =>
 
 /** Both engines. `npm run test:interop` has to fit into CI's time, so its longest tests use only this one. */
 export const enginesOr = (inCi: EngineName): readonly EngineName[] =>
-  process.env.TESTS === 'interop' ? [inCi] : engines;
+  process.env.TESTS === 'interop' ? [inCi] : engineNames;

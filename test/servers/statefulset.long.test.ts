@@ -1,6 +1,6 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { engines } from '../../wizard/plan/values.js';
+import { engineNames } from '../../wizard/plan/values.js';
 import { eventually, type KubernetesNode, nodeAddress, onKubernetes, startNode } from './node.js';
 import { adminIn } from './quorate.js';
 import { bootServers } from './servers.js';
@@ -51,7 +51,7 @@ async function restoreScript(dir: string): Promise<string> {
     );
 }
 
-for (const engine of engines)
+for (const engine of engineNames)
   onKubernetes.serial(`the pods of a StatefulSet form a cluster with auth, and follow DIR: ${engine}`, async (t) => {
     t.timeout(1_200_000);
     const servers = await bootServers(t, 0);

@@ -1,8 +1,8 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: variables of systemd
 import { join } from 'node:path';
-import { shellArgument } from '#templates';
+import { quoteShellIfNeeded } from '#templates';
 import { SourceFiles } from '../../wizard/doctor/settings/sources/files.js';
-import { launchesOf } from '../../wizard/doctor/settings/sources/read.js';
+import { findLaunchesInFile } from '../../wizard/doctor/settings/sources/read.js';
 import { temporaryFolder } from '../wizard/apply/folder.js';
 import { writeFiles } from '../wizard/doctor/settings/examine.js';
 import { bootServers, onServers } from './servers.js';
@@ -41,7 +41,7 @@ onServers.test('doctor finds the arguments and variables that systemd passes', a
   t.timeout(120_000);
   const [host] = (await bootServers(t, 1)).servers;
   for (const [path, text] of Object.entries(files))
-    await host.run(`printf %s ${shellArgument(text)} | install -D -m 755 /dev/stdin /${path}`);
+    await host.run(`printf %s ${quoteShellIfNeeded(text)} | install -D -m 755 /dev/stdin /${path}`);
   const [args, environment] = JSON.parse(
     await host.run('systemctl daemon-reload && systemctl start store && cat /run/seen'),
   );
@@ -50,7 +50,7 @@ onServers.test('doctor finds the arguments and variables that systemd passes', a
   writeFiles(folder, files);
   const sources = await SourceFiles.open([join(folder, 'etc/systemd/system/store.service')]);
   const unit = sources.next();
-  const [launch] = unit === undefined ? [] : await launchesOf(unit, sources);
+  const [launch] = unit === undefined ? [] : await findLaunchesInFile(unit, sources);
   t.deepEqual(ofEtcd(launch?.environment ?? []), ofEtcd(Object.entries(environment)));
   t.deepEqual(launch?.args, args);
 });

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
 import { findInPath } from '../../wizard/find-in-path.js';
-import { programHome, writeProgram } from '../../wizard/packaging/archive.js';
+import { releaseInstallPath, writeReleaseFile } from '../../wizard/packaging/archive.js';
 import { ownPlatform } from '../../wizard/packaging/own-platform.js';
 import { version } from '../../wizard/version.js';
 import { temporaryFolder } from '../certificates.js';
@@ -21,9 +21,9 @@ const newerVersion = '99.0.0';
 async function twoVersions(t: ExecutionContext): Promise<readonly [older: string, newer: string, archive: string]> {
   const folder = await temporaryFolder(t);
   const archive = join(folder, 'program.tar.gz');
-  await writeProgram(archive, ownPlatform());
+  await writeReleaseFile(archive, ownPlatform());
   await execute('tar', ['-xzf', archive, '-C', folder]);
-  const [older, newer] = [join(folder, programHome(version())), join(folder, 'newer')];
+  const [older, newer] = [join(folder, releaseInstallPath(version())), join(folder, 'newer')];
   await cp(older, newer, { recursive: true, verbatimSymlinks: true });
   // The build copies the version into the bin.
   for (const file of ['package.json', 'dist/bundle/main.js'].map((path) => join(newer, path)))

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { shellWord } from '#templates';
+import { quoteShell } from '#templates';
 import { temporaryFolder } from '../certificates.js';
 import { judge } from '../judges.js';
 import { main } from '../wizard/cli/commands/quorate.js';
@@ -15,7 +15,7 @@ const tmux = judge('tmux');
     const { servers, admin } = await bootServers(t, 3);
     const dir = join(await temporaryFolder(t), 'quorate');
     const from = performance.now();
-    const pane = openPane(t, admin(process.execPath, main, '--dir', dir).flat().map(shellWord).join(' '));
+    const pane = openPane(t, admin(process.execPath, main, '--dir', dir).flat().map(quoteShell).join(' '));
     const accept = async (...questions: readonly RegExp[]): Promise<void> => {
       for (const question of questions) {
         await pane.shows(question);

@@ -1,7 +1,7 @@
 import { ClusterError, type ClusterErrorCode } from '../../cluster/errors.js';
 import type { Replica } from '../../cluster/member/replica.js';
 import { revision } from '../../cluster/numbers.js';
-import type { Action, Caller, Outcome } from '../../cluster/operations/action.js';
+import type { Action, ActionOutcome, Caller } from '../../cluster/operations/action.js';
 import type { RangeResult } from '../../cluster/operations/kv.js';
 import { bytes, del, get, put, txn, when } from '../cluster/store/operations.js';
 import type { Answer, Call, History } from './history.js';
@@ -177,7 +177,7 @@ function actionOf(key: string, call: Exclude<Call, { kind: 'get' }>): Action {
   }
 }
 
-function answerOf({ result, revision: at }: Outcome): Answer {
+function answerOf({ result, revision: at }: ActionOutcome): Answer {
   switch (result.kind) {
     case 'put':
       return { revision: at };

@@ -1,6 +1,6 @@
 import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { Tokens } from '../../cluster/auth/tokens.js';
+import { SimpleTokenStore } from '../../cluster/auth/tokens.js';
 import { Log } from '../../cluster/log/log.js';
 import type { LogFields, Logger } from '../../cluster/logger.js';
 import { type DataDir, dataDir } from '../../cluster/member/data/folder.js';
@@ -237,7 +237,7 @@ export class SimulatedHost {
       network,
       clock,
       random,
-      tokens: new Tokens({ now: () => clock.now() }),
+      tokens: new SimpleTokenStore({ now: () => clock.now() }),
       logger: this.#logger(clock),
       inlineState: true,
       onFailure: (error) => {

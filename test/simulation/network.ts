@@ -2,8 +2,8 @@ import { copyFileSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { ClusterError } from '../../cluster/errors.js';
 import type { MemberId } from '../../cluster/numbers.js';
-import type { AnswerQuestion, Peer, PeerNetwork } from '../../cluster/peers/network.js';
-import type { Message, SnapshotMark } from '../../cluster/raft/types.js';
+import type { Peer, PeerNetwork, RpcHandler } from '../../cluster/peers/network.js';
+import type { Message, SnapshotMetadata } from '../../cluster/raft/types.js';
 import type { Schedule } from './schedule.js';
 
 export interface NetworkHazards {
@@ -21,8 +21,8 @@ interface Receiver {
   messages: (messages: readonly Message[]) => void;
   unreachable: (id: MemberId) => void;
   stopped: (id: MemberId) => void;
-  snapshot: (from: MemberId, mark: SnapshotMark, file: string) => Promise<void>;
-  readonly topics: Map<string, AnswerQuestion>;
+  snapshot: (from: MemberId, mark: SnapshotMetadata, file: string) => Promise<void>;
+  readonly topics: Map<string, RpcHandler>;
   removed: (by: MemberId) => void;
   stranger: (stranger: Peer) => void;
 }
@@ -226,7 +226,13 @@ export class SimulatedNetwork {
     this.#schedule.at(from.owner, this.#delay(from), () => this.#connected.get(from.id)?.receiver.unreachable(to));
   }
 
-  async #transfer(from: Place, to: MemberId, mark: SnapshotMark, file: string, isAlive: () => boolean): Promise<void> {
+  async #transfer(
+    from: Place,
+    to: MemberId,
+    mark: SnapshotMetadata,
+    file: string,
+    isAlive: () => boolean,
+  ): Promise<void> {
     if (!isAlive()) return new Promise(() => {});
     from.onTransfer(true);
     await new Promise<void>((resolve) => this.#schedule.at(from.owner, 10 * this.#delay(from), resolve));
@@ -238,7 +244,7 @@ export class SimulatedNetwork {
     }
   }
 
-  async #arrive(from: Place, to: MemberId, mark: SnapshotMark, file: string): Promise<void> {
+  async #arrive(from: Place, to: MemberId, mark: SnapshotMetadata, file: string): Promise<void> {
     const target = this.#connected.get(to);
     if (
       target === undefined ||

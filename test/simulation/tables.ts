@@ -1,19 +1,19 @@
 import { createHash } from 'node:crypto';
 import { rm } from 'node:fs/promises';
-import type { State } from '../../cluster/member/state.js';
+import type { MemberState } from '../../cluster/member/state.js';
 import * as file from '../../cluster/store/tables/data-file.js';
 
 /** A digest of every table of the state, by name, taken from a copy of its file: what is on the disk counts. */
-export async function tableDigests(state: State, copy: string): Promise<Readonly<Record<string, string>>> {
+export async function tableDigests(state: MemberState, copy: string): Promise<Readonly<Record<string, string>>> {
   await state.commit();
   await state.copyTo(copy);
-  const root = file.openRoot(copy, { readOnly: true });
+  const root = file.openLmdb(copy, { readOnly: true });
   try {
-    const digests: Record<string, string> = { applied: `${file.readApplied(file.openBackendRows(root))}` };
+    const digests: Record<string, string> = { applied: `${file.readAppliedIndex(file.openBackendTable(root))}` };
     for (const name of file.tableNames(root)) {
       const hash = createHash('sha256');
       let rows = 0;
-      for (const { key, value } of file.openRows(root, name).getRange()) {
+      for (const { key, value } of file.openLmdbTable(root, name).getRange()) {
         hash.update(`${key.length} ${value.length} `).update(key).update(value);
         rows += 1;
       }

@@ -3,7 +3,7 @@ import { mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test from 'ava';
-import { environmentFile, type Kit, kitEnvironment, kitReadme, shellArgument, TemplateError } from '#templates';
+import { environmentFile, type Kit, kitEnvironment, kitReadme, quoteShellIfNeeded, TemplateError } from '#templates';
 import { judge } from '../judges.js';
 import { hostileValues } from './hostile.js';
 
@@ -57,7 +57,7 @@ for (const shell of ['sh', 'dash', 'bash'] as const) {
   });
 
   present.test(`${shell} passes every hostile argument on as one word`, (t) => {
-    const words = hostileValues.map(shellArgument).join(' ');
+    const words = hostileValues.map(quoteShellIfNeeded).join(' ');
     t.deepEqual(
       execFileSync(shell, ['-c', `printf '%s\\0' ${words}`], { encoding: 'utf8' })
         .split('\0')

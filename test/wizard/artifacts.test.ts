@@ -1,8 +1,8 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import test from 'ava';
 import { desiredArtifacts } from '../../wizard/artifacts/desired.js';
-import { type Artifact, titleOf } from '../../wizard/artifacts/kinds.js';
-import { engines, runModes } from '../../wizard/plan/values.js';
+import { type Artifact, artifactTitle } from '../../wizard/artifacts/kinds.js';
+import { engineNames, runModes } from '../../wizard/plan/values.js';
 import { version } from '../../wizard/version.js';
 import { samplePlan } from './plans.js';
 
@@ -25,10 +25,10 @@ const content = (artifact: Artifact): string => {
 
 const entry = (artifact: Artifact): string => {
   const mode = 'mode' in artifact ? ` ${artifact.mode.toString(8)}` : '';
-  return `=== ${artifact.path}${mode}: ${titleOf(artifact)}\n${content(artifact)}`;
+  return `=== ${artifact.path}${mode}: ${artifactTitle(artifact)}\n${content(artifact)}`;
 };
 
-for (const engine of engines) {
+for (const engine of engineNames) {
   for (const run of runModes) {
     for (const count of run === 'statefulset' || run === 'external' ? [3] : [1, 3, 5]) {
       const name = `${engine}-${run}-${count}`;

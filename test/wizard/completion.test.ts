@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
-import { complete } from '../../wizard/cli/completion/complete.js';
+import { completeCommandLine } from '../../wizard/cli/completion/complete.js';
 import { judge } from '../judges.js';
 import { temporaryFolder } from './apply/folder.js';
 import { main, quorate } from './cli/commands/quorate.js';
@@ -11,7 +11,7 @@ const names = { users: ['root', 'app'], members: ['m1', 'm2'] };
 
 /** What is offered after a command line; its last word is being typed. */
 const offered = (line: string): readonly string[] | string => {
-  const completion = complete(line.split(' '), (source) => names[source]);
+  const completion = completeCommandLine(line.split(' '), (source) => names[source]);
   return typeof completion === 'string' ? completion : completion.map(({ value }) => value);
 };
 

@@ -8,10 +8,10 @@ import { promisify } from 'node:util';
 import test, { type ExecutionContext } from 'ava';
 import { readMemberConfig } from '../../cluster/config/index.js';
 import { readInitialAccess } from '../../cluster/member/initial-access.js';
-import { apply } from '../../wizard/apply/apply.js';
+import { applyArtifacts } from '../../wizard/apply/apply.js';
 import { desiredArtifacts } from '../../wizard/artifacts/desired.js';
 import type { Plan } from '../../wizard/plan/plan.js';
-import { engines } from '../../wizard/plan/values.js';
+import { engineNames } from '../../wizard/plan/values.js';
 import { judge } from '../judges.js';
 import { freePort } from '../ports.js';
 import { verified } from '../templates/systemd.js';
@@ -22,7 +22,7 @@ import { samplePlan } from './plans.js';
 
 async function applied(t: ExecutionContext, plan: Plan): Promise<string> {
   const dir = join(temporaryFolder(t), "it's a folder");
-  await apply({
+  await applyArtifacts({
     plan,
     dir,
     now: () => new Date(),
@@ -79,7 +79,7 @@ test('a member of the included engine reads the users and roles that apply write
   );
 });
 
-for (const engine of engines) {
+for (const engine of engineNames) {
   judge('systemd-analyze').test(`systemd has nothing to say against the units of engine ${engine}`, (t) => {
     const artifacts = desiredArtifacts(samplePlan(engine, 'systemd', 1), '/srv/quorate');
     const units = artifacts.flatMap((artifact) =>

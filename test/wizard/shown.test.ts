@@ -1,7 +1,7 @@
 import { PassThrough } from 'node:stream';
 import test from 'ava';
 import { Terminal } from '../../wizard/cli/terminal.js';
-import { visible, visibleJson, visibleOrPainted } from '../../wizard/shown.js';
+import { escapeInvisible, escapeInvisibleInJson, escapeInvisibleKeepColors } from '../../wizard/shown.js';
 
 const hostile = 'a\u001b[8mhidden\u001b[2J\u001b]0;title\u0007\u202eb\u009b31m';
 // biome-ignore lint/suspicious/noControlCharactersInRegex: what a terminal would obey
@@ -32,10 +32,10 @@ test('our own paint stays, and what conceals does not', (t) => {
   const { terminal, said } = terminalOf(true);
   terminal.result(terminal.paint('red', 'x\u001b[8my'));
   t.is(said[0], '\u001b[31mx\\u{1b}[8my\u001b[39m\n');
-  t.is(visibleOrPainted('\u001b[30;40mblack on black'), '\\u{1b}[30;40mblack on black');
-  t.is(visible('\u001b[31mred'), '\\u{1b}[31mred');
-  t.is(visible('lines\n\tstay'), 'lines\n\tstay');
-  t.deepEqual(JSON.parse(visibleJson(JSON.stringify({ a: '\u{e0001}\u202e', b: ['\n'] }))), {
+  t.is(escapeInvisibleKeepColors('\u001b[30;40mblack on black'), '\\u{1b}[30;40mblack on black');
+  t.is(escapeInvisible('\u001b[31mred'), '\\u{1b}[31mred');
+  t.is(escapeInvisible('lines\n\tstay'), 'lines\n\tstay');
+  t.deepEqual(JSON.parse(escapeInvisibleInJson(JSON.stringify({ a: '\u{e0001}\u202e', b: ['\n'] }))), {
     a: '\u{e0001}\u202e',
     b: ['\n'],
   });

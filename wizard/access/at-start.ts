@@ -1,19 +1,19 @@
 import { join } from 'node:path';
 import type { EtcdClient } from '#cluster';
-import { isTaken } from '#pki';
+import { pathExists } from '#pki';
 import { mapConcurrent } from '../concurrent.js';
 import { engineFor } from '../engine/engines.js';
-import { type Plan, root } from '../plan/plan.js';
+import { type Plan, rootUserAndRole } from '../plan/plan.js';
 import type { UpOptions } from '../runtime/local/checks.js';
 import { servesKubernetes } from '../store/client.js';
 import { isAdopted } from '../workspace/adoption.js';
-import { apiServer } from '../workspace/control-plane.js';
+import { apiServerUser } from '../workspace/control-plane.js';
 import { kitFiles } from '../workspace/layout.js';
 import { hasRestoredAccess } from '../workspace/restore-record.js';
-import { bootstrap } from './bootstrap.js';
+import { bootstrapUsersAndRoles } from './bootstrap.js';
 
 /** Applies the plan's users and roles to members that were just started. */
-export async function accessAtStart(client: EtcdClient, options: UpOptions): Promise<void> {
+export async function applyAccessAtStart(client: EtcdClient, options: UpOptions): Promise<void> {
   const { plan, dir, signal, progress, say } = options;
   const enablesAuth = await shouldEnableAuth(client, options);
   const isRestored = await hasRestoredAccess(dir);
@@ -22,7 +22,7 @@ export async function accessAtStart(client: EtcdClient, options: UpOptions): Pro
   // Creating all users and roles of a new cluster is not worth a line for each.
   const isQuiet = say === undefined || (enablesAuth && options.begins === true && !isRestored);
   const applicable = await withoutMissingPasswords(plan, dir, client, signal);
-  await bootstrap(client, applicable, dir, signal, { enablesAuth, announce: isQuiet ? () => {} : say });
+  await bootstrapUsersAndRoles(client, applicable, dir, signal, { enablesAuth, announce: isQuiet ? () => {} : say });
 }
 
 /**
@@ -32,7 +32,9 @@ export async function accessAtStart(client: EtcdClient, options: UpOptions): Pro
 async function shouldEnableAuth(client: EtcdClient, { plan, dir, signal }: UpOptions): Promise<boolean> {
   if (engineFor(plan).readsInitialAccess || (await client.auth.status({ signal })).enabled) return false;
   if (await isAdopted(dir)) return false;
-  const hasApiServer = plan.access.users.some(({ name, roles }) => name === apiServer && roles.includes(root));
+  const hasApiServer = plan.access.users.some(
+    ({ name, roles }) => name === apiServerUser && roles.includes(rootUserAndRole),
+  );
   return hasApiServer || !(await servesKubernetes(client, signal));
 }
 
@@ -45,7 +47,7 @@ async function withoutMissingPasswords(
 ): Promise<Plan> {
   const known = new Set(await client.auth.userList({ signal }));
   const users = await mapConcurrent(plan.access.users, async (user) =>
-    !user.password || known.has(user.name) || (await isTaken(join(dir, kitFiles(user.name).password))) ? [user] : [],
+    !user.password || known.has(user.name) || (await pathExists(join(dir, kitFiles(user.name).password))) ? [user] : [],
   );
   return { ...plan, access: { ...plan.access, users: users.flat() } };
 }

@@ -1,22 +1,22 @@
 import { join } from 'node:path';
 import type { EtcdClient } from '#cluster';
-import { shellArgument } from '#templates';
+import { quoteShellIfNeeded } from '#templates';
 import { resumeHint, WizardError } from '../errors.js';
 import { readPassword } from '../passwords.js';
-import { type Plan, root, type User, usersOf } from '../plan/plan.js';
+import { type Plan, rootUserAndRole, type User, usersOf } from '../plan/plan.js';
 import { activeRoles } from '../plan/until.js';
 import { isAdopted } from '../workspace/adoption.js';
 import { kitFiles } from '../workspace/layout.js';
 import { hasRestoredAccess, recordAccessReconciled } from '../workspace/restore-record.js';
-import { recordAccess } from './ever-declared.js';
+import { recordDeclaredAccess } from './ever-declared.js';
 import { readAccess, readUserAccess } from './live.js';
-import { differingPasswords, updatePasswords } from './passwords.js';
+import { findPasswordDifferences, updatePasswords } from './passwords.js';
 import { applyAccess } from './reconcile.js';
-import { leaveToPlan } from './signed-in.js';
-import { restoreLines, stepLines } from './step-lines.js';
-import { accessPhases, stepsOf } from './steps.js';
-import { addedTarget, restoredTarget, targetAccess } from './target.js';
-import { accessOf } from './users-and-roles.js';
+import { transferUsersToPlan } from './signed-in.js';
+import { describeRestoredAccess, formatAccessSteps } from './step-lines.js';
+import { flattenPhases, planAccessPhases } from './steps.js';
+import { additiveTarget, targetAfterRestore, targetKeepingDirectGrants } from './target.js';
+import { toUsersAndRoles } from './users-and-roles.js';
 
 interface BootstrapOptions {
   /** False leaves auth disabled if it is. */
@@ -30,7 +30,7 @@ interface BootstrapOptions {
  * See access/target.ts for what is kept.
  * @returns a line for each step that was taken
  */
-export async function bootstrap(
+export async function bootstrapUsersAndRoles(
   client: EtcdClient,
   plan: Plan,
   dir: string,
@@ -38,18 +38,25 @@ export async function bootstrap(
   { enablesAuth = true, announce = () => {} }: BootstrapOptions = {},
 ): Promise<readonly string[]> {
   const { auth } = client;
-  const declared = accessOf(plan.access);
-  const history = await recordAccess(dir, plan.access);
+  const declared = toUsersAndRoles(plan.access);
+  const history = await recordDeclaredAccess(dir, plan.access);
   const isRestored = await hasRestoredAccess(dir);
   const live = await readAccess(client, signal);
-  const target = (isRestored && !(await isAdopted(dir)) ? restoredTarget : targetAccess)(live, declared, history);
-  const phases = accessPhases(live, target);
+  const target = (isRestored && !(await isAdopted(dir)) ? targetAfterRestore : targetKeepingDirectGrants)(
+    live,
+    declared,
+    history,
+  );
+  const phases = planAccessPhases(live, target);
   const passwords = new Map<string, string | undefined>();
   for (const user of usersOf(plan))
     if (!live.users.has(user.name)) passwords.set(user.name, await passwordOf(user, dir));
-  const done = [...(isRestored ? restoreLines(live, declared, target) : []), ...stepLines(stepsOf(phases), live)];
+  const done = [
+    ...(isRestored ? describeRestoredAccess(live, declared, target) : []),
+    ...formatAccessSteps(flattenPhases(phases), live),
+  ];
   for (const line of done) announce(line);
-  await leaveToPlan(client, usersOf(plan));
+  await transferUsersToPlan(client, usersOf(plan));
   await applyAccess({ auth, phases, passwordOf: async (user) => passwords.get(user), progress: () => {}, signal });
   const last: string[] = [];
   if (enablesAuth && !(await auth.status({ signal })).enabled) {
@@ -58,7 +65,7 @@ export async function bootstrap(
     last.push('enabled auth');
   }
   last.push(
-    ...(await updatePasswords(auth, await differingPasswords(auth, plan.access.users, dir, signal), dir, signal)),
+    ...(await updatePasswords(auth, await findPasswordDifferences(auth, plan.access.users, dir, signal), dir, signal)),
   );
   for (const line of last) announce(line);
   if (isRestored) await recordAccessReconciled(dir);
@@ -75,16 +82,16 @@ export async function addUserAccess(
 ): Promise<readonly string[]> {
   const live = await readUserAccess(client, user.name, user.roles, signal);
   const roles = plan.access.roles.filter(({ name }) => user.roles.includes(name));
-  const { roles: declared } = accessOf({ roles, users: [] });
-  const target = addedTarget(live, {
-    roles: new Map([...declared].filter(([name]) => name !== root)),
+  const { roles: declared } = toUsersAndRoles({ roles, users: [] });
+  const target = additiveTarget(live, {
+    roles: new Map([...declared].filter(([name]) => name !== rootUserAndRole)),
     users: new Map([[user.name, activeRoles(user, new Date())]]),
   });
-  const phases = accessPhases(live, target);
+  const phases = planAccessPhases(live, target);
   const password = live.users.has(user.name) ? undefined : await passwordOf(user, dir);
   await applyAccess({ auth: client.auth, phases, passwordOf: async () => password, progress: () => {}, signal });
-  if (plan.access.users.some(({ name }) => name === user.name)) await leaveToPlan(client, [user]);
-  return stepLines(stepsOf(phases), live);
+  if (plan.access.users.some(({ name }) => name === user.name)) await transferUsersToPlan(client, [user]);
+  return formatAccessSteps(flattenPhases(phases), live);
 }
 
 async function passwordOf({ name, password }: User, dir: string): Promise<string | undefined> {
@@ -92,6 +99,6 @@ async function passwordOf({ name, password }: User, dir: string): Promise<string
   const path = join(dir, kitFiles(name).password);
   const text = await readPassword(path);
   if (text !== undefined) return text;
-  const hint = `quorate apply --dir ${shellArgument(dir)} creates one`;
+  const hint = `quorate apply --dir ${quoteShellIfNeeded(dir)} creates one`;
   throw new WizardError('files-refused', `the password file of ${name} is missing: ${path}`, { path, hint });
 }

@@ -1,22 +1,22 @@
 import { join } from 'node:path';
 import type { EtcdClient } from '#cluster';
-import { PkiError, privateMode, readTextIfPresent, replaceFile, writeNew } from '#pki';
+import { PkiError, privateMode, readTextIfPresent, replaceFile, writeNewFile } from '#pki';
 import { WizardError } from '../errors.js';
 import { generatePassword, readPassword } from '../passwords.js';
-import { counted } from '../shown.js';
+import { pluralize } from '../shown.js';
 import { kitFiles } from '../workspace/layout.js';
 import { readAccess } from './live.js';
-import { differingPasswords, type PasswordDifference, updatePasswords, withPasswords } from './passwords.js';
+import { addPasswordChanges, findPasswordDifferences, type PasswordDifference, updatePasswords } from './passwords.js';
 import type { AccessChange } from './plan-access.js';
 import { planAccess } from './plan-access.js';
-import { applyAccess, endedEarly } from './reconcile.js';
-import { leaveToPlan } from './signed-in.js';
-import { type AccessStep, type Phase, stepsOf } from './steps.js';
-import type { Declared } from './users-and-roles.js';
+import { applyAccess, interruptedRunError } from './reconcile.js';
+import { transferUsersToPlan } from './signed-in.js';
+import { type AccessPhase, type AccessStep, flattenPhases } from './steps.js';
+import type { DeclaredAccess } from './users-and-roles.js';
 
 interface CompareOptions {
   readonly client: EtcdClient;
-  readonly declared: Declared;
+  readonly declared: DeclaredAccess;
   /** Also deletes what is not declared. */
   readonly prune: boolean;
   /** The user that we are signed in as; undefined while auth is disabled. */
@@ -30,7 +30,7 @@ interface CompareOptions {
 
 interface Compared {
   readonly changes: readonly AccessChange[];
-  readonly phases: readonly Phase[];
+  readonly phases: readonly AccessPhase[];
   readonly passwords: readonly PasswordDifference[];
 }
 
@@ -39,11 +39,11 @@ export async function compareAccess(options: CompareOptions): Promise<Compared> 
   const { client, declared, prune, operator, signal } = options;
   const { changes, phases } = planAccess(await readAccess(client, signal), declared, prune, operator);
   const passwords = await passwordsOf(options);
-  return { changes: withPasswords(changes, passwords), phases, passwords };
+  return { changes: addPasswordChanges(changes, passwords), phases, passwords };
 }
 
 const passwordsOf = ({ client, declared, dir, isOfDir, signal }: CompareOptions) =>
-  differingPasswords(client.auth, isOfDir ? declared.users : [], dir, signal);
+  findPasswordDifferences(client.auth, isOfDir ? declared.users : [], dir, signal);
 
 interface ApplyOptions extends CompareOptions {
   /** Whether the passwords of new users are in the client kits. */
@@ -59,22 +59,22 @@ interface ApplyOptions extends CompareOptions {
  * @returns the number of steps
  * @throws WizardError `plan-differs` if somebody else changes it at the same time, and like `applyAccess`
  */
-export async function applyDeclared(options: ApplyOptions, { phases }: Compared): Promise<number> {
+export async function applyDeclaredAccess(options: ApplyOptions, { phases }: Compared): Promise<number> {
   const { client, declared, prune, operator, dir, signal } = options;
   const { auth } = client;
-  const steps = stepsOf(phases);
+  const steps = flattenPhases(phases);
   const passwords = await newPasswords(options, steps);
   const progress = (taken: number, whole: number): void => options.progress(`${taken} of ${whole} steps`);
-  await leaveToPlan(client, declared.users);
+  await transferUsersToPlan(client, declared.users);
   await applyAccess({ auth, phases, passwordOf: async (user) => passwords.get(user), progress, signal });
   // Asked again, because users were added.
   const changed = await updatePasswords(auth, await passwordsOf(options), dir, signal);
   const after = await readAccess(client, signal).catch((error: unknown) => {
-    throw endedEarly(error, 'all changes were made, but not verified', signal);
+    throw interruptedRunError(error, 'all changes were made, but not verified', signal);
   });
-  const { length: left } = stepsOf(planAccess(after, declared, prune, operator).phases);
+  const { length: left } = flattenPhases(planAccess(after, declared, prune, operator).phases);
   if (left === 0) return steps.length + changed.length;
-  const what = `${counted(left, 'difference')} left: somebody else is changing users or roles at the same time`;
+  const what = `${pluralize(left, 'difference')} left: somebody else is changing users or roles at the same time`;
   throw new WizardError('plan-differs', what, { hint: 'run the same command again' });
 }
 
@@ -108,8 +108,8 @@ async function makePasswords(
     return made;
   }
   const all = [...new Map([...(before ?? []), ...made])].map(([name, password]) => `${name}\t${password}\n`).join('');
-  await (before === undefined ? writeNew(file, all, privateMode) : replaceFile(file, all, privateMode));
-  say(`wrote ${counted(made.size, 'new password')} to ${file}`);
+  await (before === undefined ? writeNewFile(file, all, privateMode) : replaceFile(file, all, privateMode));
+  say(`wrote ${pluralize(made.size, 'new password')} to ${file}`);
   return made;
 }
 

@@ -1,13 +1,13 @@
 import { join } from 'node:path';
 import * as z from 'zod';
-import { intervalOf, within } from '#cluster';
+import { intervalOf, withTimeout } from '#cluster';
 import { readClientFiles } from '#pki';
 import { mapConcurrent } from '../concurrent.js';
 import { parseJson } from '../input.js';
 import { clientUrl, type Plan } from '../plan/plan.js';
 import { fetchPage } from '../store/pages.js';
 import { adminFiles } from '../workspace/admin-files.js';
-import { intervalWords } from './words.js';
+import { formatKeyInterval } from './words.js';
 
 const timeoutMs = 5_000;
 
@@ -42,11 +42,11 @@ function rangeWords({ key, end }: z.infer<typeof rangeShape>): string {
   const [from, to] = [key, end].map((text) => parseJson(z.string(), text));
   if (from === undefined || (end !== undefined && to === undefined))
     return end === undefined ? `key ${key}` : `${key} up to ${end}`;
-  return intervalWords(intervalOf({ key: Buffer.from(from), ...(to !== undefined && { end: Buffer.from(to) }) }));
+  return formatKeyInterval(intervalOf({ key: Buffer.from(from), ...(to !== undefined && { end: Buffer.from(to) }) }));
 }
 
 /** Asks every member which requests it has rejected since it started. @throws PkiError if root's kit is unreadable */
-export async function deniedRequests(plan: Plan, dir: string, signal: AbortSignal): Promise<Denied> {
+export async function fetchDeniedRequests(plan: Plan, dir: string, signal: AbortSignal): Promise<Denied> {
   const files = await adminFiles(dir);
   const [ca, certificate, key] = [files.ca, files.certificate, files.key].map((path) => join(dir, path));
   const tls = await readClientFiles({ ca, certificate, key });
@@ -55,7 +55,7 @@ export async function deniedRequests(plan: Plan, dir: string, signal: AbortSigna
   await mapConcurrent(plan.members, async (member) => {
     try {
       const url = `${clientUrl(member)}/quorate/denied`;
-      const { status, body } = await within(timeoutMs, signal, (late) => fetchPage(url, tls, late));
+      const { status, body } = await withTimeout(timeoutMs, signal, (late) => fetchPage(url, tls, late));
       const found = parseJson(pageShape, body);
       if (found === undefined) throw new Error(status === 404 ? 'its release does not record them' : body.trim());
       for (const { ranges, ...each } of found)

@@ -1,12 +1,12 @@
 import { join } from 'node:path';
-import { ClusterError, within } from '#cluster';
-import { isTaken } from '#pki';
+import { ClusterError, withTimeout } from '#cluster';
+import { pathExists } from '#pki';
 import type { Plan } from '../plan/plan.js';
-import { asRoot } from '../store/client.js';
-import { accepts } from '../store/health.js';
+import { withRootClient } from '../store/client.js';
+import { acceptsConnections } from '../store/health.js';
 import { adminFiles } from '../workspace/admin-files.js';
 import { readAccess } from './live.js';
-import { differingPasswords, type PasswordDifference, withPasswords } from './passwords.js';
+import { addPasswordChanges, findPasswordDifferences, type PasswordDifference } from './passwords.js';
 import type { AccessChange } from './plan-access.js';
 import { planAccess } from './plan-access.js';
 import type { UsersAndRoles } from './users-and-roles.js';
@@ -15,25 +15,29 @@ const connectTimeoutMs = 1_000;
 const readTimeoutMs = 5_000;
 
 /** Users and roles of a running cluster, or why they are unknown. */
-export type Live =
+export type LiveAccess =
   | { readonly access: UsersAndRoles; readonly authIsOn: boolean; readonly passwords: readonly PasswordDifference[] }
   | { readonly unknown: string };
 
 /** How users and roles of the running cluster differ from the plan, or why that is unknown. */
-export type Drift =
+export type AccessDrift =
   | { readonly changes: readonly AccessChange[]; readonly authIsOn: boolean }
   | { readonly unknown: string };
 
 /** Returns undefined before root has a certificate. */
-export async function accessDrift(plan: Plan, dir: string, signal: AbortSignal): Promise<Drift | undefined> {
-  if (!(await isTaken(join(dir, (await adminFiles(dir)).certificate)))) return undefined;
-  return driftOf(plan, await liveAccess(plan, dir, signal, plan.access.users));
+export async function detectAccessDrift(
+  plan: Plan,
+  dir: string,
+  signal: AbortSignal,
+): Promise<AccessDrift | undefined> {
+  if (!(await pathExists(join(dir, (await adminFiles(dir)).certificate)))) return undefined;
+  return computeDrift(plan, await readLiveAccess(plan, dir, signal, plan.access.users));
 }
 
-export function driftOf(plan: Plan, live: Live): Drift {
+export function computeDrift(plan: Plan, live: LiveAccess): AccessDrift {
   if ('unknown' in live) return live;
   const { changes } = planAccess(live.access, plan.access, false, undefined);
-  return { authIsOn: live.authIsOn, changes: withPasswords(changes, live.passwords) };
+  return { authIsOn: live.authIsOn, changes: addPasswordChanges(changes, live.passwords) };
 }
 
 /**
@@ -41,21 +45,21 @@ export function driftOf(plan: Plan, live: Live): Drift {
  * @param asked the users whose passwords are compared, which takes up to 0.1 s for each
  * @throws WizardError `files-refused`
  */
-export async function liveAccess(
+export async function readLiveAccess(
   plan: Plan,
   dir: string,
   signal: AbortSignal,
   asked: Plan['access']['users'] = [],
-): Promise<Live> {
+): Promise<LiveAccess> {
   // The etcd client would wait for members that are starting.
-  const reachable = await Promise.all(plan.members.map((member) => accepts(member, connectTimeoutMs)));
+  const reachable = await Promise.all(plan.members.map((member) => acceptsConnections(member, connectTimeoutMs)));
   if (!reachable.includes(true)) return { unknown: 'no member is reachable' };
   try {
-    return await asRoot(plan, dir, async (client) => {
-      const [{ enabled }, access] = await within(readTimeoutMs, signal, (late) =>
+    return await withRootClient(plan, dir, async (client) => {
+      const [{ enabled }, access] = await withTimeout(readTimeoutMs, signal, (late) =>
         Promise.all([client.auth.status({ signal: late }), readAccess(client, late)]),
       );
-      const passwords = await differingPasswords(client.auth, asked, dir, signal);
+      const passwords = await findPasswordDifferences(client.auth, asked, dir, signal);
       return { authIsOn: enabled, access, passwords };
     });
   } catch (error) {
@@ -65,7 +69,7 @@ export async function liveAccess(
   }
 }
 
-export const isDrifted = (drift: Drift | undefined): boolean =>
+export const isDrifted = (drift: AccessDrift | undefined): boolean =>
   drift !== undefined &&
   !('unknown' in drift) &&
   (!drift.authIsOn || drift.changes.some(({ action }) => action !== 'keep'));

@@ -1,13 +1,13 @@
 import * as z from 'zod';
-import { accesses } from '../plan/values.js';
+import { accessTypes } from '../plan/values.js';
 import { StateSection } from '../workspace/state.js';
-import { onePerRange } from './steps.js';
-import { accessOf, type Declared, type UsersAndRoles } from './users-and-roles.js';
+import { mergePermissionsByRange } from './steps.js';
+import { type DeclaredAccess, toUsersAndRoles, type UsersAndRoles } from './users-and-roles.js';
 
 // Everything that the plan has ever granted. If the store grants more than the plan, this tells whether the plan was narrowed
 // or the permission was granted directly in the store. Nothing is dropped from it, because any snapshot may be restored.
 
-const permission = z.object({ access: z.enum(accesses), key: z.string(), end: z.string().exactOptional() });
+const permission = z.object({ access: z.enum(accessTypes), key: z.string(), end: z.string().exactOptional() });
 
 const shape = z.object({
   roles: z.array(z.object({ name: z.string(), permissions: z.array(permission) })),
@@ -30,14 +30,15 @@ const fromSaved = (saved: SavedAccess | undefined): UsersAndRoles => ({
 
 function merge(before: UsersAndRoles, added: UsersAndRoles): UsersAndRoles {
   const [roles, users] = [new Map(before.roles), new Map(before.users)];
-  for (const [name, granted] of added.roles) roles.set(name, onePerRange([...(roles.get(name) ?? []), ...granted]));
+  for (const [name, granted] of added.roles)
+    roles.set(name, mergePermissionsByRange([...(roles.get(name) ?? []), ...granted]));
   for (const [name, held] of added.users) users.set(name, [...new Set([...(users.get(name) ?? []), ...held])]);
   return { roles, users };
 }
 
 /** Adds what the plan declares to the history. @returns the whole history @throws WizardError `files-refused` */
-export async function recordAccess(dir: string, declared: Declared): Promise<UsersAndRoles> {
-  const withExpired = accessOf(declared, new Date(0));
+export async function recordDeclaredAccess(dir: string, declared: DeclaredAccess): Promise<UsersAndRoles> {
+  const withExpired = toUsersAndRoles(declared, new Date(0));
   await history.update(dir, (saved) => toSaved(merge(fromSaved(saved), withExpired)));
   return fromSaved(await history.read(dir));
 }

@@ -1,22 +1,22 @@
 import { isUtf8 } from 'node:buffer';
 import { Document, isMap, type YAMLMap, type YAMLSeq } from 'yaml';
-import { keyBytes, keyText } from '#cluster';
+import { keyFromLatin1, keyToLatin1 } from '#cluster';
 import type { PlanFinding } from '../finding.js';
 import { accessChecks } from '../plan/access-checks.js';
-import { duplicateNames } from '../plan/member-checks.js';
-import { parseSource } from '../plan/parse.js';
-import { partsOf, readable } from '../plan/parts.js';
+import { checkDuplicateNames } from '../plan/member-checks.js';
+import { parsePlanSource } from '../plan/parse.js';
+import { extractPlanParts, parseValidItems } from '../plan/parts.js';
 import { type PlanPermission, prefixEnd } from '../plan/permissions.js';
-import { root } from '../plan/plan.js';
-import { yamlText } from '../plan/print.js';
-import { accessFileShape, storeUserShape } from '../plan/shape.js';
-import { checked, readSource } from '../plan/source.js';
+import { rootUserAndRole } from '../plan/plan.js';
+import { stringifyYaml } from '../plan/print.js';
+import { accessFileSchema, storeUserSchema } from '../plan/shape.js';
+import { readPlanSource, validateSource } from '../plan/source.js';
 import type { Permission } from './rights.js';
-import type { Declared, UsersAndRoles } from './users-and-roles.js';
-import { keyWords } from './words.js';
+import type { DeclaredAccess, UsersAndRoles } from './users-and-roles.js';
+import { formatKey } from './words.js';
 
 interface Exported {
-  readonly declared: Declared;
+  readonly declared: DeclaredAccess;
   /** Messages about permissions for binary keys, which YAML can't express. */
   readonly leftOut: readonly string[];
 }
@@ -25,12 +25,12 @@ interface Exported {
  * The access of a running cluster as a declaration, without the role root, which is built in, and users who signed in with the company's
  * account, whose roles their groups give.
  */
-export function declarationOf({ roles, users, people }: UsersAndRoles): Exported {
-  const others = [...roles].filter(([name]) => name !== root);
+export function toAccessDeclaration({ roles, users, people }: UsersAndRoles): Exported {
+  const others = [...roles].filter(([name]) => name !== rootUserAndRole);
   const leftOut = others.flatMap(([role, permissions]) =>
     permissions
       .filter((permission) => planned(permission) === undefined)
-      .map(({ key }) => `role ${role}: left out the permission for ${keyWords(key)}, which is not UTF-8 text`),
+      .map(({ key }) => `role ${role}: left out the permission for ${formatKey(key)}, which is not UTF-8 text`),
   );
   return {
     declared: {
@@ -49,16 +49,16 @@ export function declarationOf({ roles, users, people }: UsersAndRoles): Exported
 /** Returns undefined if a key is not UTF-8 text. */
 function planned({ access, key, end }: Permission): PlanPermission | undefined {
   if (end === '\0' && (key === '\0' || key === '')) return { access, prefix: '' };
-  const [keyAsBytes, endAsBytes] = [keyBytes(key), keyBytes(end ?? '')];
+  const [keyAsBytes, endAsBytes] = [keyFromLatin1(key), keyFromLatin1(end ?? '')];
   if (!isUtf8(keyAsBytes)) return undefined;
   const from = keyAsBytes.toString();
-  if (end !== undefined && keyText(prefixEnd(keyAsBytes)) === end) return { access, prefix: from };
+  if (end !== undefined && keyToLatin1(prefixEnd(keyAsBytes)) === end) return { access, prefix: from };
   if (end === undefined) return { access, key: from };
   return isUtf8(endAsBytes) ? { access, key: from, end: endAsBytes.toString() } : undefined;
 }
 
 /** Prints YAML for `access plan` and `access apply`, with one line for each permission and user. */
-export function printDeclaration({ roles, users }: Declared): string {
+export function printDeclaration({ roles, users }: DeclaredAccess): string {
   const document = new Document({
     access: { roles, users: users.map(({ name, roles: held }) => ({ name, roles: held })) },
   });
@@ -68,7 +68,7 @@ export function printDeclaration({ roles, users }: Declared): string {
     ...roles.flatMap((_, at) => list(['access', 'roles', at, 'permissions'])),
   ];
   for (const node of inline) if (isMap(node)) (node as YAMLMap).flow = true;
-  return yamlText(document);
+  return stringifyYaml(document);
 }
 
 /**
@@ -77,17 +77,20 @@ export function printDeclaration({ roles, users }: Declared): string {
  * @param file its name, for messages
  * @throws WizardError `plan-refused` with all mistakes
  */
-export function parseDeclared(text: string, file: string): { declared: Declared; warnings: readonly PlanFinding[] } {
-  const source = readSource(text, file);
+export function parseAccessDeclaration(
+  text: string,
+  file: string,
+): { declared: DeclaredAccess; warnings: readonly PlanFinding[] } {
+  const source = readPlanSource(text, file);
   if (isPlan(source.value)) {
-    const { plan, warnings } = parseSource(source);
+    const { plan, warnings } = parsePlanSource(source);
     return { declared: plan.access, warnings };
   }
   const path = ['access', 'users'];
   const users = (source.value as { access?: { users?: unknown } } | null)?.access?.users;
-  const parts = { ...partsOf(source.value), users: readable(storeUserShape, users, path) };
-  const { value, warnings } = checked(source, accessFileShape, [
-    ...duplicateNames(parts.users, false),
+  const parts = { ...extractPlanParts(source.value), users: parseValidItems(storeUserSchema, users, path) };
+  const { value, warnings } = validateSource(source, accessFileSchema, [
+    ...checkDuplicateNames(parts.users, false),
     ...accessChecks.flatMap((check) => check(parts)),
   ]);
   return { declared: value.access, warnings };

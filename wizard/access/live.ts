@@ -1,7 +1,7 @@
 import type { EtcdClient } from '#cluster';
 import { mapConcurrent } from '../concurrent.js';
-import { fromStore, type Permission } from './rights.js';
-import { peopleNames } from './signed-in.js';
+import { fromStoredPermission, type Permission } from './rights.js';
+import { listPortalUserNames } from './signed-in.js';
 import type { UsersAndRoles } from './users-and-roles.js';
 
 /** Looks up each name, several at a time, and returns the results in the order of the names. */
@@ -21,7 +21,7 @@ export async function readUserAccess(
   return {
     roles: await forEach(
       roles.filter((role) => knownRoles.includes(role)),
-      async (role) => (await auth.roleGet(role, options)).map(fromStore),
+      async (role) => (await auth.roleGet(role, options)).map(fromStoredPermission),
     ),
     users: await forEach(knownUsers.includes(user) ? [user] : [], (name) => auth.userGet(name, options)),
   };
@@ -45,10 +45,10 @@ export async function readAccess(client: EtcdClient, signal: AbortSignal): Promi
   const [roles, users, people] = await Promise.all([
     auth.roleList(options),
     auth.userList(options),
-    peopleNames(client, signal),
+    listPortalUserNames(client, signal),
   ]);
   const permissionsOf = async (role: string): Promise<readonly Permission[]> =>
-    (await auth.roleGet(role, options)).map(fromStore);
+    (await auth.roleGet(role, options)).map(fromStoredPermission);
   const granted = await forEach(users, (user) => auth.userGet(user, options));
   return {
     roles: await forEach(roles, permissionsOf),

@@ -1,47 +1,47 @@
-import { covers, type Interval, type Intervals, minus } from '#cluster';
-import { root } from '../plan/plan.js';
-import { type Rights, rightsOf } from './rights.js';
-import { roleRights, type UsersAndRoles, userRights } from './users-and-roles.js';
-import { intervalWords } from './words.js';
+import { coversIntervals, type Interval, type IntervalSet, subtractIntervals } from '#cluster';
+import { rootUserAndRole } from '../plan/plan.js';
+import { type EffectivePermissions, toEffectivePermissions } from './rights.js';
+import { effectiveRolePermissions, effectiveUserPermissions, type UsersAndRoles } from './users-and-roles.js';
+import { formatKeyInterval } from './words.js';
 
 /** How much of a range a user can access; `part` means some of its keys. */
-export type Extent = 'none' | 'part' | 'all';
+export type RangeCoverage = 'none' | 'part' | 'all';
 
 export interface MatrixRow {
   readonly user: string;
   readonly roles: readonly string[];
-  readonly rights: Rights;
+  readonly rights: EffectivePermissions;
   /** One for each range of the matrix. */
-  readonly cells: readonly { readonly read: Extent; readonly write: Extent }[];
+  readonly cells: readonly { readonly read: RangeCoverage; readonly write: RangeCoverage }[];
 }
 
-export interface Matrix {
+export interface AccessMatrix {
   /** The ranges that occur in permissions, sorted by key. */
   readonly ranges: readonly Interval[];
   readonly rows: readonly MatrixRow[];
 }
 
-export function accessMatrix(access: UsersAndRoles): Matrix {
+export function buildAccessMatrix(access: UsersAndRoles): AccessMatrix {
   const granted = [...access.roles.values()].flatMap((permissions) =>
-    permissions.flatMap((permission) => rightsOf([{ ...permission, access: 'readwrite' }]).read),
+    permissions.flatMap((permission) => toEffectivePermissions([{ ...permission, access: 'readwrite' }]).read),
   );
   const ranges = [...new Map(granted.map((interval) => [JSON.stringify(interval), interval])).values()].sort((a, b) =>
     a.from < b.from ? -1 : a.from > b.from ? 1 : 0,
   );
   const rows = [...access.users].sort().map(([user, roles]) => {
-    const rights = userRights(access, user);
+    const rights = effectiveUserPermissions(access, user);
     const cells = ranges.map((range) => ({ read: extent(rights.read, range), write: extent(rights.write, range) }));
     return { user, roles, rights, cells };
   });
   return { ranges, rows };
 }
 
-function extent(rights: Rights['read'], range: Interval): Extent {
-  if (covers(rights, [range])) return 'all';
-  return covers(minus([range], rights), [range]) ? 'none' : 'part';
+function extent(rights: EffectivePermissions['read'], range: Interval): RangeCoverage {
+  if (coversIntervals(rights, [range])) return 'all';
+  return coversIntervals(subtractIntervals([range], rights), [range]) ? 'none' : 'part';
 }
 
-export type Asked = 'read' | 'write';
+export type AccessMode = 'read' | 'write';
 
 /** Why a user can read or write some keys, or what is missing. */
 interface Explanation {
@@ -55,22 +55,25 @@ interface Explanation {
 }
 
 /** Checks all roles of the user together: they may grant what none of them grants alone. */
-export function explain(access: UsersAndRoles, user: string, asked: Asked, keys: Interval): Explanation {
+export function explainPermission(access: UsersAndRoles, user: string, asked: AccessMode, keys: Interval): Explanation {
   const wanted = [keys];
   const held = access.users.get(user) ?? [];
   const by = held.flatMap((role) => partsOf(access, role, asked, wanted));
-  const missing = held.reduce((left, role) => minus(left, roleRights(access, role)[asked]), wanted as Intervals);
-  const others = [...access.roles.keys()].filter(
-    (role) => !held.includes(role) && covers(roleRights(access, role)[asked], wanted),
+  const missing = held.reduce(
+    (left, role) => subtractIntervals(left, effectiveRolePermissions(access, role)[asked]),
+    wanted as IntervalSet,
   );
-  return { allowed: missing.length === 0, by, missing: missing.map(intervalWords), others };
+  const others = [...access.roles.keys()].filter(
+    (role) => !held.includes(role) && coversIntervals(effectiveRolePermissions(access, role)[asked], wanted),
+  );
+  return { allowed: missing.length === 0, by, missing: missing.map(formatKeyInterval), others };
 }
 
-function partsOf(access: UsersAndRoles, role: string, asked: Asked, wanted: Intervals): Explanation['by'] {
-  if (role === root) return [{ role, permission: 'readwrite every key' }];
+function partsOf(access: UsersAndRoles, role: string, asked: AccessMode, wanted: IntervalSet): Explanation['by'] {
+  if (role === rootUserAndRole) return [{ role, permission: 'readwrite every key' }];
   return (access.roles.get(role) ?? []).flatMap((permission) => {
-    const rights = rightsOf([permission])[asked];
-    if (covers(minus(wanted, rights), wanted)) return [];
-    return rights.map((interval) => ({ role, permission: `${permission.access} ${intervalWords(interval)}` }));
+    const rights = toEffectivePermissions([permission])[asked];
+    if (coversIntervals(subtractIntervals(wanted, rights), wanted)) return [];
+    return rights.map((interval) => ({ role, permission: `${permission.access} ${formatKeyInterval(interval)}` }));
   });
 }

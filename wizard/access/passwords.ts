@@ -1,14 +1,14 @@
 import { join } from 'node:path';
-import { ClusterError, type EtcdClient, within } from '#cluster';
+import { ClusterError, type EtcdClient, withTimeout } from '#cluster';
 import { mapConcurrent } from '../concurrent.js';
 import { WizardError } from '../errors.js';
 import { generatePassword, readPassword } from '../passwords.js';
-import { root } from '../plan/plan.js';
+import { rootUserAndRole } from '../plan/plan.js';
 import { kitFiles } from '../workspace/layout.js';
-import { setAside } from '../workspace/set-aside.js';
+import { moveToRetired } from '../workspace/set-aside.js';
 import type { AccessChange } from './plan-access.js';
 import { recreateUser } from './reconcile.js';
-import type { Declared } from './users-and-roles.js';
+import type { DeclaredAccess } from './users-and-roles.js';
 
 // Compares the passwords in the store with those in the client kits. The store reveals neither passwords nor hashes, so this tries
 // to sign in.
@@ -29,7 +29,7 @@ const signInTimeoutMs = 5_000;
 /** Returns undefined while auth is disabled. */
 async function signsIn(auth: Auth, user: string, password: string, signal: AbortSignal): Promise<boolean | undefined> {
   try {
-    await within(signInTimeoutMs, signal, (late) => auth.authenticate(user, password, { signal: late }));
+    await withTimeout(signInTimeoutMs, signal, (late) => auth.authenticate(user, password, { signal: late }));
     return true;
   } catch (error) {
     if (error instanceof ClusterError && error.code === 'auth-failed') return false;
@@ -39,9 +39,9 @@ async function signsIn(auth: Auth, user: string, password: string, signal: Abort
 }
 
 /** Finds differences for users that exist in the store; none while auth is disabled. @throws ClusterError */
-export async function differingPasswords(
+export async function findPasswordDifferences(
   auth: Auth,
-  users: Declared['users'],
+  users: DeclaredAccess['users'],
   dir: string,
   signal: AbortSignal,
 ): Promise<readonly PasswordDifference[]> {
@@ -68,7 +68,7 @@ export async function differingPasswords(
 }
 
 /** Adds password differences to the changes that are shown. */
-export const withPasswords = (
+export const addPasswordChanges = (
   changes: readonly AccessChange[],
   differences: readonly PasswordDifference[],
 ): readonly AccessChange[] =>
@@ -98,7 +98,7 @@ export async function updatePasswords(
   for (const { user, password } of differences) {
     await auth.userChangePassword(user, password ?? generatePassword(), { signal });
     if (password === undefined) {
-      await setAside(dir, kitFiles(user).password, new Date());
+      await moveToRetired(dir, kitFiles(user).password, new Date());
       done.push(`removed the password of user ${user}`);
       continue;
     }
@@ -110,7 +110,7 @@ export async function updatePasswords(
 
 /** Deletes and adds a user who was created without a password: etcd accepts a new password for them, but ignores it. */
 async function addAgain(auth: Auth, user: string, password: string, signal: AbortSignal): Promise<void> {
-  if (user === root) {
+  if (user === rootUserAndRole) {
     const hint = 'remove "password: true" of root from the plan, and give the role root and a password to another user';
     throw new WizardError('unverified', "root was created without a password, and etcd can't add one later", { hint });
   }

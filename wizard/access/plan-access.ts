@@ -1,15 +1,21 @@
 import { WizardError } from '../errors.js';
-import { root } from '../plan/plan.js';
-import { printable } from '../shown.js';
-import { rightsWithout, sameRights } from './rights.js';
-import type { Phase } from './steps.js';
-import { accessPhases, wantedAccess } from './steps.js';
-import { accessOf, type Declared, roleRights, type UsersAndRoles, withPeople } from './users-and-roles.js';
-import { rightsLines } from './words.js';
+import { rootUserAndRole } from '../plan/plan.js';
+import { quoteIfNeeded } from '../shown.js';
+import { arePermissionsEqual, subtractPermissions } from './rights.js';
+import type { AccessPhase } from './steps.js';
+import { desiredAccess, planAccessPhases } from './steps.js';
+import {
+  type DeclaredAccess,
+  effectiveRolePermissions,
+  includePortalUsers,
+  toUsersAndRoles,
+  type UsersAndRoles,
+} from './users-and-roles.js';
+import { formatPermissions } from './words.js';
 
 interface AccessPlan {
   readonly changes: readonly AccessChange[];
-  readonly phases: readonly Phase[];
+  readonly phases: readonly AccessPhase[];
 }
 
 /**
@@ -19,18 +25,18 @@ interface AccessPlan {
  */
 export function planAccess(
   live: UsersAndRoles,
-  declaration: Declared,
+  declaration: DeclaredAccess,
   prune: boolean,
   operator: string | undefined,
 ): AccessPlan {
-  const declared = withPeople(accessOf(declaration), live);
-  const wanted = wantedAccess(live, declared, prune);
-  if (operator !== undefined && !wanted.users.get(operator)?.includes(root)) {
+  const declared = includePortalUsers(toUsersAndRoles(declaration), live);
+  const wanted = desiredAccess(live, declared, prune);
+  if (operator !== undefined && !wanted.users.get(operator)?.includes(rootUserAndRole)) {
     const what = `you are signed in as ${operator}, who would lose the role root`;
     const hint = `add { name: ${operator}, roles: [root] } to the users, or sign in as root`;
     throw new WizardError('locked-out', what, { hint });
   }
-  return { changes: accessChanges(live, declared, wanted), phases: accessPhases(live, wanted) };
+  return { changes: accessChanges(live, declared, wanted), phases: planAccessPhases(live, wanted) };
 }
 
 /** How one role or user differs from the plan. */
@@ -48,7 +54,7 @@ const removed = (lines: readonly string[]): string[] => lines.map((line) => `- $
 
 /** Compares all roles and users of the cluster and of the plan. */
 export function accessChanges(live: UsersAndRoles, declared: UsersAndRoles, wanted: UsersAndRoles): AccessChange[] {
-  const roles = [...new Set([...live.roles.keys(), ...wanted.roles.keys()])].filter((role) => role !== root);
+  const roles = [...new Set([...live.roles.keys(), ...wanted.roles.keys()])].filter((role) => role !== rootUserAndRole);
   const users = [...new Set([...live.users.keys(), ...wanted.users.keys()])];
   return [
     ...roles.sort().map((role) => roleChangeOf(role, live, declared, wanted)),
@@ -57,13 +63,16 @@ export function accessChanges(live: UsersAndRoles, declared: UsersAndRoles, want
 }
 
 function roleChangeOf(name: string, live: UsersAndRoles, declared: UsersAndRoles, wanted: UsersAndRoles): AccessChange {
-  const [has, goal] = [roleRights(live, name), roleRights(wanted, name)];
+  const [has, goal] = [effectiveRolePermissions(live, name), effectiveRolePermissions(wanted, name)];
   const base = { kind: 'role', name } as const;
   const isLive = live.roles.has(name);
-  if (!wanted.roles.has(name)) return { ...base, ...pruned, diff: removed(rightsLines(has)) };
-  if (!isLive) return { ...base, ...missing, diff: added(rightsLines(goal)) };
-  if (sameRights(has, goal)) return { ...base, ...kept(declared.roles.has(name)) };
-  const diff = [...added(rightsLines(rightsWithout(goal, has))), ...removed(rightsLines(rightsWithout(has, goal)))];
+  if (!wanted.roles.has(name)) return { ...base, ...pruned, diff: removed(formatPermissions(has)) };
+  if (!isLive) return { ...base, ...missing, diff: added(formatPermissions(goal)) };
+  if (arePermissionsEqual(has, goal)) return { ...base, ...kept(declared.roles.has(name)) };
+  const diff = [
+    ...added(formatPermissions(subtractPermissions(goal, has))),
+    ...removed(formatPermissions(subtractPermissions(has, goal))),
+  ];
   return { ...base, action: 'change', because: 'permissions differ from the plan', diff };
 }
 
@@ -71,7 +80,7 @@ function userChangeOf(name: string, live: UsersAndRoles, declared: UsersAndRoles
   const [has, goal] = [live.users.get(name) ?? [], wanted.users.get(name) ?? []];
   const base = { kind: 'user', name } as const;
   const roles = (list: readonly string[], others: readonly string[]): string[] =>
-    list.filter((role) => !others.includes(role)).map((role) => `role ${printable(role)}`);
+    list.filter((role) => !others.includes(role)).map((role) => `role ${quoteIfNeeded(role)}`);
   if (!wanted.users.has(name)) return { ...base, ...pruned, diff: removed(roles(has, [])) };
   if (!live.users.has(name)) return { ...base, ...missing, diff: added(roles(goal, [])) };
   const diff = [...added(roles(goal, has)), ...removed(roles(has, goal))];

@@ -3,9 +3,9 @@
 import { ClusterError, type ClusterErrorCode, type EtcdClient } from '#cluster';
 import { mapConcurrent } from '../concurrent.js';
 import { resumeHint, WizardError } from '../errors.js';
-import { toStore } from './rights.js';
-import type { AccessStep, Phase } from './steps.js';
-import { stepsOf, userChange } from './steps.js';
+import { toStoredPermission } from './rights.js';
+import type { AccessPhase, AccessStep } from './steps.js';
+import { flattenPhases, planUserSteps } from './steps.js';
 
 type Auth = EtcdClient['auth'];
 
@@ -23,7 +23,7 @@ const done: Readonly<Record<AccessStep['does'], ClusterErrorCode | undefined>> =
 
 interface ApplyAccess {
   readonly auth: Auth;
-  readonly phases: readonly Phase[];
+  readonly phases: readonly AccessPhase[];
   /** The password of a new user; undefined if they sign in with a certificate only. */
   passwordOf(user: string): Promise<string | undefined>;
   /** Called after each step. */
@@ -43,7 +43,7 @@ const timeoutMs = 10_000;
  */
 export async function applyAccess(options: ApplyAccess): Promise<void> {
   const { phases, progress, signal } = options;
-  const whole = stepsOf(phases).length;
+  const whole = flattenPhases(phases).length;
   let taken = 0;
   const follow = async (chain: readonly AccessStep[]): Promise<void> => {
     for (const step of chain) {
@@ -56,7 +56,7 @@ export async function applyAccess(options: ApplyAccess): Promise<void> {
   try {
     for (const phase of phases) await mapConcurrent(phase, follow);
   } catch (error) {
-    throw endedEarly(error, `stopped after ${taken} of ${whole} steps`, signal);
+    throw interruptedRunError(error, `stopped after ${taken} of ${whole} steps`, signal);
   }
 }
 
@@ -75,7 +75,7 @@ export async function reconcileRoles(
     throw error;
   });
   if (held === undefined && !create) return [];
-  const steps = userChange(user, held, choose(held ?? []));
+  const steps = planUserSteps(user, held, choose(held ?? []));
   for (const step of steps) await takeOnce({ auth, signal, passwordOf: async () => undefined }, step);
   return steps;
 }
@@ -87,7 +87,7 @@ export const deleteUser = (auth: Auth, user: string, signal: AbortSignal): Promi
 /** Deletes a user, and adds them again with this password and the same roles. @throws ClusterError */
 export async function recreateUser(auth: Auth, user: string, password: string, signal: AbortSignal): Promise<void> {
   const roles = await auth.userGet(user, { signal, timeoutMs });
-  for (const step of [{ does: 'delete-user', user } as const, ...userChange(user, undefined, roles)])
+  for (const step of [{ does: 'delete-user', user } as const, ...planUserSteps(user, undefined, roles)])
     await takeOnce({ auth, signal, passwordOf: async () => password }, step);
 }
 
@@ -102,7 +102,7 @@ const lost: readonly ClusterErrorCode[] = [
 ];
 
 /** Turns the error that ended a run into one that says how far it got. @param when `stopped after 3 of 9 steps` */
-export function endedEarly(error: unknown, when: string, signal: AbortSignal): unknown {
+export function interruptedRunError(error: unknown, when: string, signal: AbortSignal): unknown {
   if (signal.aborted) return new WizardError('cancelled', when, { hint: resumeHint });
   if (!(error instanceof ClusterError) || !lost.includes(error.code)) return error;
   const hint = 'start the members, then run the same command again to continue';
@@ -125,9 +125,9 @@ async function take({ auth, passwordOf, signal }: StepOptions, step: AccessStep)
     case 'delete-role':
       return auth.roleDelete(step.role, options);
     case 'grant':
-      return auth.roleGrantPermission(step.role, toStore(step.permission), options);
+      return auth.roleGrantPermission(step.role, toStoredPermission(step.permission), options);
     case 'revoke':
-      return auth.roleRevokePermission(step.role, toStore(step.permission), options);
+      return auth.roleRevokePermission(step.role, toStoredPermission(step.permission), options);
     case 'add-user':
       return auth.userAdd(step.user, await passwordOf(step.user), options);
     case 'delete-user':

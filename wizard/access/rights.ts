@@ -1,11 +1,20 @@
-import { covers, type EtcdClient, type Interval, type Intervals, keyBytes, keyText, minus, union } from '#cluster';
+import {
+  coversIntervals,
+  type EtcdClient,
+  type Interval,
+  type IntervalSet,
+  keyFromLatin1,
+  keyToLatin1,
+  subtractIntervals,
+  union,
+} from '#cluster';
 import { keyRange, type PlanPermission } from '../plan/permissions.js';
-import { type Access, root } from '../plan/plan.js';
+import { type Access, rootUserAndRole } from '../plan/plan.js';
 
 /** The keys that a user or a role can read and write. */
-export interface Rights {
-  readonly read: Intervals;
-  readonly write: Intervals;
+export interface EffectivePermissions {
+  readonly read: IntervalSet;
+  readonly write: IntervalSet;
 }
 
 /** A permission as in etcd's API: without `end` for one key, with the end "\0" for all keys from `key` on. */
@@ -15,13 +24,13 @@ export interface Permission {
   readonly end?: string;
 }
 
-export const noRights: Rights = { read: [], write: [] };
-export const everyKey: Intervals = [{ from: '', to: undefined }];
-export const allRights: Rights = { read: everyKey, write: everyKey };
+export const noPermissions: EffectivePermissions = { read: [], write: [] };
+export const everyKey: IntervalSet = [{ from: '', to: undefined }];
+export const fullPermissions: EffectivePermissions = { read: everyKey, write: everyKey };
 
-export function permissionOf(permission: PlanPermission): Permission {
+export function fromPlanPermission(permission: PlanPermission): Permission {
   const { key, end } = keyRange(permission);
-  return { access: permission.access, key: keyText(key), ...(end === undefined ? {} : { end: keyText(end) }) };
+  return { access: permission.access, key: keyToLatin1(key), ...(end === undefined ? {} : { end: keyToLatin1(end) }) };
 }
 
 /** Keys are never empty, so a range from the lowest key is the same as one from the beginning. */
@@ -30,27 +39,29 @@ const intervalOf = ({ key, end }: Permission): Interval => ({
   to: end === undefined ? `${key}\0` : end === '\0' ? undefined : end,
 });
 
-export function rightsOf(permissions: Iterable<Permission>): Rights {
+export function toEffectivePermissions(permissions: Iterable<Permission>): EffectivePermissions {
   const all = [...permissions];
-  const of = (kind: Access): Intervals =>
+  const of = (kind: Access): IntervalSet =>
     union(all.filter(({ access }) => access === kind || access === 'readwrite').map(intervalOf));
   return { read: of('read'), write: of('write') };
 }
 
-export const bothOf = (a: Rights, b: Rights): Rights => ({
+export const unionPermissions = (a: EffectivePermissions, b: EffectivePermissions): EffectivePermissions => ({
   read: union([...a.read, ...b.read]),
   write: union([...a.write, ...b.write]),
 });
 
-export const rightsWithout = (a: Rights, b: Rights): Rights => ({
-  read: minus(a.read, b.read),
-  write: minus(a.write, b.write),
+export const subtractPermissions = (a: EffectivePermissions, b: EffectivePermissions): EffectivePermissions => ({
+  read: subtractIntervals(a.read, b.read),
+  write: subtractIntervals(a.write, b.write),
 });
 
 /** Whether `a` includes all of `b`. */
-export const allows = (a: Rights, b: Rights): boolean => covers(a.read, b.read) && covers(a.write, b.write);
+export const coversPermissions = (a: EffectivePermissions, b: EffectivePermissions): boolean =>
+  coversIntervals(a.read, b.read) && coversIntervals(a.write, b.write);
 
-export const sameRights = (a: Rights, b: Rights): boolean => allows(a, b) && allows(b, a);
+export const arePermissionsEqual = (a: EffectivePermissions, b: EffectivePermissions): boolean =>
+  coversPermissions(a, b) && coversPermissions(b, a);
 
 /** A permission in the client's requests and responses. */
 interface StoredPermission {
@@ -59,25 +70,25 @@ interface StoredPermission {
   readonly end?: Uint8Array;
 }
 
-export const fromStore = ({ access, key, end }: StoredPermission): Permission => ({
-  ...{ access, key: keyText(key) },
-  ...(end === undefined ? {} : { end: keyText(end) }),
+export const fromStoredPermission = ({ access, key, end }: StoredPermission): Permission => ({
+  ...{ access, key: keyToLatin1(key) },
+  ...(end === undefined ? {} : { end: keyToLatin1(end) }),
 });
 
-export const toStore = ({ access, key, end }: Permission): StoredPermission => ({
-  ...{ access, key: keyBytes(key) },
-  ...(end === undefined ? {} : { end: keyBytes(end) }),
+export const toStoredPermission = ({ access, key, end }: Permission): StoredPermission => ({
+  ...{ access, key: keyFromLatin1(key) },
+  ...(end === undefined ? {} : { end: keyFromLatin1(end) }),
 });
 
 /** Reads the permissions of roles from the store. Users can read those of their own roles. */
-export async function rightsOfRoles(
+export async function readRolePermissions(
   { auth }: Pick<EtcdClient, 'auth'>,
   roles: readonly string[],
   signal: AbortSignal,
-): Promise<Rights> {
-  if (roles.includes(root)) return allRights;
+): Promise<EffectivePermissions> {
+  if (roles.includes(rootUserAndRole)) return fullPermissions;
   const all = await Promise.all(
-    roles.map(async (role) => rightsOf((await auth.roleGet(role, { signal })).map(fromStore))),
+    roles.map(async (role) => toEffectivePermissions((await auth.roleGet(role, { signal })).map(fromStoredPermission))),
   );
-  return all.reduce(bothOf, noRights);
+  return all.reduce(unionPermissions, noPermissions);
 }

@@ -1,43 +1,49 @@
-import { printable } from '../shown.js';
-import { type Permission, rightsOf, rightsWithout } from './rights.js';
+import { quoteIfNeeded } from '../shown.js';
+import { type Permission, subtractPermissions, toEffectivePermissions } from './rights.js';
 import type { AccessStep } from './steps.js';
-import { roleRights, type UsersAndRoles } from './users-and-roles.js';
-import { rightsLines } from './words.js';
+import { effectiveRolePermissions, type UsersAndRoles } from './users-and-roles.js';
+import { formatPermissions } from './words.js';
 
 const sameRange = (a: Permission, b: Permission): boolean => a.key === b.key && a.end === b.end;
 
 function roleLine(step: Exclude<AccessStep, { readonly user: string }>, live: UsersAndRoles): string {
-  const role = printable(step.role);
+  const role = quoteIfNeeded(step.role);
   if (!('permission' in step)) return `${step.does === 'add-role' ? 'added' : 'deleted'} role ${role}`;
-  const rights = rightsOf([step.permission]);
-  if (step.does === 'revoke') return `revoked ${rightsLines(rights).join(', ')} from role ${role}`;
+  const rights = toEffectivePermissions([step.permission]);
+  if (step.does === 'revoke') return `revoked ${formatPermissions(rights).join(', ')} from role ${role}`;
   // The store has one permission for each range, so a grant may also narrow one.
-  const before = rightsOf((live.roles.get(step.role) ?? []).filter((each) => sameRange(each, step.permission)));
-  const lost = rightsLines(rightsWithout(before, rights));
-  const gains = rightsLines(rightsWithout(rights, roleRights(live, step.role))).length > 0;
+  const before = toEffectivePermissions(
+    (live.roles.get(step.role) ?? []).filter((each) => sameRange(each, step.permission)),
+  );
+  const lost = formatPermissions(subtractPermissions(before, rights));
+  const gains = formatPermissions(subtractPermissions(rights, effectiveRolePermissions(live, step.role))).length > 0;
   const granted = `granted role ${role} ${step.permission.access}`;
   if (lost.length === 0) return granted;
   return `${gains ? `${granted}, and ` : ''}revoked ${lost.join(', ')} from role ${role}`;
 }
 
 function userLine(step: Extract<AccessStep, { readonly user: string }>): string {
-  const user = printable(step.user);
+  const user = quoteIfNeeded(step.user);
   if (!('role' in step)) return `${step.does === 'add-user' ? 'added' : 'deleted'} user ${user}`;
-  const role = printable(step.role);
+  const role = quoteIfNeeded(step.role);
   return step.does === 'give-role' ? `granted user ${user} role ${role}` : `revoked role ${role} from user ${user}`;
 }
 
 /** A line for each step: roles first, then users. @param live before the steps */
-export const stepLines = (steps: readonly AccessStep[], live: UsersAndRoles): readonly string[] => [
+export const formatAccessSteps = (steps: readonly AccessStep[], live: UsersAndRoles): readonly string[] => [
   ...steps.flatMap((step) => ('user' in step ? [] : [roleLine(step, live)])),
   ...steps.flatMap((step) => ('user' in step ? [userLine(step)] : [])),
 ];
 
 /** Which users came back with a snapshot, and which are missing from it. @param live as restored */
-export function restoreLines(live: UsersAndRoles, declared: UsersAndRoles, target: UsersAndRoles): readonly string[] {
+export function describeRestoredAccess(
+  live: UsersAndRoles,
+  declared: UsersAndRoles,
+  target: UsersAndRoles,
+): readonly string[] {
   const undeclared = [...live.users.keys()].filter((name) => !declared.users.has(name) && !live.people?.has(name));
   const line = (text: string, names: readonly string[]): readonly string[] =>
-    names.length === 0 ? [] : [`${text}: ${names.map(printable).join(', ')}`];
+    names.length === 0 ? [] : [`${text}: ${names.map(quoteIfNeeded).join(', ')}`];
   return [
     ...line(
       'users that came back with the snapshot, but were removed since',

@@ -1,12 +1,19 @@
-import { type Access as Kind, root } from '../plan/plan.js';
-import { allows, bothOf, type Permission, type Rights, rightsOf, sameRights } from './rights.js';
-import { roleRights, type UsersAndRoles, userRights } from './users-and-roles.js';
+import { type Access as Kind, rootUserAndRole } from '../plan/plan.js';
+import {
+  arePermissionsEqual,
+  coversPermissions,
+  type EffectivePermissions,
+  type Permission,
+  toEffectivePermissions,
+  unionPermissions,
+} from './rights.js';
+import { effectiveRolePermissions, effectiveUserPermissions, type UsersAndRoles } from './users-and-roles.js';
 
 /** The access after applying `declared` to `live`. Undeclared users and roles are kept unless `prune` is set; root always is. */
-export function wantedAccess(live: UsersAndRoles, declared: UsersAndRoles, prune: boolean): UsersAndRoles {
+export function desiredAccess(live: UsersAndRoles, declared: UsersAndRoles, prune: boolean): UsersAndRoles {
   const roles = new Map(prune ? [] : live.roles);
   for (const [name, permissions] of declared.roles) roles.set(name, permissions);
-  roles.set(root, live.roles.get(root) ?? []);
+  roles.set(rootUserAndRole, live.roles.get(rootUserAndRole) ?? []);
   const users = new Map<string, readonly string[]>();
   for (const [name, held] of live.users) if (!prune) users.set(name, held);
   for (const [name, wanted] of declared.users) users.set(name, wanted);
@@ -32,26 +39,27 @@ const membershipsOnlyIn = (a: UsersAndRoles, b: UsersAndRoles): Membership[] =>
  * - it is taken away after they change only from users who may have its new ones,
  * - users are deleted before any role gets more permissions, and roles are deleted last.
  */
-export function accessPhases(live: UsersAndRoles, wanted: UsersAndRoles): Phase[] {
+export function planAccessPhases(live: UsersAndRoles, wanted: UsersAndRoles): AccessPhase[] {
   const allowed = rightsBeforeOrAfter(live, wanted);
   const may =
-    (rights: (role: string) => Rights) =>
+    (rights: (role: string) => EffectivePermissions) =>
     ({ user, role }: Membership): boolean =>
-      allows(allowed(user), rights(role));
+      coversPermissions(allowed(user), rights(role));
   // etcd gives users the role root also where it was never added.
-  const hasRoot = [...live.users.values()].some((roles) => roles.includes(root));
-  const newRoles = onlyIn(wanted.roles, live.roles).filter((role) => role !== root || !hasRoot);
+  const hasRoot = [...live.users.values()].some((roles) => roles.includes(rootUserAndRole));
+  const newRoles = onlyIn(wanted.roles, live.roles).filter((role) => role !== rootUserAndRole || !hasRoot);
   const oldRoles = onlyIn(live.roles, wanted.roles);
   const oldUsers = new Set(onlyIn(live.users, wanted.users));
   const gains = split(
     membershipsOnlyIn(wanted, live),
-    may((role) => roleRights(live, role)),
+    may((role) => effectiveRolePermissions(live, role)),
   );
   const losses = split(
     membershipsOnlyIn(live, wanted).filter(({ user, role }) => !oldUsers.has(user) && wanted.roles.has(role)),
-    may((role) => roleRights(wanted, role)),
+    may((role) => effectiveRolePermissions(wanted, role)),
   );
-  const each = <T>(items: Iterable<T>, step: (item: T) => AccessStep): Phase => [...items].map((item) => [step(item)]);
+  const each = <T>(items: Iterable<T>, step: (item: T) => AccessStep): AccessPhase =>
+    [...items].map((item) => [step(item)]);
   const give = (membership: Membership): AccessStep => ({ does: 'give-role', ...membership });
   const takeAway = (membership: Membership): AccessStep => ({ does: 'take-role', ...membership });
   return [
@@ -61,7 +69,7 @@ export function accessPhases(live: UsersAndRoles, wanted: UsersAndRoles): Phase[
     ],
     each(gains.passing, give),
     [...each(losses.failing, takeAway), ...each(oldUsers, (user) => ({ does: 'delete-user', user }))],
-    [...wanted.roles].map(([role, permissions]) => roleChange(role, live.roles.get(role) ?? [], permissions)),
+    [...wanted.roles].map(([role, permissions]) => planRoleSteps(role, live.roles.get(role) ?? [], permissions)),
     each(gains.failing, give),
     each(losses.passing, takeAway),
     each(oldRoles, (role) => ({ does: 'delete-role', role })),
@@ -70,10 +78,11 @@ export function accessPhases(live: UsersAndRoles, wanted: UsersAndRoles): Phase[
     .filter((phase) => phase.length > 0);
 }
 
-function rightsBeforeOrAfter(live: UsersAndRoles, wanted: UsersAndRoles): (user: string) => Rights {
-  const known = new Map<string, Rights>();
+function rightsBeforeOrAfter(live: UsersAndRoles, wanted: UsersAndRoles): (user: string) => EffectivePermissions {
+  const known = new Map<string, EffectivePermissions>();
   return (user) => {
-    const rights = known.get(user) ?? bothOf(userRights(live, user), userRights(wanted, user));
+    const rights =
+      known.get(user) ?? unionPermissions(effectiveUserPermissions(live, user), effectiveUserPermissions(wanted, user));
     known.set(user, rights);
     return rights;
   };
@@ -96,9 +105,9 @@ export type AccessStep =
   | { readonly does: 'give-role' | 'take-role'; readonly user: string; readonly role: string };
 
 /** Chains of steps. Chains run in parallel, the steps of a chain in order. */
-export type Phase = readonly (readonly AccessStep[])[];
+export type AccessPhase = readonly (readonly AccessStep[])[];
 
-export const stepsOf = (phases: readonly Phase[]): AccessStep[] => phases.flat(2);
+export const flattenPhases = (phases: readonly AccessPhase[]): AccessStep[] => phases.flat(2);
 
 const rangeOf = ({ key, end }: Permission): string => JSON.stringify([key, end]);
 
@@ -107,14 +116,16 @@ const rangeOf = ({ key, end }: Permission): string => JSON.stringify([key, end])
  * excess ones are revoked, so the role never lacks one that it keeps. The store has one permission for each range, so a permission
  * that replaces another one first grants both, and is narrowed at the end.
  */
-export function roleChange(role: string, has: readonly Permission[], wanted: readonly Permission[]): AccessStep[] {
-  const goal = rightsOf(wanted);
-  if (sameRights(rightsOf(has), goal)) return [];
-  const kept = has.filter((permission) => allows(goal, rightsOf([permission])));
-  const keptRights = rightsOf(kept);
-  const missing = wanted.filter((permission) => !allows(keptRights, rightsOf([permission])));
+export function planRoleSteps(role: string, has: readonly Permission[], wanted: readonly Permission[]): AccessStep[] {
+  const goal = toEffectivePermissions(wanted);
+  if (arePermissionsEqual(toEffectivePermissions(has), goal)) return [];
+  const kept = has.filter((permission) => coversPermissions(goal, toEffectivePermissions([permission])));
+  const keptRights = toEffectivePermissions(kept);
+  const missing = wanted.filter((permission) => !coversPermissions(keptRights, toEffectivePermissions([permission])));
   const [heldAt, keptAt] = [kindAtRange(has), kindAtRange(kept)];
-  const grants = onePerRange(missing).map((permission) => widened(permission, keptAt.get(rangeOf(permission))));
+  const grants = mergePermissionsByRange(missing).map((permission) =>
+    widened(permission, keptAt.get(rangeOf(permission))),
+  );
   const first = grants.map((permission) => widened(permission, heldAt.get(rangeOf(permission))));
   const granted = new Set(grants.map(rangeOf));
   const excess = has.filter((permission) => !kept.includes(permission) && !granted.has(rangeOf(permission)));
@@ -127,7 +138,11 @@ export function roleChange(role: string, has: readonly Permission[], wanted: rea
 }
 
 /** Returns the steps that change a user's roles. Revoking comes first, so the user never has both sets. @param held undefined for a new user */
-export function userChange(user: string, held: readonly string[] | undefined, wanted: readonly string[]): AccessStep[] {
+export function planUserSteps(
+  user: string,
+  held: readonly string[] | undefined,
+  wanted: readonly string[],
+): AccessStep[] {
   return [
     ...(held === undefined ? [{ does: 'add-user', user } as const] : []),
     ...(held ?? [])
@@ -144,7 +159,7 @@ const widened = (permission: Permission, kept: Kind | undefined): Permission =>
   kept === undefined || kept === permission.access ? permission : { ...permission, access: 'readwrite' };
 
 /** Merges permissions for the same range, of which the store has only one. */
-export function onePerRange(permissions: readonly Permission[]): Permission[] {
+export function mergePermissionsByRange(permissions: readonly Permission[]): Permission[] {
   const byRange = new Map<string, Permission>();
   for (const permission of permissions) {
     byRange.set(rangeOf(permission), widened(permission, byRange.get(rangeOf(permission))?.access));

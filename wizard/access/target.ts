@@ -1,7 +1,7 @@
 // What `up`, `bootstrap` and `deploy` turn the store's users and roles into. Pure.
 
-import { allows, type Permission, rightsOf } from './rights.js';
-import { wantedAccess } from './steps.js';
+import { coversPermissions, type Permission, toEffectivePermissions } from './rights.js';
+import { desiredAccess } from './steps.js';
 import type { UsersAndRoles } from './users-and-roles.js';
 
 const rangeOf = ({ key, end }: Permission): string => JSON.stringify([key, end]);
@@ -10,7 +10,9 @@ function grantedDirectly(live: readonly Permission[], history: readonly Permissi
   const planned = new Map(history.map((permission) => [rangeOf(permission), permission]));
   return live.filter((permission) => {
     const once = planned.get(rangeOf(permission));
-    return once === undefined || !allows(rightsOf([once]), rightsOf([permission]));
+    return (
+      once === undefined || !coversPermissions(toEffectivePermissions([once]), toEffectivePermissions([permission]))
+    );
   });
 }
 
@@ -18,7 +20,11 @@ function grantedDirectly(live: readonly Permission[], history: readonly Permissi
  * Declared users and roles get what the plan declares, and keep what was granted directly in the store. Others stay as they are.
  * @param history everything that the plan has ever granted
  */
-export function targetAccess(live: UsersAndRoles, declared: UsersAndRoles, history: UsersAndRoles): UsersAndRoles {
+export function targetKeepingDirectGrants(
+  live: UsersAndRoles,
+  declared: UsersAndRoles,
+  history: UsersAndRoles,
+): UsersAndRoles {
   const roles = [...declared.roles].map(([name, permissions]) => {
     const direct = grantedDirectly(live.roles.get(name) ?? [], history.roles.get(name) ?? []);
     return [name, [...permissions, ...direct]] as const;
@@ -27,22 +33,26 @@ export function targetAccess(live: UsersAndRoles, declared: UsersAndRoles, histo
     const direct = (live.users.get(name) ?? []).filter((role) => !history.users.get(name)?.includes(role));
     return [name, [...new Set([...held, ...direct])]] as const;
   });
-  return wantedAccess(live, { roles: new Map(roles), users: new Map(users) }, false);
+  return desiredAccess(live, { roles: new Map(roles), users: new Map(users) }, false);
 }
 
 /**
  * After a restore, declared users and roles get exactly what the plan declares, because a direct grant in the snapshot may have
  * been revoked since. Users who have left the plan are deleted, unless they sign in with SSO now.
  */
-export function restoredTarget(live: UsersAndRoles, declared: UsersAndRoles, history: UsersAndRoles): UsersAndRoles {
-  const { roles, users } = wantedAccess(live, declared, false);
+export function targetAfterRestore(
+  live: UsersAndRoles,
+  declared: UsersAndRoles,
+  history: UsersAndRoles,
+): UsersAndRoles {
+  const { roles, users } = desiredAccess(live, declared, false);
   const hasLeft = (name: string): boolean =>
     history.users.has(name) && !declared.users.has(name) && !live.people?.has(name);
   return { roles, users: new Map([...users].filter(([name]) => !hasLeft(name))) };
 }
 
 /** Adds what is declared, and revokes nothing. */
-export function addedTarget(live: UsersAndRoles, declared: UsersAndRoles): UsersAndRoles {
+export function additiveTarget(live: UsersAndRoles, declared: UsersAndRoles): UsersAndRoles {
   const [roles, users] = [new Map(live.roles), new Map(live.users)];
   for (const [name, permissions] of declared.roles) roles.set(name, [...(roles.get(name) ?? []), ...permissions]);
   for (const [name, held] of declared.users) users.set(name, [...new Set([...(users.get(name) ?? []), ...held])]);

@@ -1,24 +1,24 @@
-import { ClusterError, type EtcdClient, type Interval, keyBytes, minus } from '#cluster';
-import { printable } from '../shown.js';
-import { everyKey, type Rights, rightsOfRoles } from './rights.js';
-import { intervalWords, rightsLines } from './words.js';
+import { ClusterError, type EtcdClient, type Interval, keyFromLatin1, subtractIntervals } from '#cluster';
+import { quoteIfNeeded } from '../shown.js';
+import { type EffectivePermissions, everyKey, readRolePermissions } from './rights.js';
+import { formatKeyInterval, formatPermissions } from './words.js';
 
 /** The result of one test of a client kit. */
-export interface Trial {
+export interface KitCheck {
   readonly what: 'connection' | 'identity' | 'allowed' | 'refused';
   readonly outcome: 'ok' | 'failed' | 'left-out';
   /** The message for the user. */
   readonly said: string;
 }
 
-const ok = (what: Trial['what'], said: string): Trial => ({ what, outcome: 'ok', said });
-const failed = (what: Trial['what'], said: string): Trial => ({ what, outcome: 'failed', said });
-const leftOut = (what: Trial['what'], said: string): Trial => ({ what, outcome: 'left-out', said });
+const ok = (what: KitCheck['what'], said: string): KitCheck => ({ what, outcome: 'ok', said });
+const failed = (what: KitCheck['what'], said: string): KitCheck => ({ what, outcome: 'failed', said });
+const leftOut = (what: KitCheck['what'], said: string): KitCheck => ({ what, outcome: 'left-out', said });
 
 const timeout = { timeoutMs: 5_000 } as const;
 
 /** Tests a client kit without changing the cluster: the connection, the user name, an allowed and a forbidden read. */
-export async function tryKit(client: EtcdClient, name: string, signal: AbortSignal): Promise<readonly Trial[]> {
+export async function testKit(client: EtcdClient, name: string, signal: AbortSignal): Promise<readonly KitCheck[]> {
   let roles: readonly string[];
   try {
     roles = await client.auth.userGet(name, { signal, ...timeout });
@@ -29,22 +29,22 @@ export async function tryKit(client: EtcdClient, name: string, signal: AbortSign
   const connection = ok('connection', `connected to ${client.endpoints.join(', ')} with mutual TLS`);
   const identity = ok(
     'identity',
-    `signed in as ${printable(name)}, with ${roles.length === 0 ? 'no roles' : `the roles ${roles.map(printable).join(', ')}`}`,
+    `signed in as ${quoteIfNeeded(name)}, with ${roles.length === 0 ? 'no roles' : `the roles ${roles.map(quoteIfNeeded).join(', ')}`}`,
   );
-  const rights = await rightsOfRoles(client, roles, signal);
-  return [connection, identity, await tryAllowed(client, rights, signal), await tryRefused(client, rights, signal)];
+  const rights = await readRolePermissions(client, roles, signal);
+  return [connection, identity, await tryAllowed(client, rights, signal), await testDeniedRead(client, rights, signal)];
 }
 
-function noIdentity({ code, message, hint }: ClusterError, name: string): Trial {
+function noIdentity({ code, message, hint }: ClusterError, name: string): KitCheck {
   const more = hint === undefined ? '' : `; ${hint}`;
   switch (code) {
     case 'user-not-found':
       return failed(
         'identity',
-        `the store has no user ${printable(name)}: ask the administrator to run quorate access apply`,
+        `the store has no user ${quoteIfNeeded(name)}: ask the administrator to run quorate access apply`,
       );
     case 'permission-denied':
-      return failed('identity', `you are not signed in as ${printable(name)}, but as another user or none`);
+      return failed('identity', `you are not signed in as ${quoteIfNeeded(name)}, but as another user or none`);
     default:
       return failed('connection', `${message}${more}`);
   }
@@ -52,27 +52,37 @@ function noIdentity({ code, message, hint }: ClusterError, name: string): Trial 
 
 /** Reads at most one key, and discards it. */
 async function read(client: EtcdClient, { from, to }: Interval, signal: AbortSignal): Promise<void> {
-  const end = to === undefined ? Buffer.of(0) : keyBytes(to);
-  const range = { key: from === '' ? Buffer.of(0) : keyBytes(from), end, limit: 1, keysOnly: true, serializable: true };
+  const end = to === undefined ? Buffer.of(0) : keyFromLatin1(to);
+  const range = {
+    key: from === '' ? Buffer.of(0) : keyFromLatin1(from),
+    end,
+    limit: 1,
+    keysOnly: true,
+    serializable: true,
+  };
   await client.range(range, { signal, ...timeout });
 }
 
-async function tryAllowed(client: EtcdClient, rights: Rights, signal: AbortSignal): Promise<Trial> {
+async function tryAllowed(client: EtcdClient, rights: EffectivePermissions, signal: AbortSignal): Promise<KitCheck> {
   const [first] = rights.read;
-  const permissions = rightsLines(rights).join(', ') || 'none';
+  const permissions = formatPermissions(rights).join(', ') || 'none';
   if (first === undefined) return leftOut('allowed', `your permissions: ${permissions}; there is no key to read`);
   try {
     await read(client, first, signal);
-    return ok('allowed', `your permissions: ${permissions}; reading ${intervalWords(first)} works`);
+    return ok('allowed', `your permissions: ${permissions}; reading ${formatKeyInterval(first)} works`);
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;
-    return failed('allowed', `reading ${intervalWords(first)} should be allowed, but failed: ${error.message}`);
+    return failed('allowed', `reading ${formatKeyInterval(first)} should be allowed, but failed: ${error.message}`);
   }
 }
 
 /** Reads a key without permission, which the store has to reject. */
-export async function tryRefused(client: EtcdClient, rights: Rights, signal: AbortSignal): Promise<Trial> {
-  const [outside] = minus(everyKey, rights.read);
+export async function testDeniedRead(
+  client: EtcdClient,
+  rights: EffectivePermissions,
+  signal: AbortSignal,
+): Promise<KitCheck> {
+  const [outside] = subtractIntervals(everyKey, rights.read);
   if (outside === undefined) return leftOut('refused', 'you may read all keys');
   const key = outside.from === '' ? '\0' : outside.from;
   const one = { from: key, to: `${key}\0` };
@@ -80,7 +90,7 @@ export async function tryRefused(client: EtcdClient, rights: Rights, signal: Abo
     await read(client, one, signal);
     return failed(
       'refused',
-      `reading ${intervalWords(one)} works without permission: tell the administrator, auth may be disabled`,
+      `reading ${formatKeyInterval(one)} works without permission: tell the administrator, auth may be disabled`,
     );
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;

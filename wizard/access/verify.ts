@@ -1,20 +1,20 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ClusterError, type EtcdClient } from '#cluster';
-import { authorityFiles, isTaken, readCertificates } from '#pki';
+import { authorityFiles, pathExists, readCertificates } from '#pki';
 import { WizardError } from '../errors.js';
-import { type Plan, root, type User } from '../plan/plan.js';
+import { type Plan, rootUserAndRole, type User } from '../plan/plan.js';
 import { activeRoles } from '../plan/until.js';
-import { printable } from '../shown.js';
-import { connectAs, connectTo } from '../store/client.js';
+import { quoteIfNeeded } from '../shown.js';
+import { connectAs, connectToMembers } from '../store/client.js';
 import { adminFiles } from '../workspace/admin-files.js';
-import { withLedgerOf } from '../workspace/authority.js';
+import { withDirLedger } from '../workspace/authority.js';
 import { kitFiles, pkiFolder } from '../workspace/layout.js';
 import { readAccess } from './live.js';
 import { planAccess } from './plan-access.js';
-import { rightsOfRoles } from './rights.js';
-import { tryRefused } from './try-kit.js';
-import { accessOf, withPeople } from './users-and-roles.js';
+import { readRolePermissions } from './rights.js';
+import { testDeniedRead } from './try-kit.js';
+import { includePortalUsers, toUsersAndRoles } from './users-and-roles.js';
 
 const patienceMs = 5_000;
 
@@ -37,18 +37,18 @@ export async function verifyAccess(
     changes.filter(({ action, diff }) => action === 'change' && diff.some((line) => line.startsWith(sign)));
   const lacking = [...changes.filter(({ action }) => action === 'create'), ...differing('+')];
   if (lacking.length > 0) {
-    const names = lacking.map(({ kind, name }) => `${kind} ${printable(name)}`).join(', ');
+    const names = lacking.map(({ kind, name }) => `${kind} ${quoteIfNeeded(name)}`).join(', ');
     throw unverified(`the store lacks something that the plan grants to ${names}`, 'quorate access plan shows it');
   }
   await checkWithoutCertificate(plan, dir, signal);
   // A cluster that does not respond at all has rejected nothing.
   await client.auth.status({ signal });
   const tried = await checkWithoutPermission(plan, dir, signal);
-  const beyond = differing('-').map(({ kind, name }) => `${kind} ${printable(name)}`);
-  const declared = withPeople(accessOf(plan.access), live);
+  const beyond = differing('-').map(({ kind, name }) => `${kind} ${quoteIfNeeded(name)}`);
+  const declared = includePortalUsers(toUsersAndRoles(plan.access), live);
   const strangers = [...live.users.keys()].filter((user) => !declared.users.has(user));
   return [
-    `verified: requests without a certificate are rejected${tried === undefined ? '' : `, and those of ${printable(tried)} without permission`}`,
+    `verified: requests without a certificate are rejected${tried === undefined ? '' : `, and those of ${quoteIfNeeded(tried)} without permission`}`,
     ...(beyond.length === 0
       ? []
       : [
@@ -57,7 +57,7 @@ export async function verifyAccess(
     ...(strangers.length === 0
       ? []
       : [
-          `the store has users that are not in the plan: ${strangers.map(printable).join(', ')}; quorate access apply --prune removes them`,
+          `the store has users that are not in the plan: ${strangers.map(quoteIfNeeded).join(', ')}; quorate access apply --prune removes them`,
         ]),
   ];
 }
@@ -67,7 +67,7 @@ const unverified = (what: string, hint: string): WizardError => new WizardError(
 /** A client that connects without a certificate could still sign in with a password. */
 async function checkWithoutCertificate(plan: Plan, dir: string, signal: AbortSignal): Promise<void> {
   const ca = await readFile(join(dir, (await adminFiles(dir)).ca), 'utf8');
-  const client = await connectTo(plan.members, { ca });
+  const client = await connectToMembers(plan.members, { ca });
   try {
     await client.get('quorate', { signal, timeoutMs: patienceMs });
   } catch (error) {
@@ -81,12 +81,15 @@ async function checkWithoutCertificate(plan: Plan, dir: string, signal: AbortSig
 }
 
 async function userToTry(plan: Plan, dir: string): Promise<User | undefined> {
-  const hasLedger = await isTaken(join(dir, pkiFolder, authorityFiles.certificate));
-  for (const user of plan.access.users.filter(({ roles, key }) => !roles.includes(root) && key === undefined)) {
+  const hasLedger = await pathExists(join(dir, pkiFolder, authorityFiles.certificate));
+  for (const user of plan.access.users.filter(
+    ({ roles, key }) => !roles.includes(rootUserAndRole) && key === undefined,
+  )) {
     const path = join(dir, kitFiles(user.name).certificate);
-    if (!(await isTaken(path))) continue;
+    if (!(await pathExists(path))) continue;
     const [{ serial, notAfter }] = await readCertificates(path);
-    const isRevoked = hasLedger && (await withLedgerOf({ dir }, (ledger) => ledger.revocationOf(serial))) !== undefined;
+    const isRevoked =
+      hasLedger && (await withDirLedger({ dir }, (ledger) => ledger.revocationOf(serial))) !== undefined;
     if (!isRevoked && notAfter > new Date()) return user;
   }
   return undefined;
@@ -98,8 +101,8 @@ async function checkWithoutPermission(plan: Plan, dir: string, signal: AbortSign
   if (user === undefined) return undefined;
   const client = await connectAs(user.name, plan, dir);
   try {
-    const rights = await rightsOfRoles(client, activeRoles(user, new Date()), signal);
-    const { outcome, said } = await tryRefused(client, rights, signal);
+    const rights = await readRolePermissions(client, activeRoles(user, new Date()), signal);
+    const { outcome, said } = await testDeniedRead(client, rights, signal);
     if (outcome === 'failed') throw unverified(`as ${user.name}: ${said}`, 'quorate doctor looks for the reason');
     return outcome === 'ok' ? user.name : undefined;
   } finally {

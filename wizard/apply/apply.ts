@@ -1,31 +1,31 @@
 import { dirname, join } from 'node:path';
-import { listFolder, sweepFolder } from '#pki';
-import { type Change, phases } from '../artifacts/artifact.js';
+import { listFolder, removeStaleTempFiles } from '#pki';
+import { type ArtifactChange, artifactPhases } from '../artifacts/artifact.js';
 import { updateBundles } from '../artifacts/bundles.js';
 import { desiredArtifacts } from '../artifacts/desired.js';
 import { type Artifact, handlerOf } from '../artifacts/kinds.js';
-import { waitsForCa } from '../artifacts/missing-ca.js';
-import { readReference } from '../artifacts/reference.js';
-import { RunContext, type RunOptions } from '../artifacts/run-context.js';
-import { surplusOf } from '../artifacts/surplus.js';
+import { needsCaImport } from '../artifacts/missing-ca.js';
+import { readPkiState } from '../artifacts/reference.js';
+import { ArtifactRunContext, type ArtifactRunOptions } from '../artifacts/run-context.js';
+import { findSurplusArtifacts } from '../artifacts/surplus.js';
 import { mapConcurrent } from '../concurrent.js';
 import { resumeHint, WizardError } from '../errors.js';
 import { type Plan, usersOf } from '../plan/plan.js';
 import { runtimeFor } from '../runtime/runtimes.js';
-import { counted } from '../shown.js';
-import { recordAdopted } from '../workspace/adoption.js';
-import { withLedgersOf } from '../workspace/authority.js';
-import { exposureWarning, protectFromGit } from '../workspace/gitignore.js';
+import { pluralize } from '../shown.js';
+import { recordAdoptedMembers } from '../workspace/adoption.js';
+import { withDirLedgers } from '../workspace/authority.js';
+import { gitExposureWarning, protectFromGit } from '../workspace/gitignore.js';
 import { kitsFolder } from '../workspace/layout.js';
 import { takeLock } from '../workspace/lock.js';
 import { finishCaSwap } from '../workspace/rotation-stage.js';
 
 /** One change that apply makes. */
-export interface Step extends Change {
+export interface ApplyStep extends ArtifactChange {
   readonly artifact: Artifact;
 }
 
-export interface ApplyOptions extends RunOptions {
+export interface ApplyOptions extends ArtifactRunOptions {
   readonly plan: Plan;
   /** The users that changed. The files of others are not read: their client kit is only created if it is missing. */
   readonly users?: readonly string[] | undefined;
@@ -36,29 +36,29 @@ export interface ApplyOptions extends RunOptions {
   /** Prints a note for the user. */
   readonly say: (text: string) => void;
   /** Called before and after each step. */
-  readonly progress: (done: number, all: number, step: Step) => void;
+  readonly progress: (done: number, all: number, step: ApplyStep) => void;
 }
 
 /** The steps that apply would take, and how many files and folders are up to date. */
 interface Outstanding {
-  readonly steps: readonly Step[];
+  readonly steps: readonly ApplyStep[];
   readonly kept: number;
 }
 
 /** Plans what apply would do, without changing anything. */
-export async function outstanding(plan: Plan, dir: string, now: Date): Promise<Outstanding> {
+export async function computePendingChanges(plan: Plan, dir: string, now: Date): Promise<Outstanding> {
   const artifacts = await artifactsOf(plan, dir);
   const steps = await stepsFor(artifacts, dir, now);
   return { steps, kept: artifacts.length - steps.length };
 }
 
-export const outstandingSteps = async (plan: Plan, dir: string, now: Date): Promise<readonly Step[]> =>
-  (await outstanding(plan, dir, now)).steps;
+export const computePendingSteps = async (plan: Plan, dir: string, now: Date): Promise<readonly ApplyStep[]> =>
+  (await computePendingChanges(plan, dir, now)).steps;
 
 async function artifactsOf(plan: Plan, dir: string, keepSurplus = false, users?: readonly string[]) {
-  if (await waitsForCa(plan, dir)) return [];
+  if (await needsCaImport(plan, dir)) return [];
   const desired = desiredArtifacts(plan, dir, users && (await changedUsers(plan, dir, users)));
-  return keepSurplus ? desired : [...desired, ...(await surplusOf(plan, dir, desired))];
+  return keepSurplus ? desired : [...desired, ...(await findSurplusArtifacts(plan, dir, desired))];
 }
 
 /** Adds the users without a client kit: the plan may have been edited. */
@@ -72,18 +72,18 @@ async function changedUsers(plan: Plan, dir: string, users: readonly string[]): 
  * Compares the artifacts with what exists in DIR.
  * @throws PkiError `authority-broken`, or a file system error · WizardError `authority-incomplete`, `authority-differs`
  */
-async function stepsFor(artifacts: readonly Artifact[], dir: string, now: Date): Promise<readonly Step[]> {
-  const reference = await readReference(dir, now);
+async function stepsFor(artifacts: readonly Artifact[], dir: string, now: Date): Promise<readonly ApplyStep[]> {
+  const reference = await readPkiState(dir, now);
   const observed = await mapConcurrent(artifacts, async (artifact) => ({
     artifact,
     compare: await handlerOf(artifact).observe(dir),
   }));
-  const steps = observed.flatMap(({ artifact, compare }): Step[] => {
+  const steps = observed.flatMap(({ artifact, compare }): ApplyStep[] => {
     const change = compare(reference);
     return change === undefined ? [] : [{ ...change, artifact }];
   });
   if (steps.every(({ expiredSerial }) => expiredSerial === undefined)) return steps;
-  return withLedgersOf({ dir }, (ledgers) =>
+  return withDirLedgers({ dir }, (ledgers) =>
     steps.filter(
       ({ expiredSerial: serial }) => serial === undefined || !ledgers.some((each) => each.revocationOf(serial)),
     ),
@@ -96,7 +96,7 @@ const atOnceMax = 16;
 /** Deletes temporary files of killed runs in every folder that this run writes to. */
 async function sweep(dir: string, artifacts: readonly Artifact[]): Promise<number> {
   const folders = new Set([dir, ...artifacts.map(({ path }) => dirname(join(dir, path)))]);
-  const swept = await Promise.all([...folders].map(sweepFolder));
+  const swept = await Promise.all([...folders].map(removeStaleTempFiles));
   return swept.reduce((sum, count) => sum + count, 0);
 }
 
@@ -109,7 +109,7 @@ function cancelled(done: number, all: number): WizardError {
  *
  * @throws WizardError `busy`, `cancelled`, `authority-incomplete` · PkiError
  */
-export async function apply(options: ApplyOptions): Promise<readonly Step[]> {
+export async function applyArtifacts(options: ApplyOptions): Promise<readonly ApplyStep[]> {
   const lock = await takeLock(options.dir);
   try {
     return await work(options, lock.interrupted?.pid);
@@ -118,7 +118,7 @@ export async function apply(options: ApplyOptions): Promise<readonly Step[]> {
   }
 }
 
-async function work(options: ApplyOptions, interruptedPid: number | undefined): Promise<readonly Step[]> {
+async function work(options: ApplyOptions, interruptedPid: number | undefined): Promise<readonly ApplyStep[]> {
   const { plan, dir, now, signal, say } = options;
   await finishCaSwap(dir);
   // What an interrupted run left undone may concern anybody.
@@ -127,9 +127,9 @@ async function work(options: ApplyOptions, interruptedPid: number | undefined): 
   const swept = await sweep(dir, artifacts);
   const steps = await stepsFor(artifacts, dir, now());
   if (interruptedPid !== undefined || swept > 0) say(resumption(interruptedPid, steps.length));
-  const run = new RunContext(options);
+  const run = new ArtifactRunContext(options);
   let done = 0;
-  const take = async (step: Step): Promise<void> => {
+  const take = async (step: ApplyStep): Promise<void> => {
     options.progress(done, steps.length, step);
     const notes = await handlerOf(step.artifact).take(run, step.action);
     done += 1;
@@ -140,16 +140,16 @@ async function work(options: ApplyOptions, interruptedPid: number | undefined): 
     await prepare(run, steps);
     const wasUnprotected = await protectFromGit(dir, plan);
     const createsKeys = steps.some(({ action, artifact }) => action === 'create' && artifact.kind === 'key-pair');
-    const warning = wasUnprotected || createsKeys ? await exposureWarning(dir, plan) : undefined;
+    const warning = wasUnprotected || createsKeys ? await gitExposureWarning(dir, plan) : undefined;
     if (warning !== undefined) say(warning);
-    for (const phase of Object.values(phases)) {
+    for (const phase of Object.values(artifactPhases)) {
       const ofPhase = steps.filter(({ artifact }) => handlerOf(artifact).phase === phase);
       await mapConcurrent(ofPhase, async (step) => (signal.aborted ? undefined : take(step)), atOnceMax);
       if (done < steps.length && signal.aborted) throw cancelled(done, steps.length);
     }
     await updateBundles(plan, dir);
     if (!runtimeFor(plan).hasMemberFiles)
-      await recordAdopted(
+      await recordAdoptedMembers(
         dir,
         plan.members.map(({ name }) => name),
       );
@@ -160,13 +160,13 @@ async function work(options: ApplyOptions, interruptedPid: number | undefined): 
 }
 
 /** Asks for the passphrase of the CA key before anything is written, if any step needs it. */
-async function prepare(run: RunContext, steps: readonly Step[]): Promise<void> {
+async function prepare(run: ArtifactRunContext, steps: readonly ApplyStep[]): Promise<void> {
   const made = steps.filter(({ action }) => action !== 'restrict').map(({ artifact }) => handlerOf(artifact));
   await made.find(({ prepare }) => prepare !== undefined)?.prepare?.(run);
 }
 
 function resumption(pid: number | undefined, left: number): string {
   const run = pid === undefined ? 'an earlier run' : `an earlier run (process ${pid})`;
-  const rest = left === 0 ? 'it had nothing left to do' : `continuing with ${counted(left, 'change')}`;
+  const rest = left === 0 ? 'it had nothing left to do' : `continuing with ${pluralize(left, 'change')}`;
   return `${run} was interrupted; ${rest}`;
 }

@@ -1,16 +1,16 @@
 import { dirname, join } from 'node:path';
 import { isFolder, modeOf, setMode } from '#pki';
-import type { Reference } from './reference.js';
-import type { RunContext } from './run-context.js';
+import type { PkiState } from './reference.js';
+import type { ArtifactRunContext } from './run-context.js';
 
 // An artifact is a file or folder that a plan needs in DIR: enough to compare and to create it, without secrets. Its `path` is relative
 // to DIR. Each kind has a file in kinds/, and kinds.ts lists them.
 
-export const privateFolder = 0o700;
-export const publicFolder = 0o755;
+export const privateFolderMode = 0o700;
+export const publicFolderMode = 0o755;
 
 /** The order in which artifacts are created. None depends on another one of its phase or a later one. */
-export const phases = {
+export const artifactPhases = {
   authority: 0,
   folders: 1,
   // Before the keys, which take longer, so that an interrupted run does not lose a typed password.
@@ -24,7 +24,7 @@ export const phases = {
 } as const;
 
 /** What apply does to an artifact. */
-export interface Change {
+export interface ArtifactChange {
   /** `restrict` corrects a file mode; `remove` moves a file to DIR/retired. */
   readonly action: 'create' | 'replace' | 'renew' | 'restrict' | 'remove';
   /** The reason, for messages; empty if the file is missing. */
@@ -35,7 +35,7 @@ export interface Change {
   readonly expiredSerial?: string;
 }
 
-export const created: Change = { action: 'create', because: '' };
+export const createChange: ArtifactChange = { action: 'create', because: '' };
 
 /** A path relative to DIR, and the file mode that it needs. */
 interface PathMode {
@@ -46,7 +46,7 @@ interface PathMode {
 }
 
 /** One kind of artifact. */
-export interface Kind<Artifact, Seen> {
+export interface ArtifactKind<Artifact, Seen> {
   readonly phase: number;
   /** For counts: `certificate`. */
   readonly called: string;
@@ -55,18 +55,18 @@ export interface Kind<Artifact, Seen> {
   /** Reads what exists in DIR; undefined if the artifact is missing. */
   readonly observe: (dir: string, artifact: Artifact) => Promise<Seen | undefined>;
   /** Returns the change that makes it match the plan. Pure. File modes are compared afterwards. */
-  readonly compare: (artifact: Artifact, seen: Seen, reference: Reference) => Change | undefined;
+  readonly compare: (artifact: Artifact, seen: Seen, reference: PkiState) => ArtifactChange | undefined;
   /** Asks for secrets. Only the first step that needs any does, before anything is written. */
-  readonly prepare?: (run: RunContext, artifact: Artifact) => Promise<unknown>;
+  readonly prepare?: (run: ArtifactRunContext, artifact: Artifact) => Promise<unknown>;
   /** Creates, replaces or removes it. If the process is killed, it is complete or absent. @returns notes for the user, if any */
-  readonly make: (run: RunContext, artifact: Artifact) => Promise<readonly string[] | undefined>;
+  readonly make: (run: ArtifactRunContext, artifact: Artifact) => Promise<readonly string[] | undefined>;
 }
 
 /** What can be done with an artifact, whatever its kind. */
-export type Handler = ReturnType<typeof handler>;
+export type ArtifactHandler = ReturnType<typeof createHandler>;
 
-export function handler<Artifact extends { readonly path: string }, Seen>(
-  kind: Kind<Artifact, Seen>,
+export function createHandler<Artifact extends { readonly path: string }, Seen>(
+  kind: ArtifactKind<Artifact, Seen>,
   artifact: Artifact,
 ) {
   const { phase, called, prepare } = kind;
@@ -79,15 +79,15 @@ export function handler<Artifact extends { readonly path: string }, Seen>(
     /** Reads what exists in DIR. @returns the comparison with it */
     observe: async (dir: string) => {
       // For a new user this saves looking for each file.
-      if (!(await isFolder(join(dir, dirname(artifact.path))))) return (): Change => created;
+      if (!(await isFolder(join(dir, dirname(artifact.path))))) return (): ArtifactChange => createChange;
       const seen = await kind.observe(dir, artifact);
       const restricted = await modeChange(dir, modes);
-      return (reference: Reference): Change | undefined =>
-        seen === undefined ? created : (kind.compare(artifact, seen, reference) ?? restricted);
+      return (reference: PkiState): ArtifactChange | undefined =>
+        seen === undefined ? createChange : (kind.compare(artifact, seen, reference) ?? restricted);
     },
-    prepare: prepare && ((run: RunContext) => prepare(run, artifact)),
+    prepare: prepare && ((run: ArtifactRunContext) => prepare(run, artifact)),
     /** @returns notes for the user */
-    take: async (run: RunContext, action: Change['action']): Promise<readonly string[]> => {
+    take: async (run: ArtifactRunContext, action: ArtifactChange['action']): Promise<readonly string[]> => {
       if (action !== 'restrict') return (await kind.make(run, artifact)) ?? [];
       await restrict(run.dir, modes);
       return [];
@@ -98,7 +98,7 @@ export function handler<Artifact extends { readonly path: string }, Seen>(
 const octal = (mode: number): string => mode.toString(8).padStart(4, '0');
 
 /** The change that corrects the first wrong file mode. */
-async function modeChange(dir: string, modes: readonly PathMode[]): Promise<Change | undefined> {
+async function modeChange(dir: string, modes: readonly PathMode[]): Promise<ArtifactChange | undefined> {
   for (const { path, mode, what = 'mode' } of modes) {
     const found = await modeOf(join(dir, path));
     if (found !== undefined && found !== mode)

@@ -3,11 +3,11 @@ import { parseSubtree, type Subtree } from '#pki';
 import { defaultIntermediateDays, kitUsersOf, type Plan } from '../plan/plan.js';
 import { runtimeFor } from '../runtime/runtimes.js';
 import { kitFiles, kitsFolder, membersFolder, pkiFolder, runFolder } from '../workspace/layout.js';
-import { privateFolder, publicFolder } from './artifact.js';
+import { privateFolderMode, publicFolderMode } from './artifact.js';
 import type { AuthorityArtifact } from './kinds/authority.js';
 import { type Artifact, handlerOf } from './kinds.js';
 import { kitArtifacts } from './kit.js';
-import { memberArtifacts, memberNames } from './members.js';
+import { memberAltNames, memberArtifacts } from './members.js';
 import { portalArtifacts } from './portal.js';
 
 /** The name constraints of the CA: members' names and addresses, and those that the plan adds. */
@@ -15,8 +15,8 @@ function permittedOf(plan: Plan): readonly Subtree[] | undefined {
   const { nameConstraints = false } = plan.pki;
   if (nameConstraints === false) return undefined;
   const names = plan.members.flatMap((member) => [
-    ...memberNames(plan, member, 'server'),
-    ...memberNames(plan, member, 'peer'),
+    ...memberAltNames(plan, member, 'server'),
+    ...memberAltNames(plan, member, 'peer'),
   ]);
   const added = nameConstraints === true ? [] : nameConstraints;
   const subtrees = ['127.0.0.0/8', ...names, ...added].flatMap((text) => parseSubtree(text) ?? []);
@@ -24,7 +24,7 @@ function permittedOf(plan: Plan): readonly Subtree[] | undefined {
 }
 
 /** @param issues paths of the certificates that it issues */
-export function authorityOf(plan: Plan, issues: readonly string[] = []): AuthorityArtifact {
+export function authorityArtifact(plan: Plan, issues: readonly string[] = []): AuthorityArtifact {
   const { cluster, pki } = plan;
   const { keyType, caDays, authority } = pki;
   const permitted = permittedOf(plan);
@@ -53,13 +53,13 @@ export function authorityOf(plan: Plan, issues: readonly string[] = []): Authori
 export function desiredArtifacts(plan: Plan, dir: string, changed?: ReadonlySet<string>): readonly Artifact[] {
   const runtime = runtimeFor(plan);
   const folders: Artifact[] = [
-    { kind: 'folder', path: runFolder, mode: privateFolder },
-    ...runtime.dataFolders().map((path) => ({ kind: 'folder', path, mode: privateFolder }) as const),
-    { kind: 'folder', path: kitsFolder, mode: privateFolder },
-    ...(runtime.hasMemberFiles ? [{ kind: 'folder', path: membersFolder, mode: publicFolder } as const] : []),
+    { kind: 'folder', path: runFolder, mode: privateFolderMode },
+    ...runtime.dataFolders().map((path) => ({ kind: 'folder', path, mode: privateFolderMode }) as const),
+    { kind: 'folder', path: kitsFolder, mode: privateFolderMode },
+    ...(runtime.hasMemberFiles ? [{ kind: 'folder', path: membersFolder, mode: publicFolderMode } as const] : []),
   ];
   const clusterFiles = (runtime.clusterFiles?.() ?? []).flatMap((file): Artifact[] => [
-    { kind: 'folder', path: dirname(file.path), mode: privateFolder },
+    { kind: 'folder', path: dirname(file.path), mode: privateFolderMode },
     { kind: 'file', ...file },
   ]);
   const users = kitUsersOf(plan);
@@ -76,5 +76,5 @@ export function desiredArtifacts(plan: Plan, dir: string, changed?: ReadonlySet<
     ...clusterFiles,
     ...portalArtifacts(plan),
   ];
-  return [authorityOf(plan, issues), ...all].sort((a, b) => handlerOf(a).phase - handlerOf(b).phase);
+  return [authorityArtifact(plan, issues), ...all].sort((a, b) => handlerOf(a).phase - handlerOf(b).phase);
 }

@@ -1,21 +1,32 @@
-import { type Handler, handler, type Kind } from './artifact.js';
-import { access } from './kinds/access.js';
-import { authority } from './kinds/authority.js';
-import { certificate, keyPair } from './kinds/certificate.js';
-import { clientAuthority } from './kinds/client-authority.js';
-import { copy } from './kinds/copy.js';
-import { crl, file, folder, password, trust } from './kinds/files.js';
-import { surplus } from './kinds/surplus.js';
+import { type ArtifactHandler, type ArtifactKind, createHandler } from './artifact.js';
+import { accessKind } from './kinds/access.js';
+import { authorityKind } from './kinds/authority.js';
+import { certificateKind, keyPairKind } from './kinds/certificate.js';
+import { clientAuthorityKind } from './kinds/client-authority.js';
+import { copyKind } from './kinds/copy.js';
+import { crlKind, fileKind, folderKind, passwordKind, trustBundleKind } from './kinds/files.js';
+import { surplusKind } from './kinds/surplus.js';
 
 /** All kinds of artifacts, by the field `kind`. A new one is a file in kinds/ and an entry here. */
 const kinds = {
-  ...{ access, authority, certificate, copy, crl, file, folder, password, surplus, trust },
-  ...{ 'client-authority': clientAuthority, 'key-pair': keyPair },
+  ...{
+    access: accessKind,
+    authority: authorityKind,
+    certificate: certificateKind,
+    copy: copyKind,
+    crl: crlKind,
+    file: fileKind,
+    folder: folderKind,
+    password: passwordKind,
+    surplus: surplusKind,
+    trust: trustBundleKind,
+  },
+  ...{ 'client-authority': clientAuthorityKind, 'key-pair': keyPairKind },
 };
 
 export type Artifact = Parameters<(typeof kinds)[keyof typeof kinds]['title']>[0];
 
-export const handlerOf = (artifact: Artifact): Handler =>
-  handler(kinds[artifact.kind] as unknown as Kind<Artifact, unknown>, artifact);
+export const handlerOf = (artifact: Artifact): ArtifactHandler =>
+  createHandler(kinds[artifact.kind] as unknown as ArtifactKind<Artifact, unknown>, artifact);
 
-export const titleOf = (artifact: Artifact): string => handlerOf(artifact).title;
+export const artifactTitle = (artifact: Artifact): string => handlerOf(artifact).title;

@@ -2,9 +2,9 @@ import { join } from 'node:path';
 import { privateMode } from '#pki';
 import { type Kit, kitEnvironment, kitReadme, markdownCode } from '#templates';
 import type { PlanPermission } from '../plan/permissions.js';
-import { clientUrl, type Plan, root, type User } from '../plan/plan.js';
+import { clientUrl, type Plan, rootUserAndRole, type User } from '../plan/plan.js';
 import { kitFiles, kitFolder } from '../workspace/layout.js';
-import { privateFolder } from './artifact.js';
+import { privateFolderMode } from './artifact.js';
 import type { Artifact } from './kinds.js';
 
 // The client kit of a user: a folder with certificate, key, CA certificate, settings and README.
@@ -39,7 +39,7 @@ function kitOf(plan: Plan, user: User, dir: string): Kit {
   const permissions = plan.access.roles
     .filter(({ name }) => user.roles.includes(name))
     .flatMap((role) => role.permissions);
-  const isRoot = user.roles.includes(root);
+  const isRoot = user.roles.includes(rootUserAndRole);
   const example = isRoot ? undefined : exampleOf(permissions);
   return {
     user: user.name,
@@ -73,7 +73,7 @@ export function kitArtifacts(plan: Plan, user: User, dir: string): Artifact[] {
   const files = kitFiles(user.name);
   const kit = kitOf(plan, user, dir);
   return [
-    { kind: 'folder', path: kitFolder(user.name), mode: privateFolder },
+    { kind: 'folder', path: kitFolder(user.name), mode: privateFolderMode },
     ...(user.password ? [{ kind: 'password', path: files.password, user: user.name } as const] : []),
     { kind: 'trust', path: files.ca },
     certificateOf(plan, user),

@@ -2,8 +2,8 @@ import { join } from 'node:path';
 import { authorityFiles, isRoot, PkiError, pemOf, readBytes, readCertificates } from '#pki';
 import { enginesByName } from '../engine/engines.js';
 import type { EngineName } from '../plan/plan.js';
-import { pkiFolder, revocationListSizeMax } from '../workspace/layout.js';
-import { outgoingFoldersOf, trustedFoldersOf } from '../workspace/rotation-stage.js';
+import { maxCrlBytes, pkiFolder } from '../workspace/layout.js';
+import { outgoingCaFolders, trustedCaFolders } from '../workspace/rotation-stage.js';
 
 // The revocation lists of members. During a rotation, the list of each CA has the revoked serial numbers of all CAs. etcd reads one
 // list and compares only serial numbers (checkCRL in its client/pkg/transport). The included store applies a list only to certificates
@@ -11,7 +11,7 @@ import { outgoingFoldersOf, trustedFoldersOf } from '../workspace/rotation-stage
 
 /** The content of a member's revocation file. @throws PkiError `file-missing`, or another file system error */
 export async function readMemberCrl(dir: string, engine: EngineName): Promise<Buffer> {
-  const outgoing = await outgoingFoldersOf(dir);
+  const outgoing = await outgoingCaFolders(dir);
   const [oldest] = outgoing;
   if (oldest === undefined || !enginesByName[engine].verifiesCrls)
     return readList(join(dir, oldest ?? pkiFolder, authorityFiles.crlDer));
@@ -21,7 +21,7 @@ export async function readMemberCrl(dir: string, engine: EngineName): Promise<Bu
 
 async function readList(path: string): Promise<Buffer> {
   try {
-    return await readBytes(path, revocationListSizeMax);
+    return await readBytes(path, maxCrlBytes);
   } catch (error) {
     if (!(error instanceof PkiError) || error.code !== 'file-missing') throw error;
     const hint = 'quorate cert crl --renew creates it again';
@@ -30,8 +30,8 @@ async function readList(path: string): Promise<Buffer> {
 }
 
 /** The intermediate CAs that sign revocation lists during a rotation, in PEM. At other times a member has the only one in its chain. */
-export async function listSignersOf(dir: string): Promise<string> {
-  const folders = await trustedFoldersOf(dir);
+export async function readCrlSigners(dir: string): Promise<string> {
+  const folders = await trustedCaFolders(dir);
   if (folders.length === 1) return '';
   const chains = folders.map((folder) => readCertificates(join(dir, folder, authorityFiles.certificate)));
   return pemOf((await Promise.all(chains)).flat().filter((certificate) => !isRoot(certificate)));

@@ -1,10 +1,10 @@
 import { dirname, join } from 'node:path';
 import { engineFor } from '../engine/engines.js';
 import { isUnspecified } from '../plan/address.js';
-import { hasHostUpkeep, type Member, type Plan, root, usersOf } from '../plan/plan.js';
+import { hasHostUpkeep, type Member, type Plan, rootUserAndRole, usersOf } from '../plan/plan.js';
 import { runtimeFor } from '../runtime/runtimes.js';
 import { kitFiles, memberFiles, memberFolder, memberTree, upkeepFiles } from '../workspace/layout.js';
-import { privateFolder, publicFolder } from './artifact.js';
+import { privateFolderMode, publicFolderMode } from './artifact.js';
 import { initialAccess } from './kinds/access.js';
 import type { KeyPairArtifact } from './kinds/certificate.js';
 import type { FileArtifact } from './kinds/files.js';
@@ -15,7 +15,7 @@ import type { Artifact } from './kinds.js';
 const alwaysCarried: readonly string[] = ['localhost', '127.0.0.1', '::1'];
 
 /** The subject alternative names of a member's certificates. */
-export function memberNames(plan: Plan, member: Member, profile: 'server' | 'peer'): readonly string[] {
+export function memberAltNames(plan: Plan, member: Member, profile: 'server' | 'peer'): readonly string[] {
   // It connects to its peers from the address on which it listens.
   const listen = member.listen === undefined || isUnspecified(member.listen) ? [] : [member.listen];
   const others = profile === 'server' ? (runtimeFor(plan).otherNames?.(member) ?? []) : [];
@@ -35,14 +35,14 @@ function keyPair(plan: Plan, member: Member, profile: 'server' | 'peer'): KeyPai
     request: {
       profile,
       commonName: member.name,
-      names: memberNames(plan, member, profile),
+      names: memberAltNames(plan, member, profile),
       days: plan.pki.certDays,
     },
   };
 }
 
 /** Tells the certificates of root on different hosts apart, so that each is revoked with its member. */
-export const adminName = (member: string): string => `quorate://host/${member}`;
+export const hostAdminUri = (member: string): string => `quorate://host/${member}`;
 
 function adminKeyPair(plan: Plan, { name }: Member): KeyPairArtifact[] {
   if (!hasHostUpkeep(plan)) return [];
@@ -53,7 +53,7 @@ function adminKeyPair(plan: Plan, { name }: Member): KeyPairArtifact[] {
       keyPath: join(memberFolder(name), upkeepFiles.key),
       title: `certificate of root on the host of ${name}`,
       keyType: plan.pki.keyType,
-      request: { profile: 'client', commonName: root, names: [adminName(name)], days: plan.pki.certDays },
+      request: { profile: 'client', commonName: rootUserAndRole, names: [hostAdminUri(name)], days: plan.pki.certDays },
     },
   ];
 }
@@ -75,7 +75,11 @@ function folders(revocations: string, member: Member, files: readonly FileArtifa
       foldersOf(memberTree(member.name), path),
     ),
   ]);
-  return [...paths].map((path) => ({ kind: 'folder', path, mode: path === keys ? privateFolder : publicFolder }));
+  return [...paths].map((path) => ({
+    kind: 'folder',
+    path,
+    mode: path === keys ? privateFolderMode : publicFolderMode,
+  }));
 }
 
 function accessFiles(plan: Plan, member: Member): Artifact[] {

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { readTextIfPresent, replaceFile } from '#pki';
 import { mapConcurrent } from '../concurrent.js';
-import { type Plan, root } from '../plan/plan.js';
+import { type Plan, rootUserAndRole } from '../plan/plan.js';
 import { kitFiles } from '../workspace/layout.js';
 import { desiredArtifacts } from './desired.js';
 
@@ -14,8 +14,8 @@ interface OfBefore {
 }
 
 /** Undefined if DIR was not moved, or its paths were updated since. */
-export async function filesOfBefore(plan: Plan, dir: string): Promise<OfBefore | undefined> {
-  const { environment, ca } = kitFiles(root);
+export async function filesBeforeDirMove(plan: Plan, dir: string): Promise<OfBefore | undefined> {
+  const { environment, ca } = kitFiles(rootUserAndRole);
   const text = (await readTextIfPresent(join(dir, environment))) ?? '';
   const quoted = text.split("export ETCDCTL_CACERT='")[1]?.split(`/${ca}'\n`)[0];
   const before = quoted?.replaceAll("'\\''", "'");
@@ -32,11 +32,11 @@ export async function filesOfBefore(plan: Plan, dir: string): Promise<OfBefore |
  * Rewrites the settings in DIR that name its absolute path, after DIR was moved. Root's are looked at first: whether all others
  * are up to date follows from them. Missing files are left to `quorate apply`.
  */
-export async function updateOwnPaths(plan: Plan, dir: string): Promise<void> {
+export async function updatePathsAfterDirMove(plan: Plan, dir: string): Promise<void> {
   const files = desiredArtifacts(plan, dir).filter((artifact) => artifact.kind === 'file');
   const outdated = async ({ path, content }: { readonly path: string; readonly content: string }): Promise<boolean> =>
     ![undefined, content].includes(await readTextIfPresent(join(dir, path)));
-  const first = files.find(({ path }) => path === kitFiles(root).environment);
+  const first = files.find(({ path }) => path === kitFiles(rootUserAndRole).environment);
   if (first === undefined || !(await outdated(first))) return;
   await mapConcurrent(files, async (file) => {
     if (await outdated(file)) await replaceFile(join(dir, file.path), file.content, file.mode);

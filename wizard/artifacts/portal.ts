@@ -7,7 +7,7 @@ import { listenAddressOf } from '../plan/portal-listen.js';
 import { commonLayout, hostCrlPath, unprivilegedPortMin } from '../runtime/hosts/layout.js';
 import { runtimeFor } from '../runtime/runtimes.js';
 import { memberTree, portalFiles, portalFolder, providerCaFile } from '../workspace/layout.js';
-import { privateFolder } from './artifact.js';
+import { privateFolderMode } from './artifact.js';
 import type { Artifact } from './kinds.js';
 
 /** What the portal knows of the plan: portal.json. */
@@ -25,7 +25,7 @@ export const readPortalFile = async (folder: string): Promise<PortalFile> =>
   JSON.parse(await readText(join(folder, portalFiles.settings))) as PortalFile;
 
 /** The files with CA certificates that the plan names for OIDC providers. */
-export const providerCas = ({ signIn, jobs = [] }: PortalSettings): readonly string[] => [
+export const oidcCaFiles = ({ signIn, jobs = [] }: PortalSettings): readonly string[] => [
   ...new Set([signIn, ...jobs].flatMap((provider) => provider?.caFile ?? [])),
 ];
 
@@ -46,7 +46,7 @@ export function portalArtifacts(plan: Plan): Artifact[] {
     ...((pki.nameConstraints ?? false) === false ? {} : { nameConstraints: true }),
   };
   return [
-    { kind: 'folder', path: folder, mode: privateFolder },
+    { kind: 'folder', path: folder, mode: privateFolderMode },
     { kind: 'trust', path: at('ca') },
     {
       kind: 'client-authority',
@@ -79,7 +79,7 @@ export function portalArtifacts(plan: Plan): Artifact[] {
     ...(portal.signIn?.secretFile === undefined
       ? []
       : [{ kind: 'copy', path: at('signInSecret'), from: portal.signIn.secretFile, title: 'client secret' } as const]),
-    ...providerCas(portal).map(
+    ...oidcCaFiles(portal).map(
       (from) => ({ kind: 'copy', path: join(folder, providerCaFile(from)), from, title: 'CA of a provider' }) as const,
     ),
     {
@@ -117,7 +117,7 @@ function unitOf(plan: Plan, portal: PortalSettings): Artifact[] {
     files: [
       ...Object.values(files),
       ...(signIn?.secretFile === undefined ? [] : [signInSecret]),
-      ...providerCas(portal).map(providerCaFile),
+      ...oidcCaFiles(portal).map(providerCaFile),
     ],
     lowPort: listenAddressOf(portal).port < unprivilegedPortMin,
   });

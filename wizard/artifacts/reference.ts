@@ -2,12 +2,17 @@ import { hash } from 'node:crypto';
 import { join } from 'node:path';
 import { type AuthorityState, authorityState, modeOf, PkiError, readBytes, readRevocationList } from '#pki';
 import type { EngineName } from '../plan/plan.js';
-import { pkiFolder, revocationFile, revocationListSizeMax } from '../workspace/layout.js';
-import { outgoingFoldersOf, replacesKeys, serverAuthorityOf, trustOf } from '../workspace/rotation-stage.js';
-import { listSignersOf, readMemberCrl } from './member-trust.js';
+import { crlFileName, maxCrlBytes, pkiFolder } from '../workspace/layout.js';
+import {
+  outgoingCaFolders,
+  readTrustBundle,
+  rotationReplacesKeys,
+  serverCaFolder,
+} from '../workspace/rotation-stage.js';
+import { readCrlSigners, readMemberCrl } from './member-trust.js';
 
 /** What artifacts are compared with, beside the plan. */
-export interface Reference {
+export interface PkiState {
   readonly now: Date;
   readonly authority: AuthorityState;
   /** The CA that signs the certificates of members. It differs from `authority` only during a rotation. */
@@ -25,19 +30,19 @@ export interface Reference {
 }
 
 /** Reads the CA of DIR. @throws PkiError for file system errors */
-export async function readReference(dir: string, now: Date): Promise<Reference> {
+export async function readPkiState(dir: string, now: Date): Promise<PkiState> {
   const authority = await authorityState(join(dir, pkiFolder));
   const isWhole = authority.state === 'whole';
-  const servers = await serverAuthorityOf(dir);
-  const folders = [pkiFolder, ...(await outgoingFoldersOf(dir))];
-  const serials = await Promise.all(folders.map((folder) => serialsOn(join(dir, folder, revocationFile))));
+  const servers = await serverCaFolder(dir);
+  const folders = [pkiFolder, ...(await outgoingCaFolders(dir))];
+  const serials = await Promise.all(folders.map((folder) => readCrlSerials(join(dir, folder, crlFileName))));
   return {
     now,
     authority,
     serverAuthority: servers === pkiFolder ? authority : await authorityState(join(dir, servers)),
-    replacesKeys: await replacesKeys(dir),
-    trust: isWhole ? await trustOf(dir) : undefined,
-    listSigners: isWhole ? await listSignersOf(dir) : '',
+    replacesKeys: await rotationReplacesKeys(dir),
+    trust: isWhole ? await readTrustBundle(dir) : undefined,
+    listSigners: isWhole ? await readCrlSigners(dir) : '',
     crl: { etcd: await crlDigest(dir, 'etcd'), included: await crlDigest(dir, 'included') },
     revokedSerials: new Set(serials.flatMap((each) => [...each])),
   };
@@ -53,10 +58,10 @@ const crlDigest = (dir: string, engine: EngineName): Promise<string | undefined>
 export const digestOf = (content: Buffer): string => hash('sha256', content);
 
 export const digestIfPresent = async (path: string): Promise<string | undefined> =>
-  (await modeOf(path)) === undefined ? undefined : digestOf(await readBytes(path, revocationListSizeMax));
+  (await modeOf(path)) === undefined ? undefined : digestOf(await readBytes(path, maxCrlBytes));
 
 /** The serial numbers on a revocation list; none if it can't be read, which `cert verify` reports. */
-export async function serialsOn(path: string): Promise<ReadonlySet<string>> {
+export async function readCrlSerials(path: string): Promise<ReadonlySet<string>> {
   const { revoked = [] } = await readRevocationList(path).catch(() => ({ revoked: [] }));
   return new Set(revoked.map(({ serial }) => serial));
 }

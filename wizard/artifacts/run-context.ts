@@ -1,9 +1,9 @@
 import type { Authority } from '#pki';
-import { noPassphrases, openAuthorityOf, type PassphraseSource } from '../workspace/authority.js';
+import { noPassphrases, openDirAuthority, type PassphraseSource } from '../workspace/authority.js';
 import { pkiFolder } from '../workspace/layout.js';
-import { serverAuthorityOf, trustOf } from '../workspace/rotation-stage.js';
+import { readTrustBundle, serverCaFolder } from '../workspace/rotation-stage.js';
 
-export interface RunOptions {
+export interface ArtifactRunOptions {
   /** Absolute. */
   readonly dir: string;
   readonly now: () => Date;
@@ -14,7 +14,7 @@ export interface RunOptions {
 }
 
 /** What the steps of one run share. */
-export class RunContext {
+export class ArtifactRunContext {
   readonly dir: string;
   readonly now: () => Date;
   readonly passwords: ReadonlyMap<string, string>;
@@ -25,7 +25,7 @@ export class RunContext {
   #outgoing: Promise<Authority> | undefined;
   #trust: Promise<string> | undefined;
 
-  constructor({ dir, now, passwords = new Map(), passphrases = noPassphrases }: RunOptions) {
+  constructor({ dir, now, passwords = new Map(), passphrases = noPassphrases }: ArtifactRunOptions) {
     this.dir = dir;
     this.now = now;
     this.passwords = passwords;
@@ -33,22 +33,22 @@ export class RunContext {
   }
 
   /** The CA, which the first call opens, or creates by `open`. */
-  authority(open = (): Promise<Authority> => openAuthorityOf(this)): Promise<Authority> {
+  authority(open = (): Promise<Authority> => openDirAuthority(this)): Promise<Authority> {
     this.#authority ??= open();
     return this.#authority;
   }
 
   /** The CA that signs the certificates of members. It differs from `authority` only during a rotation. */
   async serverAuthority(): Promise<Authority> {
-    const folder = await serverAuthorityOf(this.dir);
+    const folder = await serverCaFolder(this.dir);
     if (folder === pkiFolder) return this.authority();
-    this.#outgoing ??= openAuthorityOf(this, folder);
+    this.#outgoing ??= openDirAuthority(this, folder);
     return this.#outgoing;
   }
 
   /** The trusted root certificates in PEM. Only asked for once the CA exists. */
   trust(): Promise<string> {
-    this.#trust ??= trustOf(this.dir);
+    this.#trust ??= readTrustBundle(this.dir);
     return this.#trust;
   }
 

@@ -1,10 +1,10 @@
 import { join } from 'node:path';
-import { isTaken, listFolder } from '#pki';
+import { listFolder, pathExists } from '#pki';
 import { mapConcurrent } from '../concurrent.js';
 import { type Member, type Plan, usersOf } from '../plan/plan.js';
-import { engines, runModes } from '../plan/values.js';
-import { pidOf } from '../runtime/local/pid-files.js';
-import { printable } from '../shown.js';
+import { engineNames, runModes } from '../plan/values.js';
+import { readMemberPid } from '../runtime/local/pid-files.js';
+import { quoteIfNeeded } from '../shown.js';
 import {
   kitFiles,
   kitFolder,
@@ -29,7 +29,11 @@ interface Candidate extends Omit<SurplusArtifact, 'kind'> {
  * Finds files in DIR that only an earlier plan needed: client kits, members' trees, and files for another engine or run mode. Leaves
  * out members that still run here, and files that quorate did not create.
  */
-export async function surplusOf(plan: Plan, dir: string, desired: readonly Artifact[]): Promise<SurplusArtifact[]> {
+export async function findSurplusArtifacts(
+  plan: Plan,
+  dir: string,
+  desired: readonly Artifact[],
+): Promise<SurplusArtifact[]> {
   const wanted = new Set(desired.map(({ path }) => path));
   const candidates = [
     ...(await kitsOfOthers(plan, dir)),
@@ -38,7 +42,7 @@ export async function surplusOf(plan: Plan, dir: string, desired: readonly Artif
     ...plan.members.flatMap((member) => otherwiseNeeded(plan, member, dir)),
   ].filter(({ path }) => !wanted.has(path));
   const found = await mapConcurrent(candidates, async ({ mark, ...surplus }): Promise<SurplusArtifact[]> => {
-    return (await isTaken(join(dir, mark ?? surplus.path))) ? [{ kind: 'surplus', ...surplus }] : [];
+    return (await pathExists(join(dir, mark ?? surplus.path))) ? [{ kind: 'surplus', ...surplus }] : [];
   });
   return found.flat();
 }
@@ -47,7 +51,7 @@ async function kitsOfOthers(plan: Plan, dir: string): Promise<Candidate[]> {
   const known = new Set(usersOf(plan).map(({ name }) => name));
   const names = (await listFolder(join(dir, kitsFolder))).filter((name) => !known.has(name));
   return names.map((name) => ({
-    ...{ path: kitFolder(name), mark: kitFiles(name).certificate, title: `client kit of ${printable(name)}` },
+    ...{ path: kitFolder(name), mark: kitFiles(name).certificate, title: `client kit of ${quoteIfNeeded(name)}` },
     because: 'not in the plan',
   }));
 }
@@ -56,8 +60,8 @@ async function treesOfOthers(plan: Plan, dir: string): Promise<Candidate[]> {
   const known = new Set(plan.members.map(({ name }) => name));
   const names = (await listFolder(join(dir, membersFolder))).filter((name) => !known.has(name));
   const trees = await mapConcurrent(names, async (name) => {
-    if ((await pidOf(dir, name)) !== undefined) return [];
-    const title = `files of member ${printable(name)}`;
+    if ((await readMemberPid(dir, name)) !== undefined) return [];
+    const title = `files of member ${quoteIfNeeded(name)}`;
     return [{ path: memberTree(name), mark: memberFolder(name), title, because: 'not in the plan' }];
   });
   return trees.flat();
@@ -74,7 +78,7 @@ const portalsElsewhere = (plan: Plan): Candidate[] =>
 function otherwiseNeeded(plan: Plan, member: Member, dir: string): Candidate[] {
   const { instance, ...withoutInstance } = plan.cluster;
   const clusters = instance === undefined ? [plan.cluster] : [plan.cluster, withoutInstance];
-  const variants = engines.flatMap((engine) =>
+  const variants = engineNames.flatMap((engine) =>
     runModes.flatMap((run) =>
       clusters.map((cluster) => ({
         ...plan,

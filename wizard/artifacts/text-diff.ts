@@ -1,6 +1,6 @@
 import { structuredPatch } from 'diff';
-import { cached } from '../cached.js';
-import { visible } from '../shown.js';
+import { memoizeRecent } from '../cached.js';
+import { escapeInvisible } from '../shown.js';
 
 const contextLines = 1;
 /** Texts that differ more than this get no diff. */
@@ -17,12 +17,12 @@ const withoutSecrets = (text: string): string =>
 /**
  * A unified diff without its header. Empty if only secrets differ, or if there are too many differences.
  */
-export const textDiff = cached((before: string, after: string): readonly string[] => {
+export const textDiff = memoizeRecent((before: string, after: string): readonly string[] => {
   const patch = structuredPatch('', '', withoutSecrets(before), withoutSecrets(after), '', '', {
     ...{ context: contextLines, maxEditLength: editsMax },
   });
   return (patch?.hunks ?? []).flatMap(({ oldStart, oldLines, newStart, newLines, lines }) => [
     `@@ -${oldStart},${oldLines} +${newStart},${newLines} @@`,
-    ...lines.map(visible),
+    ...lines.map(escapeInvisible),
   ]);
 });

@@ -5,20 +5,20 @@ import {
   authorityState,
   changePassphrase,
   createAuthority,
+  createAuthorityCsr,
   importAuthority,
   installAuthority,
-  isTaken,
   openAuthority,
   PkiError,
-  requestAuthority,
+  pathExists,
 } from '#pki';
-import { authorityOf } from '../artifacts/desired.js';
+import { authorityArtifact } from '../artifacts/desired.js';
 import type { Plan } from '../plan/plan.js';
 import type { Session } from '../session.js';
 import { protectFromGit } from '../workspace/gitignore.js';
 import { issuedFolder, pkiFolder } from '../workspace/layout.js';
 import { withLock } from '../workspace/lock.js';
-import { authorityFoldersOf } from '../workspace/rotation-stage.js';
+import { listCaFolders } from '../workspace/rotation-stage.js';
 
 type CaSession = Pick<Session, 'dir' | 'signal' | 'now' | 'passphrases'>;
 type ForeignCa = Omit<Parameters<typeof importAuthority>[0], 'folder' | 'now'>;
@@ -37,22 +37,22 @@ export const importCa = (session: CaSession, ca: ForeignCa): Promise<readonly st
 export const ensureCa = (session: CaSession, plan: Plan): Promise<boolean> =>
   changeCa(session, async (folder) => {
     // Certificates without their CA mean that it was lost, which opening it reports.
-    if ((await authorityState(folder)).state !== 'absent' || (await isTaken(join(session.dir, issuedFolder('')))))
+    if ((await authorityState(folder)).state !== 'absent' || (await pathExists(join(session.dir, issuedFolder('')))))
       return false;
-    const { commonName, keyType, days } = authorityOf(plan);
+    const { commonName, keyType, days } = authorityArtifact(plan);
     const passphrase = await session.passphrases.forNew();
     await (await createAuthority({ folder, commonName, keyType, days, passphrase, now: session.now() })).close();
     return true;
   });
 
 /** Creates a key and a CSR for an offline root to sign, unless they exist. */
-export const requestCa = (session: CaSession, plan: Plan): Promise<void> =>
+export const createCaCsr = (session: CaSession, plan: Plan): Promise<void> =>
   changeCa(session, async (folder) => {
     if ((await authorityState(folder)).state === 'waiting') return;
-    const { key, commonName, keyType, permitted } = authorityOf(plan);
+    const { key, commonName, keyType, permitted } = authorityArtifact(plan);
     const order = { folder, commonName, keyType, permitted };
-    if (key === undefined) await requestAuthority({ ...order, passphrase: await session.passphrases.forNew() });
-    else await session.passphrases.open((pin) => requestAuthority({ ...order, token: { uri: key, pin } }));
+    if (key === undefined) await createAuthorityCsr({ ...order, passphrase: await session.passphrases.forNew() });
+    else await session.passphrases.open((pin) => createAuthorityCsr({ ...order, token: { uri: key, pin } }));
   });
 
 /** Installs the certificate that the offline root signed. @returns notes about its limits */
@@ -69,7 +69,7 @@ export const installCa = (session: CaSession, certificates: ForeignCa['certifica
  */
 export const changeCaPassphrase = (session: CaSession, next: string | undefined): Promise<void> =>
   changeCa(session, async (folder) => {
-    const [, ...others] = await authorityFoldersOf(session.dir);
+    const [, ...others] = await listCaFolders(session.dir);
     await session.passphrases.open(async (current) => {
       await (await openAuthority(folder, current)).close();
       // The signing CA last: after an interruption the same command, with the same passphrases, continues.

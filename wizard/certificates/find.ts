@@ -2,7 +2,7 @@ import { type Ledger, type LedgerEntry, type LedgerQuery, parseSerial, stateOf }
 import { WizardError } from '../errors.js';
 
 /** The matching entries of one ledger after the other. Certificates of the portal may be in several, and are returned once. */
-export function* selectIn(ledgers: readonly Ledger[], query: LedgerQuery): Generator<LedgerEntry> {
+export function* selectFromLedgers(ledgers: readonly Ledger[], query: LedgerQuery): Generator<LedgerEntry> {
   for (const [position, ledger] of ledgers.entries()) {
     const earlier = ledgers.slice(0, position);
     for (const entry of ledger.select(query))
@@ -11,18 +11,18 @@ export function* selectIn(ledgers: readonly Ledger[], query: LedgerQuery): Gener
 }
 
 /** The certificate with this serial number in PEM, if a ledger has a copy. */
-export const certificateIn = (ledgers: readonly Ledger[], serial: string): string | undefined =>
+export const findCertificatePem = (ledgers: readonly Ledger[], serial: string): string | undefined =>
   ledgers.map((ledger) => ledger.certificateOf(serial)).find(Boolean);
 
 /**
  * Finds the certificate with a serial number, in any notation, or else all valid certificates with a name, or else its latest one.
  * @throws WizardError `no-such-certificate`
  */
-export function findEntries(ledgers: readonly Ledger[], wanted: string, now: Date): readonly LedgerEntry[] {
+export function findLedgerEntries(ledgers: readonly Ledger[], wanted: string, now: Date): readonly LedgerEntry[] {
   const serial = parseSerial(wanted);
   const exact = serial === undefined ? undefined : ledgers.map((ledger) => ledger.find(serial)).find(Boolean);
   if (exact !== undefined) return [exact];
-  const named = [...selectIn(ledgers, { now, subject: wanted, order: 'issue', reverse: true })];
+  const named = [...selectFromLedgers(ledgers, { now, subject: wanted, order: 'issue', reverse: true })];
   const valid = named.filter((entry) => stateOf(entry, now) === 'issued');
   if (named.length > 0) return valid.length > 0 ? valid : named.slice(0, 1);
   throw noSuchCertificate(ledgers, wanted, serial);
@@ -39,4 +39,5 @@ function noSuchCertificate(ledgers: readonly Ledger[], wanted: string, serial: s
 }
 
 /** The common name, or the first other name of a certificate without one. */
-export const nameOf = ({ subject, names }: LedgerEntry): string => (subject === '' ? (names[0] ?? '-') : subject);
+export const ledgerEntryName = ({ subject, names }: LedgerEntry): string =>
+  subject === '' ? (names[0] ?? '-') : subject;

@@ -1,15 +1,15 @@
 // The certificates in use that Quorate can't renew by rewriting a file in DIR.
 
 import { join } from 'node:path';
-import { type Certificate, parseServed, readCertificate, renewalTime } from '#pki';
-import { shellArgument } from '#templates';
-import { waitsForCa } from '../artifacts/missing-ca.js';
+import { type Certificate, parseServedChain, readCertificate, renewalTime } from '#pki';
+import { quoteShellIfNeeded } from '#templates';
+import { needsCaImport } from '../artifacts/missing-ca.js';
 import { mapConcurrent } from '../concurrent.js';
 import type { Member, Plan } from '../plan/plan.js';
 import { runtimeFor } from '../runtime/runtimes.js';
 import { tlsHandshake } from '../store/handshake.js';
 import { adminFiles } from '../workspace/admin-files.js';
-import { byHand, copiesInUse } from '../workspace/control-plane.js';
+import { controlPlaneCopiesInUse, manualCopyHost } from '../workspace/control-plane.js';
 import { endpointText } from './verify/live.js';
 
 export interface CertificateInUse {
@@ -26,11 +26,15 @@ export interface CertificateInUse {
   readonly hint: string;
 }
 
-export const isDue = ({ certificate }: CertificateInUse, now: Date): boolean =>
+export const isDueForRenewal = ({ certificate }: CertificateInUse, now: Date): boolean =>
   certificate !== undefined && now >= renewalTime(certificate);
 
 /** What a member presents at its client and peer ports. */
-export const servedBy = (member: Member, hint: string, signal: AbortSignal): Promise<CertificateInUse[]> =>
+export const fetchServedCertificates = (
+  member: Member,
+  hint: string,
+  signal: AbortSignal,
+): Promise<CertificateInUse[]> =>
   mapConcurrent(
     [
       ['server', member.clientPort],
@@ -40,20 +44,20 @@ export const servedBy = (member: Member, hint: string, signal: AbortSignal): Pro
       const endpoint = { host: member.host, port };
       const where = endpointText(endpoint);
       const chain = (await tlsHandshake({ endpoint, signal })).chain.map(({ raw }) => raw);
-      const certificate = chain.length === 0 ? undefined : parseServed(chain, where)[0];
+      const certificate = chain.length === 0 ? undefined : parseServedChain(chain, where)[0];
       return { kind: 'served', name: `${member.name}/${use}`, member, where, certificate, hint };
     },
   );
 
 /** The copies of the API server's certificate. */
 export async function controlPlaneCertificates(plan: Plan, dir: string): Promise<CertificateInUse[]> {
-  const hint = `quorate cert renew && quorate kubeadm --dir ${shellArgument(dir)}`;
-  return (await copiesInUse(plan, dir)).map(([host, { serial, notBefore, notAfter }]) => ({
+  const hint = `quorate cert renew && quorate kubeadm --dir ${quoteShellIfNeeded(dir)}`;
+  return (await controlPlaneCopiesInUse(plan, dir)).map(([host, { serial, notBefore, notAfter }]) => ({
     kind: 'control plane',
-    name: host === byHand ? 'API server' : `API server on ${host}`,
-    where: host === byHand ? 'the copy of kubeadm/ that was handed out' : host,
+    name: host === manualCopyHost ? 'API server' : `API server on ${host}`,
+    where: host === manualCopyHost ? 'the copy of kubeadm/ that was handed out' : host,
     certificate: { serial, notBefore: new Date(notBefore), notAfter: new Date(notAfter) },
-    hint: host === byHand ? `${hint}, and copy the files as it says` : `${hint} --yes`,
+    hint: host === manualCopyHost ? `${hint}, and copy the files as it says` : `${hint} --yes`,
   }));
 }
 
@@ -64,12 +68,12 @@ export async function certificatesInUse(
   signal: AbortSignal,
 ): Promise<readonly CertificateInUse[]> {
   const runtime = runtimeFor(plan);
-  const [foreign, lacksCa] = [await runtime.foreignMembers(dir), await waitsForCa(plan, dir)];
+  const [foreign, lacksCa] = [await runtime.foreignMembers(dir), await needsCaImport(plan, dir)];
   const ownWay = runtime.kubeadmPki === undefined ? runtime.texts.deliver(dir, '') : 'quorate cert renew --yes';
   const hint = lacksCa || ownWay === undefined ? 'renew it with the tool that issued it' : ownWay;
   const served = await mapConcurrent(
     plan.members.filter(({ name }) => foreign.includes(name)),
-    (member) => servedBy(member, hint, signal),
+    (member) => fetchServedCertificates(member, hint, signal),
   );
   const found = [...served.flat(), ...(await controlPlaneCertificates(plan, dir))];
   if (!lacksCa) return found;

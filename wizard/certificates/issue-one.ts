@@ -5,20 +5,20 @@ import {
   type Certified,
   checkName,
   type Issued,
-  isTaken,
   type KeyType,
   PkiError,
   type ProfileChoice,
+  pathExists,
   writeNewCertificate,
 } from '#pki';
 import type { Finding } from '../finding.js';
-import { skeleton } from '../plan/look-alikes.js';
+import { confusableSkeleton } from '../plan/look-alikes.js';
 import { type Plan, usersOf } from '../plan/plan.js';
 import { userNameRule } from '../plan/rules.js';
-import { quoted } from '../shown.js';
+import { quoteValue } from '../shown.js';
 
 /** A certificate to issue. */
-export interface SingleRequest {
+export interface AdHocIssueRequest {
   readonly profile: ProfileChoice;
   readonly commonName: string;
   readonly organization?: string;
@@ -34,7 +34,7 @@ export interface SingleRequest {
 
 interface IssueOneOptions {
   readonly authority: Authority;
-  readonly request: SingleRequest;
+  readonly request: AdHocIssueRequest;
   /** A certificate signing request, instead of a new key. */
   readonly csr?: CertificateRequest | undefined;
   /** Absolute. */
@@ -55,7 +55,13 @@ interface IssuedOne {
  *
  * @throws PkiError `file-exists`, `request-unreadable`, `request-refused` with all reasons, or a file system error
  */
-export async function issueOne({ authority, request, csr, folder, now }: IssueOneOptions): Promise<IssuedOne> {
+export async function issueAdHocCertificate({
+  authority,
+  request,
+  csr,
+  folder,
+  now,
+}: IssueOneOptions): Promise<IssuedOne> {
   const certificatePath = join(folder, `${request.fileName}.crt`);
   if (csr !== undefined) {
     await refuseTaken(certificatePath);
@@ -72,7 +78,7 @@ export async function issueOne({ authority, request, csr, folder, now }: IssueOn
 
 async function refuseTaken(...paths: readonly string[]): Promise<void> {
   for (const path of paths) {
-    if (!(await isTaken(path))) continue;
+    if (!(await pathExists(path))) continue;
     const hint = 'move it away, or choose another folder with --out';
     throw new PkiError('file-exists', `${path} already exists`, { path, hint });
   }
@@ -81,7 +87,7 @@ async function refuseTaken(...paths: readonly string[]): Promise<void> {
 /**
  * Who a certificate is for: a member, whose name clients verify; a user, who signs in with it; or none of them, if it has no common name.
  */
-export type Holder = 'member' | 'user' | 'none';
+export type CertificateHolder = 'member' | 'user' | 'none';
 
 function hostNameRule(name: string): Finding | undefined {
   const hint = 'use the host name or IP address that clients connect to';
@@ -89,22 +95,24 @@ function hostNameRule(name: string): Finding | undefined {
   const verdict = checkName(name);
   if (verdict.accepted && ['dns', 'ip'].includes(verdict.name.kind)) return undefined;
   const reasons = verdict.accepted ? '' : `: ${verdict.reasons.join(', ')}`;
-  return { what: `${quoted(name)} is not a host name or IP address${reasons}`, hint };
+  return { what: `${quoteValue(name)} is not a host name or IP address${reasons}`, hint };
 }
 
 /**
  * Refuses names that are too similar to another user's or member's. With auth enabled, members' and users' certificates both sign in
  * as the user with their common name.
  */
-export function nameFinding(holder: Holder, name: string, plan: Plan): Finding | undefined {
+export function checkHolderName(holder: CertificateHolder, name: string, plan: Plan): Finding | undefined {
   const rule = holder === 'user' ? userNameRule : hostNameRule;
   const finding = rule(name);
   if (finding !== undefined || holder === 'none') return finding;
   const users = usersOf(plan).map((user) => ({ name: user.name, what: 'user' }));
   const members = plan.members.map((member) => ({ name: member.name, what: 'member' }));
   const [own, others] = holder === 'user' ? [users, members] : [members, users];
-  const key = skeleton(name);
-  const taken = [...own.filter((each) => each.name !== name), ...others].find((each) => skeleton(each.name) === key);
+  const key = confusableSkeleton(name);
+  const taken = [...own.filter((each) => each.name !== name), ...others].find(
+    (each) => confusableSkeleton(each.name) === key,
+  );
   if (taken === undefined) return undefined;
   const what = `the name ${JSON.stringify(name)} is too similar to the ${taken.what} ${taken.name}`;
   return { what, hint: 'choose another name' };

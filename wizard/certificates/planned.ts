@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import type { BundlePaths } from '#pki';
-import { hasHostUpkeep, kitUsersOf, type Plan, root } from '../plan/plan.js';
+import { hasHostUpkeep, kitUsersOf, type Plan, rootUserAndRole } from '../plan/plan.js';
 import { runtimeFor } from '../runtime/runtimes.js';
 import { kitFiles, memberFiles, memberFolder, upkeepFiles } from '../workspace/layout.js';
 
@@ -34,7 +34,7 @@ export function plannedCertificates(plan: Plan, dir: string, users = kitUsersOf(
     const [certificate = '', key, ca = ''] = [upkeepFiles.certificate, upkeepFiles.key, memberFiles.ca].map((file) =>
       join(dir, memberFolder(name), file),
     );
-    return { certificate, key, ca, name: `${name}/admin`, use: 'client', commonName: root } as const;
+    return { certificate, key, ca, name: `${name}/admin`, use: 'client', commonName: rootUserAndRole } as const;
   });
   return [...ofMembers, ...ofHosts, ...ofUsers];
 }

@@ -9,20 +9,20 @@ import { WizardError } from '../errors.js';
 import type { Finding } from '../finding.js';
 import type { Plan } from '../plan/plan.js';
 import { runtimeFor } from '../runtime/runtimes.js';
-import { type Opener, openAuthorityOf } from '../workspace/authority.js';
+import { type AuthorityContext, openDirAuthority } from '../workspace/authority.js';
 import { withLock } from '../workspace/lock.js';
-import { authorityFoldersOf, finishCaSwap } from '../workspace/rotation-stage.js';
-import { certificateIn, findEntries, selectIn } from './find.js';
+import { finishCaSwap, listCaFolders } from '../workspace/rotation-stage.js';
+import { findCertificatePem, findLedgerEntries, selectFromLedgers } from './find.js';
 
 /** A member's copy of the revocation list. */
-export interface RevocationCopy {
+export interface MemberCrlCopy {
   readonly member: string;
   /** Relative to DIR. */
   readonly path: string;
   readonly state: 'current' | 'outdated' | 'missing';
 }
 
-export async function inspectCopies(plan: Plan, dir: string): Promise<readonly RevocationCopy[]> {
+export async function inspectCrlCopies(plan: Plan, dir: string): Promise<readonly MemberCrlCopy[]> {
   if (!runtimeFor(plan).hasMemberFiles) return [];
   const current = digestOf(await readMemberCrl(dir, plan.cluster.engine));
   return Promise.all(
@@ -36,13 +36,13 @@ export async function inspectCopies(plan: Plan, dir: string): Promise<readonly R
 }
 
 /** Updates every member's copy. @returns those that were outdated */
-export async function deliver(plan: Plan, dir: string): Promise<readonly RevocationCopy[]> {
-  const stale = (await inspectCopies(plan, dir)).filter(({ state }) => state !== 'current');
+export async function distributeCrl(plan: Plan, dir: string): Promise<readonly MemberCrlCopy[]> {
+  const stale = (await inspectCrlCopies(plan, dir)).filter(({ state }) => state !== 'current');
   for (const { path } of stale) await copyCrl(dir, path, plan.cluster.engine);
   return stale;
 }
 
-interface ListJob extends Opener {
+interface ListJob extends AuthorityContext {
   readonly plan: Plan;
   readonly now: Date;
   /** Validity of this and later lists. */
@@ -55,7 +55,7 @@ interface ListOutcome<Result> {
   /** Entries on the new list; undefined if no new one was needed. */
   readonly listed: number | undefined;
   /** The members' copies that were updated. */
-  readonly delivered: readonly RevocationCopy[];
+  readonly delivered: readonly MemberCrlCopy[];
 }
 
 /**
@@ -72,21 +72,21 @@ export async function updateCrl<Result>(
   const { dir, plan } = job;
   return withLock(dir, {}, async () => {
     const changed = await changeLedgers(job, change, always);
-    return { ...changed, delivered: await deliver(plan, dir) };
+    return { ...changed, delivered: await distributeCrl(plan, dir) };
   });
 }
 
 /** The newly revoked serial numbers. */
-export interface Revoked extends ListOutcome<readonly string[]> {
+export interface RevocationResult extends ListOutcome<readonly string[]> {
   /** Always empty: revocations take effect at once. Kept for the JSON field `refusedLater`. */
   readonly later: readonly string[];
 }
 
 /** Revokes the certificates that `choose` finds in the ledger of any trusted CA. @throws like `updateCrl` */
-export async function revokeEverywhere(
+export async function revokeInAllCas(
   job: ListJob,
   choose: (ledger: Ledger) => readonly LedgerEntry[],
-): Promise<Revoked> {
+): Promise<RevocationResult> {
   const revoke = ({ ledger }: Authority, ledgers: readonly Ledger[]): Promise<readonly string[]> => {
     const serials = new Set(ledgers.flatMap((each) => choose(each)).map(({ serial }) => serial));
     return ledger.revoke([...serials], 'cessation-of-operation', job.now);
@@ -95,7 +95,7 @@ export async function revokeEverywhere(
 }
 
 /** Copies revocations between the CAs of a rotation, without updating the members' files. Needs DIR's lock. */
-export async function shareRevocations(job: ListJob, always: boolean): Promise<void> {
+export async function syncRevocationsBetweenCas(job: ListJob, always: boolean): Promise<void> {
   await changeLedgers(job, async () => undefined, always);
 }
 
@@ -112,8 +112,8 @@ async function changeLedgers<Result>(
   await finishCaSwap(job.dir);
   const opened: Opened[] = [];
   try {
-    for (const folder of await authorityFoldersOf(job.dir))
-      opened.push({ folder, authority: await openAuthorityOf(job, folder) });
+    for (const folder of await listCaFolders(job.dir))
+      opened.push({ folder, authority: await openDirAuthority(job, folder) });
     const [signing] = opened;
     assert(signing);
     const ledgers = opened.map(({ authority }) => authority.ledger);
@@ -145,20 +145,24 @@ async function renewLists(job: ListJob, opened: readonly Opened[], always: boole
 
 /** Whether it is the portal's CA, which is below the one of DIR. */
 function isForClients(ledgers: readonly Ledger[], serial: string): boolean {
-  const pem = certificateIn(ledgers, serial);
+  const pem = findCertificatePem(ledgers, serial);
   return pem !== undefined && (new X509Certificate(pem).keyUsage ?? []).length > 0;
 }
 
 /** The valid certificates that another CA of a rotation has issued for the same key. They give the same access. */
-export function counterpartsOf(ledgers: readonly Ledger[], entry: LedgerEntry, now: Date): readonly LedgerEntry[] {
+export function findSameKeyCertificates(
+  ledgers: readonly Ledger[],
+  entry: LedgerEntry,
+  now: Date,
+): readonly LedgerEntry[] {
   const keyOf = ({ serial }: LedgerEntry) => {
-    const pem = certificateIn(ledgers, serial);
+    const pem = findCertificatePem(ledgers, serial);
     return pem === undefined ? undefined : new X509Certificate(pem).publicKey;
   };
   const others = ledgers.filter((ledger) => ledger.find(entry.serial) === undefined);
   const key = others.length === 0 ? undefined : keyOf(entry);
   if (key === undefined) return [];
-  return [...selectIn(others, { now, subject: entry.subject })].filter(
+  return [...selectFromLedgers(others, { now, subject: entry.subject })].filter(
     (other) => stateOf(other, now) === 'issued' && keyOf(other)?.equals(key) === true,
   );
 }
@@ -167,7 +171,7 @@ export function counterpartsOf(ledgers: readonly Ledger[], entry: LedgerEntry, n
  * Finds the certificates to revoke, without duplicates; includes those that are already revoked.
  * @throws WizardError `no-such-certificate`, `not-revocable`, with all mistakes
  */
-export function chooseEntries(
+export function selectLedgerEntries(
   ledgers: readonly Ledger[],
   wanted: readonly string[],
   now: Date,
@@ -176,7 +180,7 @@ export function chooseEntries(
   const wrong: (Finding & { readonly code: 'no-such-certificate' | 'not-revocable' })[] = [];
   for (const each of wanted) {
     try {
-      for (const entry of findEntries(ledgers, each, now)) chosen.set(entry.serial, entry);
+      for (const entry of findLedgerEntries(ledgers, each, now)) chosen.set(entry.serial, entry);
     } catch (error) {
       if (!(error instanceof WizardError) || error.hint === undefined) throw error;
       wrong.push({ code: 'no-such-certificate', what: error.message, hint: error.hint });

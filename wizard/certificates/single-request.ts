@@ -6,19 +6,19 @@ import {
   type Profile,
   type ProfileChoice,
   peerName,
-  profileOf,
+  resolveProfile,
 } from '#pki';
-import { memberNames } from '../artifacts/members.js';
+import { memberAltNames } from '../artifacts/members.js';
 import type { Finding } from '../finding.js';
 import { hasCluster, type Plan, usersOf } from '../plan/plan.js';
 import { findProfile, profileNames } from '../plan/profiles.js';
-import { noSuch, numberFinding, usageOf } from '../usage.js';
-import type { SingleRequest } from './issue-one.js';
-import { type Holder, nameFinding } from './issue-one.js';
-import { fileNameOf, parseNames } from './typed-names.js';
+import { unknownChoiceFinding, usageErrorFromFindings, validateNumberFlag } from '../usage.js';
+import type { AdHocIssueRequest } from './issue-one.js';
+import { type CertificateHolder, checkHolderName } from './issue-one.js';
+import { parseAltNames, toSafeFileName } from './typed-names.js';
 
 /** What a person asks for, unchecked. */
-export interface Asked {
+export interface IssueArguments {
   readonly profile: string;
   readonly name?: string | undefined;
   /** Additional DNS names and addresses. */
@@ -35,29 +35,32 @@ const help = 'quorate cert issue --help has examples';
 const commonNameLengthMax = 64;
 
 /** Checks what is asked for by the plan and the profile. @throws WizardError `usage` with all mistakes */
-export function parseSingleRequest(asked: Asked, plan: Plan): SingleRequest {
+export function parseIssueArguments(asked: IssueArguments, plan: Plan): AdHocIssueRequest {
   const found = findProfile(plan, asked.profile);
-  const profile = found && profileOf(found.choice);
+  const profile = found && resolveProfile(found.choice);
   const holder = profile === undefined ? 'none' : holderOf(profile);
   const allowsUris = profile?.nameKinds.includes('uri') === true;
   const typed = asked.name ?? profile?.commonNameDefault ?? '';
-  const [name = '', ...more] = holder === 'user' ? [typed] : parseNames([typed], false);
-  const names = [...more, ...parseNames(asked.names ?? [], allowsUris)];
+  const [name = '', ...more] = holder === 'user' ? [typed] : parseAltNames([typed], false);
+  const names = [...more, ...parseAltNames(asked.names ?? [], allowsUris)];
   const mistakes = [
-    found === undefined ? noSuch('profile', asked.profile, profileNames(plan)) : nameFinding(holder, name, plan),
+    found === undefined
+      ? unknownChoiceFinding('profile', asked.profile, profileNames(plan))
+      : checkHolderName(holder, name, plan),
     ...keyFindings(asked),
-    numberFinding('--days', asked.days, 1, profile?.daysMax ?? leafDaysMax),
+    validateNumberFlag('--days', asked.days, 1, profile?.daysMax ?? leafDaysMax),
     ...(found === undefined || found.choice === 'peer' ? [] : markFindings([name, ...names])),
   ];
-  if (found === undefined || mistakes.some((mistake) => mistake !== undefined)) throw usageOf(mistakes, help);
+  if (found === undefined || mistakes.some((mistake) => mistake !== undefined))
+    throw usageErrorFromFindings(mistakes, help);
   return complete({ asked: { ...asked, names }, plan, found, name, holder });
 }
 
-const keyFindings = ({ keyType, hasKey }: Asked): readonly (Finding | undefined)[] =>
+const keyFindings = ({ keyType, hasKey }: IssueArguments): readonly (Finding | undefined)[] =>
   keyType === undefined
     ? []
     : [
-        keyTypes.some((type) => type === keyType) ? undefined : noSuch('--key-type', keyType, keyTypes),
+        keyTypes.some((type) => type === keyType) ? undefined : unknownChoiceFinding('--key-type', keyType, keyTypes),
         hasKey === true ? keyIsGiven : undefined,
       ];
 
@@ -76,20 +79,20 @@ const markFindings = (names: readonly string[]): Finding[] =>
     }));
 
 interface Checked {
-  readonly asked: Asked;
+  readonly asked: IssueArguments;
   readonly plan: Plan;
   readonly found: { readonly choice: ProfileChoice; readonly keyType?: KeyType };
   readonly name: string;
-  readonly holder: Holder;
+  readonly holder: CertificateHolder;
 }
 
-function complete({ asked, plan, found, name, holder }: Checked): SingleRequest {
+function complete({ asked, plan, found, name, holder }: Checked): AdHocIssueRequest {
   const { choice } = found;
   const { names = [], days, organization } = asked;
   const member = holder === 'member' ? plan.members.find((each) => each.name === name) : undefined;
   const user = holder === 'user' ? usersOf(plan).find((each) => each.name === name) : undefined;
   const own =
-    member !== undefined && (choice === 'server' || choice === 'peer') ? memberNames(plan, member, choice) : [];
+    member !== undefined && (choice === 'server' || choice === 'peer') ? memberAltNames(plan, member, choice) : [];
   const keyType = keyTypes.find((type) => type === asked.keyType);
   // In `cert issue server lb --san lb.example.org`, a CA with name constraints could not sign the name lb.
   const isLabel =
@@ -100,7 +103,7 @@ function complete({ asked, plan, found, name, holder }: Checked): SingleRequest 
     names: [...own, ...(holder !== 'user' && !isLabel ? [name] : []), ...names],
     days: days === undefined ? daysOf(choice, plan) : Number(days),
     keyType: keyType ?? found.keyType ?? member?.keyType ?? user?.keyType ?? plan.pki.keyType,
-    fileName: holder === 'user' ? name : fileNameOf(name),
+    fileName: holder === 'user' ? name : toSafeFileName(name),
     notes:
       holder === 'user' && user === undefined && choice !== 'metrics-client' && hasCluster(plan)
         ? [unknownUser(name)]
@@ -110,11 +113,11 @@ function complete({ asked, plan, found, name, holder }: Checked): SingleRequest 
 }
 
 /** Servers need a host name; the common name of a client is its user name; without one it belongs to neither. */
-const holderOf = ({ commonName, extendedUsages }: Profile): Holder =>
+const holderOf = ({ commonName, extendedUsages }: Profile): CertificateHolder =>
   commonName === 'absent' ? 'none' : extendedUsages.includes('serverAuth') ? 'member' : 'user';
 
 function daysOf(choice: ProfileChoice, { pki }: Plan): number {
-  const { daysDefault, daysMax } = profileOf(choice);
+  const { daysDefault, daysMax } = resolveProfile(choice);
   return typeof choice === 'string' ? Math.min(pki.certDays, daysMax) : daysDefault;
 }
 

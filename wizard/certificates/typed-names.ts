@@ -8,16 +8,16 @@ const split = (text: string): string[] =>
     .filter((name) => name !== '');
 
 /** `https://[::1]:2379/` -> `::1` */
-export function hostIn(text: string): string {
+export function extractHost(text: string): string {
   const address = text.replace(/^[a-z]+:\/\/([^/]*)\/?$/i, '$1');
   return /^\[(.*)\](?::\d+)?$/.exec(address)?.[1] ?? address.replace(/^([^:]*):\d+$/, '$1');
 }
 
 /** @param allowsUris whether the profile has URIs among its names; otherwise a URL stands for its host */
-export const parseNames = (texts: readonly string[], allowsUris: boolean): string[] =>
+export const parseAltNames = (texts: readonly string[], allowsUris: boolean): string[] =>
   texts
     .flatMap((text) => (text === '' ? [text] : split(text)))
-    .map((name) => (allowsUris && name.includes('://') ? name : hostIn(name)));
+    .map((name) => (allowsUris && name.includes('://') ? name : extractHost(name)));
 
 /** As mkcert names its files. */
-export const fileNameOf = (name: string): string => name.replace('*', '_wildcard').replaceAll(':', '_');
+export const toSafeFileName = (name: string): string => name.replace('*', '_wildcard').replaceAll(':', '_');

@@ -2,10 +2,10 @@ import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { CommanderError, Option, Command as Parser } from 'commander';
 import { type ExitCode, exitCodes, WizardError } from '../errors.js';
-import { nearest } from '../nearest.js';
+import { findClosestMatch } from '../nearest.js';
 import { version } from '../version.js';
 import { pkiFolder, planFile } from '../workspace/layout.js';
-import { commands, etcdctlOnly, groups, otherNames, otherSecondNames } from './commands/catalogue.js';
+import { commandGroups, commandSynonyms, commands, etcdctlOnly, subcommandSynonyms } from './commands/catalogue.js';
 import {
   type CliCommand,
   type Context,
@@ -17,7 +17,7 @@ import {
 import type { Options } from './commands/options.js';
 import { optionEntries } from './commands/options.js';
 import { examplesText, groupByTask, helpFormat } from './help.js';
-import { warnOfNode } from './node-release.js';
+import { warnIfNodeOutdated } from './node-release.js';
 import { Passphrases } from './passphrases.js';
 import type { Terminal } from './terminal.js';
 
@@ -43,8 +43,8 @@ async function contextOf(invocation: Invocation, given: Options): Promise<Contex
   const isInside = !existsSync(defaultDir) && existsSync(planFile) && existsSync(pkiFolder);
   const folder = resolve(dir ?? (environment.QUORATE_DIR || (isInside ? '.' : defaultDir)));
   const run = (words: readonly string[]): Promise<ExitCode> =>
-    runParsed({ ...invocation, args: [...words, ...(dir === undefined ? [] : ['--dir', dir])] });
-  const flag = dir === undefined ? '' : ` --dir ${(await import('#templates')).shellArgument(dir)}`;
+    parseAndRun({ ...invocation, args: [...words, ...(dir === undefined ? [] : ['--dir', dir])] });
+  const flag = dir === undefined ? '' : ` --dir ${(await import('#templates')).quoteShellIfNeeded(dir)}`;
   const confirm = async (question: string): Promise<boolean> =>
     given.yes === true || (terminal.interactive && (await import('./questions/ask.js')).confirm(question));
   const { say, progress } = terminal;
@@ -54,7 +54,8 @@ async function contextOf(invocation: Invocation, given: Options): Promise<Contex
 /** The parser for `cert` in `cert list`, made when it is first needed. */
 function parent(program: Parser, words: readonly string[]): Parser {
   return words.reduce(
-    (at, word) => at.commands.find((known) => known.name() === word) ?? at.command(word).summary(groups[word] ?? ''),
+    (at, word) =>
+      at.commands.find((known) => known.name() === word) ?? at.command(word).summary(commandGroups[word] ?? ''),
     program,
   );
 }
@@ -89,8 +90,8 @@ function addCommand(
     try {
       finish(await runCommand(command, context, all, parser.processedArgs));
     } catch (error) {
-      const { explainedByMembers } = await import('./commands/not-running.js');
-      throw await explainedByMembers(error, context, all);
+      const { addMemberStateToError } = await import('./commands/not-running.js');
+      throw await addMemberStateToError(error, context, all);
     }
   });
 }
@@ -102,7 +103,7 @@ async function runCommand(
   operands: Operands,
 ): Promise<ExitCode> {
   const [work, { runGuarded }] = await Promise.all([command.load(), import('./guard.js')]);
-  if (command.copiesNode) warnOfNode(context.terminal, context.now());
+  if (command.copiesNode) warnIfNodeOutdated(context.terminal, context.now());
   return runGuarded(command, context, given, async () => {
     const code = await work(context, given, operands);
     context.terminal.endProgress();
@@ -148,11 +149,11 @@ function refuseUnknown([first, second]: readonly string[]): void {
     throw new WizardError('usage', `there is no command ${JSON.stringify(first === 'user' ? 'user passwd' : first)}`, {
       hint: 'etcdctl has it, and connects after you load a kit: . DIR/users/root/root.env',
     });
-  if (!known.includes(first)) throw noCommand(first, otherNames[first] ?? nearest(first, known));
+  if (!known.includes(first)) throw noCommand(first, commandSynonyms[first] ?? findClosestMatch(first, known));
   const inGroup = names.flatMap(([group, word]) => (group === first && word !== undefined ? [word] : []));
   if (inGroup.length === 0 || !isWord(second) || [...inGroup, 'help'].includes(second)) return;
-  const other = otherSecondNames[second];
-  const meant = other !== undefined && inGroup.includes(other) ? other : nearest(second, inGroup);
+  const other = subcommandSynonyms[second];
+  const meant = other !== undefined && inGroup.includes(other) ? other : findClosestMatch(second, inGroup);
   throw noCommand(`${first} ${second}`, meant && `${first} ${meant}`, first);
 }
 
@@ -163,7 +164,7 @@ function noCommand(typed: string, meant: string | undefined, group?: string): Wi
 }
 
 /** Runs a command line that is read here. @throws what the command throws */
-export async function runParsed(invocation: Invocation): Promise<ExitCode> {
+export async function parseAndRun(invocation: Invocation): Promise<ExitCode> {
   const { args } = invocation;
   refuseUnknown(args);
   let code: ExitCode = exitCodes.done;

@@ -1,6 +1,6 @@
 import { createReadStream } from 'node:fs';
 import { WizardError } from '../errors.js';
-import { usage } from '../usage.js';
+import { usageError } from '../usage.js';
 
 /** Variables that hold a secret. They are read once and not passed on to other processes. */
 export const passphraseVariable = 'QUORATE_CA_PASSPHRASE';
@@ -26,7 +26,7 @@ const bytesMax = 4096;
  * UTF-8 are refused, because the same text would be another secret. A byte-order mark is skipped.
  * @throws WizardError `usage`
  */
-export async function readDescriptor(
+export async function readSecretFromFd(
   flag: string,
   text: string | undefined,
   what = 'passphrase',
@@ -39,9 +39,9 @@ export async function readDescriptor(
   if (!/^\d{1,6}$/.test(text)) return refuse('not a number');
   const line = await firstLine(Number(text)).catch((cause: Error) => refuse(cause.message, cause));
   if (line.length > bytesMax) return refuse(`the first line is longer than ${bytesMax} bytes`);
-  const { decodeText, isMarkedUtf16 } = await import('#pki');
+  const { decodeText, hasUtf16Bom } = await import('#pki');
   const asUtf8 = 'save the file as UTF-8';
-  if (isMarkedUtf16(line)) return refuse(`the ${what} is encoded in UTF-16`, undefined, asUtf8);
+  if (hasUtf16Bom(line)) return refuse(`the ${what} is encoded in UTF-16`, undefined, asUtf8);
   try {
     return decodeText(line, `the ${what}`).replace(/\r$/, '') || refuse('the first line is empty');
   } catch (cause) {
@@ -65,19 +65,20 @@ async function firstLine(fd: number): Promise<Buffer> {
  * Reads a secret from an environment variable; undefined if it is unset or empty.
  * @throws WizardError `usage` if it is not UTF-8: Node has replaced the invalid bytes
  */
-export function secretOf(
+export function readSecretFromEnv(
   environment: Readonly<Record<string, string | undefined>>,
   variable: string,
 ): string | undefined {
   const secret = environment[variable];
   if (secret?.includes('\ufffd') !== true) return secret || undefined;
-  throw usage(`the value of ${variable} is not valid UTF-8`, 'set it in a UTF-8 locale');
+  throw usageError(`the value of ${variable} is not valid UTF-8`, 'set it in a UTF-8 locale');
 }
 
 /** From a file descriptor, or else from an environment variable. @throws WizardError `usage` */
-export const givenSecret = async (
+export const readSecretFromFdOrEnv = async (
   flag: string,
   descriptor: string | undefined,
   environment: Readonly<Record<string, string | undefined>>,
   variable: string,
-): Promise<string | undefined> => (await readDescriptor(flag, descriptor)) ?? secretOf(environment, variable);
+): Promise<string | undefined> =>
+  (await readSecretFromFd(flag, descriptor)) ?? readSecretFromEnv(environment, variable);

@@ -17,7 +17,7 @@ import { migrateState } from '../workspace/state.js';
 import type { Context, ParsedCommand } from './commands/command.js';
 import { deliverBundles, readBundleState, uploadCertificates } from './commands/hosts.js';
 import type { Options } from './commands/options.js';
-import { secretOf, sudoPasswordVariable } from './given-secrets.js';
+import { readSecretFromEnv, sudoPasswordVariable } from './given-secrets.js';
 
 type Effects = Pick<ParsedCommand, 'name' | 'changesDir' | 'changesCluster' | 'changesLedger' | 'hosts'>;
 
@@ -29,10 +29,10 @@ function poolOptions({ terminal, environment, signal }: Context, { debug }: Opti
     warn: (text) => terminal.warn(text),
     debug: debug === true ? (text) => terminal.say(terminal.paint('dim', `debug: ${text}`)) : undefined,
     async sudoPassword(destination, mayAsk) {
-      password ??= secretOf(environment, sudoPasswordVariable);
+      password ??= readSecretFromEnv(environment, sudoPasswordVariable);
       if (password !== undefined || !mayAsk) return password;
       terminal.endProgress();
-      password = await (await import('./questions/ask.js')).askKnownSecret(
+      password = await (await import('./questions/ask.js')).askExistingSecret(
         `Password for sudo on ${destination} and the other hosts`,
       );
       return password;
@@ -82,8 +82,8 @@ async function fromCurrentDir(
       return hosts === 'none' ? run() : checked.run(true, run);
     });
   if (plan.admins === undefined || hosts === 'none') return guarded();
-  const { withSharedDir, overruleCopies } = await import('../operations/sharing/share.js');
-  if (options.replaceCa) await overruleCopies(dir);
+  const { withSharedDir, supersedeHostDirCopies } = await import('../operations/sharing/share.js');
+  if (options.replaceCa) await supersedeHostDirCopies(dir);
   const sharing = {
     command: command.name,
     isDeployment: hosts === 'deploy',

@@ -1,7 +1,7 @@
 import { type Command, Help, type HelpConfiguration } from 'commander';
 import { helpSections } from './commands/catalogue.js';
 import type { CliCommand } from './commands/command.js';
-import { wrap, wrapCommand } from './wrap.js';
+import { wrapCommand, wrapText } from './wrap.js';
 
 // What --help looks like: no line is wider than the terminal, none is broken within a word.
 
@@ -13,7 +13,7 @@ function formatItem(term: string, termWidth: number, description: string, { help
   const column = termWidth + 4;
   const isBeside = helpWidth - column >= descriptionColumnsMin;
   const margin = ' '.repeat(isBeside ? column : 6);
-  const text = wrap(margin + description, helpWidth);
+  const text = wrapText(margin + description, helpWidth);
   return isBeside ? `  ${term.padEnd(termWidth + 2)}${text.slice(column)}` : `  ${term}\n${text}`;
 }
 
@@ -40,7 +40,7 @@ export function groupByTask(program: Command): void {
 
 export function examplesText({ examples }: CliCommand, columns: number): string {
   const lines = Object.entries(examples).map(
-    ([line, does]) => `  ${wrapCommand(line, columns - 2, '    ')}\n${wrap(`      ${does}`, columns)}`,
+    ([line, does]) => `  ${wrapCommand(line, columns - 2, '    ')}\n${wrapText(`      ${does}`, columns)}`,
   );
   return `\nExamples:\n${lines.join('\n')}`;
 }

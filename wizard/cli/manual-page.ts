@@ -1,5 +1,5 @@
 import { commands } from './commands/catalogue.js';
-import { type CliCommand, globalOptions, type ParsedCommand, type Texts } from './commands/command.js';
+import { type CliCommand, globalOptions, type HelpTexts, type ParsedCommand } from './commands/command.js';
 import { optionEntries } from './commands/options.js';
 
 // quorate(1), from the catalogue of commands; scripts/bundle.mjs writes it.
@@ -16,7 +16,7 @@ const bold = (plain: string): string => `\\fB${text(plain)}\\fR`;
 
 const item = (term: string, description: string): string => `.TP\n${bold(term)}\n${text(description)}`;
 
-const items = (texts: Texts = {}): string[] =>
+const items = (texts: HelpTexts = {}): string[] =>
   Object.entries(texts).map(([term, description]) => item(term, description));
 
 const example = ([line, does]: readonly [string, string]): string => `${text(does)}:\n.PP\n.EX\n    ${text(line)}\n.EE`;
@@ -34,7 +34,7 @@ function section(command: CliCommand): string {
   ].join('\n');
 }
 
-const exitCodes: Texts = {
+const exitCodes: HelpTexts = {
   0: 'done',
   1: 'failed',
   2: 'wrong usage; for some commands also that changes or warnings were found, as their description says',
@@ -42,7 +42,7 @@ const exitCodes: Texts = {
   130: 'cancelled',
 };
 
-const files: Texts = {
+const files: HelpTexts = {
   'DIR/quorate.yaml': 'the plan: members, users, roles',
   'DIR/pki/': 'the CA and its key',
   'DIR/members/NAME/': 'files for the host of a member',

@@ -8,7 +8,7 @@ const releases: readonly (readonly [major: number, end: string])[] = [
 ];
 
 /** What to say of a Node.js that gets no security fixes any more; undefined if it does, or is not known. */
-export function outdatedNode(version: string, now: Date): string | undefined {
+export function nodeEndOfLifeWarning(version: string, now: Date): string | undefined {
   const major = Number(version.split('.')[0]);
   const end = releases.find(([each]) => each === major)?.[1];
   if (end === undefined || now < new Date(end)) return undefined;
@@ -17,7 +17,7 @@ export function outdatedNode(version: string, now: Date): string | undefined {
 }
 
 /** @param now decides which releases are outdated */
-export function warnOfNode(terminal: Terminal, now: Date): void {
-  const said = outdatedNode(process.versions.node, now);
+export function warnIfNodeOutdated(terminal: Terminal, now: Date): void {
+  const said = nodeEndOfLifeWarning(process.versions.node, now);
   if (said !== undefined) terminal.sayOnce(`${terminal.paint('yellow', 'warning:')} ${said}`);
 }

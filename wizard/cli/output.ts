@@ -1,6 +1,6 @@
 import { writeFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
-import { isFolder, isSpecial, replaceFile } from '#pki';
+import { isFolder, isNonRegularFile, replaceFile } from '#pki';
 import { WizardError } from '../errors.js';
 import type { Terminal } from './terminal.js';
 
@@ -15,7 +15,7 @@ export async function writeOutput(terminal: Terminal, file: string, content: str
     return;
   }
   const path = resolve(file);
-  if ((await isSpecial(path)) && !(await isFolder(path))) {
+  if ((await isNonRegularFile(path)) && !(await isFolder(path))) {
     await writeFile(path, content).catch((cause: Error) => {
       const hint = 'name another file, or - for stdout';
       throw new WizardError('files-refused', `cannot write ${path}: ${cause.message}`, { cause, hint });

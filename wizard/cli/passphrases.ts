@@ -1,8 +1,8 @@
 import type { PkiError } from '#pki';
-import { usage } from '../usage.js';
+import { usageError } from '../usage.js';
 import type { PassphraseSource } from '../workspace/authority.js';
-import { givenSecret, newPassphraseVariable, passphraseVariable } from './given-secrets.js';
-import { askKnownSecret, askSecret } from './questions/ask.js';
+import { newPassphraseVariable, passphraseVariable, readSecretFromFdOrEnv } from './given-secrets.js';
+import { askExistingSecret, askNewSecret } from './questions/ask.js';
 import type { Terminal } from './terminal.js';
 
 // The passphrase of the CA key: read from a file descriptor or a variable, or asked for, once per run. Never taken from an
@@ -65,13 +65,13 @@ export class Passphrases implements PassphraseSource {
     const { terminal, askForNew } = this.#given;
     if (given !== undefined || !askForNew || !terminal.interactive) return given;
     terminal.endProgress();
-    const passphrase = await askNew('Passphrase for the CA key (Enter for none)');
+    const passphrase = await askNewPassphrase('Passphrase for the CA key (Enter for none)');
     return passphrase === '' ? undefined : passphrase;
   }
 
   #readGiven(): Promise<string | undefined> {
     const { descriptor, environment } = this.#given;
-    this.#read ??= givenSecret('--ca-passphrase-fd', descriptor, environment, passphraseVariable);
+    this.#read ??= readSecretFromFdOrEnv('--ca-passphrase-fd', descriptor, environment, passphraseVariable);
     return this.#read;
   }
 
@@ -85,7 +85,7 @@ export class Passphrases implements PassphraseSource {
     for (let attempt = 1; ; attempt += 1) {
       // Clears the progress line, which would be in the way of the question.
       this.#given.terminal.endProgress();
-      const passphrase = await askKnownSecret(`Enter the ${what}`);
+      const passphrase = await askExistingSecret(`Enter the ${what}`);
       try {
         return await this.#remember(use, passphrase);
       } catch (error) {
@@ -97,22 +97,22 @@ export class Passphrases implements PassphraseSource {
 }
 
 /** Asks for a new passphrase twice; empty means none. @throws WizardError `cancelled` */
-export async function askNew(message: string): Promise<string> {
-  const { passphraseReasons } = await import('#pki');
-  return askSecret(message, (value) => {
-    const reasons = passphraseReasons(value);
+export async function askNewPassphrase(message: string): Promise<string> {
+  const { passphraseProblems } = await import('#pki');
+  return askNewSecret(message, (value) => {
+    const reasons = passphraseProblems(value);
     return reasons.length === 0 ? undefined : { what: reasons.join('; ') };
   });
 }
 
 /** Reads a new passphrase from a file descriptor or QUORATE_CA_NEW_PASSPHRASE. @throws WizardError `usage` */
-export async function newPassphraseOf(
+export async function readNewPassphrase(
   descriptor: string | undefined,
   environment: Readonly<Record<string, string | undefined>>,
 ): Promise<string | undefined> {
-  const passphrase = await givenSecret('--new-passphrase-fd', descriptor, environment, newPassphraseVariable);
-  const { passphraseReasons } = await import('#pki');
-  const reasons = passphrase === undefined ? [] : passphraseReasons(passphrase);
-  if (reasons.length > 0) throw usage(reasons.join('; '));
+  const passphrase = await readSecretFromFdOrEnv('--new-passphrase-fd', descriptor, environment, newPassphraseVariable);
+  const { passphraseProblems } = await import('#pki');
+  const reasons = passphrase === undefined ? [] : passphraseProblems(passphrase);
+  if (reasons.length > 0) throw usageError(reasons.join('; '));
   return passphrase;
 }

@@ -2,10 +2,10 @@ import { setMaxListeners } from 'node:events';
 import { asCancelled, exitCodes } from '../errors.js';
 import { commands } from './commands/catalogue.js';
 import { secretVariables } from './given-secrets.js';
-import { runProgram } from './program.js';
-import { report } from './report.js';
-import { plainVariable, Terminal } from './terminal.js';
-import { asTyped } from './typed.js';
+import { runCli } from './program.js';
+import { reportError } from './report.js';
+import { plainModeVariable, Terminal } from './terminal.js';
+import { createCommandRewriter } from './typed.js';
 
 // What main.ts loads: this process's streams and signals around a command line.
 
@@ -14,11 +14,11 @@ const colorless = args.includes('--no-color') || (process.env.NO_COLOR ?? '') !=
 // The prompts' colours are decided by Node, which reads the variable.
 if (colorless) process.env.NO_COLOR = '1';
 // Prompts are asked from everywhere: what they go by is where they find it.
-if (args.includes('--plain') || process.env.TERM === 'dumb') process.env[plainVariable] = '1';
-const plain = (process.env[plainVariable] ?? '') !== '';
+if (args.includes('--plain') || process.env.TERM === 'dumb') process.env[plainModeVariable] = '1';
+const plain = (process.env[plainModeVariable] ?? '') !== '';
 
 const { stdout, stderr, stdin } = process;
-const typed = asTyped(commands.map(({ name }) => name));
+const typed = createCommandRewriter(commands.map(({ name }) => name));
 const terminal = new Terminal({ stdout, stderr, stdin, colors: !colorless, plain, typed });
 
 // `quorate plan | head` is no failure.
@@ -44,7 +44,7 @@ process.on('SIGINT', () => {
 });
 
 try {
-  process.exitCode = await runProgram({
+  process.exitCode = await runCli({
     args,
     environment,
     terminal,
@@ -52,6 +52,6 @@ try {
     now: () => new Date(),
   });
 } catch (error) {
-  process.exitCode = report(terminal, controller.signal.aborted ? asCancelled(error) : error);
+  process.exitCode = reportError(terminal, controller.signal.aborted ? asCancelled(error) : error);
 }
 setTimeout(() => process.exit(), leftOpenMs).unref();

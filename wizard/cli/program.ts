@@ -1,5 +1,5 @@
 import { type ExitCode, exitCodes } from '../errors.js';
-import { completionWord } from '../shell-completion.js';
+import { completionSubcommand } from '../shell-completion.js';
 import type { Invocation } from './command-line.js';
 import { commands } from './commands/catalogue.js';
 
@@ -8,16 +8,16 @@ import { commands } from './commands/catalogue.js';
  * their arguments pass it by.
  * @throws what the command throws
  */
-export async function runProgram(invocation: Invocation): Promise<ExitCode> {
+export async function runCli(invocation: Invocation): Promise<ExitCode> {
   const { args, terminal, environment } = invocation;
   const [name, ...rest] = args;
-  if (name === completionWord) {
-    const { answerShell } = await import('./completion/complete.js');
-    terminal.bytes(answerShell(rest, environment));
+  if (name === completionSubcommand) {
+    const { renderCompletions } = await import('./completion/complete.js');
+    terminal.bytes(renderCompletions(rest, environment));
     return exitCodes.done;
   }
   const passed = commands.find((command) => command.kind === 'passed' && command.name === name);
   if (passed?.kind === 'passed') return (await passed.load())(rest);
-  const { runParsed } = await import('./command-line.js');
-  return runParsed(invocation);
+  const { parseAndRun } = await import('./command-line.js');
+  return parseAndRun(invocation);
 }

@@ -1,6 +1,6 @@
 import { type ExitCode, exitCodes } from '../errors.js';
-import { type PlanFinding, planFindingText } from '../finding.js';
-import { hintOf } from '../store-hints.js';
+import { formatPlanFinding, type PlanFinding } from '../finding.js';
+import { storeErrorHint } from '../store-hints.js';
 import type { Terminal } from './terminal.js';
 
 // How an error reaches a person: `error: what happened`, then `hint: the next step`. The one place that does this.
@@ -18,9 +18,9 @@ interface Explained extends Error {
 const isExplained = (error: unknown): error is Explained =>
   error instanceof Error && 'code' in error && typeof error.code === 'string' && 'details' in error;
 
-export function sayFinding(terminal: Terminal, finding: PlanFinding): void {
+export function printPlanFinding(terminal: Terminal, finding: PlanFinding): void {
   const label = finding.severity === 'error' ? terminal.paint('red', 'error:') : terminal.paint('yellow', 'warning:');
-  const lines = [`${label} ${planFindingText(finding)}`];
+  const lines = [`${label} ${formatPlanFinding(finding)}`];
   if (finding.hint !== undefined) lines.push(hintLine(terminal, finding.hint));
   const text = lines.join('\n');
   // A plan is read more than once in some ways of the wizard.
@@ -34,7 +34,7 @@ const hintLine = (terminal: Terminal, hint: string): string => `${terminal.paint
 const findingsMax = 50;
 
 /** Says what went wrong and what to do next. */
-export function report(terminal: Terminal, error: unknown): ExitCode {
+export function reportError(terminal: Terminal, error: unknown): ExitCode {
   const label = terminal.paint('red', 'error:');
   if (!isExplained(error)) {
     terminal.say(`${label} ${error instanceof Error ? (error.stack ?? error.message) : String(error)}`);
@@ -42,10 +42,10 @@ export function report(terminal: Terminal, error: unknown): ExitCode {
     return exitCodes.failed;
   }
   const findings = error.findings ?? [];
-  for (const finding of findings.slice(0, findingsMax)) sayFinding(terminal, finding);
+  for (const finding of findings.slice(0, findingsMax)) printPlanFinding(terminal, finding);
   if (findings.length > findingsMax) terminal.say(`and ${findings.length - findingsMax} more`);
   terminal.say(`${error.code === 'cancelled' ? '' : `${label} `}${error.message}`);
-  const hint = hintOf(error);
+  const hint = storeErrorHint(error);
   if (hint !== undefined) terminal.say(hintLine(terminal, hint));
   if (error.code === 'cancelled') return exitCodes.cancelled;
   if (error.code === 'member-removed') return exitCodes.removed;

@@ -1,9 +1,9 @@
 import { WizardError } from '../errors.js';
 import type { Finding } from '../finding.js';
 import { generatePassword } from '../passwords.js';
-import { usage } from '../usage.js';
-import { readDescriptor, secretOf } from './given-secrets.js';
-import { askKnownSecret, askSecret } from './questions/ask.js';
+import { usageError } from '../usage.js';
+import { readSecretFromEnv, readSecretFromFd } from './given-secrets.js';
+import { askExistingSecret, askNewSecret } from './questions/ask.js';
 import type { Terminal } from './terminal.js';
 
 // Reads a password from a prompt, a file descriptor or an environment variable. Never from an argument, which every user of the
@@ -42,15 +42,15 @@ export async function readSecret(input: SecretInput, terminal: Terminal): Promis
 async function givenSecret(input: SecretInput, terminal: Terminal): Promise<string> {
   const { what, descriptor, variable, generate, flag, check } = input;
   const ways = [descriptor !== undefined, variable !== undefined, generate].filter(Boolean).length;
-  if (ways > 1) throw usage(`the ${what} is given by ${ways} options`, 'use only one of them');
+  if (ways > 1) throw usageError(`the ${what} is given by ${ways} options`, 'use only one of them');
   if (generate) return '';
-  const read = await readDescriptor(`${flag}-fd`, descriptor, 'password');
+  const read = await readSecretFromFd(`${flag}-fd`, descriptor, 'password');
   if (read !== undefined) return read;
-  if (variable !== undefined) return present(secretOf(process.env, variable) ?? '', variable, what);
-  if (terminal.interactive && input.known === true) return askKnownSecret(`Enter the ${what}`);
-  if (terminal.interactive) return askSecret(`Enter the ${what} (leave empty to generate one)`, check);
+  if (variable !== undefined) return present(readSecretFromEnv(process.env, variable) ?? '', variable, what);
+  if (terminal.interactive && input.known === true) return askExistingSecret(`Enter the ${what}`);
+  if (terminal.interactive) return askNewSecret(`Enter the ${what} (leave empty to generate one)`, check);
   const generated = input.known === true ? '' : `, or --generate${flag.slice(1)}`;
-  throw usage(`no ${what} given, and no terminal to ask on`, `use ${flag}-env NAME or ${flag}-fd N${generated}`);
+  throw usageError(`no ${what} given, and no terminal to ask on`, `use ${flag}-env NAME or ${flag}-fd N${generated}`);
 }
 
 /** Refuses an empty or unset variable, which is a mistake and no request to generate a password. */

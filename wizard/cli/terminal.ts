@@ -1,14 +1,14 @@
 import { styleText } from 'node:util';
 import type { Ora } from 'ora';
-import { visible, visibleJson, visibleOrPainted } from '../shown.js';
-import { wrap, wrapAdvice } from './wrap.js';
+import { escapeInvisible, escapeInvisibleInJson, escapeInvisibleKeepColors } from '../shown.js';
+import { wrapAdvice, wrapText } from './wrap.js';
 
 // Results go to stdout, what is said to a person to stderr.
 
 export type Style = Parameters<typeof styleText>[0];
 
 /** A table cell with its colour. */
-export interface Cell {
+export interface TableCell {
   readonly text: string;
   readonly style?: Style;
 }
@@ -26,7 +26,7 @@ interface TerminalOptions {
 }
 
 /** Set to anything: nothing on the screen is written over. `--plain` does the same. */
-export const plainVariable = 'QUORATE_PLAIN';
+export const plainModeVariable = 'QUORATE_PLAIN';
 
 /** So often a line of progress is said where it can't change in place. */
 const plainProgressMs = 5_000;
@@ -76,7 +76,7 @@ export class Terminal {
 
   /** A result in sentences. A terminal gets it wrapped; programs get one line. */
   finding(text: string): void {
-    this.result(this.stdoutIsTerminal ? wrap(text, this.columns, '      ') : text);
+    this.result(this.stdoutIsTerminal ? wrapText(text, this.columns, '      ') : text);
   }
 
   /** A result that is no text, or that brings its own line ends. */
@@ -86,12 +86,12 @@ export class Terminal {
   }
 
   json(value: unknown): void {
-    this.bytes(`${visibleJson(JSON.stringify(value, undefined, 2))}\n`);
+    this.bytes(`${escapeInvisibleInJson(JSON.stringify(value, undefined, 2))}\n`);
   }
 
   /** Rows in aligned columns; the last one is not padded. */
-  table(rows: readonly (readonly (string | Cell)[])[]): void {
-    const cells = rows.map((row) => row.map((cell): Cell => (typeof cell === 'string' ? { text: cell } : cell)));
+  table(rows: readonly (readonly (string | TableCell)[])[]): void {
+    const cells = rows.map((row) => row.map((cell): TableCell => (typeof cell === 'string' ? { text: cell } : cell)));
     const widths = cells[0]?.map((_, column) => Math.max(...cells.map((row) => row[column]?.text.length ?? 0))) ?? [];
     for (const row of cells) {
       const padded = row.map(({ text, style }, column) => {
@@ -132,7 +132,7 @@ export class Terminal {
 
   /** What others have named or said stands in it: no terminal obeys it. */
   #harmless(text: string): string {
-    return this.#colors ? visibleOrPainted(text) : visible(text);
+    return this.#colors ? escapeInvisibleKeepColors(text) : escapeInvisible(text);
   }
 
   paint(style: Style, text: string): string {
@@ -145,7 +145,7 @@ export class Terminal {
       this.#sayProgress(text);
       return;
     }
-    this.#working = visible(text);
+    this.#working = escapeInvisible(text);
     void this.#spin();
   };
 
@@ -172,6 +172,6 @@ export class Terminal {
     this.#saidAt ??= now;
     if (now - this.#saidAt < plainProgressMs) return;
     this.#saidAt = now;
-    this.#options.stderr.write(`${visible(text)}\n`);
+    this.#options.stderr.write(`${escapeInvisible(text)}\n`);
   }
 }

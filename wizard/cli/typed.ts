@@ -4,14 +4,14 @@ const starters: readonly (readonly [script: RegExp, typed: string])[] = [
   [/^["']?quorate\b/, 'npx quorate'],
 ];
 
-export function self(): string {
+export function cliInvocationName(): string {
   const ran = process.env.npm_lifecycle_script ?? '';
   return starters.find(([script]) => script.test(ran))?.[1] ?? 'quorate';
 }
 
 /** Returns a function that rewrites the commands of quorate in a text as they can be typed here. @param names of the commands */
-export function asTyped(names: readonly string[]): (text: string) => string {
+export function createCommandRewriter(names: readonly string[]): (text: string) => string {
   const words = [...new Set(names.map((name) => name.split(' ')[0])), 'COMMAND'].join('|');
   const line = new RegExp(`(?<![\\w./-]|npx )quorate (?=--|(?:${words})\\b)`, 'g');
-  return (text) => text.replace(line, `${self()} `);
+  return (text) => text.replace(line, `${cliInvocationName()} `);
 }

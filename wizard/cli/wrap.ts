@@ -3,7 +3,7 @@ import { stripVTControlCharacters } from 'node:util';
 const widthOf = (text: string): number => stripVTControlCharacters(text).length;
 
 /** Breaks lines at spaces where they are wider than `columns`. What follows is indented like the line, and by `indent` more. */
-export const wrap = (text: string, columns: number, indent = ''): string =>
+export const wrapText = (text: string, columns: number, indent = ''): string =>
   text
     .split('\n')
     .flatMap((line) => wrapLine(line, columns, indent))
@@ -13,7 +13,7 @@ export const wrap = (text: string, columns: number, indent = ''): string =>
 export const questionColumns = (): number => process.stderr.columns ?? Number.POSITIVE_INFINITY;
 
 /** Breaks a text between words; inquirer would break it inside of them. @param indent how many columns of each line are taken */
-export const wrapQuestion = (text: string, indent = 0): string => wrap(text, questionColumns() - indent);
+export const wrapQuestion = (text: string, indent = 0): string => wrapText(text, questionColumns() - indent);
 
 /** After a colon a program, and at the end of the line an option or a path. */
 const commandAtEnd =
@@ -25,8 +25,8 @@ export const wrapAdvice = (text: string, columns: number): string =>
     .split('\n')
     .map((line) => {
       const [command] = widthOf(line) <= columns ? [] : (commandAtEnd.exec(line) ?? []);
-      if (command === undefined) return wrap(line, columns);
-      return `${wrap(line.slice(0, -command.length).trimEnd(), columns)}\n${command}`;
+      if (command === undefined) return wrapText(line, columns);
+      return `${wrapText(line.slice(0, -command.length).trimEnd(), columns)}\n${command}`;
     })
     .join('\n');
 

@@ -1,12 +1,12 @@
 import type { Ledger } from '#pki';
-import { shellArgument, typedArgument } from '#templates';
+import { quoteShellIfNeeded, quoteShellPrintable } from '#templates';
 import { planAccess } from '../access/plan-access.js';
 import type { UsersAndRoles } from '../access/users-and-roles.js';
-import { type Plan, root, usersOf } from '../plan/plan.js';
+import { type Plan, rootUserAndRole, usersOf } from '../plan/plan.js';
 import { userNameRule } from '../plan/rules.js';
-import { printable } from '../shown.js';
+import { quoteIfNeeded } from '../shown.js';
 import { missingApiServerUserHint } from '../store/client.js';
-import { type DoctorFinding, error, warning } from './finding.js';
+import { type DoctorFinding, doctorErrorFinding, doctorWarningFinding } from './finding.js';
 
 // Compares users and roles of the store with the plan and with the issued certificates.
 
@@ -19,21 +19,23 @@ export const authFindings = (authIsOn: boolean, plan: Plan | undefined, isKubern
     plan === undefined
       ? 'etcdctl user add root; etcdctl user grant-role root root; etcdctl auth enable'
       : 'quorate bootstrap';
-  return [error('auth-off', 'the cluster', 'auth is disabled', `${first}${hint}`)];
+  return [doctorErrorFinding('auth-off', 'the cluster', 'auth is disabled', `${first}${hint}`)];
 };
 
-export function planFindings(live: UsersAndRoles, plan: Plan): DoctorFinding[] {
+export function accessDriftFindings(live: UsersAndRoles, plan: Plan): DoctorFinding[] {
   const { changes } = planAccess(live, plan.access, false, undefined);
   return changes
     .filter(({ action }) => action !== 'keep')
-    .map(({ kind, name, because }) => warning('access-differs', `${kind} ${printable(name)}`, because));
+    .map(({ kind, name, because }) =>
+      doctorWarningFinding('access-differs', `${kind} ${quoteIfNeeded(name)}`, because),
+    );
 }
 
 /** Names that no certificate of this CA can have. */
 const isUncertifiable = (name: string): boolean => userNameRule(name) !== undefined;
 
 /** @param ledger of the CA that signs client certificates */
-export function certificateFindings(
+export function userCertificateFindings(
   live: UsersAndRoles,
   ledger: Pick<Ledger, 'select'>,
   plan: Plan,
@@ -51,27 +53,27 @@ export function certificateFindings(
   const unknown = [...certified].filter((name) => !live.users.has(name));
   return [
     ...without.map((user) =>
-      warning(
+      doctorWarningFinding(
         'user-without-certificate',
-        `user ${printable(user)}`,
+        `user ${quoteIfNeeded(user)}`,
         'no valid certificate of this CA has this name',
         certificateFix(user, planned),
       ),
     ),
     ...unknown.map((name) =>
-      warning(
+      doctorWarningFinding(
         'certificate-without-user',
-        `certificate ${printable(name)}`,
+        `certificate ${quoteIfNeeded(name)}`,
         'valid, but the store has no user with this name',
-        planned.includes(name) ? 'quorate access apply' : `quorate cert revoke ${shellArgument(name)}`,
+        planned.includes(name) ? 'quorate access apply' : `quorate cert revoke ${quoteShellIfNeeded(name)}`,
       ),
     ),
   ];
 }
 
 function certificateFix(user: string, planned: readonly string[]): string {
-  if (user === root) return 'quorate apply';
-  if (planned.includes(user)) return `quorate cert renew ${shellArgument(user)} --new-key`;
-  if (isUncertifiable(user)) return `etcdctl user delete ${typedArgument(user)}`;
-  return `quorate user add ${shellArgument(user)} --role ROLE; or etcdctl user delete ${shellArgument(user)}`;
+  if (user === rootUserAndRole) return 'quorate apply';
+  if (planned.includes(user)) return `quorate cert renew ${quoteShellIfNeeded(user)} --new-key`;
+  if (isUncertifiable(user)) return `etcdctl user delete ${quoteShellPrintable(user)}`;
+  return `quorate user add ${quoteShellIfNeeded(user)} --role ROLE; or etcdctl user delete ${quoteShellIfNeeded(user)}`;
 }

@@ -1,56 +1,63 @@
 import { join } from 'node:path';
-import { ClusterError, type EtcdClient, within } from '#cluster';
+import { ClusterError, type EtcdClient, withTimeout } from '#cluster';
 import {
   authorityFiles,
   type ClientFilePaths,
   type Finding,
   inspectCertificate,
-  isTaken,
+  type LedgerLookup,
   PkiError,
-  type Register,
+  pathExists,
 } from '#pki';
 import { readAccess } from '../access/live.js';
-import { importCaHint, waitsForCa } from '../artifacts/missing-ca.js';
-import { parseEndpoints, planEndpoints, verifyServed } from '../certificates/verify/endpoints.js';
+import { importCaHint, needsCaImport } from '../artifacts/missing-ca.js';
+import { memberTlsEndpoints, parseEndpoints, verifyServedCertificates } from '../certificates/verify/endpoints.js';
 import { endpointText } from '../certificates/verify/live.js';
-import type { Verified } from '../certificates/verify/verify.js';
-import { verifyDir, withRegister } from '../certificates/verify/whole.js';
+import type { VerificationResult } from '../certificates/verify/verify.js';
+import { verifyDir, withOptionalLedger } from '../certificates/verify/whole.js';
 import { mapConcurrent } from '../concurrent.js';
 import { engineFor } from '../engine/engines.js';
 import { WizardError } from '../errors.js';
-import { type Plan, root } from '../plan/plan.js';
+import { type Plan, rootUserAndRole } from '../plan/plan.js';
 import { isStopped, runtimeFor } from '../runtime/runtimes.js';
 import type { Session } from '../session.js';
-import { asRoot, servesKubernetes } from '../store/client.js';
+import { servesKubernetes, withRootClient } from '../store/client.js';
 import { requestStatuses } from '../store/maintenance.js';
-import type { Tls } from '../store/pages.js';
+import type { TlsCredentials } from '../store/pages.js';
 import { rootTls } from '../store/versions.js';
-import { hintOf, isOfAccess } from '../store-hints.js';
-import { withLedgerOf } from '../workspace/authority.js';
+import { isAuthError, storeErrorHint } from '../store-hints.js';
+import { withDirLedger } from '../workspace/authority.js';
 import { kitFiles, pkiFolder } from '../workspace/layout.js';
-import { authFindings, certificateFindings, planFindings } from './access.js';
+import { accessDriftFindings, authFindings, userCertificateFindings } from './access.js';
 import {
-  authorityFindings,
-  backupFindings,
-  brokenFindings,
   checkDiskSpace,
   controlPlaneFindings,
   driftFindings,
-  openFindings,
-  pendingFindings,
+  futureBackupFindings,
+  memberFaultFindings,
+  pendingChangeFindings,
   portFindings,
-  unitFindings,
+  staleCaFindings,
+  systemdUnitFindings,
   upkeepFindings,
+  writablePathFindings,
 } from './files.js';
-import { type DoctorFinding, error, fromVerified, note, sorted, warning } from './finding.js';
+import {
+  type DoctorFinding,
+  dedupeAndSortFindings,
+  doctorErrorFinding,
+  doctorInfoFinding,
+  doctorWarningFinding,
+  toDoctorFindings,
+} from './finding.js';
 import { hostUpkeepFindings } from './host-upkeep.js';
-import type { Seen } from './members.js';
-import { hashFindings, membershipFindings, statusFindings, withoutStatus } from './members.js';
-import { diskFindings, quotaFindings, scrape } from './metrics.js';
+import type { MemberStatusResponse } from './members.js';
+import { hashFindings, membershipFindings, statusFailureFinding, statusFindings } from './members.js';
+import { diskFindings, quotaFindings, scrapeMetrics } from './metrics.js';
 
 const timeoutMs = 4_000;
 
-export interface Surroundings extends Pick<Session, 'dir' | 'now' | 'signal'> {
+export interface DoctorContext extends Pick<Session, 'dir' | 'now' | 'signal'> {
   /** ` --dir DIR` where it is needed. */
   readonly flag: string;
   readonly note: (text: string) => void;
@@ -59,48 +66,49 @@ export interface Surroundings extends Pick<Session, 'dir' | 'now' | 'signal'> {
 /** A cluster without a plan in DIR. */
 interface Foreign {
   readonly client: EtcdClient;
-  readonly tls: Tls;
+  readonly tls: TlsCredentials;
   /** The files that contained it. */
   readonly paths: ClientFilePaths;
 }
 
 /** Checks DIR, its certificates, this machine, and the cluster if it runs. @throws WizardError · PkiError if something can't be read */
-export async function examinePlan(plan: Plan, around: Surroundings): Promise<readonly DoctorFinding[]> {
+export async function examineManagedCluster(plan: Plan, around: DoctorContext): Promise<readonly DoctorFinding[]> {
   const { dir, flag, now } = around;
-  if (await waitsForCa(plan, dir)) return examineWithoutCa(plan, around);
-  const begun = await isTaken(join(dir, pkiFolder));
+  if (await needsCaImport(plan, dir)) return examineWithoutCa(plan, around);
+  const begun = await pathExists(join(dir, pkiFolder));
   const drift = await asFarAsReadable(() => driftFindings(plan, dir, flag, now()));
-  if (!begun) return sorted(drift);
+  if (!begun) return dedupeAndSortFindings(drift);
   const found = await asFarAsReadable(() => inspectOwn(plan, around));
   const host = await Promise.all([
     portFindings(plan, dir),
-    openFindings(dir),
+    writablePathFindings(dir),
     checkDiskSpace(dir),
-    unitFindings(plan, dir),
-    authorityFindings(plan, dir),
+    systemdUnitFindings(plan, dir),
+    staleCaFindings(plan, dir),
     upkeepFindings(plan, dir, flag, now()),
-    backupFindings(plan, dir, now()),
+    futureBackupFindings(plan, dir, now()),
     adoptedFindings(plan, dir),
     controlPlaneFindings(plan, dir, flag, now()),
-    pendingFindings(plan, dir, flag),
+    pendingChangeFindings(plan, dir, flag),
   ]);
   const all = withoutEchoes([...drift, ...found, ...host.flat()], join(dir, pkiFolder, authorityFiles.certificate));
-  return sorted(all).map((each) => onDir(each, flag));
+  return dedupeAndSortFindings(all).map((each) => onDir(each, flag));
 }
 
 /** An adopted DIR has no files of its own yet. */
-async function examineWithoutCa(plan: Plan, around: Surroundings): Promise<readonly DoctorFinding[]> {
+async function examineWithoutCa(plan: Plan, around: DoctorContext): Promise<readonly DoctorFinding[]> {
   const { dir, flag, now } = around;
   const found = await Promise.all([
-    asFarAsReadable(async () => fromVerified(await servedOf(plan, around, undefined))),
-    asFarAsReadable(() => examineOwn(plan, around, async (access) => planFindings(access, plan))),
-    openFindings(dir),
+    asFarAsReadable(async () => toDoctorFindings(await servedOf(plan, around, undefined))),
+    asFarAsReadable(() => examineOwn(plan, around, async (access) => accessDriftFindings(access, plan))),
+    writablePathFindings(dir),
     upkeepFindings(plan, dir, flag, now()),
-    backupFindings(plan, dir, now()),
+    futureBackupFindings(plan, dir, now()),
   ]);
-  return sorted([...found.flat(), note('ca-not-imported', dir, 'it has no CA key', importCaHint(dir))]).map((each) =>
-    onDir(each, flag),
-  );
+  return dedupeAndSortFindings([
+    ...found.flat(),
+    doctorInfoFinding('ca-not-imported', dir, 'it has no CA key', importCaHint(dir)),
+  ]).map((each) => onDir(each, flag));
 }
 
 /** Completes a command that does not name DIR yet. */
@@ -117,31 +125,35 @@ function withoutEchoes(found: readonly DoctorFinding[], ca: string): readonly Do
 }
 
 /** Checks certificates in DIR, those that members present, and the cluster if it runs. */
-function inspectOwn(plan: Plan, around: Surroundings): Promise<DoctorFinding[]> {
+function inspectOwn(plan: Plan, around: DoctorContext): Promise<DoctorFinding[]> {
   const { dir, flag, now } = around;
-  return withRegister(dir, around.note, async (register) => {
+  return withOptionalLedger(dir, around.note, async (register) => {
     const files = verifyDir(plan, register, { dir, flag, now: now() });
-    const down = (await isStopped(plan, dir)) || !(await isTaken(join(dir, kitFiles(root).certificate)));
+    const down = (await isStopped(plan, dir)) || !(await pathExists(join(dir, kitFiles(rootUserAndRole).certificate)));
     const served = down ? [] : servedOf(plan, around, register);
     const ofAccess: OfAccess = (access) =>
-      withLedgerOf({ dir }, (ledger) => [
-        ...planFindings(access, plan),
-        ...certificateFindings(access, ledger, plan, now()),
+      withDirLedger({ dir }, (ledger) => [
+        ...accessDriftFindings(access, plan),
+        ...userCertificateFindings(access, ledger, plan, now()),
       ]);
     const live = down ? examineStopped(plan, around) : examineOwn(plan, around, ofAccess);
     const [ofFiles, ofServed, ofLive] = await Promise.all([files, served, live]);
-    return [...fromVerified(ofFiles).map(markFixable).map(renewTogether), ...fromVerified(ofServed), ...ofLive];
+    return [...toDoctorFindings(ofFiles).map(markFixable).map(renewTogether), ...toDoctorFindings(ofServed), ...ofLive];
   });
 }
 
 /** Checks what members present. Those that were set up by other means have certificates that the plan does not know. */
-async function servedOf(plan: Plan, around: Surroundings, register: Register | undefined): Promise<Verified[]> {
+async function servedOf(
+  plan: Plan,
+  around: DoctorContext,
+  register: LedgerLookup | undefined,
+): Promise<VerificationResult[]> {
   const foreign = await runtimeFor(plan).foreignMembers(around.dir);
   const endpointsOf = (isForeign: boolean) =>
-    planEndpoints({ ...plan, members: plan.members.filter(({ name }) => foreign.includes(name) === isForeign) });
+    memberTlsEndpoints({ ...plan, members: plan.members.filter(({ name }) => foreign.includes(name) === isForeign) });
   const [own, others] = await Promise.all([
-    verifyServed(endpointsOf(false), { ...around, plan, register }),
-    verifyServed(endpointsOf(true), { ...around, plan: undefined, register: undefined }),
+    verifyServedCertificates(endpointsOf(false), { ...around, plan, register }),
+    verifyServedCertificates(endpointsOf(true), { ...around, plan: undefined, register: undefined }),
   ]);
   // Members may have a CA of their own for each other, as in k3s.
   const isPeerPort = (where: string): boolean =>
@@ -159,12 +171,12 @@ const isOfOtherCa = ({ code }: Finding): boolean => code === 'wrong-authority' |
 async function adoptedFindings(plan: Plan, dir: string): Promise<DoctorFinding[]> {
   const runtime = runtimeFor(plan);
   const waiting = runtime.hasMemberFiles ? await runtime.foreignMembers(dir) : [];
-  return waiting.map((name) => note('member-adopted', name, 'still runs as it was set up by other means'));
+  return waiting.map((name) => doctorInfoFinding('member-adopted', name, 'still runs as it was set up by other means'));
 }
 
-const examineStopped = async (plan: Plan, { dir, flag }: Surroundings): Promise<DoctorFinding[]> => [
-  note('store-unreachable', 'the cluster', 'no member is running', `quorate up${flag}`),
-  ...(await brokenFindings(plan, dir)),
+const examineStopped = async (plan: Plan, { dir, flag }: DoctorContext): Promise<DoctorFinding[]> => [
+  doctorInfoFinding('store-unreachable', 'the cluster', 'no member is running', `quorate up${flag}`),
+  ...(await memberFaultFindings(plan, dir)),
 ];
 
 /** Reports an error that prevents further checks as a problem. */
@@ -173,7 +185,7 @@ async function asFarAsReadable(look: () => Promise<DoctorFinding[]>): Promise<Do
     return await look();
   } catch (cause) {
     if (!(cause instanceof PkiError || (cause instanceof WizardError && cause.code !== 'cancelled'))) throw cause;
-    return [error('authority-unreadable', 'DIR', cause.message, cause.hint)];
+    return [doctorErrorFinding('authority-unreadable', 'DIR', cause.message, cause.hint)];
   }
 }
 
@@ -187,9 +199,9 @@ const renewTogether = (found: DoctorFinding): DoctorFinding =>
     ? { ...found, hint: 'quorate cert renew' }
     : found;
 
-async function examineOwn(plan: Plan, around: Surroundings, ofAccess: OfAccess): Promise<DoctorFinding[]> {
+async function examineOwn(plan: Plan, around: DoctorContext, ofAccess: OfAccess): Promise<DoctorFinding[]> {
   const { dir } = around;
-  return asRoot(plan, dir, async (client) => {
+  return withRootClient(plan, dir, async (client) => {
     const tls = await rootTls(dir);
     const [live, upkeep] = await Promise.all([
       examineLive(client, tls, plan, around, ofAccess),
@@ -200,9 +212,9 @@ async function examineOwn(plan: Plan, around: Surroundings, ofAccess: OfAccess):
 }
 
 /** Checks any cluster with etcd's v3 API. */
-export async function examineForeign(
+export async function examineUnmanagedCluster(
   { client, tls, paths }: Foreign,
-  around: Surroundings,
+  around: DoctorContext,
 ): Promise<readonly DoctorFinding[]> {
   const { cert, key } = tls;
   const caPath = paths.ca;
@@ -211,14 +223,20 @@ export async function examineForeign(
   const served =
     caPath === undefined || withTls.length === 0
       ? []
-      : verifyServed(parseEndpoints(withTls.join(',')), {
+      : verifyServedCertificates(parseEndpoints(withTls.join(',')), {
           ...{ ...around, plan: undefined, register: undefined, ca: caPath },
           credentials: cert === undefined || key === undefined ? undefined : { cert, key },
         });
   const live = examineLive(client, tls, undefined, around, async () => []);
   const [ofServed, ofLive, ofClient] = await Promise.all([served, live, clientFindings(paths, around.now())]);
   const unchecked = caPath === undefined ? withTls.map(notChecked) : [];
-  return sorted([...plain.map(withoutTls), ...unchecked, ...ofClient, ...fromVerified(ofServed), ...ofLive]);
+  return dedupeAndSortFindings([
+    ...plain.map(withoutTls),
+    ...unchecked,
+    ...ofClient,
+    ...toDoctorFindings(ofServed),
+    ...ofLive,
+  ]);
 }
 
 /** Checks the client certificate, which may be the reason why members reject the connection. */
@@ -227,29 +245,30 @@ async function clientFindings({ certificate, key, ca }: ClientFilePaths, now: Da
   const findings = await inspectCertificate({ certificate, key, ca, use: 'client', now });
   // Members may trust another CA for clients than the one that signed their own certificates.
   const rated = findings.map((each) => (isOfOtherCa(each) ? { ...each, severity: 'warning' as const } : each));
-  return fromVerified([{ title: 'your client certificate', where: certificate, findings: rated }]);
+  return toDoctorFindings([{ title: 'your client certificate', where: certificate, findings: rated }]);
 }
 
 const notChecked = (endpoint: string): DoctorFinding =>
-  note('certificates-unseen', endpoint, 'certificates were not checked');
+  doctorInfoFinding('certificates-unseen', endpoint, 'certificates were not checked');
 
-const withoutTls = (endpoint: string): DoctorFinding => error('without-tls', endpoint, 'connection without TLS');
+const withoutTls = (endpoint: string): DoctorFinding =>
+  doctorErrorFinding('without-tls', endpoint, 'connection without TLS');
 
 type OfAccess = (access: Awaited<ReturnType<typeof readAccess>>) => Promise<DoctorFinding[]>;
 
 async function examineLive(
   client: EtcdClient,
-  tls: Tls,
+  tls: TlsCredentials,
   plan: Plan | undefined,
-  around: Surroundings,
+  around: DoctorContext,
   ofAccess: OfAccess,
 ): Promise<DoctorFinding[]> {
-  const { seen, found } = await within(timeoutMs, around.signal, async (late) => {
+  const { seen, found } = await withTimeout(timeoutMs, around.signal, async (late) => {
     const { responses: seen, failures } = await requestStatuses(client, late);
     around.signal.throwIfAborted();
     // For members of a plan the TLS checks report this.
     const found = [
-      ...(plan === undefined ? failures.map(withoutStatus) : []),
+      ...(plan === undefined ? failures.map(statusFailureFinding) : []),
       ...statusFindings(seen),
       ...(plan === undefined ? [] : versionFindings(plan, seen)),
     ];
@@ -266,10 +285,10 @@ async function examineLive(
     return { seen, found: [...found, ...(await Promise.all([members, access])).flat()] };
   });
   const healthy = seen.flatMap(({ endpoint, status }) => (status.leader === 0n ? [] : [endpoint]));
-  const broken = plan === undefined ? [] : await brokenFindings(plan, around.dir, healthy);
+  const broken = plan === undefined ? [] : await memberFaultFindings(plan, around.dir, healthy);
   const hashes = await hashFindings(client, seen, around.signal);
   const figures = await mapConcurrent(seen, async (each) => {
-    const metrics = await scrape(each.endpoint, tls, around.signal);
+    const metrics = await scrapeMetrics(each.endpoint, tls, around.signal);
     return metrics === undefined
       ? [withoutMetrics(each.endpoint)]
       : [...diskFindings(each.endpoint, metrics), ...quotaFindings(each, metrics)];
@@ -279,10 +298,10 @@ async function examineLive(
   );
 }
 
-const versionFindings = (plan: Plan, seen: readonly Seen[]): DoctorFinding[] =>
+const versionFindings = (plan: Plan, seen: readonly MemberStatusResponse[]): DoctorFinding[] =>
   [...new Set(seen.map(({ status }) => status.version))]
     .flatMap((version) => engineFor(plan).versionWarnings(version))
-    .map(({ what, hint }) => note('version-flawed', 'the cluster', what, hint));
+    .map(({ what, hint }) => doctorInfoFinding('version-flawed', 'the cluster', what, hint));
 
 const withStartHint = (found: DoctorFinding, plan: Plan): DoctorFinding =>
   found.code === 'no-quorum'
@@ -290,7 +309,7 @@ const withStartHint = (found: DoctorFinding, plan: Plan): DoctorFinding =>
     : found;
 
 const withoutMetrics = (endpoint: string): DoctorFinding =>
-  note('figures-unread', endpoint, 'metrics are not available', `check ${endpoint}/metrics`);
+  doctorInfoFinding('figures-unread', endpoint, 'metrics are not available', `check ${endpoint}/metrics`);
 
 /** Reports a request that the cluster rejects, so that other checks continue. @param late aborted at the timeout */
 async function asFarAsAllowed(
@@ -303,9 +322,10 @@ async function asFarAsAllowed(
   } catch (cause) {
     signal.throwIfAborted();
     if (!(cause instanceof ClusterError)) throw cause;
-    if (isOfAccess(cause)) return [warning('not-let-in', 'the cluster', cause.message, hintOf(cause))];
+    if (isAuthError(cause))
+      return [doctorWarningFinding('not-let-in', 'the cluster', cause.message, storeErrorHint(cause))];
     const what = late.aborted ? `no response within ${timeoutMs / 1000} s` : cause.message;
-    const hint = hintOf(cause) ?? 'quorate status';
-    return [error('store-unreachable', 'the cluster', what, hint)];
+    const hint = storeErrorHint(cause) ?? 'quorate status';
+    return [doctorErrorFinding('store-unreachable', 'the cluster', what, hint)];
   }
 }

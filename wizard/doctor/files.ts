@@ -3,31 +3,31 @@
 import { readFile, stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import { authorityFiles, dayMs, readCertificate, renewalTime } from '#pki';
-import { shellArgument } from '#templates';
-import { outstanding, type Step } from '../apply/apply.js';
-import { filesOfBefore } from '../artifacts/own-paths.js';
+import { quoteShellIfNeeded } from '#templates';
+import { type ApplyStep, computePendingChanges } from '../apply/apply.js';
+import { filesBeforeDirMove } from '../artifacts/own-paths.js';
 import { controlPlaneCertificates } from '../certificates/in-use.js';
 import { engineFor } from '../engine/engines.js';
 import type { Plan } from '../plan/plan.js';
 import { clientUrl, serviceName } from '../plan/plan.js';
 import { unitFolder } from '../runtime/hosts/layout.js';
-import { pidOf } from '../runtime/local/pid-files.js';
-import { portFinding, probePort } from '../runtime/local/ports.js';
+import { readMemberPid } from '../runtime/local/pid-files.js';
+import { probeMemberPorts, probePort } from '../runtime/local/ports.js';
 import { runtimeFor } from '../runtime/runtimes.js';
-import { futureBackupHint, futureBackups } from '../store/backup-files.js';
-import { outdatedHosts } from '../workspace/control-plane.js';
+import { futureBackupHint, futureDatedBackups } from '../store/backup-files.js';
+import { outdatedControlPlaneHosts } from '../workspace/control-plane.js';
 import { pkiFolder, planFile } from '../workspace/layout.js';
 import { startTimeOf } from '../workspace/process-identity.js';
-import { lateTasks, readResults } from '../workspace/upkeep-record.js';
-import { type DoctorFinding, error, note, warning } from './finding.js';
+import { overdueTasks, readUpkeepResults } from '../workspace/upkeep-record.js';
+import { type DoctorFinding, doctorErrorFinding, doctorInfoFinding, doctorWarningFinding } from './finding.js';
 
 /** Certificates and keys are checked by `cert verify`, in more detail. */
-const checkedElsewhere: readonly Step['artifact']['kind'][] = ['authority', 'key-pair', 'certificate'];
+const checkedElsewhere: readonly ApplyStep['artifact']['kind'][] = ['authority', 'key-pair', 'certificate'];
 
 export async function driftFindings(plan: Plan, dir: string, flag: string, now: Date): Promise<DoctorFinding[]> {
-  const { steps } = await outstanding(plan, dir, now);
-  const before = await filesOfBefore(plan, dir);
-  const isMoved = ({ artifact, action }: Step): boolean =>
+  const { steps } = await computePendingChanges(plan, dir, now);
+  const before = await filesBeforeDirMove(plan, dir);
+  const isMoved = ({ artifact, action }: ApplyStep): boolean =>
     action !== 'restrict' && before?.paths.has(artifact.path) === true;
   const drift = steps
     .filter(
@@ -39,27 +39,27 @@ export async function driftFindings(plan: Plan, dir: string, flag: string, now: 
       const where = join(dir, artifact.path);
       const code = action === 'restrict' ? 'mode-differs' : 'file-differs';
       const what = because === '' ? 'missing' : because;
-      const found = warning(code, where, what, `quorate apply${flag}`);
+      const found = doctorWarningFinding(code, where, what, `quorate apply${flag}`);
       return action === 'remove' ? found : { ...found, fixedByApply: true as const };
     });
   if (before === undefined || !steps.some(isMoved)) return drift;
   const what = `moved from ${before.dir}, and its files still refer to that folder`;
   const command = runtimeFor(plan).texts.afterMove;
-  const moved = warning('folder-moved', dir, what, `${command ?? 'quorate apply'}${flag}`);
+  const moved = doctorWarningFinding('folder-moved', dir, what, `${command ?? 'quorate apply'}${flag}`);
   return [command === undefined ? { ...moved, fixedByApply: true } : moved, ...drift];
 }
 
 /** Finds hosts that lack changes. Until a host has the revocation list, its member accepts revoked certificates. */
-export async function pendingFindings(plan: Plan, dir: string, flag: string): Promise<DoctorFinding[]> {
+export async function pendingChangeFindings(plan: Plan, dir: string, flag: string): Promise<DoctorFinding[]> {
   return (await runtimeFor(plan).pendingChanges(dir)).map(({ member, scope }) =>
     scope === 'certificates'
-      ? error(
+      ? doctorErrorFinding(
           'host-outdated',
           member,
           'its host lacks certificates or the revocation list',
           `quorate deploy --certificates${flag}`,
         )
-      : warning('host-outdated', member, 'its host lacks changed settings', `quorate deploy${flag}`),
+      : doctorWarningFinding('host-outdated', member, 'its host lacks changed settings', `quorate deploy${flag}`),
   );
 }
 
@@ -69,11 +69,13 @@ export async function controlPlaneFindings(plan: Plan, dir: string, flag: string
     if (certificate === undefined || now < renewalTime(certificate)) return [];
     const what = `the certificate of the ${name} is valid until ${certificate.notAfter.toISOString()}`;
     return [
-      now < certificate.notAfter ? warning('expires-soon', where, what, hint) : error('expired', where, what, hint),
+      now < certificate.notAfter
+        ? doctorWarningFinding('expires-soon', where, what, hint)
+        : doctorErrorFinding('expired', where, what, hint),
     ];
   });
-  const outdated = (await outdatedHosts(plan, dir)).map((host) =>
-    warning(
+  const outdated = (await outdatedControlPlaneHosts(plan, dir)).map((host) =>
+    doctorWarningFinding(
       'control-plane-outdated',
       host,
       'it lacks the current files of the API server',
@@ -88,8 +90,8 @@ export async function portFindings(plan: Plan, dir: string): Promise<DoctorFindi
   const stopped = await runtimeFor(plan).stoppedMembers(dir);
   const looked = plan.members.map(async (member) => {
     if (!stopped.includes(member.name)) return [];
-    const finding = await portFinding(member, probePort);
-    return finding === undefined ? [] : [error('port-taken', member.name, finding.what, finding.hint)];
+    const finding = await probeMemberPorts(member, probePort);
+    return finding === undefined ? [] : [doctorErrorFinding('port-taken', member.name, finding.what, finding.hint)];
   });
   return (await Promise.all(looked)).flat();
 }
@@ -98,31 +100,32 @@ export async function portFindings(plan: Plan, dir: string): Promise<DoctorFindi
  * Finds members that are down or don't take part, if their data or logs tell the reason.
  * @param healthy endpoints of members that know a leader
  */
-export async function brokenFindings(
+export async function memberFaultFindings(
   plan: Plan,
   dir: string,
   healthy: readonly string[] = [],
 ): Promise<DoctorFinding[]> {
   const silent = plan.members.filter((member) => !healthy.includes(clientUrl(member)));
   return (await runtimeFor(plan).diagnose(dir, silent)).map(({ name, why, next }) =>
-    error('member-broken', name, why, next),
+    doctorErrorFinding('member-broken', name, why, next),
   );
 }
 
 /** Finds folders and plans that others can write: they could replace keys, or have the next apply give them rights. */
-export async function openFindings(dir: string): Promise<DoctorFinding[]> {
+export async function writablePathFindings(dir: string): Promise<DoctorFinding[]> {
   const owner = (await stat(dir).catch(() => undefined))?.uid ?? 0;
   const looked = [dir, join(dir, planFile)].map(async (path) => {
     const { mode = 0, uid = owner } = (await stat(path).catch(() => undefined)) ?? {};
     if (uid !== owner && uid !== 0) {
       const what = `it belongs to another user than ${dir}, who can write it`;
-      return [error('writable', path, what, `chown ${owner} ${shellArgument(path)}`)];
+      return [doctorErrorFinding('writable', path, what, `chown ${owner} ${quoteShellIfNeeded(path)}`)];
     }
     if (!(mode & 0o022)) return [];
     // With the umask of many systems, an editor gives the group the right to write. Often only the owner is in it.
-    const [found, who] = mode & 0o002 ? ([error, 'all users'] as const) : ([warning, 'its group'] as const);
+    const [found, who] =
+      mode & 0o002 ? ([doctorErrorFinding, 'all users'] as const) : ([doctorWarningFinding, 'its group'] as const);
     const what = `${who} can write it (mode ${(mode & 0o777).toString(8)})`;
-    return [found('writable', path, what, `chmod go-w ${shellArgument(path)}`)];
+    return [found('writable', path, what, `chmod go-w ${quoteShellIfNeeded(path)}`)];
   });
   return (await Promise.all(looked)).flat();
 }
@@ -135,11 +138,11 @@ export async function checkDiskSpace(dir: string): Promise<DoctorFinding[]> {
   if (found === undefined) return [];
   const left = found.bavail * found.bsize;
   if (left > roomBytesMin && found.bavail > roomMin * found.blocks) return [];
-  return [warning('disk-low', dir, `only ${Math.round(left / 1024 / 1024)} MB of disk space left`)];
+  return [doctorWarningFinding('disk-low', dir, `only ${Math.round(left / 1024 / 1024)} MB of disk space left`)];
 }
 
 /** Compares the member's systemd unit on this host with the plan. */
-export async function unitFindings(plan: Plan, dir: string): Promise<DoctorFinding[]> {
+export async function systemdUnitFindings(plan: Plan, dir: string): Promise<DoctorFinding[]> {
   const installed = `${unitFolder}/${serviceName(plan.cluster)}.service`;
   const text = await readFile(installed, 'utf8').catch(() => undefined);
   if (text === undefined) return [];
@@ -149,27 +152,27 @@ export async function unitFindings(plan: Plan, dir: string): Promise<DoctorFindi
   const [unit] = units;
   if (unit === undefined || units.some(({ content }) => content === text)) return [];
   const hint = `copy ${join(dir, unit.path)} there, then systemctl daemon-reload`;
-  return [warning('unit-differs', installed, 'differs from the unit of the plan', hint)];
+  return [doctorWarningFinding('unit-differs', installed, 'differs from the unit of the plan', hint)];
 }
 
 /** Finds etcd members started before their CA file changed: etcd reads it only at startup (etcd#11555). */
-export async function authorityFindings(plan: Plan, dir: string): Promise<DoctorFinding[]> {
+export async function staleCaFindings(plan: Plan, dir: string): Promise<DoctorFinding[]> {
   if (engineFor(plan).reloadsCa) return [];
   const looked = plan.members.map(async (member) => {
-    const pid = await pidOf(dir, member.name);
+    const pid = await readMemberPid(dir, member.name);
     const started = pid === undefined ? undefined : startTimeOf(pid);
     const path = runtimeFor(plan).settings(member, dir).ETCD_TRUSTED_CA_FILE ?? '';
     const changed = (await stat(path).catch(() => undefined))?.mtime;
     if (started === undefined || changed === undefined || changed <= started) return [];
     const hint = 'quorate up restarts one member at a time';
-    return [warning('authority-unread', member.name, `started before ${path} changed`, hint)];
+    return [doctorWarningFinding('authority-unread', member.name, `started before ${path} changed`, hint)];
   });
   return (await Promise.all(looked)).flat();
 }
 
-export const backupFindings = async (plan: Plan, dir: string, now: Date): Promise<DoctorFinding[]> =>
-  (await futureBackups(plan, dir, now)).map(({ path }) =>
-    warning('backup-in-future', path, 'this backup is dated in the future', futureBackupHint(path)),
+export const futureBackupFindings = async (plan: Plan, dir: string, now: Date): Promise<DoctorFinding[]> =>
+  (await futureDatedBackups(plan, dir, now)).map(({ path }) =>
+    doctorWarningFinding('backup-in-future', path, 'this backup is dated in the future', futureBackupHint(path)),
   );
 
 /** A cluster to try something needs no upkeep. */
@@ -177,11 +180,18 @@ const trialMs = 7 * dayMs;
 
 /** Checks that `quorate upkeep` runs and succeeds. */
 export async function upkeepFindings(plan: Plan, dir: string, flag: string, now: Date): Promise<DoctorFinding[]> {
-  if (Object.keys(await readResults(dir)).length > 0)
-    return (await lateTasks(plan, dir, now)).map((late) =>
-      warning('upkeep-late', 'upkeep', late, `quorate upkeep${flag}; quorate upkeep --install${flag} repeats it`),
+  if (Object.keys(await readUpkeepResults(dir)).length > 0)
+    return (await overdueTasks(plan, dir, now)).map((late) =>
+      doctorWarningFinding(
+        'upkeep-late',
+        'upkeep',
+        late,
+        `quorate upkeep${flag}; quorate upkeep --install${flag} repeats it`,
+      ),
     );
   const made = await readCertificate(join(dir, pkiFolder, authorityFiles.certificate)).catch(() => undefined);
   if (made === undefined || now.getTime() - made.notBefore.getTime() < trialMs) return [];
-  return [note('upkeep-absent', 'upkeep', 'quorate upkeep has never run', `quorate upkeep --install${flag}`)];
+  return [
+    doctorInfoFinding('upkeep-absent', 'upkeep', 'quorate upkeep has never run', `quorate upkeep --install${flag}`),
+  ];
 }

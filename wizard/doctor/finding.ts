@@ -1,5 +1,5 @@
-import { findingReasons } from '#pki';
-import type { Verified } from '../certificates/verify/verify.js';
+import { findingImpacts } from '#pki';
+import type { VerificationResult } from '../certificates/verify/verify.js';
 import type { Finding } from '../finding.js';
 
 /** A problem or a note. */
@@ -19,18 +19,18 @@ const of =
     ...(hint !== undefined && { hint }),
   });
 
-export const error = of('error');
-export const warning = of('warning');
-export const note = of('info');
+export const doctorErrorFinding = of('error');
+export const doctorWarningFinding = of('warning');
+export const doctorInfoFinding = of('info');
 
-export const whyOf = ({ code }: DoctorFinding): string => reasons[code];
+export const explainFinding = ({ code }: DoctorFinding): string => doctorExplanations[code];
 
 export const findingJson = ({ hint, ...found }: DoctorFinding): object => ({
-  ...{ ...found, next: hint, why: whyOf(found) },
+  ...{ ...found, next: hint, why: explainFinding(found) },
 });
 
 /** The problems that `cert verify` found. */
-export const fromVerified = (verified: readonly Verified[]): DoctorFinding[] =>
+export const toDoctorFindings = (verified: readonly VerificationResult[]): DoctorFinding[] =>
   verified.flatMap(({ title, findings }) =>
     findings
       .filter(({ code }) => code !== 'valid')
@@ -43,7 +43,7 @@ export const fromVerified = (verified: readonly Verified[]): DoctorFinding[] =>
 const ranks = { error: 0, warning: 1, info: 2 } as const;
 
 /** Removes duplicates and sorts errors first. */
-export function sorted(findings: readonly DoctorFinding[]): DoctorFinding[] {
+export function dedupeAndSortFindings(findings: readonly DoctorFinding[]): DoctorFinding[] {
   const once = new Map(findings.map((each) => [`${each.code} ${each.where} ${each.what}`, each]));
   return [...once.values()].sort((a, b) => ranks[a.severity] - ranks[b.severity]);
 }
@@ -135,9 +135,9 @@ const ownReasons = {
   'flag-unknown': 'kubeadm has no such flag',
 } as const;
 
-export const reasons = { ...findingReasons, ...ownReasons };
+export const doctorExplanations = { ...findingImpacts, ...ownReasons };
 
-export type DoctorCode = keyof typeof reasons;
+export type DoctorCode = keyof typeof doctorExplanations;
 
 /** What helps, where that is the same in all cases. */
 const advice: Readonly<Partial<Record<DoctorCode, string>>> = {

@@ -1,10 +1,10 @@
 import type { EtcdClient } from '#cluster';
-import { backupsOf, hasHostUpkeep, type Plan } from '../plan/plan.js';
+import { backupSettings, hasHostUpkeep, type Plan } from '../plan/plan.js';
 import { commonLayout } from '../runtime/hosts/layout.js';
 import type { Session } from '../session.js';
-import { counted, visible } from '../shown.js';
-import { lastBackupTime, readReports } from '../store/upkeep-reports.js';
-import { type DoctorFinding, warning } from './finding.js';
+import { escapeInvisible, pluralize } from '../shown.js';
+import { lastBackupTime, readUpkeepReports } from '../store/upkeep-reports.js';
+import { type DoctorFinding, doctorWarningFinding } from './finding.js';
 
 const hourMs = 3_600_000;
 
@@ -16,15 +16,17 @@ export async function hostUpkeepFindings(
 ): Promise<DoctorFinding[]> {
   if (!hasHostUpkeep(plan)) return [];
   // A cluster that does not respond is reported elsewhere.
-  const reports = await readReports(client, plan.cluster.name, signal).catch(() => []);
+  const reports = await readUpkeepReports(client, plan.cluster.name, signal).catch(() => []);
   const hint = `on the hosts: journalctl --unit=${commonLayout(plan).prefix}-upkeep`;
   const failures = reports
     .filter(({ member }) => plan.members.some(({ name }) => name === member))
-    .flatMap(({ member, errors }) => errors.map((error) => warning('upkeep-late', member, visible(error), hint)));
+    .flatMap(({ member, errors }) =>
+      errors.map((error) => doctorWarningFinding('upkeep-late', member, escapeInvisible(error), hint)),
+    );
   const hours = Math.floor((now().getTime() - (lastBackupTime(reports) ?? now().getTime())) / hourMs);
-  if (hours < 2 * backupsOf(plan).everyHours) return failures;
+  if (hours < 2 * backupSettings(plan).everyHours) return failures;
   return [
-    warning('upkeep-late', 'the hosts', `the last good backup is ${counted(hours, 'hour')} old`, hint),
+    doctorWarningFinding('upkeep-late', 'the hosts', `the last good backup is ${pluralize(hours, 'hour')} old`, hint),
     ...failures,
   ];
 }

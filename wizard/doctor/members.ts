@@ -1,11 +1,11 @@
-import { ClusterError, type EtcdClient, idText, type MemberInfo } from '#cluster';
+import { ClusterError, type EtcdClient, formatHexId, type MemberInfo } from '#cluster';
 import { hostOfUrl, isLoopback, isUnspecified } from '../plan/address.js';
 import type { Plan } from '../plan/plan.js';
-import { majorityOf } from '../plan/plan.js';
-import { quoted } from '../shown.js';
+import { quorumSize } from '../plan/plan.js';
+import { quoteValue } from '../shown.js';
 import type { StatusResults } from '../store/maintenance.js';
-import { hintOf, isOfAccess } from '../store-hints.js';
-import { type DoctorFinding, error, note, warning } from './finding.js';
+import { isAuthError, storeErrorHint } from '../store-hints.js';
+import { type DoctorFinding, doctorErrorFinding, doctorInfoFinding, doctorWarningFinding } from './finding.js';
 
 // Checks the status of members and the member list.
 
@@ -15,13 +15,13 @@ const slowMs = 1_000;
 const lagMax = 5_000;
 const othersMax = 16;
 
-export type Seen = StatusResults['responses'][number];
+export type MemberStatusResponse = StatusResults['responses'][number];
 
 /** A rejected request proves that the member is reachable: since etcd 3.5 the status needs a user, or the role root. */
-export const withoutStatus = ({ endpoint, cause }: StatusResults['failures'][number]): DoctorFinding =>
-  cause instanceof ClusterError && isOfAccess(cause)
-    ? warning('not-let-in', endpoint, reasonOf(cause), hintOf(cause))
-    : error('unreachable', endpoint, reasonOf(cause));
+export const statusFailureFinding = ({ endpoint, cause }: StatusResults['failures'][number]): DoctorFinding =>
+  cause instanceof ClusterError && isAuthError(cause)
+    ? doctorWarningFinding('not-let-in', endpoint, reasonOf(cause), storeErrorHint(cause))
+    : doctorErrorFinding('unreachable', endpoint, reasonOf(cause));
 
 /** The advertised URLs of members that the client's endpoints don't include; none if the member list is not available. */
 export async function otherEndpoints(
@@ -49,18 +49,20 @@ export async function otherEndpoints(
 const isValid = (url: string): boolean =>
   /^https?:\/\/[\w.[\]:-]+:\d+$/.test(url) && URL.canParse(url) && !isUnspecified(hostOf(url));
 
-const reasonOf = (cause: unknown): string => quoted(cause instanceof Error ? cause.message : String(cause), 300);
+const reasonOf = (cause: unknown): string => quoteValue(cause instanceof Error ? cause.message : String(cause), 300);
 
-export const statusFindings = (seen: readonly Seen[]): DoctorFinding[] => [
+export const statusFindings = (seen: readonly MemberStatusResponse[]): DoctorFinding[] => [
   ...seen.flatMap(({ endpoint, status: { leader, errors, index, appliedIndex }, tookMs }) => [
-    ...(leader === 0n ? [error('no-leader', endpoint, 'no leader')] : []),
+    ...(leader === 0n ? [doctorErrorFinding('no-leader', endpoint, 'no leader')] : []),
     ...errors
       .filter((text) => /alarm/i.test(text))
-      .map((text) => error('alarm-raised', endpoint, text.slice(0, 200), alarmFix(text))),
+      .map((text) => doctorErrorFinding('alarm-raised', endpoint, text.slice(0, 200), alarmFix(text))),
     ...(index - appliedIndex > lagMax
-      ? [warning('apply-lags', endpoint, `${index - appliedIndex} log entries are not applied yet`)]
+      ? [doctorWarningFinding('apply-lags', endpoint, `${index - appliedIndex} log entries are not applied yet`)]
       : []),
-    ...(tookMs > slowMs ? [warning('slow-answers', endpoint, `the status request took ${Math.round(tookMs)} ms`)] : []),
+    ...(tookMs > slowMs
+      ? [doctorWarningFinding('slow-answers', endpoint, `the status request took ${Math.round(tookMs)} ms`)]
+      : []),
   ]),
   ...versionFindings(seen),
 ];
@@ -73,21 +75,23 @@ const alarmFix = (text: string): string =>
 /** The form of etcd's version numbers. */
 const versionPattern = /^\d{1,3}\.\d{1,3}\.\d{1,3}(-[\w.]{1,32})?$/;
 
-function versionFindings(seen: readonly Seen[]): DoctorFinding[] {
+function versionFindings(seen: readonly MemberStatusResponse[]): DoctorFinding[] {
   const strange = seen
     .filter(({ status }) => !versionPattern.test(status.version))
     .map(({ endpoint, status }) =>
-      warning('version-strange', endpoint, `reports the version ${quoted(status.version, 40)}`),
+      doctorWarningFinding('version-strange', endpoint, `reports the version ${quoteValue(status.version, 40)}`),
     );
   const versions = [...new Set(seen.map(({ status }) => status.version))].sort();
   if (versions.length < 2 || strange.length > 0) return strange;
-  return [warning('versions-differ', 'the cluster', `members run different versions: ${versions.join(', ')}`)];
+  return [
+    doctorWarningFinding('versions-differ', 'the cluster', `members run different versions: ${versions.join(', ')}`),
+  ];
 }
 
 /** @param plan undefined for a cluster without one @param asked number of endpoints; a plan names those of all members */
 export function membershipFindings(
   members: readonly MemberInfo[],
-  seen: readonly Seen[],
+  seen: readonly MemberStatusResponse[],
   plan: Plan | undefined,
   usesTls: boolean,
   asked = seen.length,
@@ -95,27 +99,37 @@ export function membershipFindings(
   const voters = members.filter(({ learner }) => !learner);
   const answering = new Set(seen.map(({ status }) => status.header.memberId));
   const responding = voters.filter(({ id }) => answering.has(id)).length;
-  const needed = majorityOf(voters.length);
+  const needed = quorumSize(voters.length);
   const found: DoctorFinding[] = [];
   if (responding < needed && seen.length > 0 && (plan !== undefined || seen.length < asked))
     found.push(
-      error('no-quorum', 'the cluster', `only ${responding} of ${voters.length} voters respond, ${needed} are needed`),
+      doctorErrorFinding(
+        'no-quorum',
+        'the cluster',
+        `only ${responding} of ${voters.length} voters respond, ${needed} are needed`,
+      ),
     );
-  if (voters.length % 2 === 0) found.push(warning('even-voters', 'the cluster', `has ${voters.length} voters`));
+  if (voters.length % 2 === 0)
+    found.push(doctorWarningFinding('even-voters', 'the cluster', `has ${voters.length} voters`));
   for (const member of members) {
     const name = member.name || member.peerUrls.join(', ');
     if (member.name === '')
       found.push(
-        warning(
+        doctorWarningFinding(
           member.learner ? 'learner-unstarted' : 'member-unstarted',
           name,
           'added, but never started',
-          `start it, or remove it with etcdctl member remove ${idText(member.id)}`,
+          `start it, or remove it with etcdctl member remove ${formatHexId(member.id)}`,
         ),
       );
     else if (member.learner)
       found.push(
-        note('is-learner', name, 'is a learner', `etcdctl member promote ${idText(member.id)}, once it is up to date`),
+        doctorInfoFinding(
+          'is-learner',
+          name,
+          'is a learner',
+          `etcdctl member promote ${formatHexId(member.id)}, once it is up to date`,
+        ),
       );
     found.push(...urlFindings(name, member, members, usesTls));
   }
@@ -130,8 +144,8 @@ function urlFindings(name: string, member: MemberInfo, all: readonly MemberInfo[
   const allHere = all.every(({ clientUrls, peerUrls }) => [...clientUrls, ...peerUrls].every(isHere));
   const dead = urls.filter((url) => isUnspecified(hostOf(url)) || (!allHere && isHere(url)));
   return [
-    ...plain.map((url) => error('plain-url', name, `advertises ${url}`)),
-    ...dead.map((url) => error('dead-address', name, `advertises ${url}`)),
+    ...plain.map((url) => doctorErrorFinding('plain-url', name, `advertises ${url}`)),
+    ...dead.map((url) => doctorErrorFinding('dead-address', name, `advertises ${url}`)),
   ];
 }
 
@@ -141,7 +155,7 @@ function planFindings(members: readonly MemberInfo[], plan: Plan): DoctorFinding
   const unplanned = live.filter((name) => name !== '' && !planned.includes(name));
   return [
     ...missing.map((name) =>
-      warning(
+      doctorWarningFinding(
         'members-differ',
         name,
         'in the plan, but not in the cluster',
@@ -149,7 +163,7 @@ function planFindings(members: readonly MemberInfo[], plan: Plan): DoctorFinding
       ),
     ),
     ...unplanned.map((name) =>
-      warning(
+      doctorWarningFinding(
         'members-differ',
         name,
         'in the cluster, but not in the plan',
@@ -162,7 +176,7 @@ function planFindings(members: readonly MemberInfo[], plan: Plan): DoctorFinding
 /** Compares hashes at the highest revision that all members have, among those with the same compact revision. */
 export async function hashFindings(
   client: EtcdClient,
-  seen: readonly Seen[],
+  seen: readonly MemberStatusResponse[],
   signal: AbortSignal,
 ): Promise<DoctorFinding[]> {
   const [at, ...more] = seen.map(({ status }) => status.header.revision).sort((a, b) => a - b);
@@ -182,7 +196,7 @@ export async function hashFindings(
   const unequal = alike.find((group) => new Set(group.map(({ hash }) => hash)).size > 1);
   if (unequal === undefined) return [];
   const words = unequal.map(({ endpoint, hash }) => `${endpoint} ${hash.toString(16)}`).join(', ');
-  return [error('hashes-differ', 'the cluster', `different hashes at revision ${at}: ${words}`)];
+  return [doctorErrorFinding('hashes-differ', 'the cluster', `different hashes at revision ${at}: ${words}`)];
 }
 
 const hostOf = (url: string): string => (URL.canParse(url) ? hostOfUrl(new URL(url)) : '');

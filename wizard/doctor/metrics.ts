@@ -1,7 +1,7 @@
-import { within } from '#cluster';
-import { fetchPage, type Tls } from '../store/pages.js';
-import { type DoctorFinding, error, warning } from './finding.js';
-import type { Seen } from './members.js';
+import { withTimeout } from '#cluster';
+import { fetchPage, type TlsCredentials } from '../store/pages.js';
+import { type DoctorFinding, doctorErrorFinding, doctorWarningFinding } from './finding.js';
+import type { MemberStatusResponse } from './members.js';
 
 // Reads disk latency and quota from members' metrics.
 
@@ -10,14 +10,18 @@ const timeoutMs = 3_000;
 /** Values by name and labels, in the notation of Prometheus. */
 type Figures = ReadonlyMap<string, number>;
 
-export async function scrape(endpoint: string, tls: Tls, signal: AbortSignal): Promise<Figures | undefined> {
-  const fetched = within(timeoutMs, signal, (late) => fetchPage(`${endpoint}/metrics`, tls, late));
+export async function scrapeMetrics(
+  endpoint: string,
+  tls: TlsCredentials,
+  signal: AbortSignal,
+): Promise<Figures | undefined> {
+  const fetched = withTimeout(timeoutMs, signal, (late) => fetchPage(`${endpoint}/metrics`, tls, late));
   const text = (await fetched.catch(() => undefined))?.body;
   signal.throwIfAborted();
-  return text === undefined ? undefined : parseFigures(text);
+  return text === undefined ? undefined : parseMetrics(text);
 }
 
-export function parseFigures(text: string): Figures {
+export function parseMetrics(text: string): Figures {
   const lines = [...text.matchAll(/^([a-z_:][\w:]*(?:\{[^}\n]*\})?) ([-+.\deEInfNa]+)$/gim)];
   return new Map(lines.map(([, name = '', value]) => [name, Number(value)]));
 }
@@ -42,7 +46,7 @@ const [slowSeconds, tooSlowSeconds] = [0.5, 1];
 export function diskFindings(endpoint: string, figures: Figures): DoctorFinding[] {
   const p99 = percentile99(figures, 'etcd_disk_wal_fsync_duration_seconds');
   if (p99 === undefined || p99 < slowSeconds) return [];
-  const say = p99 < tooSlowSeconds ? warning : error;
+  const say = p99 < tooSlowSeconds ? doctorWarningFinding : doctorErrorFinding;
   return [say('slow-disk', endpoint, `1% of log syncs take more than ${p99} s`, 'use a dedicated SSD')];
 }
 
@@ -50,17 +54,20 @@ const [fullPart, sparsePart] = [0.8, 0.5];
 const sparseBytesMin = 100 * 1024 * 1024;
 
 /** Whether defragmenting a member frees enough disk space to be worth the interruption. */
-export const isSparse = ({ dbSize, dbSizeInUse }: Pick<Seen['status'], 'dbSize' | 'dbSizeInUse'>): boolean =>
+export const isFragmented = ({
+  dbSize,
+  dbSizeInUse,
+}: Pick<MemberStatusResponse['status'], 'dbSize' | 'dbSizeInUse'>): boolean =>
   dbSize > sparseBytesMin && dbSizeInUse < sparsePart * dbSize;
 
-export function quotaFindings({ endpoint, status }: Seen, figures: Figures): DoctorFinding[] {
+export function quotaFindings({ endpoint, status }: MemberStatusResponse, figures: Figures): DoctorFinding[] {
   const { dbSize, dbSizeInUse } = status;
   const quota = figures.get('etcd_server_quota_backend_bytes') ?? 0;
   const megabytes = (bytes: number): string => `${Math.round(bytes / 1024 / 1024)} MB`;
   if (quota > 0 && dbSize > fullPart * quota) {
     const what = `the database has reached ${megabytes(dbSize)} of its quota of ${megabytes(quota)}; ${megabytes(dbSizeInUse)} are in use`;
     return [
-      warning(
+      doctorWarningFinding(
         'store-full',
         endpoint,
         what,
@@ -68,9 +75,9 @@ export function quotaFindings({ endpoint, status }: Seen, figures: Figures): Doc
       ),
     ];
   }
-  if (isSparse(status)) {
+  if (isFragmented(status)) {
     const what = `only ${megabytes(dbSizeInUse)} of the ${megabytes(dbSize)} of the database are in use`;
-    return [warning('store-sparse', endpoint, what, `etcdctl defrag --endpoints ${endpoint}`)];
+    return [doctorWarningFinding('store-sparse', endpoint, what, `etcdctl defrag --endpoints ${endpoint}`)];
   }
   return [];
 }

@@ -1,4 +1,4 @@
-import type { LastEntry, Restored, RestoreOrder, SnapshotSummary } from '#cluster/snapshots';
+import type { LastEntry, SnapshotRestoreOptions, SnapshotRestoreResult, SnapshotSummary } from '#cluster/snapshots';
 import type { MemberUnit, Variables } from '#templates';
 import type { Finding } from '../finding.js';
 import type { Release, ReleaseRequest } from '../packaging/release.js';
@@ -75,5 +75,9 @@ export interface Engine {
   /** A snapshot of a stopped member's store. @param scratch a folder for temporary files */
   snapshotOfData(folder: string, scratch: string): AsyncIterable<Uint8Array>;
   /** @returns what the snapshot had, or the path of the tool that restored it */
-  restoreSnapshot(order: RestoreOrder, summary: SnapshotSummary, options: RestoreProgress): Promise<Restored | string>;
+  restoreSnapshot(
+    order: SnapshotRestoreOptions,
+    summary: SnapshotSummary,
+    options: RestoreProgress,
+  ): Promise<SnapshotRestoreResult | string>;
 }

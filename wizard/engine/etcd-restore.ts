@@ -5,11 +5,11 @@ import { cp, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import {
-  checkFree,
-  fillFolders,
-  type RestoreOrder,
+  checkTargetsEmpty,
+  missingDigestError,
+  populateDataDirs,
+  type SnapshotRestoreOptions,
   type SnapshotSummary,
-  withoutDigest,
   writeBumpedSnapshot,
 } from '#cluster/snapshots';
 import { WizardError } from '../errors.js';
@@ -25,14 +25,14 @@ const tools = ['etcdutl', 'etcdctl'];
  * @throws WizardError engine-missing, member-failed (with the tool's message), cancelled · ClusterError as `restoreSnapshot`
  */
 export async function restoreWithEtcd(
-  order: RestoreOrder,
+  order: SnapshotRestoreOptions,
   summary: SnapshotSummary,
   signal: AbortSignal,
 ): Promise<string> {
   const tool = await findTool();
-  await checkFree(order.targets);
-  if (!summary.hasDigest && !order.skipHashCheck) throw withoutDigest(order.file);
-  await fillFolders(order.targets, async (folders) => {
+  await checkTargetsEmpty(order.targets);
+  if (!summary.hasDigest && !order.skipHashCheck) throw missingDigestError(order.file);
+  await populateDataDirs(order.targets, async (folders) => {
     // etcdctl 3.4 has no --bump-revision, so every version gets a copy in which the revision is already raised.
     const bumped = order.bump > 0 ? join(folders[0]?.dataDir ?? '', 'bumped.db') : undefined;
     if (bumped !== undefined) await writeBumpedSnapshot(order.file, bumped, summary.revision + order.bump, { signal });
@@ -53,7 +53,7 @@ export async function restoreWithEtcd(
   return tool;
 }
 
-function flagsOf({ members, token, skipHashCheck }: RestoreOrder, own: string): readonly string[] {
+function flagsOf({ members, token, skipHashCheck }: SnapshotRestoreOptions, own: string): readonly string[] {
   const cluster = members.flatMap(({ name, peerUrls }) => peerUrls.map((url) => `${name}=${url}`));
   const urls = members.find(({ name }) => name === own)?.peerUrls ?? [];
   return [

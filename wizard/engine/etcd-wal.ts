@@ -19,7 +19,7 @@ export async function walFiles(data: string): Promise<string[]> {
 }
 
 /** The id of the cluster that the data belongs to, in hexadecimal; undefined where the log does not say. */
-export async function clusterOfWal(data: string): Promise<string | undefined> {
+export async function readWalClusterId(data: string): Promise<string | undefined> {
   const [first] = await walFiles(data);
   if (first === undefined) return undefined;
   const file = await open(first);
@@ -34,7 +34,7 @@ export async function clusterOfWal(data: string): Promise<string | undefined> {
 }
 
 /** The last entry that the log names, in its newest file; undefined where there is none. */
-export async function lastEntryOfWal(data: string): Promise<LastEntry | undefined> {
+export async function readLastWalEntry(data: string): Promise<LastEntry | undefined> {
   for (const path of (await walFiles(data)).reverse()) {
     let last: LastEntry | undefined;
     for (const [type, content] of records(await readFile(path)))

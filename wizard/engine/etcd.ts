@@ -6,12 +6,12 @@ import { promisify } from 'node:util';
 import { peerName } from '#pki';
 import { WizardError } from '../errors.js';
 import { findInPath } from '../find-in-path.js';
-import { usage } from '../usage.js';
+import { usageError } from '../usage.js';
 import type { Engine } from './engine.js';
 import { checkUpgrade, checkVersion, installHint, upgradeWarnings, versionWarnings } from './etcd-versions.js';
-import { clusterOfWal, lastEntryOfWal, walFiles } from './etcd-wal.js';
+import { readLastWalEntry, readWalClusterId, walFiles } from './etcd-wal.js';
 
-export const etcd: Engine = {
+export const etcdEngine: Engine = {
   name: 'etcd',
   title: 'etcd',
   command: ['etcd'],
@@ -39,7 +39,7 @@ export const etcd: Engine = {
   // Hosts may have etcd from their distribution.
   async release(request) {
     if ((request.program ?? request.node) !== undefined)
-      throw usage('--program and --node are for engine: included', '--etcd FILE installs etcd');
+      throw usageError('--program and --node are for engine: included', '--etcd FILE installs etcd');
     if (request.etcd === undefined) return undefined;
     return (await import('../packaging/etcd.js')).etcdRelease(request.etcd, request);
   },
@@ -50,8 +50,8 @@ export const etcd: Engine = {
   versionWarnings,
 
   hasData: async (folder) => (await walFiles(folder)).length > 0,
-  clusterId: clusterOfWal,
-  lastEntry: lastEntryOfWal,
+  clusterId: readWalClusterId,
+  lastEntry: readLastWalEntry,
   async *snapshotOfData(folder) {
     const digest = createHash('sha256');
     for await (const chunk of createReadStream(join(folder, 'member/snap/db'))) {
@@ -65,12 +65,12 @@ export const etcd: Engine = {
 };
 
 /** Of etcd: `[3, 6]`. Without a patch number it stands for the latest release of that version. */
-export type EtcdRelease = readonly [major: number, minor: number, patch?: number];
+export type EtcdVersion = readonly [major: number, minor: number, patch?: number];
 
 const versionTimeoutMs = 5_000;
 
 /** Undefined when PATH has none, or its version is unknown. */
-export async function installedEtcd(): Promise<EtcdRelease | undefined> {
+export async function installedEtcdVersion(): Promise<EtcdVersion | undefined> {
   const file = await findInPath('etcd');
   if (file === undefined) return undefined;
   const said = promisify(execFile)(file, ['--version'], { timeout: versionTimeoutMs }).catch(() => ({ stdout: '' }));

@@ -1,21 +1,21 @@
 import { join } from 'node:path';
-import { isTaken, listFolder } from '#pki';
+import { listFolder, pathExists } from '#pki';
 import { exitCodes } from '../errors.js';
-import { nodeFlag } from '../node-flag.js';
+import { semiSpaceFlag } from '../node-flag.js';
 import type { ReleaseRequest } from '../packaging/release.js';
-import { usage } from '../usage.js';
-import { imageName, program, version } from '../version.js';
+import { usageError } from '../usage.js';
+import { imageName, mainScriptPath, version } from '../version.js';
 import { memberFiles } from '../workspace/layout.js';
 import type { Engine } from './engine.js';
 
 function loadPackaging({ etcd }: ReleaseRequest) {
-  if (etcd !== undefined) throw usage('--etcd is for engine: etcd', 'the plan says engine: included');
+  if (etcd !== undefined) throw usageError('--etcd is for engine: etcd', 'the plan says engine: included');
   return import('../packaging/included.js');
 }
 
 const loadSnapshots = () => import('#cluster/snapshots');
 
-export const included: Engine = {
+export const includedEngine: Engine = {
   name: 'included',
   title: 'the included store',
   command: ['quorate', 'serve'],
@@ -33,7 +33,7 @@ export const included: Engine = {
 
   settings: (certificates) => ({ ETCD_INITIAL_ACCESS_FILE: join(certificates, memberFiles.access) }),
   defaultImage: (repository) => imageName(version(), repository),
-  executable: async () => ({ file: process.execPath, args: [nodeFlag, program, 'serve'], searchPath: [] }),
+  executable: async () => ({ file: process.execPath, args: [semiSpaceFlag, mainScriptPath, 'serve'], searchPath: [] }),
 
   release: async (request) => (await loadPackaging(request)).includedRelease(request),
   image: async (request) => (await loadPackaging(request)).includedImage(request),
@@ -44,11 +44,11 @@ export const included: Engine = {
   versionWarnings: () => [],
 
   hasData: async (folder) =>
-    (await listFolder(join(folder, 'log'))).length > 0 || isTaken(join(folder, 'store', 'data.mdb')),
-  clusterId: async (folder) => (await loadSnapshots()).clusterOfData(folder),
-  lastEntry: async (folder) => (await loadSnapshots()).lastEntryOfData(folder),
+    (await listFolder(join(folder, 'log'))).length > 0 || pathExists(join(folder, 'store', 'data.mdb')),
+  clusterId: async (folder) => (await loadSnapshots()).readDataDirClusterId(folder),
+  lastEntry: async (folder) => (await loadSnapshots()).readDataDirLastEntry(folder),
   async *snapshotOfData(folder, scratch) {
-    yield* (await loadSnapshots()).snapshotOfData(folder, scratch);
+    yield* (await loadSnapshots()).snapshotDataDir(folder, scratch);
   },
   restoreSnapshot: async (order, _summary, options) => (await loadSnapshots()).restoreSnapshot(order, options),
 };

@@ -1,22 +1,22 @@
 // The Kubernetes API server as a user of the store, and its files on the hosts of the control plane.
 
 import { join } from 'node:path';
-import { makeFolder, readText } from '#pki';
+import { ensureFolder, readText } from '#pki';
 import { type KubeadmVersion, kubeadmConfiguration } from '#templates';
 import { WizardError } from '../errors.js';
-import { clientUrl, type Plan, root } from '../plan/plan.js';
-import { hostFailure } from '../runtime/hosts/host.js';
+import { clientUrl, type Plan, rootUserAndRole } from '../plan/plan.js';
+import { asHostError } from '../runtime/hosts/host.js';
 import { openRootShell, readHostFiles, writeHostFiles } from '../runtime/hosts/root-shell.js';
 import type { Session } from '../session.js';
 import {
-  apiServer,
+  apiServerUser,
   controlPlaneFiles,
   controlPlaneFolder,
-  recordCopy,
+  recordControlPlaneCopy,
   updateKubeadmFiles,
 } from '../workspace/control-plane.js';
 import { kubeadmFolder } from '../workspace/layout.js';
-import { type AddedUser, type AddOptions, addUsers } from './users/add.js';
+import { type AddedUser, addUsers, type PlanEditOptions } from './users/add.js';
 
 interface ControlPlane extends Pick<AddedUser, 'plan' | 'store'> {
   /** With the certificates, absolute. */
@@ -27,11 +27,13 @@ interface ControlPlane extends Pick<AddedUser, 'plan' | 'store'> {
 }
 
 /** Adds the API server's user, and writes its certificates to DIR/kubeadm. Safe to repeat. @throws like `addUsers` */
-export async function addControlPlane(options: AddOptions, apiVersion: KubeadmVersion): Promise<ControlPlane> {
+export async function addControlPlane(options: PlanEditOptions, apiVersion: KubeadmVersion): Promise<ControlPlane> {
   const { dir } = options;
-  const [{ plan, store }] = await addUsers(options, [{ name: apiServer, roles: [root], password: false }]);
+  const [{ plan, store }] = await addUsers(options, [
+    { name: apiServerUser, roles: [rootUserAndRole], password: false },
+  ]);
   const folder = join(dir, kubeadmFolder);
-  await makeFolder(folder);
+  await ensureFolder(folder);
   await updateKubeadmFiles(dir);
   const [caFile = '', keyFile = '', certFile = ''] = controlPlaneFiles.map(({ name }) =>
     join(controlPlaneFolder(plan), name),
@@ -46,7 +48,7 @@ export async function addControlPlane(options: AddOptions, apiVersion: KubeadmVe
   return { plan, store, folder, files: controlPlaneFiles.map(({ name }) => join(folder, name)).sort(), configuration };
 }
 
-export interface Delivery {
+export interface ControlPlaneDelivery {
   readonly updated: readonly string[];
   /** Those whose API server has to be restarted, because it reads the CA only at startup. */
   readonly withNewCa: readonly string[];
@@ -58,7 +60,7 @@ export async function deliverToControlPlane(
   session: Pick<Session, 'dir' | 'signal'>,
   plan: Plan,
   hosts: readonly string[],
-): Promise<Delivery> {
+): Promise<ControlPlaneDelivery> {
   const { dir, signal } = session;
   const folder = controlPlaneFolder(plan);
   const files = await Promise.all(
@@ -77,12 +79,12 @@ export async function deliverToControlPlane(
       throw new WizardError('host-failed', what, { hint: 'set controlPlane.folder in the plan to another folder' });
     }
     await writeHostFiles(shell, folder, files, signal);
-    await recordCopy(dir, host);
+    await recordControlPlaneCopy(dir, host);
     delivery.updated.push(host);
     const ca = present.get('ca.crt')?.toString();
     if (ca !== undefined && !files.some(({ content }) => content === ca)) delivery.withNewCa.push(host);
   }
   // One at a time, because ssh may ask at the terminal.
-  for (const host of hosts) await deliver(host).catch((error: unknown) => delivery.failures.push(hostFailure(error)));
+  for (const host of hosts) await deliver(host).catch((error: unknown) => delivery.failures.push(asHostError(error)));
   return delivery;
 }

@@ -2,13 +2,21 @@
 
 import assert from 'node:assert';
 import pRetry from 'p-retry';
-import { type Authority, type LeafProfile, parseCertificate, profileOf, publicKeyOf, publicMode, signedBy } from '#pki';
+import {
+  type Authority,
+  isSignedBy,
+  type LeafProfile,
+  parseCertificate,
+  publicKeyOf,
+  publicMode,
+  resolveProfile,
+} from '#pki';
 import { requireCa } from '../artifacts/missing-ca.js';
-import { servedBy } from '../certificates/in-use.js';
+import { fetchServedCertificates } from '../certificates/in-use.js';
 import { WizardError } from '../errors.js';
 import type { Member } from '../plan/plan.js';
 import { openRootShell, readHostFiles, writeHostFiles } from '../runtime/hosts/root-shell.js';
-import { withAuthorityOf } from '../workspace/authority.js';
+import { withDirAuthority } from '../workspace/authority.js';
 import { pkiFolder } from '../workspace/layout.js';
 import type { Workspace } from '../workspace/workspace.js';
 
@@ -20,7 +28,7 @@ const profiles: Readonly<Record<string, LeafProfile>> = {
   'apiserver-etcd-client.crt': 'apiserver-etcd-client',
 };
 
-export interface RenewedOnHost {
+export interface RenewedHostCertificate {
   /** `MEMBER/PROFILE` */
   readonly name: string;
   /** On the host. */
@@ -40,7 +48,7 @@ async function reissue(
   const old = parseCertificate(pem, where);
   const key = publicKeyOf(old);
   // The names come from the host, so only the CA's signature says that they are right.
-  if (key === undefined || !signedBy(old, authority.certificate))
+  if (key === undefined || !isSignedBy(old, authority.certificate))
     throw new WizardError('authority-differs', `${where} was not issued by the CA in ${dir}`, {
       hint: 'renew it with kubeadm certs renew',
     });
@@ -53,7 +61,7 @@ async function reissue(
     profile,
     commonName,
     names,
-    days: Math.min(days, profileOf(profile).daysMax),
+    days: Math.min(days, resolveProfile(profile).daysMax),
     ...(organization && { organization }),
   };
   return authority.recertify(request, key, now());
@@ -63,11 +71,11 @@ async function reissue(
  * Renews all certificates of etcd's CA on a member's host, and waits until a running member presents them.
  * @throws WizardError `host-failed`, `host-unfit`, `authority-differs`, `authority-incomplete`, `unhealthy` · PkiError
  */
-export async function renewOnHost(
+export async function renewKubeadmCertificates(
   workspace: Workspace,
   member: Member,
   days: number,
-): Promise<readonly RenewedOnHost[]> {
+): Promise<readonly RenewedHostCertificate[]> {
   const { plan, dir, runtime, signal } = workspace;
   const folder = runtime.kubeadmPki;
   assert(folder, 'kubeadm runs the members');
@@ -78,7 +86,7 @@ export async function renewOnHost(
     throw new WizardError('host-unfit', `${member.name}: ${folder}/etcd/server.crt does not exist`, {
       hint: 'set cluster.kubeadm.pki in the plan',
     });
-  const issued = await withAuthorityOf(workspace, pkiFolder, async (authority) => {
+  const issued = await withDirAuthority(workspace, pkiFolder, async (authority) => {
     const made = [];
     for (const [name, profile] of Object.entries(profiles)) {
       const pem = files.get(name);
@@ -95,7 +103,7 @@ export async function renewOnHost(
     signal,
   );
   const verify = async (): Promise<void> => {
-    const served = await servedBy(member, '', signal);
+    const served = await fetchServedCertificates(member, '', signal);
     const old = served.find(
       ({ certificate }) => certificate !== undefined && !issued.some(({ serial }) => serial === certificate.serial),
     );

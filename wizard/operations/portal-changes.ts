@@ -1,23 +1,23 @@
 // What a change to the plan's portal means for existing kits.
 
 import { join } from 'node:path';
-import { isTaken, listFolder, makeFolder, privateMode, publicMode, readTextIfPresent, replaceFile } from '#pki';
+import { ensureFolder, listFolder, pathExists, privateMode, publicMode, readTextIfPresent, replaceFile } from '#pki';
 import type { Plan } from '../plan/plan.js';
 import { membersFolder, portalFiles, portalFolder } from '../workspace/layout.js';
 
 /** The folder in DIR that has the portal's keys, which is not the plan's one yet if the portal is being moved. */
-export async function presentPortalFolder({ portal }: Plan, dir: string): Promise<string | undefined> {
+export async function findExistingPortalFolder({ portal }: Plan, dir: string): Promise<string | undefined> {
   const members = await listFolder(join(dir, membersFolder));
   for (const folder of [portal?.member, undefined, ...members].map((member) => join(dir, portalFolder(member))))
-    if (await isTaken(join(folder, portalFiles.authorityKey))) return folder;
+    if (await pathExists(join(folder, portalFiles.authorityKey))) return folder;
   return undefined;
 }
 
 /** Copies the portal's keys to its new place, so that its records stay readable and kits keep renewing. Needs DIR's lock. */
-export async function carryPortalKeys(plan: Plan, dir: string): Promise<void> {
-  const [from, to] = [await presentPortalFolder(plan, dir), join(dir, portalFolder(plan.portal?.member))];
+export async function migratePortalKeys(plan: Plan, dir: string): Promise<void> {
+  const [from, to] = [await findExistingPortalFolder(plan, dir), join(dir, portalFolder(plan.portal?.member))];
   if (plan.portal === undefined || from === undefined || from === to) return;
-  await makeFolder(to);
+  await ensureFolder(to);
   // The key of the CA comes last, because it marks the folder as the present one.
   const { key, certificate, settings, authority, authorityKey } = portalFiles;
   for (const file of [key, certificate, settings, authority, authorityKey]) {

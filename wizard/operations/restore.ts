@@ -1,4 +1,4 @@
-import { type Restored, type RestoreOrder, summarizeSnapshot } from '#cluster/snapshots';
+import { type SnapshotRestoreOptions, type SnapshotRestoreResult, summarizeSnapshot } from '#cluster/snapshots';
 import { enginesByName } from '../engine/engines.js';
 import { WizardError } from '../errors.js';
 import type { EngineName, Plan } from '../plan/plan.js';
@@ -10,20 +10,22 @@ import type { Session } from '../session.js';
 import { withLock } from '../workspace/lock.js';
 import { readRestoreRecord, writeRestoreRecord } from '../workspace/restore-record.js';
 
-export interface RestoreOptions extends Pick<RestoreOrder, 'file' | 'skipHashCheck'>, Pick<Session, 'signal'> {
+export interface RestoreOptions
+  extends Pick<SnapshotRestoreOptions, 'file' | 'skipHashCheck'>,
+    Pick<Session, 'signal'> {
   /** How far to raise the revision; undefined raises it only for the data of Kubernetes. */
   readonly bump: number | undefined;
   readonly progress: (done: number, whole: number) => void;
 }
 
 /** The new cluster, and those of its members whose data is created here. */
-export type RestoreLayout = Pick<RestoreOrder, 'members' | 'token' | 'targets'>;
+export type RestoreLayout = Pick<SnapshotRestoreOptions, 'members' | 'token' | 'targets'>;
 
 export interface RestoreResult {
   readonly engine: EngineName;
-  readonly targets: RestoreOrder['targets'];
+  readonly targets: SnapshotRestoreOptions['targets'];
   /** The contents of the snapshot; for etcd, the tool that restored it. */
-  readonly restored: Restored | string;
+  readonly restored: SnapshotRestoreResult | string;
   readonly revision: number;
   /** How far the revision was raised. */
   readonly bump: number;
@@ -73,7 +75,7 @@ interface PlanRestoreOptions extends RestoreOptions, Pick<Session, 'dir'> {
  * Creates the data of the plan's members in DIR. Members on this machine use it there; `deploy --restore` uploads it to other hosts.
  * @throws WizardError `files-refused` if there is data · like `restoreMember`
  */
-export async function restorePlan(plan: Plan, options: PlanRestoreOptions): Promise<RestoreResult> {
+export async function restoreAllMembers(plan: Plan, options: PlanRestoreOptions): Promise<RestoreResult> {
   const { cluster, members } = plan;
   const { dir, signal } = options;
   const runtime = runtimeFor(plan);

@@ -1,34 +1,34 @@
 // Creates, changes and removes one role, in the plan and in the store. All of this is safe to repeat, and needs DIR's lock.
 
-import { type EtcdClient, within } from '#cluster';
-import { shellArgument } from '#templates';
+import { type EtcdClient, withTimeout } from '#cluster';
+import { quoteShellIfNeeded } from '#templates';
 import { readAccess, readUserAccess } from '../access/live.js';
 import { applyAccess } from '../access/reconcile.js';
 import {
-  allows,
+  arePermissionsEqual,
+  coversPermissions,
+  type EffectivePermissions,
+  fromPlanPermission,
   type Permission,
-  permissionOf,
-  type Rights,
-  rightsOf,
-  rightsWithout,
-  sameRights,
+  subtractPermissions,
+  toEffectivePermissions,
 } from '../access/rights.js';
-import { type AccessStep, roleChange } from '../access/steps.js';
-import { rightsLines } from '../access/words.js';
+import { type AccessStep, planRoleSteps } from '../access/steps.js';
+import { formatPermissions } from '../access/words.js';
 import { WizardError } from '../errors.js';
 import { didYouMean } from '../nearest.js';
 import { withoutRole, withPermissions, withRole } from '../plan/edit-text.js';
 import type { PlanPermission } from '../plan/permissions.js';
-import { type Access, type Plan, type Role, root } from '../plan/plan.js';
-import { counted, printable, quoted } from '../shown.js';
-import { asRoot } from '../store/client.js';
+import { type Access, type Plan, type Role, rootUserAndRole } from '../plan/plan.js';
+import { pluralize, quoteIfNeeded, quoteValue } from '../shown.js';
+import { withRootClient } from '../store/client.js';
 import { editPlan, type PlanEdit } from '../workspace/plan-store.js';
-import { type AddOptions, isUnreachable, refusedAnswer, refusedUser } from './users/add.js';
+import { invalidAnswerError, invalidUserError, isUnreachable, type PlanEditOptions } from './users/add.js';
 
 const timeoutMs = 30_000;
 
 /** @throws WizardError `answer-refused` */
-export function roleOf({ access: { roles } }: Plan, name: string): Role {
+export function requireRole({ access: { roles } }: Plan, name: string): Role {
   const role = roles.find((each) => each.name === name);
   if (role !== undefined) return role;
   const hint =
@@ -36,16 +36,16 @@ export function roleOf({ access: { roles } }: Plan, name: string): Role {
       name,
       roles.map((each) => each.name),
     ) ?? 'quorate role list shows the roles, and quorate role add creates one';
-  throw refusedAnswer(`the plan has no role ${quoted(name)}`, hint);
+  throw invalidAnswerError(`the plan has no role ${quoteValue(name)}`, hint);
 }
 
 /** For a change that DIR has already. @throws WizardError `not-running` */
-export const changeStore = <Result>(
+export const changeStoreAsRoot = <Result>(
   plan: Plan,
   dir: string,
   work: (client: EtcdClient) => Promise<Result>,
 ): Promise<Result> =>
-  asRoot(plan, dir, work).catch((cause: unknown) => {
+  withRootClient(plan, dir, work).catch((cause: unknown) => {
     if (!isUnreachable(cause)) throw cause;
     const hint = 'start the cluster, then run the same command again';
     throw new WizardError('not-running', `the change is saved, but the store does not have it yet: ${cause.message}`, {
@@ -59,59 +59,60 @@ const takeSteps = ({ auth }: EtcdClient, steps: readonly AccessStep[], signal: A
 
 /** Makes the same change in plan and store, so that other differences between them stay. @returns what the role allows in the store */
 async function changeRole(
-  options: AddOptions,
+  options: PlanEditOptions,
   name: string,
   edit: PlanEdit,
   change: (held: readonly Permission[]) => readonly Permission[],
-): Promise<Rights> {
+): Promise<EffectivePermissions> {
   const { dir, signal, match } = options;
-  const plan = await editPlan(dir, edit, refusedUser);
+  const plan = await editPlan(dir, edit, invalidUserError);
   await match(
     plan,
     plan.access.users.filter(({ roles }) => roles.includes(name)).map((user) => user.name),
   );
-  return changeStore(plan, dir, (client) =>
-    within(timeoutMs, signal, async (late) => {
+  return changeStoreAsRoot(plan, dir, (client) =>
+    withTimeout(timeoutMs, signal, async (late) => {
       const read = async () => (await readUserAccess(client, '', [name], late)).roles.get(name);
       const held = await read();
-      const wanted = held === undefined ? roleOf(plan, name).permissions.map(permissionOf) : change(held);
+      const wanted = held === undefined ? requireRole(plan, name).permissions.map(fromPlanPermission) : change(held);
       const creation = held === undefined ? [{ does: 'add-role', role: name } as const] : [];
-      await takeSteps(client, [...creation, ...roleChange(name, held ?? [], wanted)], late);
-      return rightsOf((await read()) ?? []);
+      await takeSteps(client, [...creation, ...planRoleSteps(name, held ?? [], wanted)], late);
+      return toEffectivePermissions((await read()) ?? []);
     }),
   );
 }
 
-const rightsIn = (permissions: readonly PlanPermission[]): Rights => rightsOf(permissions.map(permissionOf));
+const rightsIn = (permissions: readonly PlanPermission[]): EffectivePermissions =>
+  toEffectivePermissions(permissions.map(fromPlanPermission));
 
 /** @throws WizardError `answer-refused` if the plan has it with other permissions, `not-running` */
-export function addRole(options: AddOptions, role: Role): Promise<Rights> {
+export function addRole(options: PlanEditOptions, role: Role): Promise<EffectivePermissions> {
   const edit: PlanEdit = (text, { access }) => {
     const known = access.roles.find(({ name }) => name === role.name);
     if (known === undefined) return withRole(text, role);
-    if (sameRights(rightsIn(known.permissions), rightsIn(role.permissions))) return text;
-    throw refusedAnswer(
-      `the plan already has the role ${printable(role.name)}, with other permissions`,
+    if (arePermissionsEqual(rightsIn(known.permissions), rightsIn(role.permissions))) return text;
+    throw invalidAnswerError(
+      `the plan already has the role ${quoteIfNeeded(role.name)}, with other permissions`,
       'quorate role grant and quorate role revoke change them',
     );
   };
-  return changeRole(options, role.name, edit, (held) => [...held, ...role.permissions.map(permissionOf)]);
+  return changeRole(options, role.name, edit, (held) => [...held, ...role.permissions.map(fromPlanPermission)]);
 }
 
 const isSameRange = (a: Permission, b: Permission): boolean => a.key === b.key && a.end === b.end;
 
 /** @throws WizardError `answer-refused`, `not-running` */
-export function grantPermissions(options: AddOptions, { name, permissions }: Role): Promise<Rights> {
+export function grantPermissions(options: PlanEditOptions, { name, permissions }: Role): Promise<EffectivePermissions> {
   const grant = (held: readonly PlanPermission[], added: PlanPermission): readonly PlanPermission[] => {
-    if (allows(rightsIn(held), rightsIn([added]))) return held;
-    const same = held.find((each) => isSameRange(permissionOf(each), permissionOf(added)));
+    if (coversPermissions(rightsIn(held), rightsIn([added]))) return held;
+    const same = held.find((each) => isSameRange(fromPlanPermission(each), fromPlanPermission(added)));
     return same === undefined
       ? [...held, added]
       : [...held.filter((each) => each !== same), { ...same, access: 'readwrite' }];
   };
   const edit: PlanEdit = (text, plan) =>
-    withPermissions(text, { name, permissions: permissions.reduce(grant, roleOf(plan, name).permissions) });
-  return changeRole(options, name, edit, (held) => [...held, ...permissions.map(permissionOf)]);
+    withPermissions(text, { name, permissions: permissions.reduce(grant, requireRole(plan, name).permissions) });
+  return changeRole(options, name, edit, (held) => [...held, ...permissions.map(fromPlanPermission)]);
 }
 
 /** What is left of permissions without those for exactly the ranges of `revoked`. */
@@ -121,7 +122,7 @@ function without<Item extends { readonly access: Access }>(
   rangeOf: (item: Item) => Permission,
 ): Item[] {
   return held.flatMap((item) => {
-    const taken = revoked.filter((each) => isSameRange(permissionOf(each), rangeOf(item)));
+    const taken = revoked.filter((each) => isSameRange(fromPlanPermission(each), rangeOf(item)));
     const left = (['read', 'write'] as const).filter(
       (access) => item.access.includes(access) && !taken.some((each) => each.access.includes(access)),
     );
@@ -130,34 +131,44 @@ function without<Item extends { readonly access: Access }>(
 }
 
 /** @throws WizardError `answer-refused` if other permissions of the role still grant it, `not-running` */
-export function revokePermissions(options: AddOptions, { name, permissions }: Role): Promise<Rights> {
+export function revokePermissions(
+  options: PlanEditOptions,
+  { name, permissions }: Role,
+): Promise<EffectivePermissions> {
   const edit: PlanEdit = (text, plan) => {
-    const left = without(roleOf(plan, name).permissions, permissions, permissionOf);
+    const left = without(requireRole(plan, name).permissions, permissions, fromPlanPermission);
     const revoked = rightsIn(permissions);
-    const overlapping = left.filter((each) => !sameRights(rightsWithout(revoked, rightsIn([each])), revoked));
+    const overlapping = left.filter(
+      (each) => !arePermissionsEqual(subtractPermissions(revoked, rightsIn([each])), revoked),
+    );
     if (overlapping.length === 0) return withPermissions(text, { name, permissions: left });
-    const what = `the role ${printable(name)} would still have ${rightsLines(rightsIn(overlapping)).join(', ')}`;
-    throw refusedAnswer(`${what}; nothing was changed`, 'revoke that too, and grant the prefixes that it should keep');
+    const what = `the role ${quoteIfNeeded(name)} would still have ${formatPermissions(rightsIn(overlapping)).join(', ')}`;
+    throw invalidAnswerError(
+      `${what}; nothing was changed`,
+      'revoke that too, and grant the prefixes that it should keep',
+    );
   };
   return changeRole(options, name, edit, (held) => without(held, permissions, (each) => each));
 }
 
 /** @throws WizardError `answer-refused` while users have the role, `not-running` */
-export async function removeRole({ dir, signal, match }: AddOptions, before: Plan, name: string): Promise<void> {
-  const live = await asRoot(before, dir, (client) => within(timeoutMs, signal, (late) => readAccess(client, late)));
-  if (!live.roles.has(name) || name === root) roleOf(before, name);
+export async function removeRole({ dir, signal, match }: PlanEditOptions, before: Plan, name: string): Promise<void> {
+  const live = await withRootClient(before, dir, (client) =>
+    withTimeout(timeoutMs, signal, (late) => readAccess(client, late)),
+  );
+  if (!live.roles.has(name) || name === rootUserAndRole) requireRole(before, name);
   const users = [...before.access.users.map((user) => [user.name, user.roles] as const), ...live.users];
   const holders = [...new Set(users.flatMap(([user, roles]) => (roles.includes(name) ? [user] : [])))];
   if (holders.length > 0) {
-    const what = `${counted(holders.length, 'user has', 'users have')} the role ${printable(name)}: ${holders.slice(0, 10).map(printable).join(', ')}`;
-    throw refusedAnswer(what, `first, for each: quorate user revoke NAME ${shellArgument(name)}`);
+    const what = `${pluralize(holders.length, 'user has', 'users have')} the role ${quoteIfNeeded(name)}: ${holders.slice(0, 10).map(quoteIfNeeded).join(', ')}`;
+    throw invalidAnswerError(what, `first, for each: quorate user revoke NAME ${quoteShellIfNeeded(name)}`);
   }
   const inPortal = (): WizardError =>
-    refusedAnswer(
-      `the portal gives the role ${printable(name)}`,
+    invalidAnswerError(
+      `the portal gives the role ${quoteIfNeeded(name)}`,
       'first delete it from portal.requests and portal.signIn in the plan',
     );
   const plan = await editPlan(dir, (text) => withoutRole(text, name), inPortal);
   await match(plan, []);
-  await changeStore(plan, dir, (client) => takeSteps(client, [{ does: 'delete-role', role: name }], signal));
+  await changeStoreAsRoot(plan, dir, (client) => takeSteps(client, [{ does: 'delete-role', role: name }], signal));
 }

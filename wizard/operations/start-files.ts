@@ -2,13 +2,13 @@
 
 import { access } from 'node:fs/promises';
 import { join } from 'node:path';
-import { authorityFiles, type BundlePaths, type Finding, inspectKeyPair, isTaken } from '#pki';
-import { shellArgument } from '#templates';
+import { authorityFiles, type BundlePaths, type Finding, inspectKeyPair, pathExists } from '#pki';
+import { quoteShellIfNeeded } from '#templates';
 import { plannedCertificates } from '../certificates/planned.js';
 import { engineFor } from '../engine/engines.js';
 import { WizardError } from '../errors.js';
 import type { Plan } from '../plan/plan.js';
-import { root } from '../plan/plan.js';
+import { rootUserAndRole } from '../plan/plan.js';
 import { memberFiles, memberFolder, membersFolder, pkiFolder } from '../workspace/layout.js';
 import { ownerHint } from '../workspace/ownership.js';
 
@@ -16,7 +16,7 @@ function pairsOf(plan: Plan, dir: string): readonly BundlePaths[] {
   const all = plannedCertificates(plan, dir);
   const members = all.filter(({ use }) => use !== 'client');
   const [server] = members;
-  const kit = all.find(({ name }) => name === root);
+  const kit = all.find(({ name }) => name === rootUserAndRole);
   // Root and the members have to trust each other's CA.
   return server === undefined || kit === undefined
     ? members
@@ -32,7 +32,7 @@ const beyondApply = new Set<Finding['code']>(['authority-expired', 'not-yet-vali
 const faultsShownMax = 5;
 
 function notApplied(dir: string): WizardError {
-  const hint = `quorate apply --dir ${shellArgument(dir)} creates them`;
+  const hint = `quorate apply --dir ${quoteShellIfNeeded(dir)} creates them`;
   return new WizardError('files-refused', `${dir} has no certificates yet`, { dir, hint });
 }
 
@@ -42,11 +42,11 @@ const faultText = ({ path, message }: Finding): string => (message.includes(path
  * Checks every certificate that starting and bootstrapping needs: complete, from one CA, and valid now.
  * @throws WizardError `files-refused` with all faults
  */
-export async function checkFiles(plan: Plan, dir: string, now: Date): Promise<void> {
+export async function checkTlsFilesBeforeStart(plan: Plan, dir: string, now: Date): Promise<void> {
   const found = (await Promise.all(pairsOf(plan, dir).map((pair) => faultsOf(pair, now)))).flat();
   const faults = [...new Map(found.map((fault) => [faultText(fault), fault])).values()];
   if (faults.length > 0) {
-    if (!(await isTaken(join(dir, membersFolder)))) throw notApplied(dir);
+    if (!(await pathExists(join(dir, membersFolder)))) throw notApplied(dir);
     const more = faults.length - faultsShownMax;
     const what = [...faults.slice(0, faultsShownMax).map(faultText), ...(more > 0 ? [`and ${more} more`] : [])].join(
       '\n  ',
@@ -76,5 +76,5 @@ async function checkAccessFiles({ members }: Plan, dir: string): Promise<void> {
 
 const applyHint = (dir: string): string => {
   const authority = join(dir, pkiFolder, authorityFiles.certificate);
-  return `quorate apply --dir ${shellArgument(dir)} creates missing files and renews expired certificates, with the CA ${authority}`;
+  return `quorate apply --dir ${quoteShellIfNeeded(dir)} creates missing files and renews expired certificates, with the CA ${authority}`;
 };

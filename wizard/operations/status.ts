@@ -1,26 +1,26 @@
 import { join } from 'node:path';
-import { type EtcdClient, idText, type MemberStatus, type RaisedAlarm } from '#cluster';
+import { type EtcdClient, formatHexId, type MemberStatus, type RaisedAlarm } from '#cluster';
 import { authorityFiles, daysLeft, inspectKeyPair, PkiError, readCertificate, renewalTime } from '#pki';
-import { waitsForCa } from '../artifacts/missing-ca.js';
-import { serialsOn } from '../artifacts/reference.js';
+import { needsCaImport } from '../artifacts/missing-ca.js';
+import { readCrlSerials } from '../artifacts/reference.js';
 import { type CertificateInUse, certificatesInUse } from '../certificates/in-use.js';
 import { plannedCertificates } from '../certificates/planned.js';
 import { mapConcurrent } from '../concurrent.js';
 import type { EngineName, Plan } from '../plan/plan.js';
 import { clientUrl, hasHostUpkeep } from '../plan/plan.js';
 import { deployedReleases } from '../runtime/hosts/deployed.js';
-import { type Ending, endingOf, endingTexts, upLine } from '../runtime/local/member-faults.js';
-import { pidOf } from '../runtime/local/pid-files.js';
+import { readStopReason, type StopReason, stopReasonTexts, upCommandLine } from '../runtime/local/member-faults.js';
+import { readMemberPid } from '../runtime/local/pid-files.js';
 import { runtimeFor } from '../runtime/runtimes.js';
-import { asRoot } from '../store/client.js';
-import { answerMs } from '../store/health.js';
+import { withRootClient } from '../store/client.js';
+import { responseTimeoutMs } from '../store/health.js';
 import { alarmKinds } from '../store/maintenance.js';
-import { lastBackupTime, readReports } from '../store/upkeep-reports.js';
+import { lastBackupTime, readUpkeepReports } from '../store/upkeep-reports.js';
 import { quorateVersions } from '../store/versions.js';
 import { adminFiles } from '../workspace/admin-files.js';
 import { pkiFolder } from '../workspace/layout.js';
-import { trustFileOf } from '../workspace/rotation-stage.js';
-import { certificatePaths, type Installation } from './on-host/installation.js';
+import { trustBundlePath } from '../workspace/rotation-stage.js';
+import { certificatePaths, type HostInstallation } from './on-host/installation.js';
 
 export interface MemberReport {
   readonly name: string;
@@ -31,7 +31,7 @@ export interface MemberReport {
   /** What is wrong with it. */
   readonly reason?: string;
   /** How its process ended, where it runs on this machine. */
-  readonly ended?: Ending;
+  readonly ended?: StopReason;
   /** The command that helps, where it is known. */
   readonly next?: string;
   readonly id?: string;
@@ -67,7 +67,7 @@ export interface CertificateReport {
 }
 
 /** Due for renewal, or past its end. */
-export const isDue = ({ notBefore, notAfter }: CertificateReport, now: Date): boolean =>
+export const isRenewalDue = ({ notBefore, notAfter }: CertificateReport, now: Date): boolean =>
   notBefore !== undefined &&
   notAfter !== undefined &&
   now >= renewalTime({ notBefore: new Date(notBefore), notAfter: new Date(notAfter) });
@@ -97,7 +97,7 @@ async function reportMember(
     const status = await client.status(endpoint, { timeoutMs: 3000 });
     const { version, term, index, appliedIndex, dbSize, header } = status;
     const { memberId, revision } = header;
-    const figures = { id: idText(memberId), version, term, index, appliedIndex, dbSize, revision };
+    const figures = { id: formatHexId(memberId), version, term, index, appliedIndex, dbSize, revision };
     const alarms = alarmKinds([{ status }]);
     return {
       name: member.name,
@@ -127,7 +127,7 @@ const authorityPath = join(pkiFolder, authorityFiles.certificate);
 
 /** Without those of members that another tool runs, which do not use them. */
 async function certificateFilesOf(plan: Plan, dir: string): Promise<readonly CertificateFiles[]> {
-  if (await waitsForCa(plan, dir)) return [{ name: 'authority', path: (await adminFiles(dir)).ca }];
+  if (await needsCaImport(plan, dir)) return [{ name: 'authority', path: (await adminFiles(dir)).ca }];
   const foreign = await runtimeFor(plan).foreignMembers(dir);
   const used = plannedCertificates(plan, '').filter(
     ({ use, commonName }) => use === 'client' || !foreign.includes(commonName),
@@ -161,7 +161,7 @@ function reportInUse(inUse: CertificateInUse, now: Date): CertificateReport {
 async function faultOf({ path, key }: CertificateFiles, dir: string, now: Date): Promise<string | undefined> {
   if (key === undefined) return undefined;
   const at = (file: string): string => join(dir, file);
-  const findings = await inspectKeyPair({ certificate: at(path), key: at(key), ca: await trustFileOf(dir), now });
+  const findings = await inspectKeyPair({ certificate: at(path), key: at(key), ca: await trustBundlePath(dir), now });
   return findings.find(
     ({ code, severity }) => severity === 'error' && code !== 'expired' && !code.startsWith('authority'),
   )?.message;
@@ -198,8 +198,8 @@ async function withFaults(plan: Plan, dir: string, members: readonly MemberRepor
     const fault = faults.get(member.name);
     if (fault !== undefined) return { ...member, reason: fault.why, next: fault.next };
     if (member.state !== 'unreachable' || !stopped.includes(member.name)) return member;
-    const ended = await endingOf(dir, member.name);
-    return { ...member, ended, reason: endingTexts[ended], next: upLine(dir) };
+    const ended = await readStopReason(dir, member.name);
+    return { ...member, ended, reason: stopReasonTexts[ended], next: upCommandLine(dir) };
   });
   return Promise.all(explained);
 }
@@ -228,14 +228,23 @@ async function withDivergence(client: EtcdClient, members: readonly MemberReport
 }
 
 /** Asks every member, and reads the certificates in DIR. Healthy: a leader, every member reachable, and no alarm. */
-export async function statusOf(plan: Plan, dir: string, now: Date, signal: AbortSignal): Promise<StatusReport> {
+export async function collectClusterStatus(
+  plan: Plan,
+  dir: string,
+  now: Date,
+  signal: AbortSignal,
+): Promise<StatusReport> {
   const files = await certificateFilesOf(plan, dir);
-  const revoked = await serialsOn(join(dir, pkiFolder, authorityFiles.crlPem));
-  return asRoot(plan, dir, async (client) => {
+  const revoked = await readCrlSerials(join(dir, pkiFolder, authorityFiles.crlPem));
+  return withRootClient(plan, dir, async (client) => {
     const [answered, versions, reported, inUse] = await Promise.all([
       Promise.all(
         plan.members.map(async (member) =>
-          reportMember(client, { name: member.name, endpoint: clientUrl(member), pid: await pidOf(dir, member.name) }),
+          reportMember(client, {
+            name: member.name,
+            endpoint: clientUrl(member),
+            pid: await readMemberPid(dir, member.name),
+          }),
         ),
       ),
       quorateVersions(plan, dir, signal),
@@ -267,18 +276,20 @@ export async function statusOf(plan: Plan, dir: string, now: Date, signal: Abort
 }
 
 /** Without a plan. @param installation the member on this machine, if it is of that cluster */
-export async function statusOfEndpoints(
+export async function collectEndpointStatus(
   client: EtcdClient,
-  installation: Installation | undefined,
+  installation: HostInstallation | undefined,
   now: Date,
   signal: AbortSignal,
 ): Promise<StatusReport> {
   const [listed, answered] = await Promise.all([
-    client.memberList({ signal, timeoutMs: answerMs }).catch(() => []),
+    client.memberList({ signal, timeoutMs: responseTimeoutMs }).catch(() => []),
     Promise.all(client.endpoints.map((endpoint) => reportMember(client, { name: '-', endpoint, pid: undefined }))),
   ]);
   const members = (await withDivergence(client, answered)).map((member) => {
-    const found = listed.find(({ id, clientUrls }) => idText(id) === member.id || clientUrls.includes(member.endpoint));
+    const found = listed.find(
+      ({ id, clientUrls }) => formatHexId(id) === member.id || clientUrls.includes(member.endpoint),
+    );
     const own = member.endpoint === installation?.endpoint ? installation.member : undefined;
     return { ...member, name: found?.name || own || member.name };
   });
@@ -304,7 +315,7 @@ async function hostUpkeepIn(
   members: readonly MemberReport[],
   signal: AbortSignal,
 ): Promise<StatusReport['hostUpkeep']> {
-  const reports = await readReports(client, cluster, signal).catch(() => undefined);
+  const reports = await readUpkeepReports(client, cluster, signal).catch(() => undefined);
   if (reports === undefined) return undefined;
   const time = lastBackupTime(reports);
   const current = reports.filter(({ member }) => members.some(({ name }) => name === member));
@@ -314,7 +325,7 @@ async function hostUpkeepIn(
   };
 }
 
-export function leftWords({ daysLeft }: Pick<CertificateReport, 'daysLeft'>): string {
+export function formatDaysLeft({ daysLeft }: Pick<CertificateReport, 'daysLeft'>): string {
   if (daysLeft === undefined) return 'unreadable';
   if (daysLeft === -1) return 'expired today';
   return daysLeft < 0 ? `expired ${-daysLeft} days ago` : `${daysLeft} days left`;

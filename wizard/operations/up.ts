@@ -1,24 +1,24 @@
-import { shellArgument } from '#templates';
-import { updateOwnPaths } from '../artifacts/own-paths.js';
+import { quoteShellIfNeeded } from '#templates';
+import { updatePathsAfterDirMove } from '../artifacts/own-paths.js';
 import { WizardError } from '../errors.js';
 import type { Member, Plan } from '../plan/plan.js';
 import { deferredLines } from '../rollout/describe.js';
 import type { RolloutRequest } from '../runtime/driver.js';
-import { presentPlan } from '../runtime/local/addresses.js';
-import { startFaults, type UpOptions } from '../runtime/local/checks.js';
+import { planWithCurrentAddresses } from '../runtime/local/addresses.js';
+import { findStartupFaults, type UpOptions } from '../runtime/local/checks.js';
 import { LocalDriver } from '../runtime/local/driver.js';
 import { rememberMembers, wasMember } from '../runtime/local/known-members.js';
-import { launchOf } from '../runtime/local/launch.js';
+import { buildLaunchCommand } from '../runtime/local/launch.js';
 import { type StartedMember, startMember, stopMembers } from '../runtime/local/member-process.js';
-import { pidOf, pidsToActOn } from '../runtime/local/pid-files.js';
+import { readMemberPid, requireLocalPids } from '../runtime/local/pid-files.js';
 import type { MemberFault } from '../runtime/runtime.js';
 import { runtimeFor } from '../runtime/runtimes.js';
 import type { Session } from '../session.js';
 import { withLock } from '../workspace/lock.js';
 import { openWorkspace } from '../workspace/workspace.js';
-import { checkFiles } from './start-files.js';
+import { checkTlsFilesBeforeStart } from './start-files.js';
 
-export interface Up {
+export interface StartupResult {
   /** The members that this call started, and that run. */
   readonly started: readonly StartedMember[];
   /** Unavailable members; the others are a majority. */
@@ -36,15 +36,15 @@ const nameOf = ({ name }: StartedMember): string => name;
  * are reported and do not stop the others. Without a majority, or if cancelled, the members that this call started are stopped again; their data is kept.
  * @throws WizardError not-local, files-refused, port-in-use, engine-missing, busy, member-failed, unhealthy, cancelled · ClusterError
  */
-export async function up(given: UpOptions & Session): Promise<Up> {
+export async function startCluster(given: UpOptions & Session): Promise<StartupResult> {
   const options = given.newCluster === true ? { ...given, plan: asFounded(given.plan) } : given;
   const { plan, dir, now } = options;
   runtimeFor(plan).requireLocal(dir);
-  await checkFiles(plan, dir, now());
+  await checkTlsFilesBeforeStart(plan, dir, now());
   // Two runs would both find the members idle and start them twice.
   return withLock(dir, {}, async () => {
-    await updateOwnPaths(plan, dir);
-    return await startIdle(options, await presentPlan(plan, dir));
+    await updatePathsAfterDirMove(plan, dir);
+    return await startIdle(options, await planWithCurrentAddresses(plan, dir));
   });
 }
 
@@ -52,14 +52,14 @@ export async function up(given: UpOptions & Session): Promise<Up> {
 const asFounded = (plan: Plan): Plan => ({ ...plan, members: plan.members.map(({ joins, ...member }) => member) });
 
 /** @param plan with the present addresses of members that will be moved */
-async function startIdle(target: UpOptions & Session, plan: Plan): Promise<Up> {
+async function startIdle(target: UpOptions & Session, plan: Plan): Promise<StartupResult> {
   const options = { ...target, plan, begins: target.newCluster === true || !(await hasBegun(target)) };
   const { dir, signal, progress } = options;
   const idle = await idleMembers(plan, dir);
-  const faults = await startFaults(options, idle);
+  const faults = await findStartupFaults(options, idle);
   const sound = idle.filter(({ name }) => !faults.some((fault) => fault.name === name));
   const commands = await Promise.all(
-    sound.map(async (member) => [member.name, await launchOf(plan, member, dir)] as const),
+    sound.map(async (member) => [member.name, await buildLaunchCommand(plan, member, dir)] as const),
   );
   if (signal.aborted) throw cancelled(dir);
   progress(sound.length === 0 ? 'all members run' : `starting ${sound.map(({ name }) => name).join(', ')}`);
@@ -68,9 +68,9 @@ async function startIdle(target: UpOptions & Session, plan: Plan): Promise<Up> {
   try {
     for (const outcome of outcomes) if (outcome.status === 'rejected') throw outcome.reason;
     // Loads the client while the members start.
-    const { becomeReady } = await import('../runtime/local/ready.js');
-    const { accessAtStart } = await import('../access/at-start.js');
-    const found = await becomeReady(options, started, faults, (client) => accessAtStart(client, options));
+    const { waitUntilReady } = await import('../runtime/local/ready.js');
+    const { applyAccessAtStart } = await import('../access/at-start.js');
+    const found = await waitUntilReady(options, started, faults, (client) => applyAccessAtStart(client, options));
     // The cluster has not accepted the new address of an unavailable member.
     await rememberMembers(
       dir,
@@ -116,17 +116,17 @@ async function hasBegun({ plan, dir }: UpOptions): Promise<boolean> {
 }
 
 async function thoseThatRun(dir: string, started: readonly StartedMember[]): Promise<readonly StartedMember[]> {
-  const pids = await Promise.all(started.map(({ name }) => pidOf(dir, name)));
+  const pids = await Promise.all(started.map(({ name }) => readMemberPid(dir, name)));
   return started.filter((_, position) => pids[position] !== undefined);
 }
 
 async function idleMembers({ members }: Plan, dir: string): Promise<readonly Member[]> {
   const names = members.map(({ name }) => name);
-  const running = await pidsToActOn(dir, names);
+  const running = await requireLocalPids(dir, names);
   return members.filter(({ name }) => !running.has(name));
 }
 
 function cancelled(dir: string): WizardError {
   const what = 'stopped before the cluster was healthy, with the members that this command started; their data is kept';
-  return new WizardError('cancelled', what, { hint: `quorate up --dir ${shellArgument(dir)} starts them again` });
+  return new WizardError('cancelled', what, { hint: `quorate up --dir ${quoteShellIfNeeded(dir)} starts them again` });
 }

@@ -8,7 +8,7 @@ import { WizardError } from '../errors.js';
 const webStream = (chunks: AsyncIterable<Uint8Array>): ReadableStream<Uint8Array> =>
   Readable.toWeb(Readable.from(chunks, { objectMode: false })) as ReadableStream<Uint8Array>;
 
-export async function* encrypted(
+export async function* encryptStream(
   chunks: AsyncIterable<Uint8Array>,
   recipients: readonly string[],
 ): AsyncGenerator<Uint8Array> {
@@ -18,7 +18,7 @@ export async function* encrypted(
 }
 
 /** A file of age-keygen. */
-export interface Identity {
+export interface AgeIdentity {
   readonly path: string;
   readonly keys: readonly string[];
   /** Its comments, which may have the fingerprints of clusters. */
@@ -26,7 +26,7 @@ export interface Identity {
 }
 
 /** @throws WizardError `files-refused` · PkiError */
-export async function readIdentity(path: string): Promise<Identity> {
+export async function readIdentity(path: string): Promise<AgeIdentity> {
   const lines = (await readText(path)).split('\n').map((line) => line.trim());
   const keys = lines.filter((line) => /^AGE-SECRET-KEY-(PQ-)?1[0-9A-Z]+$/.test(line));
   if (keys.length > 0) return { path, keys, comments: lines.filter((line) => line.startsWith('#')).join('\n') };
@@ -36,9 +36,9 @@ export async function readIdentity(path: string): Promise<Identity> {
 }
 
 /** @param where for messages @throws WizardError `files-refused` for a wrong key, and for damaged data when it is reached */
-export async function* decrypted(
+export async function* decryptStream(
   chunks: AsyncIterable<Uint8Array>,
-  { path, keys }: Identity,
+  { path, keys }: AgeIdentity,
   where: string,
 ): AsyncGenerator<Uint8Array> {
   try {

@@ -2,23 +2,24 @@ import { hash } from 'node:crypto';
 import { publicMode, replaceFile } from '#pki';
 import { version } from '../version.js';
 import type { Platform } from './contents.js';
-import { installedAt, releaseFiles } from './contents.js';
-import { compressedTar, foldersOf } from './tar.js';
+import { placeAtInstallPath, releaseFiles } from './contents.js';
+import { packCompressedTar, parentFolderEntries } from './tar.js';
 
 /** Where an archive puts a version. Older ones stay beside it. */
-export const programHome = (of: string): string => `/opt/quorate/${of}`;
+export const releaseInstallPath = (of: string): string => `/opt/quorate/${of}`;
 
 /** The command on a host. It is a link to one of the versions. */
-export const programLink = '/usr/local/bin/quorate';
+export const executableLinkPath = '/usr/local/bin/quorate';
 
 /** A shell command that makes `quorate` this version. ln replaces the link in one step, so that `quorate` is there all the time. */
-export const switchTo = (of: string): string => `ln -sfn ${programHome(of)}/bin/quorate ${programLink}`;
+export const switchReleaseCommand = (of: string): string =>
+  `ln -sfn ${releaseInstallPath(of)}/bin/quorate ${executableLinkPath}`;
 
-/** The program as a .tar.gz to unpack in /, where it makes only `programHome(version())`. `switchTo` then makes it the one that runs. */
-export async function programArchive(platform: Platform): Promise<Uint8Array> {
-  const entries = installedAt(programHome(version()), releaseFiles(platform));
-  const folders = foldersOf(entries.map((entry) => entry.path)).filter((folder) => folder.path !== 'opt');
-  return compressedTar([...folders, ...entries]);
+/** The program as a .tar.gz to unpack in /, where it makes only `programHome(version())`. `switchReleaseCommand` then makes it the one that runs. */
+export async function buildReleaseArchive(platform: Platform): Promise<Uint8Array> {
+  const entries = placeAtInstallPath(releaseInstallPath(version()), releaseFiles(platform));
+  const folders = parentFolderEntries(entries.map((entry) => entry.path)).filter((folder) => folder.path !== 'opt');
+  return packCompressedTar([...folders, ...entries]);
 }
 
 interface WrittenProgram {
@@ -30,8 +31,12 @@ interface WrittenProgram {
   readonly size: number;
 }
 
-/** Writes this installation with a Node.js; by default as `programArchive`. The same installation gives the same bytes. */
-export async function writeProgram(path: string, platform: Platform, pack = programArchive): Promise<WrittenProgram> {
+/** Writes this installation with a Node.js; by default as `buildReleaseArchive`. The same installation gives the same bytes. */
+export async function writeReleaseFile(
+  path: string,
+  platform: Platform,
+  pack = buildReleaseArchive,
+): Promise<WrittenProgram> {
   const content = await pack(platform);
   await replaceFile(path, content, publicMode);
   return {

@@ -2,15 +2,15 @@
 
 import { readFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { nodeFlag } from '../node-flag.js';
-import { program } from '../version.js';
-import { combinedRequirements, type Requirements } from './elf.js';
-import { filesIn, movedTo, readManifest } from './packages.js';
+import { semiSpaceFlag } from '../node-flag.js';
+import { mainScriptPath } from '../version.js';
+import { combinedRequirements, type LibraryRequirements } from './elf.js';
+import { listFileEntries, prefixEntryPaths, readManifest } from './packages.js';
 import { formatSbom, nodeComponent, noticesName, npmComponent, sbomName } from './sbom.js';
-import type { Entry } from './tar.js';
+import type { TarEntry } from './tar.js';
 
 /** The folder of the package quorate. */
-export const packageRoot = resolve(dirname(program), '../..');
+export const packageRoot = resolve(dirname(mainScriptPath), '../..');
 
 /** The part of a release that depends on the processor. */
 export interface Platform {
@@ -18,9 +18,9 @@ export interface Platform {
   readonly architecture: string;
   readonly nodeVersion: string;
   /** `bin/node`, its license and `node_modules/`. Binaries have their `content`. */
-  readonly files: readonly Entry[];
+  readonly files: readonly TarEntry[];
   /** The shared libraries that they need, for a container image. Only this machine's are known. */
-  readonly libraries?: () => Entry[];
+  readonly libraries?: () => TarEntry[];
 }
 
 const mainPath = 'dist/bundle/main.js';
@@ -37,7 +37,7 @@ export const nodeLicenseLink = (version: string): string =>
 
 /** The packages in the bundle, those in node_modules, and Node.js. */
 function releaseSbom({ files, nodeVersion }: Platform): string {
-  const { components } = JSON.parse(readFileSync(join(dirname(program), sbomName), 'utf8'));
+  const { components } = JSON.parse(readFileSync(join(dirname(mainScriptPath), sbomName), 'utf8'));
   const installed = files
     .filter(({ path }) => /(^|\/)node_modules\/(@[^/]+\/)?[^/]+\/package\.json$/.test(path))
     .map(({ content, source = '' }) =>
@@ -47,12 +47,14 @@ function releaseSbom({ files, nodeVersion }: Platform): string {
 }
 
 /** With paths relative to the folder of the release. */
-export function releaseFiles(platform: Platform): Entry[] {
-  const bundle = movedTo('dist/bundle', filesIn(dirname(program))).filter(({ path }) => path !== mainPath);
+export function releaseFiles(platform: Platform): TarEntry[] {
+  const bundle = prefixEntryPaths('dist/bundle', listFileEntries(dirname(mainScriptPath))).filter(
+    ({ path }) => path !== mainPath,
+  );
   return [
     ...platform.files,
     { path: 'bin/quorate', mode: 0o777, target: `../${mainPath}` },
-    { path: mainPath, mode: 0o755, content: readFileSync(program) },
+    { path: mainPath, mode: 0o755, content: readFileSync(mainScriptPath) },
     { path: noticesName, mode: 0o777, target: `dist/bundle/${noticesName}` },
     { path: sbomName, mode: 0o644, content: releaseSbom(platform) },
     ...carried.map((path) => ({ path, mode: 0o644, source: join(packageRoot, path) })),
@@ -65,10 +67,10 @@ export function releaseFiles(platform: Platform): Entry[] {
  * shell, and a running process keeps to its own folder when another version is installed.
  * @param home absolute
  */
-export function installedAt(home: string, files: readonly Entry[]): Entry[] {
-  const withInterpreter = ({ content = '', ...entry }: Entry): Entry => ({
+export function placeAtInstallPath(home: string, files: readonly TarEntry[]): TarEntry[] {
+  const withInterpreter = ({ content = '', ...entry }: TarEntry): TarEntry => ({
     ...entry,
-    content: Buffer.from(content).toString().replace(/^#!.*/, `#!${home}/bin/node ${nodeFlag}`),
+    content: Buffer.from(content).toString().replace(/^#!.*/, `#!${home}/bin/node ${semiSpaceFlag}`),
   });
   return files
     .map((entry) => (entry.path === mainPath ? withInterpreter(entry) : entry))
@@ -77,7 +79,7 @@ export function installedAt(home: string, files: readonly Entry[]): Entry[] {
 }
 
 /** What Node.js and the native modules among these files need. */
-export const nativeRequirements = (files: readonly Entry[]): Requirements =>
+export const nativeRequirements = (files: readonly TarEntry[]): LibraryRequirements =>
   combinedRequirements(
     files.flatMap(({ path, content }) =>
       /\.node$|(^|\/)node$/.test(path) && content instanceof Uint8Array ? [content] : [],

@@ -2,12 +2,12 @@ import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { scripts } from '../shell-completion.js';
+import { completionScripts } from '../shell-completion.js';
 import { version } from '../version.js';
 import type { Platform } from './contents.js';
-import { installedAt, nativeRequirements, nodeLicensePath, packageRoot, releaseFiles } from './contents.js';
+import { nativeRequirements, nodeLicensePath, packageRoot, placeAtInstallPath, releaseFiles } from './contents.js';
 import { noticesName } from './sbom.js';
-import { compressedTar, contentOf, type Entry, foldersOf } from './tar.js';
+import { packCompressedTar, parentFolderEntries, readEntryContent, type TarEntry } from './tar.js';
 
 // A package for dpkg. Its folders are those of packages; /opt and /usr/local belong to the administrator.
 
@@ -44,31 +44,31 @@ quorate: bogus-mail-host *
 /** Debian's policy asks for the best compression of manuals. */
 const gzipBest = (path: string): Uint8Array => gzipSync(readFileSync(join(packageRoot, path)), { level: 9 });
 
-function dataEntries(platform: Platform): Entry[] {
-  const text = (path: string, content: string | Uint8Array): Entry => ({ path, mode: 0o644, content });
-  const files: Entry[] = [
-    ...installedAt(home, releaseFiles(platform)),
+function dataEntries(platform: Platform): TarEntry[] {
+  const text = (path: string, content: string | Uint8Array): TarEntry => ({ path, mode: 0o644, content });
+  const files: TarEntry[] = [
+    ...placeAtInstallPath(home, releaseFiles(platform)),
     { path: 'usr/bin/quorate', mode: 0o777, target: '../lib/quorate/bin/quorate' },
     text('usr/share/man/man1/quorate.1.gz', gzipBest('dist/man/quorate.1')),
-    text('usr/share/bash-completion/completions/quorate', scripts.bash),
-    text('usr/share/zsh/vendor-completions/_quorate', scripts.zsh),
-    text('usr/share/fish/vendor_completions.d/quorate.fish', scripts.fish),
+    text('usr/share/bash-completion/completions/quorate', completionScripts.bash),
+    text('usr/share/zsh/vendor-completions/_quorate', completionScripts.zsh),
+    text('usr/share/fish/vendor_completions.d/quorate.fish', completionScripts.fish),
     text('usr/share/lintian/overrides/quorate', lintianOverrides),
     text('usr/share/doc/quorate/copyright', copyright),
     text('usr/share/doc/quorate/changelog.gz', gzipBest('CHANGELOG.md')),
   ];
-  return [...foldersOf(files.map(({ path }) => path)), ...files];
+  return [...parentFolderEntries(files.map(({ path }) => path)), ...files];
 }
 
 /** Debian sorts `~` before the end of a version: 1.0.0~rc.1 is older than 1.0.0. */
 const debianVersion = (): string => version().replace('-', '~');
 
-async function controlEntries(data: readonly Entry[], { architecture, files }: Platform): Promise<Entry[]> {
+async function controlEntries(data: readonly TarEntry[], { architecture, files }: Platform): Promise<TarEntry[]> {
   let bytes = 0;
   const { glibcMinor, libraries } = nativeRequirements(files);
   const sums: string[] = [];
   for (const entry of data) {
-    const content = await contentOf(entry);
+    const content = await readEntryContent(entry);
     if (content === undefined) continue;
     bytes += content.length;
     sums.push(`${createHash('md5').update(content).digest('hex')}  ${entry.path}`);
@@ -110,11 +110,11 @@ function arMember(name: string, content: Uint8Array): Buffer {
  * The bytes of a Debian package.
  * @see deb(5)
  */
-export async function debianPackage(platform: Platform): Promise<Uint8Array> {
+export async function buildDebianPackage(platform: Platform): Promise<Uint8Array> {
   const data = dataEntries(platform);
   const control = await controlEntries(data, platform);
-  const archive = (entries: readonly Entry[]): Promise<Uint8Array> =>
-    compressedTar(entries.map((entry) => ({ ...entry, path: `./${entry.path}` })));
+  const archive = (entries: readonly TarEntry[]): Promise<Uint8Array> =>
+    packCompressedTar(entries.map((entry) => ({ ...entry, path: `./${entry.path}` })));
   return Buffer.concat([
     Buffer.from('!<arch>\n'),
     arMember('debian-binary', Buffer.from('2.0\n')),

@@ -6,7 +6,7 @@ import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
 import { homedir, tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import { isTaken, makeFolder, publicMode, replaceFile } from '#pki';
+import { ensureFolder, pathExists, publicMode, replaceFile } from '#pki';
 import { WizardError } from '../errors.js';
 import { readAtMost } from '../input.js';
 
@@ -22,12 +22,12 @@ const nodeSums = 'SHASUMS256.txt';
 const cacheFolder = (): string => join(process.env.XDG_CACHE_HOME || join(homedir(), '.cache'), 'quorate');
 
 async function saveInCache(path: string, content: Uint8Array): Promise<void> {
-  await makeFolder(dirname(path));
+  await ensureFolder(dirname(path));
   await replaceFile(path, content, publicMode);
 }
 
 /** The checksum of a file in the output of sha256sum; undefined if it is not listed. */
-export function listedSum(sums: string, name: string): string | undefined {
+export function findChecksum(sums: string, name: string): string | undefined {
   const line = sums.split(/\r?\n/).find((each) => each.endsWith(` ${name}`) || each.endsWith(`*${name}`));
   return line?.slice(0, 64);
 }
@@ -54,11 +54,11 @@ async function download(url: string, { signal, progress }: DownloadOptions): Pro
 export async function downloadNode(version: string, cpu: string, options: DownloadOptions): Promise<string> {
   const name = `node-v${version}-linux-${cpu}.tar.gz`;
   const path = join(cacheFolder(), `node-v${version}`, name);
-  if (await isTaken(path)) return path;
+  if (await pathExists(path)) return path;
   const base = `${(process.env.NODEJS_ORG_MIRROR || 'https://nodejs.org/dist').replace(/\/$/, '')}/v${version}`;
   const sums = await download(`${base}/${nodeSums}`, options);
   const archive = await download(`${base}/${name}`, options);
-  if (hash('sha256', archive) !== listedSum(sums.toString(), name))
+  if (hash('sha256', archive) !== findChecksum(sums.toString(), name))
     throw new WizardError('engine-missing', `${base}/${name} does not have the checksum in ${nodeSums}`, {
       hint: 'run the same command again; if it fails again, do not trust that server',
     });
@@ -72,7 +72,7 @@ export async function readVerified(path: string, sumsFile = nodeSums): Promise<B
   const content = await readFile(path).catch((cause: Error) => {
     throw new WizardError('engine-missing', `can't read ${path}: ${cause.message}`, { path, cause });
   });
-  const sum = listedSum(await readFile(join(dirname(path), sumsFile), 'utf8').catch(() => ''), basename(path));
+  const sum = findChecksum(await readFile(join(dirname(path), sumsFile), 'utf8').catch(() => ''), basename(path));
   if (sum === undefined || sum === hash('sha256', content)) return content;
   const hint = 'delete it, and download it again';
   throw new WizardError('engine-missing', `${path}: its checksum is not the one in ${sumsFile}`, { path, hint });
@@ -85,7 +85,7 @@ export async function downloadPackage(
   { signal, progress }: DownloadOptions,
 ): Promise<Buffer> {
   const path = join(cacheFolder(), 'packages', `${name.replace('/', '+')}-${version}.tgz`);
-  if (await isTaken(path)) return readFile(path);
+  if (await pathExists(path)) return readFile(path);
   progress(`downloading ${name} ${version}`);
   const folder = await mkdtemp(join(tmpdir(), 'quorate-'));
   try {

@@ -1,6 +1,6 @@
 // Reads what a Linux binary needs from its host. See elf(5).
 
-export interface Requirements {
+export interface LibraryRequirements {
   /** The names of shared libraries: `libstdc++.so.6`. */
   readonly libraries: readonly string[];
   /** The oldest glibc that has all its symbols: 34 for 2.34; 0 if it needs none. */
@@ -15,7 +15,7 @@ const isElf = (bytes: Buffer): boolean => bytes.length >= 64 && bytes.toString('
 const architectures: Readonly<Record<number, string>> = { 21: 'ppc64le', 22: 's390x', 62: 'x86_64', 183: 'aarch64' };
 
 /** Undefined for anything but a Linux binary for a known processor. */
-export function architectureOf(binary: Uint8Array): string | undefined {
+export function readElfArchitecture(binary: Uint8Array): string | undefined {
   const bytes = view(binary);
   if (!isElf(bytes)) return undefined;
   return architectures[bytes[5] === 2 ? bytes.readUInt16BE(18) : bytes.readUInt16LE(18)];
@@ -23,10 +23,10 @@ export function architectureOf(binary: Uint8Array): string | undefined {
 
 const segmentTypes = { load: 1, dynamic: 2 } as const;
 const tags = { needed: 1, strings: 5, stringsSize: 10 } as const;
-const none: Requirements = { libraries: [], glibcMinor: 0 };
+const none: LibraryRequirements = { libraries: [], glibcMinor: 0 };
 
 /** Reads the dynamic section of a 64-bit little-endian binary. Others, and static ones, count as needing nothing. */
-export function requirementsOf(binary: Uint8Array): Requirements {
+export function readElfRequirements(binary: Uint8Array): LibraryRequirements {
   const bytes = view(binary);
   if (!isElf(bytes) || bytes[4] !== 2 || bytes[5] !== 1) return none;
   const word = (at: number): number => Number(bytes.readBigUInt64LE(at));
@@ -52,8 +52,8 @@ export function requirementsOf(binary: Uint8Array): Requirements {
 }
 
 /** What all of these binaries need. */
-export function combinedRequirements(binaries: readonly Uint8Array[]): Requirements {
-  const all = binaries.map(requirementsOf);
+export function combinedRequirements(binaries: readonly Uint8Array[]): LibraryRequirements {
+  const all = binaries.map(readElfRequirements);
   return {
     libraries: [...new Set(all.flatMap(({ libraries }) => libraries))],
     glibcMinor: Math.max(0, ...all.map(({ glibcMinor }) => glibcMinor)),

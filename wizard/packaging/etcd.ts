@@ -6,9 +6,9 @@ import { basename, join } from 'node:path';
 import { promisify } from 'node:util';
 import { WizardError } from '../errors.js';
 import { readVerified } from './downloads.js';
-import { architectureOf, requirementsOf } from './elf.js';
-import { packedOnce, type Release, type ReleaseRequest } from './release.js';
-import { compressedTar, type Entry, foldersOf, readArchive } from './tar.js';
+import { readElfArchitecture, readElfRequirements } from './elf.js';
+import { memoizeArchive, type Release, type ReleaseRequest } from './release.js';
+import { packCompressedTar, parentFolderEntries, readArchive, type TarEntry } from './tar.js';
 
 const versionTimeoutMs = 10_000;
 
@@ -27,7 +27,7 @@ export async function etcdRelease(
     : [{ path: 'etcd', mode: 0o755, content }];
   const etcd = binaries.find((entry) => basename(entry.path) === 'etcd')?.content;
   if (!(etcd instanceof Uint8Array)) throw notEtcd(path, 'it has no file etcd');
-  const architecture = architectureOf(etcd);
+  const architecture = readElfArchitecture(etcd);
   if (architecture === undefined) throw notEtcd(path, 'it is not a binary for Linux');
   const version = await readVersion(path, etcd);
   say(`etcd ${version}, SHA-256 ${sha256}`);
@@ -37,11 +37,13 @@ export async function etcdRelease(
     path: `${id}/bin/${basename(entry.path)}`.slice(1),
     mode: 0o755,
   }));
-  const archive = packedOnce(() => compressedTar([...foldersOf(files.map((file) => file.path)), ...files]));
-  return { id, version, architecture, requirements: requirementsOf(etcd), archive };
+  const archive = memoizeArchive(() =>
+    packCompressedTar([...parentFolderEntries(files.map((file) => file.path)), ...files]),
+  );
+  return { id, version, architecture, requirements: readElfRequirements(etcd), archive };
 }
 
-const unpack = (path: string, content: Uint8Array): Promise<Entry[]> =>
+const unpack = (path: string, content: Uint8Array): Promise<TarEntry[]> =>
   readArchive(content, (name) => /^etcd(?:ctl|utl)?$/.test(basename(name))).catch((cause: Error) => {
     throw notEtcd(path, 'it is not a complete archive', cause);
   });

@@ -2,9 +2,9 @@ import { hash } from 'node:crypto';
 import { buffer } from 'node:stream/consumers';
 import { WizardError } from '../errors.js';
 import { imageName, version } from '../version.js';
-import { programHome, programLink } from './archive.js';
-import { installedAt, type Platform, releaseFiles } from './contents.js';
-import { compressed, type Entry, foldersOf, tar } from './tar.js';
+import { executableLinkPath, releaseInstallPath } from './archive.js';
+import { type Platform, placeAtInstallPath, releaseFiles } from './contents.js';
+import { gzipFast, parentFolderEntries, streamTar, type TarEntry } from './tar.js';
 
 /** The names in images of the architectures that `uname -m` calls otherwise. */
 export const imageArchitectures: Readonly<Record<string, string>> = { x86_64: 'amd64', aarch64: 'arm64', i686: '386' };
@@ -13,7 +13,7 @@ export const imageArchitectures: Readonly<Record<string, string>> = { x86_64: 'a
 const user = '65532:65532';
 
 /** The C libraries of an image come from this machine. @throws WizardError `engine-missing` */
-export function librariesOf({ libraries, architecture }: Platform): Entry[] {
+export function sharedLibraryEntries({ libraries, architecture }: Platform): TarEntry[] {
   if (libraries !== undefined) return libraries();
   const what = `a container image can only be built on Linux for ${architecture}, by an official Node.js`;
   const hint =
@@ -22,42 +22,42 @@ export function librariesOf({ libraries, architecture }: Platform): Entry[] {
 }
 
 /** A container image has nothing but the release and its libraries: no shell, no package manager. */
-function layerEntries(platform: Platform): Entry[] {
-  const home = programHome(version());
-  const files: Entry[] = [
-    ...librariesOf(platform),
-    ...installedAt(home, releaseFiles(platform)),
-    { path: programLink.slice(1), mode: 0o777, target: `${home}/bin/quorate` },
+function layerEntries(platform: Platform): TarEntry[] {
+  const home = releaseInstallPath(version());
+  const files: TarEntry[] = [
+    ...sharedLibraryEntries(platform),
+    ...placeAtInstallPath(home, releaseFiles(platform)),
+    { path: executableLinkPath.slice(1), mode: 0o777, target: `${home}/bin/quorate` },
   ];
-  return [...foldersOf(files.map(({ path }) => path)), { path: 'tmp', mode: 0o1777 }, ...files];
+  return [...parentFolderEntries(files.map(({ path }) => path)), { path: 'tmp', mode: 0o1777 }, ...files];
 }
 
 const digest = (content: string | Uint8Array): string => hash('sha256', content);
 
 /** A container image in the format of `docker save`, which podman, Docker and containerd load. It has one layer, and no base image. */
-export async function containerImage(platform: Platform, name = imageName(version())): Promise<Uint8Array> {
-  const layer = await buffer(tar(layerEntries(platform)));
+export async function buildContainerImage(platform: Platform, name = imageName(version())): Promise<Uint8Array> {
+  const layer = await buffer(streamTar(layerEntries(platform)));
   const config = JSON.stringify({
     architecture: imageArchitectures[platform.architecture] ?? platform.architecture,
     os: 'linux',
     config: {
       User: user,
-      Env: [`PATH=${programLink.slice(0, programLink.lastIndexOf('/'))}`],
+      Env: [`PATH=${executableLinkPath.slice(0, executableLinkPath.lastIndexOf('/'))}`],
       Entrypoint: ['quorate'],
       Cmd: ['serve'],
     },
     rootfs: { type: 'layers', diff_ids: [`sha256:${digest(layer)}`] },
   });
-  return packImage(name, config, await compressed(layer));
+  return packImage(name, config, await gzipFast(layer));
 }
 
 export function packImage(name: string, config: string, layer: Uint8Array): Promise<Uint8Array> {
   const configName = `${digest(config)}.json`;
   const manifest = [{ Config: configName, RepoTags: [name], Layers: ['layer.tar'] }];
-  const files: readonly Entry[] = [
+  const files: readonly TarEntry[] = [
     { path: 'manifest.json', mode: 0o644, content: JSON.stringify(manifest) },
     { path: configName, mode: 0o644, content: config },
     { path: 'layer.tar', mode: 0o644, content: layer },
   ];
-  return buffer(tar(files));
+  return buffer(streamTar(files));
 }

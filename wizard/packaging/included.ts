@@ -5,18 +5,18 @@ import * as z from 'zod';
 import { WizardError } from '../errors.js';
 import { parseJson } from '../input.js';
 import { imageName, version } from '../version.js';
-import { installedAt, nativeRequirements, releaseFiles } from './contents.js';
+import { nativeRequirements, placeAtInstallPath, releaseFiles } from './contents.js';
 import { readVerified } from './downloads.js';
-import { architectureOf } from './elf.js';
-import { containerImage, imageArchitectures, librariesOf, packImage } from './image.js';
+import { readElfArchitecture } from './elf.js';
+import { buildContainerImage, imageArchitectures, packImage, sharedLibraryEntries } from './image.js';
 import { choosePlatform } from './platform.js';
-import { packedOnce, type Release, type ReleaseRequest } from './release.js';
-import { compressedTar, contentOf, type Entry, foldersOf, readArchive } from './tar.js';
+import { memoizeArchive, type Release, type ReleaseRequest } from './release.js';
+import { packCompressedTar, parentFolderEntries, readArchive, readEntryContent, type TarEntry } from './tar.js';
 
-async function buildHash(files: readonly Entry[]): Promise<string> {
+async function buildHash(files: readonly TarEntry[]): Promise<string> {
   const whole = createHash('sha256');
-  for (const entry of installedAt('/', files)) {
-    const content = (await contentOf(entry)) ?? entry.target ?? '';
+  for (const entry of placeAtInstallPath('/', files)) {
+    const content = (await readEntryContent(entry)) ?? entry.target ?? '';
     whole.update(`${entry.path} ${content.length}\n`).update(content);
   }
   return whole.digest('hex').slice(0, 8);
@@ -26,15 +26,17 @@ interface Build {
   readonly version: string;
   readonly architecture: string;
   /** Relative to the folder of the release. */
-  readonly files: readonly Entry[];
+  readonly files: readonly TarEntry[];
 }
 
 /** For members that systemd runs. @throws WizardError `engine-missing` */
 export async function includedRelease(request: ReleaseRequest): Promise<Release> {
   const { files, ...build } = await (request.program === undefined ? buildHere(request) : readBuild(request.program));
   const id = `/opt/${request.service}/${build.version}-${await buildHash(files)}`;
-  const entries = installedAt(id, files);
-  const archive = packedOnce(() => compressedTar([...foldersOf(entries.map(({ path }) => path)), ...entries]));
+  const entries = placeAtInstallPath(id, files);
+  const archive = memoizeArchive(() =>
+    packCompressedTar([...parentFolderEntries(entries.map(({ path }) => path)), ...entries]),
+  );
   return { ...build, id, requirements: nativeRequirements(files), archive };
 }
 
@@ -48,19 +50,19 @@ function notARelease(path: string, ending: string, cause?: unknown): WizardError
   return new WizardError('engine-missing', what, { path, cause, hint: `quorate program quorate${ending} writes one` });
 }
 
-async function readEntries(path: string, ending: string): Promise<readonly Entry[]> {
+async function readEntries(path: string, ending: string): Promise<readonly TarEntry[]> {
   return readArchive(await readVerified(path, 'SHA256SUMS')).catch((cause: unknown) => {
     throw notARelease(path, ending, cause);
   });
 }
 
-const bytesAt = (entries: readonly Entry[], path: string): Buffer =>
+const bytesAt = (entries: readonly TarEntry[], path: string): Buffer =>
   Buffer.from(entries.find((each) => each.path === path)?.content ?? '');
 
 async function readBuild(path: string): Promise<Build> {
   const entries = await readEntries(path, '.tar.gz');
   const [home = '', found = ''] = /^opt\/quorate\/(\d[\w.+-]*)\//.exec(entries[0]?.path ?? '') ?? [];
-  const architecture = architectureOf(bytesAt(entries, `${home}bin/node`));
+  const architecture = readElfArchitecture(bytesAt(entries, `${home}bin/node`));
   if (architecture === undefined || home === '' || !entries.every((entry) => entry.path.startsWith(home)))
     throw notARelease(path, '.tar.gz');
   return {
@@ -75,12 +77,12 @@ export async function includedImage(request: ReleaseRequest): Promise<Release> {
   const name = imageName(version(), request.service);
   if (request.program !== undefined) return readImage(request.program, name);
   const platform = await choosePlatform(request);
-  const id = `${name}@${await buildHash([...releaseFiles(platform), ...librariesOf(platform)])}`;
+  const id = `${name}@${await buildHash([...releaseFiles(platform), ...sharedLibraryEntries(platform)])}`;
   return {
     id,
     version: version(),
     architecture: platform.architecture,
-    archive: packedOnce(() => containerImage(platform, name)),
+    archive: memoizeArchive(() => buildContainerImage(platform, name)),
   };
 }
 
@@ -100,6 +102,6 @@ async function readImage(path: string, name: string): Promise<Release> {
     id: `${name}@${hash('sha256', config).slice(0, 8)}`,
     version: version(),
     architecture: Object.keys(imageArchitectures).find((each) => imageArchitectures[each] === found) ?? found,
-    archive: packedOnce(() => packImage(name, config, bytesAt(entries, 'layer.tar'))),
+    archive: memoizeArchive(() => packImage(name, config, bytesAt(entries, 'layer.tar'))),
   };
 }

@@ -5,11 +5,17 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { machine, tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
-import { program } from '../version.js';
+import { mainScriptPath } from '../version.js';
 import { nodeLicenseLink, nodeLicensePath, type Platform, packageRoot } from './contents.js';
-import { requirementsOf } from './elf.js';
-import { filesIn, isForDevelopers, loadedPackages, movedTo, packagesOf } from './packages.js';
-import type { Entry } from './tar.js';
+import { readElfRequirements } from './elf.js';
+import {
+  externalPackageNames,
+  isDevelopmentFile,
+  listFileEntries,
+  prefixEntryPaths,
+  resolveDependencies,
+} from './packages.js';
+import type { TarEntry } from './tar.js';
 
 /** Libraries that each Linux with glibc has. */
 const isCommonLibrary = (name: string): boolean =>
@@ -17,7 +23,7 @@ const isCommonLibrary = (name: string): boolean =>
 
 /** Why a Node.js binary can't be copied to hosts; undefined if it can. Some distributions split it into several packages. */
 export function checkSelfContained(node: Uint8Array): string | undefined {
-  const own = requirementsOf(node).libraries.find((name) => !isCommonLibrary(name));
+  const own = readElfRequirements(node).libraries.find((name) => !isCommonLibrary(name));
   return own && `it does not run on other machines without ${own}`;
 }
 
@@ -44,8 +50,8 @@ function stripped(path: string): Uint8Array {
 
 /** Loads the native modules, of which packages have several. @returns the paths of all that the dynamic linker has loaded */
 function loadNativeModules(): readonly string[] {
-  const require = createRequire(program);
-  for (const name of loadedPackages(packageRoot)) {
+  const require = createRequire(mainScriptPath);
+  for (const name of externalPackageNames(packageRoot)) {
     try {
       require(name);
     } catch {
@@ -61,7 +67,7 @@ function loadNativeModules(): readonly string[] {
 /** Before 2.34, glibc loads these when the first name is looked up. */
 const nameServices = ['libnss_files.so.2', 'libnss_dns.so.2', 'libresolv.so.2'];
 
-function librariesAmong(loaded: readonly string[]): Entry[] {
+function librariesAmong(loaded: readonly string[]): TarEntry[] {
   const linked = loaded.filter((path) => isCommonLibrary(basename(path)));
   const folder = dirname(linked.find((path) => basename(path).startsWith('libc.so')) ?? '/lib/');
   const late = nameServices.map((name) => join(folder, name)).filter((path) => existsSync(path));
@@ -86,12 +92,12 @@ function ownNodeLicense(): string {
 /** Call `checkOwnNode` first. */
 export function ownPlatform(): Platform {
   const loaded = loadNativeModules();
-  const packages = packagesOf(packageRoot).flatMap(({ folder, destination }) => {
-    const files = filesIn(folder).flatMap(({ path, mode, source = '' }): Entry[] => {
+  const packages = resolveDependencies(packageRoot).flatMap(({ folder, destination }) => {
+    const files = listFileEntries(folder).flatMap(({ path, mode, source = '' }): TarEntry[] => {
       if (loaded.includes(source)) return [{ path, mode, content: stripped(source) }];
-      return isForDevelopers(path) ? [] : [{ path, mode, source }];
+      return isDevelopmentFile(path) ? [] : [{ path, mode, source }];
     });
-    return movedTo(destination, files);
+    return prefixEntryPaths(destination, files);
   });
   return {
     architecture: machine(),

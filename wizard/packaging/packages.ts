@@ -1,6 +1,6 @@
 import { existsSync, readdirSync, readFileSync, realpathSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
-import type { Entry } from './tar.js';
+import type { TarEntry } from './tar.js';
 
 /** A package of the installation. */
 export interface Package {
@@ -23,7 +23,7 @@ export const readManifest = (folder: string): Manifest =>
   JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
 
 /** The names of the packages that the bundle in `root` loads, as the build has recorded them, and the optional ones. */
-export function loadedPackages(root: string): readonly string[] {
+export function externalPackageNames(root: string): readonly string[] {
   const externals: readonly string[] = JSON.parse(readFileSync(join(root, 'dist/bundle/externals.json'), 'utf8'));
   return [...externals, ...Object.keys(readManifest(root).optionalDependencies ?? {})];
 }
@@ -45,7 +45,7 @@ function placedFor(name: string, destination: string, placed: ReadonlyMap<string
  * The packages that the program loads, with all that they need, in the layout of npm: on top, or, in another version than the one there,
  * inside of what needs it. What is not installed is for another platform.
  */
-export function packagesOf(root: string, wanted = loadedPackages(root)): readonly Package[] {
+export function resolveDependencies(root: string, wanted = externalPackageNames(root)): readonly Package[] {
   const placed = new Map<string, string>();
   const waiting = [{ folder: root, destination: '.', names: wanted }];
   for (const { folder, destination, names } of waiting) {
@@ -67,16 +67,16 @@ export function packagesOf(root: string, wanted = loadedPackages(root)): readonl
 }
 
 /** Sources, types, manuals, and native parts, which are chosen by platform. Licenses stay. */
-export const isForDevelopers = (path: string): boolean =>
+export const isDevelopmentFile = (path: string): boolean =>
   !/^(licen[cs]e|notice)[^/]*$/i.test(path) &&
   /(?:^|\/)\.|\.(?:map|[cm]?ts|c|cc|cpp|h|o|gypi?|md|node)$|^node_modules\//.test(path);
 
 /** The files below a folder, with paths relative to it. */
-export function filesIn(folder: string): Entry[] {
+export function listFileEntries(folder: string): TarEntry[] {
   const found = readdirSync(folder, { recursive: true, withFileTypes: true });
   const paths = found.filter((file) => file.isFile()).map((file) => join(file.parentPath, file.name));
   return paths.map((source) => ({ path: relative(folder, source), mode: 0o644, source }));
 }
 
-export const movedTo = (folder: string, entries: readonly Entry[]): Entry[] =>
+export const prefixEntryPaths = (folder: string, entries: readonly TarEntry[]): TarEntry[] =>
   entries.map((entry) => ({ ...entry, path: join(folder, entry.path) }));

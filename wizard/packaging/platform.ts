@@ -6,18 +6,18 @@ import { basename } from 'node:path';
 import { WizardError } from '../errors.js';
 import { nodeLicenseLink, nodeLicensePath, type Platform, packageRoot } from './contents.js';
 import { type DownloadOptions, downloadNode, downloadPackage, readVerified } from './downloads.js';
-import { architectureOf } from './elf.js';
+import { readElfArchitecture } from './elf.js';
 import { checkOwnNode, checkSelfContained, ownPlatform } from './own-platform.js';
 import {
-  filesIn,
-  isForDevelopers,
-  loadedPackages,
-  movedTo,
+  externalPackageNames,
+  isDevelopmentFile,
+  listFileEntries,
   type Package,
-  packagesOf,
+  prefixEntryPaths,
   readManifest,
+  resolveDependencies,
 } from './packages.js';
-import { type Entry, readArchive } from './tar.js';
+import { readArchive, type TarEntry } from './tar.js';
 
 /** Fixed, so that one version of Quorate gives every administrator the same release. */
 export const defaultNodeVersion = '24.24.0';
@@ -72,7 +72,7 @@ async function platformOfArchive(path: string, options: PlatformOptions): Promis
   ).catch((cause) => refuse('it is not a complete .tar.gz', cause));
   const [entry, license] = ['/node', '/LICENSE'].map((end) => entries.find((each) => each.path.endsWith(end)));
   if (!(entry?.content instanceof Uint8Array)) return refuse('it has no bin/node');
-  const architecture = architectureOf(entry.content) ?? refuse('it is not for Linux');
+  const architecture = readElfArchitecture(entry.content) ?? refuse('it is not for Linux');
   if (architecture !== (options.architecture ?? architecture))
     refuse(`it is for ${architecture}, not for ${options.architecture}`);
   const reason = checkSelfContained(entry.content);
@@ -81,12 +81,12 @@ async function platformOfArchive(path: string, options: PlatformOptions): Promis
   if (Number(major) < 20 || (major === '20' && Number(minor) < 19)) refuse(`${nodeVersion} is older than 20.19`);
   // Without the optional packages, which are compiled on this machine and which members do not use.
   const { optionalDependencies = {} } = readManifest(packageRoot);
-  const names = loadedPackages(packageRoot).filter((name) => !Object.hasOwn(optionalDependencies, name));
-  const files: Entry[] = [
+  const names = externalPackageNames(packageRoot).filter((name) => !Object.hasOwn(optionalDependencies, name));
+  const files: TarEntry[] = [
     { path: 'bin/node', mode: 0o755, content: entry.content },
     { path: nodeLicensePath, mode: 0o644, content: license?.content ?? nodeLicenseLink(nodeVersion) },
   ];
-  for (const each of packagesOf(packageRoot, names))
+  for (const each of resolveDependencies(packageRoot, names))
     files.push(...(await packageFiles(each, cpuOf(architecture), options)));
   return { architecture, nodeVersion, files: [...new Map(files.map((file) => [file.path, file])).values()] };
 }
@@ -95,23 +95,27 @@ async function platformOfArchive(path: string, options: PlatformOptions): Promis
 const isPortable = (path: string): boolean => path.endsWith('.node') && !/musl|abi\d/.test(basename(path));
 
 /** A package with the native part for this machine is exchanged for that of the hosts. */
-async function packageFiles({ folder, destination }: Package, cpu: string, options: DownloadOptions): Promise<Entry[]> {
+async function packageFiles(
+  { folder, destination }: Package,
+  cpu: string,
+  options: DownloadOptions,
+): Promise<TarEntry[]> {
   const manifest = readManifest(folder);
   if (manifest.cpu === undefined) {
-    const files = filesIn(folder).flatMap(({ path, mode, source = '' }): Entry[] => {
+    const files = listFileEntries(folder).flatMap(({ path, mode, source = '' }): TarEntry[] => {
       if (isPortable(path) && path.startsWith(`prebuilds/linux-${cpu}/`))
         return [{ path, mode, content: readFileSync(source) }];
-      return isForDevelopers(path) ? [] : [{ path, mode, source }];
+      return isDevelopmentFile(path) ? [] : [{ path, mode, source }];
     });
-    return movedTo(destination, files);
+    return prefixEntryPaths(destination, files);
   }
   // Packages that napi-rs has built also name the C library.
   const suffix = `-linux-${cpu}${manifest.name.startsWith('@node-rs/') ? '-gnu' : ''}`;
   const forHosts = (name: string): string => name.replace(/-(linux|darwin|win32)-[^/]+$/, suffix);
   const entries = await readArchive(await downloadPackage(forHosts(manifest.name), manifest.version, options));
   const files = entries.map((entry) => ({ ...entry, path: entry.path.replace(/^[^/]+\//, ''), mode: 0o644 }));
-  return movedTo(
+  return prefixEntryPaths(
     forHosts(destination),
-    files.filter(({ path }) => isPortable(path) || !isForDevelopers(path)),
+    files.filter(({ path }) => isPortable(path) || !isDevelopmentFile(path)),
   );
 }

@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto';
-import type { Requirements } from './elf.js';
+import type { LibraryRequirements } from './elf.js';
 
 /** Which build of an engine a host has, or gets. */
 export interface ReleaseName {
@@ -12,7 +12,7 @@ export interface ReleaseName {
 export interface Release extends ReleaseName {
   /** As `uname -m` prints it. Absent for an image that the kubelet pulls. */
   readonly architecture?: string;
-  readonly requirements?: Requirements;
+  readonly requirements?: LibraryRequirements;
   /** A .tar.gz to unpack in /, or an image. Absent for an image that the kubelet pulls. */
   readonly archive?: () => Promise<Archive>;
 }
@@ -42,19 +42,19 @@ export interface Archive {
   readonly sha256: string;
 }
 
-export const archiveOf = (bytes: Uint8Array): Archive => ({ bytes, sha256: hash('sha256', bytes) });
+export const toArchive = (bytes: Uint8Array): Archive => ({ bytes, sha256: hash('sha256', bytes) });
 
 /** Packs when it is first needed, and only once, however many hosts ask for it. */
-export function packedOnce(pack: () => Promise<Uint8Array>): () => Promise<Archive> {
+export function memoizeArchive(pack: () => Promise<Uint8Array>): () => Promise<Archive> {
   let packed: Promise<Archive> | undefined;
   return () => {
-    packed ??= pack().then(archiveOf);
+    packed ??= pack().then(toArchive);
     return packed;
   };
 }
 
 /** `0.1.0 (ab12cd34)`: builds of one version differ in their hash. */
-export function releaseText({ id, version }: ReleaseName): string {
+export function formatRelease({ id, version }: ReleaseName): string {
   const [, build] = /[-@]([0-9a-f]{8})$/.exec(id) ?? [];
   return version === '' ? id : `${version} (${build ?? id})`;
 }

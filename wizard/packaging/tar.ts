@@ -9,7 +9,7 @@ import { createGunzip, createGzip, gzip } from 'node:zlib';
 import { extract, type Pack, pack } from 'tar-stream';
 
 /** A file, folder or link of an archive. */
-export interface Entry {
+export interface TarEntry {
   /** Relative, without a slash at its end. */
   readonly path: string;
   readonly mode: number;
@@ -25,12 +25,12 @@ export interface Entry {
 const mtime = new Date(499_162_500_000);
 
 /** The content of a file; undefined for folders and links. */
-export async function contentOf({ content, source }: Entry): Promise<Uint8Array | undefined> {
+export async function readEntryContent({ content, source }: TarEntry): Promise<Uint8Array | undefined> {
   if (source !== undefined) return readFile(source);
   return typeof content === 'string' ? Buffer.from(content) : content;
 }
 
-async function addEntry(archive: Pack, { path, mode, content, source, target }: Entry): Promise<void> {
+async function addEntry(archive: Pack, { path, mode, content, source, target }: TarEntry): Promise<void> {
   const header = { name: path, mode, mtime, uname: 'root', gname: 'root' };
   if (source !== undefined) {
     const { size } = await stat(source);
@@ -45,7 +45,7 @@ async function addEntry(archive: Pack, { path, mode, content, source, target }: 
 }
 
 /** Writes a tar archive, in which all files belong to root. Files of this machine are streamed. */
-export function tar(entries: Iterable<Entry>): AsyncIterable<Uint8Array> {
+export function streamTar(entries: Iterable<TarEntry>): AsyncIterable<Uint8Array> {
   const archive = pack();
   const write = async (): Promise<void> => {
     for (const entry of entries) await addEntry(archive, entry);
@@ -56,30 +56,30 @@ export function tar(entries: Iterable<Entry>): AsyncIterable<Uint8Array> {
 }
 
 /** A .tar.gz as a stream. If a file can't be read, the stream fails. */
-export function streamCompressedTar(entries: Iterable<Entry>): AsyncIterable<Uint8Array> {
+export function streamCompressedTar(entries: Iterable<TarEntry>): AsyncIterable<Uint8Array> {
   const compressor = createGzip({ level: 1 });
   // A failure destroys the compressor, and so reaches its reader.
-  pipeline(tar(entries), compressor).catch(() => undefined);
+  pipeline(streamTar(entries), compressor).catch(() => undefined);
   return compressor;
 }
 
 /** Compresses fast rather than well: deployments wait for it, and a better compression takes longer than the network. */
-export const compressed = (content: string | Uint8Array): Promise<Buffer> => promisify(gzip)(content, { level: 1 });
+export const gzipFast = (content: string | Uint8Array): Promise<Buffer> => promisify(gzip)(content, { level: 1 });
 
 /** A .tar.gz */
-export const compressedTar = async (entries: Iterable<Entry>): Promise<Buffer> =>
-  compressed(await buffer(tar(entries)));
+export const packCompressedTar = async (entries: Iterable<TarEntry>): Promise<Buffer> =>
+  gzipFast(await buffer(streamTar(entries)));
 
 /** The folders above these paths, each once. */
-export function foldersOf(paths: readonly string[]): Entry[] {
+export function parentFolderEntries(paths: readonly string[]): TarEntry[] {
   const above = (path: string): string[] => (dirname(path) === '.' ? [] : [...above(dirname(path)), dirname(path)]);
   return [...new Set(paths.flatMap(above))].map((path) => ({ path, mode: 0o755 }));
 }
 
 /** The files and folders below a folder, for its owner only. */
-export async function privateEntries(folder: string): Promise<Entry[]> {
+export async function privateEntries(folder: string): Promise<TarEntry[]> {
   const found = await readdir(folder, { recursive: true, withFileTypes: true });
-  const entries = found.map((entry): Entry => {
+  const entries = found.map((entry): TarEntry => {
     const source = join(entry.parentPath, entry.name);
     const path = relative(folder, source);
     return entry.isDirectory() ? { path, mode: 0o700 } : { path, mode: 0o600, source };
@@ -117,13 +117,13 @@ export async function unpackStream(
 const maxUnpackedBytes = 1024 ** 3;
 
 /** Reads the files and links of a tar archive, which may be compressed with gzip. @throws Error if it is damaged or unsafe */
-export async function readArchive(bytes: Uint8Array, isWanted = (_path: string): boolean => true): Promise<Entry[]> {
+export async function readArchive(bytes: Uint8Array, isWanted = (_path: string): boolean => true): Promise<TarEntry[]> {
   const archive = extract();
   const isCompressed = bytes[0] === 0x1f && bytes[1] === 0x8b;
   const source = Readable.from([bytes]);
   // A failure also ends the iteration below.
   (isCompressed ? pipeline(source, createGunzip(), archive) : pipeline(source, archive)).catch(() => undefined);
-  const entries: Entry[] = [];
+  const entries: TarEntry[] = [];
   let total = 0;
   for await (const stream of archive) {
     const { name, type, mode = 0o644, size = 0, linkname } = stream.header;

@@ -66,7 +66,7 @@ dt { opacity: .7; } dd { margin: 0; overflow-wrap: anywhere; }
  * @param content the body
  * @param head the style, and a script if there is one
  */
-export const page = (title: string, content: Markup, head = html`<style>${style}</style>`): string =>
+export const renderPage = (title: string, content: Markup, head = html`<style>${style}</style>`): string =>
   html`<!doctype html>
 <html lang="en">
 <head>

@@ -1,20 +1,20 @@
 import { dayMs } from '#pki';
-import type { Extent, Matrix, MatrixRow } from '../access/matrix.js';
-import { intervalWords } from '../access/words.js';
+import type { AccessMatrix, MatrixRow, RangeCoverage } from '../access/matrix.js';
+import { formatKeyInterval } from '../access/words.js';
 import { enginesByName } from '../engine/engines.js';
 import {
   type CertificateReport,
-  isDue,
-  leftWords,
+  formatDaysLeft,
+  isRenewalDue,
   type MemberReport,
   type StatusReport,
 } from '../operations/status.js';
-import { counted, inMegabytes } from '../shown.js';
-import { html, type Markup, page } from './page.js';
+import { formatMegabytes, pluralize } from '../shown.js';
+import { html, type Markup, renderPage } from './page.js';
 
 /** Users and permissions, and where they were read. */
 interface StatusAccess {
-  readonly matrix: Matrix;
+  readonly matrix: AccessMatrix;
   /** `as in the cluster` */
   readonly source: string;
 }
@@ -32,7 +32,7 @@ function memberCard(member: MemberReport): Markup {
     ['term', term],
     ['log', index === undefined ? undefined : `${index}, applied ${appliedIndex}`],
     ['revision', revision],
-    ['store', dbSize === undefined ? undefined : inMegabytes(dbSize)],
+    ['store', dbSize === undefined ? undefined : formatMegabytes(dbSize)],
   ];
   const shown = figures.flatMap(([what, value]) =>
     value === undefined ? [] : [html`<dt>${what}</dt><dd>${value}</dd>`],
@@ -45,7 +45,7 @@ function memberCard(member: MemberReport): Markup {
 export function statusPage(report: StatusReport, { matrix, source }: StatusAccess, now: Date): string {
   const { cluster, engine, healthy, members, certificates } = report;
   const word = healthy ? 'healthy' : 'not healthy';
-  return page(
+  return renderPage(
     `${cluster}: ${word}`,
     html`<h1>${cluster} <span class="badge ${healthy ? 'good' : 'bad'}">${word}</span></h1>
 <p class="quiet">${enginesByName[engine].title}, as of ${now.toISOString()}</p>
@@ -55,7 +55,7 @@ ${members.map(memberCard)}</div>
 <h2>Certificates</h2>
 ${timeLine(certificates, now)}
 <h2>Users</h2>
-<p class="quiet">${counted(matrix.rows.length, 'user')}, ${source}; root has all permissions</p>
+<p class="quiet">${pluralize(matrix.rows.length, 'user')}, ${source}; root has all permissions</p>
 ${matrixTable(matrix)}`,
   );
 }
@@ -94,7 +94,7 @@ function bar(certificate: CertificateReport, span: Span, now: Date): Markup {
   const { notBefore, notAfter, daysLeft = -1, reason } = certificate;
   if (notBefore === undefined || notAfter === undefined) return html``;
   const [from, to] = [fractionOf(Date.parse(notBefore), span), fractionOf(Date.parse(notAfter), span)];
-  const kind = daysLeft < 0 || reason !== undefined ? 'bad' : isDue(certificate, now) ? 'soon' : '';
+  const kind = daysLeft < 0 || reason !== undefined ? 'bad' : isRenewalDue(certificate, now) ? 'soon' : '';
   return html`<div class="bar ${kind}" style="left: ${percent(from)}; width: ${percent(Math.max(0.5, to - from))}" title="${notBefore} to ${notAfter}"></div>`;
 }
 
@@ -104,7 +104,7 @@ const row = (certificate: CertificateReport, span: Span, now: Date): Markup => {
   return html`
 <div class="life"><span class="name" title="${path}">${name}</span>
 <div class="track">${bar(certificate, span, now)}<div class="now" style="left: ${today}"></div></div>
-<span class="left">${leftWords(certificate)}${reason === undefined ? '' : `: ${reason}`}</span></div>`;
+<span class="left">${formatDaysLeft(certificate)}${reason === undefined ? '' : `: ${reason}`}</span></div>`;
 };
 
 /** A bar for the validity of each certificate, sorted by expiry, with a line for today. */
@@ -114,7 +114,7 @@ function timeLine(certificates: readonly CertificateReport[], now: Date): Markup
   return html`${scale(span)}${sorted.map((certificate) => row(certificate, span, now))}`;
 }
 
-const words: Readonly<Record<Extent, string>> = { all: '', part: ' some', none: '' };
+const words: Readonly<Record<RangeCoverage, string>> = { all: '', part: ' some', none: '' };
 
 function cell({ read, write }: MatrixRow['cells'][number]): Markup {
   const may = [
@@ -130,16 +130,16 @@ const rowOf = ({ user, roles, cells }: MatrixRow): Markup =>
 `;
 
 /** A table of users and key ranges. */
-export const matrixTable = ({ ranges, rows }: Matrix): Markup => html`<div class="scroll"><table>
-<thead><tr><th scope="col">user</th>${ranges.map((range) => html`<th scope="col"><code>${intervalWords(range)}</code></th>`)}</tr></thead>
+export const matrixTable = ({ ranges, rows }: AccessMatrix): Markup => html`<div class="scroll"><table>
+<thead><tr><th scope="col">user</th>${ranges.map((range) => html`<th scope="col"><code>${formatKeyInterval(range)}</code></th>`)}</tr></thead>
 <tbody>
 ${rows.map(rowOf)}</tbody>
 </table></div>`;
 
-export const matrixPage = (matrix: Matrix, title: string, at: Date): string =>
-  page(
+export const matrixPage = (matrix: AccessMatrix, title: string, at: Date): string =>
+  renderPage(
     title,
     html`<h1>${title}</h1>
-<p>${counted(matrix.rows.length, 'user')}, ${counted(matrix.ranges.length, 'key range')}, as of ${at.toISOString()}.</p>
+<p>${pluralize(matrix.rows.length, 'user')}, ${pluralize(matrix.ranges.length, 'key range')}, as of ${at.toISOString()}.</p>
 ${matrixTable(matrix)}`,
   );

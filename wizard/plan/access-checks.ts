@@ -1,19 +1,19 @@
 import { looksLikeHost } from '#pki';
-import { doubtful, type PlanFinding, type PlanPath, pathText, refused } from '../finding.js';
+import { errorFinding, formatPlanPath, type PlanFinding, type PlanPath, warningFinding } from '../finding.js';
 import { didYouMean } from '../nearest.js';
-import { quoted } from '../shown.js';
-import { skeleton } from './look-alikes.js';
-import { duplicateNames } from './member-checks.js';
-import type { Check, PlanParts } from './parts.js';
-import { root } from './plan.js';
+import { quoteValue } from '../shown.js';
+import { confusableSkeleton } from './look-alikes.js';
+import { checkDuplicateNames } from './member-checks.js';
+import type { PlanCheck, PlanParts } from './parts.js';
+import { rootUserAndRole } from './plan.js';
 
 // Checks that involve several users or roles, or several settings of the CA.
 
-export const authorityChecks: readonly Check[] = [lifetimes, rootName, sharedRoot, tokenKeys];
+export const authorityChecks: readonly PlanCheck[] = [lifetimes, rootName, sharedRoot, tokenKeys];
 
 /** For files of `access apply` as well. */
-export const accessChecks: readonly Check[] = [
-  ({ roles }) => duplicateNames(roles, false),
+export const accessChecks: readonly PlanCheck[] = [
+  ({ roles }) => checkDuplicateNames(roles, false),
   literalCharacters,
   unknownRoles,
   repeatedRoles,
@@ -23,7 +23,7 @@ export const accessChecks: readonly Check[] = [
 ];
 
 /** In a plan the users have certificates. */
-export const userChecks: readonly Check[] = [lookAlikeUsers, usersNamedAsMembers, usersLikeHosts, keysElsewhere];
+export const userChecks: readonly PlanCheck[] = [lookAlikeUsers, usersNamedAsMembers, usersLikeHosts, keysElsewhere];
 
 /** More names are not listed, and for more unknown ones no similar name is searched: that takes a comparison with each. */
 const rolesMax = 20;
@@ -36,7 +36,7 @@ const givenRoles = ({ users, portalRoles }: PlanParts): PlanParts['portalRoles']
 
 function unknownRoles(parts: PlanParts): PlanFinding[] {
   const { roleNames } = parts;
-  const known = new Set([...roleNames, root]);
+  const known = new Set([...roleNames, rootUserAndRole]);
   const hints = new Map<string, string>();
   const hintFor = (role: string): string | undefined => {
     if (!hints.has(role) && hints.size < rolesMax) hints.set(role, roleHint(role, [...known]));
@@ -46,8 +46,8 @@ function unknownRoles(parts: PlanParts): PlanFinding[] {
     value.flatMap((role, index) => {
       if (known.has(role)) return [];
       const hint = hintFor(role);
-      const what = `unknown role ${quoted(role)}`;
-      return [refused([...path, index], what, hint)];
+      const what = `unknown role ${quoteValue(role)}`;
+      return [errorFinding([...path, index], what, hint)];
     }),
   );
 }
@@ -63,7 +63,7 @@ function roleHint(role: string, known: readonly string[]): string {
 function repeatedRoles(parts: PlanParts): PlanFinding[] {
   return givenRoles(parts).flatMap(({ path, value }) =>
     value.flatMap((role, index) =>
-      value.indexOf(role) === index ? [] : [refused([...path, index], `${role} is listed twice`)],
+      value.indexOf(role) === index ? [] : [errorFinding([...path, index], `${role} is listed twice`)],
     ),
   );
 }
@@ -77,13 +77,17 @@ function literalCharacters({ roles }: PlanParts): PlanFinding[] {
       const at = [...path, 'permissions', index, field];
       if (/^[“”„‘’«»]/.test(text))
         return [
-          doubtful(at, `the typographic quotes in ${quoted(text)} are a part of the ${field}`, 'write " instead'),
+          warningFinding(
+            at,
+            `the typographic quotes in ${quoteValue(text)} are a part of the ${field}`,
+            'write " instead',
+          ),
         ];
       const begin = text.split('*')[0] ?? '';
       if (begin === text) return [];
-      const what = `${quoted(text)} only means keys with a star: etcd has no wildcards`;
+      const what = `${quoteValue(text)} only means keys with a star: etcd has no wildcards`;
       const hint = `for all keys that begin like this write prefix: ${begin || '""'}`;
-      return [doubtful(at, what, hint)];
+      return [warningFinding(at, what, hint)];
     }),
   );
 }
@@ -91,16 +95,17 @@ function literalCharacters({ roles }: PlanParts): PlanFinding[] {
 /** etcd enables auth only if the user root has the role root. */
 function rootKeepsRoot({ users }: PlanParts): PlanFinding[] {
   return users
-    .filter(({ value }) => value.name === root && !value.roles.includes(root))
-    .map(({ path }) => refused([...path, 'roles'], 'the user root needs the role root', 'roles: [root]'));
+    .filter(({ value }) => value.name === rootUserAndRole && !value.roles.includes(rootUserAndRole))
+    .map(({ path }) => errorFinding([...path, 'roles'], 'the user root needs the role root', 'roles: [root]'));
 }
 
 function expiringRoles({ users }: PlanParts): PlanFinding[] {
   return users.flatMap(({ path, value: { name, roles, until = {} } }) =>
     Object.keys(until).flatMap((role) => {
       const at = [...path, 'until', role];
-      if (name === root && role === root) return [refused(at, 'the user root needs the role root at all times')];
-      return roles.includes(role) ? [] : [refused(at, `${name} does not have this role`, 'add it to roles')];
+      if (name === rootUserAndRole && role === rootUserAndRole)
+        return [errorFinding(at, 'the user root needs the role root at all times')];
+      return roles.includes(role) ? [] : [errorFinding(at, `${name} does not have this role`, 'add it to roles')];
     }),
   );
 }
@@ -109,28 +114,28 @@ function expiringRoles({ users }: PlanParts): PlanFinding[] {
 function lookAlikeUsers({ users }: PlanParts): PlanFinding[] {
   const first = new Map<string, { readonly path: PlanPath; readonly name: string }>();
   return users.flatMap(({ path, value }) => {
-    const key = skeleton(value.name);
+    const key = confusableSkeleton(value.name);
     const earlier = first.get(key);
-    const name = quoted(value.name);
+    const name = quoteValue(value.name);
     if (earlier !== undefined) {
       const same = earlier.name.toLowerCase() === value.name.toLowerCase();
-      const what = `${name} ${same ? 'is already' : 'looks like'} the name of ${pathText(earlier.path)}`;
-      return [refused([...path, 'name'], what)];
+      const what = `${name} ${same ? 'is already' : 'looks like'} the name of ${formatPlanPath(earlier.path)}`;
+      return [errorFinding([...path, 'name'], what)];
     }
     first.set(key, { path, name: value.name });
-    if (key !== root || value.name === root) return [];
+    if (key !== rootUserAndRole || value.name === rootUserAndRole) return [];
     const what = `${name} looks like root`;
-    return [refused([...path, 'name'], what, 'choose another name')];
+    return [errorFinding([...path, 'name'], what, 'choose another name')];
   });
 }
 
 /** The common name of a certificate is the user name, so a member's certificate would sign in as the user with its name. */
 function usersNamedAsMembers({ users, members }: PlanParts): PlanFinding[] {
-  const names = new Set(members.map(({ value }) => skeleton(value.name)));
+  const names = new Set(members.map(({ value }) => confusableSkeleton(value.name)));
   return users
-    .filter(({ value }) => names.has(skeleton(value.name)))
+    .filter(({ value }) => names.has(confusableSkeleton(value.name)))
     .map(({ path, value }) =>
-      refused(
+      errorFinding(
         [...path, 'name'],
         `${value.name} is also the name of a member, whose certificate would sign in as this user`,
         'rename one of them',
@@ -143,17 +148,19 @@ function keysElsewhere({ users }: PlanParts): PlanFinding[] {
   return users
     .filter(({ value }) => value.key !== undefined)
     .flatMap(({ path, value }) => [
-      ...(value.name === root
-        ? [refused([...path, 'key'], 'not possible for root: quorate signs in with this key')]
+      ...(value.name === rootUserAndRole
+        ? [errorFinding([...path, 'key'], 'not possible for root: quorate signs in with this key')]
         : []),
-      ...(value.keyType === undefined ? [] : [refused([...path, 'keyType'], `has no effect with key: ${value.key}`)]),
+      ...(value.keyType === undefined
+        ? []
+        : [errorFinding([...path, 'keyType'], `has no effect with key: ${value.key}`)]),
     ]);
 }
 
 function usersWithoutRoles({ users }: PlanParts): PlanFinding[] {
   return users
-    .filter(({ value }) => value.roles.length === 0 && value.name !== root)
-    .map(({ path, value }) => doubtful(path, `${value.name} has no role and can neither read nor write`));
+    .filter(({ value }) => value.roles.length === 0 && value.name !== rootUserAndRole)
+    .map(({ path, value }) => warningFinding(path, `${value.name} has no role and can neither read nor write`));
 }
 
 function lifetimes({ pki }: PlanParts): PlanFinding[] {
@@ -163,16 +170,16 @@ function lifetimes({ pki }: PlanParts): PlanFinding[] {
   const findings: PlanFinding[] = [];
   if (certDays > (intermediateDays ?? caDays)) {
     const what = `${certDays} days is longer than the ${intermediateDays ?? caDays} days of the CA`;
-    findings.push(refused(['pki', 'certDays'], what, hint));
+    findings.push(errorFinding(['pki', 'certDays'], what, hint));
   }
   if (intermediateDays === undefined) return findings;
   const at = ['pki', 'intermediateDays'];
   if (intermediateDays > caDays) {
-    findings.push(refused(at, `${intermediateDays} days is longer than the ${caDays} days of the root CA`, hint));
+    findings.push(errorFinding(at, `${intermediateDays} days is longer than the ${caDays} days of the root CA`, hint));
   }
   if (pki.authority !== 'intermediate') {
     findings.push(
-      refused(at, 'needs pki.authority: intermediate', 'set pki.authority to intermediate, or remove this'),
+      errorFinding(at, 'needs pki.authority: intermediate', 'set pki.authority to intermediate, or remove this'),
     );
   }
   return findings;
@@ -185,7 +192,7 @@ function rootName({ clusterName, pki }: PlanParts): PlanFinding[] {
   if (clusterName === undefined || pki === undefined || pki.authority !== 'intermediate') return [];
   if (clusterName.length <= rootedNameLengthMax) return [];
   const what = `with pki.authority: intermediate a cluster name has at most ${rootedNameLengthMax} characters, this one has ${clusterName.length}`;
-  return [refused(['cluster', 'name'], what, 'shorten it, or set pki.authority to root')];
+  return [errorFinding(['cluster', 'name'], what, 'shorten it, or set pki.authority to root')];
 }
 
 /** Members trust the root CA, and with it every CA that it signs. */
@@ -193,7 +200,11 @@ function sharedRoot({ pki }: PlanParts): PlanFinding[] {
   if (pki?.authority !== 'offline-root') return [];
   const what = 'the root CA must not sign any other CA, which could issue a certificate for the user root';
   return [
-    doubtful(['pki', 'authority'], what, 'set pki.authority to intermediate for a root CA that only this cluster uses'),
+    warningFinding(
+      ['pki', 'authority'],
+      what,
+      'set pki.authority to intermediate for a root CA that only this cluster uses',
+    ),
   ];
 }
 
@@ -203,11 +214,13 @@ function tokenKeys({ pki }: PlanParts): PlanFinding[] {
   const findings: PlanFinding[] = [];
   const at = ['pki', 'key'];
   if (pki.keyType === 'ed25519') {
-    findings.push(refused(at, "can't be combined with keyType: ed25519", 'use ecdsa-p256 or rsa-3072'));
+    findings.push(errorFinding(at, "can't be combined with keyType: ed25519", 'use ecdsa-p256 or rsa-3072'));
   }
   if (pki.authority === 'intermediate') {
     const hint = 'use pki.authority: root or offline-root';
-    findings.push(refused(at, "can't be combined with authority: intermediate, whose root key is in a file", hint));
+    findings.push(
+      errorFinding(at, "can't be combined with authority: intermediate, whose root key is in a file", hint),
+    );
   }
   return findings;
 }
@@ -218,7 +231,7 @@ function usersLikeHosts({ pki, users }: PlanParts): PlanFinding[] {
   return users
     .filter(({ value }) => looksLikeHost(value.name))
     .map(({ path, value }) => {
-      const what = `${quoted(value.name)} looks like a host name, which pki.nameConstraints does not allow`;
-      return refused([...path, 'name'], what, 'use a name without dots, or remove pki.nameConstraints');
+      const what = `${quoteValue(value.name)} looks like a host name, which pki.nameConstraints does not allow`;
+      return errorFinding([...path, 'name'], what, 'use a name without dots, or remove pki.nameConstraints');
     });
 }

@@ -19,8 +19,8 @@ const within = (list: BlockList, host: string): boolean => {
 /** 127.0.0.0/8, ::1 and the name localhost. */
 export const isLoopback = (host: string): boolean => host.toLowerCase() === 'localhost' || within(loopback, host);
 export const isUnspecified = (host: string): boolean => within(unspecified, host);
-export const isUnusable = (host: string): boolean => within(unusable, host);
-export const isAddress = (host: string): boolean => isIP(host) !== 0;
+export const isUnusableAddress = (host: string): boolean => within(unusable, host);
+export const isIpAddress = (host: string): boolean => isIP(host) !== 0;
 
 /** Normalizes a host for comparisons: `0:0::1` to `::1`, `M1.Example` to `m1.example`. */
 export function canonicalHost(host: string): string {

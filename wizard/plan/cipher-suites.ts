@@ -1,4 +1,4 @@
-import { type Finding, type PlanFinding, refused } from '../finding.js';
+import { errorFinding, type Finding, type PlanFinding } from '../finding.js';
 import type { PlanParts } from './parts.js';
 import type { CipherSuite, KeyType } from './plan.js';
 
@@ -14,20 +14,20 @@ function pairFinding(suites: readonly CipherSuite[], keyType: KeyType): Finding 
   return { what: `none of the cipher suites works with a key of type ${keyType}`, hint };
 }
 
-export function cipherPairs({ suites, pki, members }: PlanParts): PlanFinding[] {
+export function checkCipherSuites({ suites, pki, members }: PlanParts): PlanFinding[] {
   if (suites === undefined || suites.length === 0) return [];
   const findings: PlanFinding[] = [];
   if (!suites.some((suite) => suite.endsWith('_AES_128_GCM_SHA256'))) {
     const what = 'none of the suites uses AES_128_GCM_SHA256, which HTTP/2 requires: etcd would not start';
     const hint = 'add TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256 or TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256';
-    findings.push(refused(['cluster', 'cipherSuites'], what, hint));
+    findings.push(errorFinding(['cluster', 'cipherSuites'], what, hint));
   }
   const inherits = members.some(({ value }) => value.keyType === undefined);
   const shared = pki === undefined || !inherits ? undefined : pairFinding(suites, pki.keyType);
-  if (shared !== undefined) findings.push(refused(['pki', 'keyType'], shared.what, shared.hint));
+  if (shared !== undefined) findings.push(errorFinding(['pki', 'keyType'], shared.what, shared.hint));
   for (const { path, value } of members) {
     const own = value.keyType === undefined ? undefined : pairFinding(suites, value.keyType);
-    if (own !== undefined) findings.push(refused([...path, 'keyType'], own.what, own.hint));
+    if (own !== undefined) findings.push(errorFinding([...path, 'keyType'], own.what, own.hint));
   }
   return findings;
 }

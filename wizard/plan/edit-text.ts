@@ -4,17 +4,17 @@
 import { isDeepStrictEqual } from 'node:util';
 import { isNode } from 'yaml';
 import { WizardError } from '../errors.js';
-import { fieldsOf, valueAt } from '../input.js';
+import { asRecord, valueAt } from '../input.js';
 import type { NewMember, PortalSettings, Role, User } from './plan.js';
 import {
-  anchorsMoved,
+  appendBlockItem,
+  appendFlowItem,
+  applyCuts,
   blockListEnds,
-  itemText,
+  cutListItem,
+  formatListItem,
   listAt,
-  longerBlock,
-  longerFlow,
-  shorter,
-  withCuts,
+  relocateAnchors,
   withField,
   withFlowMap,
 } from './yaml-cuts.js';
@@ -81,7 +81,7 @@ function withFields(text: string, list: Path, name: string, fields: Readonly<Rec
     ([field, value]) => !isDeepStrictEqual(valueAt(before, ...path, field), value),
   );
   if (changes.length === 0) return text;
-  const entries = Object.entries({ ...fieldsOf(valueAt(before, ...path)), ...fields });
+  const entries = Object.entries({ ...asRecord(valueAt(before, ...path)), ...fields });
   const item = Object.fromEntries(entries.filter(([, value]) => value !== undefined));
   const byField = (): string | undefined =>
     changes.reduce<string | undefined>((next, [field, value]) => {
@@ -106,14 +106,14 @@ function withItems(text: string, path: readonly string[], wanted: readonly unkno
   const listIn = (source: string) => listAt(readYaml(source).document, path);
   let next: string | undefined = text;
   for (const item of wanted.filter((each) => !isIn(present, each))) {
-    const entry = itemText(text, item);
-    next = next && (longerFlow(next, listIn(next), entry) ?? longerBlock(next, listIn(next), entry));
+    const entry = formatListItem(text, item);
+    next = next && (appendFlowItem(next, listIn(next), entry) ?? appendBlockItem(next, listIn(next), entry));
   }
   for (const [at, item] of [...present.entries()].reverse()) {
     if (next === undefined || isIn(wanted, item)) continue;
     const list = listIn(next);
-    const cut: ReturnType<typeof shorter> = list && shorter(next, list, at);
-    next = cut && withCuts(next, [cut]);
+    const cut: ReturnType<typeof cutListItem> = list && cutListItem(next, list, at);
+    next = cut && applyCuts(next, [cut]);
   }
   return next && wanted.length === 0 ? withField(next, path, []) : next;
 }
@@ -133,14 +133,14 @@ function reprinted(text: string, path: readonly string[], changes: readonly [str
 }
 
 function withItem<Item extends { readonly name: string }>(text: string, path: Path, item: Item): string {
-  const entry = itemText(text, item);
+  const entry = formatListItem(text, item);
   const ways = [
     ...blockListEnds(text, path.at(-1) ?? '').map(
       ({ at, dash }) =>
         () =>
           text.slice(0, at) + dash + entry + text.slice(at),
     ),
-    () => longerFlow(text, listAt(readYaml(text).document, path), entry),
+    () => appendFlowItem(text, listAt(readYaml(text).document, path), entry),
     () => withField(text, path, [item]),
   ];
   const wanted = changed(readYamlValue(text), path, (items) => [...items, item]);
@@ -156,9 +156,9 @@ function withoutItem(text: string, path: Path, name: string): string {
     const items = listAt(document, path);
     const item = items?.items[at];
     if (items === undefined || !isNode(item)) return undefined;
-    const cut = shorter(text, items, at);
+    const cut = cutListItem(text, items, at);
     if (cut === undefined) return undefined;
-    const rest = withCuts(text, [cut, ...anchorsMoved(text, document, item)]);
+    const rest = applyCuts(text, [cut, ...relocateAnchors(text, document, item)]);
     return items.items.length > 1 || items.flow === true ? rest : withField(rest, path, []);
   };
   const wanted = changed(value, path, (items) => items.toSpliced(at, 1));
@@ -184,7 +184,7 @@ function itemsAt(value: unknown, path: readonly string[]): readonly unknown[] {
 function changed(value: unknown, path: readonly string[], change: (items: readonly unknown[]) => unknown): unknown {
   const [field, ...rest] = path;
   if (field === undefined) return change(Array.isArray(value) ? value : []);
-  return { ...fieldsOf(value), [field]: changed(valueAt(value, field), rest, change) };
+  return { ...asRecord(value), [field]: changed(valueAt(value, field), rest, change) };
 }
 
 /** Prints the whole document without an entry; undefined if another entry refers to it. */

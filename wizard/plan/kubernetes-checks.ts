@@ -1,7 +1,7 @@
-import { doubtful, type PlanFinding, refused } from '../finding.js';
-import { quoted } from '../shown.js';
+import { errorFinding, type PlanFinding, warningFinding } from '../finding.js';
+import { quoteValue } from '../shown.js';
 import { podMember } from './kubernetes-shape.js';
-import type { Check, PlanParts } from './parts.js';
+import type { PlanCheck, PlanParts } from './parts.js';
 
 /** The name of a Service. Kubernetes appends a hash of 10 characters to it in a label, which has at most 63. */
 const statefulSetName = /^[a-z]([a-z0-9-]{0,50}[a-z0-9])?$/;
@@ -11,7 +11,9 @@ function statefulSetMembers({ run, clusterName, namespace, members, memberCount 
   if (run !== 'statefulset' || clusterName === undefined || namespace === undefined) return [];
   if (!statefulSetName.test(clusterName)) {
     const hint = 'use at most 52 characters of a-z, 0-9 and -, beginning with a letter';
-    return [refused(['cluster', 'name'], `${quoted(clusterName)} is not a valid name for a StatefulSet`, hint)];
+    return [
+      errorFinding(['cluster', 'name'], `${quoteValue(clusterName)} is not a valid name for a StatefulSet`, hint),
+    ];
   }
   const pods = Array.from({ length: memberCount }, (_, ordinal) => podMember(clusterName, namespace, ordinal));
   const [first] = members;
@@ -21,13 +23,15 @@ function statefulSetMembers({ run, clusterName, namespace, members, memberCount 
         pods.find(({ name }) => name === value.name) ??
         pods.find(({ name }) => members.every((each) => each.value.name !== name));
       const hint = `pods are numbered from 0 without gaps: use { name: ${free?.name}, host: ${free?.host} }`;
-      return [refused(path, `${value.name} at ${value.host} is not a pod of the StatefulSet`, hint)];
+      return [errorFinding(path, `${value.name} at ${value.host} is not a pod of the StatefulSet`, hint)];
     }
     const own = [
       ...(['listen', 'dataDir', 'settings'] as const).filter((field) => value[field] !== undefined),
       ...(['clientPort', 'peerPort'] as const).filter((field) => value[field] !== first?.value[field]),
     ];
-    return own.map((field) => refused([...path, field], "the pods of a StatefulSet can't differ in this", 'remove it'));
+    return own.map((field) =>
+      errorFinding([...path, field], "the pods of a StatefulSet can't differ in this", 'remove it'),
+    );
   });
 }
 
@@ -38,11 +42,11 @@ const runModesOf = {
   settings: ['local', 'systemd', 'static-pod', 'statefulset'],
 } as const;
 
-const unusedFields: Check = ({ run, clusterFields }) =>
+const unusedFields: PlanCheck = ({ run, clusterFields }) =>
   Object.entries<readonly string[]>(runModesOf)
     .filter(([field, modes]) => run !== undefined && clusterFields.includes(field) && !modes.includes(run))
     .map(([field, modes]) =>
-      doubtful(['cluster', field], `has no effect with run: ${run}, only with run: ${modes.join(' or ')}`),
+      warningFinding(['cluster', field], `has no effect with run: ${run}, only with run: ${modes.join(' or ')}`),
     );
 
-export const kubernetesChecks: readonly Check[] = [statefulSetMembers, unusedFields];
+export const kubernetesChecks: readonly PlanCheck[] = [statefulSetMembers, unusedFields];

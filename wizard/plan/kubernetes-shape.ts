@@ -1,35 +1,41 @@
 // The schema of the parts of a plan that concern Kubernetes: a StatefulSet of its own, kubeadm's etcd, and the hosts of a control plane.
 
 import * as z from 'zod';
-import { sshWord, text } from './operation-shape.js';
-import { matching } from './rules.js';
+import { sshArgumentSchema, stringWithRule } from './operation-shape.js';
+import { patternRule } from './rules.js';
 
 const label = /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/;
 
-const hostPath = text(matching(/^(\/[\w.+-]+)+$/, 'is not an absolute path', 'use letters, digits, . _ + and -'));
+const hostPath = stringWithRule(
+  patternRule(/^(\/[\w.+-]+)+$/, 'is not an absolute path', 'use letters, digits, . _ + and -'),
+);
 
 export const defaultKubernetes = { namespace: 'default', storage: '8Gi' } as const;
 
 /** For `run: statefulset`. */
-export const kubernetesShape = z.strictObject({
-  namespace: text(matching(label, 'is not a valid name for a namespace', 'use a-z, 0-9 and -')).exactOptional(),
+export const kubernetesSchema = z.strictObject({
+  namespace: stringWithRule(
+    patternRule(label, 'is not a valid name for a namespace', 'use a-z, 0-9 and -'),
+  ).exactOptional(),
   /** The context of kubectl; by default its current one. */
-  context: text(matching(/^[\w][\w.:@/-]*$/, 'is not a valid name for a context')).exactOptional(),
+  context: stringWithRule(patternRule(/^[\w][\w.:@/-]*$/, 'is not a valid name for a context')).exactOptional(),
   /** The size of each member's volume. */
-  storage: text(matching(/^[1-9]\d*[MGT]i?$/, 'is not a size', 'example: 8Gi')).exactOptional(),
-  storageClass: text(matching(/^[a-z0-9][a-z0-9.-]*$/, 'is not a valid name for a storage class')).exactOptional(),
+  storage: stringWithRule(patternRule(/^[1-9]\d*[MGT]i?$/, 'is not a size', 'example: 8Gi')).exactOptional(),
+  storageClass: stringWithRule(
+    patternRule(/^[a-z0-9][a-z0-9.-]*$/, 'is not a valid name for a storage class'),
+  ).exactOptional(),
 });
 
 /** For `run: external`: the folders of kubeadm on the members' hosts. */
-export const kubeadmShape = z.strictObject({
+export const kubeadmSchema = z.strictObject({
   pki: hostPath.default('/etc/kubernetes/pki'),
   manifests: hostPath.default('/etc/kubernetes/manifests'),
 });
 
 /** The hosts whose API servers use this cluster as their external etcd. */
-export const controlPlaneShape = z.strictObject({
+export const controlPlaneSchema = z.strictObject({
   /** As ssh is given them. */
-  hosts: z.array(sshWord).min(1).max(100),
+  hosts: z.array(sshArgumentSchema).min(1).max(100),
   /** Where the API server's `--etcd-*` flags point to. */
   folder: hostPath.exactOptional(),
 });

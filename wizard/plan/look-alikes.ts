@@ -1,5 +1,5 @@
 import type { Finding } from '../finding.js';
-import { quoted } from '../shown.js';
+import { quoteValue } from '../shown.js';
 
 // Detects user names that look alike but differ. People could confuse them and give permissions to the wrong user.
 
@@ -18,7 +18,7 @@ const asLatin = new Map(
 );
 
 /** Names with the same skeleton are confusable: they differ in case, Unicode form, joiners or similar letters only. */
-export const skeleton = (name: string): string =>
+export const confusableSkeleton = (name: string): string =>
   [...name.normalize('NFKC').replace(/[\u200c\u200d]/g, '')]
     .map((letter) => asLatin.get(letter) ?? letter.toLowerCase())
     .join('');
@@ -36,7 +36,7 @@ const eastAsian: readonly RegExp[] = [
 ];
 
 /** Why a name is not allowed because of its looks. */
-export function lookFinding(name: string): Finding | undefined {
+export function checkConfusableName(name: string): Finding | undefined {
   const normal = name.normalize('NFKC');
   if (name !== normal) {
     const what = `${escaped(name)} is not in Unicode's NFKC form, into which other programs may change it: ${escaped(normal)}`;
@@ -58,5 +58,5 @@ export function lookFinding(name: string): Finding | undefined {
 function escaped(text: string): string {
   const points = [...text].filter((letter) => /[^\0-\x7f]/.test(letter));
   const named = points.map((letter) => `U+${(letter.codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(4, '0')}`);
-  return points.length === 0 ? quoted(text) : `${quoted(text)} (${named.join(' ')})`;
+  return points.length === 0 ? quoteValue(text) : `${quoteValue(text)} (${named.join(' ')})`;
 }

@@ -1,20 +1,20 @@
-import { doubtful, type PlanFinding, type PlanPath, pathText, refused } from '../finding.js';
-import { counted, quoted } from '../shown.js';
-import { canonicalHost, isAddress, isLoopback } from './address.js';
+import { errorFinding, formatPlanPath, type PlanFinding, type PlanPath, warningFinding } from '../finding.js';
+import { pluralize, quoteValue } from '../shown.js';
+import { canonicalHost, isIpAddress, isLoopback } from './address.js';
 import { kubernetesChecks } from './kubernetes-checks.js';
-import type { Check, PlanParts } from './parts.js';
+import type { PlanCheck, PlanParts } from './parts.js';
 import { metricsPort } from './plan.js';
 
 // Checks that involve several members.
 
-export const memberChecks: readonly Check[] = [
-  ({ members }) => duplicateNames(members, true),
+export const memberChecks: readonly PlanCheck[] = [
+  ({ members }) => checkDuplicateNames(members, true),
   ...[clashingPorts, metricsPorts, sharedHosts, loopbackHosts, memberCount],
   ...kubernetesChecks,
 ];
 
 /** Refuses duplicate names. With `foldCase` also those that differ in case only, because their files could collide. */
-export function duplicateNames(
+export function checkDuplicateNames(
   items: PlanParts['members' | 'users' | 'roles' | 'profiles'],
   foldCase: boolean,
 ): PlanFinding[] {
@@ -26,9 +26,9 @@ export function duplicateNames(
       first.set(name, { path, name: value.name });
       return [];
     }
-    const other = earlier.name === value.name ? '' : ` (${quoted(earlier.name)} differs in case only)`;
-    const what = `${quoted(value.name)} is already the name of ${pathText(earlier.path)}${other}`;
-    return [refused([...path, 'name'], what)];
+    const other = earlier.name === value.name ? '' : ` (${quoteValue(earlier.name)} differs in case only)`;
+    const what = `${quoteValue(value.name)} is already the name of ${formatPlanPath(earlier.path)}${other}`;
+    return [errorFinding([...path, 'name'], what)];
   });
 }
 
@@ -60,7 +60,7 @@ function listeners({ members, run }: PlanParts): Listener[] {
 /** Refuses ports that are used twice on a host. With run: local, a member with a host name listens on all addresses. */
 function clashingPorts(parts: PlanParts): PlanFinding[] {
   const all = listeners(parts);
-  const everywhere = (host: string): boolean => parts.run === 'local' && !isAddress(host) && host !== 'localhost';
+  const everywhere = (host: string): boolean => parts.run === 'local' && !isIpAddress(host) && host !== 'localhost';
   const sameHost = (a: string, b: string): boolean => a === b || everywhere(a) || everywhere(b);
   return all.flatMap((listener, index) => {
     const other = all
@@ -68,7 +68,7 @@ function clashingPorts(parts: PlanParts): PlanFinding[] {
       .find((earlier) => earlier.port === listener.port && sameHost(earlier.host, listener.host));
     if (other === undefined) return [];
     const what = `port ${listener.port} on ${listener.host} is used twice: ${listener.what}, ${other.what}`;
-    return [refused(listener.path, what, 'use different ports; the metrics port is the client port + 2')];
+    return [errorFinding(listener.path, what, 'use different ports; the metrics port is the client port + 2')];
   });
 }
 
@@ -80,7 +80,7 @@ function sharedHosts({ members, run }: PlanParts): PlanFinding[] {
       .find((earlier) => canonicalHost(earlier.value.host) === canonicalHost(value.host));
     if (other === undefined) return [];
     const what = `${value.host} is also the host of ${other.value.name}, but run: ${run} allows one member per host`;
-    return [refused([...path, 'host'], what, 'use run: local for several members on one machine')];
+    return [errorFinding([...path, 'host'], what, 'use run: local for several members on one machine')];
   });
 }
 
@@ -94,7 +94,7 @@ function loopbackHosts({ members, run }: PlanParts): PlanFinding[] {
   return members
     .filter(({ value }) => isLoopback(value.host))
     .map(({ path, value }) =>
-      refused([...path, 'host'], `the other members can't reach the loopback address ${value.host}`, hint),
+      errorFinding([...path, 'host'], `the other members can't reach the loopback address ${value.host}`, hint),
     );
 }
 
@@ -104,19 +104,19 @@ function metricsPorts({ members, run }: PlanParts): PlanFinding[] {
   return members
     .filter(({ value }) => metricsPort(value) > 65_535)
     .map(({ path, value }) =>
-      refused([...path, 'clientPort'], `${value.clientPort} is too high: the metrics port is the client port + 2`),
+      errorFinding([...path, 'clientPort'], `${value.clientPort} is too high: the metrics port is the client port + 2`),
     );
 }
 
 function memberCount({ memberCount: count }: PlanParts): PlanFinding[] {
   const tolerated = Math.floor((count - 1) / 2);
   if (count > 0 && count % 2 === 0) {
-    const what = `${count} members tolerate ${counted(tolerated, 'failure')}, no more than ${count - 1}`;
-    return [doubtful(['members'], what, `use ${count - 1} or ${count + 1}`)];
+    const what = `${count} members tolerate ${pluralize(tolerated, 'failure')}, no more than ${count - 1}`;
+    return [warningFinding(['members'], what, `use ${count - 1} or ${count + 1}`)];
   }
   if (count <= 7) return [];
   return [
-    doubtful(
+    warningFinding(
       ['members'],
       `with ${count} members each write waits for ${tolerated + 1} of them`,
       'use 3 or 5, at most 7',

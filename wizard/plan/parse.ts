@@ -1,29 +1,29 @@
-import { cached } from '../cached.js';
-import { type PlanFinding, refused } from '../finding.js';
+import { memoizeRecent } from '../cached.js';
+import { errorFinding, type PlanFinding } from '../finding.js';
 import { accessChecks, authorityChecks, userChecks } from './access-checks.js';
-import { cipherPairs } from './cipher-suites.js';
-import { duplicateNames, memberChecks } from './member-checks.js';
-import { type Check, partsOf } from './parts.js';
+import { checkCipherSuites } from './cipher-suites.js';
+import { checkDuplicateNames, memberChecks } from './member-checks.js';
+import { extractPlanParts, type PlanCheck } from './parts.js';
 import type { Plan } from './plan.js';
 import { portalChecks } from './portal-check.js';
 import { settingsChecks } from './settings-checks.js';
-import { planShape } from './shape.js';
-import { checked, type PlanSource, planRefused, readSource, valueSource } from './source.js';
+import { planSchema } from './shape.js';
+import { invalidPlanError, type PlanSource, readPlanSource, sourceFromValue, validateSource } from './source.js';
 import { upkeepChecks } from './upkeep-checks.js';
 import { planVersion } from './values.js';
 
 /** A valid plan and its warnings. */
-export interface ReadPlan {
+export interface ParsedPlan {
   readonly plan: Plan;
   readonly warnings: readonly PlanFinding[];
 }
 
-const checks: readonly Check[] = [
+const checks: readonly PlanCheck[] = [
   ...memberChecks,
   ...settingsChecks,
   ...authorityChecks,
-  cipherPairs,
-  ({ profiles }) => duplicateNames(profiles, false),
+  checkCipherSuites,
+  ({ profiles }) => checkDuplicateNames(profiles, false),
   ...accessChecks,
   ...userChecks,
   ...portalChecks,
@@ -33,22 +33,22 @@ const checks: readonly Check[] = [
 function versionFinding(value: unknown): PlanFinding | undefined {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) {
     const hint = 'a plan needs version, cluster.name and members; quorate init creates one';
-    return refused([], value === null || value === undefined ? 'is empty' : 'is not a plan', hint);
+    return errorFinding([], value === null || value === undefined ? 'is empty' : 'is not a plan', hint);
   }
   const version: unknown = (value as { version?: unknown }).version;
   if (typeof version !== 'number' || version <= planVersion) return undefined;
   const what = `plan version ${version} is newer than the version that this quorate supports (${planVersion})`;
-  return refused(['version'], what, 'update quorate');
+  return errorFinding(['version'], what, 'update quorate');
 }
 
 /** @throws WizardError `plan-refused` with all mistakes */
-export function parseSource(source: PlanSource): ReadPlan {
+export function parsePlanSource(source: PlanSource): ParsedPlan {
   const unreadable = versionFinding(source.value);
-  if (unreadable !== undefined) throw planRefused(source.file, [source.located(unreadable)]);
-  const parts = partsOf(source.value);
-  const { value: plan, warnings } = checked(
+  if (unreadable !== undefined) throw invalidPlanError(source.file, [source.located(unreadable)]);
+  const parts = extractPlanParts(source.value);
+  const { value: plan, warnings } = validateSource(
     source,
-    planShape,
+    planSchema,
     checks.flatMap((check) => check(parts)),
   );
   return { plan, warnings };
@@ -60,7 +60,9 @@ export function parseSource(source: PlanSource): ReadPlan {
  * @param file its name, for messages
  * @throws WizardError `plan-refused` with all mistakes
  */
-export const parsePlanText = cached((text: string, file: string): ReadPlan => parseSource(readSource(text, file)));
+export const parsePlanText = memoizeRecent(
+  (text: string, file: string): ParsedPlan => parsePlanSource(readPlanSource(text, file)),
+);
 
 /** Does the same for a value, such as answers. */
-export const parsePlan = (value: unknown, name: string): ReadPlan => parseSource(valueSource(value, name));
+export const parsePlan = (value: unknown, name: string): ParsedPlan => parsePlanSource(sourceFromValue(value, name));

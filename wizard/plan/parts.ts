@@ -2,12 +2,20 @@
 
 import type * as z from 'zod';
 import type { PlanFinding, PlanPath } from '../finding.js';
-import { fieldsOf, valueAt } from '../input.js';
-import { defaultKubernetes, kubernetesShape } from './kubernetes-shape.js';
-import { upkeepShape } from './operation-shape.js';
+import { asRecord, valueAt } from '../input.js';
+import { defaultKubernetes, kubernetesSchema } from './kubernetes-shape.js';
+import { upkeepSchema } from './operation-shape.js';
 import type { CipherSuite, EngineName, Member, Plan, Role, RunMode, User } from './plan.js';
-import { roleListShape } from './portal-shape.js';
-import { clusterShape, memberShape, type PlanProfile, pkiShape, profileShape, roleShape, userShape } from './shape.js';
+import { roleListSchema } from './portal-shape.js';
+import {
+  clusterSchema,
+  memberSchema,
+  type PlanProfile,
+  pkiSchema,
+  profileSchema,
+  roleSchema,
+  userSchema,
+} from './shape.js';
 
 /** A value with its position in the plan. */
 interface AtPath<T> {
@@ -50,44 +58,44 @@ export interface PlanParts {
 }
 
 /** A check that involves several values. */
-export type Check = (parts: PlanParts) => PlanFinding[];
+export type PlanCheck = (parts: PlanParts) => PlanFinding[];
 
 const list = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : []);
 
 /** The valid items of a list, each with its position. */
-export function readable<T>(shape: z.ZodType<T>, items: unknown, path: PlanPath): AtPath<T>[] {
+export function parseValidItems<T>(shape: z.ZodType<T>, items: unknown, path: PlanPath): AtPath<T>[] {
   return list(items).flatMap((item, index) => {
     const result = shape.safeParse(item);
     return result.success ? [{ path: [...path, index], value: result.data }] : [];
   });
 }
 
-export function partsOf(plan: unknown): PlanParts {
+export function extractPlanParts(plan: unknown): PlanParts {
   const access = valueAt(plan, 'access');
   const cluster = valueAt(plan, 'cluster');
-  const { name, engine, run, cipherSuites, instance, dataDir, settings } = clusterShape.shape;
+  const { name, engine, run, cipherSuites, instance, dataDir, settings } = clusterSchema.shape;
   return {
     clusterName: name.safeParse(valueAt(cluster, 'name')).data,
     engine: engine.safeParse(valueAt(cluster, 'engine')).data,
     run: run.safeParse(valueAt(cluster, 'run')).data,
-    clusterFields: Object.keys(fieldsOf(cluster)),
-    namespace: kubernetesShape.shape.namespace.safeParse(
+    clusterFields: Object.keys(asRecord(cluster)),
+    namespace: kubernetesSchema.shape.namespace.safeParse(
       valueAt(cluster, 'kubernetes', 'namespace') ?? defaultKubernetes.namespace,
     ).data,
     instance: instance.safeParse(valueAt(cluster, 'instance')).data,
     dataDir: dataDir.safeParse(valueAt(cluster, 'dataDir')).data,
     settings: settings.safeParse(valueAt(cluster, 'settings')).data,
     suites: cipherSuites.safeParse(valueAt(cluster, 'cipherSuites')).data,
-    members: readable(memberShape, valueAt(plan, 'members'), ['members']),
+    members: parseValidItems(memberSchema, valueAt(plan, 'members'), ['members']),
     memberCount: list(valueAt(plan, 'members')).length,
-    pki: pkiShape.safeParse(valueAt(plan, 'pki') ?? {}).data,
-    profiles: readable(profileShape, valueAt(plan, 'pki', 'profiles'), ['pki', 'profiles']),
-    roles: readable<Role>(roleShape, valueAt(access, 'roles'), ['access', 'roles']),
+    pki: pkiSchema.safeParse(valueAt(plan, 'pki') ?? {}).data,
+    profiles: parseValidItems(profileSchema, valueAt(plan, 'pki', 'profiles'), ['pki', 'profiles']),
+    roles: parseValidItems<Role>(roleSchema, valueAt(access, 'roles'), ['access', 'roles']),
     roleNames: list(valueAt(access, 'roles'))
       .map((role) => valueAt(role, 'name'))
       .filter((name) => typeof name === 'string'),
-    users: readable(userShape, valueAt(access, 'users'), ['access', 'users']),
-    upkeep: upkeepShape.safeParse(valueAt(plan, 'upkeep')).data,
+    users: parseValidItems(userSchema, valueAt(access, 'users'), ['access', 'users']),
+    upkeep: upkeepSchema.safeParse(valueAt(plan, 'upkeep')).data,
     hasAdmins: valueAt(plan, 'admins') !== undefined,
     portal: valueAt(plan, 'portal') ?? {},
     portalRoles: portalRolesOf(plan),
@@ -98,7 +106,7 @@ function portalRolesOf(plan: unknown): AtPath<readonly string[]>[] {
   const groups = Object.keys(valueAt(plan, 'portal', 'signIn', 'roles') ?? {});
   const paths = [['portal', 'requests', 'roles'], ...groups.map((group) => ['portal', 'signIn', 'roles', group])];
   return paths.flatMap((path) => {
-    const { data } = roleListShape.safeParse(valueAt(plan, ...path));
+    const { data } = roleListSchema.safeParse(valueAt(plan, ...path));
     return data === undefined ? [] : [{ path, value: data }];
   });
 }

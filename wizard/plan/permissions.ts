@@ -1,11 +1,11 @@
 import type { Finding } from '../finding.js';
-import { quoted } from '../shown.js';
-import type { accesses } from './values.js';
+import { quoteValue } from '../shown.js';
+import type { accessTypes } from './values.js';
 
 /** A permission for the keys with a prefix, for one key, or for the keys from `key` up to, but not including, `end`. */
 export type PlanPermission =
-  | { readonly access: (typeof accesses)[number]; readonly prefix: string }
-  | { readonly access: (typeof accesses)[number]; readonly key: string; readonly end?: string };
+  | { readonly access: (typeof accessTypes)[number]; readonly prefix: string }
+  | { readonly access: (typeof accessTypes)[number]; readonly key: string; readonly end?: string };
 
 /** A range of keys as in etcd's API: without `end` for one key, with the end [0] for all keys from `key` on. */
 export interface KeyRange {
@@ -42,12 +42,12 @@ export function keyRange(permission: PlanPermission): KeyRange {
 }
 
 /** Refuses empty keys and ranges, which would grant nothing. */
-export function rangeFinding(permission: PlanPermission): Finding | undefined {
+export function validateKeyRange(permission: PlanPermission): Finding | undefined {
   if ('prefix' in permission) return undefined;
   if (permission.key === '') return { what: 'a key may not be empty', hint: 'for all keys write prefix: ""' };
   const { key, end } = keyRange(permission);
   if (end === undefined || Buffer.compare(end, lowest) === 0) return undefined;
   if (Buffer.compare(key, end) < 0) return undefined;
   const hint = 'end is the first key after the range, so it must be greater than key';
-  return { what: `there is no key from ${quoted(permission.key)} up to ${quoted(permission.end)}`, hint };
+  return { what: `there is no key from ${quoteValue(permission.key)} up to ${quoteValue(permission.end)}`, hint };
 }

@@ -1,11 +1,11 @@
 // The plan as plain values, with all defaults. shape.ts says what is in it and reads it, print.ts writes it.
 
 import type * as z from 'zod';
-import { httpsUrl, isAddress } from './address.js';
-import type { planShape, Read } from './shape.js';
+import { httpsUrl, isIpAddress } from './address.js';
+import type { DeepReadonly, planSchema } from './shape.js';
 import { defaultPki, planVersion } from './values.js';
 
-export type Plan = Read<z.output<typeof planShape>>;
+export type Plan = DeepReadonly<z.output<typeof planSchema>>;
 export type Member = Plan['members'][number];
 export type Role = Plan['access']['roles'][number];
 export type User = Plan['access']['users'][number];
@@ -23,15 +23,15 @@ export type JobSettings = NonNullable<PortalSettings['jobs']>[number];
 export type NewMember = Omit<Member, 'addresses'> & Partial<Pick<Member, 'addresses'>>;
 
 /** The name of the administrator and of its role, which exist in every cluster with auth enabled. */
-export const root = 'root';
+export const rootUserAndRole = 'root';
 
 export const defaultIntermediateDays = 1825;
 
 /** The users of the plan. The first one is root, also if it is not declared. */
 export function usersOf(plan: Plan): readonly User[] {
-  const declared = plan.access.users.find((user) => user.name === root);
-  const others = plan.access.users.filter((user) => user.name !== root);
-  return [declared ?? { name: root, roles: [root], password: false }, ...others];
+  const declared = plan.access.users.find((user) => user.name === rootUserAndRole);
+  const others = plan.access.users.filter((user) => user.name !== rootUserAndRole);
+  return [declared ?? { name: rootUserAndRole, roles: [rootUserAndRole], password: false }, ...others];
 }
 
 /** The users whose certificates are in DIR. */
@@ -39,7 +39,7 @@ export const kitUsersOf = (plan: Plan): readonly User[] =>
   hasCluster(plan) ? usersOf(plan).filter(({ key }) => key !== 'portal') : [];
 
 /** The plan's settings for backups, with defaults. */
-export const backupsOf = ({ upkeep }: Plan) => ({ keep: 14, everyHours: 24, ...upkeep?.backups });
+export const backupSettings = ({ upkeep }: Plan) => ({ keep: 14, everyHours: 24, ...upkeep?.backups });
 
 export const hasHostUpkeep = ({ upkeep }: Plan): boolean => upkeep?.onHosts === true;
 
@@ -89,14 +89,14 @@ export const peerUrl = ({ host, peerPort }: Member): string => httpsUrl(host, pe
 
 /** etcd listens on IP addresses only, so a member with a host name listens on all addresses. */
 export const listenAddress = ({ host, listen }: Pick<Member, 'host' | 'listen'>): string =>
-  listen ?? (isAddress(host) || host === 'localhost' ? host : '0.0.0.0');
+  listen ?? (isIpAddress(host) || host === 'localhost' ? host : '0.0.0.0');
 
-export const settingsOf = ({ cluster }: Plan, member: Member): Settings => ({
+export const effectiveSettings = ({ cluster }: Plan, member: Member): Settings => ({
   ...cluster.settings,
   ...member.settings,
 });
 
-export const majorityOf = (members: number): number => Math.floor(members / 2) + 1;
+export const quorumSize = (members: number): number => Math.floor(members / 2) + 1;
 
 /** On hosts: the name of a member's unit and user, and of its folders in /opt, /var/lib and /var/log. */
 export const serviceName = ({

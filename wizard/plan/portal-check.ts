@@ -1,22 +1,22 @@
-import { doubtful, type PlanFinding, refused } from '../finding.js';
+import { errorFinding, type PlanFinding, warningFinding } from '../finding.js';
 import { valueAt } from '../input.js';
-import type { Check, PlanParts } from './parts.js';
-import { type Plan, root } from './plan.js';
+import type { PlanCheck, PlanParts } from './parts.js';
+import { type Plan, rootUserAndRole } from './plan.js';
 
-export const portalChecks: readonly Check[] = [portalMember, portalCertificate, jobUsers];
+export const portalChecks: readonly PlanCheck[] = [portalMember, portalCertificate, jobUsers];
 
 /** Whether `quorate deploy` can run the portal beside a member. */
-export const runsPortal = ({ run }: Pick<Plan['cluster'], 'run'>): boolean => run === 'systemd';
+export const canRunPortal = ({ run }: Pick<Plan['cluster'], 'run'>): boolean => run === 'systemd';
 
 function portalMember({ portal: { member: name }, run, members }: PlanParts): PlanFinding[] {
   if (name === undefined || run === undefined) return [];
   const path = ['portal', 'member'];
-  if (!runsPortal({ run })) {
+  if (!canRunPortal({ run })) {
     const hint = 'leave it out, and run quorate portal; its folder can be copied to another machine';
-    return [refused(path, 'needs run: systemd', hint)];
+    return [errorFinding(path, 'needs run: systemd', hint)];
   }
   if (members.some(({ value }) => value.name === name)) return [];
-  return [refused(path, 'is no member', `one of ${members.map(({ value }) => value.name).join(', ')}`)];
+  return [errorFinding(path, 'is no member', `one of ${members.map(({ value }) => value.name).join(', ')}`)];
 }
 
 /** A certificate without its key, or the other way round. */
@@ -25,7 +25,7 @@ function portalCertificate({ portal }: PlanParts): PlanFinding[] {
   if ((certificate === undefined) === (key === undefined)) return [];
   const [there, missing] =
     certificate === undefined ? (['key', 'certificate'] as const) : (['certificate', 'key'] as const);
-  return [refused(['portal', there], `needs portal.${missing} as well`)];
+  return [errorFinding(['portal', there], `needs portal.${missing} as well`)];
 }
 
 /** A missing user is only a warning, so that `quorate user remove` can end a job's access at once. */
@@ -34,8 +34,10 @@ function jobUsers({ portal: { jobs }, users }: PlanParts): PlanFinding[] {
     const [path, name] = [['portal', 'jobs', index, 'user'], valueAt(job, 'user')];
     const user = users.find(({ value }) => value.name === name)?.value;
     const hint = `access.users needs { name: ${name}, roles: [ROLE], key: portal }`;
-    if (name === root) return [refused(path, "a job can't be root", 'give the role root to another user')];
-    if (user === undefined) return [doubtful(path, 'is not a user of the plan, so the job gets no certificate', hint)];
-    return user.key === 'portal' ? [] : [refused(path, 'does not get certificates from the portal', hint)];
+    if (name === rootUserAndRole)
+      return [errorFinding(path, "a job can't be root", 'give the role root to another user')];
+    if (user === undefined)
+      return [warningFinding(path, 'is not a user of the plan, so the job gets no certificate', hint)];
+    return user.key === 'portal' ? [] : [errorFinding(path, 'does not get certificates from the portal', hint)];
   });
 }

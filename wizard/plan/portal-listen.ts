@@ -1,7 +1,7 @@
 import { isIP } from 'node:net';
-import { quoted } from '../shown.js';
-import { isLoopback, isUnusable } from './address.js';
-import { portRule, type Rule } from './rules.js';
+import { quoteValue } from '../shown.js';
+import { isLoopback, isUnusableAddress } from './address.js';
+import { portRule, type ValidationRule } from './rules.js';
 
 /** Where the portal listens. */
 export interface ListenAddress {
@@ -19,11 +19,11 @@ function parseListen(text: string): { readonly host: string; readonly port?: num
   return port === undefined ? { host } : { host, port: Number(port) };
 }
 
-export const listenRule: Rule<string> = (value) => {
+export const listenRule: ValidationRule<string> = (value) => {
   const parsed = parseListen(value);
   const hint = 'examples: 127.0.0.1:8443, 0.0.0.0, "[::1]:8443"';
-  if (parsed === undefined) return { what: `${quoted(value)} is not an IP address with an optional port`, hint };
-  if (isUnusable(parsed.host)) return { what: `${parsed.host} is a multicast or broadcast address`, hint };
+  if (parsed === undefined) return { what: `${quoteValue(value)} is not an IP address with an optional port`, hint };
+  if (isUnusableAddress(parsed.host)) return { what: `${parsed.host} is a multicast or broadcast address`, hint };
   return parsed.port === undefined ? undefined : portRule(parsed.port);
 };
 

@@ -1,43 +1,45 @@
 // The schema of the plan's section `portal`.
 
 import * as z from 'zod';
-import { quoted } from '../shown.js';
+import { quoteValue } from '../shown.js';
 import { hostOfUrl } from './address.js';
-import { number, path, text } from './operation-shape.js';
+import { numberWithRule, pathSchema, stringWithRule } from './operation-shape.js';
 import { listenRule } from './portal-listen.js';
-import { hostRule, matching, portRule, type Rule, userNameRule, wholeNumber } from './rules.js';
+import { hostRule, patternRule, portRule, positiveIntegerRule, userNameRule, type ValidationRule } from './rules.js';
 import { defaultJobMinutes, defaultPortal, defaultSignIn } from './values.js';
 
-function urlRule(protocols: readonly string[], hint: string): Rule<string> {
+function urlRule(protocols: readonly string[], hint: string): ValidationRule<string> {
   return (value) => {
     const url = URL.canParse(value) ? new URL(value) : undefined;
     if (url === undefined || !protocols.includes(url.protocol))
-      return { what: `${quoted(value)} is not a URL that begins with ${protocols[0]}//`, hint };
+      return { what: `${quoteValue(value)} is not a URL that begins with ${protocols[0]}//`, hint };
     // The plan has no secrets.
     if (url.username !== '' || url.password !== '') return { what: 'a URL may not contain a user or password', hint };
-    return /[?#]/.test(value) ? { what: `${quoted(value)} has more than a host and a path`, hint } : undefined;
+    return /[?#]/.test(value) ? { what: `${quoteValue(value)} has more than a host and a path`, hint } : undefined;
   };
 }
 
 /** OpenID Connect Discovery 1.0, 4.1. */
-const issuer = text(urlRule(['https:'], 'the provider shows it as issuer: https://login.example.org/realms/staff'));
+const issuer = stringWithRule(
+  urlRule(['https:'], 'the provider shows it as issuer: https://login.example.org/realms/staff'),
+);
 
 const publicUrlHint = 'example: https://access.example.org/etcd/';
 /** It is written into scripts and links without quoting. */
-const plainUrl = matching(
+const plainUrl = patternRule(
   /^https:\/\/[\w.:[\]-]+(\/\w[\w.-]*)*\/?$/,
   'may have only letters, digits and . _ - in its path',
   publicUrlHint,
 );
-const publicUrl = text((value) => urlRule(['https:'], publicUrlHint)(value) ?? plainUrl(value));
+const publicUrl = stringWithRule((value) => urlRule(['https:'], publicUrlHint)(value) ?? plainUrl(value));
 
 /** A claim's name, or a path with dots into nested claims. */
-const claim = text(
-  matching(/^[^\p{C}\s]+$/u, 'is not the name of a claim', 'examples: email, groups, realm_access.roles'),
+const claim = stringWithRule(
+  patternRule(/^[^\p{C}\s]+$/u, 'is not the name of a claim', 'examples: email, groups, realm_access.roles'),
 );
-const word = (what: string) => text(matching(/^\P{C}+$/u, `is not ${what}`));
+const word = (what: string) => stringWithRule(patternRule(/^\P{C}+$/u, `is not ${what}`));
 
-export const roleListShape = z.array(z.string()).min(1);
+export const roleListSchema = z.array(z.string()).min(1);
 
 /** The portal sets these itself, and its security depends on them. */
 const reservedParameters =
@@ -51,9 +53,9 @@ const parametersShape = z.record(z.string(), z.string()).superRefine((parameters
 /** How the portal reaches a provider. */
 const connectionFields = {
   /** CA certificates to trust instead of the usual ones, relative to DIR. */
-  caFile: path.exactOptional(),
+  caFile: pathSchema.exactOptional(),
   /** By default HTTPS_PROXY of the portal's environment. */
-  proxy: text(urlRule(['http:', 'https:'], 'example: http://proxy.example.org:3128')).exactOptional(),
+  proxy: stringWithRule(urlRule(['http:', 'https:'], 'example: http://proxy.example.org:3128')).exactOptional(),
 };
 
 /** Single sign-on with OpenID Connect. */
@@ -64,12 +66,14 @@ const signInShape = z.strictObject({
   formerIssuers: z.array(issuer).exactOptional(),
   clientId: word('a client id'),
   /** The file with the client secret, relative to DIR; absent for a public client. */
-  secretFile: path.exactOptional(),
+  secretFile: pathSchema.exactOptional(),
   /** How the secret is sent; by default `basic`. */
   clientAuth: z.enum(['basic', 'post']).exactOptional(),
   ...connectionFields,
   /** By default the usual ones that the provider publishes. */
-  scopes: z.array(text(matching(/^[!#-[\]-~]+$/, 'is not a scope', 'list each scope by itself'))).exactOptional(),
+  scopes: z
+    .array(stringWithRule(patternRule(/^[!#-[\]-~]+$/, 'is not a scope', 'list each scope by itself')))
+    .exactOptional(),
   /** Further parameters of the authorization request. */
   parameters: parametersShape.exactOptional(),
   /** The claim that becomes the user name. */
@@ -83,13 +87,13 @@ const signInShape = z.strictObject({
   /** The claims with the groups. */
   groups: z.union([claim, z.array(claim).min(1)]).default(defaultSignIn.groups),
   /** The roles that each group gives. */
-  roles: z.record(z.string(), roleListShape),
+  roles: z.record(z.string(), roleListSchema),
   /** Names of users who get no access, whatever their groups are. */
   blocked: z.array(z.string()).exactOptional(),
   /** How often the provider is asked about each user. */
-  checkMinutes: number(wholeNumber('number of minutes', 10_080)).exactOptional(),
+  checkMinutes: numberWithRule(positiveIntegerRule('number of minutes', 10_080)).exactOptional(),
   /** Users have to sign in again after this many days. */
-  maxDays: number(wholeNumber('number of days', 3_650)).exactOptional(),
+  maxDays: numberWithRule(positiveIntegerRule('number of days', 3_650)).exactOptional(),
 });
 
 /** Public providers issue tokens for any audience to anyone, so the issuer alone identifies nobody. */
@@ -103,44 +107,44 @@ const jobClaimsShape = z.record(z.string(), z.string()).superRefine((claims, con
 /** CI jobs that exchange their OIDC token for a certificate. */
 const jobShape = z.strictObject({
   /** A user of the plan. */
-  user: text(userNameRule),
+  user: stringWithRule(userNameRule),
   issuer,
   ...connectionFields,
   audience: word('an audience'),
   /** All have to match; `*` stands for any text. */
   claims: jobClaimsShape,
-  minutes: number(wholeNumber('number of minutes', 720)).default(defaultJobMinutes),
+  minutes: numberWithRule(positiveIntegerRule('number of minutes', 720)).default(defaultJobMinutes),
 });
 
-const graceRule: Rule<number> = (value) =>
+const graceRule: ValidationRule<number> = (value) =>
   Number.isInteger(value) && value >= 0 && value <= 365
     ? undefined
     : { what: `${value} is not a valid number of days`, hint: 'use a whole number from 0 to 365' };
 
 const givenPortal = z.strictObject({
   /** The name or address in links and in its certificate; by default that of `url`. */
-  host: text(hostRule).exactOptional(),
-  port: number(portRule).default(defaultPortal.port),
+  host: stringWithRule(hostRule).exactOptional(),
+  port: numberWithRule(portRule).default(defaultPortal.port),
   /** Its address behind a reverse proxy, which replaces `host` and `port` in links. */
   url: publicUrl.exactOptional(),
   /** `ADDRESS` or `ADDRESS:PORT` to listen on. By default all addresses, or only loopback for a loopback host. */
-  listen: text(listenRule).exactOptional(),
+  listen: stringWithRule(listenRule).exactOptional(),
   /** Validity of the certificates that it issues. */
-  days: number(wholeNumber('number of days', 90)).default(defaultPortal.days),
+  days: numberWithRule(positiveIntegerRule('number of days', 90)).default(defaultPortal.days),
   /** For how long after its certificate has expired a kit can still renew; by default not at all. */
-  graceDays: number(graceRule).exactOptional(),
+  graceDays: numberWithRule(graceRule).exactOptional(),
   /** Files with a certificate that browsers know, and its key, relative to DIR; by default one of the cluster's CA. */
-  certificate: path.exactOptional(),
-  key: path.exactOptional(),
+  certificate: pathSchema.exactOptional(),
+  key: pathSchema.exactOptional(),
   /** The member on whose host `quorate deploy` runs it; `quorate portal` runs it on this machine if absent. */
   member: z.string().exactOptional(),
   /** Lets anyone who reaches the portal ask for one of these roles. */
-  requests: z.strictObject({ roles: roleListShape, contact: word('a line of text').exactOptional() }).exactOptional(),
+  requests: z.strictObject({ roles: roleListSchema, contact: word('a line of text').exactOptional() }).exactOptional(),
   signIn: signInShape.exactOptional(),
   jobs: z.array(jobShape).exactOptional(),
 });
 
-export const portalShape = givenPortal.transform(({ host, ...portal }, context) => {
+export const portalSchema = givenPortal.transform(({ host, ...portal }, context) => {
   if (host !== undefined) return { host, ...portal };
   if (portal.url !== undefined) return { host: hostOfUrl(new URL(portal.url)), ...portal };
   context.addIssue({ code: 'invalid_type', expected: 'string', path: ['host'], input: undefined });

@@ -6,7 +6,7 @@ interface Preset {
 }
 
 /** Roles for applications with their default keys. docs/applications.md has their configuration. */
-export const presets: Readonly<Record<string, Preset>> = {
+export const rolePresets: Readonly<Record<string, Preset>> = {
   'read-only': { summary: 'reads every key', permissions: [{ access: 'read', prefix: '' }] },
   patroni: {
     summary: 'Patroni, with the namespace /service/',

@@ -1,5 +1,5 @@
 import { Document, isMap, isScalar, type Node, Scalar, visit } from 'yaml';
-import { unseen } from '#pki';
+import { invisibleCharacters } from '#pki';
 import type { Member, Plan, User } from './plan.js';
 import { defaultPki, runModes } from './values.js';
 
@@ -59,18 +59,20 @@ export function printPlan(plan: Plan): string {
   ];
   for (const list of lists) for (const item of (document.getIn(list) as { items: unknown[] }).items) flow(item);
   for (const [path, text] of comments) comment(document, path, text);
-  return yamlText(document);
+  return stringifyYaml(document);
 }
 
 /** Escapes invisible characters, because users read the text at a terminal before they confirm it. */
-export function yamlText(document: Document): string {
+export function stringifyYaml(document: Document): string {
   visit(document, { Scalar: (_, node) => quoteUnseen(node) });
-  return document.toString({ lineWidth: 0 }).replace(unseen, (found) => (found === '\n' ? found : yamlEscape(found)));
+  return document
+    .toString({ lineWidth: 0 })
+    .replace(invisibleCharacters, (found) => (found === '\n' ? found : yamlEscape(found)));
 }
 
 /** Puts text with invisible characters into double quotes, the only kind in which YAML has escapes. */
 function quoteUnseen(node: Scalar): void {
-  if (typeof node.value === 'string' && node.value.search(unseen) >= 0) node.type = Scalar.QUOTE_DOUBLE;
+  if (typeof node.value === 'string' && node.value.search(invisibleCharacters) >= 0) node.type = Scalar.QUOTE_DOUBLE;
 }
 
 function yamlEscape(character: string): string {

@@ -1,24 +1,24 @@
 import { isIP } from 'node:net';
-import { parseSubtree, tokenUriReasons, unseen } from '#pki';
+import { invisibleCharacters, parseSubtree, tokenUriProblems } from '#pki';
 import type { Finding } from '../finding.js';
-import { quoted } from '../shown.js';
-import { isUnspecified, isUnusable } from './address.js';
-import { lookFinding } from './look-alikes.js';
+import { quoteValue } from '../shown.js';
+import { isUnspecified, isUnusableAddress } from './address.js';
+import { checkConfusableName } from './look-alikes.js';
 
 // Rules for single values. The plan file and the wizard's questions use the same ones.
 
 /** Returns undefined for a valid value. */
-export type Rule<T> = (value: T) => Finding | undefined;
+export type ValidationRule<T> = (value: T) => Finding | undefined;
 
 /** @param what follows the refused value: `is not a path` */
-export const matching =
-  (pattern: RegExp, what: string, hint?: string): Rule<string> =>
+export const patternRule =
+  (pattern: RegExp, what: string, hint?: string): ValidationRule<string> =>
   (value) =>
-    pattern.test(value) ? undefined : { what: `${quoted(value)} ${what}`, hint };
+    pattern.test(value) ? undefined : { what: `${quoteValue(value)} ${what}`, hint };
 
 /** @param kind `port` */
-export const wholeNumber =
-  (kind: string, max = Number.POSITIVE_INFINITY): Rule<number> =>
+export const positiveIntegerRule =
+  (kind: string, max = Number.POSITIVE_INFINITY): ValidationRule<number> =>
   (value) => {
     if (Number.isInteger(value) && value >= 1 && value <= max) return undefined;
     const end = Number.isFinite(max) ? `to ${max}` : 'on';
@@ -45,29 +45,29 @@ const memberLabel = /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/i;
 /** Containers often have names with underscores, which programs resolve and find in certificates. */
 const hostLabel = /^[a-z0-9_]([a-z0-9_-]{0,61}[a-z0-9_])?$/i;
 
-function nameRule(kind: string, lengthMax: number): Rule<string> {
+function nameRule(kind: string, lengthMax: number): ValidationRule<string> {
   const hint = 'use letters, digits and . _ - @ +, beginning with a letter, a digit or _';
   return (value) => {
-    const isPlain = plainName.test(value) && value.search(unseen) < 0;
-    const strange = isPlain ? undefined : { what: `${quoted(value)} is not a valid ${kind}`, hint };
+    const isPlain = plainName.test(value) && value.search(invisibleCharacters) < 0;
+    const strange = isPlain ? undefined : { what: `${quoteValue(value)} is not a valid ${kind}`, hint };
     return lengthFinding(`a ${kind}`, value, lengthMax) ?? strange;
   };
 }
 
-const withoutControls = matching(/^\P{Cc}*$/u, 'has a control character');
+const withoutControls = patternRule(/^\P{Cc}*$/u, 'has a control character');
 
 export const clusterNameRule = nameRule('cluster name', clusterNameLengthMax);
 const plainUserName = nameRule('user name', commonNameLengthMax);
 
-export const userNameRule: Rule<string> = (value) =>
+export const userNameRule: ValidationRule<string> = (value) =>
   value.toLowerCase() === 'ca'
     ? {
-        what: `${quoted(value)} is not a valid user name: ca.crt in the client kit is the CA certificate`,
+        what: `${quoteValue(value)} is not a valid user name: ca.crt in the client kit is the CA certificate`,
         hint: 'choose another name',
       }
-    : (plainUserName(value) ?? lookFinding(value));
+    : (plainUserName(value) ?? checkConfusableName(value));
 
-export const roleNameRule: Rule<string> = (value) => {
+export const roleNameRule: ValidationRule<string> = (value) => {
   const finding = lengthFinding('a role name', value, roleNameLengthMax) ?? withoutControls(value);
   if (finding !== undefined) return finding;
   if (value !== 'root') return undefined;
@@ -81,69 +81,72 @@ const hasLabels = (value: string, label: RegExp): boolean =>
   value.length <= hostNameLengthMax && value.split('.').every((each) => label.test(each));
 
 /** The name of a user without a certificate, which the store allows to be almost any text. */
-export const storeUserRule: Rule<string> = (value) =>
+export const storeUserRule: ValidationRule<string> = (value) =>
   lengthFinding('a user name', value, Number.POSITIVE_INFINITY) ?? withoutControls(value);
 
 /** A member's name is used in certificates, `name=url` lists and file names, so it must be valid as a host name. */
-export const memberNameRule: Rule<string> = (value) => {
+export const memberNameRule: ValidationRule<string> = (value) => {
   const finding = lengthFinding('a member name', value, commonNameLengthMax);
   if (finding !== undefined) return finding;
   const hint = 'use letters, digits, - and ., as in host names: m1, store-1.example.org';
   if (!hasLabels(value, memberLabel) || isIP(value) !== 0)
-    return { what: `${quoted(value)} is not a valid member name`, hint };
+    return { what: `${quoteValue(value)} is not a valid member name`, hint };
   return value.toLowerCase() === 'localhost' ? { what: 'localhost is not a valid member name', hint } : undefined;
 };
 
 /** An IP address or DNS name that others can connect to. */
-export const hostRule: Rule<string> = (value) => {
+export const hostRule: ValidationRule<string> = (value) => {
   if (value === '') return { what: 'a host may not be empty' };
   if (/^[a-z]+:\/\//i.test(value))
-    return { what: `${quoted(value)} is a URL`, hint: 'write only the address or name, without https:// and port' };
-  if (/^\[.*\]$/.test(value)) return { what: `${quoted(value)} has brackets`, hint: `write ${value.slice(1, -1)}` };
+    return { what: `${quoteValue(value)} is a URL`, hint: 'write only the address or name, without https:// and port' };
+  if (/^\[.*\]$/.test(value)) return { what: `${quoteValue(value)} has brackets`, hint: `write ${value.slice(1, -1)}` };
   if (value.includes('%'))
-    return { what: `${quoted(value)} has a zone, which certificates can't contain`, hint: 'use an address without %' };
+    return {
+      what: `${quoteValue(value)} has a zone, which certificates can't contain`,
+      hint: 'use an address without %',
+    };
   if (isUnspecified(value))
     return {
       what: `${value} is not an address that others can connect to`,
       hint: 'use the address at which clients and other members reach it',
     };
-  if (isUnusable(value)) return { what: `${value} is a multicast or broadcast address` };
+  if (isUnusableAddress(value)) return { what: `${value} is a multicast or broadcast address` };
   if (isIP(value) !== 0) return undefined;
   // URL parsers read a name whose last label is a number as an IPv4 address (WHATWG URL, "ends in a number").
   if (/(^|\.)\d+$/.test(value))
-    return { what: `${quoted(value)} is not a valid IPv4 address`, hint: 'use four numbers from 0 to 255' };
+    return { what: `${quoteValue(value)} is not a valid IPv4 address`, hint: 'use four numbers from 0 to 255' };
   if (hasLabels(value, hostLabel)) return undefined;
   const port = /^[^:]+:\d+$/.test(value)
     ? 'set the port in clientPort and peerPort'
     : 'use an IP address or a DNS name';
-  return { what: `${quoted(value)} is neither a DNS name nor an IP address`, hint: port };
+  return { what: `${quoteValue(value)} is neither a DNS name nor an IP address`, hint: port };
 };
 
-export const portRule = wholeNumber('port', 65_535);
-export const certificateDaysRule = wholeNumber('number of days', 3650);
+export const portRule = positiveIntegerRule('port', 65_535);
+export const certificateDaysRule = positiveIntegerRule('number of days', 3650);
 
 /** X.520 ub-organization-name. */
-export const organizationRule: Rule<string> = (value) => {
+export const organizationRule: ValidationRule<string> = (value) => {
   if (value === '' || value !== value.trim())
     return { what: 'an organization may not be empty, or begin or end with a space' };
-  const seen = matching(/^\P{C}*$/u, 'has an invisible character');
+  const seen = patternRule(/^\P{C}*$/u, 'has an invisible character');
   return lengthFinding('an organization', value, commonNameLengthMax) ?? seen(value);
 };
 
 /** A domain or network for name constraints. */
-export const subtreeRule: Rule<string> = (value) =>
+export const nameConstraintRule: ValidationRule<string> = (value) =>
   parseSubtree(value) === undefined
     ? {
-        what: `${quoted(value)} is neither a domain nor a network`,
+        what: `${quoteValue(value)} is neither a domain nor a network`,
         hint: 'examples: example.org, 10.0.0.0/8, 10.0.0.1, fd00::/8',
       }
     : undefined;
 
 /** The PKCS#11 URI of a key. */
-export const tokenRule: Rule<string> = (value) => {
-  const reasons = tokenUriReasons(value);
+export const pkcs11UriRule: ValidationRule<string> = (value) => {
+  const reasons = tokenUriProblems(value);
   const hint = 'example: pkcs11:token=NAME;object=NAME?module-path=/usr/lib/softhsm/libsofthsm2.so';
   return reasons.length === 0 ? undefined : { what: `is not a valid PKCS#11 URI: ${reasons.join('; ')}`, hint };
 };
 
-export const imageRule = matching(/^[\w][\w.\-/:@]*$/, 'is not a valid container image');
+export const imageRule = patternRule(/^[\w][\w.\-/:@]*$/, 'is not a valid container image');

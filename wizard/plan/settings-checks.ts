@@ -2,13 +2,13 @@
 
 import { dirname } from 'node:path/posix';
 import { checkSettings, describeSetting, flagNames } from '#cluster/settings';
-import { doubtful, type Finding, type PlanFinding, type PlanPath, refused } from '../finding.js';
+import { errorFinding, type Finding, type PlanFinding, type PlanPath, warningFinding } from '../finding.js';
 import { didYouMean } from '../nearest.js';
 import { isLoopback } from './address.js';
-import type { Check, PlanParts } from './parts.js';
+import type { PlanCheck, PlanParts } from './parts.js';
 import { type EngineName, type Settings, serviceName } from './plan.js';
 
-export const settingsChecks: readonly Check[] = [
+export const settingsChecks: readonly PlanCheck[] = [
   clusterSettings,
   memberSettings,
   dataFolders,
@@ -76,9 +76,11 @@ function check(own: Settings, inherited: Settings, path: PlanPath, parts: PlanPa
       (/^\P{C}+$/u.test(String(value))
         ? logFinding(name, value, parts)
         : { what: 'is empty, or has a control character' });
-    if (finding !== undefined) return [refused([...path, name], finding.what, finding.hint)];
+    if (finding !== undefined) return [errorFinding([...path, name], finding.what, finding.hint)];
     const reason = engine === 'included' ? describeSetting(name)?.ignoredBecause : undefined;
-    return reason === undefined ? [] : [doubtful([...path, name], `has no effect with engine: included: ${reason}`)];
+    return reason === undefined
+      ? []
+      : [warningFinding([...path, name], `has no effect with engine: included: ${reason}`)];
   });
   const problemsOf = (settings: Settings) => {
     const valid = Object.entries(settings).filter(([name]) => nameFinding(name, engine) === undefined);
@@ -88,7 +90,7 @@ function check(own: Settings, inherited: Settings, path: PlanPath, parts: PlanPa
   for (const { flag, message, hint } of problemsOf({ ...inherited, ...own })) {
     const name = flag.replace(/^--/, '');
     if (!reported.has(message))
-      findings.push(refused(Object.hasOwn(own, name) ? [...path, name] : path, message, hint));
+      findings.push(errorFinding(Object.hasOwn(own, name) ? [...path, name] : path, message, hint));
   }
   return findings;
 }
@@ -115,23 +117,23 @@ function dataFolders({ run, dataDir, members }: PlanParts): PlanFinding[] {
     if (folder === undefined) return [];
     if (run !== 'local')
       return hiddenOnHosts.test(folder)
-        ? [refused(path, `a service can't keep data in ${folder}`, 'use a folder in /srv or /var/lib')]
+        ? [errorFinding(path, `a service can't keep data in ${folder}`, 'use a folder in /srv or /var/lib')]
         : [];
     const isShared = all.slice(0, index).some((earlier) => earlier.folder === folder);
-    return isShared ? [refused(path, `${folder} is used twice`, 'each member on this machine needs its own')] : [];
+    return isShared ? [errorFinding(path, `${folder} is used twice`, 'each member on this machine needs its own')] : [];
   });
 }
 
 function listenAddresses({ members }: PlanParts): PlanFinding[] {
   return members.flatMap(({ path, value: { host, listen } }) =>
     listen !== undefined && isLoopback(listen) && !isLoopback(host)
-      ? [refused([...path, 'listen'], `a member that listens on ${listen} can't be reached at ${host}`)]
+      ? [errorFinding([...path, 'listen'], `a member that listens on ${listen} can't be reached at ${host}`)]
       : [],
   );
 }
 
 function unusedInstance({ run, instance }: PlanParts): PlanFinding[] {
   return instance !== undefined && run !== undefined && run !== 'systemd' && run !== 'static-pod'
-    ? [doubtful(['cluster', 'instance'], `has no effect with run: ${run}`)]
+    ? [warningFinding(['cluster', 'instance'], `has no effect with run: ${run}`)]
     : [];
 }

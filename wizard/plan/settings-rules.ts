@@ -1,7 +1,7 @@
 import { isAbsolute, normalize } from 'node:path/posix';
-import { quoted } from '../shown.js';
-import { isAddress, isUnusable } from './address.js';
-import type { Rule } from './rules.js';
+import { quoteValue } from '../shown.js';
+import { isIpAddress, isUnusableAddress } from './address.js';
+import type { ValidationRule } from './rules.js';
 
 // Rules for the single values that say where and how a member runs.
 
@@ -9,10 +9,10 @@ import type { Rule } from './rules.js';
 const reservedInstances: readonly string[] = ['certificates', 'crl', 'deploy', 'portal', 'upkeep'];
 
 /** It becomes part of a user name, and must not contain the `-` that separates it from the rest of a unit's name. */
-export const instanceRule: Rule<string> = (value) => {
+export const instanceRule: ValidationRule<string> = (value) => {
   if (!/^[a-z][a-z0-9]{0,15}$/.test(value))
     return {
-      what: `${quoted(value)} is not a valid instance name`,
+      what: `${quoteValue(value)} is not a valid instance name`,
       hint: 'use up to 16 lowercase letters and digits: events',
     };
   return reservedInstances.includes(value) ? { what: `${value} is reserved`, hint: 'choose another name' } : undefined;
@@ -21,19 +21,19 @@ export const instanceRule: Rule<string> = (value) => {
 /** Removing a member with its data empties the folder. */
 const sharedFolders = /^\/(?:[^/]*|var\/(?:lib|log|tmp|local|opt)|(?:bin|boot|dev|etc|lib|proc|sbin|sys|usr)\/.*)$/;
 
-export const dataDirRule: Rule<string> = (value) => {
+export const dataDirRule: ValidationRule<string> = (value) => {
   const hint = 'use a folder for this data only: /srv/etcd';
   if (!isAbsolute(value) || normalize(value) !== value || (value !== '/' && value.endsWith('/')))
-    return { what: `${quoted(value)} is not an absolute path without . or .. and without a final /`, hint };
+    return { what: `${quoteValue(value)} is not an absolute path without . or .. and without a final /`, hint };
   if (!/^[\w./+@-]+$/.test(value))
-    return { what: `${quoted(value)} has other characters than letters, digits and _ . / + @ -`, hint };
+    return { what: `${quoteValue(value)} has other characters than letters, digits and _ . / + @ -`, hint };
   return sharedFolders.test(value) ? { what: `${value} is a top-level or system folder`, hint } : undefined;
 };
 
-export const listenAddressRule: Rule<string> = (value) =>
-  isAddress(value) && !isUnusable(value) && !value.includes('%')
+export const listenAddressRule: ValidationRule<string> = (value) =>
+  isIpAddress(value) && !isUnusableAddress(value) && !value.includes('%')
     ? undefined
     : {
-        what: `${quoted(value)} is not an IP address to listen on`,
+        what: `${quoteValue(value)} is not an IP address to listen on`,
         hint: 'use an address of its host, or 0.0.0.0 for all',
       };

@@ -1,9 +1,9 @@
 import * as z from 'zod';
-import { type PlanFinding, type PlanPath, refused } from '../finding.js';
+import { errorFinding, type PlanFinding, type PlanPath } from '../finding.js';
 import { valueAt } from '../input.js';
-import { nearest } from '../nearest.js';
-import { quoted } from '../shown.js';
-import { planShape } from './shape.js';
+import { findClosestMatch } from '../nearest.js';
+import { quoteValue } from '../shown.js';
+import { planSchema } from './shape.js';
 
 // Converts zod's issues to messages about the plan.
 
@@ -12,7 +12,7 @@ type Issue = z.core.$ZodIssue;
 /** The names of all fields that a plan can have. */
 function knownFields(): readonly string[] {
   const names = new Set<string>();
-  JSON.stringify(z.toJSONSchema(planShape, { io: 'input', unrepresentable: 'any' }), (key, value: object) => {
+  JSON.stringify(z.toJSONSchema(planSchema, { io: 'input', unrepresentable: 'any' }), (key, value: object) => {
     if (key === 'properties') for (const name of Object.keys(value)) names.add(name);
     return value;
   });
@@ -29,32 +29,36 @@ const typeNames: Readonly<Record<string, string>> = {
 };
 
 const shown = (value: unknown): string => {
-  const text = quoted(value);
+  const text = quoteValue(value);
   return text.length > 60 ? `${text.slice(0, 57)}…` : text;
 };
 
 function wrongType(expected: string, actual: unknown, path: PlanPath): PlanFinding {
   const wanted = typeNames[expected] ?? expected;
-  if (actual === undefined) return refused(path, `is missing: ${wanted} is required`);
+  if (actual === undefined) return errorFinding(path, `is missing: ${wanted} is required`);
   const unquoted = expected === 'string' && (typeof actual === 'number' || typeof actual === 'boolean');
   const hint = unquoted ? `write it in quotes: "${actual}"` : undefined;
-  return refused(path, `must be ${wanted}, not ${shown(actual)}`, hint);
+  return errorFinding(path, `must be ${wanted}, not ${shown(actual)}`, hint);
 }
 
 function wrongChoice(values: readonly unknown[], actual: unknown, path: PlanPath): PlanFinding {
   const choices = values.map(String);
-  const meant = typeof actual === 'string' ? nearest(actual, choices) : undefined;
+  const meant = typeof actual === 'string' ? findClosestMatch(actual, choices) : undefined;
   const what = actual === undefined ? 'is missing' : `can't be ${shown(actual)}`;
   const hint = meant === undefined ? `one of ${choices.join(', ')}` : `did you mean ${meant}?`;
-  return refused(path, what, choices.length === 1 ? `write ${choices.join()}` : hint);
+  return errorFinding(path, what, choices.length === 1 ? `write ${choices.join()}` : hint);
 }
 
 function unknownField(field: string, path: PlanPath, known: readonly string[]): PlanFinding {
   if (field.includes('\u00a0'))
-    return refused([...path, field], 'has a no-break space (U+00A0), as web pages have them', 'type a space instead');
-  const meant = nearest(field, known);
+    return errorFinding(
+      [...path, field],
+      'has a no-break space (U+00A0), as web pages have them',
+      'type a space instead',
+    );
+  const meant = findClosestMatch(field, known);
   const hint = meant === undefined ? 'docs/plan-file.md lists the fields' : `did you mean ${meant}?`;
-  return refused(
+  return errorFinding(
     [...path, field],
     'unknown field',
     meant === field ? 'this field belongs to another part of the plan' : hint,
@@ -72,18 +76,18 @@ function findingsOf(issue: Issue, plan: unknown, known: readonly string[]): Plan
     case 'unrecognized_keys':
       return issue.keys.map((field) => unknownField(field, path, known));
     case 'too_small':
-      return [refused(path, 'must have at least one entry')];
+      return [errorFinding(path, 'must have at least one entry')];
     case 'custom': {
       const hint: unknown = issue.params?.hint;
-      return [refused(path, issue.message, typeof hint === 'string' ? hint : undefined)];
+      return [errorFinding(path, issue.message, typeof hint === 'string' ? hint : undefined)];
     }
     default:
-      return [refused(path, issue.message)];
+      return [errorFinding(path, issue.message)];
   }
 }
 
 /** Converts all issues, in the order of the fields. */
-export function shapeFindings(issues: readonly Issue[], plan: unknown): PlanFinding[] {
+export function schemaFindings(issues: readonly Issue[], plan: unknown): PlanFinding[] {
   if (issues.length === 0) return [];
   const known = knownFields();
   return issues.flatMap((issue) => findingsOf(issue, plan, known));

@@ -1,66 +1,82 @@
 // The schema of the plan file. Checks that involve several values are in access-checks.ts and member-checks.ts.
 
 import * as z from 'zod';
-import { type CustomProfile, profileReasons } from '#pki';
-import { controlPlaneShape, kubeadmShape, kubernetesShape } from './kubernetes-shape.js';
-import { adminsShape, number, sshShape, sshWord, text, upkeepShape } from './operation-shape.js';
-import { type PlanPermission, rangeFinding } from './permissions.js';
-import { portalShape } from './portal-shape.js';
+import { type CustomProfile, profileProblems } from '#pki';
+import { controlPlaneSchema, kubeadmSchema, kubernetesSchema } from './kubernetes-shape.js';
+import {
+  adminsSchema,
+  numberWithRule,
+  sshArgumentSchema,
+  sshSchema,
+  stringWithRule,
+  upkeepSchema,
+} from './operation-shape.js';
+import { type PlanPermission, validateKeyRange } from './permissions.js';
+import { portalSchema } from './portal-shape.js';
 import {
   certificateDaysRule,
   clusterNameRule,
   hostRule,
   imageRule,
   memberNameRule,
+  nameConstraintRule,
   organizationRule,
+  pkcs11UriRule,
   portRule,
+  positiveIntegerRule,
   roleNameRule,
   storeUserRule,
-  subtreeRule,
-  tokenRule,
   userNameRule,
-  wholeNumber,
 } from './rules.js';
 import { dataDirRule, instanceRule, listenAddressRule } from './settings-rules.js';
-import { untilRule } from './until.js';
-import { accesses, authorities, cipherSuites, defaultPki, engines, keyTypes, planVersion, runModes } from './values.js';
+import { expiryRule } from './until.js';
+import {
+  accessTypes,
+  authorityKinds,
+  cipherSuites,
+  defaultPki,
+  engineNames,
+  keyTypes,
+  planVersion,
+  runModes,
+} from './values.js';
 
 /** What a schema reads, which nobody changes. */
-export type Read<T> = { readonly [Name in keyof T]: Read<T[Name]> };
+export type DeepReadonly<T> = { readonly [Name in keyof T]: DeepReadonly<T[Name]> };
 
 /** Values by the names of etcd's flags. settings-checks.ts checks them for the engine. */
-export const settingsShape = z.record(
+export const settingsSchema = z.record(
   z.string(),
   z.custom<string | number | boolean>((value) => ['string', 'number', 'boolean'].includes(typeof value), {
     error: 'must be text, a number, true or false',
   }),
 );
 
-export const memberShape = z.strictObject({
-  name: text(memberNameRule),
+export const memberSchema = z.strictObject({
+  name: stringWithRule(memberNameRule),
   /** An IP address without brackets, or a DNS name. */
-  host: text(hostRule),
-  clientPort: number(portRule).default(2379),
-  peerPort: number(portRule).default(2380),
+  host: stringWithRule(hostRule),
+  clientPort: numberWithRule(portRule).default(2379),
+  peerPort: numberWithRule(portRule).default(2380),
   /** More addresses and names for its certificates. */
-  addresses: z.array(text(hostRule)).default([]),
+  addresses: z.array(stringWithRule(hostRule)).default([]),
   /** Key type of its certificates; by default the plan's. */
   keyType: z.enum(keyTypes).exactOptional(),
   /** What ssh is given to reach its host: `admin@store1`; by default `host`. */
-  ssh: sshWord.exactOptional(),
+  ssh: sshArgumentSchema.exactOptional(),
   /** The address to listen on, if the host does not have `host` itself, as behind NAT. */
-  listen: text(listenAddressRule).exactOptional(),
+  listen: stringWithRule(listenAddressRule).exactOptional(),
   /** Overrides the cluster's. */
-  dataDir: text(dataDirRule).exactOptional(),
+  dataDir: stringWithRule(dataDirRule).exactOptional(),
   /** Override the cluster's, one by one. */
-  settings: settingsShape.exactOptional(),
+  settings: settingsSchema.exactOptional(),
   /** Set for a member that was added to an existing cluster, from which it copies the data. */
   joins: z.literal(true).exactOptional(),
 });
 
 const permissionShape = z
   .strictObject({
-    access: z.enum(accesses),
+    access: z.enum(accessTypes),
     prefix: z.string().optional(),
     key: z.string().optional(),
     end: z.string().optional(),
@@ -77,20 +93,20 @@ const permissionShape = z
     if (prefix === undefined && key === undefined) return object('has neither prefix nor key', choose);
     const permission: PlanPermission =
       key === undefined ? { access, prefix: prefix ?? '' } : { access, key, ...(end === undefined ? {} : { end }) };
-    const finding = rangeFinding(permission);
+    const finding = validateKeyRange(permission);
     return finding === undefined ? permission : object(finding.what, finding.hint);
   });
 
-export const roleShape = z.strictObject({
-  name: text(roleNameRule),
+export const roleSchema = z.strictObject({
+  name: stringWithRule(roleNameRule),
   permissions: z.array(permissionShape).default([]),
 });
 
-export const userShape = z.strictObject({
-  name: text(userNameRule),
+export const userSchema = z.strictObject({
+  name: stringWithRule(userNameRule),
   roles: z.array(z.string()).default([]),
   /** When the user loses some of these roles. */
-  until: z.record(z.string(), text(untilRule)).exactOptional(),
+  until: z.record(z.string(), stringWithRule(expiryRule)).exactOptional(),
   /** Whether the user can also sign in with a password. */
   password: z.boolean().default(false),
   /** Key type of the certificate; by default the plan's. */
@@ -100,28 +116,28 @@ export const userShape = z.strictObject({
 });
 
 /** A user in a file for `access apply`, whose name need not be valid in a certificate. */
-export const storeUserShape = z.strictObject({ ...userShape.shape, name: text(storeUserRule) });
+export const storeUserSchema = z.strictObject({ ...userSchema.shape, name: stringWithRule(storeUserRule) });
 
-export const accessFileShape = z.strictObject({
-  access: z.strictObject({ roles: z.array(roleShape).default([]), users: z.array(storeUserShape).default([]) }),
+export const accessFileSchema = z.strictObject({
+  access: z.strictObject({ roles: z.array(roleSchema).default([]), users: z.array(storeUserSchema).default([]) }),
 });
 
-export const clusterShape = z.strictObject({
-  name: text(clusterNameRule),
-  engine: z.enum(engines).default('included'),
+export const clusterSchema = z.strictObject({
+  name: stringWithRule(clusterNameRule),
+  engine: z.enum(engineNames).default('included'),
   run: z.enum(runModes).default('local'),
   /** The container image of pods; by default the engine's. */
-  image: text(imageRule).exactOptional(),
+  image: stringWithRule(imageRule).exactOptional(),
   /** TLS 1.2 cipher suites; by default the engine's. */
   cipherSuites: z.array(z.enum(cipherSuites)).min(1).exactOptional(),
   /** Gives units and paths on hosts names of their own, so that clusters can share hosts. */
-  instance: text(instanceRule).exactOptional(),
+  instance: stringWithRule(instanceRule).exactOptional(),
   /** The data folder on each host; with run: local, the folder that has one for each member. */
-  dataDir: text(dataDirRule).exactOptional(),
-  settings: settingsShape.exactOptional(),
-  ssh: sshShape.exactOptional(),
-  kubernetes: kubernetesShape.exactOptional(),
-  kubeadm: kubeadmShape.exactOptional(),
+  dataDir: stringWithRule(dataDirRule).exactOptional(),
+  settings: settingsSchema.exactOptional(),
+  ssh: sshSchema.exactOptional(),
+  kubernetes: kubernetesSchema.exactOptional(),
+  kubeadm: kubeadmSchema.exactOptional(),
 });
 
 const profileDaysMax = 365;
@@ -133,14 +149,14 @@ const givenProfile = z.strictObject({
   names: z.array(z.enum(['dns', 'ip', 'email', 'uri'])).default([]),
   namesRequired: z.boolean().exactOptional(),
   commonName: z.enum(['required', 'absent']).default('required'),
-  organization: text(organizationRule).exactOptional(),
+  organization: stringWithRule(organizationRule).exactOptional(),
   keyType: z.enum(keyTypes).exactOptional(),
   days: z.number().exactOptional(),
   daysMax: z.number().default(profileDaysMax),
 });
 
 /** A user-defined certificate profile for `cert issue`. */
-export type PlanProfile = Read<Required<Pick<GivenProfile, 'namesRequired' | 'days'>> & GivenProfile>;
+export type PlanProfile = DeepReadonly<Required<Pick<GivenProfile, 'namesRequired' | 'days'>> & GivenProfile>;
 type GivenProfile = z.output<typeof givenProfile>;
 
 /** Converts a profile of the plan for #pki. */
@@ -150,42 +166,44 @@ export function customProfile(profile: PlanProfile): CustomProfile {
   return { name, ...rules, ...(organization === undefined ? {} : { organization }) };
 }
 
-export const profileShape = givenProfile.transform((given, context): PlanProfile => {
+export const profileSchema = givenProfile.transform((given, context): PlanProfile => {
   const dialled = given.usages.includes('serverAuth') || given.commonName === 'absent';
   const profile = { ...given, namesRequired: given.namesRequired ?? dialled, days: given.days ?? given.daysMax };
-  for (const message of profileReasons(customProfile(profile))) {
+  for (const message of profileProblems(customProfile(profile))) {
     context.addIssue({ code: 'custom', message, params: { hint: 'docs/plan-file.md shows a profile' }, input: given });
   }
   return profile;
 });
 
-const authorityDays = number(wholeNumber('number of days', 36_500));
+const authorityDays = numberWithRule(positiveIntegerRule('number of days', 36_500));
 
-export const pkiShape = z.strictObject({
+export const pkiSchema = z.strictObject({
   keyType: z.enum(keyTypes).default(defaultPki.keyType),
-  authority: z.enum(authorities).default(defaultPki.authority),
+  authority: z.enum(authorityKinds).default(defaultPki.authority),
   caDays: authorityDays.default(defaultPki.caDays),
   /** Validity of the intermediate CA. */
   intermediateDays: authorityDays.exactOptional(),
-  certDays: number(certificateDaysRule).default(defaultPki.certDays),
+  certDays: numberWithRule(certificateDaysRule).default(defaultPki.certDays),
   /** PKCS#11 URI (RFC 7512) of the CA key, if it is on a token. */
-  key: text(tokenRule).exactOptional(),
+  key: stringWithRule(pkcs11UriRule).exactOptional(),
   /**
    * Whether the CA can sign for members' names and addresses only; a list adds domains and networks. Part of the CA certificate, so
    * it can't be changed later.
    */
-  nameConstraints: z.union([z.boolean(), z.array(text(subtreeRule))]).exactOptional(),
-  profiles: z.array(profileShape).default([]),
+  nameConstraints: z.union([z.boolean(), z.array(stringWithRule(nameConstraintRule))]).exactOptional(),
+  profiles: z.array(profileSchema).default([]),
 });
 
-export const planShape = z.strictObject({
+export const planSchema = z.strictObject({
   version: z.literal(planVersion),
-  cluster: clusterShape,
-  members: z.array(memberShape).min(1),
-  pki: pkiShape.prefault({}),
-  access: z.strictObject({ roles: z.array(roleShape).default([]), users: z.array(userShape).default([]) }).prefault({}),
-  upkeep: upkeepShape.exactOptional(),
-  admins: adminsShape.exactOptional(),
-  portal: portalShape.exactOptional(),
-  controlPlane: controlPlaneShape.exactOptional(),
+  cluster: clusterSchema,
+  members: z.array(memberSchema).min(1),
+  pki: pkiSchema.prefault({}),
+  access: z
+    .strictObject({ roles: z.array(roleSchema).default([]), users: z.array(userSchema).default([]) })
+    .prefault({}),
+  upkeep: upkeepSchema.exactOptional(),
+  admins: adminsSchema.exactOptional(),
+  portal: portalSchema.exactOptional(),
+  controlPlane: controlPlaneSchema.exactOptional(),
 });

@@ -2,10 +2,10 @@ import { type Document, isAlias, isMap, isNode, isScalar, isSeq, type Node } fro
 import type { z } from 'zod';
 import { WizardError } from '../errors.js';
 import type { PlanFinding, PlanPath } from '../finding.js';
-import { counted } from '../shown.js';
-import { planShape } from './shape.js';
-import { shapeFindings } from './shape-findings.js';
-import { readYaml, readYamlHead, readYamlValue, type YamlText } from './yaml-text.js';
+import { pluralize } from '../shown.js';
+import { planSchema } from './shape.js';
+import { schemaFindings } from './shape-findings.js';
+import { type ParsedYaml, readYaml, readYamlHead, readYamlValue } from './yaml-text.js';
 
 /** Parsed YAML, not yet checked: its value, syntax errors, and the positions of values. */
 export interface PlanSource {
@@ -42,7 +42,7 @@ function offsetOf(document: Document, path: PlanPath): number {
 }
 
 /** Converts parsed YAML or JSON. Never throws: `broken` has the syntax errors. */
-export function sourceOf({ document, lines, errors, value }: YamlText, file: string): PlanSource {
+export function sourceFromYaml({ document, lines, errors, value }: ParsedYaml, file: string): PlanSource {
   const at = (offset: number): { line: number; column: number } => {
     const { line, col } = lines.linePos(offset);
     return { line: Math.max(line, 1), column: Math.max(col, 1) };
@@ -60,7 +60,7 @@ export function sourceOf({ document, lines, errors, value }: YamlText, file: str
 }
 
 /** Wraps a value that was not read from text, so findings have no line. */
-export const valueSource = (value: unknown, name: string): PlanSource => ({
+export const sourceFromValue = (value: unknown, name: string): PlanSource => ({
   file: name,
   value,
   broken: [],
@@ -70,10 +70,10 @@ export const valueSource = (value: unknown, name: string): PlanSource => ({
 const byLine = (a: PlanFinding, b: PlanFinding): number =>
   (a.line ?? 0) - (b.line ?? 0) || (a.column ?? 0) - (b.column ?? 0);
 
-export function planRefused(file: string, findings: readonly PlanFinding[]): WizardError {
+export function invalidPlanError(file: string, findings: readonly PlanFinding[]): WizardError {
   const errors = findings.filter(({ severity }) => severity === 'error').length;
   const hint = 'fix the file and run the command again; nothing was changed';
-  return new WizardError('plan-refused', `${counted(errors, 'mistake')} in ${file}`, { findings, hint });
+  return new WizardError('plan-refused', `${pluralize(errors, 'mistake')} in ${file}`, { findings, hint });
 }
 
 /** Fields without a value are as if absent: everything below `users:` may be commented out. */
@@ -88,12 +88,13 @@ function withoutEmptyFields(value: unknown): unknown {
  * Validates a source against its shape, and returns its value with warnings. `more` are the results of checks that involve several values.
  * @throws WizardError `plan-refused` with all mistakes
  */
-export function checked<T>(source: PlanSource, shape: z.ZodType<T>, more: readonly PlanFinding[]) {
+export function validateSource<T>(source: PlanSource, shape: z.ZodType<T>, more: readonly PlanFinding[]) {
   const value = withoutEmptyFields(source.value);
   const read = shape.safeParse(value);
-  const all = [...(read.success ? [] : shapeFindings(read.error.issues, value)), ...more];
+  const all = [...(read.success ? [] : schemaFindings(read.error.issues, value)), ...more];
   const findings = all.map((finding) => source.located(finding)).sort(byLine);
-  if (!read.success || findings.some(({ severity }) => severity === 'error')) throw planRefused(source.file, findings);
+  if (!read.success || findings.some(({ severity }) => severity === 'error'))
+    throw invalidPlanError(source.file, findings);
   return { value: read.data, warnings: findings };
 }
 
@@ -105,11 +106,11 @@ const manyMistakes = 50;
 
 /** The mistakes in the beginning of a text that nothing after it can put right. */
 function earlyMistakes(head: PlanSource): readonly PlanFinding[] {
-  const issues = planShape.safeParse(withoutEmptyFields(head.value)).error?.issues ?? [];
+  const issues = planSchema.safeParse(withoutEmptyFields(head.value)).error?.issues ?? [];
   // Files for `access apply` have other rules for names, and no members.
   const isPlan = typeof head.value === 'object' && head.value !== null && 'members' in head.value;
   const lasting = isPlan && issues.length > manyMistakes ? issues : issues.filter(unknownFields);
-  return shapeFindings(lasting, head.value).map((finding) => head.located(finding));
+  return schemaFindings(lasting, head.value).map((finding) => head.located(finding));
 }
 
 const unknownFields = ({ code }: { readonly code: string }): boolean => code === 'unrecognized_keys';
@@ -118,16 +119,16 @@ const unknownFields = ({ code }: { readonly code: string }): boolean => code ===
  * Reads the text of a plan, or of a file with users and roles.
  * @throws WizardError `plan-refused` for syntax errors, and for a large text whose beginning has unknown fields
  */
-export function readSource(text: string, file: string): PlanSource {
+export function readPlanSource(text: string, file: string): PlanSource {
   if (text.length > 8 * headLength) {
-    const head = sourceOf(readYamlHead(text, headLength), file);
+    const head = sourceFromYaml(readYamlHead(text, headLength), file);
     if (head.broken.length === 0 && (typeof head.value !== 'object' || Array.isArray(head.value))) return head;
     const mistakes = [...head.broken, ...earlyMistakes(head)];
-    if (mistakes.length > 0) throw planRefused(file, mistakes);
+    if (mistakes.length > 0) throw invalidPlanError(file, mistakes);
   }
   let source: PlanSource | undefined;
-  const withPositions = (): PlanSource => (source ??= sourceOf(readYaml(text), file));
+  const withPositions = (): PlanSource => (source ??= sourceFromYaml(readYaml(text), file));
   const value = readYamlValue(text);
-  if (value === undefined) throw planRefused(file, withPositions().broken);
+  if (value === undefined) throw invalidPlanError(file, withPositions().broken);
   return { file, value, broken: [], located: (finding) => withPositions().located(finding) };
 }

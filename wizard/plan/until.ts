@@ -1,13 +1,13 @@
 import { dayMs } from '#pki';
-import { quoted } from '../shown.js';
-import type { Rule } from './rules.js';
+import { quoteValue } from '../shown.js';
+import type { ValidationRule } from './rules.js';
 
 // The end of a grant: a day, which counts in full and in UTC, or a time with its zone.
 
 const pattern = /^(\d{4}-\d\d-\d\d)(T\d\d:\d\d(?::\d\d(?:\.\d+)?)?(?:Z|[+-]\d\d:\d\d))?$/;
 
 /** The first moment without the grant, in milliseconds; NaN for an invalid text. */
-export function endOf(until: string): number {
+export function parseExpiry(until: string): number {
   const [, day, time] = pattern.exec(until) ?? [];
   const midnight = Date.parse(`${day}T00:00Z`);
   // Date.parse takes February 30 for a day in March.
@@ -15,9 +15,9 @@ export function endOf(until: string): number {
   return time === undefined ? midnight + dayMs : Date.parse(until);
 }
 
-export const untilRule: Rule<string> = (value) =>
-  Number.isNaN(endOf(value))
-    ? { what: `${quoted(value)} is not a date`, hint: 'examples: 2030-01-31, 2030-01-31T18:00+01:00' }
+export const expiryRule: ValidationRule<string> = (value) =>
+  Number.isNaN(parseExpiry(value))
+    ? { what: `${quoteValue(value)} is not a date`, hint: 'examples: 2030-01-31, 2030-01-31T18:00+01:00' }
     : undefined;
 
 const units: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: 3_600_000, d: dayMs };
@@ -34,9 +34,9 @@ interface Holder {
 }
 
 /** When a user loses a role, as written in the plan. */
-export const untilOf = ({ until = {} }: Holder, role: string): string | undefined =>
+export const grantExpiry = ({ until = {} }: Holder, role: string): string | undefined =>
   Object.hasOwn(until, role) ? until[role] : undefined;
 
 /** The roles that have not expired. */
 export const activeRoles = (user: Holder, now: Date): readonly string[] =>
-  user.roles.filter((role) => !(endOf(untilOf(user, role) ?? '') <= now.getTime()));
+  user.roles.filter((role) => !(parseExpiry(grantExpiry(user, role) ?? '') <= now.getTime()));

@@ -1,16 +1,19 @@
-import { doubtful, refused } from '../finding.js';
-import type { Check } from './parts.js';
+import { errorFinding, warningFinding } from '../finding.js';
+import type { PlanCheck } from './parts.js';
 
-const onHosts: Check = ({ upkeep, run }) =>
+const onHosts: PlanCheck = ({ upkeep, run }) =>
   upkeep?.onHosts === true && run !== undefined && run !== 'systemd'
-    ? [refused(['upkeep', 'onHosts'], 'needs run: systemd', 'remove it, and run quorate upkeep --install')]
+    ? [errorFinding(['upkeep', 'onHosts'], 'needs run: systemd', 'remove it, and run quorate upkeep --install')]
     : [];
 
-const encryption: Check = ({ upkeep, hasAdmins }) => {
+const encryption: PlanCheck = ({ upkeep, hasAdmins }) => {
   const path = ['upkeep', 'backups', 'encrypt'];
   if (upkeep?.backups?.encrypt !== true) return [];
-  if (!hasAdmins) return [refused(path, 'needs the keys to encrypt to', 'add admins: [{ name: NAME, key: age1… }]')];
-  return upkeep.backups.command === undefined ? [doubtful(path, 'has no effect without upkeep.backups.command')] : [];
+  if (!hasAdmins)
+    return [errorFinding(path, 'needs the keys to encrypt to', 'add admins: [{ name: NAME, key: age1… }]')];
+  return upkeep.backups.command === undefined
+    ? [warningFinding(path, 'has no effect without upkeep.backups.command')]
+    : [];
 };
 
-export const upkeepChecks: readonly Check[] = [onHosts, encryption];
+export const upkeepChecks: readonly PlanCheck[] = [onHosts, encryption];

@@ -1,11 +1,11 @@
 // The words that a plan may contain, and its defaults.
 
-export const engines = ['included', 'etcd'] as const;
+export const engineNames = ['included', 'etcd'] as const;
 export const runModes = ['local', 'systemd', 'static-pod', 'statefulset', 'external'] as const;
 export const keyTypes = ['ecdsa-p256', 'ecdsa-p384', 'ed25519', 'rsa-2048', 'rsa-3072', 'rsa-4096'] as const;
 /** The CA that signs: a root CA, an intermediate CA with a generated root, or an intermediate CA with an offline root. */
-export const authorities = ['root', 'intermediate', 'offline-root'] as const;
-export const accesses = ['read', 'write', 'readwrite'] as const;
+export const authorityKinds = ['root', 'intermediate', 'offline-root'] as const;
+export const accessTypes = ['read', 'write', 'readwrite'] as const;
 
 /** The TLS 1.2 suites with forward secrecy and an AEAD, by their IANA names. Those of TLS 1.3 can't be selected in Go. */
 export const cipherSuites = [

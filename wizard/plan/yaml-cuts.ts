@@ -24,7 +24,7 @@ interface Cut {
 }
 
 /** Applies all cuts. Their positions refer to the original text. */
-export const withCuts = (text: string, cuts: readonly Cut[]): string =>
+export const applyCuts = (text: string, cuts: readonly Cut[]): string =>
   cuts
     .toSorted((a, b) => b.from - a.from)
     .reduce((all, cut) => all.slice(0, cut.from) + cut.text + all.slice(cut.to), text);
@@ -69,7 +69,7 @@ export function blockListEnds(text: string, field: string): readonly { readonly 
 }
 
 /** Adds an item to a list or map in brackets; undefined if it is empty or has another form. */
-export function longerFlow(text: string, items: YAMLSeq | YAMLMap | undefined, item: string): string | undefined {
+export function appendFlowItem(text: string, items: YAMLSeq | YAMLMap | undefined, item: string): string | undefined {
   const last = items?.items.at(-1);
   const end = rangeOf(isPair(last) ? last.value : last)?.[1];
   if (items?.flow !== true || end === undefined) return undefined;
@@ -78,11 +78,11 @@ export function longerFlow(text: string, items: YAMLSeq | YAMLMap | undefined, i
 }
 
 /** Adds an item to a list with dashes; undefined if it is empty or has another form. */
-export function longerBlock(text: string, items: YAMLSeq | undefined, item: string): string | undefined {
+export function appendBlockItem(text: string, items: YAMLSeq | undefined, item: string): string | undefined {
   const last = rangeOf(items?.items.at(-1));
   if (items === undefined || items.flow === true || last === undefined) return undefined;
   const at = lineEnd(text, last);
-  return withCuts(text, [{ from: at, to: at, text: `${newlineOf(text)}${indentOf(text, items)}- ${item}` }]);
+  return applyCuts(text, [{ from: at, to: at, text: `${newlineOf(text)}${indentOf(text, items)}- ${item}` }]);
 }
 
 /** Replaces a map in braces that has no comments; undefined for another node. */
@@ -90,11 +90,11 @@ export function withFlowMap(text: string, path: readonly string[], value: unknow
   const map = readYaml(text).document.getIn(path, true);
   const [from, to] = rangeOf(map) ?? [0, 0];
   if (!isMap(map) || map.flow !== true || /\s#/.test(text.slice(from, to))) return undefined;
-  return withCuts(text, [{ from, to, text: itemText(text, value) }]);
+  return applyCuts(text, [{ from, to, text: formatListItem(text, value) }]);
 }
 
 /** Removes an item; undefined if that would remove other text as well. */
-export function shorter(text: string, items: YAMLSeq, at: number): Cut | undefined {
+export function cutListItem(text: string, items: YAMLSeq, at: number): Cut | undefined {
   const [item, before, list] = [rangeOf(items.items[at]), rangeOf(items.items[at - 1]), rangeOf(items)];
   if (item === undefined || list === undefined) return undefined;
   if (items.flow === true) {
@@ -111,15 +111,15 @@ export function shorter(text: string, items: YAMLSeq, at: number): Cut | undefin
 }
 
 /** Prints a value in one line. */
-export function inLine(value: unknown): string {
+export function toFlowYaml(value: unknown): string {
   const line = new Document(value);
   if (isCollection(line.contents)) line.contents.flow = true;
   return line.toString({ lineWidth: 0 }).trimEnd();
 }
 
 /** A value in one line; in JSON if the whole text is. */
-export const itemText = (text: string, value: unknown): string =>
-  text.trimStart().startsWith('{') ? JSON.stringify(value) : inLine(value);
+export const formatListItem = (text: string, value: unknown): string =>
+  text.trimStart().startsWith('{') ? JSON.stringify(value) : toFlowYaml(value);
 
 /** Sets a field, and adds those above it that are missing; undefined if there is no place for it. */
 export function withField(text: string, path: readonly string[], value: unknown): string | undefined {
@@ -127,31 +127,31 @@ export function withField(text: string, path: readonly string[], value: unknown)
   if (name === undefined) return undefined;
   const map = readYaml(text).document.getIn(above, true);
   if (!isMap(map) || map.items.length === 0) return withField(text, above, { [name]: value });
-  const line = itemText(text, value);
+  const line = formatListItem(text, value);
   const pair = map.items.find(({ key }) => String(key) === name);
   const [key, [from, to] = [0, 0]] = [rangeOf(pair?.key), rangeOf(pair?.value)];
-  if (from < to) return withCuts(text, [{ from, to, text: line }]);
+  if (from < to) return applyCuts(text, [{ from, to, text: line }]);
   if (key !== undefined && (map.flow === true || line === '[]')) {
     const at = text.indexOf(':', key[1]) + 1;
-    return withCuts(text, [{ from: at, to: at, text: ` ${line}` }]);
+    return applyCuts(text, [{ from: at, to: at, text: ` ${line}` }]);
   }
-  if (map.flow === true) return longerFlow(text, map, `${itemText(text, name)}: ${line}`);
+  if (map.flow === true) return appendFlowItem(text, map, `${formatListItem(text, name)}: ${line}`);
   const indent = /^ +(?=[^\s#])/m.exec(text)?.[0].length ?? 2;
   const block = stringify({ [name]: value }, { indent, lineWidth: 0 }).trimEnd();
   const lines = block.split('\n').slice(key === undefined ? 0 : 1);
   const at = lineEnd(text, key ?? rangeOf(map) ?? [0, 0]);
   const start = newlineOf(text) + (indentOf(text, map) ?? '');
-  return withCuts(text, [{ from: at, to: at, text: start + lines.join(start) }]);
+  return applyCuts(text, [{ from: at, to: at, text: start + lines.join(start) }]);
 }
 
 /** Before an item with anchors is removed, moves each anchor and its value to the first alias that refers to it. */
-export function anchorsMoved(text: string, document: Document, item: Node): readonly Cut[] {
+export function relocateAnchors(text: string, document: Document, item: Node): readonly Cut[] {
   const sources = new Map<string, string>();
   visit(item, (_, node) => {
     const range = rangeOf(node);
     if (!isNode(node) || !('anchor' in node) || node.anchor === undefined || range === undefined) return;
     const own = text.slice(...range);
-    sources.set(node.anchor, `&${node.anchor} ${own.includes('\n') ? inLine(node.toJS(document)) : own}`);
+    sources.set(node.anchor, `&${node.anchor} ${own.includes('\n') ? toFlowYaml(node.toJS(document)) : own}`);
   });
   const behind = rangeOf(item)?.[1] ?? 0;
   const cuts: Cut[] = [];

@@ -1,6 +1,6 @@
 import { CORE_SCHEMA, load, mergeTag } from 'js-yaml';
 import { type Document, isAlias, isMap, isNode, isSeq, LineCounter, parseDocument, type YAMLError } from 'yaml';
-import { cached } from '../cached.js';
+import { memoizeRecent } from '../cached.js';
 
 /** Plans with 10,000 users have fewer values. The limit protects the memory. */
 const valuesMax = 1_000_000;
@@ -8,7 +8,7 @@ const valuesMax = 1_000_000;
 const depthMax = 500;
 
 /** Parsed YAML or JSON. The document is cached: use `parseYaml` to get one that you can change. */
-export interface YamlText {
+export interface ParsedYaml {
   readonly document: Document.Parsed;
   readonly lines: LineCounter;
   /** Syntax errors with their offsets. */
@@ -59,15 +59,15 @@ const causes: readonly (readonly [RegExp, string])[] = [
 const messageOf = ({ code, message }: YAMLError): string =>
   code === 'MULTIPLE_DOCS' ? 'a second document begins here; only one is read' : message;
 
-type Parsed = Pick<YamlText, 'document' | 'lines'>;
+type Parsed = Pick<ParsedYaml, 'document' | 'lines'>;
 
-const broken = (parsed: Parsed, message: string, pos = 0): YamlText => ({
+const broken = (parsed: Parsed, message: string, pos = 0): ParsedYaml => ({
   ...parsed,
   value: undefined,
   errors: [{ message, pos }],
 });
 
-function read(text: string): YamlText {
+function read(text: string): ParsedYaml {
   const lines = new LineCounter();
   const deep = tooDeepAt(text);
   // Registers the lines of text that is not parsed, to report the position.
@@ -83,7 +83,7 @@ function read(text: string): YamlText {
   return withValue({ document, lines });
 }
 
-function withValue(parsed: Parsed): YamlText {
+function withValue(parsed: Parsed): ParsedYaml {
   if (valuesOf(parsed.document) > valuesMax)
     return broken(parsed, `its aliases expand to more than ${valuesMax} values`);
   try {
@@ -97,7 +97,7 @@ function withValue(parsed: Parsed): YamlText {
  * Parses the first part of a text, which ends within a value: errors at its end are left out, and there is a value despite others.
  * @param length not counting the comments at its beginning
  */
-export function readYamlHead(text: string, length: number): YamlText {
+export function readYamlHead(text: string, length: number): ParsedYaml {
   const cut = text.slice(0, Math.max(0, text.search(/^ *(?!---)[^\s#]/m)) + length);
   // No name of a field is cut in two, in JSON without line ends neither.
   const end = Math.max(cut.lastIndexOf('\n'), cut.lastIndexOf('}')) + 1;
@@ -109,17 +109,17 @@ export function readYamlHead(text: string, length: number): YamlText {
 }
 
 /** Parses YAML. Never throws. */
-export const readYaml = cached(read);
+export const readYaml = memoizeRecent(read);
 
 /** From this length on, `readYaml` takes a noticeable time in a new process. */
-export const largeLength = 32 * 1024;
+export const largeYamlLength = 32 * 1024;
 
 /**
  * The value alone, without positions; undefined if there are errors. js-yaml reads a large text several times as fast. What it refuses,
  * and aliases and directives, are left to `readYaml`.
  */
-export const readYamlValue = cached((text: string): unknown => {
-  if (text.length <= largeLength || /^%/m.test(text)) return readYaml(text).value;
+export const readYamlValue = memoizeRecent((text: string): unknown => {
+  if (text.length <= largeYamlLength || /^%/m.test(text)) return readYaml(text).value;
   try {
     return load(text, { schema: CORE_SCHEMA.withTags(mergeTag), maxAliases: 0 });
   } catch {

@@ -7,7 +7,7 @@ const alphabet = 'ABCDEFGHJKMNPQRSTVWXYZ23456789';
 const codeLength = 8;
 
 /** `K7QF-93MD` */
-export function newCode(): string {
+export function generateInvitationCode(): string {
   const code = Array.from({ length: codeLength }, () => alphabet[randomInt(alphabet.length)]).join('');
   return `${code.slice(0, codeLength / 2)}-${code.slice(codeLength / 2)}`;
 }
@@ -17,14 +17,14 @@ export const newTicket = (): string => randomBytes(32).toString('base64url');
 
 const digestOf = (ticket: string): string => createHash('sha256').update(ticket).digest('base64url');
 /** A code as it is compared, however it was typed. */
-export const plainCode = (code: string): string => code.toUpperCase().replace(/[^A-Z0-9]/g, '');
+export const normalizeCode = (code: string): string => code.toUpperCase().replace(/[^A-Z0-9]/g, '');
 
 /** Takes 4 MB and about 10 ms. Who can read all keys of the store would need centuries to find a code. */
 const cost = { N: 4096, r: 8, p: 1 };
 
 /** In this thread: each thread that did it would keep the memory. */
 const hashWith = (code: string, salt: string): string =>
-  `${salt}:${scryptSync(plainCode(code), salt, 32, cost).toString('base64url')}`;
+  `${salt}:${scryptSync(normalizeCode(code), salt, 32, cost).toString('base64url')}`;
 
 export const hashCode = (code: string): string => hashWith(code, randomBytes(12).toString('base64url'));
 export const hashTicket = digestOf;
@@ -34,10 +34,11 @@ function same(one: string, other: string): boolean {
   return a.length === b.length && timingSafeEqual(a, b);
 }
 
-export const isTicket = (ticket: string, known: string | undefined): boolean =>
+export const ticketMatches = (ticket: string, known: string | undefined): boolean =>
   known !== undefined && same(digestOf(ticket), known);
 
-export const isCode = (code: string, known: string): boolean => same(hashWith(code, known.split(':')[0] ?? ''), known);
+export const codeMatches = (code: string, known: string): boolean =>
+  same(hashWith(code, known.split(':')[0] ?? ''), known);
 
 /** Compared with when there is no such invitation, so that this takes as long. */
-export const noCode = 'none:none';
+export const dummyCodeHash = 'none:none';

@@ -18,7 +18,7 @@ export interface PortalEndpoint {
   readonly fingerprint: string;
 }
 
-export const pinOf = ({ publicKey }: X509Certificate): string =>
+export const publicKeyPin = ({ publicKey }: X509Certificate): string =>
   createHash('sha256')
     .update(publicKey.export({ type: 'spki', format: 'der' }))
     .digest('base64url');
@@ -30,27 +30,28 @@ export const portalUrl = ({ url, host, port }: PortalSettings): string =>
 export const basePathOf = ({ url }: Pick<PortalEndpoint, 'url'>): string => new URL(url).pathname.replace(/\/$/, '');
 
 /** @throws PkiError if the portal's certificate is missing */
-export async function contactOf(folder: string, settings: PortalSettings): Promise<PortalEndpoint> {
+export async function readPortalEndpoint(folder: string, settings: PortalSettings): Promise<PortalEndpoint> {
   const certificate = new X509Certificate(await readText(join(folder, portalFiles.certificate)));
-  const pin = (settings.certificate ?? settings.url) === undefined ? pinOf(certificate) : undefined;
+  const pin = (settings.certificate ?? settings.url) === undefined ? publicKeyPin(certificate) : undefined;
   return { url: portalUrl(settings), pin, fingerprint: certificate.fingerprint256 };
 }
 
 /** The address of a page of the portal, by which `quorate` and `curl` recognize it as well. */
-export const linkTo = ({ url, pin }: Target, path: string): string => url + path + (pin === undefined ? '' : `#${pin}`);
+export const portalLink = ({ url, pin }: PortalAddress, path: string): string =>
+  url + path + (pin === undefined ? '' : `#${pin}`);
 
 /** Where a portal is, and the public key that it must have. */
-export type Target = Pick<PortalEndpoint, 'url' | 'pin'>;
+export type PortalAddress = Pick<PortalEndpoint, 'url' | 'pin'>;
 
 /** Reads `https://HOST:PORT/PATH/#PIN`, with port, path and pin being optional; undefined for another text. */
-export function targetOf(text: string): Target | undefined {
+export function parsePortalAddress(text: string): PortalAddress | undefined {
   const [, url, pin] = /^(https:\/\/[\w.:[\]-]+(?:\/[\w.-]+)*)\/?(?:#([\w-]{43}))?$/.exec(text.trim()) ?? [];
   return url === undefined ? undefined : { url, pin };
 }
 
 /** The parts of a link that ends in `/join/ID#PIN`, the pin being optional; undefined for another text. */
-export function partsOfLink(link: string): (Target & { readonly id: string }) | undefined {
-  const target = targetOf(link);
+export function parseInvitationLink(link: string): (PortalAddress & { readonly id: string }) | undefined {
+  const target = parsePortalAddress(link);
   const [, url, id] = /^(.*)\/join\/([\w-]+)$/.exec(target?.url ?? '') ?? [];
   return url === undefined || id === undefined ? undefined : { url, id, pin: target?.pin };
 }

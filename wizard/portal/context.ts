@@ -1,7 +1,7 @@
 import type { PortalFiles } from './files.js';
 import type { PortalHistory } from './history.js';
-import type { Register } from './register.js';
-import type { Connected } from './store-connection.js';
+import type { CertificateRegistry } from './register.js';
+import type { ConnectedStore } from './store-connection.js';
 
 /** Reports what happened, for the administrator. */
 export type Log = (event: string, details: Readonly<Record<string, unknown>>) => void;
@@ -10,10 +10,10 @@ export type Log = (event: string, details: Readonly<Record<string, unknown>>) =>
 export interface PortalContext {
   /** As they were read last. */
   readonly files: PortalFiles;
-  readonly register: Register;
+  readonly register: CertificateRegistry;
   readonly history: PortalHistory;
   /** Signed in as root. */
-  connection(): Promise<Connected>;
+  connection(): Promise<ConnectedStore>;
   now(): Date;
   readonly log: Log;
 }

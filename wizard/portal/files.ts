@@ -2,10 +2,10 @@ import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { stat } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { ClientAuthority, readCertificates, readRevocationList, readText } from '#pki';
-import { type PortalFile, providerCas, readPortalFile } from '../artifacts/portal.js';
+import { oidcCaFiles, type PortalFile, readPortalFile } from '../artifacts/portal.js';
 import { WizardError } from '../errors.js';
 import { portalFiles, providerCaFile } from '../workspace/layout.js';
-import { contactOf, type PortalEndpoint } from './contact.js';
+import { type PortalEndpoint, readPortalEndpoint } from './contact.js';
 import { deriveRecordKey } from './records/sealed.js';
 import { deriveSigningKey, type SigningKey } from './signed-renewal.js';
 
@@ -37,8 +37,8 @@ async function stampOf(path: string | undefined): Promise<string> {
 }
 
 /** Changes whenever `readPortalFiles` may return something else. */
-export async function stampOfFiles(folder: string, settings: PortalFile): Promise<string> {
-  const names = [...Object.values(portalFiles), ...providerCas(settings).map(providerCaFile)];
+export async function portalFilesStamp(folder: string, settings: PortalFile): Promise<string> {
+  const names = [...Object.values(portalFiles), ...oidcCaFiles(settings).map(providerCaFile)];
   const paths = [...names.map((file) => join(folder, file)), listOf(folder, settings)];
   return (await Promise.all(paths.map(stampOf))).join();
 }
@@ -59,11 +59,11 @@ export async function readPortalFiles(folder: string): Promise<PortalFiles> {
   const readCa = async (path: string) => [path, await readText(join(folder, providerCaFile(path)))] as const;
   return {
     settings,
-    contact: await contactOf(folder, settings),
+    contact: await readPortalEndpoint(folder, settings),
     authority,
     seal,
     signingKey: deriveSigningKey(seal, createPrivateKey(key)),
-    providerCas: new Map(await Promise.all(providerCas(settings).map(readCa))),
+    providerCas: new Map(await Promise.all(oidcCaFiles(settings).map(readCa))),
     trust: await read('ca'),
     trusts: (await readCertificates(join(folder, portalFiles.ca))).map(({ fingerprint }) => fingerprint),
     server: { cert: await read('certificate'), key: await read('key') },

@@ -1,24 +1,24 @@
 import {
+  type AccessHistory,
   eventsMissingFrom,
-  type History,
   mergeHistories,
-  type NewEvent,
+  type NewAccessEvent,
   stampEvents,
 } from '../access/history/events.js';
 import type { HistoryFile } from '../access/history/file.js';
-import { type Grant, openGrants } from '../access/history/grants.js';
+import { activeGrants, type RoleGrant } from '../access/history/grants.js';
 import { exchangeEvents, storeEvents } from './records/history.js';
-import type { SealedClient } from './records/sealed.js';
+import type { EncryptedStore } from './records/sealed.js';
 
 /** The running portal's copy of the access history. */
 export class PortalHistory {
   readonly #file: HistoryFile | undefined;
-  readonly #store: () => Promise<SealedClient>;
-  #events: History = [];
-  #open: readonly Grant[] = [];
+  readonly #store: () => Promise<EncryptedStore>;
+  #events: AccessHistory = [];
+  #open: readonly RoleGrant[] = [];
 
   /** @param file undefined if the portal has no writable folder */
-  constructor(file: HistoryFile | undefined, store: () => Promise<SealedClient>) {
+  constructor(file: HistoryFile | undefined, store: () => Promise<EncryptedStore>) {
     this.#file = file;
     this.#store = store;
   }
@@ -28,21 +28,21 @@ export class PortalHistory {
     this.#add((await this.#file?.read()) ?? []);
   }
 
-  get events(): History {
+  get events(): AccessHistory {
     return this.#events;
   }
 
-  get openGrants(): readonly Grant[] {
+  get openGrants(): readonly RoleGrant[] {
     return this.#open;
   }
 
-  async merge(events: History): Promise<void> {
+  async merge(events: AccessHistory): Promise<void> {
     if (eventsMissingFrom(this.#events, events).length === 0) return;
     await this.#file?.merge(events);
     this.#add(events);
   }
 
-  async record(events: readonly NewEvent[], at: Date): Promise<History> {
+  async record(events: readonly NewAccessEvent[], at: Date): Promise<AccessHistory> {
     const stamped = eventsMissingFrom(this.#events, stampEvents(this.#events, events, at));
     await this.merge(stamped);
     await storeEvents(await this.#store(), stamped);
@@ -50,13 +50,13 @@ export class PortalHistory {
   }
 
   /** Exchanges events with the store. @throws ClusterError */
-  async synchronize(): Promise<History> {
+  async synchronize(): Promise<AccessHistory> {
     await this.merge(await exchangeEvents(await this.#store(), this.#events));
     return this.#events;
   }
 
-  #add(events: History): void {
+  #add(events: AccessHistory): void {
     this.#events = mergeHistories(this.#events, events);
-    this.#open = openGrants(this.#events);
+    this.#open = activeGrants(this.#events);
   }
 }

@@ -2,27 +2,27 @@ import { dayMs } from '#pki';
 import { approvedUsers } from '../access/history/grants.js';
 import { WizardError } from '../errors.js';
 import {
-  type AddOptions,
-  freeNames,
-  planWith,
-  recordGrantsOf,
-  refusedAnswer,
-  refusedUser,
-  storeUser,
+  addUserToPlanText,
+  invalidAnswerError,
+  invalidUserError,
+  type PlanEditOptions,
+  recordUserGrants,
+  revokeAccessOfReusedNames,
+  syncUserToStore,
 } from '../operations/users/add.js';
 import { withPortal } from '../plan/edit-text.js';
-import { type Plan, type PortalSettings, root, type User } from '../plan/plan.js';
-import { runsPortal } from '../plan/portal-check.js';
+import { type Plan, type PortalSettings, rootUserAndRole, type User } from '../plan/plan.js';
+import { canRunPortal } from '../plan/portal-check.js';
 import { userNameRule } from '../plan/rules.js';
 import { activeRoles, parseDuration } from '../plan/until.js';
 import { defaultPortal, newPortalGraceDays } from '../plan/values.js';
-import { quoted } from '../shown.js';
-import { usage } from '../usage.js';
+import { quoteValue } from '../shown.js';
+import { usageError } from '../usage.js';
 import { withLock } from '../workspace/lock.js';
-import { editPlan, type PlanEdit, tryEdit } from '../workspace/plan-store.js';
-import { hashCode, newCode, newId } from './codes.js';
-import { atDesk, pendingInvitations } from './records/administration.js';
-import { withdraw } from './records/decisions.js';
+import { editPlan, type PlanEdit, previewPlanEdit } from '../workspace/plan-store.js';
+import { generateInvitationCode, hashCode, newId } from './codes.js';
+import { pendingInvitations, withDecisionContext } from './records/administration.js';
+import { withdrawInvitation } from './records/decisions.js';
 import { invitationDigest, PortalRecords } from './records/invitations.js';
 import { timeAfterRemoval } from './records/revocations.js';
 import { synchronizeHistory, synchronizePortal } from './records/synchronize.js';
@@ -32,11 +32,11 @@ const portalFor = ({ members: [first], cluster }: Plan, host?: string): PortalSe
   host: host ?? (first?.host === '127.0.0.1' ? 'localhost' : (first?.host ?? 'localhost')),
   ...defaultPortal,
   graceDays: newPortalGraceDays,
-  ...(first !== undefined && host === undefined && runsPortal(cluster) ? { member: first.name } : {}),
+  ...(first !== undefined && host === undefined && canRunPortal(cluster) ? { member: first.name } : {}),
 });
 
 /** Adds the portal to the plan, unless there is one, and creates its files. @returns the plan */
-export function addPortal(options: AddOptions, host?: string): Promise<Plan> {
+export function addPortal(options: PlanEditOptions, host?: string): Promise<Plan> {
   const { dir, signal, match } = options;
   const edit: PlanEdit = (text, plan) =>
     plan.portal !== undefined && (host === undefined || host === plan.portal.host)
@@ -52,10 +52,10 @@ export function addPortal(options: AddOptions, host?: string): Promise<Plan> {
 const maxLifeMs = 30 * dayMs;
 
 /** How long a link can be used, in milliseconds. @throws WizardError `usage` */
-export function linkLife(given = '24h'): number {
+export function parseLinkLifetime(given = '24h'): number {
   const life = parseDuration(given);
   if (life > 0 && life <= maxLifeMs) return life;
-  throw usage(`--for ${quoted(given)}: must be a time such as 30m, 24h or 7d, at most 30d`);
+  throw usageError(`--for ${quoteValue(given)}: must be a time such as 30m, 24h or 7d, at most 30d`);
 }
 
 export interface Invitee {
@@ -66,14 +66,14 @@ export interface Invitee {
   readonly until?: string | undefined;
 }
 
-interface InviteOptions extends AddOptions {
+interface InviteOptions extends PlanEditOptions {
   readonly invitees: readonly Invitee[];
   readonly lifeMs: number;
   /** Whether an administrator has to approve the key. */
   readonly approve: boolean;
 }
 
-export interface Invited {
+export interface CreatedInvitation {
   readonly name: string;
   readonly roles: readonly string[];
   readonly id: string;
@@ -84,7 +84,7 @@ export interface Invited {
 }
 
 interface Invitations {
-  readonly invited: readonly Invited[];
+  readonly invited: readonly CreatedInvitation[];
   readonly ends: Date;
   readonly authIsOn: boolean;
   readonly isPortalRunning: boolean;
@@ -99,21 +99,21 @@ interface Invitations {
 export async function invite(options: InviteOptions): Promise<Invitations> {
   const { invitees, dir, now, signal, lifeMs, approve, match } = options;
   const edit = await checkInvitees(dir, invitees);
-  await freeNames(options, edit, invitees, 'any');
-  const plan = await editPlan(dir, edit, refusedUser);
+  await revokeAccessOfReusedNames(options, edit, invitees, 'any');
+  const plan = await editPlan(dir, edit, invalidUserError);
   const names = invitees.map(({ name }) => name);
   await match(plan, names);
   const users = plan.access.users.filter(({ name }) => names.includes(name));
   let authIsOn = true;
   for (const user of users) {
-    const store = await storeUser(plan, user, dir, signal);
+    const store = await syncUserToStore(plan, user, dir, signal);
     if (!store.reached)
       throw new WizardError('not-running', `the cluster does not answer: ${store.reason}`, {
         hint: 'start the cluster, then invite again',
       });
     authIsOn = store.authIsOn;
   }
-  await recordGrantsOf(options, plan, users);
+  await recordUserGrants(options, plan, users);
   const view = await synchronizePortal(plan, dir, now);
   const { revocations, journalRead, store } = view;
   const earlier = pendingInvitations(view, now).filter(
@@ -126,12 +126,12 @@ export async function invite(options: InviteOptions): Promise<Invitations> {
     name,
     roles: rolesOf(name),
     id: newId(),
-    code: newCode(),
+    code: generateInvitationCode(),
     replaces: earlier.some((each) => each.name === name),
   }));
-  await atDesk(plan, dir, { revocations, now }, async (desk) => {
+  await withDecisionContext(plan, dir, { revocations, now }, async (desk) => {
     const { by } = desk;
-    for (const each of earlier) await withdraw(desk, each, 'replaced by a new invitation');
+    for (const each of earlier) await withdrawInvitation(desk, each, 'replaced by a new invitation');
     await desk.record(
       invited.map(({ name, id }) => ({ kind: 'invited', user: name, by, invitation: invitationDigest(id) })),
       now,
@@ -160,22 +160,24 @@ function userOf({ name, roles, until }: Invitee): User {
 
 /** Refuses who can't be invited, before anything is changed. @returns what adds the others to the plan @throws WizardError `answer-refused` */
 export async function checkInvitees(dir: string, invitees: readonly Invitee[]): Promise<PlanEdit> {
-  const before = await tryEdit(dir, (text) => text);
+  const before = await previewPlanEdit(dir, (text) => text);
   const approved = approvedUsers((await synchronizeHistory(before, dir)).history);
   for (const { name, roles, until } of invitees) {
     const finding = userNameRule(name);
-    if (finding !== undefined) throw refusedAnswer(finding.what, finding.hint ?? 'choose another name');
-    if (name === root) throw refusedAnswer("root can't be invited", 'quorate signs in as root with the kit in DIR');
+    if (finding !== undefined) throw invalidAnswerError(finding.what, finding.hint ?? 'choose another name');
+    if (name === rootUserAndRole)
+      throw invalidAnswerError("root can't be invited", 'quorate signs in as root with the kit in DIR');
     if (roles.length > 0) continue;
     if (!approved.has(name) && !before.access.users.some((user) => user.name === name))
-      throw refusedAnswer(
+      throw invalidAnswerError(
         `${name} is not in the plan yet, and needs a role`,
         'add --role ROLE, with a role of the plan',
       );
-    if (until !== undefined) throw refusedAnswer(`the end date of ${name} is for no role`, 'add --role ROLE');
+    if (until !== undefined) throw invalidAnswerError(`the end date of ${name} is for no role`, 'add --role ROLE');
   }
   const added = invitees.filter(({ roles }) => roles.length > 0).map(userOf);
-  const edit: PlanEdit = (original, plan) => added.reduce((text, user) => planWith(text, plan, user), original);
-  await tryEdit(dir, edit, refusedUser);
+  const edit: PlanEdit = (original, plan) =>
+    added.reduce((text, user) => addUserToPlanText(text, plan, user), original);
+  await previewPlanEdit(dir, edit, invalidUserError);
   return edit;
 }

@@ -5,7 +5,7 @@ import { CsvError, parse } from 'csv-parse/sync';
 import { decodeText, readBytes } from '#pki';
 import { WizardError } from '../errors.js';
 import { userNameRule } from '../plan/rules.js';
-import { endOf, untilRule } from '../plan/until.js';
+import { expiryRule, parseExpiry } from '../plan/until.js';
 import type { Invitee } from './invite.js';
 
 const maxBytes = 1024 * 1024;
@@ -64,8 +64,8 @@ function mistakeOf({ name, until }: Invitee, earlier: ReadonlySet<string>, now: 
   const finding = userNameRule(name);
   if (finding !== undefined || until === undefined) return finding?.what;
   // 01/02/2030 is ambiguous, so other formats are not guessed.
-  if (untilRule(until) !== undefined) return `${untilRule(until)?.what}; format the column as YYYY-MM-DD`;
-  return endOf(until) <= now.getTime() ? `${until} is in the past` : undefined;
+  if (expiryRule(until) !== undefined) return `${expiryRule(until)?.what}; format the column as YYYY-MM-DD`;
+  return parseExpiry(until) <= now.getTime() ? `${until} is in the past` : undefined;
 }
 
 /** @param defaults for empty cells @throws WizardError `files-refused` with all mistakes · PkiError if it can't be read */

@@ -1,20 +1,24 @@
 import type { KeyObject } from 'node:crypto';
 import { ClusterError } from '#cluster';
-import { type Rights, rightsOfRoles } from '../access/rights.js';
+import { type EffectivePermissions, readRolePermissions } from '../access/rights.js';
 import type { WizardError } from '../errors.js';
-import { root } from '../plan/plan.js';
+import { rootUserAndRole } from '../plan/plan.js';
 import type { PortalContext } from './context.js';
 import { deviceIdOf } from './records/devices.js';
 import type { IssuedCertificate } from './records/invitations.js';
 import { enrolmentTime } from './records/revocations.js';
-import { sealIdOf, timeout } from './records/sealed.js';
+import { recordKeyId, storeCallOptions } from './records/sealed.js';
 
 type Origin = Pick<IssuedCertificate, 'name' | 'at' | 'enrolledAt' | 'account' | 'deviceName'> & {
   readonly minutes?: number | undefined;
 };
 
 /** Issues a certificate that derives from an invitation, or from an earlier certificate. The caller records it. */
-export async function issueFrom(context: PortalContext, origin: Origin, key: KeyObject): Promise<IssuedCertificate> {
+export async function issueUserCertificate(
+  context: PortalContext,
+  origin: Origin,
+  key: KeyObject,
+): Promise<IssuedCertificate> {
   const { authority, settings, seal } = context.files;
   const { name, account, deviceName, minutes } = origin;
   const now = context.now();
@@ -33,7 +37,7 @@ export async function issueFrom(context: PortalContext, origin: Origin, key: Key
     certificate: certificatePem,
     enrolledAt: enrolmentTime(origin),
     account,
-    sealId: sealIdOf(seal),
+    sealId: recordKeyId(seal),
     device: deviceIdOf(key),
     deviceName,
     ...(minutes !== undefined && { ephemeral: true }),
@@ -41,17 +45,17 @@ export async function issueFrom(context: PortalContext, origin: Origin, key: Key
 }
 
 /** What the store allows a user now. @throws what `refusal` returns, for a user who was removed */
-export async function storeAccessOf(
+export async function readUserPermissions(
   context: PortalContext,
   name: string,
   refusal: (reason: string) => WizardError,
-): Promise<{ readonly isRoot: boolean; readonly rights: Rights }> {
+): Promise<{ readonly isRoot: boolean; readonly rights: EffectivePermissions }> {
   const { client } = (await context.connection()).store;
   try {
-    const roles = await client.auth.userGet(name, timeout);
+    const roles = await client.auth.userGet(name, storeCallOptions);
     return {
-      isRoot: roles.includes(root),
-      rights: await rightsOfRoles(client, roles, AbortSignal.timeout(timeout.timeoutMs)),
+      isRoot: roles.includes(rootUserAndRole),
+      rights: await readRolePermissions(client, roles, AbortSignal.timeout(storeCallOptions.timeoutMs)),
     };
   } catch (error) {
     if (error instanceof ClusterError && error.code === 'user-not-found') throw refusal(`${name} was removed`);

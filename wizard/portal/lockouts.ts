@@ -1,19 +1,19 @@
 import { join } from 'node:path';
-import { authorityState, type Ledger, parseCertificate, readTrust } from '#pki';
-import { shellArgument } from '#templates';
-import { validOf } from '../operations/users/certificates.js';
+import { authorityState, type Ledger, parseCertificate, readRootPem } from '#pki';
+import { quoteShellIfNeeded } from '#templates';
+import { validUserCertificates } from '../operations/users/certificates.js';
 import type { Plan } from '../plan/plan.js';
 import { invitedUsersOf } from '../plan/plan.js';
-import { withLedgerOf } from '../workspace/authority.js';
+import { withDirLedger } from '../workspace/authority.js';
 import { portalFolder } from '../workspace/layout.js';
-import { authorityFoldersOf } from '../workspace/rotation-stage.js';
-import { contactOf, linkTo, type Target } from './contact.js';
-import { deviceOf } from './records/devices.js';
+import { listCaFolders } from '../workspace/rotation-stage.js';
+import { type PortalAddress, portalLink, readPortalEndpoint } from './contact.js';
+import { certificateDeviceId } from './records/devices.js';
 import type { IssuedCertificate } from './records/invitations.js';
-import { isRequested } from './records/people.js';
+import { isFromAccessRequest } from './records/people.js';
 import { predatesRemoval } from './records/revocations.js';
 import { hasPortal, synchronizePortal } from './records/synchronize.js';
-import { upgradeLine } from './script.js';
+import { scriptUpgradeCommand } from './script.js';
 
 // Which users of the portal lose access when the old CA is dropped.
 
@@ -38,34 +38,35 @@ export async function portalLockouts(plan: Plan, dir: string, now: Date, newCaFo
   if (portal === undefined || !(await hasPortal(plan, dir))) return { users: [], complete: true };
   const authority = await authorityState(join(dir, newCaFolder));
   if (authority.state !== 'whole') return { users: [], complete: false };
-  const { fingerprint } = parseCertificate(await readTrust(join(dir, newCaFolder)), newCaFolder);
+  const { fingerprint } = parseCertificate(await readRootPem(join(dir, newCaFolder)), newCaFolder);
   const view = await synchronizePortal(plan, dir, now);
-  const contact = await contactOf(join(dir, portalFolder(portal.member)), portal);
+  const contact = await readPortalEndpoint(join(dir, portalFolder(portal.member)), portal);
   const hasChain = ({ chainedTo }: IssuedCertificate): boolean => chainedTo === authority.certificate.commonName;
   const isReady = (each: IssuedCertificate): boolean => hasChain(each) && each.trusts?.includes(fingerprint) === true;
   const people = (view.store?.people ?? []).filter(
     (each) => each.roles.length > 0 && !predatesRemoval(each, view.revocations),
   );
-  const invited = [...invitedUsersOf(plan), ...people.filter(isRequested)];
+  const invited = [...invitedUsersOf(plan), ...people.filter(isFromAccessRequest)];
   const names = new Set(
     [...invited, ...people, ...(view.store === undefined ? view.renewable : [])].map(({ name }) => name),
   );
   const certified = new Set<string>();
-  for (const folder of await authorityFoldersOf(dir)) {
-    const hasValid = (ledger: Ledger) => [...names].filter((name) => validOf(ledger, { name, plan }, now).length > 0);
-    for (const name of await withLedgerOf({ dir }, hasValid, folder)) certified.add(name);
+  for (const folder of await listCaFolders(dir)) {
+    const hasValid = (ledger: Ledger) =>
+      [...names].filter((name) => validUserCertificates(ledger, { name, plan }, now).length > 0);
+    for (const name of await withDirLedger({ dir }, hasValid, folder)) certified.add(name);
   }
   const users = [...names].flatMap((name): Lockout[] => {
     const certificates = view.renewable.filter((each) => each.name === name);
     if (certificates.length === 0) {
       if (!certified.has(name)) return [];
       const remedy = invited.some((user) => user.name === name)
-        ? `quorate invite ${shellArgument(name)}`
-        : `${name} signs in again: quorate join '${linkTo(contact, '/')}' --out FOLDER`;
+        ? `quorate invite ${quoteShellIfNeeded(name)}`
+        : `${name} signs in again: quorate join '${portalLink(contact, '/')}' --out FOLDER`;
       return [{ name, reason: "the portal can't renew their certificate", remedy }];
     }
-    const readyKeys = new Set(certificates.filter(isReady).map(deviceOf));
-    const behind = certificates.filter((each) => !readyKeys.has(deviceOf(each)));
+    const readyKeys = new Set(certificates.filter(isReady).map(certificateDeviceId));
+    const behind = certificates.filter((each) => !readyKeys.has(certificateDeviceId(each)));
     return behind.length === 0 ? [] : [notRenewed(name, behind, behind.some(hasChain), contact)];
   });
   return { users, complete: view.store !== undefined || view.journalRead };
@@ -75,7 +76,7 @@ function notRenewed(
   name: string,
   behind: readonly IssuedCertificate[],
   usedOldScript: boolean,
-  portal: Target,
+  portal: PortalAddress,
 ): Lockout {
   const hasOldScript = usedOldScript || behind.every(({ trusts }) => trusts === undefined);
   return {
@@ -83,12 +84,12 @@ function notRenewed(
     reason: usedOldScript
       ? 'renewed with an old renew.sh, which does not update ca.crt'
       : 'has not renewed since the rotation began',
-    remedy: `${name} runs in the kit's folder: quorate user renew . (or: ${hasOldScript ? upgradeLine(portal) : 'sh renew.sh'})`,
+    remedy: `${name} runs in the kit's folder: quorate user renew . (or: ${hasOldScript ? scriptUpgradeCommand(portal) : 'sh renew.sh'})`,
   };
 }
 
 /** What to tell the operator once the portal has new keys. */
-export function newPortalKeysLines({ portal }: Plan): readonly string[] {
+export function describeNewPortalKeys({ portal }: Plan): readonly string[] {
   if (portal === undefined) return [];
   const { key, signIn, requests } = portal;
   return [

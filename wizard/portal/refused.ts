@@ -1,7 +1,7 @@
 import { WizardError } from '../errors.js';
 
 /** A rejected request. Until the caller has proven something, all get the same response, and only the log has the reason. */
-export class Refused extends WizardError {
+export class EnrolmentError extends WizardError {
   constructor(
     reason: string,
     what = 'this link or code is not valid, or was used',
@@ -12,11 +12,11 @@ export class Refused extends WizardError {
 }
 
 /** For a caller with the right code, who may know the reason. */
-export const invitationEnded = (reason: string, what: string): Refused =>
-  new Refused(reason, what, 'ask the administrator for a new invitation');
+export const invitationEndedError = (reason: string, what: string): EnrolmentError =>
+  new EnrolmentError(reason, what, 'ask the administrator for a new invitation');
 
 /** The same for a client certificate. */
-export const certificateRefused = (reason: string): WizardError =>
+export const certificateRejectedError = (reason: string): WizardError =>
   new WizardError('not-invited', 'this certificate has expired, was revoked, or its user does not exist', {
     reason,
     hint: 'ask the administrator, who finds the reason in the log of the portal',

@@ -1,9 +1,9 @@
 import type { PortalSettings } from '../plan/plan.js';
-import { deviceOf, latestOfDevices, obsoleteRecords, renewableUntil } from './records/devices.js';
+import { certificateDeviceId, latestCertificateByDevice, obsoleteRecords, renewableUntil } from './records/devices.js';
 import type { IssuedCertificate, PortalRecords } from './records/invitations.js';
 import type { Journal } from './records/journal.js';
 import { mergeRevocations, noRevocations, predatesRemoval, type Revocations } from './records/revocations.js';
-import { certificateRefused } from './refused.js';
+import { certificateRejectedError } from './refused.js';
 
 interface RegisterOptions {
   /** Undefined if the portal has no writable folder. */
@@ -18,7 +18,7 @@ interface RegisterOptions {
 }
 
 /** What the portal has issued and what is revoked, according to its journal and the store together. */
-export class Register {
+export class CertificateRegistry {
   readonly #options: RegisterOptions;
   readonly #issued = new Map<string, IssuedCertificate>();
   #revocations = noRevocations;
@@ -67,7 +67,7 @@ export class Register {
 
   /** Whether it gives access, or can be renewed. By the revocations that were read last. */
   isValid(issued: IssuedCertificate): boolean {
-    const isRevoked = this.isRevoked(issued.serial) || this.isRevokedDevice(deviceOf(issued));
+    const isRevoked = this.isRevoked(issued.serial) || this.isRevokedDevice(certificateDeviceId(issued));
     return !this.#hasLapsed(issued) && !isRevoked && !predatesRemoval(issued, this.#revocations);
   }
 
@@ -77,10 +77,10 @@ export class Register {
     const journaled = this.#issued.get(serial);
     const issued = journaled ?? (await (await this.#options.records()).findCertificate({ name, serial }));
     if (issued?.name !== name)
-      throw certificateRefused(`the certificate ${serial} of ${name} was revoked or is unknown`);
+      throw certificateRejectedError(`the certificate ${serial} of ${name} was revoked or is unknown`);
     if (journaled === undefined) await this.#keep({ ...issued, sealId: issued.sealId ?? this.#options.sealId() });
-    if (this.#hasLapsed(issued)) throw certificateRefused(`the certificate ${serial} of ${name} has expired`);
-    if (!this.isValid(issued)) throw certificateRefused(`the certificate ${serial} of ${name} was revoked`);
+    if (this.#hasLapsed(issued)) throw certificateRejectedError(`the certificate ${serial} of ${name} has expired`);
+    if (!this.isValid(issued)) throw certificateRejectedError(`the certificate ${serial} of ${name} was revoked`);
     return issued;
   }
 
@@ -98,7 +98,9 @@ export class Register {
     const isInGrace =
       expired !== undefined && renewableUntil({ ends: expired.toISOString() }, settings()) >= now().getTime();
     const last =
-      isInGrace && !this.#issued.has(serial) ? latestOfDevices(await this.validOf(name)).get(device) : undefined;
+      isInGrace && !this.#issued.has(serial)
+        ? latestCertificateByDevice(await this.validOf(name)).get(device)
+        : undefined;
     return this.validRecord(name, last?.serial ?? serial);
   }
 

@@ -1,18 +1,18 @@
 import { createHmac, randomBytes, timingSafeEqual, X509Certificate } from 'node:crypto';
 import { dayMs, parseCertificate } from '#pki';
 import { WizardError } from '../errors.js';
-import { linkTo } from './contact.js';
+import { portalLink } from './contact.js';
 import type { PortalContext } from './context.js';
-import { signedOut } from './enrolment/sign-in/account.js';
-import type { SignIn } from './enrolment/sign-in/sign-in.js';
+import { signedOutError } from './enrolment/sign-in/account.js';
+import type { SignInMethod } from './enrolment/sign-in/sign-in.js';
 import type { PortalFiles } from './files.js';
-import { issueFrom, storeAccessOf } from './issuing.js';
-import { deviceIdOf, deviceOf } from './records/devices.js';
+import { issueUserCertificate, readUserPermissions } from './issuing.js';
+import { certificateDeviceId, deviceIdOf } from './records/devices.js';
 import type { IssuedCertificate } from './records/invitations.js';
-import { findPerson, isRequested } from './records/people.js';
-import { sealIdOf } from './records/sealed.js';
-import { certificateRefused } from './refused.js';
-import { isSignedWith, type KitUpdate, requestText, signResponse } from './signed-renewal.js';
+import { findPortalUser, isFromAccessRequest } from './records/people.js';
+import { recordKeyId } from './records/sealed.js';
+import { certificateRejectedError } from './refused.js';
+import { type KitUpdate, renewalRequestText, signResponse, verifyTextSignature } from './signed-renewal.js';
 
 /** Certificates for one key within a day. */
 const maxRenewalsPerDay = 10;
@@ -27,7 +27,7 @@ export interface Caller {
 }
 
 /** @throws PkiError if it is no certificate */
-export function callerWith(certificate: string | Buffer): Caller {
+export function callerFromCertificate(certificate: string | Buffer): Caller {
   const { commonName: name, serial, pem } = parseCertificate(certificate, 'the client');
   return { name, serial, certificate: new X509Certificate(pem) };
 }
@@ -36,7 +36,7 @@ export function callerWith(certificate: string | Buffer): Caller {
  * Whether the present key of the portal's CA has signed a certificate. The chain above is ignored, so that a user who missed a
  * rotation of the cluster's CA can still renew.
  */
-export const isSignedBy = ({ authority }: PortalFiles, certificate: X509Certificate): boolean =>
+export const isIssuedByPortal = ({ authority }: PortalFiles, certificate: X509Certificate): boolean =>
   certificate.verify(new X509Certificate(authority.certificate.pem).publicKey);
 
 export interface SignedRequest {
@@ -50,15 +50,15 @@ export interface SignedRequest {
 type RenewalKind = 'certificate' | 'kit' | 'signed';
 
 /** Renews the certificates that the portal has issued. */
-export class Renewals {
+export class RenewalService {
   readonly #context: PortalContext;
-  readonly #signIn: () => SignIn | undefined;
+  readonly #signIn: () => SignInMethod | undefined;
   /** Nonces from before the start may have been used. */
   readonly #startedAt: number;
   /** With the time at which each expires, the oldest first. */
   readonly #usedNonces = new Map<string, number>();
 
-  constructor(context: PortalContext, signIn: () => SignIn | undefined) {
+  constructor(context: PortalContext, signIn: () => SignInMethod | undefined) {
     this.#context = context;
     this.#signIn = signIn;
     this.#startedAt = context.now().getTime();
@@ -72,11 +72,11 @@ export class Renewals {
   /** @returns the signed response @throws like `renew` */
   async renewSigned({ certificate, nonce, challenge, signature }: SignedRequest): Promise<string> {
     const { files } = this.#context;
-    const caller = callerWith(certificate);
-    if (!isSignedBy(files, caller.certificate))
-      throw certificateRefused(`the certificate of ${caller.name} is from another CA`);
-    if (!isSignedWith(caller.certificate.publicKey, requestText(nonce, challenge), signature))
-      throw certificateRefused(`a renewal for ${caller.name} is not signed with the certificate's key`);
+    const caller = callerFromCertificate(certificate);
+    if (!isIssuedByPortal(files, caller.certificate))
+      throw certificateRejectedError(`the certificate of ${caller.name} is from another CA`);
+    if (!verifyTextSignature(caller.certificate.publicKey, renewalRequestText(nonce, challenge), signature))
+      throw certificateRejectedError(`a renewal for ${caller.name} is not signed with the certificate's key`);
     this.#useNonce(nonce, caller.name);
     return signResponse(await this.renew(caller, 'signed'), challenge, files.signingKey);
   }
@@ -88,14 +88,15 @@ export class Renewals {
   async renew({ name, serial, certificate }: Caller, kind: RenewalKind): Promise<KitUpdate> {
     const context = this.#context;
     const { files, register } = context;
-    if (!isSignedBy(files, certificate)) throw certificateRefused(`the certificate of ${name} is from another CA`);
+    if (!isIssuedByPortal(files, certificate))
+      throw certificateRejectedError(`the certificate of ${name} is from another CA`);
     const [key, ends] = [certificate.publicKey, new Date(certificate.validTo)];
     const last = await register.renewableRecord(name, serial, deviceIdOf(key), ends < context.now() ? ends : undefined);
-    if (last.ephemeral === true) throw certificateRefused(`the certificate of the job ${name} can't be renewed`);
+    if (last.ephemeral === true) throw certificateRejectedError(`the certificate of the job ${name} can't be renewed`);
     await this.#askProvider(name);
-    await storeAccessOf(context, name, last.account === undefined ? certificateRefused : signedOut);
+    await readUserPermissions(context, name, last.account === undefined ? certificateRejectedError : signedOutError);
     const recent = await this.#recentOf(last);
-    const issued = recent ?? (await issueFrom(context, last, key));
+    const issued = recent ?? (await issueUserCertificate(context, last, key));
     const { issuer: chainedTo, pem } = files.authority.certificate;
     const trusts = kind === 'certificate' ? last.trusts : [...files.trusts];
     await register.record({ ...issued, chainedTo, trusts, signsRequests: kind === 'signed' });
@@ -104,22 +105,27 @@ export class Renewals {
     if (recent === undefined)
       context.log('renewed', { name, device: issued.device, serial: issued.serial, ends: issued.ends });
     const endpoints = files.settings.endpoints.join(',');
-    return { certificate: issued.certificate + pem, ca: files.trust, endpoints, portal: linkTo(files.contact, '/') };
+    return {
+      certificate: issued.certificate + pem,
+      ca: files.trust,
+      endpoints,
+      portal: portalLink(files.contact, '/'),
+    };
   }
 
   async #askProvider(name: string): Promise<void> {
     const { history } = this.#context;
-    const person = await findPerson((await this.#context.connection()).store, name);
+    const person = await findPortalUser((await this.#context.connection()).store, name);
     if (person === undefined) {
       // Deleting the record from the store must not end the checks.
       const sources = history.openGrants.filter(({ user }) => user === name).map(({ source }) => source);
       if (sources.includes('sign-in') && !sources.includes('plan'))
-        throw signedOut(`the store has no record of ${name}'s sign-in`);
+        throw signedOutError(`the store has no record of ${name}'s sign-in`);
       return;
     }
-    if (isRequested(person)) return;
+    if (isFromAccessRequest(person)) return;
     const signIn = this.#signIn();
-    if (signIn === undefined) throw signedOut('the plan has no signIn any more');
+    if (signIn === undefined) throw signedOutError('the plan has no signIn any more');
     await signIn.refresh(name);
   }
 
@@ -128,7 +134,10 @@ export class Renewals {
     const { files, register } = this.#context;
     const since = new Date(this.#context.now().getTime() - dayMs).toISOString();
     const today = (await register.validOf(last.name)).filter(
-      (each) => each.at > since && each.sealId === sealIdOf(files.seal) && deviceOf(each) === deviceOf(last),
+      (each) =>
+        each.at > since &&
+        each.sealId === recordKeyId(files.seal) &&
+        certificateDeviceId(each) === certificateDeviceId(last),
     );
     return today.length < maxRenewalsPerDay ? undefined : today.reduce((a, b) => (b.at > a.at ? b : a));
   }

@@ -12,7 +12,7 @@ export const signText = (text: string, key: KeyObject): string =>
   sign(digestFor(key), Buffer.from(text), key).toString('base64');
 
 /** Accepts ECDSA signatures in DER, as OpenSSL writes them, and as the two numbers alone, as .NET does. */
-export function isSignedWith(key: KeyObject, text: string, signature: string): boolean {
+export function verifyTextSignature(key: KeyObject, text: string, signature: string): boolean {
   return (['der', 'ieee-p1363'] as const).some((dsaEncoding) => {
     try {
       return verify(digestFor(key), Buffer.from(text), { key, dsaEncoding }, Buffer.from(signature, 'base64'));
@@ -24,7 +24,7 @@ export function isSignedWith(key: KeyObject, text: string, signature: string): b
 }
 
 /** What a kit signs. The portal's nonce prevents a replay of the request, and the kit's challenge one of the response. */
-export const requestText = (nonce: string, challenge: string): string => `quorate-renewal ${nonce} ${challenge}`;
+export const renewalRequestText = (nonce: string, challenge: string): string => `quorate-renewal ${nonce} ${challenge}`;
 
 /** The key with which the portal signs responses. It is P-256 for every kind of CA, since the kits' scripts can verify only that. */
 export interface SigningKey {
@@ -85,8 +85,8 @@ export function verifyResponse(
   const field = (name: string): string =>
     Buffer.from(new RegExp(`^${name} (.*)$`, 'm').exec(body)?.[1] ?? '', 'base64').toString();
   const key = field('key');
-  if (!isSignedWith(authority, endorsementText(key), field('endorsement'))) return undefined;
-  if (!isSignedWith(createPublicKey(key), body, signature) || field('challenge') !== challenge) return undefined;
+  if (!verifyTextSignature(authority, endorsementText(key), field('endorsement'))) return undefined;
+  if (!verifyTextSignature(createPublicKey(key), body, signature) || field('challenge') !== challenge) return undefined;
   return {
     certificate: field('certificate'),
     ca: field('ca'),

@@ -1,26 +1,26 @@
 import { createPublicKey } from 'node:crypto';
 import { EtcdClient } from '#cluster';
 import { dayMs, generateKey, keyToPem } from '#pki';
-import { root } from '../plan/plan.js';
+import { rootUserAndRole } from '../plan/plan.js';
 import type { PortalFiles } from './files.js';
 import { PortalRecords } from './records/invitations.js';
-import { SealedClient } from './records/sealed.js';
+import { EncryptedStore } from './records/sealed.js';
 
 /** The portal's own certificate is replaced after half of this time. */
 const ownDays = 1;
 /** Requests that still use a replaced connection end within seconds. */
 const lingerMs = 60_000;
 
-export interface Connected {
-  readonly store: SealedClient;
+export interface ConnectedStore {
+  readonly store: EncryptedStore;
   readonly records: PortalRecords;
 }
 
 /** Signs in as root, with a certificate that the portal issues to itself. Reconnects when members or CAs change. */
 export class StoreConnection {
-  #present: { readonly connected: Promise<Connected>; readonly to: string; readonly until: number } | undefined;
+  #present: { readonly connected: Promise<ConnectedStore>; readonly to: string; readonly until: number } | undefined;
 
-  get(files: PortalFiles, now: Date): Promise<Connected> {
+  get(files: PortalFiles, now: Date): Promise<ConnectedStore> {
     const to = [files.authority.certificate.serial, ...files.trusts, ...files.settings.endpoints].join();
     const old = this.#present;
     if (old?.to === to && now.getTime() < old.until) return old.connected;
@@ -38,16 +38,22 @@ export class StoreConnection {
   }
 }
 
-const close = (connected: Promise<Connected>): Promise<void> =>
+const close = (connected: Promise<ConnectedStore>): Promise<void> =>
   connected.then(
     ({ store }) => store.client.close(),
     () => {},
   );
 
-async function connect({ authority, trust, seal, settings }: PortalFiles, now: Date): Promise<Connected> {
+async function connect({ authority, trust, seal, settings }: PortalFiles, now: Date): Promise<ConnectedStore> {
   const key = await generateKey('ecdsa-p256');
-  const request = { commonName: root, organization: 'quorate portal', days: ownDays, now, key: createPublicKey(key) };
+  const request = {
+    commonName: rootUserAndRole,
+    organization: 'quorate portal',
+    days: ownDays,
+    now,
+    key: createPublicKey(key),
+  };
   const tls = { ca: trust, cert: (await authority.issue(request)).chainPem, key: keyToPem(key) };
-  const store = new SealedClient(EtcdClient.connect({ endpoints: settings.endpoints, tls }), seal);
+  const store = new EncryptedStore(EtcdClient.connect({ endpoints: settings.endpoints, tls }), seal);
   return { store, records: new PortalRecords(store) };
 }

@@ -1,10 +1,10 @@
 // What commands other than `deploy` and `up` do to members: a rollout that is limited to their own scope.
 
-import { shellArgument } from '#templates';
+import { quoteShellIfNeeded } from '#templates';
 import type { ReleaseOptions } from '../packaging/release.js';
-import type { Scope } from '../runtime/driver.js';
+import type { ChangeScope } from '../runtime/driver.js';
 import type { Workspace } from '../workspace/workspace.js';
-import { blockedSteps, type PlannedRollout, rollOut, unfinished } from './rollout.js';
+import { blockedSteps, incompleteRolloutError, type PlannedRollout, rollOut } from './rollout.js';
 
 /**
  * Gives the members that Quorate manages the changes of these scopes. Hosts that answer get them even if others don't.
@@ -13,7 +13,7 @@ import { blockedSteps, type PlannedRollout, rollOut, unfinished } from './rollou
  */
 export async function deliverChanges(
   workspace: Workspace,
-  allowed: readonly Scope[],
+  allowed: readonly ChangeScope[],
   release: ReleaseOptions = {},
 ): Promise<PlannedRollout | undefined> {
   const { plan, dir, runtime } = workspace;
@@ -25,18 +25,18 @@ export async function deliverChanges(
     .map(({ member }) => member);
   const failed = rollout.facts.filter(({ member, failure }) => failure !== undefined && lacking.includes(member.name));
   const blocked = blockedSteps(rollout, scopes);
-  const flag = ` --dir ${shellArgument(dir)}`;
+  const flag = ` --dir ${quoteShellIfNeeded(dir)}`;
   const hint = blocked.some(({ reason }) => reason === 'scope')
     ? `${runtime.texts.start}${flag}, then run the same command again`
     : `once all members are up, run the same command again; quorate upkeep and quorate deploy --certificates${flag} also deliver certificates`;
-  const error = unfinished(failed, blocked, hint);
+  const error = incompleteRolloutError(failed, blocked, hint);
   if (error !== undefined) throw error;
   return rollout;
 }
 
 /** Restarts all members one at a time, which closes their connections. @returns false if some could not be restarted */
 export async function restartMembers(workspace: Workspace): Promise<boolean> {
-  const scopes = new Set<Scope>(['certificates']);
+  const scopes = new Set<ChangeScope>(['certificates']);
   const rollout = await rollOut(workspace, { members: workspace.plan.members, scopes, restart: 'certificates' });
   return blockedSteps(rollout, scopes).length === 0 && rollout.facts.every(({ failure }) => failure === undefined);
 }

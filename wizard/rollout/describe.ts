@@ -1,11 +1,11 @@
 // The steps of a rollout as text.
 
-import { releaseText } from '../packaging/release.js';
-import type { Step } from '../runtime/driver.js';
-import { counted } from '../shown.js';
+import { formatRelease } from '../packaging/release.js';
+import type { RolloutStep } from '../runtime/driver.js';
+import { pluralize } from '../shown.js';
 import type { DeferredStep, Rollout } from './planner.js';
 
-const texts: Readonly<Record<Step['kind'], readonly [planned: string, inProgress: string]>> = {
+const texts: Readonly<Record<RolloutStep['kind'], readonly [planned: string, inProgress: string]>> = {
   'stage-release': ['upload and test release', 'uploading the release to'],
   'switch-release': ['switch to release', 'switching the release of'],
   upload: ['upload', 'uploading files to'],
@@ -22,27 +22,27 @@ const texts: Readonly<Record<Step['kind'], readonly [planned: string, inProgress
   promote: ['promote to a voter', 'promoting'],
 };
 
-export function stepText(step: Step): string {
+export function describeStep(step: RolloutStep): string {
   const [text] = texts[step.kind];
-  if (step.kind === 'upload') return `${text} ${counted(step.paths.length, 'file')} (${step.scope})`;
-  if (step.kind === 'stage-release') return `${text} ${releaseText(step.to)}`;
+  if (step.kind === 'upload') return `${text} ${pluralize(step.paths.length, 'file')} (${step.scope})`;
+  if (step.kind === 'stage-release') return `${text} ${formatRelease(step.to)}`;
   if (step.kind !== 'switch-release') return text;
   return step.from === undefined
-    ? `${text} ${releaseText(step.to)}`
-    : `switch release ${releaseText(step.from)} -> ${releaseText(step.to)}`;
+    ? `${text} ${formatRelease(step.to)}`
+    : `switch release ${formatRelease(step.from)} -> ${formatRelease(step.to)}`;
 }
 
-const namesOf = (steps: readonly Step[]): string => [...new Set(steps.map(({ member }) => member))].join(', ');
+const namesOf = (steps: readonly RolloutStep[]): string => [...new Set(steps.map(({ member }) => member))].join(', ');
 
-export const progressText = (phase: readonly Step[]): string =>
+export const progressText = (phase: readonly RolloutStep[]): string =>
   `${phase[0] && texts[phase[0].kind][1]} ${namesOf(phase)}`;
 
 /** A numbered line for each run of steps on the same members: `3. m2: restart, wait until healthy` */
 export function rolloutLines({ phases }: Rollout): readonly string[] {
   const lines: { readonly members: string; readonly steps: string[] }[] = [];
   for (const phase of phases) {
-    for (const text of new Set(phase.map(stepText))) {
-      const members = namesOf(phase.filter((step) => stepText(step) === text));
+    for (const text of new Set(phase.map(describeStep))) {
+      const members = namesOf(phase.filter((step) => describeStep(step) === text));
       const last = lines.at(-1);
       const isTurn =
         last?.steps.at(-1) !== texts.verify[0] && !last?.steps.at(-1)?.startsWith(texts['stage-release'][0]);
@@ -64,7 +64,7 @@ export function deferredLines(deferred: readonly DeferredStep[]): readonly strin
   const lines = new Map<string, Set<string>>();
   for (const { step, reason } of deferred) {
     const key = `${step.member}: % (${reasons[reason]})`;
-    lines.set(key, (lines.get(key) ?? new Set()).add(stepText(step)));
+    lines.set(key, (lines.get(key) ?? new Set()).add(describeStep(step)));
   }
   return [...lines].map(([key, steps]) => key.replace('%', () => [...steps].join(', ')));
 }

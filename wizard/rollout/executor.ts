@@ -4,15 +4,15 @@ import assert from 'node:assert';
 import { setTimeout as delay } from 'node:timers/promises';
 import { mapConcurrent } from '../concurrent.js';
 import { WizardError } from '../errors.js';
-import { type Member, majorityOf } from '../plan/plan.js';
-import type { Driver, HostStep, MemberFacts, Step } from '../runtime/driver.js';
-import { asRoot } from '../store/client.js';
-import { notHealthy, pollHealth } from '../store/health.js';
+import { type Member, quorumSize } from '../plan/plan.js';
+import type { HostStep, MemberFacts, RolloutDriver, RolloutStep } from '../runtime/driver.js';
+import { withRootClient } from '../store/client.js';
+import { notHealthyError, pollHealth } from '../store/health.js';
 import { promoteLearner, updatePeerUrls } from '../store/membership.js';
 import type { Workspace } from '../workspace/workspace.js';
 import { progressText } from './describe.js';
 import { observeCluster } from './observe.js';
-import { canRestart, type Observed, type Rollout } from './planner.js';
+import { canRestart, type ObservedState, type Rollout } from './planner.js';
 
 /** The client is created again after this time: the way to members may be found only once they listen. */
 const reconnectMs = 3_000;
@@ -20,17 +20,17 @@ const reconnectMs = 3_000;
 const quorumTimeoutMs = 20_000;
 const quorumPollMs = 250;
 
-export class Executor {
+export class RolloutExecutor {
   /** The steps that have been performed. */
-  readonly done: Step[] = [];
+  readonly done: RolloutStep[] = [];
   readonly #workspace: Workspace;
-  readonly #driver: Driver;
+  readonly #driver: RolloutDriver;
   /** The plan's members, with the addresses at which they run. */
   readonly #addresses: Map<string, Member>;
   /** The members that are restarted one at a time. */
   readonly #serving: Set<string>;
 
-  constructor(workspace: Workspace, driver: Driver, facts: readonly MemberFacts[], observed: Observed) {
+  constructor(workspace: Workspace, driver: RolloutDriver, facts: readonly MemberFacts[], observed: ObservedState) {
     this.#workspace = workspace;
     this.#driver = driver;
     this.#addresses = new Map(
@@ -63,16 +63,16 @@ export class Executor {
     return member;
   }
 
-  #withClient<Result>(work: Parameters<typeof asRoot<Result>>[2]): Promise<Result> {
+  #withClient<Result>(work: Parameters<typeof withRootClient<Result>>[2]): Promise<Result> {
     const { plan, dir } = this.#workspace;
     // Members that served come first, so that a host that is down costs no timeout.
     const members = [...this.#addresses.values()].sort(
       (a, b) => Number(this.#serving.has(b.name)) - Number(this.#serving.has(a.name)),
     );
-    return asRoot({ ...plan, members }, dir, work);
+    return withRootClient({ ...plan, members }, dir, work);
   }
 
-  async #runPhase(phase: readonly Step[]): Promise<void> {
+  async #runPhase(phase: readonly RolloutStep[]): Promise<void> {
     const workspace = this.#workspace;
     const names = phase.map(({ member }) => member);
     const members = names.map((name) => this.#planned(name));
@@ -99,7 +99,7 @@ export class Executor {
     }
   }
 
-  #observe = async (): Promise<Observed> =>
+  #observe = async (): Promise<ObservedState> =>
     (await observeCluster(this.#workspace, [...this.#addresses.values()], [])).members;
 
   /** The plan may have waited for confirmation, and another member may have failed since. */
@@ -124,7 +124,7 @@ export class Executor {
         pollHealth(client, members, { timeoutMs: reconnectMs, signal }),
       );
       if (reasons.size === 0) return;
-      if (performance.now() > deadline) throw notHealthy(reasons, dir, runtime.startTimeoutMs);
+      if (performance.now() > deadline) throw notHealthyError(reasons, dir, runtime.startTimeoutMs);
     }
   }
 
@@ -154,7 +154,7 @@ export class Executor {
     );
     if (upgraded.length > 0) throw await this.#rollBack(upgraded, error);
     const voters = observed.filter(({ role }) => role === 'voter');
-    const hasQuorum = voters.filter(({ isServing }) => isServing).length >= majorityOf(voters.length);
+    const hasQuorum = voters.filter(({ isServing }) => isServing).length >= quorumSize(voters.length);
     const isReplaceable = hasQuorum && failed.length > 0 && error.code === 'unhealthy';
     const hint =
       cause ??

@@ -3,16 +3,16 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { ClusterError, type EtcdClient, type MemberInfo, type MemberStatus } from '#cluster';
 import { hostOfUrl, httpsPortOf } from '../plan/address.js';
-import { clientUrl, type Member, majorityOf, peerUrl } from '../plan/plan.js';
+import { clientUrl, type Member, peerUrl, quorumSize } from '../plan/plan.js';
 import type { MemberFacts } from '../runtime/driver.js';
-import { asRoot } from '../store/client.js';
-import { accepts, answerMs } from '../store/health.js';
-import { isJoining, liveMember } from '../store/membership.js';
+import { withRootClient } from '../store/client.js';
+import { acceptsConnections, responseTimeoutMs } from '../store/health.js';
+import { findMemberInfo, isJoining } from '../store/membership.js';
 import type { Workspace } from '../workspace/workspace.js';
-import type { Observed, ObservedMember } from './planner.js';
+import type { ObservedMember, ObservedState } from './planner.js';
 
 export interface Observation {
-  readonly members: Observed;
+  readonly members: ObservedState;
   /** What the members that serve report. */
   readonly versions: readonly string[];
 }
@@ -28,8 +28,8 @@ function unanswered(error: unknown): undefined {
 
 /** Undefined unless it serves. */
 async function statusOf(client: EtcdClient, member: Member, signal: AbortSignal): Promise<MemberStatus | undefined> {
-  if (!(await accepts(member))) return undefined;
-  const status = await client.status(clientUrl(member), { signal, timeoutMs: answerMs }).catch(unanswered);
+  if (!(await acceptsConnections(member))) return undefined;
+  const status = await client.status(clientUrl(member), { signal, timeoutMs: responseTimeoutMs }).catch(unanswered);
   return status?.leader === 0n ? undefined : status;
 }
 
@@ -37,7 +37,7 @@ const isLeader = (status: MemberStatus | undefined): boolean =>
   status !== undefined && status.leader === status.header.memberId;
 
 /** The plan's members as if none served, for a rollout that starts none. */
-export const withoutCluster = ({ plan }: Workspace, facts: readonly MemberFacts[]): Observation => ({
+export const offlineObservation = ({ plan }: Workspace, facts: readonly MemberFacts[]): Observation => ({
   members: plan.members.map(({ name }) => ({
     name,
     role: 'voter',
@@ -57,7 +57,7 @@ export async function observeCluster(
 ): Promise<Observation> {
   const { plan, dir, signal } = workspace;
   const ask = (members: readonly Member[]) =>
-    asRoot({ ...plan, members }, dir, (client) =>
+    withRootClient({ ...plan, members }, dir, (client) =>
       Promise.all(members.map((member) => statusOf(client, member, signal))),
     );
   const statuses = await ask(addresses);
@@ -67,10 +67,10 @@ export async function observeCluster(
   const live =
     voters.length === 0
       ? []
-      : ((await asRoot({ ...plan, members: voters }, dir, (client) => client.memberList({ signal })).catch(
+      : ((await withRootClient({ ...plan, members: voters }, dir, (client) => client.memberList({ signal })).catch(
           unanswered,
         )) ?? []);
-  const entryOf = (member: Member) => liveMember(live, member) ?? live.find(({ name }) => name === member.name);
+  const entryOf = (member: Member) => findMemberInfo(live, member) ?? live.find(({ name }) => name === member.name);
   const describe = (name: string, entry: MemberInfo | undefined, status: MemberStatus | undefined) => ({
     name,
     role: entry?.learner === true ? ('learner' as const) : ('voter' as const),
@@ -110,7 +110,7 @@ export async function observeCluster(
 }
 
 /** If a majority runs and does not serve, an election is going on, or the hosts are busy: they must not be taken for stopped members. */
-export async function observeSettled(
+export async function observeUntilStable(
   workspace: Workspace,
   addresses: readonly Member[],
   facts: readonly MemberFacts[],
@@ -119,12 +119,12 @@ export async function observeSettled(
   const silent = facts.filter(
     ({ host, hasRestoredData, rejectsClient }) => host?.isRunning === false || hasRestoredData || rejectsClient,
   );
-  const mayHaveQuorum = plan.members.length - silent.length >= majorityOf(plan.members.length);
+  const mayHaveQuorum = plan.members.length - silent.length >= quorumSize(plan.members.length);
   const deadline = performance.now() + settleTimeoutMs;
   for (;;) {
     const observation = await observeCluster(workspace, addresses, facts);
     const voters = observation.members.filter(({ role }) => role === 'voter');
-    const hasQuorum = voters.filter(({ isServing }) => isServing).length >= majorityOf(voters.length);
+    const hasQuorum = voters.filter(({ isServing }) => isServing).length >= quorumSize(voters.length);
     if (hasQuorum || !mayHaveQuorum || performance.now() > deadline) return observation;
     progress('waiting for a majority of the members');
     await delay(pollMs, undefined, { signal });

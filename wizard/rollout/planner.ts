@@ -1,8 +1,8 @@
 // Decides the steps of a rollout from what is desired and what was observed. Pure.
 
 import type { ReleaseName } from '../packaging/release.js';
-import { majorityOf } from '../plan/plan.js';
-import type { Action, FileChange, HostState, Scope, Step } from '../runtime/driver.js';
+import { quorumSize } from '../plan/plan.js';
+import type { ChangeScope, FileChange, HostState, RolloutAction, RolloutStep } from '../runtime/driver.js';
 
 export interface DesiredMember {
   readonly name: string;
@@ -14,11 +14,11 @@ export interface DesiredMember {
   readonly joins: boolean;
 }
 
-export interface Desired {
+export interface DesiredState {
   /** The members that may be changed. */
   readonly members: readonly DesiredMember[];
   /** Restarts members that have no other reason, as a change of this scope. */
-  readonly restart: Scope | undefined;
+  readonly restart: ChangeScope | undefined;
   /** Whether Quorate has never started a member of this cluster. */
   readonly isNewCluster: boolean;
   /** Whether members that are not changed have to be healthy too. */
@@ -39,17 +39,17 @@ export interface ObservedMember {
 }
 
 /** All members of the plan and of the cluster. */
-export type Observed = readonly ObservedMember[];
+export type ObservedState = readonly ObservedMember[];
 
 export interface DeferredStep {
-  readonly step: Step;
+  readonly step: RolloutStep;
   /** `scope`: the command may not do it. `quorum`: the cluster would lose its quorum. `host`: it needs a host that did not answer. */
   readonly reason: 'scope' | 'quorum' | 'host';
 }
 
 export interface Rollout {
   /** Phases run in order. The steps of a phase are of one kind, for different members, and run concurrently. */
-  readonly phases: readonly (readonly Step[])[];
+  readonly phases: readonly (readonly RolloutStep[])[];
   readonly deferred: readonly DeferredStep[];
 }
 
@@ -59,14 +59,14 @@ type Candidate = DesiredMember & ObservedMember & { readonly host: HostState };
 interface Work {
   readonly member: Candidate;
   /** Those that disturb no running member. */
-  readonly early: readonly Step[];
+  readonly early: readonly RolloutStep[];
   /** Those that start or restart it, and belong together. */
-  readonly turn: readonly Step[];
+  readonly turn: readonly RolloutStep[];
   readonly deferred: readonly DeferredStep[];
 }
 
 /** Within the early steps and within a turn, phases have this order. */
-const kindOrder: readonly Step['kind'][] = [
+const kindOrder: readonly RolloutStep['kind'][] = [
   'stage-release',
   'switch-release',
   'upload',
@@ -83,31 +83,34 @@ const kindOrder: readonly Step['kind'][] = [
   'promote',
 ];
 
-const toPhases = (steps: readonly Step[]): Step[][] =>
+const toPhases = (steps: readonly RolloutStep[]): RolloutStep[][] =>
   kindOrder.map((kind) => steps.filter((step) => step.kind === kind)).filter((phase) => phase.length > 0);
 
-const stepOf = ({ name }: { readonly name: string }, scope: Scope, action: Action): Step => ({
+const stepOf = ({ name }: { readonly name: string }, scope: ChangeScope, action: RolloutAction): RolloutStep => ({
   ...action,
   member: name,
   scope,
 });
 
-const defer = (steps: readonly Step[], reason: DeferredStep['reason']): DeferredStep[] =>
+const defer = (steps: readonly RolloutStep[], reason: DeferredStep['reason']): DeferredStep[] =>
   steps.filter(({ kind }) => kind !== 'verify').map((step) => ({ step, reason }));
 
 const when = <Item>(condition: boolean, item: Item): Item[] => (condition ? [item] : []);
 
-const scopesOf = (changes: readonly FileChange[]): Scope[] => [...new Set(changes.map(({ scope }) => scope))];
+const scopesOf = (changes: readonly FileChange[]): ChangeScope[] => [...new Set(changes.map(({ scope }) => scope))];
 
 /** Files that the member reads only when it starts are recorded on its host, so that an interrupted rollout restarts it. */
-function upload(member: Candidate, scope: Scope, changes: readonly FileChange[]): Step[] {
+function upload(member: Candidate, scope: ChangeScope, changes: readonly FileChange[]): RolloutStep[] {
   const unread = member.host.isRunning ? changes.filter(({ effect }) => effect === 'restart' || effect === 'turn') : [];
   const action = { kind: 'upload', paths: changes.map(({ path }) => path), restartFor: scopesOf(unread) } as const;
   return when(changes.length > 0, stepOf(member, scope, action));
 }
 
 /** The steps that stage the member's release, and that switch to it. None if it has that release. */
-function releaseSteps(member: Candidate, scope: Scope): { readonly stage: Step[]; readonly switchTo: Step[] } {
+function releaseSteps(
+  member: Candidate,
+  scope: ChangeScope,
+): { readonly stage: RolloutStep[]; readonly switchTo: RolloutStep[] } {
   const { release: to, host } = member;
   if (to === undefined || (to.id === host.release?.id && !host.isUpgrading)) return { stage: [], switchTo: [] };
   const canRollBack = host.isInstalled && !host.isForeign && host.release !== undefined;
@@ -118,12 +121,12 @@ function releaseSteps(member: Candidate, scope: Scope): { readonly stage: Step[]
 }
 
 /** Installs a member that has never run there. All its files and its first release are part of that one change. */
-function planInstallation(member: Candidate, allowed: ReadonlySet<Scope>, foundsCluster: boolean): Work {
+function planInstallation(member: Candidate, allowed: ReadonlySet<ChangeScope>, foundsCluster: boolean): Work {
   const { host, role, joins, restoresData } = member;
   const scope = role === 'joining' ? 'membership' : 'settings';
   const keepsRelease = host.isInstalled && host.release !== undefined && !allowed.has('version');
   const { stage, switchTo } = keepsRelease ? { stage: [], switchTo: [] } : releaseSteps(member, scope);
-  const step = (kind: 'archive-data' | 'set-new-cluster' | 'start' | 'take-over' | 'verify'): Step =>
+  const step = (kind: 'archive-data' | 'set-new-cluster' | 'start' | 'take-over' | 'verify'): RolloutStep =>
     stepOf(member, scope, { kind });
   // The etcd that others set up keeps its release and its files until its turn.
   const early = host.isForeign ? stage : [...stage, ...switchTo, ...upload(member, scope, host.changes)];
@@ -153,14 +156,14 @@ function planInstallation(member: Candidate, allowed: ReadonlySet<Scope>, founds
 /** Updates a member that is installed. */
 function planUpdate(
   member: Candidate,
-  { restart }: Desired,
-  allowed: ReadonlySet<Scope>,
+  { restart }: DesiredState,
+  allowed: ReadonlySet<ChangeScope>,
   foundsCluster: boolean,
 ): Work {
   const { host, restoresData, joins } = member;
-  const isAllowed = ({ scope }: { readonly scope: Scope }): boolean => allowed.has(scope);
+  const isAllowed = ({ scope }: { readonly scope: ChangeScope }): boolean => allowed.has(scope);
   const waitsForTurn = ({ effect }: FileChange): boolean => effect === 'turn' && host.isRunning && !restoresData;
-  const uploads = (changes: readonly FileChange[]): Step[] =>
+  const uploads = (changes: readonly FileChange[]): RolloutStep[] =>
     scopesOf(changes).flatMap((scope) =>
       upload(
         member,
@@ -170,18 +173,18 @@ function planUpdate(
     );
   const { stage, switchTo } = releaseSteps(member, 'version');
   // Its next start applies these, whatever the reason for it is.
-  const implied = [...host.pendingRestart, ...when<Scope>(host.isUpgrading, 'version')];
+  const implied = [...host.pendingRestart, ...when<ChangeScope>(host.isUpgrading, 'version')];
   const reasons = [
-    ...when<Scope>(restoresData, 'data'),
-    ...when<Scope>(host.isMoved || (!host.isRunning && implied.length === 0), 'settings'),
+    ...when<ChangeScope>(restoresData, 'data'),
+    ...when<ChangeScope>(host.isMoved || (!host.isRunning && implied.length === 0), 'settings'),
     ...scopesOf(host.changes.filter(({ effect }) => host.isRunning && (effect === 'restart' || effect === 'turn'))),
     ...implied,
-    ...when<Scope>(switchTo.length > 0, 'version'),
+    ...when<ChangeScope>(switchTo.length > 0, 'version'),
     ...(restart !== undefined && host.isRunning ? [restart] : []),
   ];
-  const blocker = [...implied, ...when<Scope>(host.isMoved, 'settings')].find((scope) => !allowed.has(scope));
+  const blocker = [...implied, ...when<ChangeScope>(host.isMoved, 'settings')].find((scope) => !allowed.has(scope));
   const reason = blocker === undefined ? reasons.find((scope) => allowed.has(scope)) : undefined;
-  const launch = (scope: Scope): Step =>
+  const launch = (scope: ChangeScope): RolloutStep =>
     stepOf(member, scope, { kind: host.isRunning && !restoresData ? 'restart' : 'start' });
   const turn =
     reason === undefined
@@ -215,7 +218,7 @@ class Quorum {
   readonly #voters: readonly string[];
   readonly #serving: Set<string>;
 
-  constructor(observed: Observed) {
+  constructor(observed: ObservedState) {
     this.#voters = observed.filter(({ role }) => role === 'voter').map(({ name }) => name);
     this.#serving = new Set(observed.filter(({ isServing }) => isServing).map(({ name }) => name));
   }
@@ -225,7 +228,7 @@ class Quorum {
   }
 
   get exists(): boolean {
-    return this.#count() >= majorityOf(this.#voters.length);
+    return this.#count() >= quorumSize(this.#voters.length);
   }
 
   add(name: string): void {
@@ -235,18 +238,18 @@ class Quorum {
   /** With one or two voters every restart interrupts the service, so that is no reason to wait. */
   canSpare(name: string): boolean {
     const { length } = this.#voters;
-    return !this.#voters.includes(name) || this.#count(name) >= majorityOf(length) || (length <= 2 && this.exists);
+    return !this.#voters.includes(name) || this.#count(name) >= quorumSize(length) || (length <= 2 && this.exists);
   }
 }
 
 /** Whether the quorum survives if a member that serves is restarted now. The executor asks again before each restart. */
-export function canRestart(observed: Observed, name: string): boolean {
+export function canRestart(observed: ObservedState, name: string): boolean {
   const quorum = new Quorum(observed);
   return !quorum.exists || !observed.some((each) => each.name === name && each.isServing) || quorum.canSpare(name);
 }
 
 /** A restore replaces the data of all members at once, or of none. Until then no member is started: it may have either data. */
-function planRestore(works: readonly Work[], observed: Observed, allowed: ReadonlySet<Scope>): Rollout {
+function planRestore(works: readonly Work[], observed: ObservedState, allowed: ReadonlySet<ChangeScope>): Rollout {
   const kinds = ['upload-data', 'stop', 'replace-data'] as const;
   const restore = works.flatMap(({ member }) => kinds.map((kind) => stepOf(member, 'data', { kind })));
   const [early, turns] = [works.flatMap((work) => work.early), works.flatMap((work) => work.turn)];
@@ -254,7 +257,7 @@ function planRestore(works: readonly Work[], observed: Observed, allowed: Readon
   const isComplete = works.length === observed.length && works.every(({ member }) => member.restoresData);
   if (isComplete && allowed.has('data') && works.every(({ turn }) => turn.length > 0))
     return { phases: [...toPhases(early), ...toPhases(restore), ...toPhases(turns)], deferred };
-  const isCertificates = ({ scope }: Step): boolean => scope === 'certificates';
+  const isCertificates = ({ scope }: RolloutStep): boolean => scope === 'certificates';
   const left = [...early.filter((step) => !isCertificates(step)), ...restore, ...turns];
   return {
     phases: toPhases(early.filter(isCertificates)),
@@ -266,7 +269,11 @@ function planRestore(works: readonly Work[], observed: Observed, allowed: Readon
  * Orders the work: releases are staged on all hosts first, then files are uploaded, then members that do not serve are started together,
  * and then the others are restarted one at a time, the leader last. What the scopes or the quorum do not allow is deferred.
  */
-export function planRollout(desired: Desired, observed: Observed, allowed: ReadonlySet<Scope>): Rollout {
+export function planRollout(
+  desired: DesiredState,
+  observed: ObservedState,
+  allowed: ReadonlySet<ChangeScope>,
+): Rollout {
   const candidates = desired.members.flatMap((wanted): Candidate[] => {
     const found = observed.find(({ name }) => name === wanted.name);
     return found?.host === undefined ? [] : [{ ...wanted, ...found, host: found.host }];
@@ -293,7 +300,7 @@ export function planRollout(desired: Desired, observed: Observed, allowed: Reado
         each.step.scope === 'version' && allowed.has('version') ? { ...each, reason: 'host' } : each,
     );
   const phases = toPhases(works.flatMap(({ early }) => early));
-  const readdress = (members: readonly Candidate[]): Step[] =>
+  const readdress = (members: readonly Candidate[]): RolloutStep[] =>
     members.map((member) => stepOf(member, 'settings', { kind: 'update-peer-url' }));
   const unreachable = allowed.has('settings')
     ? candidates.filter(({ hasOtherPeerUrl, host }) => hasOtherPeerUrl && !host.isMoved)
@@ -305,7 +312,7 @@ export function planRollout(desired: Desired, observed: Observed, allowed: Reado
   const together = turns.filter(({ member: { isServing, host } }) =>
     host.isForeign ? !host.isRunning : !hadQuorum || !isServing,
   );
-  const canBeReached = (step: Step): boolean => hadQuorum || step.kind !== 'update-peer-url';
+  const canBeReached = (step: RolloutStep): boolean => hadQuorum || step.kind !== 'update-peer-url';
   phases.push(...toPhases(together.flatMap(({ turn }) => turn).filter(canBeReached)));
   for (const { member } of together) quorum.add(member.name);
   // Once those are healthy, the members that ran without a quorum serve again.

@@ -1,14 +1,14 @@
 // inspect -> observe -> preflight -> plan -> confirm -> execute
 
 import { WizardError } from '../errors.js';
-import type { Driver, MemberFacts, RolloutRequest, Scope } from '../runtime/driver.js';
+import type { ChangeScope, MemberFacts, RolloutDriver, RolloutRequest } from '../runtime/driver.js';
 import { withSshPool } from '../runtime/hosts/ssh-pool.js';
 import { withLock } from '../workspace/lock.js';
 import type { Workspace } from '../workspace/workspace.js';
 import { deferredLines } from './describe.js';
-import { Executor } from './executor.js';
-import { observeSettled, withoutCluster } from './observe.js';
-import { type DeferredStep, type Desired, planRollout, type Rollout } from './planner.js';
+import { RolloutExecutor } from './executor.js';
+import { observeUntilStable, offlineObservation } from './observe.js';
+import { type DeferredStep, type DesiredState, planRollout, type Rollout } from './planner.js';
 
 export interface PlannedRollout extends Rollout {
   readonly facts: readonly MemberFacts[];
@@ -20,7 +20,7 @@ export interface RolloutOptions {
   /** Stops after `review`. */
   readonly dryRun?: boolean;
   /** By default the runtime's. */
-  readonly driver?: Driver;
+  readonly driver?: RolloutDriver;
 }
 
 /**
@@ -48,7 +48,7 @@ async function planAndExecute(
   const { scopes, isDeployment = false } = request;
   const driver = options.driver ?? (await runtime.openDriver(workspace, request));
   const facts = await driver.inspect();
-  const desired: Desired = {
+  const desired: DesiredState = {
     members: facts.map(({ member, wantedRelease, hasRestoredData = false }) => ({
       name: member.name,
       release: wantedRelease,
@@ -60,11 +60,11 @@ async function planAndExecute(
     verifiesAll: isDeployment,
   };
   // Certificates also have to reach the members of a cluster that does not answer.
-  const offline = withoutCluster(workspace, facts);
+  const offline = offlineObservation(workspace, facts);
   const needsCluster =
     scopes.has('membership') || planRollout(desired, offline.members, scopes).phases.flat().some(startsMember);
   const addresses = plan.members.map((member) => facts.find((each) => each.member === member)?.present ?? member);
-  const { members, versions } = needsCluster ? await observeSettled(workspace, addresses, facts) : offline;
+  const { members, versions } = needsCluster ? await observeUntilStable(workspace, addresses, facts) : offline;
   const rollout = { ...planRollout(desired, members, scopes), facts };
 
   const changed = rollout.phases.flat().filter((step) => startsMember(step) && step.scope !== 'certificates');
@@ -76,7 +76,7 @@ async function planAndExecute(
   await options.review?.(rollout);
   if (options.dryRun === true) return rollout;
 
-  const executor = new Executor(workspace, driver, facts, members);
+  const executor = new RolloutExecutor(workspace, driver, facts, members);
   try {
     await executor.run(rollout);
   } finally {
@@ -90,11 +90,11 @@ async function planAndExecute(
 }
 
 /** The steps within the scopes that had to wait. */
-export const blockedSteps = ({ deferred }: Rollout, scopes: ReadonlySet<Scope>): readonly DeferredStep[] =>
+export const blockedSteps = ({ deferred }: Rollout, scopes: ReadonlySet<ChangeScope>): readonly DeferredStep[] =>
   deferred.filter(({ step }) => scopes.has(step.scope));
 
 /** @param failed the hosts that could not be used @returns the error to report; undefined if nothing is left */
-export function unfinished(
+export function incompleteRolloutError(
   failed: readonly MemberFacts[],
   blocked: readonly DeferredStep[],
   hint: string,

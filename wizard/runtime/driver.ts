@@ -5,15 +5,15 @@ import type { ReleaseName, ReleaseOptions } from '../packaging/release.js';
 import type { Member } from '../plan/plan.js';
 
 /** What a change is about. A command names the scopes that it may change. */
-export type Scope = 'certificates' | 'settings' | 'version' | 'membership' | 'data';
+export type ChangeScope = 'certificates' | 'settings' | 'version' | 'membership' | 'data';
 
 export interface RolloutRequest {
   /** The members that may be changed. */
   readonly members: readonly Member[];
-  readonly scopes: ReadonlySet<Scope>;
+  readonly scopes: ReadonlySet<ChangeScope>;
   readonly release?: ReleaseOptions;
   /** Restarts members that have no other reason, as a change of this scope. */
-  readonly restart?: Scope | undefined;
+  readonly restart?: ChangeScope | undefined;
   /** Replaces the members' data with what `snapshot restore` has created. */
   readonly restore?: boolean;
   /** Accepts hosts that trust another CA. */
@@ -24,7 +24,7 @@ export interface RolloutRequest {
 
 export interface FileChange {
   readonly path: string;
-  readonly scope: Scope;
+  readonly scope: ChangeScope;
   /**
    * `live`: it takes effect without a restart of the member. `restart`: it is uploaded at once, and takes effect at a restart.
    * `turn`: it is uploaded just before the restart, so that a crash or reboot can't apply it to all members at once.
@@ -41,7 +41,7 @@ export interface HostState {
   readonly changes: readonly FileChange[];
   readonly release: ReleaseName | undefined;
   /** The scopes of the changes that its next start will apply. */
-  readonly pendingRestart: readonly Scope[];
+  readonly pendingRestart: readonly ChangeScope[];
   /** Whether its release was switched, and it has not been seen healthy since. */
   readonly isUpgrading: boolean;
   /** Whether it runs at another address than the plan's. */
@@ -76,7 +76,7 @@ export type HostAction =
       readonly to: ReleaseName;
       readonly canRollBack: boolean;
     }
-  | { readonly kind: 'upload'; readonly paths: readonly string[]; readonly restartFor: readonly Scope[] }
+  | { readonly kind: 'upload'; readonly paths: readonly string[]; readonly restartFor: readonly ChangeScope[] }
   | {
       readonly kind:
         | 'upload-data'
@@ -89,11 +89,11 @@ export type HostAction =
         | 'take-over';
     };
 
-export type Action = HostAction | { readonly kind: 'update-peer-url' | 'verify' | 'promote' };
+export type RolloutAction = HostAction | { readonly kind: 'update-peer-url' | 'verify' | 'promote' };
 
-export type Step = Action & { readonly member: string; readonly scope: Scope };
+export type RolloutStep = RolloutAction & { readonly member: string; readonly scope: ChangeScope };
 
-export type HostStep = Step & HostAction;
+export type HostStep = RolloutStep & HostAction;
 
 /** What preflight needs to know about the running cluster. */
 export interface PreflightContext {
@@ -105,7 +105,7 @@ export interface PreflightContext {
   readonly versions: readonly string[];
 }
 
-export interface Driver {
+export interface RolloutDriver {
   /** Of the requested members. Changes nothing. @throws WizardError `stale-dir`, and in a deployment `host-unfit` */
   inspect(): Promise<readonly MemberFacts[]>;
   /** Whether Quorate has never started a member of this cluster. */
@@ -125,5 +125,5 @@ export interface Driver {
   /** Prints why these members may not serve. @returns a hint, if the cause is clear */
   explain(members: readonly string[]): Promise<string | undefined>;
   /** Records the outcome, also after a failure. @param remaining the steps that were deferred or not reached */
-  finish(done: readonly Step[], remaining: readonly Step[]): Promise<void>;
+  finish(done: readonly RolloutStep[], remaining: readonly RolloutStep[]): Promise<void>;
 }

@@ -1,7 +1,7 @@
 // upkeep.json on a member's host: what its timer does.
 
 import * as z from 'zod';
-import { backupRecipients, backupsOf, type Plan } from '../plan/plan.js';
+import { backupRecipients, backupSettings, type Plan } from '../plan/plan.js';
 import { commonLayout } from './hosts/layout.js';
 
 export const hostUpkeepSchema = z.object({
@@ -23,11 +23,11 @@ export const hostUpkeepSchema = z.object({
   metricsFile: z.string(),
 });
 
-export type HostUpkeep = z.infer<typeof hostUpkeepSchema>;
+export type HostUpkeepSettings = z.infer<typeof hostUpkeepSchema>;
 
-export function hostUpkeepOf(plan: Plan): HostUpkeep {
+export function hostUpkeepSettings(plan: Plan): HostUpkeepSettings {
   const { prefix, backupFolder } = commonLayout(plan);
-  const { hostFolder, keep, everyHours, command } = backupsOf(plan);
+  const { hostFolder, keep, everyHours, command } = backupSettings(plan);
   return {
     version: 1,
     backups: {

@@ -1,11 +1,19 @@
 import { join } from 'node:path';
-import { variableOf } from '#cluster/settings';
+import { flagToEnvName } from '#cluster/settings';
 import { publicMode } from '#pki';
 import { environmentFile, type Variables } from '#templates';
 import { engineFor } from '../engine/engines.js';
 import { httpsUrl, isLoopback, isUnspecified } from '../plan/address.js';
-import { clientUrl, listenAddress, type Member, metricsPort, type Plan, peerUrl, settingsOf } from '../plan/plan.js';
-import { memberFiles, memberFolder, revocationFile } from '../workspace/layout.js';
+import {
+  clientUrl,
+  effectiveSettings,
+  listenAddress,
+  type Member,
+  metricsPort,
+  type Plan,
+  peerUrl,
+} from '../plan/plan.js';
+import { crlFileName, memberFiles, memberFolder } from '../workspace/layout.js';
 import type { RuntimeFile } from './runtime-file.js';
 
 /** The folders as the member sees them. */
@@ -31,7 +39,10 @@ export function memberSettings(
   { certificates, revocations, data, hasOwnHost }: Placement,
 ): Variables {
   const file = (name: keyof typeof memberFiles): string => join(certificates, memberFiles[name]);
-  const own = Object.entries(settingsOf(plan, member)).map(([name, value]) => [variableOf(name), String(value)]);
+  const own = Object.entries(effectiveSettings(plan, member)).map(([name, value]) => [
+    flagToEnvName(name),
+    String(value),
+  ]);
   return {
     ETCD_NAME: member.name,
     ETCD_DATA_DIR: data,
@@ -48,12 +59,12 @@ export function memberSettings(
     ETCD_KEY_FILE: file('serverKey'),
     ETCD_TRUSTED_CA_FILE: file('ca'),
     ETCD_CLIENT_CERT_AUTH: 'true',
-    ETCD_CLIENT_CRL_FILE: join(revocations, revocationFile),
+    ETCD_CLIENT_CRL_FILE: join(revocations, crlFileName),
     ETCD_PEER_CERT_FILE: file('peerCertificate'),
     ETCD_PEER_KEY_FILE: file('peerKey'),
     ETCD_PEER_TRUSTED_CA_FILE: file('ca'),
     ETCD_PEER_CLIENT_CERT_AUTH: 'true',
-    ETCD_PEER_CRL_FILE: join(revocations, revocationFile),
+    ETCD_PEER_CRL_FILE: join(revocations, crlFileName),
     ...engineFor(plan).settings(certificates),
     ...Object.fromEntries(own),
   };

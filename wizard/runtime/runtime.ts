@@ -2,8 +2,8 @@ import type { Variables } from '#templates';
 import type { ReleaseOptions } from '../packaging/release.js';
 import type { Member, Plan } from '../plan/plan.js';
 import type { Session } from '../session.js';
-import type { CopyHeader } from '../workspace/dir-copy.js';
-import type { Driver, RolloutRequest } from './driver.js';
+import type { DirCopyHeader } from '../workspace/dir-copy.js';
+import type { RolloutDriver, RolloutRequest } from './driver.js';
 import type { HostLayout } from './hosts/layout.js';
 import type { MemberControl } from './member-control.js';
 import type { RuntimeFile } from './runtime-file.js';
@@ -40,7 +40,7 @@ export interface SharedHosts {
   /** Keeps other administrators from changing the cluster meanwhile. @throws WizardError `busy` */
   withLease<Result>(who: string, work: () => Promise<Result>): Promise<Result>;
   /** For each member whose host answers: the header of its copy, if it has one. */
-  readHeaders(): Promise<ReadonlyMap<string, CopyHeader | undefined>>;
+  readHeaders(): Promise<ReadonlyMap<string, DirCopyHeader | undefined>>;
   /** @returns why that failed on some of these members' hosts */
   storeCopy(copy: Buffer, members: readonly string[]): Promise<readonly Error[]>;
 }
@@ -119,7 +119,7 @@ export interface Runtime {
   confirmChange(session: Pick<Session, 'confirm'>, members: readonly string[]): Promise<boolean>;
   /** What became of a new revocation list, or how to deliver it by hand. */
   describeCrlCopies(dir: string, members: readonly string[]): Promise<readonly string[]>;
-  openDriver(session: Session, request: RolloutRequest): Promise<Driver>;
+  openDriver(session: Session, request: RolloutRequest): Promise<RolloutDriver>;
   /** Absent if members have no hosts that Quorate reaches. */
   openSharedHosts?(session: Session): Promise<SharedHosts>;
   /** Undefined if something else starts the members. */

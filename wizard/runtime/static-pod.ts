@@ -2,9 +2,9 @@ import { join } from 'node:path';
 import { privateMode } from '#pki';
 import { staticPod } from '#templates';
 import { engineFor } from '../engine/engines.js';
-import { type Member, metricsPort, type Plan, settingsOf } from '../plan/plan.js';
+import { effectiveSettings, type Member, metricsPort, type Plan } from '../plan/plan.js';
 import { logFilesOf } from '../plan/settings-checks.js';
-import { usage } from '../usage.js';
+import { usageError } from '../usage.js';
 import { memberTree } from '../workspace/layout.js';
 import { commonLayout, type HostLayout, imageVersion } from './hosts/layout.js';
 import { hostRuntime } from './hosts/runtime.js';
@@ -44,7 +44,7 @@ export function staticPodRuntime(plan: Plan): Runtime {
       variables: settings(member),
       certificateFolder: etc,
       dataFolder: common.dataFolder(member),
-      ...(logFilesOf(settingsOf(plan, member)).length > 0 && { logFolder: `/var/log/${service}` }),
+      ...(logFilesOf(effectiveSettings(plan, member)).length > 0 && { logFolder: `/var/log/${service}` }),
       metricsPort: metricsPort(member),
     }),
   });
@@ -61,10 +61,10 @@ export function staticPodRuntime(plan: Plan): Runtime {
     files: (member) => [manifest(member)],
     startFiles: (member) => [hostPath(manifestPath(member).slice(1))],
     async release(request) {
-      if (request.etcd !== undefined) throw usage('static pods get etcd from the image that the plan names');
+      if (request.etcd !== undefined) throw usageError('static pods get etcd from the image that the plan names');
       const built = plan.cluster.image === undefined ? await engine.image({ ...request, service: prefix }) : undefined;
       if (built === undefined && (request.program ?? request.node) !== undefined)
-        throw usage(`--program and --node have no effect: the kubelet pulls ${image}`);
+        throw usageError(`--program and --node have no effect: the kubelet pulls ${image}`);
       return built ?? { id: image, version: imageVersion(image) };
     },
     checkHost: ({ kubelet }) =>

@@ -2,10 +2,10 @@ import { join } from 'node:path';
 import { privateMode, publicMode } from '#pki';
 import { certificateUnits, hostUpkeepUnits, memberUnit } from '#templates';
 import { engineFor, enginesByName } from '../engine/engines.js';
-import { hasHostUpkeep, type Member, type Plan, settingsOf } from '../plan/plan.js';
+import { effectiveSettings, hasHostUpkeep, type Member, type Plan } from '../plan/plan.js';
 import { logFilesOf } from '../plan/settings-checks.js';
 import { memberFiles, memberFolder, memberTree, upkeepFiles } from '../workspace/layout.js';
-import { hostUpkeepOf } from './host-upkeep.js';
+import { hostUpkeepSettings } from './host-upkeep.js';
 import { commonLayout, type HostLayout, unitFolder, unprivilegedPortMin } from './hosts/layout.js';
 import { hostRuntime } from './hosts/runtime.js';
 import { memberSettings, settingsFile } from './member-settings.js';
@@ -42,7 +42,7 @@ export function systemdRuntime(plan: Plan): Runtime {
             path: join(memberFolder(name), upkeepFiles.settings),
             mode: privateMode,
             title: `upkeep settings of ${name}`,
-            content: `${JSON.stringify(hostUpkeepOf(plan), undefined, 2)}\n`,
+            content: `${JSON.stringify(hostUpkeepSettings(plan), undefined, 2)}\n`,
           },
         ]
       : [];
@@ -61,7 +61,7 @@ export function systemdRuntime(plan: Plan): Runtime {
         environmentFile: join(etc, environment),
         user: service,
         prefix,
-        writesLogs: logFilesOf(settingsOf(plan, member)).length > 0,
+        writesLogs: logFilesOf(effectiveSettings(plan, member)).length > 0,
         ...(dataFolder !== `/var/lib/${service}` && { dataFolder }),
       }),
       ...certificateUnits({

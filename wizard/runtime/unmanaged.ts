@@ -4,7 +4,7 @@ import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { WizardError } from '../errors.js';
 import type { Plan } from '../plan/plan.js';
-import { usage } from '../usage.js';
+import { usageError } from '../usage.js';
 import { restoredFolder } from '../workspace/layout.js';
 import type { Runtime } from './runtime.js';
 
@@ -23,7 +23,7 @@ export function unmanagedRuntime(plan: Plan, hint: string) {
     startTimeoutMs: 180_000,
     dataFolders: () => [],
     hostLayout() {
-      throw usage(what, hint);
+      throw usageError(what, hint);
     },
     requireLocal() {
       throw new WizardError('not-local', what, { hint });

@@ -1,8 +1,8 @@
 import { readdir } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { shellArgument } from '#templates';
+import { quoteShellIfNeeded } from '#templates';
 import { isInFuture } from '../future.js';
-import { backupsOf, type Plan } from '../plan/plan.js';
+import { backupSettings, type Plan } from '../plan/plan.js';
 import { snapshotTime } from './snapshot-save.js';
 
 interface Backup {
@@ -11,21 +11,21 @@ interface Backup {
   readonly savedAt: number;
 }
 
-export const backupFolder = (plan: Plan, dir: string): string => resolve(dir, backupsOf(plan).folder ?? 'backups');
+export const backupFolder = (plan: Plan, dir: string): string => resolve(dir, backupSettings(plan).folder ?? 'backups');
 
 /** The backups of this cluster, the latest first, without those that a wrong clock has dated in the future. */
 export const savedBackups = async (plan: Plan, dir: string, now: Date): Promise<readonly Backup[]> =>
-  (await backupsIn(backupFolder(plan, dir), plan.cluster.name)).filter(({ savedAt }) => !isInFuture(savedAt, now));
+  (await listBackupsIn(backupFolder(plan, dir), plan.cluster.name)).filter(({ savedAt }) => !isInFuture(savedAt, now));
 
 /** These are never removed: it may be the present clock that is wrong. */
-export const futureBackups = async (plan: Plan, dir: string, now: Date): Promise<readonly Backup[]> =>
-  (await backupsIn(backupFolder(plan, dir), plan.cluster.name)).filter(({ savedAt }) => isInFuture(savedAt, now));
+export const futureDatedBackups = async (plan: Plan, dir: string, now: Date): Promise<readonly Backup[]> =>
+  (await listBackupsIn(backupFolder(plan, dir), plan.cluster.name)).filter(({ savedAt }) => isInFuture(savedAt, now));
 
 export const futureBackupHint = (path: string): string =>
-  `if the clock of this machine is correct, rename or delete it: rm ${shellArgument(path)}`;
+  `if the clock of this machine is correct, rename or delete it: rm ${quoteShellIfNeeded(path)}`;
 
 /** The latest first. Other files in the folder are left alone. */
-export async function backupsIn(folder: string, cluster: string): Promise<readonly Backup[]> {
+export async function listBackupsIn(folder: string, cluster: string): Promise<readonly Backup[]> {
   const names = await readdir(folder).catch(() => []);
   return names
     .flatMap((name) => {

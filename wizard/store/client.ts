@@ -1,27 +1,27 @@
 import { join } from 'node:path';
 import { type ClientTls, EtcdClient } from '#cluster';
 import { readClientFiles } from '#pki';
-import { shellArgument } from '#templates';
+import { quoteShellIfNeeded } from '#templates';
 import { mapConcurrent } from '../concurrent.js';
 import { WizardError } from '../errors.js';
 import type { Member } from '../plan/plan.js';
-import { clientUrl, type Plan, root } from '../plan/plan.js';
+import { clientUrl, type Plan, rootUserAndRole } from '../plan/plan.js';
 import { adminFiles } from '../workspace/admin-files.js';
-import { apiServer } from '../workspace/control-plane.js';
+import { apiServerUser } from '../workspace/control-plane.js';
 import { kitFiles } from '../workspace/layout.js';
 import { ownerHint } from '../workspace/ownership.js';
 import { currentTransport } from './transport.js';
 
 /** Connects to the plan's cluster with a user's client kit in DIR. @throws PkiError */
 export async function connectAs(user: string, plan: Plan, dir: string): Promise<EtcdClient> {
-  const files = user === root ? await adminFiles(dir) : kitFiles(user);
+  const files = user === rootUserAndRole ? await adminFiles(dir) : kitFiles(user);
   const [ca, certificate, key] = [files.ca, files.certificate, files.key].map((path) => join(dir, path));
   const tls = await readClientFiles({ ca, certificate, key });
-  return connectTo(plan.members, tls);
+  return connectToMembers(plan.members, tls);
 }
 
 /** Connects by the transport of the running command. */
-export async function connectTo(members: readonly Member[], tls: ClientTls): Promise<EtcdClient> {
+export async function connectToMembers(members: readonly Member[], tls: ClientTls): Promise<EtcdClient> {
   const { socketFor, debug } = currentTransport();
   const sockets = new Map<string, string>();
   await mapConcurrent(members, async (member) => {
@@ -42,16 +42,16 @@ export async function connectTo(members: readonly Member[], tls: ClientTls): Pro
  * @throws WizardError files-refused when root's client kit is missing or incomplete
  */
 export async function connectAsRoot(plan: Plan, dir: string): Promise<EtcdClient> {
-  return connectAs(root, plan, dir).catch(async (cause: Error) => {
+  return connectAs(rootUserAndRole, plan, dir).catch(async (cause: Error) => {
     const hint =
       (await ownerHint(dir)) ??
-      `quorate apply --dir ${shellArgument(dir)} creates missing files; move unreadable ones away first`;
+      `quorate apply --dir ${quoteShellIfNeeded(dir)} creates missing files; move unreadable ones away first`;
     throw new WizardError('files-refused', `root's client kit can't be used: ${cause.message}`, { cause, hint });
   });
 }
 
 /** Does something on the plan's cluster as root. @throws like `connectAsRoot`, and what `work` throws */
-export async function asRoot<Result>(
+export async function withRootClient<Result>(
   plan: Plan,
   dir: string,
   work: (client: EtcdClient) => Promise<Result>,
@@ -61,7 +61,7 @@ export async function asRoot<Result>(
 }
 
 /** The advice before auth is enabled. */
-export const missingApiServerUserHint = `add user ${apiServer} with the role root: Kubernetes stops working otherwise`;
+export const missingApiServerUserHint = `add user ${apiServerUser} with the role root: Kubernetes stops working otherwise`;
 
 /** Whether an API server of Kubernetes keeps its objects in this store. */
 export async function servesKubernetes(client: EtcdClient, signal: AbortSignal): Promise<boolean> {

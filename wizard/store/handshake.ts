@@ -1,7 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import { request } from 'node:https';
 import { type ConnectionOptions, connect, type SecureVersion, type TLSSocket } from 'node:tls';
-import { within } from '#cluster';
+import { withTimeout } from '#cluster';
 import { currentTransport, tunnelOption } from './transport.js';
 
 // Opens single TLS connections to an endpoint to see how it behaves. Accepts any certificate; live.ts checks them.
@@ -17,7 +17,7 @@ export interface Credentials {
   readonly key: string;
 }
 
-export interface Attempt {
+export interface ConnectionAttempt {
   readonly endpoint: Endpoint;
   readonly credentials?: Credentials | undefined;
   /** Uses only this TLS version. */
@@ -25,7 +25,7 @@ export interface Attempt {
   readonly signal: AbortSignal;
 }
 
-export interface Handshake {
+export interface HandshakeResult {
   /** The presented certificates, the leaf first; also if the server then closed the connection. */
   readonly chain: readonly X509Certificate[];
   /** Undefined if the handshake succeeded. */
@@ -37,7 +37,7 @@ const timeoutMs = 5000;
 const chainLengthMax = 32;
 
 /** Accepts weak algorithms and any CA, so that the connection succeeds and they can be reported. */
-const optionsOf = ({ endpoint, credentials, version }: Attempt): ConnectionOptions => ({
+const optionsOf = ({ endpoint, credentials, version }: ConnectionAttempt): ConnectionOptions => ({
   ...endpoint,
   ...credentials,
   ...(version === undefined ? {} : { minVersion: version, maxVersion: version }),
@@ -48,12 +48,16 @@ const optionsOf = ({ endpoint, credentials, version }: Attempt): ConnectionOptio
 });
 
 /** Performs a TLS handshake and disconnects. */
-export async function tlsHandshake(attempt: Attempt): Promise<Handshake> {
+export async function tlsHandshake(attempt: ConnectionAttempt): Promise<HandshakeResult> {
   const path = await currentTransport().socketFor(attempt.endpoint.host, attempt.endpoint.port);
-  return within(timeoutMs, attempt.signal, (late) => handshakeUntil(attempt, path, late));
+  return withTimeout(timeoutMs, attempt.signal, (late) => handshakeUntil(attempt, path, late));
 }
 
-function handshakeUntil(attempt: Attempt, path: string | undefined, late: AbortSignal): Promise<Handshake> {
+function handshakeUntil(
+  attempt: ConnectionAttempt,
+  path: string | undefined,
+  late: AbortSignal,
+): Promise<HandshakeResult> {
   return new Promise((resolve) => {
     let socket: TLSSocket;
     const end = (error?: NodeJS.ErrnoException): void => {
@@ -90,13 +94,13 @@ export interface HealthResponse {
 }
 
 /** Requests /health. */
-export async function ask(attempt: Attempt): Promise<HealthResponse> {
+export async function requestHealth(attempt: ConnectionAttempt): Promise<HealthResponse> {
   const tunnel = await tunnelOption(attempt.endpoint.host, attempt.endpoint.port);
-  return within(timeoutMs, attempt.signal, (late) => askUntil(attempt, tunnel, late));
+  return withTimeout(timeoutMs, attempt.signal, (late) => askUntil(attempt, tunnel, late));
 }
 
 function askUntil(
-  attempt: Attempt,
+  attempt: ConnectionAttempt,
   tunnel: { readonly socketPath?: string },
   signal: AbortSignal,
 ): Promise<HealthResponse> {

@@ -9,12 +9,15 @@ import type { Session } from '../session.js';
 import { runFolder } from '../workspace/layout.js';
 import { currentTransport, tryConnect } from './transport.js';
 
-export const attemptMs = 15;
-export const healthyWithinMs = 60_000;
-export const answerMs = 2_000;
+export const healthPollIntervalMs = 15;
+export const healthTimeoutMs = 60_000;
+export const responseTimeoutMs = 2_000;
 
 /** Tries a bare connection first: it costs a starting member nothing, and is refused at once. */
-export async function accepts({ host, clientPort: port }: Member, timeoutMs = answerMs): Promise<boolean> {
+export async function acceptsConnections(
+  { host, clientPort: port }: Member,
+  timeoutMs = responseTimeoutMs,
+): Promise<boolean> {
   const path = await currentTransport().socketFor(host, port);
   return (await tryConnect(path === undefined ? { host, port } : { path }, timeoutMs)) === 'open';
 }
@@ -39,9 +42,9 @@ export async function checkHealth(
   signal: AbortSignal,
 ): Promise<string | undefined> {
   const endpoint = clientUrl(member);
-  if (!(await accepts(member))) return `no response from ${endpoint} yet`;
+  if (!(await acceptsConnections(member))) return `no response from ${endpoint} yet`;
   try {
-    const { leader } = await client.status(endpoint, { signal, timeoutMs: answerMs });
+    const { leader } = await client.status(endpoint, { signal, timeoutMs: responseTimeoutMs });
     return leader === 0n ? 'no leader yet' : undefined;
   } catch (error) {
     if (error instanceof ClusterError && passing.has(error.code)) return error.message;
@@ -66,11 +69,11 @@ export async function pollHealth(
     for (const [at, { name }] of waiting.entries()) if (results[at] !== undefined) reasons.set(name, results[at]);
     if (reasons.size === 0 || performance.now() > deadline) return reasons;
     waiting = waiting.filter(({ name }) => reasons.has(name));
-    await delay(attemptMs, undefined, { signal });
+    await delay(healthPollIntervalMs, undefined, { signal });
   }
 }
 
-export function notHealthy(reasons: ReadonlyMap<string, string>, dir: string, timeoutMs: number): WizardError {
+export function notHealthyError(reasons: ReadonlyMap<string, string>, dir: string, timeoutMs: number): WizardError {
   const what = [...reasons].map(([name, reason]) => `${name} (${reason})`).join(', ');
   const logs = [...reasons.keys()]
     .map((name) => join(dir, runFolder, `${name}.log`))
@@ -89,5 +92,5 @@ export async function waitUntilHealthy(
   options: Pick<Session, 'dir' | 'signal'> & { readonly timeoutMs: number },
 ): Promise<void> {
   const reasons = await pollHealth(client, members, options);
-  if (reasons.size > 0) throw notHealthy(reasons, options.dir, options.timeoutMs);
+  if (reasons.size > 0) throw notHealthyError(reasons, options.dir, options.timeoutMs);
 }

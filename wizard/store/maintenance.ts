@@ -3,7 +3,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { ClusterError, type EtcdClient, type MemberStatus, revision } from '#cluster';
 import { WizardError } from '../errors.js';
-import { answerMs } from './health.js';
+import { responseTimeoutMs } from './health.js';
 
 /** A member copies its whole store: etcd needs about 10 s per GB on a slow disk. */
 const timeoutMs = 600_000;
@@ -25,7 +25,7 @@ export async function requestStatuses(client: EtcdClient, signal: AbortSignal): 
   const began = performance.now();
   const results = await Promise.all(
     client.endpoints.map((endpoint) =>
-      client.status(endpoint, { signal, timeoutMs: answerMs }).then(
+      client.status(endpoint, { signal, timeoutMs: responseTimeoutMs }).then(
         (status) => ({ endpoint, status, tookMs: performance.now() - began }),
         (cause: unknown) => ({ endpoint, cause }),
       ),
@@ -75,7 +75,7 @@ async function waitForAll(client: EtcdClient, signal: AbortSignal): Promise<void
  * Defragments one member at a time, the leader last, while all of the client's endpoints are healthy.
  * @throws WizardError `unhealthy` · ClusterError
  */
-export async function* defragmentInTurn(
+export async function* defragmentSequentially(
   client: EtcdClient,
   members: readonly EndpointStatus[],
   signal: AbortSignal,

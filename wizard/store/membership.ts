@@ -2,17 +2,17 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { ClusterError, type ClusterErrorCode, type EtcdClient, type MemberInfo } from '#cluster';
 import { WizardError } from '../errors.js';
 import type { Member } from '../plan/plan.js';
-import { majorityOf, peerUrl } from '../plan/plan.js';
-import { answerMs } from './health.js';
+import { peerUrl, quorumSize } from '../plan/plan.js';
+import { responseTimeoutMs } from './health.js';
 
 /** The cluster's member at this address, also if it never started. */
-export const liveMember = (members: readonly MemberInfo[], member: Member): MemberInfo | undefined =>
+export const findMemberInfo = (members: readonly MemberInfo[], member: Member): MemberInfo | undefined =>
   members.find(({ peerUrls }) => peerUrls.includes(peerUrl(member)));
 
 /** The endpoint of the leader; undefined if there is none. */
 export async function findLeader(client: EtcdClient, signal: AbortSignal): Promise<string | undefined> {
   const asked = client.endpoints.map(async (endpoint) => {
-    const { leader, header } = await client.status(endpoint, { signal, timeoutMs: answerMs });
+    const { leader, header } = await client.status(endpoint, { signal, timeoutMs: responseTimeoutMs });
     return leader === header.memberId ? endpoint : undefined;
   });
   const found = (await Promise.allSettled(asked)).map((each) => (each.status === 'fulfilled' ? each.value : undefined));
@@ -33,12 +33,12 @@ export async function checkQuorumWithout(
   if (rest.length === 0)
     throw new WizardError('unhealthy', "can't remove the last voter", { hint: 'add another member first' });
   if (learner) return;
-  const asked = client.endpoints.map((endpoint) => client.status(endpoint, { signal, timeoutMs: answerMs }));
+  const asked = client.endpoints.map((endpoint) => client.status(endpoint, { signal, timeoutMs: responseTimeoutMs }));
   const responding = (await Promise.allSettled(asked)).flatMap((each) =>
     each.status === 'fulfilled' ? [each.value.header.memberId] : [],
   );
   const healthy = rest.filter((each) => responding.includes(each.id)).length;
-  const needed = majorityOf(rest.length);
+  const needed = quorumSize(rest.length);
   if (healthy >= needed) return;
   const what = `the cluster would lose quorum: ${healthy} of the other ${rest.length} voters respond, ${needed} are needed`;
   throw new WizardError('unhealthy', what, {
@@ -114,7 +114,7 @@ export async function updatePeerUrls(
 
 /** Whether the member was added to the cluster and never ran. Founders may have voted before the others know their names. */
 export function isJoining(live: readonly MemberInfo[], member: Member): boolean {
-  const found = liveMember(live, member);
+  const found = findMemberInfo(live, member);
   return found?.name === '' && found.learner;
 }
 
@@ -124,7 +124,7 @@ const promotionPollMs = 200;
 /** Promotes a learner to a voter if it is up to date. @returns whether it is a voter now @throws WizardError `unhealthy` · ClusterError */
 export async function tryPromote(client: EtcdClient, member: Member, signal: AbortSignal): Promise<boolean> {
   try {
-    const live = liveMember(await client.memberList({ signal }), member);
+    const live = findMemberInfo(await client.memberList({ signal }), member);
     if (live === undefined) throw new WizardError('unhealthy', `${member.name} is no longer a member of the cluster`);
     if (!live.learner) return true;
     const leader = await findLeader(client, signal);

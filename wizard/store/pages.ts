@@ -6,14 +6,18 @@ import { tunnelOption } from './transport.js';
 
 const maxBytes = 8 * 1024 * 1024;
 
-export interface Tls {
+export interface TlsCredentials {
   readonly ca?: string;
   readonly cert?: string;
   readonly key?: string;
 }
 
 /** Fetches a page from a member's client port, such as its metrics. */
-export async function fetchPage(url: string, tls: Tls, signal: AbortSignal): Promise<{ status: number; body: string }> {
+export async function fetchPage(
+  url: string,
+  tls: TlsCredentials,
+  signal: AbortSignal,
+): Promise<{ status: number; body: string }> {
   const tunnel = await tunnelOption(hostOfUrl(new URL(url)), httpsPortOf(new URL(url)));
   return new Promise((resolve, reject) => {
     const request = url.startsWith('https:') ? requestTls : requestPlain;

@@ -2,7 +2,7 @@ import { link, open, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { ClusterError, type EtcdClient } from '#cluster';
 import { type SnapshotStatus, snapshotStatus } from '#cluster/snapshots';
-import { isSpecial, isTaken, privateMode, syncFolder } from '#pki';
+import { isNonRegularFile, pathExists, privateMode, syncFolder } from '#pki';
 import { WizardError } from '../errors.js';
 
 interface SaveOptions {
@@ -58,9 +58,9 @@ export async function writeSnapshot(
   source: string,
   { path, force, signal }: Pick<SaveOptions, 'path' | 'force' | 'signal'>,
 ): Promise<SnapshotStatus> {
-  if (!force && (await isTaken(path))) throw exists(path);
+  if (!force && (await pathExists(path))) throw exists(path);
   // The rename would replace a device or a pipe.
-  if (await isSpecial(path)) throw notAFile(path);
+  if (await isNonRegularFile(path)) throw notAFile(path);
   const part = `${path}.part-${process.pid}`;
   try {
     const file = await open(part, 'wx', privateMode);
@@ -89,7 +89,7 @@ async function moveToFree(part: string, path: string): Promise<void> {
     await link(part, path);
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
-    if (code === 'EEXIST' || (await isTaken(path))) throw exists(path);
+    if (code === 'EEXIST' || (await pathExists(path))) throw exists(path);
     await rename(part, path);
   }
 }
@@ -123,7 +123,7 @@ function failureOf(error: unknown, path: string): unknown {
 }
 
 /** The member to save a snapshot from. */
-export interface Source {
+export interface SnapshotSource {
   readonly endpoint: string;
   /** False when it is cut off from the cluster, and may lack the latest writes. */
   readonly hasLeader: boolean;
@@ -133,7 +133,7 @@ export interface Source {
  * The most up-to-date member of those that have a leader, or of all that respond when none has one: then a snapshot is needed
  * most. @throws ClusterError when none responds
  */
-export async function snapshotSource(client: EtcdClient, signal: AbortSignal): Promise<Source> {
+export async function chooseSnapshotSource(client: EtcdClient, signal: AbortSignal): Promise<SnapshotSource> {
   const asked = client.endpoints.map(async (endpoint) => ({
     endpoint,
     ...(await client.status(endpoint, { signal })),

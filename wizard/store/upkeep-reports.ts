@@ -3,12 +3,12 @@
 import * as z from 'zod';
 import { type EtcdClient, keysWithPrefix } from '#cluster';
 import { parseJson } from '../input.js';
-import { answerMs } from './health.js';
+import { responseTimeoutMs } from './health.js';
 
 export const upkeepPrefix = '/quorate/upkeep/';
 
 /** It also tells whose backup a snapshot is. */
-export const upkeepPrefixOf = (cluster: string): string => `${upkeepPrefix}${cluster}/`;
+export const clusterUpkeepPrefix = (cluster: string): string => `${upkeepPrefix}${cluster}/`;
 
 const reportSchema = z.object({
   member: z.string(),
@@ -20,20 +20,24 @@ const reportSchema = z.object({
 export type UpkeepReport = z.infer<typeof reportSchema>;
 
 /** Works without a leader. @throws ClusterError */
-export async function readReports(client: EtcdClient, cluster: string, signal: AbortSignal): Promise<UpkeepReport[]> {
-  const range = { ...keysWithPrefix(upkeepPrefixOf(cluster)), serializable: true, limit: 100 };
-  const { kvs } = await client.range(range, { signal, timeoutMs: answerMs });
+export async function readUpkeepReports(
+  client: EtcdClient,
+  cluster: string,
+  signal: AbortSignal,
+): Promise<UpkeepReport[]> {
+  const range = { ...keysWithPrefix(clusterUpkeepPrefix(cluster)), serializable: true, limit: 100 };
+  const { kvs } = await client.range(range, { signal, timeoutMs: responseTimeoutMs });
   return kvs.flatMap(({ value }) => parseJson(reportSchema, Buffer.from(value).toString()) ?? []);
 }
 
 /** @throws ClusterError */
-export async function writeReport(
+export async function writeUpkeepReport(
   client: EtcdClient,
   cluster: string,
   report: UpkeepReport,
   signal: AbortSignal,
 ): Promise<void> {
-  await client.put(`${upkeepPrefixOf(cluster)}${report.member}`, JSON.stringify(report), { signal });
+  await client.put(`${clusterUpkeepPrefix(cluster)}${report.member}`, JSON.stringify(report), { signal });
 }
 
 /** In ms since 1970; undefined if no host has saved a backup. */

@@ -1,17 +1,17 @@
 import { join } from 'node:path';
 import * as z from 'zod';
-import { within } from '#cluster';
+import { withTimeout } from '#cluster';
 import { readTextIfPresent } from '#pki';
 import { parseJson } from '../input.js';
 import { clientUrl, type Plan } from '../plan/plan.js';
 import { adminFiles } from '../workspace/admin-files.js';
-import { answerMs } from './health.js';
-import { fetchPage, type Tls } from './pages.js';
+import { responseTimeoutMs } from './health.js';
+import { fetchPage, type TlsCredentials } from './pages.js';
 
 const versionPageSchema = z.object({ quorate: z.string().regex(/^[\w.+-]{1,40}$/) });
 
 /** Root's certificate and the CA, for HTTP requests to members. */
-export async function rootTls(dir: string): Promise<Tls> {
+export async function rootTls(dir: string): Promise<TlsCredentials> {
   const files = await adminFiles(dir);
   const read = async (path: string): Promise<string> => (await readTextIfPresent(join(dir, path))) ?? '';
   return { ca: await read(files.ca), cert: await read(files.certificate), key: await read(files.key) };
@@ -26,7 +26,9 @@ export async function quorateVersions(
   const tls = await rootTls(dir);
   const found = plan.members.map(async (member) => {
     const url = `${clientUrl(member)}/version`;
-    const page = await within(answerMs, signal, (timeout) => fetchPage(url, tls, timeout)).catch(() => undefined);
+    const page = await withTimeout(responseTimeoutMs, signal, (timeout) => fetchPage(url, tls, timeout)).catch(
+      () => undefined,
+    );
     const version = parseJson(versionPageSchema, page?.body ?? '')?.quorate;
     return version === undefined ? [] : [[member.name, version] as const];
   });

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
-import { isTaken } from '#pki';
-import { root } from '../plan/plan.js';
+import { pathExists } from '#pki';
+import { rootUserAndRole } from '../plan/plan.js';
 import { adoptedFolder, kitFiles } from './layout.js';
 
 /** Relative to DIR. */
@@ -18,8 +18,8 @@ export const adoptedFiles: AdminFiles = {
 
 /** The files that commands connect with: root's client kit, or until there is one, those that the cluster was adopted with. */
 export async function adminFiles(dir: string): Promise<AdminFiles> {
-  const kit = kitFiles(root);
+  const kit = kitFiles(rootUserAndRole);
   const isBorrowed =
-    !(await isTaken(join(dir, kit.certificate))) && (await isTaken(join(dir, adoptedFiles.certificate)));
+    !(await pathExists(join(dir, kit.certificate))) && (await pathExists(join(dir, adoptedFiles.certificate)));
   return isBorrowed ? adoptedFiles : kit;
 }

@@ -23,11 +23,11 @@ export const recordClients = (dir: string, found: readonly KnownClient[]): Promi
 export const recordedClients = async (dir: string): Promise<readonly KnownClient[]> => (await clients.read(dir)) ?? [];
 
 /** @param names undefined once the adopted cluster is gone */
-export const recordAdopted = (dir: string, names: readonly string[] | undefined): Promise<void> =>
+export const recordAdoptedMembers = (dir: string, names: readonly string[] | undefined): Promise<void> =>
   members.write(dir, names && [...names]);
 
 /** Call when a member was removed from the plan. */
-export const forgetAdopted = (dir: string, name: string): Promise<void> =>
+export const forgetAdoptedMember = (dir: string, name: string): Promise<void> =>
   members.update(dir, (names) => names?.filter((each) => each !== name));
 
 /** The members that `quorate deploy` has not taken over yet; undefined if Quorate set up the cluster. */

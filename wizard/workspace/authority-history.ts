@@ -2,11 +2,11 @@
 
 import { X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
-import { authorityFiles, isTaken, listFolder, readCertificates, readRevocationList } from '#pki';
-import { withLedgerOf } from './authority.js';
+import { authorityFiles, listFolder, pathExists, readCertificates, readRevocationList } from '#pki';
+import { withDirLedger } from './authority.js';
 import { droppedPkiFolder, interimPkiFolder, nextPkiFolder, oldPkiFolder, pkiFolder } from './layout.js';
 
-export interface RevocationList {
+export interface CrlSummary {
   /** The issuer's name: DER in hexadecimal. */
   readonly issuer: string;
   /** Increases with each list of that issuer. */
@@ -21,13 +21,13 @@ export interface KnownAuthority {
   readonly root: string;
   /** The same, with its intermediate CAs. */
   readonly chain: readonly string[];
-  readonly list: RevocationList | undefined;
+  readonly list: CrlSummary | undefined;
 }
 
 const crlNumberOid = '2.5.29.20';
 
 /** @throws PkiError `list-unreadable`, or a file error */
-export async function readList(path: string): Promise<RevocationList> {
+export async function readCrlSummary(path: string): Promise<CrlSummary> {
   const { issuer, revoked = [], extensions } = await readRevocationList(path);
   // A DER INTEGER: tag, length, value.
   const number = extensions?.find(({ oid }) => oid === crlNumberOid)?.value.subarray(2);
@@ -52,9 +52,9 @@ export async function knownAuthorities(dir: string): Promise<readonly KnownAutho
   const found = await Promise.all(
     folders.map(async (folder) => {
       const path = join(dir, folder, authorityFiles.certificate);
-      if (!(await isTaken(path))) return [];
+      if (!(await pathExists(path))) return [];
       const chain = (await readCertificates(path)).map(({ pem }) => new X509Certificate(pem).raw.toString('base64'));
-      const list = await readList(join(dir, folder, authorityFiles.crlDer)).catch(() => undefined);
+      const list = await readCrlSummary(join(dir, folder, authorityFiles.crlDer)).catch(() => undefined);
       return [{ folder, root: chain.at(-1) ?? '', chain, list }];
     }),
   );
@@ -66,18 +66,18 @@ export async function revokedSerials(dir: string, known: readonly KnownAuthority
   const serials = new Set(known.flatMap(({ list }) => [...(list?.serials ?? [])]));
   const now = new Date();
   for (const { folder } of known) {
-    if (!(await isTaken(join(dir, folder, authorityFiles.ledger)))) continue;
-    const entries = await withLedgerOf({ dir }, (ledger) => [...ledger.select({ now, states: ['revoked'] })], folder);
+    if (!(await pathExists(join(dir, folder, authorityFiles.ledger)))) continue;
+    const entries = await withDirLedger({ dir }, (ledger) => [...ledger.select({ now, states: ['revoked'] })], folder);
     for (const { serial, notAfter } of entries) if (new Date(notAfter) < now) serials.add(serial);
   }
   return serials;
 }
 
 /** The serials of a list that DIR has not revoked. */
-export async function missingSerials(
+export async function serialsNotRevokedInDir(
   dir: string,
   known: readonly KnownAuthority[],
-  { serials }: RevocationList,
+  { serials }: CrlSummary,
 ): Promise<readonly string[]> {
   const unlisted = [...serials].filter((serial) => !known.some(({ list }) => list?.serials.has(serial)));
   if (unlisted.length === 0) return [];

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { type Authority, type Ledger, openAuthority, openLedger } from '#pki';
 import { pkiFolder } from './layout.js';
-import { authorityFoldersOf } from './rotation-stage.js';
+import { listCaFolders } from './rotation-stage.js';
 
 // Opens the CA of DIR. No other file does, so a passphrase is asked for only once.
 
@@ -17,7 +17,7 @@ export interface PassphraseSource {
 export const noPassphrases: PassphraseSource = { open: (use) => use(), forNew: async () => undefined };
 
 /** The part of a command's context that opening the CA needs. */
-export interface Opener {
+export interface AuthorityContext {
   /** DIR, absolute. */
   readonly dir: string;
   /** Without it no passphrase is asked for. */
@@ -29,16 +29,18 @@ export interface Opener {
  * @throws PkiError `authority-absent`, `authority-broken`, `passphrase-needed`, `passphrase-wrong`, `ledger-damaged`, or a
  * file system error · WizardError `cancelled`
  */
-export const openAuthorityOf = ({ dir, passphrases = noPassphrases }: Opener, folder = pkiFolder): Promise<Authority> =>
-  passphrases.open((passphrase) => openAuthority(join(dir, folder), passphrase));
+export const openDirAuthority = (
+  { dir, passphrases = noPassphrases }: AuthorityContext,
+  folder = pkiFolder,
+): Promise<Authority> => passphrases.open((passphrase) => openAuthority(join(dir, folder), passphrase));
 
-/** Opens the CA of DIR for `work`, and closes it. @throws like `openAuthorityOf`, and what `work` throws */
-export async function withAuthorityOf<Result>(
-  opener: Opener,
+/** Opens the CA of DIR for `work`, and closes it. @throws like `openDirAuthority`, and what `work` throws */
+export async function withDirAuthority<Result>(
+  opener: AuthorityContext,
   folder: string,
   work: (authority: Authority) => Promise<Result>,
 ): Promise<Result> {
-  const authority = await openAuthorityOf(opener, folder);
+  const authority = await openDirAuthority(opener, folder);
   return work(authority).finally(() => authority.close());
 }
 
@@ -46,8 +48,8 @@ export async function withAuthorityOf<Result>(
  * Opens the ledger of the CA in DIR, which needs no key.
  * @throws PkiError `authority-absent`, `ledger-damaged`, or a file system error
  */
-export async function withLedgerOf<Result>(
-  { dir }: Pick<Opener, 'dir'>,
+export async function withDirLedger<Result>(
+  { dir }: Pick<AuthorityContext, 'dir'>,
   work: (ledger: Ledger) => Result | Promise<Result>,
   folder = pkiFolder,
 ): Promise<Result> {
@@ -61,14 +63,14 @@ export async function withLedgerOf<Result>(
 
 /**
  * Opens the ledgers of all CAs of DIR, the signing CA's first. There are several only during a rotation.
- * @throws like `withLedgerOf`
+ * @throws like `withDirLedger`
  */
-export async function withLedgersOf<Result>(
-  { dir }: Pick<Opener, 'dir'>,
+export async function withDirLedgers<Result>(
+  { dir }: Pick<AuthorityContext, 'dir'>,
   work: (ledgers: readonly [Ledger, ...Ledger[]]) => Result | Promise<Result>,
 ): Promise<Result> {
-  const [, ...folders] = await authorityFoldersOf(dir);
-  return withLedgerOf({ dir }, async (own) => {
+  const [, ...folders] = await listCaFolders(dir);
+  return withDirLedger({ dir }, async (own) => {
     const others: Ledger[] = [];
     try {
       for (const folder of folders) others.push(await openLedger(join(dir, folder)));

@@ -17,13 +17,13 @@ import { kitFiles, kubeadmFolder } from './layout.js';
 import { StateSection } from './state.js';
 
 /** The user that kubeadm's API server signs in as. It needs the role root. */
-export const apiServer = 'kube-apiserver-etcd-client';
+export const apiServerUser = 'kube-apiserver-etcd-client';
 
 /** Where the files go on the hosts. kubeadm puts none of its own there when the store is external. */
 export const controlPlaneFolder = ({ controlPlane }: Plan): string =>
   controlPlane?.folder ?? '/etc/kubernetes/pki/etcd';
 
-const kit = kitFiles(apiServer);
+const kit = kitFiles(apiServerUser);
 export const controlPlaneFiles = [
   { from: kit.ca, name: 'ca.crt', mode: publicMode },
   { from: kit.key, name: 'apiserver-etcd-client.key', mode: privateMode },
@@ -41,13 +41,13 @@ const copySchema = z.object({
 export type ControlPlaneCopy = z.infer<typeof copySchema>;
 
 /** Stands for the hosts that the administrator copies the files to. */
-export const byHand = '*';
+export const manualCopyHost = '*';
 
 /** By host. */
 export const controlPlaneCopies = new StateSection('controlPlane', z.record(z.string(), copySchema));
 
 /** What DIR/kubeadm contains; undefined if it has no readable certificate. */
-export async function currentCopy(dir: string): Promise<ControlPlaneCopy | undefined> {
+export async function currentControlPlaneCopy(dir: string): Promise<ControlPlaneCopy | undefined> {
   const read = (name: string) => readCertificates(join(dir, kubeadmFolder, name));
   try {
     const [[{ serial, notBefore, notAfter }], trusted] = await Promise.all([
@@ -67,8 +67,8 @@ export async function currentCopy(dir: string): Promise<ControlPlaneCopy | undef
 }
 
 /** Records that a host has what DIR/kubeadm contains now. */
-export async function recordCopy(dir: string, host: string): Promise<void> {
-  const copy = await currentCopy(dir);
+export async function recordControlPlaneCopy(dir: string, host: string): Promise<void> {
+  const copy = await currentControlPlaneCopy(dir);
   if (copy !== undefined) await controlPlaneCopies.update(dir, (copies) => ({ ...copies, [host]: copy }));
 }
 
@@ -80,7 +80,7 @@ export async function updateKubeadmFiles(dir: string): Promise<void> {
   )
     return;
   // Earlier releases recorded nothing. What they wrote here is what was handed out.
-  if ((await controlPlaneCopies.read(dir)) === undefined) await recordCopy(dir, byHand);
+  if ((await controlPlaneCopies.read(dir)) === undefined) await recordControlPlaneCopy(dir, manualCopyHost);
   for (const { from, name, mode } of controlPlaneFiles) {
     const [path, content] = [join(dir, kubeadmFolder, name), await readText(join(dir, from))];
     if (content !== (await readTextIfPresent(path))) await replaceFile(path, content, mode);
@@ -88,22 +88,22 @@ export async function updateKubeadmFiles(dir: string): Promise<void> {
 }
 
 /** The copies that are in use, as far as DIR knows. A host of the plan that has got none yet has the one that was copied by hand. */
-export async function copiesInUse(
+export async function controlPlaneCopiesInUse(
   plan: Plan,
   dir: string,
 ): Promise<readonly (readonly [host: string, ControlPlaneCopy])[]> {
-  if (!plan.access.users.some(({ name }) => name === apiServer)) return [];
+  if (!plan.access.users.some(({ name }) => name === apiServerUser)) return [];
   const copies = (await controlPlaneCopies.read(dir)) ?? {};
-  return (plan.controlPlane?.hosts ?? [byHand]).flatMap((host) => {
-    const copy = copies[host] ?? copies[byHand];
+  return (plan.controlPlane?.hosts ?? [manualCopyHost]).flatMap((host) => {
+    const copy = copies[host] ?? copies[manualCopyHost];
     return copy === undefined ? [] : [[host, copy] as const];
   });
 }
 
 /** The hosts of the plan that lack what DIR/kubeadm contains. */
-export async function outdatedHosts(plan: Plan, dir: string): Promise<readonly string[]> {
-  const hosts = plan.access.users.some(({ name }) => name === apiServer) ? plan.controlPlane?.hosts : undefined;
-  const current = hosts && (await currentCopy(dir));
+export async function outdatedControlPlaneHosts(plan: Plan, dir: string): Promise<readonly string[]> {
+  const hosts = plan.access.users.some(({ name }) => name === apiServerUser) ? plan.controlPlane?.hosts : undefined;
+  const current = hosts && (await currentControlPlaneCopy(dir));
   if (hosts === undefined || current === undefined) return [];
   const copies = (await controlPlaneCopies.read(dir)) ?? {};
   return hosts.filter(

@@ -12,11 +12,11 @@ import {
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
-import { privateMode, readTextIfPresent, writeNew } from '#pki';
+import { privateMode, readTextIfPresent, writeNewFile } from '#pki';
 import { parseJson } from '../input.js';
 import { signingKeyFile } from './layout.js';
 
-export const maxCopyBytes = 256 * 1024 * 1024;
+export const maxDirCopyBytes = 256 * 1024 * 1024;
 const maxHeaderBytes = 4096;
 
 const headerSchema = z.object({
@@ -33,11 +33,11 @@ const headerSchema = z.object({
   sha256: z.string(),
 });
 
-export type CopyHeader = z.infer<typeof headerSchema>;
+export type DirCopyHeader = z.infer<typeof headerSchema>;
 
 const spkiOf = (key: KeyObject): Buffer => createPublicKey(key).export({ type: 'spki', format: 'der' });
 
-export const fingerprintOf = ({ publicKey }: Pick<CopyHeader, 'publicKey'>): string =>
+export const fingerprintOf = ({ publicKey }: Pick<DirCopyHeader, 'publicKey'>): string =>
   `SHA256:${hash('sha256', Buffer.from(publicKey, 'base64'), 'base64').replace(/=+$/, '')}`;
 
 export const fingerprintPattern = /SHA256:[A-Za-z0-9+/]{43}/g;
@@ -48,7 +48,7 @@ async function readSigningKey(dir: string): Promise<KeyObject | undefined> {
 }
 
 /** Undefined until DIR has signed a copy. */
-export async function ownFingerprint(dir: string): Promise<string | undefined> {
+export async function signingKeyFingerprint(dir: string): Promise<string | undefined> {
   const key = await readSigningKey(dir);
   return key && fingerprintOf({ publicKey: spkiOf(key).toString('base64') });
 }
@@ -57,16 +57,16 @@ export async function ensureSigningKey(dir: string): Promise<KeyObject> {
   const present = await readSigningKey(dir);
   if (present !== undefined) return present;
   const { privateKey } = generateKeyPairSync('ed25519');
-  await writeNew(join(dir, signingKeyFile), privateKey.export({ type: 'pkcs8', format: 'pem' }), privateMode);
+  await writeNewFile(join(dir, signingKeyFile), privateKey.export({ type: 'pkcs8', format: 'pem' }), privateMode);
   return privateKey;
 }
 
-export function signCopy(
-  about: Pick<CopyHeader, 'cluster' | 'sequence' | 'by' | 'at'>,
+export function signDirCopy(
+  about: Pick<DirCopyHeader, 'cluster' | 'sequence' | 'by' | 'at'>,
   ciphertext: Uint8Array,
   key: KeyObject,
 ): Buffer {
-  const header: CopyHeader = {
+  const header: DirCopyHeader = {
     format: 1,
     ...about,
     publicKey: spkiOf(key).toString('base64'),
@@ -80,7 +80,7 @@ export function signCopy(
 }
 
 /** @returns undefined unless the key that it names has signed it. Whose key that is, only its fingerprint tells */
-export function parseHeader(start: Buffer): CopyHeader | undefined {
+export function parseDirCopyHeader(start: Buffer): DirCopyHeader | undefined {
   const [line = '', signature = ''] = start.toString('utf8', 0, maxHeaderBytes).split('\n');
   const header = parseJson(headerSchema, line);
   if (header === undefined) return undefined;
@@ -93,20 +93,20 @@ export function parseHeader(start: Buffer): CopyHeader | undefined {
 }
 
 /** Undefined for a file that is missing, or is no copy. */
-export async function readHeader(path: string): Promise<CopyHeader | undefined> {
+export async function readDirCopyHeader(path: string): Promise<DirCopyHeader | undefined> {
   const file = await open(path).catch(() => undefined);
   const read = await file?.read(Buffer.alloc(maxHeaderBytes)).finally(() => file.close());
-  return read && parseHeader(read.buffer.subarray(0, read.bytesRead));
+  return read && parseDirCopyHeader(read.buffer.subarray(0, read.bytesRead));
 }
 
 /** Undefined unless it is what the header has signed. */
-export function ciphertextOf(copy: Buffer, { sha256 }: CopyHeader): Buffer | undefined {
+export function ciphertextOf(copy: Buffer, { sha256 }: DirCopyHeader): Buffer | undefined {
   const ciphertext = copy.subarray(copy.indexOf('\n', copy.indexOf('\n') + 1) + 1);
   return hash('sha256', ciphertext) === sha256 ? ciphertext : undefined;
 }
 
 /** Its name in off-site storage. */
-export const copyName = (cluster: string, sequence: number): string =>
+export const dirCopyFileName = (cluster: string, sequence: number): string =>
   `${cluster}-${String(sequence).padStart(6, '0')}.copy`;
 
 export const localCopyPath = (backupFolder: string, cluster: string): string => join(backupFolder, `${cluster}.copy`);

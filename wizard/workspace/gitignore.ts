@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process';
 import { isAbsolute, join, relative, resolve } from 'node:path';
 import { promisify } from 'node:util';
-import { isTaken, listFolder, PkiError, publicMode, writeNew } from '#pki';
+import { listFolder, PkiError, pathExists, publicMode, writeNewFile } from '#pki';
 import type { Plan } from '../plan/plan.js';
 import * as layout from './layout.js';
 
@@ -10,7 +10,7 @@ import * as layout from './layout.js';
 const fileName = '.gitignore';
 
 /** What quorate creates at the top of DIR, besides the plan. */
-export const ownPaths: readonly string[] = [
+export const generatedPaths: readonly string[] = [
   layout.pkiFolder,
   layout.nextPkiFolder,
   layout.oldPkiFolder,
@@ -48,7 +48,7 @@ function secretPaths(dir: string, plan: Plan | undefined): readonly string[] {
   const inside = named
     .flatMap((path) => (path === undefined ? [] : [relative(dir, resolve(dir, path))]))
     .filter((path) => path !== '' && path.split('/')[0] !== '..' && !isAbsolute(path));
-  return [...new Set([...ownPaths, ...inside])];
+  return [...new Set([...generatedPaths, ...inside])];
 }
 
 /** gitignore(5) treats these characters, and trailing spaces, specially. */
@@ -67,10 +67,10 @@ function onlyOwnFiles(dir: string, plan: Plan | undefined): string {
  */
 export async function protectFromGit(dir: string, plan?: Plan): Promise<boolean> {
   const path = join(dir, fileName);
-  if (await isTaken(path)) return false;
+  if (await pathExists(path)) return false;
   const own = new Set([layout.planFile, ...secretPaths(dir, plan)]);
   const isShared = (await listFolder(dir)).some((name) => !own.has(name) && !isTemporary(name));
-  await writeNew(path, isShared ? onlyOwnFiles(dir, plan) : onlyThePlan, publicMode).catch((error: unknown) => {
+  await writeNewFile(path, isShared ? onlyOwnFiles(dir, plan) : onlyThePlan, publicMode).catch((error: unknown) => {
     if (!(error instanceof PkiError) || error.code !== 'file-exists') throw error;
   });
   return true;
@@ -86,7 +86,7 @@ const gitStatus = (dir: string, args: readonly string[]): Promise<unknown> =>
   );
 
 /** A warning if git already tracks keys, or if the user's own .gitignore, which is never changed, does not cover them. */
-export async function exposureWarning(dir: string, plan: Plan): Promise<string | undefined> {
+export async function gitExposureWarning(dir: string, plan: Plan): Promise<string | undefined> {
   const keys = [join(layout.pkiFolder, 'ca.key'), layout.kitFiles('root').key];
   for (const key of keys) {
     const tracked = await gitStatus(dir, ['ls-files', '--error-unmatch', key]);

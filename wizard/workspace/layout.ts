@@ -14,10 +14,10 @@ export const oldPkiFolder = 'pki-old';
 export const interimPkiFolder = 'pki-interim';
 export const droppedPkiFolder = 'pki-dropped';
 /** Where a CA is moved once it is no longer trusted. */
-export const retiredFolder = (serial: string): string => join('retired', `pki-${serial.slice(0, 16)}`);
+export const retiredPkiFolder = (serial: string): string => join('retired', `pki-${serial.slice(0, 16)}`);
 
 /** Where a file or folder is moved that the plan no longer needs. */
-export const retired = (path: string, now: Date): string =>
+export const retiredPath = (path: string, now: Date): string =>
   join('retired', `${path}-${now.toISOString().replace(/[-:]|\.\d+/g, '')}`);
 
 /** The files for the hosts of a Kubernetes control plane. */
@@ -40,7 +40,7 @@ export const runFolder = 'run';
 export const dataFolder = 'data';
 export const restoredFolder = 'restored';
 /** Exists once the hosts' data is being replaced: from then on, every deploy has to finish that. */
-export const replacingMark = join(restoredFolder, '.replacing');
+export const replacingDataMarker = join(restoredFolder, '.replacing');
 
 /** The part of a member's tree that holds its certificates, keys and settings; the same path on the member's host. */
 const memberEtc = 'etc/quorate';
@@ -49,17 +49,17 @@ export const membersFolder = 'members';
 export const kitsFolder = 'users';
 export const memberTree = (member: string): string => join(membersFolder, member);
 export const memberFolder = (member: string): string => join(memberTree(member), memberEtc);
-export const memberData = (member: string): string => join(dataFolder, member);
+export const memberDataFolder = (member: string): string => join(dataFolder, member);
 export const kitFolder = (user: string): string => join(kitsFolder, user);
 
 /** Certificates made by `cert issue`, by profile. */
 export const issuedFolder = (profile: string): string => join('issued', profile);
 
 /** The revocation list that a running member reads. In DER, which every etcd reads. */
-export const revocationFile = 'ca.crl.der';
+export const crlFileName = 'ca.crl.der';
 
 /** Enough for a million entries. */
-export const revocationListSizeMax = 64 * 1024 * 1024;
+export const maxCrlBytes = 64 * 1024 * 1024;
 
 /** What the portal needs, in a folder that can be copied to another machine. */
 export const portalFolder = (member?: string): string =>

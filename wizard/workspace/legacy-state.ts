@@ -4,7 +4,7 @@ import { rm } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { listFolder, readTextIfPresent } from '#pki';
 import { WizardError } from '../errors.js';
-import { fieldsOf } from '../input.js';
+import { asRecord } from '../input.js';
 import { runFolder } from './layout.js';
 import { rethrowWithOwnerHint } from './ownership.js';
 
@@ -60,7 +60,7 @@ export async function importLegacyFiles(
     const section = sectionOfFile[file];
     if (value === undefined) continue;
     if (section === undefined)
-      all.localMembers = { [basename(file, memberSuffix)]: value, ...fieldsOf(all.localMembers) };
+      all.localMembers = { [basename(file, memberSuffix)]: value, ...asRecord(all.localMembers) };
     else all[section] ??= value;
   }
   return all;

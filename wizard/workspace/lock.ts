@@ -3,13 +3,13 @@ import { rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import * as z from 'zod';
-import { makeFolder, PkiError, privateMode, readTextIfPresent, writeNew } from '#pki';
-import { shellArgument } from '#templates';
+import { ensureFolder, PkiError, privateMode, readTextIfPresent, writeNewFile } from '#pki';
+import { quoteShellIfNeeded } from '#templates';
 import { WizardError } from '../errors.js';
 import { parseJson } from '../input.js';
 import { runFolder } from './layout.js';
-import { chownTree, foreignOwner, forOwner, rethrowWithOwnerHint } from './ownership.js';
-import { identityOf, mayBeAlive, type ProcessIdentity } from './process-identity.js';
+import { chownTree, foreignOwner, rethrowWithOwnerHint, withDirOwnership } from './ownership.js';
+import { mayBeAlive, type ProcessIdentity, processIdentity } from './process-identity.js';
 
 const [waitMs, pollMs] = [10_000, 100];
 const shape = z.object({
@@ -42,7 +42,7 @@ const heldHere = new AsyncLocalStorage<ReadonlyMap<string, Lock>>();
 
 async function taken(path: string, content: string): Promise<boolean> {
   try {
-    await writeNew(path, content, privateMode);
+    await writeNewFile(path, content, privateMode);
     return true;
   } catch (error) {
     if (error instanceof PkiError && error.code === 'file-exists') return false;
@@ -69,7 +69,7 @@ async function clear(path: string, stale: string): Promise<void> {
 function busy(dir: string, path: string, holder: Holder | undefined): WizardError {
   const command = holder?.command === undefined ? '' : ` (quorate ${holder.command})`;
   const who = holder === undefined ? 'another process' : `process ${holder.pid} on ${holder.host}${command}`;
-  const hint = `wait until it has finished; if there is no such process: rm ${shellArgument(path)}`;
+  const hint = `wait until it has finished; if there is no such process: rm ${quoteShellIfNeeded(path)}`;
   return new WizardError('busy', `${dir} is in use by ${who}`, { path, ...holder, hint });
 }
 
@@ -101,7 +101,7 @@ export async function takeLock(dir: string, options: LockOptions = {}): Promise<
 
 /** Runs one update of state.json. @throws WizardError `busy` */
 export const withStateLock = (dir: string, update: () => Promise<void>): Promise<void> =>
-  forOwner(dir, async () => {
+  withDirOwnership(dir, async () => {
     const lock = await lockFile(dir, 'state.lock', {});
     await update().finally(lock.release);
   });
@@ -109,9 +109,9 @@ export const withStateLock = (dir: string, update: () => Promise<void>): Promise
 async function lockFile(dir: string, name: string, { command, signal }: LockOptions): Promise<Lock> {
   const folder = join(dir, runFolder);
   const path = join(folder, name);
-  const content = `${JSON.stringify({ ...identityOf(process.pid), ...(command === undefined ? {} : { command }) })}\n`;
+  const content = `${JSON.stringify({ ...processIdentity(process.pid), ...(command === undefined ? {} : { command }) })}\n`;
   const owner = await foreignOwner(dir);
-  await makeFolder(folder);
+  await ensureFolder(folder);
   const deadline = performance.now() + waitMs;
   let interrupted: ProcessIdentity | undefined;
   while (!(await taken(path, content).catch((error) => rethrowWithOwnerHint(dir, error)))) {

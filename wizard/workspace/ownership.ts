@@ -2,7 +2,7 @@ import { constants } from 'node:fs';
 import { type FileHandle, lstat, open, readdir, realpath, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { PkiError } from '#pki';
-import { shellArgument } from '#templates';
+import { quoteShellIfNeeded } from '#templates';
 import { kitFolder, pkiFolder, runFolder } from './layout.js';
 
 // When root types a command in another user's DIR, what it makes there belongs to that user, who can go on without root.
@@ -39,7 +39,7 @@ export const chownTree = async (owner: Owner, path = owner.top): Promise<void> =
   giveFolder(owner, await realpath(path));
 
 /** Has all that `work` makes in DIR belong to its owner. */
-export async function forOwner<Result>(dir: string, work: () => Promise<Result>): Promise<Result> {
+export async function withDirOwnership<Result>(dir: string, work: () => Promise<Result>): Promise<Result> {
   const owner = await foreignOwner(dir);
   try {
     return await work();
@@ -64,7 +64,7 @@ export async function ownerHint(dir: string): Promise<string | undefined> {
     const names = await readdir(join(dir, folder)).catch(() => []);
     const owners = await Promise.all(names.map((name) => ownerAt(join(dir, folder, name))));
     if (owners.some((uid) => uid !== me))
-      return `some files there belong to another user: sudo chown -R ${me} ${shellArgument(dir)}`;
+      return `some files there belong to another user: sudo chown -R ${me} ${quoteShellIfNeeded(dir)}`;
   }
   return undefined;
 }

@@ -35,7 +35,7 @@ async function edited(dir: string, edit: PlanEdit, explain?: Explain): Promise<E
  * Returns the plan as `edit` would change it, without writing it. Use it to check a change before a step that can't be undone.
  * @throws WizardError `answer-refused`, `plan-refused` · PkiError for file system errors
  */
-export const tryEdit = async (dir: string, edit: PlanEdit, explain?: Explain): Promise<Plan> =>
+export const previewPlanEdit = async (dir: string, edit: PlanEdit, explain?: Explain): Promise<Plan> =>
   (await edited(dir, edit, explain)).plan;
 
 /**

@@ -49,7 +49,7 @@ function ownMachine(): string | undefined {
   }
 }
 
-export function identityOf(pid: number): ProcessIdentity {
+export function processIdentity(pid: number): ProcessIdentity {
   const machine = ownMachine();
   return {
     ...{ pid, host: hostname(), started: statOf(pid)?.started ?? '' },
@@ -58,7 +58,7 @@ export function identityOf(pid: number): ProcessIdentity {
 }
 
 /** A variable that a running process was started with; undefined when it can't be read. */
-export function variableOf(pid: number, name: string): string | undefined {
+export function readProcessEnv(pid: number, name: string): string | undefined {
   try {
     const variables = readFileSync(`/proc/${pid}/environ`, 'utf8').split('\0');
     return variables.find((variable) => variable.startsWith(`${name}=`))?.slice(name.length + 1);
@@ -68,9 +68,9 @@ export function variableOf(pid: number, name: string): string | undefined {
 }
 
 /** The processes that were started with one of these values in a variable. None where there is no /proc. */
-export async function processesWith(name: string, values: readonly string[]): Promise<number[]> {
+export async function findProcessesByEnv(name: string, values: readonly string[]): Promise<number[]> {
   const pids = (await readdir('/proc').catch(() => [])).map(Number).filter(Number.isInteger);
-  return pids.filter((pid) => values.includes(variableOf(pid, name) ?? ''));
+  return pids.filter((pid) => values.includes(readProcessEnv(pid, name) ?? ''));
 }
 
 /** USER_HZ is 100 on all Linux platforms that Node.js supports. */
@@ -85,15 +85,15 @@ export function startTimeOf(pid: number): Date | undefined {
 }
 
 /** Whether it was started on this machine, which may have been renamed since. */
-export const isHere = ({ pid, host, started, machine }: ProcessIdentity): boolean =>
+export const isOnThisMachine = ({ pid, host, started, machine }: ProcessIdentity): boolean =>
   host === hostname() ||
   (machine !== undefined && machine === ownMachine()) ||
   (started !== '' && statOf(pid)?.started === started);
 
 /** Whether the machine was restarted since the process was. */
-export function isOfEarlierBoot(identity: ProcessIdentity): boolean {
+export function isFromEarlierBoot(identity: ProcessIdentity): boolean {
   try {
-    return identity.started !== '' && isHere(identity) && !identity.started.startsWith(bootId());
+    return identity.started !== '' && isOnThisMachine(identity) && !identity.started.startsWith(bootId());
   } catch {
     return false;
   }
@@ -102,7 +102,7 @@ export function isOfEarlierBoot(identity: ProcessIdentity): boolean {
 /** False only when the process has certainly ended: one on another host counts as alive. */
 export function mayBeAlive(identity: ProcessIdentity): boolean {
   const { pid, started } = identity;
-  if (!isHere(identity)) return true;
+  if (!isOnThisMachine(identity)) return true;
   try {
     process.kill(pid, 0);
   } catch (error) {

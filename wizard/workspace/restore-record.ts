@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import * as z from 'zod';
-import { isTaken } from '#pki';
+import { pathExists } from '#pki';
 import { restoredFolder } from './layout.js';
 import { StateSection } from './state.js';
 
@@ -23,7 +23,7 @@ export const writeRestoreRecord = (dir: string, record: RestoreRecord): Promise<
 
 /** Whether members run on restored data whose access was not reconciled yet. Data that awaits `deploy --restore` does not count. */
 export const hasRestoredAccess = async (dir: string): Promise<boolean> =>
-  (await readRestoreRecord(dir))?.accessPending === true && !(await isTaken(join(dir, restoredFolder)));
+  (await readRestoreRecord(dir))?.accessPending === true && !(await pathExists(join(dir, restoredFolder)));
 
 export const recordAccessReconciled = (dir: string): Promise<void> =>
   section.update(dir, (record) => record && { ...record, accessPending: false });

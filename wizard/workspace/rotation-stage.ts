@@ -1,6 +1,6 @@
 import { rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { authorityFiles, isTaken, makeFolder, publicMode, readTrust, replaceFile, syncFolder } from '#pki';
+import { authorityFiles, ensureFolder, pathExists, publicMode, readRootPem, replaceFile, syncFolder } from '#pki';
 import { adminFiles } from './admin-files.js';
 import { droppedPkiFolder, interimPkiFolder, nextPkiFolder, oldPkiFolder, pkiFolder } from './layout.js';
 
@@ -18,9 +18,9 @@ import { droppedPkiFolder, interimPkiFolder, nextPkiFolder, oldPkiFolder, pkiFol
  * If `--new-keys` is added in leaves-replaced, the new CA may have leaked too. The rotation then passes through both-trusted once more,
  * after which that CA is in pki-interim, and trusted for as long as pki-old is.
  */
-export type Stage = 'none' | 'both-trusted' | 'leaves-replaced' | 'old-dropped';
+export type RotationStage = 'none' | 'both-trusted' | 'leaves-replaced' | 'old-dropped';
 
-const isThere = (dir: string, folder: string): Promise<boolean> => isTaken(join(dir, folder));
+const isThere = (dir: string, folder: string): Promise<boolean> => pathExists(join(dir, folder));
 
 async function existing(dir: string, folders: readonly string[]): Promise<readonly string[]> {
   const found = await Promise.all(folders.map((folder) => isThere(dir, folder)));
@@ -28,7 +28,7 @@ async function existing(dir: string, folders: readonly string[]): Promise<readon
 }
 
 /** Call `finishCaSwap` first. */
-export async function stageOf(dir: string): Promise<Stage> {
+export async function readRotationStage(dir: string): Promise<RotationStage> {
   if (await isThere(dir, nextPkiFolder)) return 'both-trusted';
   if (await isThere(dir, oldPkiFolder)) return 'leaves-replaced';
   return (await isThere(dir, droppedPkiFolder)) ? 'old-dropped' : 'none';
@@ -38,51 +38,52 @@ export async function stageOf(dir: string): Promise<Stage> {
 export async function finishCaSwap(dir: string): Promise<void> {
   if (await isThere(dir, pkiFolder)) return;
   const begun = (await isThere(dir, oldPkiFolder)) && (await isThere(dir, nextPkiFolder));
-  if (begun) await move(dir, nextPkiFolder, pkiFolder);
+  if (begun) await moveWithinDir(dir, nextPkiFolder, pkiFolder);
 }
 
 /** Makes the next CA the signing one. Needs DIR's lock. */
-export async function exchange(dir: string): Promise<void> {
-  await move(dir, pkiFolder, (await isThere(dir, oldPkiFolder)) ? interimPkiFolder : oldPkiFolder);
-  await move(dir, nextPkiFolder, pkiFolder);
+export async function promoteNextCa(dir: string): Promise<void> {
+  await moveWithinDir(dir, pkiFolder, (await isThere(dir, oldPkiFolder)) ? interimPkiFolder : oldPkiFolder);
+  await moveWithinDir(dir, nextPkiFolder, pkiFolder);
 }
 
-export async function move(dir: string, from: string, to: string): Promise<void> {
-  await makeFolder(dirname(join(dir, to)));
+export async function moveWithinDir(dir: string, from: string, to: string): Promise<void> {
+  await ensureFolder(dirname(join(dir, to)));
   await rename(join(dir, from), join(dir, to));
   await syncFolder(dir);
 }
 
 /** The folders of all CAs that members may still trust, `pki` first. */
-export const authorityFoldersOf = async (dir: string): Promise<readonly string[]> => [
+export const listCaFolders = async (dir: string): Promise<readonly string[]> => [
   pkiFolder,
   ...(await existing(dir, [nextPkiFolder, oldPkiFolder, interimPkiFolder, droppedPkiFolder])),
 ];
 
 /** The folders of the CAs that are trusted until `--finish`, the oldest first. */
-export const outgoingFoldersOf = async (dir: string): Promise<readonly string[]> =>
+export const outgoingCaFolders = async (dir: string): Promise<readonly string[]> =>
   (await isThere(dir, oldPkiFolder)) ? existing(dir, [oldPkiFolder, interimPkiFolder]) : [];
 
 /** The folders of the CAs that members and clients should trust, `pki` first. */
-export const trustedFoldersOf = async (dir: string): Promise<readonly string[]> => [
+export const trustedCaFolders = async (dir: string): Promise<readonly string[]> => [
   pkiFolder,
   ...(await existing(dir, [nextPkiFolder])),
-  ...(await outgoingFoldersOf(dir)),
+  ...(await outgoingCaFolders(dir)),
 ];
 
 /** The folder of the second trusted CA, if there is one. */
-export const secondTrustedCaDir = async (dir: string): Promise<string | undefined> => (await trustedFoldersOf(dir))[1];
+export const secondTrustedCaDir = async (dir: string): Promise<string | undefined> => (await trustedCaFolders(dir))[1];
 
 /** The trusted root certificates in PEM, the signing CA's first. @throws PkiError `authority-absent`, `authority-broken` */
-export async function trustOf(dir: string): Promise<string> {
-  const folders = await trustedFoldersOf(dir);
-  return (await Promise.all(folders.map((folder) => readTrust(join(dir, folder))))).join('');
+export async function readTrustBundle(dir: string): Promise<string> {
+  const folders = await trustedCaFolders(dir);
+  return (await Promise.all(folders.map((folder) => readRootPem(join(dir, folder))))).join('');
 }
 
 /** The path of a file with all trusted CAs. During a rotation, and in an adopted DIR without its CA, only client files have one. */
-export async function trustFileOf(dir: string): Promise<string> {
+export async function trustBundlePath(dir: string): Promise<string> {
   const [own, client] = [join(dir, pkiFolder, authorityFiles.certificate), join(dir, (await adminFiles(dir)).ca)];
-  const usesClient = (await outgoingFoldersOf(dir)).length > 0 || (!(await isTaken(own)) && (await isTaken(client)));
+  const usesClient =
+    (await outgoingCaFolders(dir)).length > 0 || (!(await pathExists(own)) && (await pathExists(client)));
   return usesClient ? client : own;
 }
 
@@ -94,30 +95,31 @@ const markers = {
 } as const;
 type Marker = keyof typeof markers;
 
-export const mark = (dir: string, folder: string, marker: Marker): Promise<void> =>
+export const writeCaMarker = (dir: string, folder: string, marker: Marker): Promise<void> =>
   replaceFile(join(dir, folder, marker), markers[marker], publicMode);
 
-export const isMarked = (dir: string, folder: string, marker: Marker): Promise<boolean> =>
+export const hasCaMarker = (dir: string, folder: string, marker: Marker): Promise<boolean> =>
   isThere(dir, join(folder, marker));
 
 async function firstMarked(dir: string, marker: Marker): Promise<string | undefined> {
-  for (const folder of await authorityFoldersOf(dir)) if (await isMarked(dir, folder, marker)) return folder;
+  for (const folder of await listCaFolders(dir)) if (await hasCaMarker(dir, folder, marker)) return folder;
   return undefined;
 }
 
 /** Whether a rotation with `--new-keys` is under way. */
-export const replacesKeys = async (dir: string): Promise<boolean> => (await firstMarked(dir, 'leaked')) !== undefined;
+export const rotationReplacesKeys = async (dir: string): Promise<boolean> =>
+  (await firstMarked(dir, 'leaked')) !== undefined;
 
 /**
  * The folder of the CA that signs the certificates of members. Clients that have not received the new CA can only verify the old one.
  * A rotation begun by an earlier release has no marker: its members already use the new CA.
  */
-export const serverAuthorityOf = async (dir: string): Promise<string> =>
+export const serverCaFolder = async (dir: string): Promise<string> =>
   (await firstMarked(dir, 'signs-servers')) ?? pkiFolder;
 
 /** From now on, the CA in `pki` signs the certificates of members. Needs DIR's lock. */
-export async function releaseServers(dir: string): Promise<void> {
-  for (const folder of await authorityFoldersOf(dir)) {
+export async function clearServerCaMarkers(dir: string): Promise<void> {
+  for (const folder of await listCaFolders(dir)) {
     await rm(join(dir, folder, 'signs-servers' satisfies Marker), { force: true });
     await syncFolder(join(dir, folder));
   }

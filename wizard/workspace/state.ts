@@ -5,7 +5,7 @@ import { isDeepStrictEqual } from 'node:util';
 import pLimit from 'p-limit';
 import * as z from 'zod';
 import { privateMode, readTextIfPresent, replaceFile } from '#pki';
-import { cached } from '../cached.js';
+import { memoizeRecent } from '../cached.js';
 import { WizardError } from '../errors.js';
 import { parseJson } from '../input.js';
 import { stateFile } from './layout.js';
@@ -16,7 +16,7 @@ const formatVersion = 1;
 const documentSchema = z.looseObject({ version: z.int().positive() });
 type Sections = Readonly<Record<string, unknown>>;
 
-const parseDocument = cached((text: string) => parseJson(documentSchema, text));
+const parseDocument = memoizeRecent((text: string) => parseJson(documentSchema, text));
 
 function damaged(dir: string, what: string, hint: string): WizardError {
   const path = join(dir, stateFile);

@@ -1,12 +1,12 @@
 import * as z from 'zod';
 import { isInFuture } from '../future.js';
-import { backupsOf, type Plan } from '../plan/plan.js';
+import { backupSettings, type Plan } from '../plan/plan.js';
 import { StateSection } from './state.js';
 
 // The result of each task's last run.
 
 /** In the order in which they run: a backup is saved before anything changes. */
-export const taskNames = [
+export const upkeepTaskNames = [
   'backups',
   'certificates',
   'revocations',
@@ -15,7 +15,7 @@ export const taskNames = [
   'compaction',
   'defragmentation',
 ] as const;
-export type TaskName = (typeof taskNames)[number];
+export type UpkeepTaskName = (typeof upkeepTaskNames)[number];
 
 const time = z.iso.datetime();
 
@@ -28,24 +28,24 @@ const resultShape = z.object({
   last: z.object({ at: time, did: z.array(z.string()) }).exactOptional(),
 });
 
-export type Result = z.infer<typeof resultShape>;
-export type Results = Readonly<Partial<Record<TaskName, Result>>>;
+export type UpkeepResult = z.infer<typeof resultShape>;
+export type UpkeepResults = Readonly<Partial<Record<UpkeepTaskName, UpkeepResult>>>;
 
-const section = new StateSection<Results>('upkeep', z.partialRecord(z.enum(taskNames), resultShape));
+const section = new StateSection<UpkeepResults>('upkeep', z.partialRecord(z.enum(upkeepTaskNames), resultShape));
 
 /** Empty before the first run. */
-export const readResults = async (dir: string): Promise<Results> => (await section.read(dir)) ?? {};
+export const readUpkeepResults = async (dir: string): Promise<UpkeepResults> => (await section.read(dir)) ?? {};
 
-export const writeResults = (dir: string, results: Results): Promise<void> => section.write(dir, results);
+export const writeUpkeepResults = (dir: string, results: UpkeepResults): Promise<void> => section.write(dir, results);
 
 /** For a cluster without a timer, whose tasks would otherwise be reported as late. */
-export const forgetResults = (dir: string): Promise<void> => section.write(dir, undefined);
+export const clearUpkeepResults = (dir: string): Promise<void> => section.write(dir, undefined);
 
 /** Tasks that have failed more than once in a row or were not run for twice the usual time; none before the first run. */
-export async function lateTasks(plan: Plan, dir: string, now: Date): Promise<readonly string[]> {
-  const everyMs = backupsOf(plan).everyHours * 3_600_000;
+export async function overdueTasks(plan: Plan, dir: string, now: Date): Promise<readonly string[]> {
+  const everyMs = backupSettings(plan).everyHours * 3_600_000;
   const ago = (time: string): number => now.getTime() - Date.parse(time);
-  return Object.entries(await readResults(dir)).flatMap(([name, { ranAt, errors, failingSince }]) => {
+  return Object.entries(await readUpkeepResults(dir)).flatMap(([name, { ranAt, errors, failingSince }]) => {
     if (isInFuture(Date.parse(ranAt), now)) return [`${name}: last run ${ranAt}, which is in the future`];
     if (ago(ranAt) > 2 * everyMs) return [`${name}: last run ${ranAt}`];
     // Less than a whole interval, because the timer's delay varies.

@@ -1,11 +1,11 @@
 import type { Readable } from 'node:stream';
-import { grpc } from '../../errors.js';
+import { grpcCodes } from '../../errors.js';
 import { GrowingBuffer } from '../../wire/grpc-frames.js';
 import type { Status } from '../grpc-headers.js';
 
 /** Sent to a connection with many unfinished requests, while all connections together have too many. */
-export const receivedTooMuch: Status = {
-  code: grpc.RESOURCE_EXHAUSTED,
+export const requestBufferFullStatus: Status = {
+  code: grpcCodes.RESOURCE_EXHAUSTED,
   text: 'too many bytes of unfinished requests, most of them on this connection',
 };
 
@@ -13,7 +13,7 @@ export const receivedTooMuch: Status = {
  * Counts received bytes of a connection's unfinished requests; negative numbers are bytes that are finished or dropped.
  * Returns whether more may be kept; they are counted in either case.
  */
-export type CountUnfinished = (bytes: number) => boolean;
+export type PartialRequestCounter = (bytes: number) => boolean;
 
 /** Bytes of unfinished requests on all connections together. */
 export class UnfinishedRequests {
@@ -26,7 +26,7 @@ export class UnfinishedRequests {
   }
 
   /** Returns the counter of one connection. Above the limit, connections with at least an equal share are refused. */
-  share(): CountUnfinished {
+  share(): PartialRequestCounter {
     let own = 0;
     return (bytes) => {
       this.#holders += Number(own + bytes > 0) - Number(own > 0);
@@ -38,12 +38,12 @@ export class UnfinishedRequests {
 }
 
 /** Received bytes of one unfinished request. */
-export class PartOfRequest {
-  readonly #count: CountUnfinished;
+export class PartialRequest {
+  readonly #count: PartialRequestCounter;
   #bytes = 0;
   #isWatched = false;
 
-  constructor(count: CountUnfinished) {
+  constructor(count: PartialRequestCounter) {
     this.#count = count;
   }
 
@@ -76,7 +76,7 @@ const sliceBytes = 16 * 1024;
  * Joins the data waiting in a stream until it is read. Node stores every DATA frame as its own object, a hundred bytes
  * even for a single byte: the windows of one connection would allow hundreds of megabytes.
  */
-export function joinPieces(stream: Readable): void {
+export function coalesceChunks(stream: Readable): void {
   // Node calls `push` for incoming data; readers call `read`, also through listeners.
   const push = stream.push.bind(stream);
   const read = stream.read.bind(stream);

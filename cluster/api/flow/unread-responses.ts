@@ -17,7 +17,7 @@ export class UnreadResponses {
   readsLarge = false;
   /** How many consecutive checks found that it had read nothing. */
   stalledRounds = 0;
-  readonly #all: AllUnreadResponses;
+  readonly #all: UnreadResponseBudget;
   readonly #end: () => void;
   #bytes = 0;
   /** Bytes of single answers, without streams: a client that leaves some streams unread can still make other calls. */
@@ -25,7 +25,7 @@ export class UnreadResponses {
   #isClosed = false;
   #onRoom: (() => void) | undefined;
 
-  constructor(all: AllUnreadResponses, remote: string, end: () => void) {
+  constructor(all: UnreadResponseBudget, remote: string, end: () => void) {
     this.#all = all;
     this.remote = remote;
     this.#end = end;
@@ -94,10 +94,10 @@ export class UnreadResponses {
   }
 }
 
-/** Smaller answers are not counted, because that would slow down every call. `callsMax` limits them. */
-export const countedBytesMin = 4 * 1024;
+/** Smaller answers are not counted, because that would slow down every call. `maxCallsPerConnection` limits them. */
+export const minTrackedResponseBytes = 4 * 1024;
 
-export interface UnreadLimits {
+export interface UnreadResponseLimits {
   /** Per connection; above it, its calls wait until it has read answers. */
   readonly connectionBytes: number;
   /**
@@ -119,15 +119,15 @@ const rounds = 4;
 const firstAnswerBytes = 1024 ** 2;
 
 /** Large answers that clients have not read yet, on all connections together. */
-export class AllUnreadResponses {
-  readonly limits: UnreadLimits;
+export class UnreadResponseBudget {
+  readonly limits: UnreadResponseLimits;
   readonly #logger: Logger;
   readonly #holders = new Set<UnreadResponses>();
   readonly #waiting = new Set<UnreadResponses>();
   #bytes = 0;
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(limits: UnreadLimits, logger: Logger) {
+  constructor(limits: UnreadResponseLimits, logger: Logger) {
     this.limits = limits;
     this.#logger = logger;
   }

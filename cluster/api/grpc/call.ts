@@ -1,11 +1,11 @@
 import { constants, type IncomingHttpHeaders, type OutgoingHttpHeaders, type ServerHttp2Stream } from 'node:http2';
 import type { Writable } from 'node:stream';
-import { grpc } from '../../errors.js';
-import { Pieces } from '../../wire/method.js';
-import { type ClientCertificate, Exchange } from '../context.js';
-import { countedBytesMin, type UnreadResponses } from '../flow/unread-responses.js';
+import { grpcCodes } from '../../errors.js';
+import { EncodedChunks } from '../../wire/method.js';
+import { type ClientCertificate, ServerCall } from '../context.js';
+import { minTrackedResponseBytes, type UnreadResponses } from '../flow/unread-responses.js';
 import { okTrailers, responseHeaders, type Status, trailersOf } from '../grpc-headers.js';
-import { sliceBytes } from '../limits.js';
+import { responseChunkBytes } from '../limits.js';
 import type { Connection } from './connection.js';
 
 const withTrailers = { waitForTrailers: true };
@@ -29,18 +29,18 @@ function stopSending(stream: ServerHttp2Stream): void {
 
 /** Sent to a connection that does not read its answers, while all connections together have too many unread ones. */
 const unreadTooMuch: Status = {
-  code: grpc.RESOURCE_EXHAUSTED,
+  code: grpcCodes.RESOURCE_EXHAUSTED,
   text: 'too many unread answers, most of them on this connection',
 };
 
-const expired: Status = { code: grpc.DEADLINE_EXCEEDED, text: 'Deadline exceeded' };
+const expired: Status = { code: grpcCodes.DEADLINE_EXCEEDED, text: 'Deadline exceeded' };
 const invalidTimeout = (text: string): Status => ({
-  code: grpc.INTERNAL,
+  code: grpcCodes.INTERNAL,
   text: `Invalid grpc-timeout value "${text}"`,
 });
 
 /** A gRPC call on its HTTP/2 stream. Metadata is parsed only when needed. */
-export class Call extends Exchange {
+export class GrpcCall extends ServerCall {
   readonly viaGateway = false;
   readonly #stream: ServerHttp2Stream;
   readonly #headers: IncomingHttpHeaders;
@@ -78,20 +78,23 @@ export class Call extends Exchange {
     return this.#stream.destroyed || this.#stream.closed;
   }
 
-  answer(frame: Buffer | Pieces): void {
+  answer(frame: Buffer | EncodedChunks): void {
     const uncounted = frame.length - this.held;
-    if (frame.length >= countedBytesMin && uncounted > 0) {
+    if (frame.length >= minTrackedResponseBytes && uncounted > 0) {
       if (this.held === 0 && this.unread.isOverfull) {
         this.end(unreadTooMuch);
         return;
       }
       this.hold(uncounted);
     }
-    if (!this.settle(grpc.OK)) return;
+    if (!this.settle(grpcCodes.OK)) return;
     this.#stream.on('wantTrailers', sendOk);
     this.#stream.respond(responseHeaders, withTrailers);
-    if (frame.length <= sliceBytes) this.#stream.end(frame instanceof Pieces ? frame.whole() : frame);
-    else writeInSlices(this.#stream, frame instanceof Pieces ? frame.pieces : [frame], (bytes) => this.release(bytes));
+    if (frame.length <= responseChunkBytes) this.#stream.end(frame instanceof EncodedChunks ? frame.whole() : frame);
+    else
+      writeInSlices(this.#stream, frame instanceof EncodedChunks ? frame.pieces : [frame], (bytes) =>
+        this.release(bytes),
+      );
   }
 
   write(frame: Buffer): Promise<unknown> | undefined {
@@ -102,7 +105,7 @@ export class Call extends Exchange {
 
   /** Does not wait for the rest of the request. */
   end(status?: Status, extra?: OutgoingHttpHeaders): void {
-    if (!this.settle(status?.code ?? grpc.OK)) return;
+    if (!this.settle(status?.code ?? grpcCodes.OK)) return;
     const stream = this.#stream;
     const trailers = { ...(status === undefined ? okTrailers : trailersOf(status)), ...extra };
     if (!stream.headersSent) {
@@ -152,11 +155,11 @@ function* slicesOf(pieces: readonly Buffer[]): Generator<Buffer, undefined> {
   let [small, bytes]: [Buffer[], number] = [[], 0];
   for (const piece of pieces) {
     for (let at = 0; at < piece.length; ) {
-      const part = piece.subarray(at, at + sliceBytes - bytes);
+      const part = piece.subarray(at, at + responseChunkBytes - bytes);
       small.push(part);
       bytes += part.length;
       at += part.length;
-      if (bytes < sliceBytes) continue;
+      if (bytes < responseChunkBytes) continue;
       yield small.length === 1 ? part : Buffer.concat(small, bytes);
       [small, bytes] = [[], 0];
     }

@@ -1,9 +1,9 @@
 import { constants, type ServerHttp2Session } from 'node:http2';
 import type { Socket } from 'node:net';
-import { remoteOf } from '../../address.js';
-import { type ClientCertificate, certificateOf, type MethodKind } from '../context.js';
-import type { CountUnfinished, UnfinishedRequests } from '../flow/unfinished-requests.js';
-import type { AllUnreadResponses, UnreadResponses } from '../flow/unread-responses.js';
+import { remoteHostPort } from '../../address.js';
+import { type ClientCertificate, type MethodKind, verifiedClientCertificate } from '../context.js';
+import type { PartialRequestCounter, UnfinishedRequests } from '../flow/unfinished-requests.js';
+import type { UnreadResponseBudget, UnreadResponses } from '../flow/unread-responses.js';
 import type { Status } from '../grpc-headers.js';
 import { connectionWindowBytes } from '../limits.js';
 
@@ -16,7 +16,7 @@ interface LastingCall {
 export class Connection {
   readonly remote: string;
   readonly unread: UnreadResponses;
-  readonly received: CountUnfinished;
+  readonly received: PartialRequestCounter;
   readonly #session: ServerHttp2Session;
   readonly #socket: Socket;
   readonly #lasting = new Map<LastingCall, MethodKind>();
@@ -25,11 +25,11 @@ export class Connection {
   #certificateKnown = false;
 
   /** @param socket the session's socket. `session.socket` cannot be closed while data is waiting to be written. */
-  constructor(session: ServerHttp2Session, socket: Socket, held: AllUnreadResponses, received: UnfinishedRequests) {
+  constructor(session: ServerHttp2Session, socket: Socket, held: UnreadResponseBudget, received: UnfinishedRequests) {
     this.#session = session;
     this.#socket = socket;
     this.received = received.share();
-    this.remote = remoteOf(socket);
+    this.remote = remoteHostPort(socket);
     this.unread = held.forConnection(this.remote, () => this.destroy());
     session.once('close', () => this.unread.close());
     session.on('error', () => {});
@@ -40,7 +40,7 @@ export class Connection {
   /** Cached, because HTTP/2 forbids changing the certificate (RFC 9113 9.2.1) and Node parses it on each access. */
   get certificate(): ClientCertificate | undefined {
     if (!this.#certificateKnown) {
-      this.#certificate = this.#session.destroyed ? undefined : certificateOf(this.#socket);
+      this.#certificate = this.#session.destroyed ? undefined : verifiedClientCertificate(this.#socket);
       this.#certificateKnown = true;
     }
     return this.#certificate;

@@ -2,8 +2,13 @@ import assert from 'node:assert/strict';
 import type { Readable } from 'node:stream';
 import { ClusterError } from '../../errors.js';
 import { FrameReader } from '../../wire/grpc-frames.js';
-import { type CountUnfinished, joinPieces, PartOfRequest, receivedTooMuch } from '../flow/unfinished-requests.js';
-import { cutOff, framingStatus, type Status } from '../grpc-headers.js';
+import {
+  coalesceChunks,
+  PartialRequest,
+  type PartialRequestCounter,
+  requestBufferFullStatus,
+} from '../flow/unfinished-requests.js';
+import { framingErrorStatus, type Status, truncatedRequestStatus } from '../grpc-headers.js';
 
 interface Taker {
   resolve(result: IteratorResult<Buffer, undefined>): void;
@@ -19,21 +24,21 @@ type End = 'open' | 'said all' | 'broken off';
 export class IncomingMessages implements AsyncIterableIterator<Buffer> {
   readonly #stream: Readable;
   readonly #reader: FrameReader;
-  readonly #part: PartOfRequest;
+  readonly #part: PartialRequest;
   readonly #refuse: (status: Status) => void;
   #ready: Buffer[] = [];
   #end: End = 'open';
   #taker: Taker | undefined;
 
   /** @param refuse called once with the reason when the input is invalid; no message follows */
-  constructor(stream: Readable, bytesMax: number, received: CountUnfinished, refuse: (status: Status) => void) {
+  constructor(stream: Readable, bytesMax: number, received: PartialRequestCounter, refuse: (status: Status) => void) {
     this.#stream = stream;
-    this.#part = new PartOfRequest(received);
+    this.#part = new PartialRequest(received);
     this.#refuse = refuse;
     this.#reader = new FrameReader(bytesMax, (message) => this.#ready.push(message));
-    joinPieces(stream);
+    coalesceChunks(stream);
     stream.on('data', (chunk: Buffer) => this.#read(chunk, bytesMax));
-    stream.on('end', () => (this.#reader.isInside ? this.#give(cutOff) : this.#finish('said all')));
+    stream.on('end', () => (this.#reader.isInside ? this.#give(truncatedRequestStatus) : this.#finish('said all')));
     // A stream that was reset also emits 'end'. 'aborted' comes before that, and 'close' only after everything was
     // read.
     stream.on('aborted', () => {
@@ -66,9 +71,9 @@ export class IncomingMessages implements AsyncIterableIterator<Buffer> {
     try {
       this.#reader.push(chunk);
       if (!this.#reader.isInside) this.#part.forget();
-      else if (!this.#part.add(chunk.length, this.#stream)) this.#give(receivedTooMuch);
+      else if (!this.#part.add(chunk.length, this.#stream)) this.#give(requestBufferFullStatus);
     } catch (error) {
-      this.#give(framingStatus(error, bytesMax));
+      this.#give(framingErrorStatus(error, bytesMax));
     }
     this.#serve();
     if (this.#taker === undefined) this.#stream.pause();

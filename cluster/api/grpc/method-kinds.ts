@@ -1,12 +1,19 @@
-import { ClusterError, grpc, statusOf } from '../../errors.js';
+import { ClusterError, grpcCodes, toGrpcStatus } from '../../errors.js';
 import type { Logger } from '../../logger.js';
 import type { Measures, MethodMeasures } from '../../measures.js';
-import { type Method, Pieces } from '../../wire/method.js';
+import { EncodedChunks, type Method } from '../../wire/method.js';
 import { type Audit, AuditedStream } from '../audit.js';
-import type { BidirectionalHandler, Exchange, Handler, Replies, Served, StreamHandler } from '../context.js';
-import { unreadable } from '../grpc-headers.js';
+import type {
+  BidirectionalHandler,
+  Handler,
+  ResponseWriter,
+  ServedMethod,
+  ServerCall,
+  StreamHandler,
+} from '../context.js';
+import { unmarshalErrorStatus } from '../grpc-headers.js';
 import type { RequestRunner } from '../services/request-runner.js';
-import type { SlowRequests } from '../services/slow-requests.js';
+import type { SlowRequestLog } from '../services/slow-requests.js';
 
 // The three kinds of gRPC methods that etcd uses. Each decodes the request, calls the handler and encodes the answer.
 
@@ -16,30 +23,30 @@ interface KindOptions {
   readonly requestBytesMax: number;
   readonly logger: Logger;
   readonly measures: Measures;
-  readonly slow: SlowRequests;
+  readonly slow: SlowRequestLog;
   readonly audit: Audit | undefined;
 }
 
 type ServerMethod<Request, Response> = Method<never, Request, Response, unknown>;
 
-export const unary = <Request extends object, Response>(
+export const serveUnary = <Request extends object, Response>(
   method: ServerMethod<Request, Response>,
   handler: Handler<Request, Response>,
   options: KindOptions,
-): Served =>
+): ServedMethod =>
   single('unary', method, options, async (request, call, counted) => {
     const response = await handler(request, call);
-    const frame = response instanceof Pieces ? response : method.responseFrame(response);
+    const frame = response instanceof EncodedChunks ? response : method.responseFrame(response);
     call.answer(frame);
     counted.messageSent(frame.length);
     return frame.length;
   });
 
-export const streaming = <Request extends object, Response>(
+export const serveServerStream = <Request extends object, Response>(
   method: ServerMethod<Request, Response>,
   handler: StreamHandler<Request, Response>,
   options: KindOptions,
-): Served =>
+): ServedMethod =>
   single('stream', method, options, async (request, call, counted) => {
     const replies = new CountedReplies(method, call, counted);
     for await (const response of handler(request, call)) {
@@ -56,8 +63,8 @@ function single<Request extends object, Response>(
   kind: 'unary' | 'stream',
   method: ServerMethod<Request, Response>,
   { runner, requestBytesMax, logger, measures, slow, audit }: KindOptions,
-  respond: (request: Request, call: Exchange, counted: MethodMeasures) => Promise<number | undefined>,
-): Served {
+  respond: (request: Request, call: ServerCall, counted: MethodMeasures) => Promise<number | undefined>,
+): ServedMethod {
   const counted = measures.method(method.path, kind === 'unary' ? 'unary' : 'server_stream');
   const versions = kind === 'unary' ? measures.unaryRequests : measures.streamRequests;
   return {
@@ -88,11 +95,11 @@ function single<Request extends object, Response>(
   };
 }
 
-export const bidirectional = <Request extends object, Response>(
+export const serveBidirectional = <Request extends object, Response>(
   method: ServerMethod<Request, Response>,
   handler: BidirectionalHandler<Request, Response>,
   { runner, logger, measures, audit }: KindOptions,
-): Served => {
+): ServedMethod => {
   const counted = measures.method(method.path, 'bidi_stream');
   return {
     kind: 'bidirectional',
@@ -133,13 +140,13 @@ const servedByLearner = (path: string, request: unknown): boolean =>
 type Framing<Response> = Pick<ServerMethod<never, Response>, 'responseFrame'>;
 
 /** Sends the answers of one call, counts them, and records them in the audit log. */
-class CountedReplies<Response> implements Replies<Response> {
+class CountedReplies<Response> implements ResponseWriter<Response> {
   readonly #method: Framing<Response>;
-  readonly #call: Exchange;
+  readonly #call: ServerCall;
   readonly #counted: MethodMeasures;
   readonly #noted: AuditedStream | undefined;
 
-  constructor(method: Framing<Response>, call: Exchange, counted: MethodMeasures, noted?: AuditedStream) {
+  constructor(method: Framing<Response>, call: ServerCall, counted: MethodMeasures, noted?: AuditedStream) {
     this.#method = method;
     this.#call = call;
     this.#counted = counted;
@@ -161,7 +168,7 @@ class CountedReplies<Response> implements Replies<Response> {
 async function* requests<Request extends object, Response>(
   method: ServerMethod<Request, Response>,
   messages: AsyncIterable<Buffer>,
-  call: Exchange,
+  call: ServerCall,
   counted: MethodMeasures,
   noted: AuditedStream | undefined,
 ): AsyncGenerator<Request> {
@@ -182,24 +189,24 @@ function checkSize({ length }: Buffer, bytesMax: number): void {
 function decoded<Request, Response>(
   method: ServerMethod<Request, Response>,
   message: Buffer,
-  call: Exchange,
+  call: ServerCall,
   counted: MethodMeasures,
 ): Request {
   try {
     return method.requestDeserialize(message);
   } catch (cause) {
     counted.unreadable += 1;
-    call.end(unreadable(cause));
+    call.end(unmarshalErrorStatus(cause));
     throw new ClusterError('cancelled', 'cannot decode the message', { cause });
   }
 }
 
 /** Sends the error to the client, unless the call has ended. */
-function fail(call: Exchange, error: unknown, logger: Logger): void {
+function fail(call: ServerCall, error: unknown, logger: Logger): void {
   // The error is then most likely a result of the call's end.
   if (call.over) return;
-  const status = statusOf(error);
-  if (status.code === grpc.INTERNAL) {
+  const status = toGrpcStatus(error);
+  if (status.code === grpcCodes.INTERNAL) {
     logger.error('a request failed', { path: call.path, 'remote-addr': call.remote, error });
   }
   call.end(status);

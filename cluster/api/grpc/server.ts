@@ -8,25 +8,37 @@ import {
 } from 'node:http2';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
-import { ClusterError, grpc, statusOf } from '../../errors.js';
+import { ClusterError, grpcCodes, toGrpcStatus } from '../../errors.js';
 import type { Logger } from '../../logger.js';
 import { noMember } from '../../numbers.js';
 import { FrameReader } from '../../wire/grpc-frames.js';
-import type { Served } from '../context.js';
-import { joinPieces, PartOfRequest, receivedTooMuch, UnfinishedRequests } from '../flow/unfinished-requests.js';
-import { AllUnreadResponses, type UnreadLimits } from '../flow/unread-responses.js';
-import { cutOff, framingStatus, isCompressed, isGrpc } from '../grpc-headers.js';
+import type { ServedMethod } from '../context.js';
+import {
+  coalesceChunks,
+  PartialRequest,
+  requestBufferFullStatus,
+  UnfinishedRequests,
+} from '../flow/unfinished-requests.js';
+import { UnreadResponseBudget, type UnreadResponseLimits } from '../flow/unread-responses.js';
+import { framingErrorStatus, isCompressed, isGrpc, truncatedRequestStatus } from '../grpc-headers.js';
 import type { Gateway } from '../http/gateway.js';
-import { type OriginOptions, openAccess } from '../http/origins.js';
-import { type PageHandler, usualBodyMs } from '../http/page.js';
-import { clientPageHandler } from '../http/pages.js';
-import { callsMax, heldLimits, keepAliveMs, overheadBytes, receivedBytesMax, sessionOptions } from '../limits.js';
-import { etcdSlowLimits, type SlowLimits } from '../services/slow-requests.js';
+import { allowAllOrigins, type OriginOptions } from '../http/origins.js';
+import { defaultBodyTimeoutMs, type HttpHandler } from '../http/page.js';
+import { createClientHttpHandler } from '../http/pages.js';
+import {
+  grpcOverheadBytes,
+  keepAliveMs,
+  maxCallsPerConnection,
+  maxPartialRequestBytes,
+  sessionOptions,
+  unreadResponseLimits,
+} from '../limits.js';
+import { defaultSlowThresholds, type SlowRequestThresholds } from '../services/slow-requests.js';
 import type { ApiState } from '../state.js';
-import { Call } from './call.js';
+import { GrpcCall } from './call.js';
 import { Connection, watchForLeaderLoss } from './connection.js';
 import { IncomingMessages } from './incoming-messages.js';
-import { servedMethods, unknownMethod } from './method-table.js';
+import { servedMethods, unknownMethodStatus } from './method-table.js';
 
 export interface GrpcServerOptions {
   readonly state: ApiState;
@@ -36,31 +48,31 @@ export interface GrpcServerOptions {
   readonly electionMs?: number;
   readonly logger: Logger;
   readonly access?: OriginOptions;
-  /** --max-concurrent-streams, at most `callsMax`. */
+  /** --max-concurrent-streams, at most `maxCallsPerConnection`. */
   readonly streamsMax?: number;
   /** --enable-grpc-gateway. Default: true. */
   readonly gatewayEnabled?: boolean;
-  readonly slowLimits?: SlowLimits;
+  readonly slowLimits?: SlowRequestThresholds;
   /** Pings to clients; those that do not answer in time are disconnected. An interval of 0 disables pings. */
   readonly keepalive?: { readonly intervalMs: number; readonly timeoutMs: number };
-  readonly heldLimits?: Partial<UnreadLimits>;
+  readonly heldLimits?: Partial<UnreadResponseLimits>;
   readonly receivedBytesMax?: number;
   /** How long a client of the JSON gateway may take to send a request body. */
   readonly bodyMs?: number;
 }
 
-type ServedOne = Exclude<Served, { kind: 'bidirectional' }>;
+type ServedOne = Exclude<ServedMethod, { kind: 'bidirectional' }>;
 
-const stopped = statusOf(new ClusterError('stopped', 'this member is stopping'));
+const stopped = toGrpcStatus(new ClusterError('stopped', 'this member is stopping'));
 
-const noLeader = statusOf(new ClusterError('no-leader', 'there is no leader'));
+const noLeader = toGrpcStatus(new ClusterError('no-leader', 'there is no leader'));
 
 const usualKeepalive = { intervalMs: 2 * 3_600_000, timeoutMs: 20_000 };
 /** Node's longest timer. */
 const timerMsMax = 2 ** 31 - 1;
 
-const noMessage = { code: grpc.UNIMPLEMENTED, text: 'the method needs one request message, but got none' };
-const another = { code: grpc.UNIMPLEMENTED, text: 'the method needs one request message, but got another' };
+const noMessage = { code: grpcCodes.UNIMPLEMENTED, text: 'the method needs one request message, but got none' };
+const another = { code: grpcCodes.UNIMPLEMENTED, text: 'the method needs one request message, but got another' };
 
 const unsupported = { 'grpc-accept-encoding': 'identity' };
 
@@ -74,12 +86,12 @@ export class GrpcServer {
   /** This server's HTTP/2 settings. */
   readonly settings: Settings;
   /** Serves the HTTP pages on HTTP/1.1 connections. */
-  readonly serveHttp1: PageHandler;
-  readonly #methods: ReadonlyMap<string, Served>;
+  readonly serveHttp1: HttpHandler;
+  readonly #methods: ReadonlyMap<string, ServedMethod>;
   readonly #messageBytesMax: number;
   readonly #connections = new Set<Connection>();
   readonly #bodyMs: number;
-  readonly #held: AllUnreadResponses;
+  readonly #held: UnreadResponseBudget;
   readonly #received: UnfinishedRequests;
   readonly #stopping = new AbortController();
   readonly #leaderLoss: NodeJS.Timeout;
@@ -94,21 +106,21 @@ export class GrpcServer {
       requestBytesMax,
       electionMs = 1000,
       logger,
-      access = openAccess,
+      access = allowAllOrigins,
       gatewayEnabled = true,
-      streamsMax = callsMax,
+      streamsMax = maxCallsPerConnection,
     } = options;
     const sessions = sessionOptions(streamsMax);
     this.settings = sessions.settings;
     this.#server = createServer(sessions);
-    this.#held = new AllUnreadResponses({ ...heldLimits, ...options.heldLimits }, logger);
-    this.#bodyMs = options.bodyMs ?? usualBodyMs;
-    this.#received = new UnfinishedRequests(options.receivedBytesMax ?? receivedBytesMax);
-    const { slowLimits = etcdSlowLimits } = options;
+    this.#held = new UnreadResponseBudget({ ...unreadResponseLimits, ...options.heldLimits }, logger);
+    this.#bodyMs = options.bodyMs ?? defaultBodyTimeoutMs;
+    this.#received = new UnfinishedRequests(options.receivedBytesMax ?? maxPartialRequestBytes);
+    const { slowLimits = defaultSlowThresholds } = options;
     this.#methods = servedMethods({ state, requestBytesMax, logger, slowLimits, stopping: this.#stopping.signal });
-    this.#messageBytesMax = requestBytesMax + overheadBytes;
+    this.#messageBytesMax = requestBytesMax + grpcOverheadBytes;
     const gateway = gatewayEnabled ? () => this.#loadedGateway() : undefined;
-    this.serveHttp1 = clientPageHandler({ state, logger, access, gateway });
+    this.serveHttp1 = createClientHttpHandler({ state, logger, access, gateway });
     this.#pages = createServer(this.serveHttp1);
     const leaderIsKnown = (): boolean => state.consensus.status().leader !== noMember;
     this.#leaderLoss = watchForLeaderLoss(electionMs, leaderIsKnown, () => {
@@ -186,22 +198,22 @@ export class GrpcServer {
     stream.on('error', () => {});
     const served = this.#methods.get(headers[':path'] ?? '');
     if (isGrpc(headers)) {
-      const call = new Call(stream, headers, connection);
-      if (served === undefined) call.end(unknownMethod(call.path, this.#methods.keys()));
+      const call = new GrpcCall(stream, headers, connection);
+      if (served === undefined) call.end(unknownMethodStatus(call.path, this.#methods.keys()));
       else if (isCompressed(headers)) refuseEncoding(call, headers);
       else this.#receive(call, stream, connection, served);
     } else if (served === undefined) {
-      joinPieces(stream);
+      coalesceChunks(stream);
       this.#pages.emit('stream', stream, headers, flags);
     } else {
       stream.respond({ ':status': headers[':method'] === 'POST' ? 415 : 405 }, { endStream: true });
     }
   }
 
-  #receive(call: Call, stream: ServerHttp2Stream, connection: Connection, served: Served): void {
+  #receive(call: GrpcCall, stream: ServerHttp2Stream, connection: Connection, served: ServedMethod): void {
     if (served.kind !== 'bidirectional') {
       this.#receiveOne(call, stream, connection, served);
-    } else if (connection.atWork >= callsMax) {
+    } else if (connection.atWork >= maxCallsPerConnection) {
       refuseMore(call);
     } else {
       const messages = new IncomingMessages(stream, this.#messageBytesMax, connection.received, (status) => {
@@ -212,34 +224,34 @@ export class GrpcServer {
     }
   }
 
-  #receiveOne(call: Call, stream: ServerHttp2Stream, connection: Connection, { kind, serve }: ServedOne): void {
+  #receiveOne(call: GrpcCall, stream: ServerHttp2Stream, connection: Connection, { kind, serve }: ServedOne): void {
     const messages: Buffer[] = [];
     const reader = new FrameReader(this.#messageBytesMax, (message) => messages.push(message));
-    const part = new PartOfRequest(connection.received);
+    const part = new PartialRequest(connection.received);
     stream.on('data', (chunk: Buffer) => {
       if (call.over) return;
       try {
         reader.push(chunk);
         if (messages.length > 1 || (messages.length === 1 && reader.isInside)) call.end(another);
-        else if (messages.length === 0 && !part.add(chunk.length, stream)) call.end(receivedTooMuch);
+        else if (messages.length === 0 && !part.add(chunk.length, stream)) call.end(requestBufferFullStatus);
       } catch (error) {
-        call.end(framingStatus(error, this.#messageBytesMax));
+        call.end(framingErrorStatus(error, this.#messageBytesMax));
       }
     });
     stream.on('end', () => {
       if (call.over) return;
       const [message] = messages;
-      if (message === undefined) call.end(reader.isInside ? cutOff : noMessage);
-      else if (connection.atWork >= callsMax) refuseMore(call);
+      if (message === undefined) call.end(reader.isInside ? truncatedRequestStatus : noMessage);
+      else if (connection.atWork >= maxCallsPerConnection) refuseMore(call);
       else if (kind === 'unary') connection.work(serve(message, call));
       else connection.workLong(call, kind, serve(message, call));
     });
   }
 }
 
-function refuseEncoding(call: Call, { 'grpc-encoding': encoding }: IncomingHttpHeaders): void {
-  call.end({ code: grpc.UNIMPLEMENTED, text: `message encoding "${encoding}" is not supported` }, unsupported);
+function refuseEncoding(call: GrpcCall, { 'grpc-encoding': encoding }: IncomingHttpHeaders): void {
+  call.end({ code: grpcCodes.UNIMPLEMENTED, text: `message encoding "${encoding}" is not supported` }, unsupported);
 }
 
-const refuseMore = (call: Call): void =>
-  call.end({ code: grpc.RESOURCE_EXHAUSTED, text: `this connection has ${callsMax} running calls` });
+const refuseMore = (call: GrpcCall): void =>
+  call.end({ code: grpcCodes.RESOURCE_EXHAUSTED, text: `this connection has ${maxCallsPerConnection} running calls` });

@@ -1,12 +1,12 @@
 import type { Type } from 'protobufjs';
-import { grpc } from '../../errors.js';
+import { grpcCodes } from '../../errors.js';
 import { GrowingBuffer } from '../../wire/grpc-frames.js';
-import { messageOfJson, type WideNumber } from '../../wire/json.js';
-import { type CountUnfinished, PartOfRequest, receivedTooMuch } from '../flow/unfinished-requests.js';
-import { type Status, tooLarge as tooLargeStatus } from '../grpc-headers.js';
-import type { BodyTimer, PageRequest } from './page.js';
+import { type JsonBigInteger, jsonToProto } from '../../wire/json.js';
+import { PartialRequest, type PartialRequestCounter, requestBufferFullStatus } from '../flow/unfinished-requests.js';
+import { type Status, messageTooLargeStatus as tooLargeStatus } from '../grpc-headers.js';
+import type { BodyTimer, HttpRequest } from './page.js';
 
-export class BodyRefused extends Error {
+export class RequestBodyError extends Error {
   readonly status: Status;
 
   constructor(code: number, text: string) {
@@ -15,12 +15,12 @@ export class BodyRefused extends Error {
   }
 }
 
-const invalid = (text: string): BodyRefused => new BodyRefused(grpc.INVALID_ARGUMENT, text);
+const invalid = (text: string): RequestBodyError => new RequestBodyError(grpcCodes.INVALID_ARGUMENT, text);
 
 export interface BodyLimits {
   readonly bytesMax: number;
   /** Counts received bytes that do not form a complete message yet. */
-  readonly received: CountUnfinished;
+  readonly received: PartialRequestCounter;
   /** For bodies that may last for days. Runs while the first message or the rest of one is expected. */
   readonly timer?: BodyTimer;
 }
@@ -32,13 +32,13 @@ const jsonLengthMax = (bytesMax: number): number => 2 * bytesMax;
  * The messages in a body as they arrive, each at most `bytesMax` long. An empty body contains none.
  * @throws BodyRefused
  */
-export async function* messagesOf(
-  body: PageRequest,
+export async function* readBodyMessages(
+  body: HttpRequest,
   type: Type,
   { bytesMax, received, timer }: BodyLimits,
 ): AsyncGenerator<Buffer> {
   const splitter = new JsonSplitter();
-  const part = new PartOfRequest(received);
+  const part = new PartialRequest(received);
   timer?.start();
   // An unneeded rest of the body is read and dropped instead of closing the connection, because an answer is being
   // sent.
@@ -50,7 +50,7 @@ export async function* messagesOf(
       if (splitter.pendingLength > 0) timer?.start();
       part.forget();
       if (splitter.pendingLength > 0 && !part.add(splitter.pendingLength, body))
-        throw new BodyRefused(receivedTooMuch.code, receivedTooMuch.text);
+        throw new RequestBodyError(requestBufferFullStatus.code, requestBufferFullStatus.text);
     }
   } finally {
     timer?.stop();
@@ -62,8 +62,8 @@ export async function* messagesOf(
 }
 
 /** The first message in a body; as in etcd, the rest is ignored. An empty body counts as an empty message. */
-export async function firstMessageOf(body: PageRequest, type: Type, limits: BodyLimits): Promise<Buffer> {
-  for await (const message of messagesOf(body, type, limits)) return message;
+export async function readFirstBodyMessage(body: HttpRequest, type: Type, limits: BodyLimits): Promise<Buffer> {
+  for await (const message of readBodyMessages(body, type, limits)) return message;
   return Buffer.alloc(0);
 }
 
@@ -78,7 +78,7 @@ function decoded(json: Buffer): string {
 }
 
 function messageOf(json: Buffer, type: Type, bytesMax: number): Buffer {
-  const message = messageOfJson(type, parsed(decoded(json)));
+  const message = jsonToProto(type, parsed(decoded(json)));
   if (!Buffer.isBuffer(message)) throw invalid(message.findings.join('; '));
   if (message.length > bytesMax) throw tooLarge(message.length, bytesMax);
   return message;
@@ -94,9 +94,9 @@ function parsed(text: string): unknown {
   }
 }
 
-function tooLarge(length: number, bytesMax: number): BodyRefused {
+function tooLarge(length: number, bytesMax: number): RequestBodyError {
   const { code, text } = tooLargeStatus(length, bytesMax);
-  return new BodyRefused(code, text);
+  return new RequestBodyError(code, text);
 }
 
 // Splits a gateway request body into JSON values. A body has one, or for streams several in a row: `{…}{…}`.
@@ -165,7 +165,7 @@ class JsonSplitter {
 /** Matches a whole string, or an integer that a double may not represent. */
 const stringOrWide = /"[^"\\]*(?:\\.[^"\\]*)*"|(?<![\d.eE+-])-?\d{16,}(?![\d.eE])/gs;
 const widened = (token: string): string =>
-  token.startsWith('"') ? token : JSON.stringify({ wide: token } satisfies WideNumber);
+  token.startsWith('"') ? token : JSON.stringify({ wide: token } satisfies JsonBigInteger);
 
 /** Like JSON.parse, but keeps integers that a double cannot represent exactly. @throws SyntaxError */
 export function parseJson(text: string): unknown {

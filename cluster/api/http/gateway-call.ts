@@ -1,19 +1,19 @@
 import type { Type } from 'protobufjs';
-import { remoteOf } from '../../address.js';
-import { grpc } from '../../errors.js';
+import { remoteHostPort } from '../../address.js';
+import { grpcCodes } from '../../errors.js';
 import { frameHeaderBytes } from '../../wire/grpc-frames.js';
-import { jsonOfMessage } from '../../wire/json.js';
-import { Pieces } from '../../wire/method.js';
-import { type ClientCertificate, certificateOf, Exchange } from '../context.js';
-import { countedBytesMin, type UnreadResponses } from '../flow/unread-responses.js';
+import { protoToJson } from '../../wire/json.js';
+import { EncodedChunks } from '../../wire/method.js';
+import { type ClientCertificate, ServerCall, verifiedClientCertificate } from '../context.js';
+import { minTrackedResponseBytes, type UnreadResponses } from '../flow/unread-responses.js';
 import type { Status } from '../grpc-headers.js';
-import { type PageRequest, type PageResponse, send } from './page.js';
+import { type HttpRequest, type HttpResponseWriter, sendResponse } from './page.js';
 
 const json = 'application/json';
 
 interface GatewayCallOptions {
-  readonly request: PageRequest;
-  readonly response: PageResponse;
+  readonly request: HttpRequest;
+  readonly response: HttpResponseWriter;
   readonly path: string;
   /** Of its answers. */
   readonly type: Type;
@@ -22,14 +22,14 @@ interface GatewayCallOptions {
   readonly unread: UnreadResponses;
 }
 
-const expired: Status = { code: grpc.DEADLINE_EXCEEDED, text: 'context deadline exceeded' };
+const expired: Status = { code: grpcCodes.DEADLINE_EXCEEDED, text: 'context deadline exceeded' };
 const invalidTimeout = (text: string): Status => ({
-  code: grpc.INVALID_ARGUMENT,
+  code: grpcCodes.INVALID_ARGUMENT,
   text: `invalid grpc-timeout: ${text}`,
 });
 
 /** A call through the gateway: like a gRPC call for the handlers, and an HTTP response for the client. */
-export class GatewayCall extends Exchange {
+export class GatewayCall extends ServerCall {
   readonly viaGateway = true;
   /** The certificate of a gateway does not identify its clients (CVE-2018-16886). */
   readonly commonName = undefined;
@@ -50,18 +50,18 @@ export class GatewayCall extends Exchange {
   }
 
   get certificate(): ClientCertificate | undefined {
-    return certificateOf(this.#options.request.socket);
+    return verifiedClientCertificate(this.#options.request.socket);
   }
 
   get remote(): string {
-    return remoteOf(this.#options.request.socket);
+    return remoteHostPort(this.#options.request.socket);
   }
 
-  answer(frame: Buffer | Pieces): void {
+  answer(frame: Buffer | EncodedChunks): void {
     if (this.over) return;
-    const body = JSON.stringify(this.#json(frame instanceof Pieces ? frame.whole() : frame));
-    if (body.length >= countedBytesMin) this.hold(body.length - this.held);
-    if (this.settle(grpc.OK)) send(this.#options.response, { status: 200, type: json, body });
+    const body = JSON.stringify(this.#json(frame instanceof EncodedChunks ? frame.whole() : frame));
+    if (body.length >= minTrackedResponseBytes) this.hold(body.length - this.held);
+    if (this.settle(grpcCodes.OK)) sendResponse(this.#options.response, { status: 200, type: json, body });
   }
 
   write(frame: Buffer): Promise<unknown> | undefined {
@@ -72,7 +72,7 @@ export class GatewayCall extends Exchange {
     return response.write(line) ? undefined : this.room(line.length);
   }
 
-  end(status: Status = { code: grpc.OK, text: '' }): void {
+  end(status: Status = { code: grpcCodes.OK, text: '' }): void {
     this.#end(status, this.#options.lasting ? errorLine : errorBody);
   }
 
@@ -84,14 +84,14 @@ export class GatewayCall extends Exchange {
   #end(status: Status, bodyOf: (status: Status) => string): void {
     if (!this.settle(status.code)) return;
     const { response } = this.#options;
-    const isError = status.code !== grpc.OK;
+    const isError = status.code !== grpcCodes.OK;
     if (response.headersSent) response.end(isError ? errorLine(status) : undefined);
-    else if (!isError) send(response, { status: 200, type: json, body: '' });
-    else send(response, { status: httpStatusOf(status.code), type: json, body: bodyOf(status) });
+    else if (!isError) sendResponse(response, { status: 200, type: json, body: '' });
+    else sendResponse(response, { status: httpStatusOf(status.code), type: json, body: bodyOf(status) });
   }
 
   #json(frame: Buffer): unknown {
-    return jsonOfMessage(this.#options.type, frame.subarray(frameHeaderBytes));
+    return protoToJson(this.#options.type, frame.subarray(frameHeaderBytes));
   }
 
   protected metadata(key: string): string | undefined {
@@ -103,18 +103,18 @@ export class GatewayCall extends Exchange {
 // Converts gRPC's statuses to HTTP as grpc-gateway version 2 does, which etcd uses since 3.5.
 
 const httpStatuses: Readonly<Record<number, number>> = {
-  [grpc.OK]: 200,
-  [grpc.CANCELLED]: 499,
-  [grpc.INVALID_ARGUMENT]: 400,
-  [grpc.DEADLINE_EXCEEDED]: 504,
-  [grpc.NOT_FOUND]: 404,
-  [grpc.PERMISSION_DENIED]: 403,
-  [grpc.UNAUTHENTICATED]: 401,
-  [grpc.RESOURCE_EXHAUSTED]: 429,
-  [grpc.FAILED_PRECONDITION]: 400,
-  [grpc.OUT_OF_RANGE]: 400,
-  [grpc.UNIMPLEMENTED]: 501,
-  [grpc.UNAVAILABLE]: 503,
+  [grpcCodes.OK]: 200,
+  [grpcCodes.CANCELLED]: 499,
+  [grpcCodes.INVALID_ARGUMENT]: 400,
+  [grpcCodes.DEADLINE_EXCEEDED]: 504,
+  [grpcCodes.NOT_FOUND]: 404,
+  [grpcCodes.PERMISSION_DENIED]: 403,
+  [grpcCodes.UNAUTHENTICATED]: 401,
+  [grpcCodes.RESOURCE_EXHAUSTED]: 429,
+  [grpcCodes.FAILED_PRECONDITION]: 400,
+  [grpcCodes.OUT_OF_RANGE]: 400,
+  [grpcCodes.UNIMPLEMENTED]: 501,
+  [grpcCodes.UNAVAILABLE]: 503,
 };
 
 const httpStatusOf = (code: number): number => httpStatuses[code] ?? 500;

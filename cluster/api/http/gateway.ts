@@ -1,22 +1,29 @@
 import type { Socket } from 'node:net';
 import type { Type } from 'protobufjs';
-import { remoteOf } from '../../address.js';
-import { ClusterError, grpc } from '../../errors.js';
-import { messagesOfMethod } from '../../wire/json.js';
-import type { Served } from '../context.js';
-import { type CountUnfinished, joinPieces, type UnfinishedRequests } from '../flow/unfinished-requests.js';
-import type { AllUnreadResponses, UnreadResponses } from '../flow/unread-responses.js';
+import { remoteHostPort } from '../../address.js';
+import { ClusterError, grpcCodes } from '../../errors.js';
+import { methodMessageTypes } from '../../wire/json.js';
+import type { ServedMethod } from '../context.js';
+import { coalesceChunks, type PartialRequestCounter, type UnfinishedRequests } from '../flow/unfinished-requests.js';
+import type { UnreadResponseBudget, UnreadResponses } from '../flow/unread-responses.js';
 import type { Status } from '../grpc-headers.js';
-import { callsMax } from '../limits.js';
-import { type BodyLimits, BodyRefused, firstMessageOf, messagesOf } from './gateway-body.js';
+import { maxCallsPerConnection } from '../limits.js';
+import { type BodyLimits, RequestBodyError, readBodyMessages, readFirstBodyMessage } from './gateway-body.js';
 import { errorBody, GatewayCall } from './gateway-call.js';
 import { gatewayPaths } from './gateway-paths.js';
-import { answerAtOnce, BodyTimer, type HttpResponse, limitBody, type PageRequest, type PageResponse } from './page.js';
+import {
+  BodyTimer,
+  type HttpRequest,
+  type HttpResponse,
+  type HttpResponseWriter,
+  respondAndDiscardBody,
+  startBodyTimeout,
+} from './page.js';
 
 interface GatewayOptions {
-  readonly methods: ReadonlyMap<string, Served>;
+  readonly methods: ReadonlyMap<string, ServedMethod>;
   readonly messageBytesMax: number;
-  readonly held: AllUnreadResponses;
+  readonly held: UnreadResponseBudget;
   readonly received: UnfinishedRequests;
   /** How long a client may take to send a body, or to complete a message of a stream. */
   readonly bodyMs: number;
@@ -27,21 +34,21 @@ export class Gateway {
   readonly #options: GatewayOptions;
   readonly #calls = new Set<GatewayCall>();
   readonly #unread = new WeakMap<Socket, UnreadResponses>();
-  readonly #received = new WeakMap<Socket, CountUnfinished>();
+  readonly #received = new WeakMap<Socket, PartialRequestCounter>();
 
   constructor(options: GatewayOptions) {
     this.#options = options;
   }
 
-  serve(path: string, request: PageRequest, response: PageResponse): void {
+  serve(path: string, request: HttpRequest, response: HttpResponseWriter): void {
     const method = gatewayPaths.get(path) ?? '';
     const served = this.#options.methods.get(method);
-    if (served === undefined) answerAtOnce(request, response, notFound);
-    else if (request.method !== 'POST') answerAtOnce(request, response, notAllowed);
-    else if (this.#calls.size >= callsMax) answerAtOnce(request, response, tooMany);
+    if (served === undefined) respondAndDiscardBody(request, response, notFound);
+    else if (request.method !== 'POST') respondAndDiscardBody(request, response, notAllowed);
+    else if (this.#calls.size >= maxCallsPerConnection) respondAndDiscardBody(request, response, tooMany);
     else {
-      const types = messagesOfMethod(method);
-      joinPieces(request);
+      const types = methodMessageTypes(method);
+      coalesceChunks(request);
       const lasting = served.kind !== 'unary';
       const unread = this.#unreadOf(request.socket);
       const call = new GatewayCall({ request, response, path: method, type: types.response, lasting, unread });
@@ -57,23 +64,23 @@ export class Gateway {
   #unreadOf(socket: Socket): UnreadResponses {
     const known = this.#unread.get(socket);
     if (known !== undefined) return known;
-    const unread = this.#options.held.forConnection(remoteOf(socket), () => socket.destroy());
+    const unread = this.#options.held.forConnection(remoteHostPort(socket), () => socket.destroy());
     this.#unread.set(socket, unread);
     socket.once('close', () => unread.close());
     return unread;
   }
 
-  #limitsOf({ socket }: PageRequest): BodyLimits {
+  #limitsOf({ socket }: HttpRequest): BodyLimits {
     const received = this.#received.get(socket) ?? this.#options.received.share();
     this.#received.set(socket, received);
     return { bytesMax: this.#options.messageBytesMax, received };
   }
 
-  async #work(served: Served, call: GatewayCall, request: PageRequest, type: Type): Promise<void> {
+  async #work(served: ServedMethod, call: GatewayCall, request: HttpRequest, type: Type): Promise<void> {
     if (served.kind === 'bidirectional') {
       const timer = new BodyTimer(request, this.#options.bodyMs);
       const limits = { ...this.#limitsOf(request), timer };
-      await served.serve(guarded(messagesOf(request, type, limits), call), call);
+      await served.serve(guarded(readBodyMessages(request, type, limits), call), call);
     } else {
       const message = await this.#onlyMessage(call, request, type);
       if (message !== undefined) await served.serve(message, call);
@@ -82,13 +89,13 @@ export class Gateway {
     request.resume();
   }
 
-  async #onlyMessage(call: GatewayCall, request: PageRequest, type: Type): Promise<Buffer | undefined> {
-    limitBody(request, this.#options.bodyMs);
+  async #onlyMessage(call: GatewayCall, request: HttpRequest, type: Type): Promise<Buffer | undefined> {
+    startBodyTimeout(request, this.#options.bodyMs);
     try {
-      const message = await firstMessageOf(request, type, this.#limitsOf(request));
+      const message = await readFirstBodyMessage(request, type, this.#limitsOf(request));
       return call.over ? undefined : message;
     } catch (error) {
-      if (error instanceof BodyRefused) call.refuse(error.status);
+      if (error instanceof RequestBodyError) call.refuse(error.status);
       return undefined;
     }
   }
@@ -99,7 +106,7 @@ async function* guarded(messages: AsyncIterable<Buffer>, call: GatewayCall): Asy
   try {
     yield* messages;
   } catch (error) {
-    if (error instanceof BodyRefused) call.refuse(error.status);
+    if (error instanceof RequestBodyError) call.refuse(error.status);
     throw new ClusterError('cancelled', 'the client disconnected during its requests', { cause: error });
   }
 }
@@ -109,7 +116,7 @@ const answer = (status: number, code: number, text: string): HttpResponse => ({
   body: errorBody({ code, text }),
 });
 
-const notFound = answer(404, grpc.NOT_FOUND, 'Not Found');
+const notFound = answer(404, grpcCodes.NOT_FOUND, 'Not Found');
 /** The answer of etcd's gateway since 3.5; 3.4 returns 405. */
-const notAllowed = answer(501, grpc.UNIMPLEMENTED, 'Method Not Allowed');
-const tooMany = answer(429, grpc.RESOURCE_EXHAUSTED, `the gateway has ${callsMax} running calls`);
+const notAllowed = answer(501, grpcCodes.UNIMPLEMENTED, 'Method Not Allowed');
+const tooMany = answer(429, grpcCodes.RESOURCE_EXHAUSTED, `the gateway has ${maxCallsPerConnection} running calls`);

@@ -1,8 +1,8 @@
 import { TLSSocket } from 'node:tls';
-import { certificateOf } from '../context.js';
+import { verifiedClientCertificate } from '../context.js';
 import type { ApiState } from '../state.js';
 import { authenticatePath } from './gateway-paths.js';
-import { type PageRequest, plainError, type TextResponse } from './page.js';
+import { type HttpRequest, plainError, type TextResponse } from './page.js';
 
 export interface OriginOptions {
   /** --cors: allowed origins; `*` for all. */
@@ -13,13 +13,13 @@ export interface OriginOptions {
   readonly clientCertAuth: boolean;
 }
 
-export const openAccess: OriginOptions = { cors: ['*'], hostWhitelist: ['*'], clientCertAuth: false };
+export const allowAllOrigins: OriginOptions = { cors: ['*'], hostWhitelist: ['*'], clientCertAuth: false };
 
 const allows = (list: readonly string[], one: string): boolean =>
   list.length === 0 || list.includes('*') || list.includes(one);
 
 /** The headers that allow a web page to read the answer, if its origin is allowed. */
-export function corsHeaders({ cors }: OriginOptions, { headers }: PageRequest): Readonly<Record<string, string>> {
+export function corsHeaders({ cors }: OriginOptions, { headers }: HttpRequest): Readonly<Record<string, string>> {
   const origin = allows(cors, '*') ? '*' : headers.origin;
   if (origin === undefined || !allows(cors, origin)) return {};
   return {
@@ -30,10 +30,10 @@ export function corsHeaders({ cors }: OriginOptions, { headers }: PageRequest): 
 }
 
 /** The reason for refusing a request before it is processed; undefined when there is none. */
-export function refusal(
+export function checkRequestOrigin(
   options: OriginOptions,
   state: Pick<ApiState, 'auth'>,
-  request: PageRequest,
+  request: HttpRequest,
   path: string,
 ): TextResponse | undefined {
   if (!(request.socket instanceof TLSSocket)) {
@@ -41,16 +41,17 @@ export function refusal(
     return allows(options.hostWhitelist, host) ? undefined : plainError(421, unknownHost(host));
   }
   if (!options.clientCertAuth || !state.auth.enabled || !path.startsWith('/v3/')) return undefined;
-  if (path === authenticatePath || bringsToken(request) || !certificateOf(request.socket)?.commonName) return undefined;
+  if (path === authenticatePath || bringsToken(request) || !verifiedClientCertificate(request.socket)?.commonName)
+    return undefined;
   return plainError(400, namesNobody);
 }
 
-const hostOf = ({ headers }: PageRequest): string => {
+const hostOf = ({ headers }: HttpRequest): string => {
   const authority = headers.host ?? String(headers[':authority' as 'host'] ?? '');
   return authority.replace(/:\d*$/, '').replace(/^\[(.*)\]$/, '$1');
 };
 
-const bringsToken = ({ headers }: PageRequest): boolean =>
+const bringsToken = ({ headers }: HttpRequest): boolean =>
   headers.authorization !== undefined || headers['grpc-metadata-token'] !== undefined;
 
 /**

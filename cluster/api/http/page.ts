@@ -4,7 +4,7 @@ import type { Readable } from 'node:stream';
 
 // The parts of requests and responses that the pages use, common to node:http and node:http2.
 
-export interface PageRequest extends Readable {
+export interface HttpRequest extends Readable {
   readonly method?: string | undefined;
   readonly url?: string | undefined;
   readonly headers: IncomingHttpHeaders;
@@ -12,7 +12,7 @@ export interface PageRequest extends Readable {
   readonly complete: boolean;
 }
 
-export interface PageResponse extends NodeJS.EventEmitter {
+export interface HttpResponseWriter extends NodeJS.EventEmitter {
   readonly headersSent: boolean;
   setHeader(name: string, value: string): unknown;
   writeHead(status: number, headers?: Readonly<Record<string, string | number>>): unknown;
@@ -20,7 +20,7 @@ export interface PageResponse extends NodeJS.EventEmitter {
   end(chunk?: string | Uint8Array): unknown;
 }
 
-export type PageHandler = (request: PageRequest, response: PageResponse) => void;
+export type HttpHandler = (request: HttpRequest, response: HttpResponseWriter) => void;
 
 export interface HttpResponse {
   readonly status: number;
@@ -34,15 +34,15 @@ export interface TextResponse extends HttpResponse {
 }
 
 /** Default time for sending a body, or for completing a message of a stream. */
-export const usualBodyMs = 60_000;
+export const defaultBodyTimeoutMs = 60_000;
 
 /** Closes the connection of a client that does not complete its message in time. */
 export class BodyTimer {
-  readonly #request: PageRequest;
+  readonly #request: HttpRequest;
   readonly #ms: number;
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(request: PageRequest, ms: number) {
+  constructor(request: HttpRequest, ms: number) {
     this.#request = request;
     this.#ms = ms;
     request.once('end', () => this.stop()).once('close', () => this.stop());
@@ -61,13 +61,14 @@ export class BodyTimer {
 }
 
 /** Closes the connection of a client that does not complete its request in time. */
-export const limitBody = (request: PageRequest, ms = usualBodyMs): void => new BodyTimer(request, ms).start();
+export const startBodyTimeout = (request: HttpRequest, ms = defaultBodyTimeoutMs): void =>
+  new BodyTimer(request, ms).start();
 
 /** Answers without reading the body. */
-export function answerAtOnce(request: PageRequest, response: PageResponse, answer: HttpResponse): void {
-  limitBody(request);
+export function respondAndDiscardBody(request: HttpRequest, response: HttpResponseWriter, answer: HttpResponse): void {
+  startBodyTimeout(request);
   request.resume();
-  send(response, answer);
+  sendResponse(response, answer);
 }
 
 /** In the format of Go's http.Error. */
@@ -86,7 +87,7 @@ export const methodNotAllowed = (allowed: string): HttpResponse =>
   plainError(405, 'Method Not Allowed', { allow: allowed });
 export const notFound: HttpResponse = plainError(404, '404 page not found');
 
-export function send(response: PageResponse, { status, type, body, headers = {} }: HttpResponse): void {
+export function sendResponse(response: HttpResponseWriter, { status, type, body, headers = {} }: HttpResponse): void {
   if (response.headersSent) return;
   const bytes = typeof body === 'string' ? Buffer.from(body) : body;
   response.writeHead(status, { 'content-type': type, 'content-length': bytes.length, ...headers });

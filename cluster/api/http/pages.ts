@@ -1,26 +1,26 @@
 import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
-import { remoteOf } from '../../address.js';
+import { remoteHostPort } from '../../address.js';
 import type { Logger } from '../../logger.js';
-import { idText, noMember } from '../../numbers.js';
+import { formatHexId, noMember } from '../../numbers.js';
 import { processLimit } from '../../process-limits.js';
 import { Audit } from '../audit.js';
-import { certificateOf } from '../context.js';
+import { verifiedClientCertificate } from '../context.js';
 import type { ApiState } from '../state.js';
 import { etcdVersions } from '../version.js';
 import type { Gateway } from './gateway.js';
-import { corsHeaders, type OriginOptions, refusal } from './origins.js';
+import { checkRequestOrigin, corsHeaders, type OriginOptions } from './origins.js';
 import {
-  answerAtOnce,
+  type HttpHandler,
+  type HttpRequest,
   type HttpResponse,
-  limitBody,
+  type HttpResponseWriter,
   notFound,
-  type PageHandler,
-  type PageRequest,
-  type PageResponse,
-  send,
+  respondAndDiscardBody,
+  sendResponse,
+  startBodyTimeout,
 } from './page.js';
-import { getOnly, type Page, probePages } from './probes.js';
+import { getOnly, type HttpRoute, probeRoutes } from './probes.js';
 
 interface PagesOptions {
   readonly state: ApiState;
@@ -37,21 +37,21 @@ interface PagesOptions {
  * Handles requests on the client port other than gRPC, over HTTP/1.1 and HTTP/2: the JSON gateway, health checks,
  * version, metrics.
  */
-export function clientPageHandler({ state, logger, access, gateway }: PagesOptions): PageHandler {
+export function createClientHttpHandler({ state, logger, access, gateway }: PagesOptions): HttpHandler {
   const audit = new Audit(state);
   return (request, response) => {
     const url = urlOf(request);
-    if (url === undefined) return answerAtOnce(request, response, badRequest);
+    if (url === undefined) return respondAndDiscardBody(request, response, badRequest);
     // The path prefix from before etcd 3.4.
     const path = url.pathname.replace(/^\/v3beta\//, '/v3/');
-    const refused = refusal(access, state, request, path);
+    const refused = checkRequestOrigin(access, state, request, path);
     if (refused !== undefined) {
       audit.turnedAway(callerOf(request, path), refused.body.trim().split('\n')[0] ?? '');
-      return answerAtOnce(request, response, refused);
+      return respondAndDiscardBody(request, response, refused);
     }
     for (const [name, value] of Object.entries(corsHeaders(access, request))) response.setHeader(name, value);
     if (request.method === 'OPTIONS')
-      return answerAtOnce(request, response, { status: 200, type: 'text/plain', body: '' });
+      return respondAndDiscardBody(request, response, { status: 200, type: 'text/plain', body: '' });
     if (gateway !== undefined && path.startsWith('/v3/')) {
       gateway().then(
         (loaded) => loaded.serve(path, request, response),
@@ -63,18 +63,18 @@ export function clientPageHandler({ state, logger, access, gateway }: PagesOptio
   };
 }
 
-const callerOf = ({ socket, method }: PageRequest, path: string) => ({
+const callerOf = ({ socket, method }: HttpRequest, path: string) => ({
   path: `${method} ${path}`,
-  remote: remoteOf(socket),
-  certificate: certificateOf(socket),
+  remote: remoteHostPort(socket),
+  certificate: verifiedClientCertificate(socket),
 });
 
 /** Handles requests on --listen-metrics-urls. */
-export const probePageHandler =
-  (parts: PageParts): PageHandler =>
+export const createProbeHttpHandler =
+  (parts: PageParts): HttpHandler =>
   (request, response) => {
     const url = urlOf(request);
-    if (url === undefined) answerAtOnce(request, response, badRequest);
+    if (url === undefined) respondAndDiscardBody(request, response, badRequest);
     else answerPage(parts, metricsPages.get(url.pathname), request, response, url);
   };
 
@@ -82,25 +82,25 @@ type PageParts = Pick<PagesOptions, 'state' | 'logger'>;
 
 function answerPage(
   { state, logger }: PageParts,
-  page: Page | undefined,
-  request: PageRequest,
-  response: PageResponse,
+  page: HttpRoute | undefined,
+  request: HttpRequest,
+  response: HttpResponseWriter,
   url: URL,
 ): void {
   if (page === undefined) {
-    answerAtOnce(request, response, notFound);
+    respondAndDiscardBody(request, response, notFound);
     return;
   }
-  limitBody(request);
+  startBodyTimeout(request);
   request.resume();
-  (async () => send(response, await page(state, url, request)))().catch((error: unknown) =>
+  (async () => sendResponse(response, await page(state, url, request)))().catch((error: unknown) =>
     fail(logger, url.pathname, request, response, error),
   );
 }
 
-function fail(logger: Logger, path: string, request: PageRequest, response: PageResponse, error: unknown): void {
+function fail(logger: Logger, path: string, request: HttpRequest, response: HttpResponseWriter, error: unknown): void {
   logger.error('a request failed', { path, error });
-  answerAtOnce(request, response, failed);
+  respondAndDiscardBody(request, response, failed);
 }
 
 const badRequest: HttpResponse = {
@@ -110,7 +110,7 @@ const badRequest: HttpResponse = {
 };
 const failed: HttpResponse = { status: 500, type: 'text/plain; charset=utf-8', body: 'internal error\n' };
 
-function urlOf({ url = '/' }: PageRequest): URL | undefined {
+function urlOf({ url = '/' }: HttpRequest): URL | undefined {
   try {
     return new URL(url, 'http://member');
   } catch {
@@ -126,7 +126,7 @@ const compressed = promisify(gzip);
 /**
  * /metrics in Prometheus's text format. As in etcd, answers any HTTP method. Its code is imported by the first scrape.
  */
-const metricsPage: Page = async (state, _, request) => {
+const metricsPage: HttpRoute = async (state, _, request) => {
   const known =
     registries.get(state) ?? import('../metrics/registry.js').then(({ metricsRegistry }) => metricsRegistry(state));
   registries.set(state, known);
@@ -137,7 +137,7 @@ const metricsPage: Page = async (state, _, request) => {
 };
 
 /** Whether gzip is accepted with a weight other than 0 (RFC 9110 12.5.3). */
-const takesGzip = ({ headers }: Pick<PageRequest, 'headers'>): boolean =>
+const takesGzip = ({ headers }: Pick<HttpRequest, 'headers'>): boolean =>
   String(headers['accept-encoding'] ?? '')
     .split(',')
     .some((coding) => /^\s*gzip\s*(;\s*q=(1|0\.0*[1-9])[\d.]*\s*)?$/i.test(coding));
@@ -152,11 +152,18 @@ function memoryFigures() {
 function raftStatus({ consensus }: ApiState) {
   const { memberId: id, term, commitIndex: commit, leader, appliedIndex: applied } = consensus.status();
   const raftState = leader === id ? 'StateLeader' : 'StateFollower';
-  return { id: idText(id), term, commit, lead: idText(leader), ...(leader !== noMember && { raftState }), applied };
+  return {
+    id: formatHexId(id),
+    term,
+    commit,
+    lead: formatHexId(leader),
+    ...(leader !== noMember && { raftState }),
+    applied,
+  };
 }
 
 /** /debug/vars in the format of Go's expvar: one variable per line, sorted by name. */
-const varsPage: Page = (state) => {
+const varsPage: HttpRoute = (state) => {
   const vars = {
     file_descriptor_limit: processLimit('Max open files'),
     memstats: memoryFigures(),
@@ -168,25 +175,25 @@ const varsPage: Page = (state) => {
   return { status: 200, type: 'application/json; charset=utf-8', body: `{\n${lines.join(',\n')}\n}\n` };
 };
 
-const version: Page = ({ version }) => ({
+const version: HttpRoute = ({ version }) => ({
   status: 200,
   type: 'application/json',
   body: JSON.stringify({ ...etcdVersions, quorate: version }),
 });
 
 /** For users with the role root, identified by their certificate. */
-const deniedPage: Page = ({ auth, denied }, _, { socket }) => {
-  if (!auth.isRoot(certificateOf(socket)?.commonName ?? ''))
+const deniedPage: HttpRoute = ({ auth, denied }, _, { socket }) => {
+  if (!auth.isRoot(verifiedClientCertificate(socket)?.commonName ?? ''))
     return { status: 403, type: 'text/plain; charset=utf-8', body: 'this needs a certificate with the role root\n' };
   return { status: 200, type: 'application/json', body: JSON.stringify(denied.list()) };
 };
 
-const clientPages: ReadonlyMap<string, Page> = new Map([
-  ...probePages,
+const clientPages: ReadonlyMap<string, HttpRoute> = new Map([
+  ...probeRoutes,
   ['/metrics', metricsPage],
   ['/version', getOnly(version)],
   ['/debug/vars', getOnly(varsPage)],
   ['/quorate/denied', getOnly(deniedPage)],
 ]);
 
-const metricsPages: ReadonlyMap<string, Page> = new Map([...probePages, ['/metrics', metricsPage]]);
+const metricsPages: ReadonlyMap<string, HttpRoute> = new Map([...probeRoutes, ['/metrics', metricsPage]]);

@@ -1,9 +1,9 @@
 import { alarmText } from '../../alarms/alarms.js';
-import { statusOf } from '../../errors.js';
+import { toGrpcStatus } from '../../errors.js';
 import { noMember } from '../../numbers.js';
-import { anyRead } from '../../operations/kv.js';
+import { minimalRead } from '../../operations/kv.js';
 import type { ApiState } from '../state.js';
-import { type HttpResponse, methodNotAllowed, type PageRequest, plainError } from './page.js';
+import { type HttpRequest, type HttpResponse, methodNotAllowed, plainError } from './page.js';
 
 // Health checks: whether this member is up, and whether it can serve clients. /health as in all etcd versions, /livez
 // and /readyz as since 3.5.11, with etcd's texts.
@@ -16,11 +16,11 @@ class CheckFailure extends Error {}
 /** The default timeout of etcd's probes. */
 const readTimeoutMs = 5000;
 
-const serializableRead: Check = ({ kv }) => void kv.range(anyRead);
+const serializableRead: Check = ({ kv }) => void kv.range(minimalRead);
 
 async function linearizableRead({ consensus, kv }: ApiState): Promise<void> {
   await consensus.linearize(AbortSignal.timeout(readTimeoutMs));
-  kv.range(anyRead);
+  kv.range(minimalRead);
 }
 
 function dataCorruption({ alarms }: ApiState): void {
@@ -42,18 +42,18 @@ const checks: Readonly<Record<string, Readonly<Record<string, Check>>>> = {
   },
 };
 
-export type Page = (state: ApiState, url: URL, request: PageRequest) => HttpResponse | Promise<HttpResponse>;
+export type HttpRoute = (state: ApiState, url: URL, request: HttpRequest) => HttpResponse | Promise<HttpResponse>;
 
 /** As in etcd, HEAD is refused as well. */
 export const getOnly =
-  (page: Page): Page =>
+  (page: HttpRoute): HttpRoute =>
   (state, url, request) =>
     request.method === 'GET' ? page(state, url, request) : methodNotAllowed('GET');
 
 const text = 'text/plain; charset=utf-8';
 
 /** The reason for a failed check, in the words that API clients would get. */
-const reasonOf = (error: unknown): string => (error instanceof CheckFailure ? error.message : statusOf(error).text);
+const reasonOf = (error: unknown): string => (error instanceof CheckFailure ? error.message : toGrpcStatus(error).text);
 
 async function runChecks(state: ApiState, type: string, names: readonly string[], of: Readonly<Record<string, Check>>) {
   let failed = false;
@@ -74,7 +74,7 @@ async function runChecks(state: ApiState, type: string, names: readonly string[]
 
 /** `?exclude=NAME` omits checks, `?verbose` lists all results. Failed checks are always listed. */
 const checkPage =
-  (root: string, of: Readonly<Record<string, Check>>, all: readonly string[], excludable: boolean): Page =>
+  (root: string, of: Readonly<Record<string, Check>>, all: readonly string[], excludable: boolean): HttpRoute =>
   async (state, { searchParams }) => {
     const excluded = excludable ? searchParams.getAll('exclude') : [];
     const { failed, report } = await runChecks(
@@ -95,7 +95,7 @@ const unhealthy = (reason: string): HttpResponse => plainError(503, JSON.stringi
  * Succeeds when no alarm is active, except those in `?exclude=NAME`, and a linearizable read works. With
  * `?serializable=true`, only checks this member.
  */
-const health: Page = async (state, url) => {
+const health: HttpRoute = async (state, url) => {
   const answer = await healthOf(state, url);
   if (answer.status === 200) state.measures.healthSuccesses += 1;
   else state.measures.healthFailures += 1;
@@ -112,14 +112,17 @@ async function healthOf(state: ApiState, { searchParams }: URL): Promise<HttpRes
     await (serializable ? serializableRead : linearizableRead)(state);
     return healthy;
   } catch (error) {
-    return unhealthy(`RANGE ERROR:${statusOf(error).text}`);
+    return unhealthy(`RANGE ERROR:${toGrpcStatus(error).text}`);
   }
 }
 
-export const probePages: ReadonlyMap<string, Page> = new Map([
+export const probeRoutes: ReadonlyMap<string, HttpRoute> = new Map([
   ['/health', getOnly(health)],
-  ...Object.entries(checks).flatMap(([root, of]): [string, Page][] => [
+  ...Object.entries(checks).flatMap(([root, of]): [string, HttpRoute][] => [
     [root, getOnly(checkPage(root, of, Object.keys(of), true))],
-    ...Object.keys(of).map((name): [string, Page] => [`${root}/${name}`, getOnly(checkPage(root, of, [name], false))]),
+    ...Object.keys(of).map((name): [string, HttpRoute] => [
+      `${root}/${name}`,
+      getOnly(checkPage(root, of, [name], false)),
+    ]),
   ]),
 ]);

@@ -1,27 +1,27 @@
 import type { MethodMeasures, PeerMeasures } from '../../measures.js';
-import { idText } from '../../numbers.js';
+import { formatHexId } from '../../numbers.js';
 import type { ApiState } from '../state.js';
-import { counter, gauge, histogram, type Labelled, type Series } from './series.js';
+import { counter, gauge, histogram, type LabelledValue, type Series } from './series.js';
 
 /** etcd_network_*: traffic with clients and other members. */
 export function networkSeries(state: ApiState): readonly Series[] {
   const { measures, members } = state;
-  const local = idText(state.consensus.status().memberId);
+  const local = formatHexId(state.consensus.status().memberId);
   const sum = (key: 'receivedBytes' | 'sentBytes') => () =>
     [...measures.methods.values()].reduce((total, method) => total + method[key], 0);
   const peers =
     <Key extends keyof PeerMeasures>(label: 'To' | 'From', key: Key) =>
     () =>
-      [...measures.peers].map(([id, peer]): Labelled<PeerMeasures[Key]> => [{ [label]: id }, peer[key]]);
+      [...measures.peers].map(([id, peer]): LabelledValue<PeerMeasures[Key]> => [{ [label]: id }, peer[key]]);
   const pairs = (key: 'connected' | 'disconnections') => () =>
-    [...measures.peers].map(([id, peer]): Labelled<number> => [{ Local: local, Remote: id }, Number(peer[key])]);
+    [...measures.peers].map(([id, peer]): LabelledValue<number> => [{ Local: local, Remote: id }, Number(peer[key])]);
   return [
     counter('etcd_network_client_grpc_received_bytes_total', sum('receivedBytes')),
     counter('etcd_network_client_grpc_sent_bytes_total', sum('sentBytes')),
     gauge('etcd_network_active_peers', pairs('connected')),
     gauge('etcd_network_known_peers', () => [
-      ...members.list().map(({ id }): Labelled<number> => [{ Local: local, Remote: idText(id) }, 1]),
-      ...[...members.removed].map((id): Labelled<number> => [{ Local: local, Remote: idText(id) }, 0]),
+      ...members.list().map(({ id }): LabelledValue<number> => [{ Local: local, Remote: formatHexId(id) }, 1]),
+      ...[...members.removed].map((id): LabelledValue<number> => [{ Local: local, Remote: formatHexId(id) }, 0]),
     ]),
     counter('etcd_network_disconnected_peers_total', pairs('disconnections')),
     counter('etcd_network_peer_sent_bytes_total', peers('To', 'sentBytes')),
@@ -57,10 +57,10 @@ function labelsOf(path: string, { type }: Pick<MethodMeasures, 'type'>) {
  */
 export function callSeries({ measures }: ApiState): readonly Series[] {
   const each = (key: 'started' | 'received' | 'sent') => () =>
-    [...measures.methods].map(([path, method]): Labelled<number> => [labelsOf(path, method), method[key]]);
-  const handled = (): readonly Labelled<number>[] =>
+    [...measures.methods].map(([path, method]): LabelledValue<number> => [labelsOf(path, method), method[key]]);
+  const handled = (): readonly LabelledValue<number>[] =>
     [...measures.methods].flatMap(([path, method]) =>
-      method.handled.flatMap((count, code): readonly Labelled<number>[] =>
+      method.handled.flatMap((count, code): readonly LabelledValue<number>[] =>
         count > 0 || code === 0 ? [[{ ...labelsOf(path, method), grpc_code: codes[code] ?? 'Unknown' }, count]] : [],
       ),
     );

@@ -3,7 +3,7 @@ import type { Histogram } from '../../measures.js';
 import type { ApiState } from '../state.js';
 import { callSeries, networkSeries } from './network-series.js';
 import { processSeries } from './process-series.js';
-import { help, type Labels, type Series } from './series.js';
+import { type Labels, metricHelp, type Series } from './series.js';
 import { requestSeries, serverSeries, storeSeries } from './server-series.js';
 
 // Imported by the first scrape, because a member does not need prom-client to start.
@@ -16,7 +16,7 @@ function metricOf({ name, type, read }: Series): Metric {
     const values = all.flatMap(([labels, value]) =>
       type === 'histogram' ? samples(name, labels, value) : { labels, value },
     );
-    return { name, help: help[name], type, values };
+    return { name, help: metricHelp[name], type, values };
   };
   // The registry only calls `get`.
   return { name, get } as unknown as Metric;

@@ -3,12 +3,12 @@
 import type { Histogram } from '../../measures.js';
 
 export type Labels = Readonly<Record<string, string>>;
-export type Labelled<Value> = readonly [labels: Labels, value: Value];
+export type LabelledValue<Value> = readonly [labels: Labels, value: Value];
 
 /** A single value, or one for each combination of labels. */
-type Read<Value> = () => Value | readonly Labelled<Value>[];
+type Read<Value> = () => Value | readonly LabelledValue<Value>[];
 
-export type Series = { readonly name: keyof typeof help } & (
+export type Series = { readonly name: keyof typeof metricHelp } & (
   | { readonly type: 'gauge' | 'counter'; readonly read: Read<number> }
   | { readonly type: 'histogram'; readonly read: Read<Histogram> }
 );
@@ -19,10 +19,10 @@ export const gauge = (name: Name, read: Read<number>): Series => ({ type: 'gauge
 export const counter = (name: Name, read: Read<number>): Series => ({ type: 'counter', name, read });
 export const histogram = (name: Name, read: Read<Histogram>): Series => ({ type: 'histogram', name, read });
 
-export const whether = (holds: boolean): number => (holds ? 1 : 0);
+export const boolToNumber = (holds: boolean): number => (holds ? 1 : 0);
 
 /** The help texts of all metrics. Names and texts are etcd's, except those that begin with quorate_. */
-export const help = {
+export const metricHelp = {
   etcd_server_has_leader: 'Whether or not a leader exists. 1 is existence, 0 is not.',
   etcd_server_is_leader: 'Whether or not this member is a leader. 1 if is, 0 otherwise.',
   etcd_server_is_learner: 'Whether or not this member is a learner. 1 if is, 0 otherwise.',

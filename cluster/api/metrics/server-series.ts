@@ -1,21 +1,21 @@
 import { alarmText } from '../../alarms/alarms.js';
-import type { Durations, Histogram, VersionMeasures } from '../../measures.js';
-import { idText, noMember } from '../../numbers.js';
-import { anyRead } from '../../operations/kv.js';
+import type { Histogram, RequestDurations, VersionMeasures } from '../../measures.js';
+import { formatHexId, noMember } from '../../numbers.js';
+import { minimalRead } from '../../operations/kv.js';
 import type { ApiState } from '../state.js';
 import { etcdVersion } from '../version.js';
-import { counter, gauge, histogram, type Labelled, type Labels, type Series, whether } from './series.js';
+import { boolToNumber, counter, gauge, histogram, type LabelledValue, type Labels, type Series } from './series.js';
 
 /** etcd_server_* and etcd_cluster_*: raft and requests. Names and help texts are etcd's. */
 export function serverSeries(state: ApiState): readonly Series[] {
   const { consensus, members, measures, pendingProposals } = state;
   const status = () => consensus.status();
   const { memberId } = status();
-  const one = (label: string, value: string) => (): readonly Labelled<number>[] => [[{ [label]: value }, 1]];
+  const one = (label: string, value: string) => (): readonly LabelledValue<number>[] => [[{ [label]: value }, 1]];
   return [
-    gauge('etcd_server_has_leader', () => whether(status().leader !== noMember)),
-    gauge('etcd_server_is_leader', () => whether(status().leader === memberId)),
-    gauge('etcd_server_is_learner', () => whether(members.member(memberId)?.isLearner ?? false)),
+    gauge('etcd_server_has_leader', () => boolToNumber(status().leader !== noMember)),
+    gauge('etcd_server_is_leader', () => boolToNumber(status().leader === memberId)),
+    gauge('etcd_server_is_learner', () => boolToNumber(members.member(memberId)?.isLearner ?? false)),
     counter('etcd_server_leader_changes_seen_total', () => measures.leaderChanges),
     counter('etcd_server_heartbeat_send_failures_total', () => measures.lateHeartbeats),
     gauge('etcd_server_proposals_committed_total', () => status().commitIndex),
@@ -31,13 +31,15 @@ export function serverSeries(state: ApiState): readonly Series[] {
     gauge('etcd_server_quota_backend_bytes', () => state.storage.quota ?? 0),
     gauge('etcd_server_version', one('server_version', etcdVersion)),
     gauge('etcd_cluster_version', one('cluster_version', etcdVersion.replace(/\.\d+$/, ''))),
-    gauge('etcd_server_id', one('server_id', idText(memberId))),
+    gauge('etcd_server_id', one('server_id', formatHexId(memberId))),
     counter('etcd_server_learner_promote_successes', () => measures.promotions),
     gauge('etcd_server_feature_enabled', () =>
-      state.features.map(({ name, stage, enabled }) => [{ name, stage }, whether(enabled)]),
+      state.features.map(({ name, stage, enabled }) => [{ name, stage }, boolToNumber(enabled)]),
     ),
     gauge('etcd_debugging_server_alarms', () =>
-      state.alarms.list().map(({ member, alarm }) => [{ server_id: idText(member), alarm_type: alarmText(alarm) }, 1]),
+      state.alarms
+        .list()
+        .map(({ member, alarm }) => [{ server_id: formatHexId(member), alarm_type: alarmText(alarm) }, 1]),
     ),
     gauge('etcd_debugging_auth_revision', () => state.auth.revision),
     counter('quorate_audit_records_total', () => state.audit?.written ?? 0),
@@ -48,7 +50,7 @@ export function serverSeries(state: ApiState): readonly Series[] {
 
 /** Uses the store's own count, without reading each key. */
 const keyCount = ({ kv }: ApiState): number =>
-  kv.range({ ...anyRead, end: Uint8Array.of(0), limit: 0, countOnly: true }).count;
+  kv.range({ ...minimalRead, end: Uint8Array.of(0), limit: 0, countOnly: true }).count;
 
 /** etcd_disk_*, etcd_mvcc_*, etcd_debugging_*: disks, keys and their maintenance. */
 export function storeSeries(state: ApiState): readonly Series[] {
@@ -121,10 +123,10 @@ export function requestSeries({ measures }: ApiState): readonly Series[] {
 /** Counts receive failures only. Sending fails only when the client has disconnected, which etcd does not count. */
 const streams = { '/etcdserverpb.Watch/Watch': 'watch', '/etcdserverpb.Lease/LeaseKeepAlive': 'lease-keepalive' };
 
-const byVersion = (type: string, { counts }: VersionMeasures): readonly Labelled<number>[] =>
+const byVersion = (type: string, { counts }: VersionMeasures): readonly LabelledValue<number>[] =>
   [...counts].map(([version, count]) => [{ type, client_api_version: version }, count]);
 
-const bySuccess = (labels: Labels, { succeeded, failed }: Durations): readonly Labelled<Histogram>[] =>
+const bySuccess = (labels: Labels, { succeeded, failed }: RequestDurations): readonly LabelledValue<Histogram>[] =>
   [[{ ...labels, success: 'true' }, succeeded] as const, [{ ...labels, success: 'false' }, failed] as const].filter(
     ([, { count }]) => count > 0,
   );
@@ -136,9 +138,9 @@ function checkSeries({ checks }: ApiState['measures']): readonly Series[] {
       return { labels: { type, name }, counted };
     });
   return [
-    gauge('etcd_server_healthcheck', () => all().map(({ labels, counted }) => [labels, whether(counted.holds)])),
+    gauge('etcd_server_healthcheck', () => all().map(({ labels, counted }) => [labels, boolToNumber(counted.holds)])),
     counter('etcd_server_healthchecks_total', () =>
-      all().flatMap(({ labels, counted: { successes, failures } }): readonly Labelled<number>[] =>
+      all().flatMap(({ labels, counted: { successes, failures } }): readonly LabelledValue<number>[] =>
         [
           [{ ...labels, status: 'success' }, successes] as const,
           [{ ...labels, status: 'error' }, failures] as const,

@@ -1,5 +1,5 @@
-import type { Passwords } from '../../auth/passwords.js';
-import { drawToken } from '../../auth/tokens.js';
+import type { PasswordHasher } from '../../auth/passwords.js';
+import { randomTokenPrefix } from '../../auth/tokens.js';
 import { ClusterError, hasCode } from '../../errors.js';
 import type { Caller } from '../../operations/action.js';
 import { keyRangeOf, permissionMessage, permissionOf } from '../../wire/fields.js';
@@ -27,7 +27,7 @@ async function signIn(runner: RequestRunner, name: string, password: string, { s
 async function makeToken(runner: RequestRunner, caller: Caller, signal: AbortSignal) {
   const signed = await runner.state.authenticator.sign(caller);
   if (signed !== undefined) return { header: runner.header(), token: signed };
-  const action = { kind: 'authenticate', user: caller.user, token: drawToken() } as const;
+  const action = { kind: 'authenticate', user: caller.user, token: randomTokenPrefix() } as const;
   const { result, revision } = await runner.state.consensus.propose(action, caller, signal);
   if (result.kind !== 'authenticated') throw new Error(`a sign-in returned "${result.kind}"`);
   return { header: runner.header(revision), token: result.token };
@@ -148,7 +148,7 @@ const bcryptHash = /^\$2[aby]\$\d\d\$[./A-Za-z0-9]{53}$/;
  * deterministic while hashes need random salts.
  * @throws ClusterError invalid-argument, too-many-requests
  */
-async function passwordHashOf(passwords: Passwords, { password, hashedPassword }: Given): Promise<string> {
+async function passwordHashOf(passwords: PasswordHasher, { password, hashedPassword }: Given): Promise<string> {
   // As in etcd, an empty password is valid: clients older than no_password use it for users that sign in with
   // certificates.
   if (password !== '' || hashedPassword === '') return passwords.hash(password);

@@ -1,18 +1,18 @@
 import { parseAddress } from '../../address.js';
-import { within } from '../../deadline.js';
-import { ClusterError, type ClusterErrorCode, codeOfText, messageOf, statusOf } from '../../errors.js';
+import { withTimeout } from '../../deadline.js';
+import { ClusterError, type ClusterErrorCode, errorCodeFromMessage, messageOf, toGrpcStatus } from '../../errors.js';
 import { addedMemberId } from '../../members/members.js';
 import { checkMayAddVoter, checkMayPromote, checkMayRemoveVoter, majorityOf } from '../../members/reconfiguration.js';
-import { idText, type MemberId } from '../../numbers.js';
+import { formatHexId, type MemberId } from '../../numbers.js';
 import type { Member, MemberChange } from '../../operations/action.js';
-import { fromId, toMemberId } from '../../wire/fields.js';
+import { bigIntToLong, toMemberId } from '../../wire/fields.js';
 import type { clusterMethods } from '../../wire/services.js';
 import type { CallContext, Handlers } from '../context.js';
 import type { ApiState } from '../state.js';
 import type { RequestRunner } from './request-runner.js';
 
 const memberMessage = ({ id, name, peerUrls, clientUrls, isLearner }: Member) => ({
-  ID: fromId(id),
+  ID: bigIntToLong(id),
   name,
   peerURLs: [...peerUrls],
   clientURLs: [...clientUrls],
@@ -76,7 +76,7 @@ export function clusterHandlers(runner: RequestRunner): Handlers<typeof clusterM
       const id = toMemberId(ID);
       // As in etcd, the member is checked before the URLs.
       if (members.member(id) === undefined)
-        throw new ClusterError('member-not-found', `member ${idText(id)} does not exist`);
+        throw new ClusterError('member-not-found', `member ${formatHexId(id)} does not exist`);
       return answer(await change({ kind: 'member-update', id, peerUrls: peerUrlsOf(peerURLs) }, context));
     },
 
@@ -109,8 +109,8 @@ const insideTexts: Readonly<Partial<Record<ClusterErrorCode, string>>> = {
 /** Must come from a limited set of texts, because it becomes a metric label. */
 function promotionReason(error: unknown): string {
   if (!(error instanceof ClusterError)) return 'internal error';
-  const { text } = statusOf(error);
-  return insideTexts[error.code] ?? (codeOfText(text) === undefined ? error.code : text);
+  const { text } = toGrpcStatus(error);
+  return insideTexts[error.code] ?? (errorCodeFromMessage(text) === undefined ? error.code : text);
 }
 
 /** Parses and sorts peer URLs, as etcd stores them. @throws ClusterError member-urls-refused */
@@ -136,9 +136,9 @@ export async function transferLeadershipFrom(
 ): Promise<void> {
   const { consensus } = state;
   if (consensus.status().leader !== leaving) return;
-  const successor = successorOf(state, leaving);
+  const successor = pickTransferee(state, leaving);
   if (successor === undefined) return;
-  await within(patienceMs, signal, (late) => consensus.moveLeader(successor, late)).catch(() => {});
+  await withTimeout(patienceMs, signal, (late) => consensus.moveLeader(successor, late)).catch(() => {});
 }
 
 // etcd's checks on membership changes that depend on this member's connections: a majority must have been connected for
@@ -174,7 +174,7 @@ function checkQuorumAfterRemoving(state: HealthState, id: MemberId): void {
 }
 
 /** The best successor of `leader`: the voter with the longest connection. */
-export function successorOf(state: HealthState, leader: MemberId): MemberId | undefined {
+export function pickTransferee(state: HealthState, leader: MemberId): MemberId | undefined {
   const others = votersOf(state).filter(({ id }) => id !== leader && connectedMs(state, id) > 0);
   return others.sort((a, b) => connectedMs(state, b.id) - connectedMs(state, a.id))[0]?.id;
 }

@@ -1,18 +1,18 @@
-import { ClusterError, statusOf } from '../../errors.js';
+import { ClusterError, toGrpcStatus } from '../../errors.js';
 import { type LeaseId, leaseId, type Revision, revision } from '../../numbers.js';
-import { deletion, keysWithPrefix, put } from '../../operations/kv.js';
-import { fromId, toCount, toId } from '../../wire/fields.js';
+import { deleteOperation, keysWithPrefix, putOperation } from '../../operations/kv.js';
+import { bigIntToLong, int64ToBigInt, int64ToNumber } from '../../wire/fields.js';
 import type { v3electionpb } from '../../wire/generated/messages.js';
 import type { RequestOf, ResponseOf } from '../../wire/method.js';
 import { keyValueMessage } from '../../wire/responses.js';
 import type { electionMethods, lockMethods } from '../../wire/services.js';
 import type { CallContext, Handler, Handlers, StreamHandler } from '../context.js';
-import { type Entry, leaseFor, Queue, type QueuedKey, watchKeys } from './key-queue.js';
+import { ensureLease, KeyQueue, type KeyQueueEntry, type QueuedKey, watchKeys } from './key-queue.js';
 import type { RequestRunner } from './request-runner.js';
 import { checkKey } from './validation.js';
 
-const notLeader = () => unknown('election: not leader');
-const noLeader = () => unknown('election: no leader');
+const notLeader = () => unknownStatusError('election: not leader');
+const noLeader = () => unknownStatusError('election: no leader');
 
 interface Candidate extends QueuedKey {
   readonly name: Uint8Array;
@@ -20,13 +20,13 @@ interface Candidate extends QueuedKey {
 }
 
 function candidateOf(leader: v3electionpb.LeaderKey.$Properties | null | undefined): Candidate {
-  if (!leader) throw unknown('"leader" field must be provided');
+  if (!leader) throw unknownStatusError('"leader" field must be provided');
   const { name, key, rev, lease } = leader;
   return {
     name: name ?? new Uint8Array(0),
     key: key ?? new Uint8Array(0),
-    revision: revision(toCount(rev)),
-    lease: leaseId(toId(lease)),
+    revision: revision(int64ToNumber(rev)),
+    lease: leaseId(int64ToBigInt(lease)),
   };
 }
 
@@ -34,12 +34,12 @@ function candidateOf(leader: v3electionpb.LeaderKey.$Properties | null | undefin
 export function electionHandlers(
   runner: RequestRunner,
 ): Handlers<typeof electionMethods, 'campaign' | 'proclaim' | 'leader' | 'resign'> {
-  const queueOf = (name: Uint8Array, context: CallContext): Queue => new Queue(runner, name, context);
+  const queueOf = (name: Uint8Array, context: CallContext): KeyQueue => new KeyQueue(runner, name, context);
 
-  const win = async (queue: Queue, queued: Entry, lease: LeaseId, value: Uint8Array): Promise<void> => {
+  const win = async (queue: KeyQueue, queued: KeyQueueEntry, lease: LeaseId, value: Uint8Array): Promise<void> => {
     try {
       if (queued.value !== undefined && Buffer.compare(queued.value, value) !== 0) {
-        const header = await queue.change(queued, { ...put(queued.key, value), lease });
+        const header = await queue.change(queued, { ...putOperation(queued.key, value), lease });
         if (header === undefined) throw notLeader();
       }
       if (!queued.isFirst) await queue.untilFirst(queued, notLeader);
@@ -51,18 +51,21 @@ export function electionHandlers(
 
   return {
     campaign: throughClient(async ({ name, lease, value }, context) => {
-      const session = await leaseFor(runner, leaseId(toId(lease)), context);
+      const session = await ensureLease(runner, leaseId(int64ToBigInt(lease)), context);
       const queue = queueOf(name, context);
       const queued = await queue.enter(session, value);
       await win(queue, queued, session, value);
       // As in etcd, the header is from the start of the candidacy, not from the victory.
-      return { header: queued.header, leader: { name, key: queued.key, rev: queued.revision, lease: fromId(session) } };
+      return {
+        header: queued.header,
+        leader: { name, key: queued.key, rev: queued.revision, lease: bigIntToLong(session) },
+      };
     }),
 
     proclaim: throughClient(async ({ leader, value }, context) => {
       const queued = candidateOf(leader);
-      const lease = await leaseFor(runner, queued.lease, context);
-      const header = await queueOf(queued.name, context).change(queued, { ...put(queued.key, value), lease });
+      const lease = await ensureLease(runner, queued.lease, context);
+      const header = await queueOf(queued.name, context).change(queued, { ...putOperation(queued.key, value), lease });
       if (header === undefined) throw notLeader();
       return { header };
     }),
@@ -76,7 +79,7 @@ export function electionHandlers(
     /** Succeeds when the caller does not lead. */
     resign: throughClient(async ({ leader }, context) => {
       const queued = candidateOf(leader);
-      const header = await queueOf(queued.name, context).change(queued, deletion(queued.key));
+      const header = await queueOf(queued.name, context).change(queued, deleteOperation(queued.key));
       return { header: header ?? runner.header() };
     }),
   };
@@ -87,11 +90,11 @@ type Observe = (typeof electionMethods)['observe'];
 /** Implements v3electionpb.Election/Observe: sends the leader, what it proclaims, and each next leader. */
 export function observeHandler(runner: RequestRunner): StreamHandler<RequestOf<Observe>, ResponseOf<Observe>> {
   return async function* observe({ name }, context) {
-    const queue = new Queue(runner, name, context);
+    const queue = new KeyQueue(runner, name, context);
     try {
       while (!context.signal.aborted) {
         const { kv, header } = await queue.foremost();
-        const at = revision(toCount(header.revision));
+        const at = revision(int64ToNumber(header.revision));
         if (kv === undefined) await firstPut(runner, name, context, revision(at + 1));
         else {
           yield { header, kv: keyValueMessage(kv) };
@@ -132,15 +135,15 @@ async function* proclaimed(
   }
 }
 
-const lost = () => unknown('mutex: session is expired');
+const lost = () => unknownStatusError('mutex: session is expired');
 const noValue = new Uint8Array(0);
 
 /** Implements v3lockpb.Lock. */
 export function lockHandlers(runner: RequestRunner): Handlers<typeof lockMethods> {
   return {
     lock: throughClient(async ({ name, lease }, context) => {
-      const session = await leaseFor(runner, leaseId(toId(lease)), context);
-      const queue = new Queue(runner, name, context);
+      const session = await ensureLease(runner, leaseId(int64ToBigInt(lease)), context);
+      const queue = new KeyQueue(runner, name, context);
       const queued = await queue.enter(session, noValue);
       const { key } = queued;
       if (queued.isFirst) return { header: queued.header, key };
@@ -155,7 +158,7 @@ export function lockHandlers(runner: RequestRunner): Handlers<typeof lockMethods
     /** As in etcd, deletes any key that is given. */
     unlock: throughClient(async ({ key }, context) => {
       checkKey({ key });
-      const { header } = await runner.propose(deletion(key), 'delete-range', context);
+      const { header } = await runner.propose(deleteOperation(key), 'delete-range', context);
       return { header };
     }),
   };
@@ -165,10 +168,10 @@ export function lockHandlers(runner: RequestRunner): Handlers<typeof lockMethods
 // that inner client are returned with their text and the code Unknown.
 
 /** An error with the text of one of the recipes. */
-export const unknown = (text: string): ClusterError => new ClusterError('remote', text);
+export const unknownStatusError = (text: string): ClusterError => new ClusterError('remote', text);
 
 const toUnknown = (error: unknown): unknown =>
-  error instanceof ClusterError && error.code !== 'remote' ? unknown(statusOf(error).text) : error;
+  error instanceof ClusterError && error.code !== 'remote' ? unknownStatusError(toGrpcStatus(error).text) : error;
 
 const throughClient =
   <Request, Response>(handler: Handler<Request, Response>): Handler<Request, Response> =>

@@ -3,22 +3,22 @@ import { type LeaseId, noLease, type Revision, revision } from '../../numbers.js
 import type { Caller } from '../../operations/action.js';
 import {
   type Compare,
-  deletion,
+  deleteOperation,
   type KeyRange,
   type KeyValue,
   keysWithPrefix,
   type Operation,
   type OperationResult,
-  put,
+  putOperation,
   type Range,
-  range,
+  rangeOperation,
   type Txn,
 } from '../../operations/kv.js';
 import type { Event } from '../../watch/index.js';
-import { toCount } from '../../wire/fields.js';
+import { int64ToNumber } from '../../wire/fields.js';
 import type { Header } from '../../wire/responses.js';
 import type { CallContext } from '../context.js';
-import { drawLeaseId } from './lease.js';
+import { randomLeaseId } from './lease.js';
 import type { RequestRunner } from './request-runner.js';
 import { checkTxn } from './validation.js';
 
@@ -28,7 +28,7 @@ export interface QueuedKey {
   readonly revision: Revision;
 }
 
-export interface Entry extends QueuedKey {
+export interface KeyQueueEntry extends QueuedKey {
   readonly header: Header;
   readonly isFirst: boolean;
   /** The current value, if the lease already had a key in the queue. */
@@ -48,7 +48,7 @@ const nameBytesMax = 256 * 1024;
  *
  * All operations run with the caller's permissions, which must include reading and writing these keys.
  */
-export class Queue {
+export class KeyQueue {
   readonly #runner: RequestRunner;
   readonly #context: CallContext;
   readonly #keys: KeyRange;
@@ -63,16 +63,16 @@ export class Queue {
   }
 
   /** Adds a key for the lease, or finds the existing one. @throws ClusterError lease-not-found */
-  async enter(lease: LeaseId, value: Uint8Array): Promise<Entry> {
+  async enter(lease: LeaseId, value: Uint8Array): Promise<KeyQueueEntry> {
     const key = Buffer.concat([this.#keys.key, Buffer.from(lease.toString(16))]);
-    const [own, first] = [range({ key }), this.#first()];
+    const [own, first] = [rangeOperation({ key }), this.#first()];
     const { result, header } = await this.#propose({
       compare: [created(key, revision(0))],
-      success: [{ ...put(key, value), lease }, first],
+      success: [{ ...putOperation(key, value), lease }, first],
       failure: [own, first],
     });
     const [mine, foremost] = result.results.map((each) => keyValueIn(each));
-    const at = result.succeeded ? revision(toCount(header.revision)) : (mine?.createRevision ?? revision(0));
+    const at = result.succeeded ? revision(int64ToNumber(header.revision)) : (mine?.createRevision ?? revision(0));
     const isFirst = foremost === undefined || foremost.createRevision === at;
     return { key, revision: at, header, isFirst, value: result.succeeded ? undefined : mine?.value };
   }
@@ -85,13 +85,13 @@ export class Queue {
   async untilFirst(queued: QueuedKey, lost: () => ClusterError): Promise<Header> {
     for (;;) {
       const { own, before, header } = await this.#runner.readLinearized(this.#context, (caller) => ({
-        own: this.#find(caller, range({ key: queued.key })),
+        own: this.#find(caller, rangeOperation({ key: queued.key })),
         before: this.#find(caller, this.#lastBefore(queued)),
         header: this.#runner.header(),
       }));
       if (own?.createRevision !== queued.revision) throw lost();
       if (before === undefined) return header;
-      await this.#deletion([before.key, queued.key], revision(toCount(header.revision) + 1));
+      await this.#deletion([before.key, queued.key], revision(int64ToNumber(header.revision) + 1));
     }
   }
 
@@ -115,7 +115,7 @@ export class Queue {
    * deleted when its lease expires.
    */
   async giveUp(queued: QueuedKey): Promise<void> {
-    await this.change(queued, deletion(queued.key)).catch(() => undefined);
+    await this.change(queued, deleteOperation(queued.key)).catch(() => undefined);
   }
 
   async #propose(parts: Omit<Txn, 'kind'>) {
@@ -131,12 +131,19 @@ export class Queue {
   }
 
   #first(): Range {
-    return range({ ...this.#keys, limit: 1, order: 'ascend', target: 'create' });
+    return rangeOperation({ ...this.#keys, limit: 1, order: 'ascend', target: 'create' });
   }
 
   #lastBefore(queued: QueuedKey): Range {
     const maxCreateRevision = revision(queued.revision - 1);
-    return range({ ...this.#keys, limit: 1, order: 'descend', target: 'create', maxCreateRevision, keysOnly: true });
+    return rangeOperation({
+      ...this.#keys,
+      limit: 1,
+      order: 'descend',
+      target: 'create',
+      maxCreateRevision,
+      keysOnly: true,
+    });
   }
 
   async #deletion(keys: readonly Uint8Array[], from: Revision): Promise<void> {
@@ -158,14 +165,14 @@ const keyValueIn = (result: OperationResult): KeyValue | undefined =>
   result.kind === 'range' ? result.kvs[0] : undefined;
 
 /** Returns the given lease, or grants one of 60 s for clients without one, as etcd's sessions do. */
-export async function leaseFor(runner: RequestRunner, lease: LeaseId, context: CallContext): Promise<LeaseId> {
+export async function ensureLease(runner: RequestRunner, lease: LeaseId, context: CallContext): Promise<LeaseId> {
   if (lease !== noLease) return lease;
-  const id = drawLeaseId();
+  const id = randomLeaseId();
   await runner.change({ kind: 'lease-grant', id, seconds: 60 }, context);
   return id;
 }
 
-export interface Watched {
+export interface WatchKeysOptions {
   readonly ranges: readonly KeyRange[];
   readonly from: Revision;
   /** Deletions are always included. */
@@ -178,7 +185,7 @@ export interface Watched {
 export async function* watchKeys(
   runner: RequestRunner,
   context: CallContext,
-  { ranges, from, puts }: Watched,
+  { ranges, from, puts }: WatchKeysOptions,
 ): AsyncGenerator<{ readonly events: readonly Event[]; readonly revision: Revision }> {
   const { watches, permissions, authenticator } = runner.state;
   const stream = watches.open();

@@ -1,12 +1,12 @@
 import { revision } from '../../numbers.js';
 import type { Caller } from '../../operations/action.js';
 import type { Operation, Txn } from '../../operations/kv.js';
-import { toCount } from '../../wire/fields.js';
-import { deleteRangeOf, putOf, txnOf } from '../../wire/requests.js';
+import { int64ToNumber } from '../../wire/fields.js';
+import { deleteRangeFromProto, putFromProto, txnFromProto } from '../../wire/requests.js';
 import { deleteRangeResponse, putResponse, txnResponse } from '../../wire/responses.js';
 import type { kvMethods } from '../../wire/services.js';
 import type { CallContext, Handlers } from '../context.js';
-import { holdTxn, rangeHandler } from './range.js';
+import { rangeHandler, trackUnreadTxn } from './range.js';
 import type { RequestRunner } from './request-runner.js';
 import { checkKey, checkPut, checkTxn } from './validation.js';
 
@@ -40,21 +40,21 @@ export function kvHandlers(
     range: rangeHandler(runner),
 
     async put(request, context) {
-      const put = putOf(request);
+      const put = putFromProto(request);
       checkPut(put);
       const { result, header } = await runner.propose(put, 'put', context);
       return putResponse(result, header);
     },
 
     async deleteRange(request, context) {
-      const operation = deleteRangeOf(request);
+      const operation = deleteRangeFromProto(request);
       checkKey(operation);
       const { result, header } = await runner.propose(operation, 'delete-range', context);
       return deleteRangeResponse(result, header);
     },
 
     async txn(request, context) {
-      const txn = txnOf(request);
+      const txn = txnFromProto(request);
       checkTxn(txn, txnOpsMax);
       if (!onlyReads(txn)) {
         const { result, header } = await runner.propose(txn, 'txn', context);
@@ -64,13 +64,13 @@ export function kvHandlers(
         alarms.checkRead();
         permissions.checkTxn(caller, txn);
         const result = kv.apply(txn);
-        holdTxn(result, context);
+        trackUnreadTxn(result, context);
         return txnResponse(result, runner.header());
       });
     },
 
     async compact(request, context) {
-      const at = revision(toCount(request.revision));
+      const at = revision(int64ToNumber(request.revision));
       const answer = await runner.change({ kind: 'compact', revision: at }, context);
       if (request.physical) await state.compactionDone(context.signal);
       return answer;

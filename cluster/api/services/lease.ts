@@ -1,7 +1,7 @@
 import { randomFillSync } from 'node:crypto';
-import { checkLeaseSeconds } from '../../lease/index.js';
+import { checkLeaseTtl } from '../../lease/index.js';
 import { type LeaseId, leaseId, noLease } from '../../numbers.js';
-import { fromId, toCount, toId, type Wide } from '../../wire/fields.js';
+import { bigIntToLong, int64ToBigInt, int64ToNumber, type ProtoInt64 } from '../../wire/fields.js';
 import type { RequestOf, ResponseOf } from '../../wire/method.js';
 import type { leaseMethods } from '../../wire/services.js';
 import type { BidirectionalHandler, CallContext, Handlers } from '../context.js';
@@ -16,11 +16,11 @@ export function leaseHandlers(
     /** A TTL below the minimum is raised instead of refused. */
     async leaseGrant({ ID, TTL }, context) {
       await runner.checkAuthenticated(context);
-      const id = idOf(ID) === noLease ? drawLeaseId() : idOf(ID);
-      const seconds = Math.max(leaseSecondsMin, toCount(TTL));
-      checkLeaseSeconds(seconds);
+      const id = idOf(ID) === noLease ? randomLeaseId() : idOf(ID);
+      const seconds = Math.max(leaseSecondsMin, int64ToNumber(TTL));
+      checkLeaseTtl(seconds);
       const { header } = await runner.change({ kind: 'lease-grant', id, seconds }, context);
-      return { header, ID: fromId(id), TTL: seconds };
+      return { header, ID: bigIntToLong(id), TTL: seconds };
     },
 
     leaseRevoke: ({ ID }, context) => runner.change({ kind: 'lease-revoke', id: idOf(ID) }, context),
@@ -35,8 +35,8 @@ export function leaseHandlers(
       });
       const seconds = known.lease && (await leaseKeeper.remaining(id));
       const header = runner.header();
-      if (known.lease === undefined || seconds === undefined) return { header, ID: fromId(id), TTL: -1 };
-      return { header, ID: fromId(id), TTL: seconds, grantedTTL: known.lease.seconds, keys: [...known.keys] };
+      if (known.lease === undefined || seconds === undefined) return { header, ID: bigIntToLong(id), TTL: -1 };
+      return { header, ID: bigIntToLong(id), TTL: seconds, grantedTTL: known.lease.seconds, keys: [...known.keys] };
     },
 
     /**
@@ -50,17 +50,17 @@ export function leaseHandlers(
           caller,
           all.map(({ id }) => id),
         );
-        return { header: runner.header(), leases: all.map(({ id }) => ({ ID: fromId(id) })) };
+        return { header: runner.header(), leases: all.map(({ id }) => ({ ID: bigIntToLong(id) })) };
       }),
   };
 }
 
-const idOf = (field: Wide | null | undefined): LeaseId => leaseId(toId(field));
+const idOf = (field: ProtoInt64 | null | undefined): LeaseId => leaseId(int64ToBigInt(field));
 
 const drawn = Buffer.alloc(8);
 
 /** Positive, like etcd's. A collision, once in 2^63, is refused like an id chosen by a client. */
-export function drawLeaseId(): LeaseId {
+export function randomLeaseId(): LeaseId {
   randomFillSync(drawn);
   return leaseId(BigInt.asUintN(63, drawn.readBigUInt64BE()) || 1n);
 }
@@ -79,12 +79,12 @@ export function keepAliveHandler(
     // Created before the renewal, so that no client is told that a lease was alive at a revision at which it was
     // already revoked.
     const header = runner.header();
-    const id = leaseId(toId(ID));
+    const id = leaseId(int64ToBigInt(ID));
     const seconds = await runner.elsewhere(context, (caller) => leaseKeeper.renew(id, caller));
-    return { header, ID: fromId(id), TTL: seconds ?? 0 };
+    return { header, ID: bigIntToLong(id), TTL: seconds ?? 0 };
   };
   return async (requests, context, replies) => {
-    const answers = inOrder(requests, openMax, (request) => keepAlive(request, context));
+    const answers = mapConcurrentInOrder(requests, openMax, (request) => keepAlive(request, context));
     for await (const answer of answers) await replies.send(answer);
   };
 }
@@ -97,7 +97,7 @@ type Event<Question> =
  * Answers questions in order, up to `openMax` at a time: a slow one delays the following answers, but not their
  * processing. Ends after the last question; throws the first error.
  */
-export async function* inOrder<Question, Answer>(
+export async function* mapConcurrentInOrder<Question, Answer>(
   questions: AsyncIterable<Question>,
   openMax: number,
   answer: (question: Question) => Promise<Answer>,

@@ -1,24 +1,24 @@
 import { alarmNumber, alarmOfNumber } from '../../alarms/alarms.js';
-import { ClusterError, statusOf } from '../../errors.js';
+import { ClusterError, toGrpcStatus } from '../../errors.js';
 import { storageVersion } from '../../maintenance/index.js';
-import { idText, type MemberId, noMember, revision } from '../../numbers.js';
+import { formatHexId, type MemberId, noMember, revision } from '../../numbers.js';
 import type { Alarm } from '../../operations/action.js';
-import { fromId, toCount, toMemberId } from '../../wire/fields.js';
+import { bigIntToLong, int64ToNumber, toMemberId } from '../../wire/fields.js';
 import { etcdserverpb } from '../../wire/generated/messages.js';
 import type { RequestOf, ResponseOf } from '../../wire/method.js';
 import type { maintenanceMethods } from '../../wire/services.js';
 import type { CallContext, Handlers, StreamHandler } from '../context.js';
 import type { ApiState } from '../state.js';
-import { clusterVersion, downgradeTarget, etcdVersion } from '../version.js';
+import { clusterVersion, etcdVersion, parseDowngradeTarget } from '../version.js';
 import type { RequestRunner } from './request-runner.js';
 
 type Served = 'status' | 'alarm' | 'defragment' | 'moveLeader' | 'downgrade';
 
 const { AlarmAction } = etcdserverpb.AlarmRequest;
 const { DowngradeAction } = etcdserverpb.DowngradeRequest;
-const noLeader = statusOf(new ClusterError('no-leader', 'no leader')).text;
+const noLeader = toGrpcStatus(new ClusterError('no-leader', 'no leader')).text;
 
-const alarmMessage = ({ member, alarm }: Alarm) => ({ memberID: fromId(member), alarm: alarmNumber(alarm) });
+const alarmMessage = ({ member, alarm }: Alarm) => ({ memberID: bigIntToLong(member), alarm: alarmNumber(alarm) });
 
 /** Formats an alarm like Go, including the trailing space. */
 const alarmText = ({ member, alarm }: Alarm): string =>
@@ -46,7 +46,7 @@ export function maintenanceHandlers(runner: RequestRunner): Handlers<typeof main
 
   /** @throws ClusterError wrong-downgrade-version, invalid-downgrade-target, downgrade-in-process */
   async function checkDowngrade(version: string): Promise<string> {
-    const target = downgradeTarget(version);
+    const target = parseDowngradeTarget(version);
     await consensus.linearize();
     if (downgrade.target === undefined) return target;
     throw new ClusterError('downgrade-in-process', `the cluster is already being downgraded to ${downgrade.target}`);
@@ -66,7 +66,7 @@ export function maintenanceHandlers(runner: RequestRunner): Handlers<typeof main
         dbSize: storage.size(),
         dbSizeInUse: storage.sizeInUse(),
         dbSizeQuota: storage.quota ?? -1,
-        leader: fromId(leader),
+        leader: bigIntToLong(leader),
         raftTerm: term,
         raftIndex: commitIndex,
         raftAppliedIndex: appliedIndex,
@@ -105,7 +105,9 @@ export function maintenanceHandlers(runner: RequestRunner): Handlers<typeof main
       if (leader !== id) throw new ClusterError('not-leader', 'only the leader can transfer leadership');
       const to = toMemberId(targetID);
       if (members.member(to)?.isLearner !== false) {
-        throw new ClusterError('bad-leader-transferee', `member ${idText(to)} is not a voter`, { to: idText(to) });
+        throw new ClusterError('bad-leader-transferee', `member ${formatHexId(to)} is not a voter`, {
+          to: formatHexId(to),
+        });
       }
       await consensus.moveLeader(to, context.signal);
       return {};
@@ -138,7 +140,7 @@ export function checksumHandlers(runner: RequestRunner): Handlers<Methods, 'hash
     /** As in etcd, the compact revision is -1 when nothing was ever compacted. */
     async hashKV(request, context) {
       await runner.checkAdmin(context);
-      const { hash, ...keys } = await maintenance.hashKeys(revision(toCount(request.revision)), context.signal);
+      const { hash, ...keys } = await maintenance.hashKeys(revision(int64ToNumber(request.revision)), context.signal);
       const { latest, compacted = -1 } = keys;
       return { header: runner.header(latest), hash, compactRevision: compacted, hashRevision: keys.revision };
     },

@@ -3,11 +3,11 @@ import type { Revision } from '../../numbers.js';
 import type { Range, RangeResult } from '../../operations/kv.js';
 import { keyRangeOf } from '../../wire/fields.js';
 import type { RequestOf, ResponseOf } from '../../wire/method.js';
-import { rangeOf } from '../../wire/requests.js';
+import { rangeFromProto } from '../../wire/requests.js';
 import { type Header, keyValueMessage } from '../../wire/responses.js';
 import type { kvMethods } from '../../wire/services.js';
 import type { CallContext, StreamHandler } from '../context.js';
-import { afterKey, revisionOf, sizeOf } from './range.js';
+import { keyValuesBytes, nextKeyAfter, revisionOf } from './range.js';
 import type { RequestRunner } from './request-runner.js';
 import { checkKey } from './validation.js';
 
@@ -25,7 +25,7 @@ const keysMax = 1000;
 export function rangeStreamHandler(runner: RequestRunner, chunkBytes: number): StreamHandler<Request, Response> {
   return async function* rangeStream(request, context) {
     checkKey(keyRangeOf(request));
-    const asked = rangeOf(request);
+    const asked = rangeFromProto(request);
     checkStreamable(asked);
     const wanted: Range = { ...asked, target: 'key' };
     if (!wanted.serializable) await runner.state.consensus.linearize();
@@ -47,7 +47,7 @@ function read(
     alarms.checkRead();
     permissions.checkRead(caller, range);
     const result = kv.range(range);
-    context.unread.hold(sizeOf(result.kvs), 'stream');
+    context.unread.hold(keyValuesBytes(result.kvs), 'stream');
     return { ...result, header: runner.header() };
   });
 }
@@ -74,7 +74,7 @@ async function* chunks(
     const last = kvs.at(-1);
     const isLast = !more || last === undefined || sent + kvs.length >= total;
     const closing = isLast ? { header: first, more, count: sent + count } : {};
-    const bytes = sizeOf(kvs);
+    const bytes = keyValuesBytes(kvs);
     try {
       yield { rangeResponse: { kvs: kvs.map(keyValueMessage), ...closing } };
     } finally {
@@ -82,7 +82,7 @@ async function* chunks(
     }
     if (isLast) return;
     sent += kvs.length;
-    key = afterKey(last.key);
+    key = nextKeyAfter(last.key);
     limit = nextLimit(limit, bytes, chunkBytes);
   }
 }

@@ -1,15 +1,15 @@
 import { hasCode } from '../../errors.js';
 import { type Revision, revision } from '../../numbers.js';
 import type { KeyValue, Range, RangeResult, TxnResult } from '../../operations/kv.js';
-import { isPlain } from '../../store/index.js';
+import { isUnfilteredKeyOrder } from '../../store/index.js';
 import { keyRangeOf } from '../../wire/fields.js';
 import { etcdserverpb } from '../../wire/generated/messages.js';
-import { Pieces, type RequestOf, type ResponseOf } from '../../wire/method.js';
-import { rangeOf } from '../../wire/requests.js';
+import { EncodedChunks, type RequestOf, type ResponseOf } from '../../wire/method.js';
+import { rangeFromProto } from '../../wire/requests.js';
 import { type Header, keyValueMessage, rangeResponse } from '../../wire/responses.js';
 import type { kvMethods } from '../../wire/services.js';
 import type { CallContext, Handler } from '../context.js';
-import { countedBytesMin } from '../flow/unread-responses.js';
+import { minTrackedResponseBytes } from '../flow/unread-responses.js';
 import type { RequestRunner } from './request-runner.js';
 import { checkKey } from './validation.js';
 
@@ -28,24 +28,24 @@ const growthMax = 8;
 const keyBytes = 20;
 
 const zero = Buffer.of(0);
-export const afterKey = (key: Uint8Array): Uint8Array => Buffer.concat([key, zero]);
+export const nextKeyAfter = (key: Uint8Array): Uint8Array => Buffer.concat([key, zero]);
 
 /** Approximate encoded size of keys and values. */
-export const sizeOf = (kvs: readonly KeyValue[]): number =>
+export const keyValuesBytes = (kvs: readonly KeyValue[]): number =>
   kvs.reduce((sum, { key, value }) => sum + key.length + value.length + keyBytes, 0);
 
 /**
  * Counts the result as unread. Must be called in the same turn as the read, otherwise too many reads could run at once.
  */
-export function hold({ kvs }: RangeResult, context: CallContext): void {
-  const bytes = sizeOf(kvs);
-  if (bytes >= countedBytesMin) context.hold(bytes);
+export function trackUnreadRange({ kvs }: RangeResult, context: CallContext): void {
+  const bytes = keyValuesBytes(kvs);
+  if (bytes >= minTrackedResponseBytes) context.hold(bytes);
 }
 
-export function holdTxn({ results }: TxnResult, context: CallContext): void {
+export function trackUnreadTxn({ results }: TxnResult, context: CallContext): void {
   for (const result of results) {
-    if (result.kind === 'range') hold(result, context);
-    else if (result.kind === 'txn') holdTxn(result, context);
+    if (result.kind === 'range') trackUnreadRange(result, context);
+    else if (result.kind === 'txn') trackUnreadTxn(result, context);
   }
 }
 
@@ -56,7 +56,7 @@ export function holdTxn({ results }: TxnResult, context: CallContext): void {
 export function rangeHandler(runner: RequestRunner): Handler<Request, Response> {
   return async (request, context) => {
     checkKey(keyRangeOf(request));
-    const range = rangeOf(request);
+    const range = rangeFromProto(request);
     if (!range.serializable) await runner.state.consensus.linearize();
     if (!isPaged(range)) return whole(runner, range, context);
     try {
@@ -69,7 +69,8 @@ export function rangeHandler(runner: RequestRunner): Handler<Request, Response> 
   };
 }
 
-const isPaged = (range: Range): boolean => (range.end?.length ?? 0) > 0 && !range.countOnly && isPlain(range);
+const isPaged = (range: Range): boolean =>
+  (range.end?.length ?? 0) > 0 && !range.countOnly && isUnfilteredKeyOrder(range);
 
 interface Page {
   readonly result: RangeResult;
@@ -89,7 +90,7 @@ function read(runner: RequestRunner, range: Range, context: CallContext, hasBegu
       permissions.checkRead(caller, range);
       const began = performance.now();
       const result = timed(runner, range, began);
-      hold(result, context);
+      trackUnreadRange(result, context);
       const part = result.more || hasBegun ? encodedKeys(result) : undefined;
       return { result, header: runner.header(), part, tookMs: performance.now() - began };
     },
@@ -118,7 +119,7 @@ async function whole(runner: RequestRunner, range: Range, context: CallContext):
   return rangeResponse(result, header) as Response;
 }
 
-async function paged(runner: RequestRunner, wanted: Range, context: CallContext): Promise<Response | Pieces> {
+async function paged(runner: RequestRunner, wanted: Range, context: CallContext): Promise<Response | EncodedChunks> {
   const total = wanted.limit > 0 ? wanted.limit : Number.POSITIVE_INFINITY;
   const first = await read(runner, { ...wanted, limit: Math.min(keysFirst, total) }, context);
   const { result, header, part } = first;
@@ -132,7 +133,7 @@ async function paged(runner: RequestRunner, wanted: Range, context: CallContext)
   let { tookMs } = first;
   while (last.result.more && done < total) {
     limit = nextLimit(limit, last.tookMs);
-    const key = afterKey(last.result.kvs.at(-1)?.key ?? wanted.key);
+    const key = nextKeyAfter(last.result.kvs.at(-1)?.key ?? wanted.key);
     last = await read(runner, { ...wanted, key, revision: at, limit: Math.min(limit, total - done) }, context, true);
     if (last.part !== undefined) parts.push(last.part);
     done += last.result.kvs.length;
@@ -140,7 +141,7 @@ async function paged(runner: RequestRunner, wanted: Range, context: CallContext)
   }
   noteRead(runner, tookMs);
   const { more } = last.result;
-  return new Pieces([encoded({ header }), ...parts, encoded({ more, count: result.count })]);
+  return new EncodedChunks([encoded({ header }), ...parts, encoded({ more, count: result.count })]);
 }
 
 const encoded = (fields: etcdserverpb.RangeResponse.$Properties): Uint8Array =>

@@ -1,9 +1,9 @@
 import type Long from 'long';
-import { costOf, noSpace } from '../../alarms/alarms.js';
+import { noSpaceError, quotaCostBytes } from '../../alarms/alarms.js';
 import { ClusterError, hasCode } from '../../errors.js';
 import { noMember, type Revision } from '../../numbers.js';
 import type { Action, ActionResult, Caller } from '../../operations/action.js';
-import { fromId } from '../../wire/fields.js';
+import { bigIntToLong } from '../../wire/fields.js';
 import type { Header } from '../../wire/responses.js';
 import type { CallContext } from '../context.js';
 import { ReadScheduler } from '../flow/read-scheduler.js';
@@ -28,7 +28,7 @@ export class RequestRunner {
   constructor(state: ApiState) {
     this.state = state;
     const { clusterId, memberId } = state.consensus.status();
-    this.#ids = { clusterId: fromId(clusterId), memberId: fromId(memberId) };
+    this.#ids = { clusterId: bigIntToLong(clusterId), memberId: bigIntToLong(memberId) };
   }
 
   header(revision: Revision = this.state.kv.revision): Header {
@@ -111,7 +111,7 @@ export class RequestRunner {
   #hasRoom(action: Action): boolean {
     const { quota, size } = this.state.storage;
     if (quota === undefined) return true;
-    const cost = costOf(action);
+    const cost = quotaCostBytes(action);
     return cost === 0 || size() + cost < quota;
   }
 
@@ -125,7 +125,7 @@ export class RequestRunner {
     const { memberId: member } = consensus.status();
     const alarm = { member, alarm: 'no-space' } as const;
     await consensus.propose({ kind: 'alarm', change: 'raise', ...alarm }, undefined);
-    throw noSpace([alarm]);
+    throw noSpaceError([alarm]);
   }
 
   async #whileStale<Result>(

@@ -1,17 +1,17 @@
 import { type Logger, RateLimitedLog } from '../../logger.js';
-import { operationText } from '../../operations/describe.js';
+import { describeOperation } from '../../operations/describe.js';
 import type { etcdserverpb } from '../../wire/generated/messages.js';
-import { rangeOf, txnOf } from '../../wire/requests.js';
+import { rangeFromProto, txnFromProto } from '../../wire/requests.js';
 import { auditedFields } from '../audit.js';
 
-export interface SlowLimits {
+export interface SlowRequestThresholds {
   /** --warning-apply-duration: for reads, from the call to the answer. Writes are measured when they are applied. */
   readonly readMs: number;
   /** --warning-unary-request-duration: for calls with a single answer. */
   readonly requestMs: number;
 }
 
-export const etcdSlowLimits: SlowLimits = { readMs: 100, requestMs: 300 };
+export const defaultSlowThresholds: SlowRequestThresholds = { readMs: 100, requestMs: 300 };
 
 const rangePath = '/etcdserverpb.KV/Range';
 const txnPath = '/etcdserverpb.KV/Txn';
@@ -20,13 +20,13 @@ const txnPath = '/etcdserverpb.KV/Txn';
 const waiting: ReadonlySet<string> = new Set(['/v3lockpb.Lock/Lock', '/v3electionpb.Election/Campaign']);
 
 /** Logs slow calls with etcd's messages. The request is included without values and passwords. */
-export class SlowRequests {
+export class SlowRequestLog {
   readonly #log: RateLimitedLog;
-  readonly #limits: SlowLimits;
+  readonly #limits: SlowRequestThresholds;
   /** Faster calls need not be reported. */
   readonly leastMs: number;
 
-  constructor(logger: Logger, limits: SlowLimits) {
+  constructor(logger: Logger, limits: SlowRequestThresholds) {
     this.#log = new RateLimitedLog(logger, 1000);
     this.#limits = limits;
     this.leastMs = Math.min(limits.readMs, limits.requestMs);
@@ -62,7 +62,7 @@ export class SlowRequests {
 }
 
 function contentOf(path: string, request: object): string {
-  if (path === rangePath) return operationText(rangeOf(request as etcdserverpb.RangeRequest));
-  if (path === txnPath) return operationText(txnOf(request as etcdserverpb.TxnRequest));
+  if (path === rangePath) return describeOperation(rangeFromProto(request as etcdserverpb.RangeRequest));
+  if (path === txnPath) return describeOperation(txnFromProto(request as etcdserverpb.TxnRequest));
   return JSON.stringify(auditedFields(request));
 }

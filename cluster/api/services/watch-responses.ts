@@ -1,11 +1,11 @@
 import Long from 'long';
-import { ClusterError, grpc, hasCode, statusOf } from '../../errors.js';
+import { ClusterError, grpcCodes, hasCode, toGrpcStatus } from '../../errors.js';
 import { type Revision, revision } from '../../numbers.js';
-import { type KeyValue, range } from '../../operations/kv.js';
+import { type KeyValue, rangeOperation } from '../../operations/kv.js';
 import type { Event, WatchMessage } from '../../watch/index.js';
 import type { etcdserverpb } from '../../wire/generated/messages.js';
 import { encodeEvent, eventMessage, watchFrame } from '../../wire/responses.js';
-import type { Replies } from '../context.js';
+import type { ResponseWriter } from '../context.js';
 import type { RequestRunner } from './request-runner.js';
 
 type Message = etcdserverpb.WatchResponse.$Properties;
@@ -27,7 +27,7 @@ const idOf = (id: bigint): number | Long => {
 };
 
 /** Converts answers of watchers to etcd's messages. */
-export class WatchResponses {
+export class WatchResponseEncoder {
   readonly #runner: RequestRunner;
   readonly #bytesMax: number;
   /** Encoded events without previous values, which are the same for all watchers. */
@@ -45,7 +45,7 @@ export class WatchResponses {
   }
 
   /** Returns undefined when the next answer can follow at once, otherwise a promise that resolves when it can. */
-  tell(answer: WatchMessage, replies: Replies<Message>): Promise<unknown> | undefined {
+  tell(answer: WatchMessage, replies: ResponseWriter<Message>): Promise<unknown> | undefined {
     return answer.kind === 'events' ? this.#tellEvents(answer, replies) : replies.send(this.#message(answer));
   }
 
@@ -68,7 +68,7 @@ export class WatchResponses {
     }
   }
 
-  #tellEvents(answer: Events, replies: Replies<Message>): Promise<unknown> | undefined {
+  #tellEvents(answer: Events, replies: ResponseWriter<Message>): Promise<unknown> | undefined {
     const { watcher, events, revision: at } = answer;
     this.#runner.state.measures.events += events.length;
     if (!watcher.fragments && this.#last !== undefined && areAlike(answer, this.#last))
@@ -99,7 +99,7 @@ export class WatchResponses {
   /** The key before a revision; undefined when that revision is compacted. */
   #before(key: Uint8Array, at: Revision): KeyValue | undefined {
     try {
-      return this.#runner.state.kv.range(range({ key, revision: revision(at - 1) })).kvs[0];
+      return this.#runner.state.kv.range(rangeOperation({ key, revision: revision(at - 1) })).kvs[0];
     } catch (error) {
       if (hasCode(error, 'compacted')) return undefined;
       throw error;
@@ -132,7 +132,7 @@ function fragments(events: readonly Uint8Array[], bytesMax: number): Uint8Array[
   return parts;
 }
 
-async function sendAll(frames: readonly Buffer[], replies: Replies<Message>): Promise<void> {
+async function sendAll(frames: readonly Buffer[], replies: ResponseWriter<Message>): Promise<void> {
   for (const frame of frames) await replies.sendFrame(frame);
 }
 
@@ -140,20 +140,20 @@ async function sendAll(frames: readonly Buffer[], replies: Replies<Message>): Pr
 
 /** The names of gRPC's status codes in Go. */
 const names = new Map<number, string>([
-  [grpc.INVALID_ARGUMENT, 'InvalidArgument'],
-  [grpc.PERMISSION_DENIED, 'PermissionDenied'],
-  [grpc.UNAUTHENTICATED, 'Unauthenticated'],
+  [grpcCodes.INVALID_ARGUMENT, 'InvalidArgument'],
+  [grpcCodes.PERMISSION_DENIED, 'PermissionDenied'],
+  [grpcCodes.UNAUTHENTICATED, 'Unauthenticated'],
 ]);
 
-export const compactedText = statusOf(new ClusterError('compacted', '')).text;
+export const compactedErrorText = toGrpcStatus(new ClusterError('compacted', '')).text;
 
 const denied = new ClusterError('permission-denied', '');
 
 /** etcd reports errors as permission denied unless they concern authentication. */
-export function denialOf(error: ClusterError): string {
-  const { code, text } = statusOf(error);
+export function watchCancelReason(error: ClusterError): string {
+  const { code, text } = toGrpcStatus(error);
   const name = names.get(code);
   return name === undefined ? deniedText : `rpc error: code = ${name} desc = ${text}`;
 }
 
-const deniedText = `rpc error: code = PermissionDenied desc = ${statusOf(denied).text}`;
+const deniedText = `rpc error: code = PermissionDenied desc = ${toGrpcStatus(denied).text}`;

@@ -1,13 +1,13 @@
 import { ClusterError } from '../../errors.js';
 import { revision } from '../../numbers.js';
-import type { Watch, WatchRefusal, WatchStream } from '../../watch/index.js';
-import { keyRangeOf, toCount, toId } from '../../wire/fields.js';
+import type { WatchOptions, WatchRejectionReason, WatchStream } from '../../watch/index.js';
+import { int64ToBigInt, int64ToNumber, keyRangeOf } from '../../wire/fields.js';
 import { etcdserverpb } from '../../wire/generated/messages.js';
 import type { RequestOf, ResponseOf } from '../../wire/method.js';
 import type { watchMethods } from '../../wire/services.js';
 import type { BidirectionalHandler, CallContext } from '../context.js';
 import type { RequestRunner } from './request-runner.js';
-import { compactedText, denialOf, WatchResponses } from './watch-responses.js';
+import { compactedErrorText, WatchResponseEncoder, watchCancelReason } from './watch-responses.js';
 
 type Request = RequestOf<typeof watchMethods.watch>;
 type Response = ResponseOf<typeof watchMethods.watch>;
@@ -17,14 +17,14 @@ const { NOPUT, NODELETE } = etcdserverpb.WatchCreateRequest.FilterType;
 /** The smallest key, which an empty key in a request stands for. */
 const firstKey = Buffer.of(0);
 
-const refusals: Readonly<Record<WatchRefusal, string>> = {
+const refusals: Readonly<Record<WatchRejectionReason, string>> = {
   'duplicate-id': 'mvcc: duplicate watch ID provided on the WatchStream',
   'empty-range': 'mvcc: watcher range is empty',
 };
 
 /** Implements etcdserverpb.Watch. @param messageBytesMax maximum size of an answer to watchers that accept fragments */
 export function watchHandler(runner: RequestRunner, messageBytesMax: number): BidirectionalHandler<Request, Response> {
-  const answers = new WatchResponses(runner, messageBytesMax);
+  const answers = new WatchResponseEncoder(runner, messageBytesMax);
 
   return async (requests, context, replies) => {
     const { watches, watchProgressMs } = runner.state;
@@ -54,7 +54,7 @@ async function take(
     if (createRequest) {
       await create(runner, createRequest, context, stream);
       if (createRequest.progressNotify) progress.start();
-    } else if (cancelRequest) stream.cancel(toId(cancelRequest.watchId));
+    } else if (cancelRequest) stream.cancel(int64ToBigInt(cancelRequest.watchId));
     else if (progressRequest) stream.requestProgress();
     // Waits until the client has read its answers before reading more requests.
     await stream.room();
@@ -67,7 +67,7 @@ async function create(
   context: CallContext,
   stream: WatchStream,
 ): Promise<void> {
-  if (toCount(request.startRevision) < 0) return stream.refuse(compactedText);
+  if (int64ToNumber(request.startRevision) < 0) return stream.refuse(compactedErrorText);
   const { permissions, authenticator } = runner.state;
   const range = keyRangeOf({ key: request.key?.length ? request.key : firstKey, rangeEnd: request.rangeEnd });
   try {
@@ -78,14 +78,14 @@ async function create(
     });
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;
-    stream.refuse(denialOf(error));
+    stream.refuse(watchCancelReason(error));
   }
 }
 
-const watchOf = (request: Creation, range: Watch['range'], user: string | undefined): Watch => ({
+const watchOf = (request: Creation, range: WatchOptions['range'], user: string | undefined): WatchOptions => ({
   range,
-  from: revision(toCount(request.startRevision)),
-  id: toId(request.watchId),
+  from: revision(int64ToNumber(request.startRevision)),
+  id: int64ToBigInt(request.watchId),
   puts: !request.filters?.includes(NOPUT),
   deletions: !request.filters?.includes(NODELETE),
   previous: request.prevKv ?? false,

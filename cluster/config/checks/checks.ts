@@ -1,12 +1,12 @@
 import { isIP } from 'node:net';
 import { type Address, isUnspecified } from '../../address.js';
 import { initialCluster } from '../flags/flags.js';
-import { addFinding, orFinding, parseAutoCompaction, parseLogRotation } from '../flags/texts.js';
-import type { ReadFlags } from '../sources/values.js';
+import { addFinding, parseAutoCompaction, parseLogRotation, parseOrAddFinding } from '../flags/texts.js';
+import type { ParsedFlags } from '../sources/values.js';
 import { checkTls } from './tls.js';
 
 /** Checks how the flags fit together, which their own parsers cannot see. Adds findings and warnings. */
-export function checkFlags(read: ReadFlags): void {
+export function checkFlags(read: ParsedFlags): void {
   checkName(read);
   checkTimes(read);
   checkListening(read);
@@ -18,19 +18,19 @@ export function checkFlags(read: ReadFlags): void {
 }
 
 /** Only checks the flags that identify the member in its cluster. */
-export function checkDataFlags(read: ReadFlags): void {
+export function checkDataFlags(read: ParsedFlags): void {
   checkName(read);
   checkInitialCluster(read);
 }
 
-function checkName({ values, findings }: ReadFlags): void {
+function checkName({ values, findings }: ParsedFlags): void {
   if (/^[^\s,=/]+$/.test(values.name)) return;
   addFinding(findings, '--name', `--name "${values.name}" must be one word without "," "=" and "/"`);
 }
 
 const electionMsMax = 50_000;
 
-function checkTimes({ values, findings }: ReadFlags): void {
+function checkTimes({ values, findings }: ParsedFlags): void {
   const heartbeat = values['heartbeat-interval'];
   const election = values['election-timeout'];
   const flag = '--election-timeout';
@@ -54,7 +54,7 @@ const listenFlags = [
   'listen-metrics-urls',
 ] as const;
 
-function checkListening({ values, given, fromFile, findings }: ReadFlags): void {
+function checkListening({ values, given, fromFile, findings }: ParsedFlags): void {
   for (const flag of listenFlags) {
     for (const { host, text } of values[flag]) {
       if (isIP(host) !== 0 || host === 'localhost') continue;
@@ -77,7 +77,7 @@ function checkListening({ values, given, fromFile, findings }: ReadFlags): void 
 const recommendedBytes = 10 * 1024 ** 2;
 
 /** Only warns, as etcd does; many configurations for a single member on one machine use such addresses. */
-function checkUnwise({ values, warnings }: ReadFlags): void {
+function checkUnwise({ values, warnings }: ParsedFlags): void {
   const requestBytes = values['max-request-bytes'];
   if (requestBytes > recommendedBytes) {
     warnings.push(`--max-request-bytes ${requestBytes} exceeds the recommended ${recommendedBytes}`);
@@ -88,9 +88,9 @@ function checkUnwise({ values, warnings }: ReadFlags): void {
   }
 }
 
-function checkUpkeep({ values, findings }: ReadFlags): void {
+function checkUpkeep({ values, findings }: ParsedFlags): void {
   const { 'auto-compaction-mode': mode, 'auto-compaction-retention': retention, 'feature-gates': gates } = values;
-  orFinding(findings, '--auto-compaction-retention', () => parseAutoCompaction(mode, retention), undefined);
+  parseOrAddFinding(findings, '--auto-compaction-retention', () => parseAutoCompaction(mode, retention), undefined);
   if (gates.LeaseCheckpointPersist && !gates.LeaseCheckpoint) {
     const message = 'enabling feature gate LeaseCheckpointPersist requires enabling feature gate LeaseCheckpoint';
     addFinding(findings, '--feature-gates', message);
@@ -99,10 +99,10 @@ function checkUpkeep({ values, findings }: ReadFlags): void {
 
 const standardOutputs: readonly string[] = ['default', 'stderr', 'stdout', 'systemd/journal'];
 
-function checkLog({ values, findings }: ReadFlags): void {
+function checkLog({ values, findings }: ParsedFlags): void {
   if (!values['enable-log-rotation']) return;
   const rotation = values['log-rotation-config-json'];
-  orFinding(findings, '--log-rotation-config-json', () => parseLogRotation(rotation), undefined);
+  parseOrAddFinding(findings, '--log-rotation-config-json', () => parseLogRotation(rotation), undefined);
   const [output = '', ...more] = values['log-outputs'];
   if (more.length === 0 && output !== '' && !standardOutputs.includes(output)) return;
   const message = '--log-outputs requires a single file path when --log-rotate-config-json is defined';
@@ -110,7 +110,7 @@ function checkLog({ values, findings }: ReadFlags): void {
 }
 
 /** Checks that `--initial-cluster` contains this member with its advertised URLs, and no URL twice. */
-function checkInitialCluster({ values, findings }: ReadFlags): void {
+function checkInitialCluster({ values, findings }: ParsedFlags): void {
   const flag = '--initial-cluster';
   const all = initialCluster(values);
   const own = all.find(({ name }) => name === values.name);

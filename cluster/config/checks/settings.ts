@@ -2,8 +2,8 @@
 
 import { flags, isFlagName } from '../flags/flags.js';
 import type { Flag } from '../flags/kinds.js';
-import { successorOf } from '../flags/renamed.js';
-import { type FlagFinding, orFinding, parseBoolean, parseDuration, parseWhole } from '../flags/texts.js';
+import { findReplacementFlag } from '../flags/renamed.js';
+import { type FlagFinding, parseBoolean, parseDuration, parseInteger, parseOrAddFinding } from '../flags/texts.js';
 import { readFlags } from '../sources/values.js';
 import { checkFlags } from './checks.js';
 
@@ -16,7 +16,7 @@ interface SettingInfo {
 
 /** Undefined if neither etcd nor the included store has such a flag. */
 export function describeSetting(given: string): SettingInfo | undefined {
-  const name = isFlagName(given) ? given : successorOf(given)?.name;
+  const name = isFlagName(given) ? given : findReplacementFlag(given)?.name;
   if (name === undefined) return undefined;
   const flag: Flag<unknown> = flags[name];
   return { name, ignoredBecause: flag.withoutEffect ? flag.description : undefined };
@@ -25,7 +25,7 @@ export function describeSetting(given: string): SettingInfo | undefined {
 /** The included store accepts any text for flags that it ignores, but etcd parses them. */
 const parsersByPlaceholder: Readonly<Record<string, (text: string) => unknown>> = {
   '': parseBoolean,
-  N: (text) => parseWhole(text, 0, Number.MAX_SAFE_INTEGER),
+  N: (text) => parseInteger(text, 0, Number.MAX_SAFE_INTEGER),
   DURATION: parseDuration,
 };
 
@@ -40,7 +40,7 @@ export function checkSettings(settings: Readonly<Record<string, string>>): reado
   for (const [name, value] of entries) {
     const flag: Flag<unknown> | undefined = isFlagName(name) ? flags[name] : undefined;
     if (flag?.withoutEffect && typeof flag.fallback === 'string')
-      orFinding(read.findings, `--${name}`, () => parsersByPlaceholder[flag.placeholder]?.(value), undefined);
+      parseOrAddFinding(read.findings, `--${name}`, () => parsersByPlaceholder[flag.placeholder]?.(value), undefined);
   }
   return read.findings;
 }

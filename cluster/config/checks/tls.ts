@@ -1,13 +1,13 @@
 import type { Address } from '../../address.js';
 import { type FlagName, initialCluster } from '../flags/flags.js';
 import { addFinding } from '../flags/texts.js';
-import type { ReadFlags } from '../sources/values.js';
+import type { ParsedFlags } from '../sources/values.js';
 
 /** Begins the names of the certificate flags: those for clients have no prefix. */
 type Side = '' | 'peer-';
 
 /** https URLs need certificate files. Files without https URLs are reported too, because that is probably a mistake. */
-export function checkTls(read: ReadFlags): void {
+export function checkTls(read: ParsedFlags): void {
   const { values } = read;
   checkPair(read, '');
   checkPair(read, 'peer-');
@@ -28,14 +28,14 @@ export function checkTls(read: ReadFlags): void {
   checkProtocol(read);
 }
 
-function checkPair({ values, findings }: ReadFlags, side: Side | 'peer-client-'): void {
+function checkPair({ values, findings }: ParsedFlags, side: Side | 'peer-client-'): void {
   const [cert, key] = [`${side}cert-file`, `${side}key-file`] as const;
   if ((values[cert] === '') === (values[key] === '')) return;
   const missing = `--${values[cert] === '' ? cert : key}`;
   addFinding(findings, missing, `--${cert} and --${key} must both be present, ${missing} is missing`);
 }
 
-function checkSchemes(read: ReadFlags, side: Side, kind: string, listened: readonly Address[]): void {
+function checkSchemes(read: ParsedFlags, side: Side, kind: string, listened: readonly Address[]): void {
   const { values, findings, warnings } = read;
   const [cert, key, auth] = [`${side}cert-file`, `${side}key-file`, `${side}client-cert-auth`] as const;
   const hasFiles = values[cert] !== '' || values[key] !== '';
@@ -53,7 +53,7 @@ function checkSchemes(read: ReadFlags, side: Side, kind: string, listened: reado
   }
 }
 
-function checkMetrics({ values, findings }: ReadFlags): void {
+function checkMetrics({ values, findings }: ParsedFlags): void {
   const secure = values['listen-metrics-urls'].some((url) => url.secure);
   if (!secure || values['cert-file'] !== '' || values['key-file'] !== '') return;
   const message = 'client TLS key/cert (--cert-file, --key-file) must be provided for metrics secure url';
@@ -61,14 +61,14 @@ function checkMetrics({ values, findings }: ReadFlags): void {
 }
 
 // etcd would trust the system's CAs here, so anyone with a public certificate could claim any user name.
-function checkClientAuthority({ values, findings }: ReadFlags): void {
+function checkClientAuthority({ values, findings }: ParsedFlags): void {
   if (!values['client-cert-auth'] || values['trusted-ca-file'] !== '') return;
   const flag = '--trusted-ca-file';
   addFinding(findings, flag, `--client-cert-auth needs ${flag}`, 'specify the CA of your client certificates');
 }
 
 // The sender of a message is identified by its certificate, so members with TLS need their own CA.
-function checkPeerAuthority({ values, findings }: ReadFlags): void {
+function checkPeerAuthority({ values, findings }: ParsedFlags): void {
   const all = [...values['listen-peer-urls'], ...initialCluster(values).flatMap(({ urls }) => urls)];
   const secure = all.find((url) => url.secure);
   if (secure === undefined) return;
@@ -84,7 +84,7 @@ function checkPeerAuthority({ values, findings }: ReadFlags): void {
   }
 }
 
-function checkNames({ values, findings }: ReadFlags, flag: 'client-cert-allowed' | 'peer-cert-allowed'): void {
+function checkNames({ values, findings }: ParsedFlags, flag: 'client-cert-allowed' | 'peer-cert-allowed'): void {
   const [cns, hostnames] = [values[`${flag}-cn`], values[`${flag}-hostname`]];
   if (cns.length === 0 || hostnames.length === 0) return;
   const given = `cns=${JSON.stringify(cns)}, hostnames=${JSON.stringify(hostnames)}`;
@@ -96,7 +96,7 @@ type Listening = 'listen-client-urls' | 'listen-client-http-urls' | 'listen-metr
 
 // etcd ignores these flags when no client certificates are required.
 function checkAsked(
-  { values, given, findings, warnings }: ReadFlags,
+  { values, given, findings, warnings }: ParsedFlags,
   flag: FlagName,
   ca: `${Side}trusted-ca-file`,
   listening: readonly Listening[],
@@ -109,7 +109,7 @@ function checkAsked(
   }
 }
 
-function checkProtocol({ values, findings }: ReadFlags): void {
+function checkProtocol({ values, findings }: ParsedFlags): void {
   const { 'tls-min-version': min = 'TLSv1.2', 'tls-max-version': max, 'cipher-suites': suites } = values;
   if (min !== 'TLSv1.3') return;
   if (max === 'TLSv1.2') {

@@ -1,6 +1,6 @@
 import { isSignMethod, type JwtOptions, signMethods } from '../../auth/jwt-options.js';
 import { ClusterError } from '../../errors.js';
-import { parseDuration, refuse } from './texts.js';
+import { parseDuration, rejectFlagValue } from './texts.js';
 
 type AuthToken = { readonly kind: 'simple' } | ({ readonly kind: 'jwt' } & JwtOptions);
 
@@ -17,10 +17,10 @@ const minutesMs = 60_000;
 export function parseAuthToken(text: string): AuthToken {
   const [kind, ...written] = text.split(',');
   if (text === 'simple') return { kind: 'simple' };
-  if (kind !== 'jwt') return refuse(`"${text}" is neither simple nor jwt,…`);
+  if (kind !== 'jwt') return rejectFlagValue(`"${text}" is neither simple nor jwt,…`);
   const findings: string[] = [];
   const options = jwtOptions(readOptions(written, findings), findings);
-  if (findings.length > 0) return refuse(findings.join('; '), `jwt,${optionNames.join('=…,')}=…`);
+  if (findings.length > 0) return rejectFlagValue(findings.join('; '), `jwt,${optionNames.join('=…,')}=…`);
   return { kind, ...options };
 }
 

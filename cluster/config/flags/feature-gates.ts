@@ -1,4 +1,4 @@
-import { parseBoolean, refuse } from './texts.js';
+import { parseBoolean, rejectFlagValue } from './texts.js';
 
 /** etcd's feature gates with their defaults. Only those with a comment have an effect here. */
 export const featureGates = {
@@ -31,10 +31,11 @@ export function parseFeatureGates(text: string): FeatureGates {
   for (const part of text.split(',').map((one) => one.trim())) {
     if (part === '') continue;
     const [name = '', value] = part.split(/=(.*)/s).map((one) => one.trim());
-    if (value === undefined) return refuse(`missing bool value for feature gate ${name}`, `use ${name}=true`);
-    if (!isKnown(name)) return refuse(`unrecognized feature gate: ${name}`, `known gates: ${names.join(', ')}`);
+    if (value === undefined) return rejectFlagValue(`missing bool value for feature gate ${name}`, `use ${name}=true`);
+    if (!isKnown(name))
+      return rejectFlagValue(`unrecognized feature gate: ${name}`, `known gates: ${names.join(', ')}`);
     const open = parseBoolean(value);
-    if (given.has(name) && given.get(name) !== open) refuse(`feature gate ${name} is both true and false`);
+    if (given.has(name) && given.get(name) !== open) rejectFlagValue(`feature gate ${name} is both true and false`);
     given.set(name, open);
   }
   const all = (name: FeatureGate) => given.get(beta.includes(name) ? 'AllBeta' : 'AllAlpha');
@@ -47,14 +48,14 @@ export function parseFeatureGates(text: string): FeatureGates {
 const gatesWithEffect: readonly FeatureGate[] = ['InitialCorruptCheck', 'CompactHashCheck'];
 
 /** The gates with an effect, as reported in etcd's metrics. */
-export const effectiveGates = (gates: FeatureGates) =>
+export const implementedFeatureGates = (gates: FeatureGates) =>
   gatesWithEffect.map((name) => {
     const stage = beta.includes(name) ? ('BETA' as const) : ('ALPHA' as const);
     return { name, stage, enabled: gates[name] };
   });
 
 /** Warnings for gates that are set to another value than their default and have no effect here. */
-export const idleGates = (gates: FeatureGates): string[] =>
+export const ignoredFeatureGates = (gates: FeatureGates): string[] =>
   names
     .filter((name) => gates[name] !== featureGates[name] && !gatesWithEffect.includes(name))
     .map((name) => `--feature-gates: ${name} has no effect here`);

@@ -3,8 +3,8 @@ import type { InitialMember } from './texts.js';
 // https://etcd.io/docs/v3.6/op-guide/configuration/. For older names see renamed.ts.
 
 import type { Flag } from './kinds.js';
-import { clusterFlags, limitFlags, memberFlags, upkeepFlags } from './member.js';
-import { flagsWithoutEffect, refusedFlags } from './other.js';
+import { clusterFlags, limitFlags, maintenanceFlags, memberFlags } from './member.js';
+import { flagsWithoutEffect, unsupportedFlags } from './other.js';
 import { authFlags, clientTlsFlags, httpFlags, loggingFlags, peerTlsFlags, tlsFlags } from './security.js';
 
 /** The groups of `--help`. */
@@ -17,9 +17,9 @@ const flagGroups = {
   'TLS for both': tlsFlags,
   Authentication: authFlags,
   HTTP: httpFlags,
-  'Maintenance and monitoring': upkeepFlags,
+  'Maintenance and monitoring': maintenanceFlags,
   Logging: loggingFlags,
-  'Not supported': refusedFlags,
+  'Not supported': unsupportedFlags,
   'Without effect': flagsWithoutEffect,
 } as const satisfies Record<string, Record<string, Flag<unknown>>>;
 
@@ -32,9 +32,9 @@ export const flags = {
   ...tlsFlags,
   ...authFlags,
   ...httpFlags,
-  ...upkeepFlags,
+  ...maintenanceFlags,
   ...loggingFlags,
-  ...refusedFlags,
+  ...unsupportedFlags,
   ...flagsWithoutEffect,
 } as const satisfies Record<string, Flag<unknown>>;
 
@@ -48,7 +48,7 @@ export type FlagValues = {
 };
 
 /** The variable of a flag: ETCD_DATA_DIR for `--data-dir`. */
-export const variableOf = (name: string): string => `ETCD_${name.toUpperCase().replaceAll('-', '_')}`;
+export const flagToEnvName = (name: string): string => `ETCD_${name.toUpperCase().replaceAll('-', '_')}`;
 
 /** A row of `quorate serve --help`. */
 export interface FlagHelp {
@@ -67,7 +67,7 @@ export interface FlagGroup {
 
 const helpOf = ([name, flag]: readonly [string, Flag<unknown>]): FlagHelp => ({
   flag: `--${name} ${flag.placeholder}`.trim(),
-  variable: variableOf(name),
+  variable: flagToEnvName(name),
   description: flag.description,
   fallback: flag.withoutEffect ? '' : flag.standard,
 });

@@ -43,7 +43,7 @@ const prefix = 'experimental-';
 export const isExperimental = (name: string): boolean => name.startsWith(prefix);
 
 /** The current equivalent of an older flag; undefined when etcd never had such a flag. */
-export function successorOf(name: string): Successor | undefined {
+export function findReplacementFlag(name: string): Successor | undefined {
   const known = Object.hasOwn(renamed, name) ? renamed[name] : undefined;
   if (known !== undefined) return known;
   const today = isExperimental(name) ? name.slice(prefix.length) : '';
@@ -51,8 +51,11 @@ export function successorOf(name: string): Successor | undefined {
 }
 
 /** Whether a flag is a boolean and needs no value, under its current or an older name. */
-export const isSwitch = (name: string): boolean =>
-  isFlagName(name) ? flags[name].placeholder === '' : (successorOf(name)?.isSwitch ?? false);
+export const isBooleanFlag = (name: string): boolean =>
+  isFlagName(name) ? flags[name].placeholder === '' : (findReplacementFlag(name)?.isSwitch ?? false);
 
 /** All older names, to recognise variables. Any flag may have had the prefix `experimental-`. */
-export const olderNames: readonly string[] = [...Object.keys(renamed), ...flagNames.map((name) => `${prefix}${name}`)];
+export const deprecatedFlagNames: readonly string[] = [
+  ...Object.keys(renamed),
+  ...flagNames.map((name) => `${prefix}${name}`),
+];

@@ -1,19 +1,31 @@
 import { parseAuthToken } from './auth-token.js';
-import { boolean, choice, ciphers, type Flag, file, flag, list, refused, text, tlsVersion, whole } from './kinds.js';
+import {
+  booleanFlag,
+  cipherSuitesFlag,
+  defineFlag,
+  enumFlag,
+  type Flag,
+  fileFlag,
+  integerFlag,
+  listFlag,
+  stringFlag,
+  tlsVersionFlag,
+  unsupportedFlag,
+} from './kinds.js';
 
 export const clientTlsFlags = {
-  'cert-file': file('server certificate for clients, PEM'),
-  'key-file': file('its key, PEM'),
-  'client-cert-auth': boolean(false, 'require client certificates, whose CN is the user name'),
-  'trusted-ca-file': file('CAs of client certificates, PEM; also requires client certificates'),
-  'client-crl-file': file('revocation list for client certificates, PEM or DER; changes take effect at once'),
-  'client-cert-allowed-hostname': list('', 'NAME,…', 'client certificates must have one of these SANs'),
-  'client-cert-allowed-cn': list(
+  'cert-file': fileFlag('server certificate for clients, PEM'),
+  'key-file': fileFlag('its key, PEM'),
+  'client-cert-auth': booleanFlag(false, 'require client certificates, whose CN is the user name'),
+  'trusted-ca-file': fileFlag('CAs of client certificates, PEM; also requires client certificates'),
+  'client-crl-file': fileFlag('revocation list for client certificates, PEM or DER; changes take effect at once'),
+  'client-cert-allowed-hostname': listFlag('', 'NAME,…', 'client certificates must have one of these SANs'),
+  'client-cert-allowed-cn': listFlag(
     '',
     'NAME,…',
     'client certificates must have one of these CNs (allowed-cn in a config file)',
   ),
-  'auto-tls': refused(
+  'auto-tls': unsupportedFlag(
     'false',
     '',
     'certificates that members create themselves prove nothing, and stay in use after they expire',
@@ -22,20 +34,20 @@ export const clientTlsFlags = {
 } as const satisfies Record<string, Flag<unknown>>;
 
 export const peerTlsFlags = {
-  'peer-cert-file': file('certificate for connections between members, PEM'),
-  'peer-key-file': file('its key, PEM'),
-  'peer-client-cert-auth': boolean(false, 'require certificates of other members; always on with https peer URLs'),
-  'peer-trusted-ca-file': file("CAs of members' certificates, PEM"),
-  'peer-client-cert-file': file('certificate for outgoing connections to members; default: --peer-cert-file'),
-  'peer-client-key-file': file('its key, PEM'),
-  'peer-crl-file': file("revocation list for members' certificates, PEM or DER; changes take effect at once"),
-  'peer-cert-allowed-cn': list('', 'NAME,…', "members' certificates must have one of these CNs"),
-  'peer-cert-allowed-hostname': list('', 'NAME,…', "members' certificates must have one of these SANs"),
-  'peer-skip-client-san-verification': boolean(
+  'peer-cert-file': fileFlag('certificate for connections between members, PEM'),
+  'peer-key-file': fileFlag('its key, PEM'),
+  'peer-client-cert-auth': booleanFlag(false, 'require certificates of other members; always on with https peer URLs'),
+  'peer-trusted-ca-file': fileFlag("CAs of members' certificates, PEM"),
+  'peer-client-cert-file': fileFlag('certificate for outgoing connections to members; default: --peer-cert-file'),
+  'peer-client-key-file': fileFlag('its key, PEM'),
+  'peer-crl-file': fileFlag("revocation list for members' certificates, PEM or DER; changes take effect at once"),
+  'peer-cert-allowed-cn': listFlag('', 'NAME,…', "members' certificates must have one of these CNs"),
+  'peer-cert-allowed-hostname': listFlag('', 'NAME,…', "members' certificates must have one of these SANs"),
+  'peer-skip-client-san-verification': booleanFlag(
     false,
     'allow members to connect from addresses that are not in their certificate',
   ),
-  'peer-auto-tls': refused(
+  'peer-auto-tls': unsupportedFlag(
     'false',
     '',
     'with certificates that members create themselves, anyone who can reach the port could join',
@@ -44,38 +56,38 @@ export const peerTlsFlags = {
 } as const satisfies Record<string, Flag<unknown>>;
 
 export const tlsFlags = {
-  'tls-min-version': tlsVersion('TLS1.2', 'minimum TLS version'),
-  'tls-max-version': tlsVersion('', 'maximum TLS version; default: the newest'),
-  'cipher-suites': ciphers('cipher suites in order of preference, by their Go or IANA names'),
+  'tls-min-version': tlsVersionFlag('TLS1.2', 'minimum TLS version'),
+  'tls-max-version': tlsVersionFlag('', 'maximum TLS version; default: the newest'),
+  'cipher-suites': cipherSuitesFlag('cipher suites in order of preference, by their Go or IANA names'),
 } as const satisfies Record<string, Flag<unknown>>;
 
 export const authFlags = {
-  'auth-token': flag(
+  'auth-token': defineFlag(
     parseAuthToken,
     'simple',
     'simple|jwt,…',
     'type of tokens: simple, or signed (jwt,sign-method=…,priv-key=FILE,pub-key=FILE,ttl=5m)',
   ),
-  'auth-token-ttl': whole(300, 1, 86_400 * 365, 'seconds that a token stays valid after its last use'),
-  'bcrypt-cost': whole(10, 4, 31, 'cost of password hashing, as a power of 2'),
+  'auth-token-ttl': integerFlag(300, 1, 86_400 * 365, 'seconds that a token stays valid after its last use'),
+  'bcrypt-cost': integerFlag(10, 4, 31, 'cost of password hashing, as a power of 2'),
 } as const satisfies Record<string, Flag<unknown>>;
 
 export const httpFlags = {
-  'enable-grpc-gateway': boolean(true, 'serve the JSON API under /v3/'),
-  cors: list('*', 'ORIGIN,…', 'origins whose web pages may read responses; * for all'),
-  'host-whitelist': list('*', 'HOST,…', 'Host headers accepted without TLS; * for all'),
+  'enable-grpc-gateway': booleanFlag(true, 'serve the JSON API under /v3/'),
+  cors: listFlag('*', 'ORIGIN,…', 'origins whose web pages may read responses; * for all'),
+  'host-whitelist': listFlag('*', 'HOST,…', 'Host headers accepted without TLS; * for all'),
 } as const satisfies Record<string, Flag<unknown>>;
 
 export const loggingFlags = {
-  logger: choice(['zap', 'capnslog'], 'structured logs with either value'),
-  'log-level': choice(['info', 'debug', 'warn', 'error', 'panic', 'fatal'], 'minimum level of log messages'),
-  'log-format': choice(['json', 'console'], 'one JSON object per line, or readable text'),
-  'log-outputs': list('default', 'PLACE,…', 'stderr (default), stdout, or files'),
-  'enable-log-rotation': boolean(false, 'rotate the log file; --log-outputs must be a single file'),
-  'log-rotation-config-json': text(
+  logger: enumFlag(['zap', 'capnslog'], 'structured logs with either value'),
+  'log-level': enumFlag(['info', 'debug', 'warn', 'error', 'panic', 'fatal'], 'minimum level of log messages'),
+  'log-format': enumFlag(['json', 'console'], 'one JSON object per line, or readable text'),
+  'log-outputs': listFlag('default', 'PLACE,…', 'stderr (default), stdout, or files'),
+  'enable-log-rotation': booleanFlag(false, 'rotate the log file; --log-outputs must be a single file'),
+  'log-rotation-config-json': stringFlag(
     '{"maxsize": 100, "maxage": 0, "maxbackups": 0, "localtime": false, "compress": false}',
     'JSON',
     'limits for size in megabytes, age in days and number of files; 0 means no limit',
   ),
-  'log-package-levels': text('', 'LEVELS', 'log levels by package are not supported'),
+  'log-package-levels': stringFlag('', 'LEVELS', 'log levels by package are not supported'),
 } as const satisfies Record<string, Flag<unknown>>;

@@ -10,7 +10,7 @@ export interface InitialMember {
   readonly urls: readonly Address[];
 }
 
-export const refuse = (message: string, hint?: string): never => {
+export const rejectFlagValue = (message: string, hint?: string): never => {
   throw new ClusterError('flag-refused', message, { hint });
 };
 
@@ -24,19 +24,19 @@ export const splitList = (value: string): readonly string[] =>
 export function parseBoolean(value: string): boolean {
   if (/^(1|t|T|TRUE|true|True)$/.test(value)) return true;
   if (/^(0|f|F|FALSE|false|False)$/.test(value)) return false;
-  return refuse(`invalid boolean value "${value}"`);
+  return rejectFlagValue(`invalid boolean value "${value}"`);
 }
 
-export function parseWhole(value: string, min: number, max: number): number {
+export function parseInteger(value: string, min: number, max: number): number {
   const number = /^[+-]?\d{1,20}$/.test(value) ? Number(value) : Number.NaN;
-  if (Number.isNaN(number)) return refuse(`invalid value "${value}": not a whole number`);
-  if (number < min || number > max) return refuse(`${number} is not between ${min} and ${max}`);
+  if (Number.isNaN(number)) return rejectFlagValue(`invalid value "${value}": not a whole number`);
+  if (number < min || number > max) return rejectFlagValue(`${number} is not between ${min} and ${max}`);
   return number;
 }
 
 export function parseAddresses(value: string): readonly Address[] {
   const addresses = splitList(value).map(parseAddress);
-  if (addresses.length === 0) return refuse('no valid URLs given');
+  if (addresses.length === 0) return rejectFlagValue('no valid URLs given');
   return addresses;
 }
 
@@ -44,7 +44,7 @@ export function parseMembers(value: string): readonly InitialMember[] {
   const byName = new Map<string, Address[]>();
   for (const part of splitList(value)) {
     const at = part.indexOf('=');
-    if (at < 1) refuse(`"${part}" does not have the form NAME=URL`);
+    if (at < 1) rejectFlagValue(`"${part}" does not have the form NAME=URL`);
     const name = part.slice(0, at);
     byName.set(name, [...(byName.get(name) ?? []), parseAddress(part.slice(at + 1))]);
   }
@@ -84,7 +84,7 @@ export function parseDuration(text: string): number {
 
 function refuseDuration(text: string): never {
   const what = /^[+-]?[\d.]+$/.test(text) ? 'missing unit in duration' : 'invalid duration';
-  return refuse(`time: ${what} "${text}"`, 'durations need a unit: 500ms, 10s, 5m, 1h30m');
+  return rejectFlagValue(`time: ${what} "${text}"`, 'durations need a unit: 500ms, 10s, 5m, 1h30m');
 }
 
 export interface FlagFinding {
@@ -95,7 +95,7 @@ export interface FlagFinding {
 }
 
 /** Reports all problems in a single error, so that they can be fixed at once. */
-export function refuseFlags(findings: readonly FlagFinding[]): never {
+export function throwFlagFindings(findings: readonly FlagFinding[]): never {
   const [first] = findings;
   const lines = findings.map(({ message, hint }) => (hint === undefined ? message : `${message} (${hint})`));
   if (first === undefined || findings.length > 1) {
@@ -110,7 +110,12 @@ export const addFinding = (findings: FlagFinding[], flag: string, message: strin
 };
 
 /** Returns the result of `read`. If it throws, adds a finding about the flag and returns `fallback`. */
-export function orFinding<Value>(findings: FlagFinding[], flag: string, read: () => Value, fallback: Value): Value {
+export function parseOrAddFinding<Value>(
+  findings: FlagFinding[],
+  flag: string,
+  read: () => Value,
+  fallback: Value,
+): Value {
   try {
     return read();
   } catch (error) {
@@ -136,13 +141,13 @@ export function parseLogRotation(json: string): LogRotation {
     const value = fields[name] ?? 0;
     return typeof value === 'number' && Number.isInteger(value) && value >= 0
       ? value
-      : refuse(`invalid log rotation config: ${name} is not a whole number >= 0`);
+      : rejectFlagValue(`invalid log rotation config: ${name} is not a whole number >= 0`);
   };
   const choice = (name: string): boolean => {
     const value = fields[name] ?? false;
     return typeof value === 'boolean'
       ? value
-      : refuse(`invalid log rotation config: ${name} is neither true nor false`);
+      : rejectFlagValue(`invalid log rotation config: ${name} is neither true nor false`);
   };
   return {
     // As in etcd's rotation (lumberjack), 0 means the default size.
@@ -161,7 +166,10 @@ function parseObject(json: string): Readonly<Record<string, unknown>> {
   } catch {
     // reported below
   }
-  return refuse('improperly formatted log rotation config', 'use a JSON object: {"maxsize": 100, "maxbackups": 5}');
+  return rejectFlagValue(
+    'improperly formatted log rotation config',
+    'use a JSON object: {"maxsize": 100, "maxbackups": 5}',
+  );
 }
 
 export type AutoCompaction = { readonly kind: 'off' } | Retention;
@@ -177,15 +185,18 @@ export function parseAutoCompaction(mode: 'periodic' | 'revision', retention: st
   if (count === 0 || retention === '') return { kind: 'off' };
   if (mode === 'revision') {
     if (count !== undefined) return { kind: 'revision', retainedRevisions: count };
-    return refuse(`"${retention}" is not a number of revisions`, 'durations need --auto-compaction-mode=periodic');
+    return rejectFlagValue(
+      `"${retention}" is not a number of revisions`,
+      'durations need --auto-compaction-mode=periodic',
+    );
   }
   const retentionMs = count === undefined ? parseDuration(retention) : count * hourMs;
-  if (retentionMs < 0) return refuse(`${retention} is below 0`);
+  if (retentionMs < 0) return rejectFlagValue(`${retention} is below 0`);
   return retentionMs === 0 ? { kind: 'off' } : { kind: 'periodic', retentionMs };
 }
 
 /** The most similar name, if there is a similar one: one that starts with `written`, or differs in few letters. */
-export function nearest(written: string, names: readonly string[]): string | undefined {
+export function closestName(written: string, names: readonly string[]): string | undefined {
   const distanceMax = Math.max(2, Math.floor(written.length / 3));
   const ranked = names
     .map((name) => ({ name, distance: name.startsWith(`${written}-`) ? 1 : editDistance(written, name) }))

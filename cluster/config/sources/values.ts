@@ -3,19 +3,19 @@ import { readFile } from 'node:fs/promises';
 import { ClusterError } from '../../errors.js';
 import { fileProblem } from '../../given-files.js';
 import { type FlagName, type FlagValues, flagNames, flags } from '../flags/flags.js';
-import { type Flag, isSame } from '../flags/kinds.js';
-import { orFinding } from '../flags/texts.js';
+import { type Flag, isDefaultValue } from '../flags/kinds.js';
+import { parseOrAddFinding } from '../flags/texts.js';
 import {
   type Environment,
-  type Notes,
+  type FlagDiagnostics,
+  RawFlags,
+  type RawFlagValue,
   readArguments,
   readEnvironment,
-  type Written,
-  WrittenFlags,
 } from './written-flags.js';
 import type { ConfigFile } from './yaml-settings.js';
 
-export interface ReadFlags extends Notes {
+export interface ParsedFlags extends FlagDiagnostics {
   readonly values: FlagValues;
   /** Flags that were set, as opposed to defaults. */
   readonly given: ReadonlySet<FlagName>;
@@ -23,8 +23,8 @@ export interface ReadFlags extends Notes {
 }
 
 /** Reads the command line and the ETCD_* variables. Invalid flags keep their defaults. */
-export function readFlags(args: readonly string[], environment: Environment): ReadFlags {
-  const notes: Notes = { findings: [], warnings: [] };
+export function readFlags(args: readonly string[], environment: Environment): ParsedFlags {
+  const notes: FlagDiagnostics = { findings: [], warnings: [] };
   const written = readArguments(args, notes);
   readEnvironment(environment, written, notes);
   return { ...readWritten(written, notes), fromFile: false };
@@ -34,30 +34,34 @@ export function readFlags(args: readonly string[], environment: Environment): Re
  * Reads a config file instead. As in etcd, command line and variables are then ignored, but unknown flags are still
  * refused.
  */
-export function readFileFlags(file: ConfigFile, args: readonly string[], environment: Environment): ReadFlags {
-  const notes: Notes = { findings: [...file.findings], warnings: [...file.warnings] };
+export function readFileFlags(file: ConfigFile, args: readonly string[], environment: Environment): ParsedFlags {
+  const notes: FlagDiagnostics = { findings: [...file.findings], warnings: [...file.warnings] };
   const ignored = [
     ...[...readArguments(args, { findings: notes.findings, warnings: [] }).names].map((name) => `--${name}`),
     ...Object.keys(environment).filter((name) => name.startsWith('ETCD_')),
   ].filter((name) => name !== '--config-file' && name !== 'ETCD_CONFIG_FILE');
   if (ignored.length > 0) notes.warnings.push(`--config-file ${file.path} is used, ignored: ${ignored.join(', ')}`);
-  const written = new WrittenFlags(notes);
+  const written = new RawFlags(notes);
   for (const { flag, text, source } of file.settings) written.take(flag, { text, source });
   return { ...readWritten(written, notes), fromFile: true };
 }
 
-function readWritten(written: WrittenFlags, notes: Notes): Omit<ReadFlags, 'fromFile'> {
+function readWritten(written: RawFlags, notes: FlagDiagnostics): Omit<ParsedFlags, 'fromFile'> {
   written.checkTwins();
   const entries = flagNames.map((name) => [name, readOne(flags[name], written.get(name), notes)] as const);
   // FlagValues gives each flag the type that its parser returns.
   return { ...notes, values: Object.fromEntries(entries) as FlagValues, given: written.names };
 }
 
-function readOne(flag: Flag<unknown>, written: Written | undefined, { findings, warnings }: Notes): unknown {
+function readOne(
+  flag: Flag<unknown>,
+  written: RawFlagValue | undefined,
+  { findings, warnings }: FlagDiagnostics,
+): unknown {
   if (written === undefined) return flag.fallback;
   const { text, source } = written;
-  const value = orFinding(findings, source, () => flag.parse(text), flag.fallback);
-  if (flag.withoutEffect && value !== flag.fallback && !isSame(text, flag.standard)) {
+  const value = parseOrAddFinding(findings, source, () => flag.parse(text), flag.fallback);
+  if (flag.withoutEffect && value !== flag.fallback && !isDefaultValue(text, flag.standard)) {
     warnings.push(`${source} has no effect here: ${flag.description}`);
   }
   return value;

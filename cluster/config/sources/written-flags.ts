@@ -1,37 +1,37 @@
-import { type FlagName, flagNames, isFlagName, variableOf } from '../flags/flags.js';
-import { isExperimental, isSwitch, olderNames, successorOf } from '../flags/renamed.js';
-import { type FlagFinding, nearest, orFinding } from '../flags/texts.js';
+import { type FlagName, flagNames, flagToEnvName, isFlagName } from '../flags/flags.js';
+import { deprecatedFlagNames, findReplacementFlag, isBooleanFlag, isExperimental } from '../flags/renamed.js';
+import { closestName, type FlagFinding, parseOrAddFinding } from '../flags/texts.js';
 
 /** Findings about the flags: findings prevent the start, warnings do not. */
-export interface Notes {
+export interface FlagDiagnostics {
   readonly findings: FlagFinding[];
   readonly warnings: string[];
 }
 
 /** The unparsed text of a flag, and where it comes from, for messages (`--name`, `ETCD_NAME`, `FILE:3: name`). */
-export interface Written {
+export interface RawFlagValue {
   readonly text: string;
   readonly source: string;
 }
 
 /** A setting made with an older flag, converted to the current one. */
-interface WrittenOlder extends Written {
+interface WrittenOlder extends RawFlagValue {
   readonly today: FlagName;
   /** As it was written. */
   readonly given: string;
 }
 
-export class WrittenFlags {
-  readonly #notes: Notes;
-  readonly #flags = new Map<FlagName, Written>();
+export class RawFlags {
+  readonly #notes: FlagDiagnostics;
+  readonly #flags = new Map<FlagName, RawFlagValue>();
   readonly #older = new Map<string, WrittenOlder>();
   readonly #asWritten = new Map<string, string>();
 
-  constructor(notes: Notes) {
+  constructor(notes: FlagDiagnostics) {
     this.#notes = notes;
   }
 
-  get(name: FlagName): Written | undefined {
+  get(name: FlagName): RawFlagValue | undefined {
     const older = this.#olderOf(name);
     const today = this.#flags.get(name);
     if (name !== 'feature-gates' || older[0] === undefined) return today ?? older.at(-1);
@@ -53,15 +53,15 @@ export class WrittenFlags {
    * Sets a flag by any name that it had in etcd. As in Go, the last one of the same name applies. Returns false for an
    * unknown name.
    */
-  take(name: string, { text, source }: Written): boolean {
+  take(name: string, { text, source }: RawFlagValue): boolean {
     this.#asWritten.set(name, text);
     if (isFlagName(name)) {
       this.#flags.set(name, { text, source });
       return true;
     }
-    const successor = successorOf(name);
+    const successor = findReplacementFlag(name);
     if (successor === undefined) return false;
-    const today = orFinding(this.#notes.findings, source, () => successor.textFor(text), undefined);
+    const today = parseOrAddFinding(this.#notes.findings, source, () => successor.textFor(text), undefined);
     const instead = today === undefined ? `--${successor.name}` : `--${successor.name}=${today}`;
     this.#notes.warnings.push(`${source} is deprecated, use ${instead}`);
     if (today === undefined) this.#older.delete(name);
@@ -84,14 +84,14 @@ export class WrittenFlags {
   }
 
   /** Another setting of the same flag, under its current or another older name. */
-  #twinOf(name: string, { today }: WrittenOlder): Written | undefined {
+  #twinOf(name: string, { today }: WrittenOlder): RawFlagValue | undefined {
     const others = [...this.#older].filter(([other, older]) => other !== name && older.today === today);
     return this.#flags.get(today) ?? (today === 'feature-gates' ? undefined : others[0]?.[1]);
   }
 }
 
 /** Like etcd, refuses an `experimental-` flag together with its current name, even when the values are equal. */
-function twinFinding(name: string, older: WrittenOlder, twin: Written | undefined): FlagFinding | undefined {
+function twinFinding(name: string, older: WrittenOlder, twin: RawFlagValue | undefined): FlagFinding | undefined {
   const { today, text, source } = older;
   if (twin === undefined) return undefined;
   if (today === 'feature-gates') return gateFinding(name, older, twin);
@@ -104,7 +104,7 @@ function twinFinding(name: string, older: WrittenOlder, twin: Written | undefine
   return { flag: source, message, hint: `only use --${today}` };
 }
 
-function gateFinding(name: string, { text, given, source }: WrittenOlder, twin: Written): FlagFinding | undefined {
+function gateFinding(name: string, { text, given, source }: WrittenOlder, twin: RawFlagValue): FlagFinding | undefined {
   const gateOf = (setting: string): string | undefined => setting.split('=')[0]?.trim();
   const setting = twin.text.split(',').find((one) => gateOf(one) === gateOf(text));
   if (setting === undefined) return undefined;
@@ -114,7 +114,7 @@ function gateFinding(name: string, { text, given, source }: WrittenOlder, twin: 
 }
 
 function unknownFlag(name: string): FlagFinding {
-  const meant = nearest(name, flagNames);
+  const meant = closestName(name, flagNames);
   const hint = meant === undefined ? 'see quorate serve --help' : `did you mean --${meant}?`;
   return { flag: name, message: `flag provided but not defined: --${name}`, hint };
 }
@@ -123,8 +123,8 @@ function unknownFlag(name: string): FlagFinding {
  * Parses a command line by the rules of Go's `flag` package: `--x=v` or `--x v`, with one dash or two; booleans accept
  * a value only after `=`. If a flag is repeated, the last one applies.
  */
-export function readArguments(args: readonly string[], notes: Notes): WrittenFlags {
-  const written = new WrittenFlags(notes);
+export function readArguments(args: readonly string[], notes: FlagDiagnostics): RawFlags {
+  const written = new RawFlags(notes);
   for (let at = 0; at < args.length; at++) {
     const argument = args[at] ?? '';
     const match = /^--?([^-=][^=]*)(?:=(.*))?$/s.exec(argument);
@@ -133,12 +133,12 @@ export function readArguments(args: readonly string[], notes: Notes): WrittenFla
       notes.findings.push({ flag: argument, message: `'${argument}' is not a valid flag` });
       continue;
     }
-    if (!isFlagName(name) && successorOf(name) === undefined) {
+    if (!isFlagName(name) && findReplacementFlag(name) === undefined) {
       notes.findings.push(unknownFlag(name));
       if (match?.[2] === undefined && isValue(args[at + 1])) at++;
       continue;
     }
-    const text = match?.[2] ?? (isSwitch(name) ? 'true' : args[++at]);
+    const text = match?.[2] ?? (isBooleanFlag(name) ? 'true' : args[++at]);
     if (text === undefined) notes.findings.push({ flag: name, message: `flag needs an argument: --${name}` });
     else written.take(name, { text, source: `--${name}` });
   }
@@ -150,7 +150,7 @@ const isValue = (next: string | undefined): boolean => next !== undefined && !ne
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
-const flagOf = new Map([...olderNames, ...flagNames].map((name) => [variableOf(name), name]));
+const flagOf = new Map([...deprecatedFlagNames, ...flagNames].map((name) => [flagToEnvName(name), name]));
 
 /** Variables for etcd's own development and for unsupported machines, which are ignored. */
 const idle: ReadonlySet<string> = new Set(['ETCD_VERIFY', 'ETCD_UNSUPPORTED_ARCH']);
@@ -159,7 +159,7 @@ const idle: ReadonlySet<string> = new Set(['ETCD_VERIFY', 'ETCD_UNSUPPORTED_ARCH
  * Adds the settings in ETCD_* variables. Empty ones count as unset. A variable that contradicts a command-line flag is
  * refused, as by etcd (which also refuses equal values); unknown ones cause a warning.
  */
-export function readEnvironment(environment: Environment, written: WrittenFlags, notes: Notes): void {
+export function readEnvironment(environment: Environment, written: RawFlags, notes: FlagDiagnostics): void {
   for (const [variable, text] of Object.entries(environment)) {
     if (!variable.startsWith('ETCD_') || text === undefined || text === '' || idle.has(variable)) continue;
     const name = flagOf.get(variable);

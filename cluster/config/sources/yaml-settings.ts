@@ -11,8 +11,8 @@ import {
   type Scalar,
 } from 'yaml';
 import { flagNames, flags, isFlagName } from '../flags/flags.js';
-import { isSwitch, successorOf } from '../flags/renamed.js';
-import { addFinding, type FlagFinding, nearest } from '../flags/texts.js';
+import { findReplacementFlag, isBooleanFlag } from '../flags/renamed.js';
+import { addFinding, closestName, type FlagFinding } from '../flags/texts.js';
 
 /** A setting in a config file. `flag` is a flag of any etcd version. */
 interface FileSetting {
@@ -67,17 +67,17 @@ class Reading implements ConfigFile {
   #readTop({ key, value }: Pair): void {
     const { name, at } = keyOf(key);
     const node = this.#resolved(value);
-    const section = Object.hasOwn(sections, name) ? sections[name] : undefined;
+    const section = Object.hasOwn(yamlSections, name) ? yamlSections[name] : undefined;
     if (section !== undefined) this.#readSection(name, section, node, at);
-    else if (isFlagName(name) || successorOf(name) !== undefined) this.#set(name, name, node, at);
-    else if (isMap(node)) this.#addFinding(at, name, 'is not a known section', meant(name, Object.keys(sections)));
+    else if (isFlagName(name) || findReplacementFlag(name) !== undefined) this.#set(name, name, node, at);
+    else if (isMap(node)) this.#addFinding(at, name, 'is not a known section', meant(name, Object.keys(yamlSections)));
     else
       this.warnings.push(
         `${this.#lineOf(at)}: ${name} is not a known setting and is ignored, as by etcd${guess(name, flagNames)}`,
       );
   }
 
-  #readSection(name: string, section: Section, node: unknown, at: number): void {
+  #readSection(name: string, section: YamlSection, node: unknown, at: number): void {
     if (isScalar(node) && node.value === null) return;
     if (!isMap(node)) {
       this.#addFinding(at, name, 'is not a map of settings');
@@ -135,27 +135,27 @@ function scalarText(flag: string, { value, source }: Scalar): string {
   // support.
   if (isFlagName(flag) && flags[flag].placeholder === 'DURATION' && /^\d+$/.test(text)) return `${text}ns`;
   // Booleans of YAML 1.1, which etcd uses.
-  if (isSwitch(flag) && /^(yes|on)$/i.test(text)) return 'true';
-  return isSwitch(flag) && /^(no|off)$/i.test(text) ? 'false' : text;
+  if (isBooleanFlag(flag) && /^(yes|on)$/i.test(text)) return 'true';
+  return isBooleanFlag(flag) && /^(no|off)$/i.test(text) ? 'false' : text;
 }
 
 function meant(name: string, names: readonly string[]): string | undefined {
-  const other = nearest(name, names);
+  const other = closestName(name, names);
   return other === undefined ? `known names: ${names.join(', ')}` : `did you mean ${other}?`;
 }
 
 function guess(name: string, names: readonly string[]): string {
-  const other = nearest(name, names);
+  const other = closestName(name, names);
   return other === undefined ? '' : ` (did you mean ${other}?)`;
 }
 
 /** The keys of a section, with the corresponding flags. */
-export type Section = Readonly<Record<string, string>>;
+export type YamlSection = Readonly<Record<string, string>>;
 
 /** For keys that etcd accepts and that need no flag. */
 const withoutMeaning = '';
 
-const clientTls: Section = {
+const clientTls: YamlSection = {
   'cert-file': 'cert-file',
   'key-file': 'key-file',
   'client-cert-auth': 'client-cert-auth',
@@ -170,7 +170,7 @@ const clientTls: Section = {
   'skip-client-san-verification': withoutMeaning,
 };
 
-const peerTls: Section = {
+const peerTls: YamlSection = {
   'cert-file': 'peer-cert-file',
   'key-file': 'peer-key-file',
   'client-cert-auth': 'peer-client-cert-auth',
@@ -185,7 +185,7 @@ const peerTls: Section = {
 };
 
 /** The sections of etcd's config file, and `crl-file`, which etcd only has as a flag. */
-export const sections: Readonly<Record<string, Section>> = {
+export const yamlSections: Readonly<Record<string, YamlSection>> = {
   'client-transport-security': clientTls,
   'peer-transport-security': peerTls,
   'socket-options': { 'reuse-port': 'socket-reuse-port', 'reuse-address': 'socket-reuse-address' },

@@ -4,13 +4,13 @@ import { join } from 'node:path';
 import type { InitialMember, MemberConfig } from '../../config/index.js';
 import { ClusterError, isDiskFull } from '../../errors.js';
 import type { Logger } from '../../logger.js';
-import { type ClusterId, clusterId, idText, type MemberId, memberId } from '../../numbers.js';
+import { type ClusterId, clusterId, formatHexId, type MemberId, memberId } from '../../numbers.js';
 
 /** Records the cluster token of data whose identity lacks it, see token.ts. */
-export const tokenFile = (root: string): string => join(root, 'cluster-token.json');
+export const clusterTokenPath = (root: string): string => join(root, 'cluster-token.json');
 
-export const tokenRecord = (found: Identity, token: string | undefined): string =>
-  JSON.stringify({ cluster: idText(found.clusterId), token });
+export const encodeClusterToken = (found: MemberIdentity, token: string | undefined): string =>
+  JSON.stringify({ cluster: formatHexId(found.clusterId), token });
 
 /** The folders in `--data-dir`. The log may be elsewhere (`--wal-dir`). */
 export interface DataDir {
@@ -21,7 +21,7 @@ export interface DataDir {
 }
 
 /** The member that the data belongs to; stored in the log's first segment. */
-export interface Identity {
+export interface MemberIdentity {
   readonly clusterId: ClusterId;
   readonly memberId: MemberId;
   readonly name: string;
@@ -42,7 +42,7 @@ export const dataDir = (root: string, log?: string): DataDir => ({
 });
 
 /** Creates the folders with mode 0700. @throws ClusterError data-dir-refused when they cannot be created or written */
-export async function makeDataDir({ root, store, snapshots }: DataDir): Promise<void> {
+export async function createDataDir({ root, store, snapshots }: DataDir): Promise<void> {
   try {
     for (const folder of [root, store, snapshots]) await mkdir(folder, { recursive: true, mode: 0o700 });
     await access(root, constants.R_OK | constants.W_OK | constants.X_OK);
@@ -72,18 +72,18 @@ function refused(root: string, cause: unknown): ClusterError {
   return new ClusterError('data-dir-refused', what, { root, code, cause, hint });
 }
 
-export const encodeIdentity = (identity: Identity): Uint8Array =>
+export const encodeIdentity = (identity: MemberIdentity): Uint8Array =>
   Buffer.from(
     JSON.stringify({
-      cluster: idText(identity.clusterId),
-      member: idText(identity.memberId),
+      cluster: formatHexId(identity.clusterId),
+      member: formatHexId(identity.memberId),
       name: identity.name,
       token: identity.token,
       data: identity.data,
     }),
   );
 
-export function decodeIdentity(bytes: Uint8Array): Identity {
+export function decodeIdentity(bytes: Uint8Array): MemberIdentity {
   const { cluster, member, name, token, data } = JSON.parse(Buffer.from(bytes).toString()) as Record<string, string>;
   const ids = { clusterId: clusterId(BigInt(`0x${cluster}`)), memberId: memberId(BigInt(`0x${member}`)) };
   return {
@@ -97,31 +97,36 @@ export function decodeIdentity(bytes: Uint8Array): Identity {
 /**
  * Checks that the data belongs to this member: its name and cluster token must equal those in the flags. Ids are not compared,
  * because flags only determine them when the cluster is created.
- * @param found without a token if it has none that could be proven, see `withToken`
+ * @param found without a token if it has none that could be proven, see `recoverClusterToken`
  * @throws ClusterError data-dir-refused when the data belongs to another member or cluster
  */
-export function checkOwner(found: Identity, mine: Identity, root: string): void {
+export function checkDataDirMember(found: MemberIdentity, mine: MemberIdentity, root: string): void {
   const isCluster = found.token === mine.token;
   if (found.name !== mine.name || !isCluster) throw anothers(found, mine, isCluster ? 'member' : 'cluster', root);
 }
 
 /** @throws ClusterError data-dir-refused when the data belongs to another member or cluster */
-export function checkIdentity(bytes: Uint8Array, mine: Identity, root: string): void {
+export function checkIdentity(bytes: Uint8Array, mine: MemberIdentity, root: string): void {
   const found = decodeIdentity(bytes);
   if (found.clusterId === mine.clusterId && found.memberId === mine.memberId) return;
   throw anothers(found, mine, found.clusterId === mine.clusterId ? 'member' : 'cluster', root);
 }
 
-function anothers(found: Identity, mine: Identity, whose: 'member' | 'cluster', root: string): ClusterError {
-  const [cluster, member] = [idText(found.clusterId), idText(found.memberId)];
+function anothers(
+  found: MemberIdentity,
+  mine: MemberIdentity,
+  whose: 'member' | 'cluster',
+  root: string,
+): ClusterError {
+  const [cluster, member] = [formatHexId(found.clusterId), formatHexId(found.memberId)];
   const compare =
     'compare --data-dir, --name, --initial-cluster and --initial-cluster-token with the values that the data was created with';
-  const record = `echo ${quoted(tokenRecord(found, mine.token))} >${quoted(tokenFile(root))}`;
+  const record = `echo ${quoted(encodeClusterToken(found, mine.token))} >${quoted(clusterTokenPath(root))}`;
   const isUnproven = found.token === undefined && found.name === mine.name;
   return new ClusterError(
     'data-dir-refused',
     `${root} contains the data of another ${whose}: member ${found.name} (${member}) of cluster ${cluster}; ` +
-      `this member is ${mine.name} (${idText(mine.memberId)}) of cluster ${idText(mine.clusterId)}`,
+      `this member is ${mine.name} (${formatHexId(mine.memberId)}) of cluster ${formatHexId(mine.clusterId)}`,
     {
       root,
       found: { cluster, member, name: found.name },
@@ -145,7 +150,7 @@ const etcdFiles = ['member/snap/db', 'snap/db'];
  * its own data there continues with it.
  * @throws ClusterError data-dir-refused, with the command that imports the data
  */
-export function checkForeignData({ root, log, store }: DataDir, config: Own, logger: Logger): void {
+export function checkForEtcdData({ root, log, store }: DataDir, config: Own, logger: Logger): void {
   const file = etcdFiles.find((name) => existsSync(join(root, name)));
   if (file === undefined) return;
   if (existsSync(log) || existsSync(join(store, 'data.mdb'))) {

@@ -1,16 +1,16 @@
 import { join } from 'node:path';
 import type { Disk } from '../../disk.js';
-import { idIn, idText, type MemberId, memberId } from '../../numbers.js';
+import { formatHexId, type MemberId, memberId, parseHexId } from '../../numbers.js';
 
 const fileName = 'data-ids.json';
 const preparingName = 'data-ids.json.new';
 const bytesMax = 4 << 20;
 
-export type Ids = ReadonlyMap<MemberId, string>;
+export type DataIdMap = ReadonlyMap<MemberId, string>;
 
 interface Content {
   readonly confirmed: boolean;
-  readonly members: Ids;
+  readonly members: DataIdMap;
 }
 
 export const newDataId = (random: () => number): string =>
@@ -26,7 +26,7 @@ export const newDataId = (random: () => number): string =>
  * The id of the data that each member started with, as far as this member knows; stored in a file next to the log. A
  * member that returns with another id has lost data that it had acknowledged.
  */
-export class DataIds {
+export class DataIdStore {
   readonly #disk: Disk;
   readonly #folder: string;
   #content: Content;
@@ -34,8 +34,8 @@ export class DataIds {
   /** What was to be written last is not on disk, and is written with the next change. */
   #hasFailed = false;
 
-  static async open(disk: Disk, folder: string): Promise<DataIds> {
-    return new DataIds(disk, folder, await read(disk, folder));
+  static async open(disk: Disk, folder: string): Promise<DataIdStore> {
+    return new DataIdStore(disk, folder, await read(disk, folder));
   }
 
   private constructor(disk: Disk, folder: string, content: Content) {
@@ -50,22 +50,22 @@ export class DataIds {
   }
 
   /** Another map after every change. */
-  get members(): Ids {
+  get members(): DataIdMap {
     return this.#content.members;
   }
 
   /** Adds ids of unknown members; known ones are kept. Durable when it resolves. */
-  add(ids: Ids): Promise<void> {
+  add(ids: DataIdMap): Promise<void> {
     return this.#set([...ids, ...this.members], this.isConfirmed);
   }
 
   /** Adds ids, also in place of known ones. Durable when it resolves. */
-  replace(ids: Ids): Promise<void> {
+  replace(ids: DataIdMap): Promise<void> {
     return this.#set([...this.members, ...ids], this.isConfirmed);
   }
 
   /** The other members have accepted this member's data. Adds ids, also in place of known ones. Durable when it resolves. */
-  confirm(ids: Ids = new Map()): Promise<void> {
+  confirm(ids: DataIdMap = new Map()): Promise<void> {
     return this.#set([...this.members, ...ids], true);
   }
 
@@ -88,16 +88,16 @@ export class DataIds {
 }
 
 const encode = ({ confirmed, members }: Content): Uint8Array =>
-  Buffer.from(`${JSON.stringify({ confirmed, members: idsToJson(members) })}\n`);
+  Buffer.from(`${JSON.stringify({ confirmed, members: dataIdsToJson(members) })}\n`);
 
-export const idsToJson = (ids: Ids): Readonly<Record<string, string>> =>
-  Object.fromEntries([...ids].map(([id, data]) => [idText(id), data]));
+export const dataIdsToJson = (ids: DataIdMap): Readonly<Record<string, string>> =>
+  Object.fromEntries([...ids].map(([id, data]) => [formatHexId(id), data]));
 
 /** Ignores invalid ids. */
-export const idsFromJson = (json: unknown): Ids =>
+export const dataIdsFromJson = (json: unknown): DataIdMap =>
   new Map(
     Object.entries(typeof json === 'object' && json !== null ? json : {}).flatMap(([text, data]) => {
-      const id = idIn(text);
+      const id = parseHexId(text);
       return id !== undefined && typeof data === 'string' ? [[memberId(id), data] as const] : [];
     }),
   );
@@ -110,7 +110,7 @@ async function read(disk: Disk, folder: string): Promise<Content> {
       string,
       unknown
     >;
-    return { confirmed: confirmed === true, members: idsFromJson(members) };
+    return { confirmed: confirmed === true, members: dataIdsFromJson(members) };
   } finally {
     await file.close();
   }

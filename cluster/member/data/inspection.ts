@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { Log } from '../../log/log.js';
 import { nodeDisk } from '../../log/node-disk.js';
 import { Maintenance } from '../../maintenance/index.js';
-import { idText, term as toTerm } from '../../numbers.js';
+import { formatHexId, term as toTerm } from '../../numbers.js';
 import { Backend } from '../../store/index.js';
 import { type DataDir, dataDir, decodeIdentity } from './folder.js';
 import { FolderLock } from './lock.js';
@@ -15,10 +15,10 @@ export interface LastEntry {
 }
 
 /** The id of the cluster that the data belongs to; undefined when there is no log. @throws ClusterError as `Log` */
-export async function clusterOfData(root: string): Promise<string | undefined> {
+export async function readDataDirClusterId(root: string): Promise<string | undefined> {
   const { log } = dataDir(root);
   if (!(await Log.exists(nodeDisk, log))) return undefined;
-  return idText(decodeIdentity(await Log.identityIn(nodeDisk, log)).clusterId);
+  return formatHexId(decodeIdentity(await Log.identityIn(nodeDisk, log)).clusterId);
 }
 
 /**
@@ -26,7 +26,7 @@ export async function clusterOfData(root: string): Promise<string | undefined> {
  * data (Raft §5.4.1).
  * @throws ClusterError `data-dir-refused` when there is no log or another process uses it; `log-damaged`
  */
-export async function lastEntryOfData(root: string): Promise<LastEntry> {
+export async function readDataDirLastEntry(root: string): Promise<LastEntry> {
   const lock = await FolderLock.take(root);
   try {
     return await lastEntry(dataDir(root));
@@ -50,7 +50,7 @@ async function lastEntry(dir: DataDir): Promise<LastEntry> {
  * @param scratch a folder for a temporary file of that size
  * @throws ClusterError `data-dir-refused` when another process uses the data; `store-damaged`
  */
-export async function* snapshotOfData(root: string, scratch: string): AsyncGenerator<Uint8Array> {
+export async function* snapshotDataDir(root: string, scratch: string): AsyncGenerator<Uint8Array> {
   const lock = await FolderLock.take(root);
   try {
     const { term } = await lastEntry(dataDir(root));

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { closeSync, fstatSync, openSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { ClusterError, messageOf } from '../../errors.js';
-import { abstractSocketHolder } from '../../listener/port-holder.js';
+import { findAbstractSocketOwner } from '../../listener/port-holder.js';
 
 /**
  * Locks a folder for this process. The lock is a socket in Linux's abstract namespace, named after the folder's inode:
@@ -29,7 +29,7 @@ export class FolderLock {
     } catch (cause) {
       closeSync(descriptor);
       if ((cause as NodeJS.ErrnoException).code !== 'EADDRINUSE') throw notLocked(folder, cause);
-      throw held(folder, (await abstractSocketHolder(name)) ?? 'another process', cause);
+      throw held(folder, (await findAbstractSocketOwner(name)) ?? 'another process', cause);
     }
     server.unref();
     return new FolderLock(() => {

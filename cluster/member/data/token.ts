@@ -2,8 +2,8 @@ import { readFile, rename, writeFile } from 'node:fs/promises';
 import { type Disk, syncPath } from '../../disk.js';
 import { ClusterError } from '../../errors.js';
 import { Log } from '../../log/log.js';
-import { idText, type MemberId } from '../../numbers.js';
-import { type DataDir, type Identity, tokenFile, tokenRecord } from './folder.js';
+import { formatHexId, type MemberId } from '../../numbers.js';
+import { clusterTokenPath, type DataDir, encodeClusterToken, type MemberIdentity } from './folder.js';
 
 // Earlier versions did not store the cluster token in the log's identity, notably when they restored a snapshot. The id of
 // a founding member is a hash of its peer URLs and the token, so one founder that is still in --initial-cluster proves
@@ -19,7 +19,12 @@ interface Configured {
  * Adds the token to an identity that lacks it, if it was recorded or can be proven.
  * @throws ClusterError data-dir-refused when the record is damaged; log-damaged
  */
-export async function withToken(found: Identity, configured: Configured, dir: DataDir, disk: Disk): Promise<Identity> {
+export async function recoverClusterToken(
+  found: MemberIdentity,
+  configured: Configured,
+  dir: DataDir,
+  disk: Disk,
+): Promise<MemberIdentity> {
   if (found.token !== undefined) return found;
   const recorded = await readToken(dir.root, found);
   if (recorded !== undefined) return { ...found, token: recorded };
@@ -27,8 +32,8 @@ export async function withToken(found: Identity, configured: Configured, dir: Da
   const isProven =
     memberIds.includes(found.memberId) || (await votersOf(dir, disk)).some((id) => memberIds.includes(id));
   if (!isProven) return found;
-  const path = tokenFile(dir.root);
-  await writeFile(`${path}.new`, `${tokenRecord(found, token)}\n`, { mode: 0o600, flush: true });
+  const path = clusterTokenPath(dir.root);
+  await writeFile(`${path}.new`, `${encodeClusterToken(found, token)}\n`, { mode: 0o600, flush: true });
   await rename(`${path}.new`, path);
   await syncPath(dir.root);
   return { ...found, token };
@@ -41,12 +46,12 @@ async function votersOf(dir: DataDir, disk: Disk): Promise<readonly MemberId[]> 
   return voters;
 }
 
-async function readToken(root: string, found: Identity): Promise<string | undefined> {
-  const path = tokenFile(root);
+async function readToken(root: string, found: MemberIdentity): Promise<string | undefined> {
+  const path = clusterTokenPath(root);
   try {
     const { cluster, token } = JSON.parse(await readFile(path, 'utf8')) as Record<string, unknown>;
     if (typeof token !== 'string') throw new TypeError('it has no token');
-    return cluster === idText(found.clusterId) ? token : undefined;
+    return cluster === formatHexId(found.clusterId) ? token : undefined;
   } catch (cause) {
     if ((cause as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
     const hint = 'delete that file, then start the member again';

@@ -1,12 +1,12 @@
 import type { AuditLevel, AuditRecord, AuditSink } from '../../api/audit.js';
 import { ClusterError } from '../../errors.js';
 import { type Logger, RateLimitedLog } from '../../logger.js';
-import { RotatingFile, type Rotation } from './rotating-file.js';
+import { type FileRotationOptions, RotatingFile } from './rotating-file.js';
 
 interface AuditLogOptions {
   readonly path: string;
   readonly level: AuditLevel;
-  readonly rotation: Rotation;
+  readonly rotation: FileRotationOptions;
   readonly logger: Logger;
   /** Limit for records waiting to be written. More are dropped and counted. */
   readonly waitingMax?: number;

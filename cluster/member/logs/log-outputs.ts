@@ -1,8 +1,8 @@
 import { writeSync } from 'node:fs';
 import type { LogConfig, LogRotation } from '../../config/index.js';
 import { ClusterError } from '../../errors.js';
-import { consoleLine, jsonLine, jsonLogger, type Logger } from '../../logger.js';
-import { RotatingFile, type Rotation } from './rotating-file.js';
+import { formatConsoleLine, formatJsonLine, jsonLogger, type Logger } from '../../logger.js';
+import { type FileRotationOptions, RotatingFile } from './rotating-file.js';
 
 const standard: Readonly<Record<string, number>> = { stdout: 1, stderr: 2 };
 
@@ -11,7 +11,7 @@ interface Output {
   close?(): Promise<void>;
 }
 
-const rotationOf = ({ megabytesMax, ...rest }: LogRotation): Rotation => ({
+const rotationOf = ({ megabytesMax, ...rest }: LogRotation): FileRotationOptions => ({
   ...rest,
   bytesMax: megabytesMax * 2 ** 20,
 });
@@ -31,7 +31,7 @@ export function openLogger({ logLevel, logFormat, logOutputs, logRotation }: Log
     const bytes = Buffer.from(line);
     for (const output of outputs) append(output, bytes);
   };
-  const format = logFormat === 'console' ? consoleLine : jsonLine;
+  const format = logFormat === 'console' ? formatConsoleLine : formatJsonLine;
   return {
     logger: jsonLogger(write, logLevel, () => new Date(), format),
     close: async () => {
@@ -52,7 +52,7 @@ function append(output: Output, line: Buffer): void {
   }
 }
 
-function openOutput(destination: string, rotation: Rotation | undefined): Output {
+function openOutput(destination: string, rotation: FileRotationOptions | undefined): Output {
   const file = standard[destination];
   if (file !== undefined) return { append: (line) => void writeSync(file, line) };
   try {

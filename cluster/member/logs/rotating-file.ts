@@ -17,7 +17,7 @@ import { promisify } from 'node:util';
 import { createGzip } from 'node:zlib';
 
 /** When a file is rotated, and which rotated files are kept; 0 means no limit. */
-export interface Rotation {
+export interface FileRotationOptions {
   readonly bytesMax: number;
   readonly filesMax: number;
   readonly daysMax: number;
@@ -39,14 +39,14 @@ const writeLater = promisify(write);
  */
 export class RotatingFile {
   readonly #path: string;
-  readonly #rotation: Rotation | undefined;
+  readonly #rotation: FileRotationOptions | undefined;
   readonly #now: () => Date;
   #file: number;
   #size: number;
   #tidying: Promise<void> = Promise.resolve();
 
   /** @throws the system's error */
-  constructor(path: string, rotation: Rotation | undefined, now: () => Date = () => new Date()) {
+  constructor(path: string, rotation: FileRotationOptions | undefined, now: () => Date = () => new Date()) {
     this.#path = path;
     this.#now = now;
     this.#file = openSync(path, 'a+', 0o600);

@@ -1,14 +1,14 @@
 import { decodeCommand } from '../../apply/command.js';
 import { type Logger, RateLimitedLog } from '../../logger.js';
 import type { Measures } from '../../measures.js';
-import { actionText } from '../../operations/describe.js';
+import { describeAction } from '../../operations/describe.js';
 import type { Entry } from '../../raft/types.js';
 
 /**
  * Warns of entries that took long to apply, because everything else waits for them. Uses etcd's message, without
  * values.
  */
-export function slowApplies(logger: Logger, measures: Measures, slowMs: number) {
+export function createSlowApplyLogger(logger: Logger, measures: Measures, slowMs: number) {
   const log = new RateLimitedLog(logger, 1000);
   return (entry: Entry, tookMs: number): void => {
     measures.slowApplies += 1;
@@ -17,7 +17,7 @@ export function slowApplies(logger: Logger, measures: Measures, slowMs: number) 
       took: `${tookMs.toFixed(3)}ms`,
       'expected-duration': `${slowMs}ms`,
       prefix: '',
-      request: actionText(decodeCommand(entry.data, entry.index).action),
+      request: describeAction(decodeCommand(entry.data, entry.index).action),
     };
     log.warn('apply request took too long', fields, 'slow');
   };

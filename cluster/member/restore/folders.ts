@@ -6,7 +6,7 @@ import { nodeDisk } from '../../log/node-disk.js';
 // Folders of restored data. They are filled under temporary names, and get their final ones at the end.
 
 /** A member with the folders for its data. */
-export interface Target {
+export interface RestoreTarget {
   readonly name: string;
   readonly dataDir: string;
   readonly walDir?: string;
@@ -16,9 +16,9 @@ export interface Target {
  * Calls `fill` with an empty temporary folder for each of the targets' folders, then moves them into place. After a failure
  * nothing remains. @throws ClusterError disk-full, and what `fill` throws
  */
-export async function fillFolders<Result>(
-  targets: readonly Target[],
-  fill: (temporary: readonly Target[]) => Promise<Result>,
+export async function populateDataDirs<Result>(
+  targets: readonly RestoreTarget[],
+  fill: (temporary: readonly RestoreTarget[]) => Promise<Result>,
 ): Promise<Result> {
   const made: Made[] = [];
   try {
@@ -32,7 +32,7 @@ export async function fillFolders<Result>(
   }
 }
 
-function failureOf(cause: unknown, targets: readonly Target[]): unknown {
+function failureOf(cause: unknown, targets: readonly RestoreTarget[]): unknown {
   if (!isDiskFull(cause) && !hasCode(cause, 'disk-full')) return cause;
   const where = targets.map(({ dataDir: root }) => root).join(', ');
   const hint = 'free disk space there; the incomplete data was removed';
@@ -43,7 +43,7 @@ type Move = readonly [from: string, to: string];
 
 /** A data folder under its temporary name. */
 interface Made {
-  readonly temporary: Target;
+  readonly temporary: RestoreTarget;
   /** Temporary and final paths of the data folder, and of a separate log folder. */
   readonly moves: readonly Move[];
   discard(): Promise<void>;
@@ -65,7 +65,7 @@ async function isMountPoint(folder: string): Promise<boolean> {
   return mounts.split('\n').some((line) => line.split(' ')[4] === written);
 }
 
-async function place({ name, dataDir: root, walDir }: Target): Promise<Made> {
+async function place({ name, dataDir: root, walDir }: RestoreTarget): Promise<Made> {
   const made: string[] = [];
   const discard = async (): Promise<void> => {
     for (const folder of made) await rm(folder, { recursive: true, force: true });
@@ -122,7 +122,7 @@ async function giveToOwnerOf(owned: string, folder: string): Promise<void> {
 }
 
 /** @throws ClusterError data-dir-refused when a folder is not empty */
-export async function checkFree(targets: readonly Target[]): Promise<void> {
+export async function checkTargetsEmpty(targets: readonly RestoreTarget[]): Promise<void> {
   for (const { dataDir, walDir } of targets) {
     await checkEmpty(dataDir);
     if (walDir !== undefined) await checkEmpty(walDir);

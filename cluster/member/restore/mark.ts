@@ -10,14 +10,14 @@ import { ClusterError } from '../../errors.js';
 const fileName = 'restored.json';
 
 /** Equal for all members restored from the same snapshot with the same options. */
-export const restoredMark = (sha256: string, bumped: number): string =>
+export const computeRestoreId = (sha256: string, bumped: number): string =>
   createHash('sha256').update(`${sha256} ${bumped}`).digest('hex');
 
-export const writeRestoredMark = (root: string, mark: string): Promise<void> =>
+export const writeRestoreId = (root: string, mark: string): Promise<void> =>
   writeFile(join(root, fileName), `${JSON.stringify({ mark })}\n`, { mode: 0o600, flag: 'wx', flush: true });
 
 /** Undefined when the member was not restored. @throws ClusterError data-dir-refused when the file is damaged */
-export async function readRestoredMark(root: string): Promise<string | undefined> {
+export async function readRestoreId(root: string): Promise<string | undefined> {
   const path = join(root, fileName);
   try {
     const { mark } = JSON.parse(await readFile(path, 'utf8')) as Record<string, unknown>;
@@ -30,5 +30,5 @@ export async function readRestoredMark(root: string): Promise<string | undefined
   }
 }
 
-export const tokenOf = (token: string, mark: string | undefined): string =>
+export const effectiveClusterToken = (token: string, mark: string | undefined): string =>
   mark === undefined ? token : `${token}\0${mark}`;

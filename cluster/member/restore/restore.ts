@@ -4,29 +4,29 @@ import { syncPath } from '../../disk.js';
 import { ClusterError } from '../../errors.js';
 import { Log } from '../../log/log.js';
 import { nodeDisk } from '../../log/node-disk.js';
-import { type Reading, SnapshotReader } from '../../maintenance/index.js';
+import { SnapshotReader, type SnapshotReadOptions } from '../../maintenance/index.js';
 import { initialClusterId, initialMembers } from '../../members/members.js';
 import { type ClusterId, term } from '../../numbers.js';
 import type { Member } from '../../operations/action.js';
-import { type DataDir, dataDir, encodeIdentity, makeDataDir } from '../data/folder.js';
-import { checkFree, fillFolders, type Target } from './folders.js';
-import { restoredMark, tokenOf, writeRestoredMark } from './mark.js';
+import { createDataDir, type DataDir, dataDir, encodeIdentity } from '../data/folder.js';
+import { checkTargetsEmpty, populateDataDirs, type RestoreTarget } from './folders.js';
+import { computeRestoreId, effectiveClusterToken, writeRestoreId } from './mark.js';
 import { type RestoredState, restoredIndex, restoreState } from './state.js';
 
-export interface RestoreOrder {
+export interface SnapshotRestoreOptions {
   readonly file: string;
   /** All initial members of the new cluster. */
   readonly members: readonly { readonly name: string; readonly peerUrls: readonly string[] }[];
   readonly token: string;
   /** The members whose data is created on this machine, with their folders. */
-  readonly targets: readonly Target[];
+  readonly targets: readonly RestoreTarget[];
   /** Accepts a database copied from a data directory, which has no digest. */
   readonly skipHashCheck: boolean;
   /** Increases the revision by this amount and compacts everything before; 0 leaves it. */
   readonly bump: number;
 }
 
-export interface Restored extends RestoredState {
+export interface SnapshotRestoreResult extends RestoredState {
   readonly clusterId: ClusterId;
   readonly members: readonly Member[];
 }
@@ -36,18 +36,21 @@ export interface Restored extends RestoredState {
  * roles. The folders are created under temporary names and moved at the end; after a failure nothing remains.
  * @throws ClusterError data-dir-refused (a folder is not empty), snapshot-refused, snapshot-damaged, disk-full, cancelled
  */
-export async function restoreSnapshot(order: RestoreOrder, reading: Reading = {}): Promise<Restored> {
-  await checkFree(order.targets);
+export async function restoreSnapshot(
+  order: SnapshotRestoreOptions,
+  reading: SnapshotReadOptions = {},
+): Promise<SnapshotRestoreResult> {
+  await checkTargetsEmpty(order.targets);
   const snapshot = SnapshotReader.open(order.file);
   try {
     const { sha256, missing } = await snapshot.digest(reading);
-    if (missing && !order.skipHashCheck) throw withoutDigest(snapshot.path);
-    const mark = restoredMark(sha256, order.bump);
-    const members = initialMembers(order.members, tokenOf(order.token, mark));
+    if (missing && !order.skipHashCheck) throw missingDigestError(snapshot.path);
+    const mark = computeRestoreId(sha256, order.bump);
+    const members = initialMembers(order.members, effectiveClusterToken(order.token, mark));
     const clusterId = initialClusterId(members.map(({ id }) => id));
-    const state = await fillFolders(order.targets, async (folders) => {
+    const state = await populateDataDirs(order.targets, async (folders) => {
       const dirs = folders.map(({ dataDir: root, walDir }) => dataDir(root, walDir));
-      for (const dir of dirs) await makeDataDir(dir);
+      for (const dir of dirs) await createDataDir(dir);
       const filled = await fill(dirs, (path) => restoreState(snapshot, { path, members, bump: order.bump }, reading));
       for (const { name, dataDir: root, walDir } of folders)
         await finish(dataDir(root, walDir), { name, token: order.token, mark, members, clusterId });
@@ -83,7 +86,7 @@ interface Whose {
 async function finish(dir: DataDir, { name, token, mark, members, clusterId }: Whose): Promise<void> {
   const self = members.find((member) => member.name === name);
   if (self === undefined) throw new ClusterError('flag-refused', `--initial-cluster has no member named ${name}`);
-  await writeRestoredMark(dir.root, mark);
+  await writeRestoreId(dir.root, mark);
   await blockEtcd(dir.root);
   const membership = { voters: members.map(({ id }) => id), outgoing: [], learners: [] };
   const begin = { index: restoredIndex, term: term(1), membership };
@@ -100,7 +103,7 @@ async function blockEtcd(root: string): Promise<void> {
   await writeFile(join(root, 'member', 'snap'), text, { mode: 0o600 });
 }
 
-export const withoutDigest = (path: string): ClusterError =>
+export const missingDigestError = (path: string): ClusterError =>
   new ClusterError(
     'snapshot-refused',
     `${path} has no SHA-256 at its end: it is an incomplete snapshot, or a db file from a data directory`,

@@ -1,11 +1,11 @@
 import { Auth } from '../../auth/auth.js';
-import { Tokens } from '../../auth/tokens.js';
+import { SimpleTokenStore } from '../../auth/tokens.js';
 import { Leases } from '../../lease/index.js';
-import { pause, type Reading, type SnapshotReader } from '../../maintenance/index.js';
+import { type SnapshotReader, type SnapshotReadOptions, yieldToEventLoop } from '../../maintenance/index.js';
 import { Members } from '../../members/members.js';
 import { index, type Revision, revision } from '../../numbers.js';
 import type { Member } from '../../operations/action.js';
-import { Backend, HistoryImport, Kv } from '../../store/index.js';
+import { Backend, HistoryImporter, Kv } from '../../store/index.js';
 
 interface StateOrder {
   /** Path of the data file, which must not exist. */
@@ -37,7 +37,7 @@ const sweepBudget = 500;
 export async function restoreState(
   snapshot: SnapshotReader,
   { path, members, bump }: StateOrder,
-  reading: Reading,
+  reading: SnapshotReadOptions,
 ): Promise<RestoredState> {
   const backend = await Backend.open({ path });
   try {
@@ -47,7 +47,7 @@ export async function restoreState(
     backend.transact(restoredIndex, () => new Members(backend.table).initialise(members));
     await backend.commit();
     const kv = await swept(backend, reading);
-    const auth = new Auth(backend.table, new Tokens({ now: () => 0 }));
+    const auth = new Auth(backend.table, new SimpleTokenStore({ now: () => 0 }));
     return {
       ...{ revision: kv.revision, changes, leases, authEnabled: auth.enabled },
       ...{ users: auth.users().length, roles: auth.roles().length },
@@ -57,13 +57,13 @@ export async function restoreState(
   }
 }
 
-async function importHistory(snapshot: SnapshotReader, backend: Backend, bump: number, reading: Reading) {
+async function importHistory(snapshot: SnapshotReader, backend: Backend, bump: number, reading: SnapshotReadOptions) {
   const found = snapshot.compaction;
   const latest = await latestOf(snapshot, reading);
   const raised = bump === 0 ? latest.marked : latest.revision + bump;
   const compacted = raised === 0 ? found.compacted : revision(Math.max(raised, found.compacted ?? 0));
   const intake = backend.transact(restoredIndex, () => {
-    const made = new HistoryImport(backend.table, { ...found, compacted });
+    const made = new HistoryImporter(backend.table, { ...found, compacted });
     if (raised > 0) made.raise(revision(raised));
     return made;
   });
@@ -76,7 +76,7 @@ async function importHistory(snapshot: SnapshotReader, backend: Backend, bump: n
     changes += own.length;
     reading.progress?.(changes, latest.changes);
     if (backend.pendingBytes > pendingBytesMax) await backend.commit();
-    await pause(reading.signal);
+    await yieldToEventLoop(reading.signal);
   }
   return changes;
 }
@@ -85,7 +85,7 @@ async function importHistory(snapshot: SnapshotReader, backend: Backend, bump: n
  * `marked`: the revision to which an earlier restore raised the store. Snapshots record it as a change without a key,
  * like etcdutl.
  */
-async function latestOf(snapshot: SnapshotReader, { signal }: Reading) {
+async function latestOf(snapshot: SnapshotReader, { signal }: SnapshotReadOptions) {
   let [latest, marked, changes] = [1, 0, 0];
   for (const portion of snapshot.changes()) {
     for (const { changeId, key } of portion) {
@@ -93,7 +93,7 @@ async function latestOf(snapshot: SnapshotReader, { signal }: Reading) {
       if (key.length === 0) marked = changeId.main;
     }
     changes += portion.length;
-    await pause(signal);
+    await yieldToEventLoop(signal);
   }
   return { revision: Math.max(latest, snapshot.compaction.compacted ?? 0), marked, changes };
 }
@@ -119,16 +119,16 @@ function importAccess({ file }: SnapshotReader, backend: Backend): void {
     for (const name of ['auth', 'authUsers', 'authRoles']) {
       for (const [key, value] of file.rows(name)) backend.table(name).put(key, value);
     }
-    new Auth(backend.table, new Tokens({ now: () => 0 })).bootstrap(undefined);
+    new Auth(backend.table, new SimpleTokenStore({ now: () => 0 })).bootstrap(undefined);
   });
 }
 
-async function swept(backend: Backend, { signal }: Reading): Promise<Kv> {
+async function swept(backend: Backend, { signal }: SnapshotReadOptions): Promise<Kv> {
   const kv = new Kv(backend.table);
   while (kv.compactionPending) {
     backend.transact(restoredIndex, () => kv.compactStep(sweepBudget));
     if (backend.pendingBytes > pendingBytesMax) await backend.commit();
-    await pause(signal);
+    await yieldToEventLoop(signal);
   }
   await backend.commit();
   return kv;

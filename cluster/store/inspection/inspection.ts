@@ -1,19 +1,19 @@
 import { existsSync } from 'node:fs';
 import { setImmediate } from 'node:timers/promises';
 import { type Index, index } from '../../numbers.js';
-import { damaged } from '../failures.js';
+import { storeDamagedError } from '../failures.js';
 import { LeafReader } from './leaf-reader.js';
-import { PageFile, type Tree, treeAt } from './page-file.js';
-import { type Applied, backendTable, decodeApplied, type Sums } from './row-hash.js';
+import { PageFile, readTreeHeader, type TreeHeader } from './page-file.js';
+import { type AppliedRecord, backendTable, decodeAppliedRecord, type TableChecksums } from './row-hash.js';
 import { TreeWalk } from './tree-walk.js';
 
 const numberBytes = 8;
 
 /** The contents of a data file after a complete check. */
-export interface Contents {
+export interface StoreChecksums {
   readonly index: Index;
   /** The sum of the row hashes of each table. */
-  readonly sums: Sums;
+  readonly sums: TableChecksums;
 }
 
 /**
@@ -21,7 +21,10 @@ export interface Contents {
  * about every millisecond of work, so that other work can run. @throws ClusterError store-damaged, and what `pause`
  * throws
  */
-export async function inspect(file: PageFile, pause: () => Promise<unknown> = () => setImmediate()): Promise<Contents> {
+export async function verifyPages(
+  file: PageFile,
+  pause: () => Promise<unknown> = () => setImmediate(),
+): Promise<StoreChecksums> {
   const steps = contentsOf(file);
   for (;;) {
     const { done, value } = nextOf(steps, file);
@@ -31,37 +34,39 @@ export async function inspect(file: PageFile, pause: () => Promise<unknown> = ()
 }
 
 /** Checks a file that is not being written. @throws ClusterError store-damaged, also when the file is missing */
-export async function inspectFile(path: string): Promise<Contents> {
-  if (!existsSync(path)) throw damaged(path, 'it does not exist');
+export async function verifyStoreFile(path: string): Promise<StoreChecksums> {
+  if (!existsSync(path)) throw storeDamagedError(path, 'it does not exist');
   const file = PageFile.open(path);
   try {
-    return await inspect(file);
+    return await verifyPages(file);
   } finally {
     file.close();
   }
 }
 
 /** A reference that leads outside of a page is damage, too. */
-function nextOf(steps: Generator<void, Contents>, { path }: PageFile): IteratorResult<void, Contents> {
+function nextOf(steps: Generator<void, StoreChecksums>, { path }: PageFile): IteratorResult<void, StoreChecksums> {
   try {
     return steps.next();
   } catch (error) {
-    throw error instanceof RangeError ? damaged(path, 'a page refers to a place outside of it', error) : error;
+    throw error instanceof RangeError
+      ? storeDamagedError(path, 'a page refers to a place outside of it', error)
+      : error;
   }
 }
 
-function* contentsOf(file: PageFile): Generator<void, Contents> {
+function* contentsOf(file: PageFile): Generator<void, StoreChecksums> {
   const walk = new TreeWalk(file);
   const reader = new LeafReader(file, walk);
-  const tables: [name: string, tree: Tree][] = [];
+  const tables: [name: string, tree: TreeHeader][] = [];
   yield* reader.read('tables', file.meta.main, (key, value) =>
-    tables.push([key.toString('latin1').replace(/\0$/, ''), treeAt(value, 0)]),
+    tables.push([key.toString('latin1').replace(/\0$/, ''), readTreeHeader(value, 0)]),
   );
   const sums = new Map<string, number>();
-  let applied: Applied = { index: index(0), sums: new Map() };
+  let applied: AppliedRecord = { index: index(0), sums: new Map() };
   for (const [name, tree] of tables) {
     if (name !== backendTable) sums.set(name, yield* reader.read('table', tree));
-    else yield* reader.read('table', tree, (_, value) => (applied = decodeApplied(value, file.path)));
+    else yield* reader.read('table', tree, (_, value) => (applied = decodeAppliedRecord(value, file.path)));
   }
   yield* reader.read('free', file.meta.free, (_, value) => checkFreePages(file, walk, value));
   checkSums(file.path, sums, applied.sums);
@@ -93,10 +98,10 @@ function* freePagesIn(list: Buffer): Generator<number> {
 }
 
 /** `said` is undefined for a file last written by the first version. */
-function checkSums(path: string, found: Sums, said: Sums | undefined): void {
+function checkSums(path: string, found: TableChecksums, said: TableChecksums | undefined): void {
   if (said === undefined) return;
   for (const name of new Set([...found.keys(), ...said.keys()])) {
     if ((found.get(name) ?? 0) !== (said.get(name) ?? 0))
-      throw damaged(path, `the rows of table "${name}" have a wrong checksum`);
+      throw storeDamagedError(path, `the rows of table "${name}" have a wrong checksum`);
   }
 }

@@ -1,6 +1,6 @@
-import { headerBytes, numberAt, type PageFile, type Tree } from './page-file.js';
-import { hashOf } from './row-hash.js';
-import { checkHeader, type Leaf, nodeAt, pageAt, pageFlags, type TreeWalk } from './tree-walk.js';
+import { type PageFile, pageHeaderBytes, readUint64LE, type TreeHeader } from './page-file.js';
+import { hashBytes } from './row-hash.js';
+import { checkPageHeader, type LeafPage, nodeOffsets, pageFlags, pageOffsets, type TreeWalk } from './tree-walk.js';
 
 const big = 1;
 /** A leaf's reference to a value stored in its own pages: the first page, a transaction, and the number of pages. */
@@ -47,7 +47,7 @@ export class LeafReader {
   /**
    * Returns the sum of the row hashes. Each step takes at most about a millisecond. @throws ClusterError store-damaged
    */
-  *read(kind: keyof typeof kinds, tree: Tree, onRow?: OnRow): Generator<void, number> {
+  *read(kind: keyof typeof kinds, tree: TreeHeader, onRow?: OnRow): Generator<void, number> {
     const flags = kinds[kind];
     if (tree.flags !== flags.tree) throw this.#file.damaged(tree.root, 'a tree has flags of another kind');
     const tally: Tally = { rowFlags: flags.row, onRow, sum: 0, rows: 0, overflows: 0 };
@@ -60,7 +60,7 @@ export class LeafReader {
     return tally.sum;
   }
 
-  #readLeaves(leaves: readonly Leaf[], tally: Tally): void {
+  #readLeaves(leaves: readonly LeafPage[], tally: Tally): void {
     const { pageSize } = this.#file.meta;
     const inOrder = leaves.toSorted((a, b) => a.page - b.page);
     let [start, end] = [0, 0];
@@ -74,7 +74,7 @@ export class LeafReader {
   }
 
   /** Reads a leaf and the neighbouring ones into the window. Returns the page after them. */
-  #load(leaves: readonly Leaf[], position: number): number {
+  #load(leaves: readonly LeafPage[], position: number): number {
     const { pageSize } = this.#file.meta;
     const start = leaves[position]?.page ?? 0;
     let end = start + 1;
@@ -86,11 +86,11 @@ export class LeafReader {
     return end;
   }
 
-  #readLeaf({ page, from, to }: Leaf, tally: Tally, at: number): void {
-    checkHeader(this.#file, this.#window, at, page, pageFlags.leaf);
-    const nodes = at + headerBytes;
+  #readLeaf({ page, from, to }: LeafPage, tally: Tally, at: number): void {
+    checkPageHeader(this.#file, this.#window, at, page, pageFlags.leaf);
+    const nodes = at + pageHeaderBytes;
     const end = at + this.#file.meta.pageSize;
-    const nodesEnd = nodes + this.#view.getUint16(at + pageAt.nodesEnd, true);
+    const nodesEnd = nodes + this.#view.getUint16(at + pageOffsets.nodesEnd, true);
     if (nodesEnd > end || nodesEnd === nodes) throw this.#file.damaged(page, 'a page has no rows or too many');
     for (let position = nodes; position < nodesEnd; position += 2)
       this.#readRow(tally, page, nodes + this.#view.getUint16(position, true), end);
@@ -101,18 +101,19 @@ export class LeafReader {
 
   #readRow(tally: Tally, page: number, node: number, end: number): void {
     const view = this.#view;
-    const keyAt = node + nodeAt.key;
-    const valueAt = keyAt > end ? keyAt : keyAt + view.getUint16(node + nodeAt.keyBytes, true);
+    const keyAt = node + nodeOffsets.key;
+    const valueAt = keyAt > end ? keyAt : keyAt + view.getUint16(node + nodeOffsets.keyBytes, true);
     if (valueAt > end) throw this.#file.damaged(page, 'a row reaches out of its page');
-    const bytes = view.getUint32(node + nodeAt.number, true);
-    const flags = view.getUint16(node + nodeAt.flags, true);
+    const bytes = view.getUint32(node + nodeOffsets.number, true);
+    const flags = view.getUint16(node + nodeOffsets.flags, true);
     const isBig = flags === (tally.rowFlags | big);
     const valueEnd = valueAt + (isBig ? bigAt.end : bytes);
     if (valueEnd > end || !(isBig || flags === tally.rowFlags))
       throw this.#file.damaged(page, 'a row extends beyond its page');
     const value = isBig ? this.#bigValue(tally, page, valueAt, bytes) : undefined;
-    const seed = hashOf(this.#window, keyAt, valueAt, 0);
-    const hash = value === undefined ? hashOf(this.#window, valueAt, valueEnd, seed) : hashOf(value, 0, bytes, seed);
+    const seed = hashBytes(this.#window, keyAt, valueAt, 0);
+    const hash =
+      value === undefined ? hashBytes(this.#window, valueAt, valueEnd, seed) : hashBytes(value, 0, bytes, seed);
     tally.sum = (tally.sum + hash) | 0;
     tally.onRow?.(this.#window.subarray(keyAt, valueAt), value ?? this.#window.subarray(valueAt, valueEnd));
   }
@@ -120,20 +121,20 @@ export class LeafReader {
   /** Compares a key with that of the node whose offset is stored at `position`. */
   #compare(key: Buffer, nodes: number, position: number): number {
     const node = nodes + this.#view.getUint16(position, true);
-    const keyAt = node + nodeAt.key;
-    return key.compare(this.#window, keyAt, keyAt + this.#view.getUint16(node + nodeAt.keyBytes, true));
+    const keyAt = node + nodeOffsets.key;
+    return key.compare(this.#window, keyAt, keyAt + this.#view.getUint16(node + nodeOffsets.keyBytes, true));
   }
 
   #bigValue(tally: Tally, page: number, at: number, bytes: number): Buffer {
-    const [first, pages] = [numberAt(this.#window, at + bigAt.page), numberAt(this.#window, at + bigAt.pages)];
+    const [first, pages] = [readUint64LE(this.#window, at + bigAt.page), readUint64LE(this.#window, at + bigAt.pages)];
     const { pageSize } = this.#file.meta;
-    if (pages !== Math.ceil((headerBytes + bytes) / pageSize))
+    if (pages !== Math.ceil((pageHeaderBytes + bytes) / pageSize))
       throw this.#file.damaged(page, `a value of ${bytes} bytes has ${pages} pages`);
     this.#walk.take(first, pages);
     const value = Buffer.allocUnsafe(pages * pageSize);
     this.#file.read(first, value);
-    checkHeader(this.#file, value, 0, first, pageFlags.overflow);
+    checkPageHeader(this.#file, value, 0, first, pageFlags.overflow);
     tally.overflows += pages;
-    return value.subarray(headerBytes, headerBytes + bytes);
+    return value.subarray(pageHeaderBytes, pageHeaderBytes + bytes);
   }
 }

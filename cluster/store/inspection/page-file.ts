@@ -1,5 +1,5 @@
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
-import { damaged } from '../failures.js';
+import { storeDamagedError } from '../failures.js';
 
 // Reads LMDB's data file (mdb.c of LMDB 0.9.90, little-endian) without LMDB. LMDB maps the file into memory and does not verify
 // it: a damaged file ends the process (SIGSEGV, SIGBUS), or is served as if it were intact.
@@ -8,7 +8,7 @@ import { damaged } from '../failures.js';
 //     others          branch and leaf pages of trees, values too big for a leaf, free pages
 
 /** The root and size of a tree, from a meta page or the main tree. */
-export interface Tree {
+export interface TreeHeader {
   readonly flags: number;
   readonly depth: number;
   readonly branches: number;
@@ -23,11 +23,11 @@ interface Meta {
   readonly pageSize: number;
   readonly lastPage: number;
   readonly transaction: number;
-  readonly free: Tree;
-  readonly main: Tree;
+  readonly free: TreeHeader;
+  readonly main: TreeHeader;
 }
 
-export const headerBytes = 24;
+export const pageHeaderBytes = 24;
 export const noPage = 2 ** 64;
 const metaAt = { magic: 0, version: 4, free: 24, main: 72, lastPage: 120, transaction: 128, end: 136 };
 const [magic, version] = [0xbeefc0de, 2];
@@ -71,7 +71,7 @@ export class PageFile {
   }
 
   damaged(page: number, why: string): Error {
-    return damaged(this.path, `${why} (page ${page}, at byte ${page * this.meta.pageSize})`);
+    return storeDamagedError(this.path, `${why} (page ${page}, at byte ${page * this.meta.pageSize})`);
   }
 
   close(): void {
@@ -79,37 +79,38 @@ export class PageFile {
   }
 
   #readMeta(at: number): Meta {
-    const page = Buffer.alloc(headerBytes + metaAt.end);
-    if (readAt(this.#file, page, at) < page.length) throw damaged(this.path, 'it ends within its first pages');
-    const meta = page.subarray(headerBytes);
+    const page = Buffer.alloc(pageHeaderBytes + metaAt.end);
+    if (readAt(this.#file, page, at) < page.length)
+      throw storeDamagedError(this.path, 'it ends within its first pages');
+    const meta = page.subarray(pageHeaderBytes);
     if (meta.readUInt32LE(metaAt.magic) !== magic || meta.readUInt16LE(metaAt.version) !== version)
-      throw damaged(this.path, `it is not an LMDB file of this version (at byte ${at})`);
+      throw storeDamagedError(this.path, `it is not an LMDB file of this version (at byte ${at})`);
     const pageSize = meta.readUInt32LE(metaAt.free);
     if (pageSize < 512 || pageSize > 65536 || (pageSize & (pageSize - 1)) !== 0)
-      throw damaged(this.path, `it has an invalid page size of ${pageSize} bytes (at byte ${at})`);
-    const free = treeAt(meta, metaAt.free);
+      throw storeDamagedError(this.path, `it has an invalid page size of ${pageSize} bytes (at byte ${at})`);
+    const free = readTreeHeader(meta, metaAt.free);
     return {
       pageSize,
-      lastPage: numberAt(meta, metaAt.lastPage),
-      transaction: numberAt(meta, metaAt.transaction),
+      lastPage: readUint64LE(meta, metaAt.lastPage),
+      transaction: readUint64LE(meta, metaAt.transaction),
       free: { ...free, flags: free.flags & ~noSubdirFlag },
-      main: treeAt(meta, metaAt.main),
+      main: readTreeHeader(meta, metaAt.main),
     };
   }
 }
 
-export const treeAt = (bytes: Buffer, at: number): Tree => ({
+export const readTreeHeader = (bytes: Buffer, at: number): TreeHeader => ({
   flags: bytes.readUInt16LE(at + 4),
   depth: bytes.readUInt16LE(at + 6),
-  branches: numberAt(bytes, at + 8),
-  leaves: numberAt(bytes, at + 16),
-  overflows: numberAt(bytes, at + 24),
-  rows: numberAt(bytes, at + 32),
-  root: numberAt(bytes, at + 40),
+  branches: readUint64LE(bytes, at + 8),
+  leaves: readUint64LE(bytes, at + 16),
+  overflows: readUint64LE(bytes, at + 24),
+  rows: readUint64LE(bytes, at + 32),
+  root: readUint64LE(bytes, at + 40),
 });
 
 /** Exact up to 2^53, which no page or transaction number reaches. */
-export const numberAt = (bytes: Buffer, at: number): number =>
+export const readUint64LE = (bytes: Buffer, at: number): number =>
   bytes.readUInt32LE(at) + bytes.readUInt32LE(at + 4) * 2 ** 32;
 
 function readAt(file: number, target: Uint8Array, position: number): number {

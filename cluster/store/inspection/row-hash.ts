@@ -5,12 +5,12 @@
 // of other changes, one in 2^32 is missed. Implemented here because rows are short, and calling a native checksum takes longer.
 
 import { type Index, index } from '../../numbers.js';
-import { damaged } from '../failures.js';
+import { storeDamagedError } from '../failures.js';
 
 const wordBytes = 4;
 
 /** `seed`: the hash of the bytes before these. */
-export function hashOf(bytes: Uint8Array, from: number, to: number, seed: number): number {
+export function hashBytes(bytes: Uint8Array, from: number, to: number, seed: number): number {
   let hash = seed;
   let at = from;
   for (const last = to - wordBytes; at <= last; at += wordBytes) {
@@ -23,7 +23,7 @@ export function hashOf(bytes: Uint8Array, from: number, to: number, seed: number
 }
 
 export const hashOfRow = (key: Uint8Array, value: Uint8Array): number =>
-  hashOf(value, 0, value.length, hashOf(key, 0, key.length, 0));
+  hashBytes(value, 0, value.length, hashBytes(key, 0, key.length, 0));
 
 /** Little-endian. Making a DataView for each row takes longer. */
 const wordAt = (bytes: Uint8Array, at: number): number =>
@@ -50,45 +50,45 @@ function finished(hash: number): number {
 // The first version wrote only the index and the format, and still does in a mixed cluster: such a file has no sums.
 
 export const backendTable = 'backend';
-export const appliedKey = Buffer.from('appliedIndex');
+export const appliedIndexKey = Buffer.from('appliedIndex');
 /** Version of the row format used by records.ts and the other tables; 0 was used before the first release. */
 const rowFormat = 1;
 const fixedBytes = 12;
 const sumBytes = 4;
 
 /** The sum of the row hashes of each table. */
-export type Sums = ReadonlyMap<string, number>;
+export type TableChecksums = ReadonlyMap<string, number>;
 
-export interface Applied {
+export interface AppliedRecord {
   readonly index: Index;
-  readonly sums: Sums | undefined;
+  readonly sums: TableChecksums | undefined;
 }
 
-export function encodeApplied(applied: Index, sums: Sums): Buffer {
+export function encodeAppliedRecord(applied: Index, sums: TableChecksums): Buffer {
   const fixed = Buffer.alloc(fixedBytes);
   fixed.writeBigUInt64BE(BigInt(applied));
   fixed.writeUInt32BE(rowFormat, 8);
   const tables = [...sums].flatMap(([name, sum]) => [Buffer.of(name.length), Buffer.from(name, 'latin1'), number(sum)]);
   const row = Buffer.concat([fixed, ...tables, Buffer.alloc(sumBytes)]);
-  row.writeInt32BE(hashOf(row, 0, row.length - sumBytes, 0), row.length - sumBytes);
+  row.writeInt32BE(hashBytes(row, 0, row.length - sumBytes, 0), row.length - sumBytes);
   return row;
 }
 
 /** @throws ClusterError store-damaged, also for another row format */
-export function decodeApplied(row: Buffer, path: string): Applied {
+export function decodeAppliedRecord(row: Buffer, path: string): AppliedRecord {
   const format = row.length < fixedBytes ? 0 : row.readUInt32BE(8);
   const end = row.length - sumBytes;
-  if (row.length > fixedBytes && (end < fixedBytes || row.readInt32BE(end) !== hashOf(row, 0, end, 0)))
-    throw damaged(path, 'the row with the applied index has a wrong checksum');
+  if (row.length > fixedBytes && (end < fixedBytes || row.readInt32BE(end) !== hashBytes(row, 0, end, 0)))
+    throw storeDamagedError(path, 'the row with the applied index has a wrong checksum');
   if (format !== rowFormat)
-    throw damaged(path, `its rows have format ${format}; this version reads format ${rowFormat}`);
+    throw storeDamagedError(path, `its rows have format ${format}; this version reads format ${rowFormat}`);
   const applied = index(Number(row.readBigUInt64BE()));
   return { index: applied, sums: row.length === fixedBytes ? undefined : sumsOf(row.subarray(fixedBytes, end)) };
 }
 
-export const indexOf = (row: Buffer): Index => index(Number(row.readBigUInt64BE()));
+export const decodeAppliedIndex = (row: Buffer): Index => index(Number(row.readBigUInt64BE()));
 
-function sumsOf(bytes: Buffer): Sums {
+function sumsOf(bytes: Buffer): TableChecksums {
   const sums = new Map<string, number>();
   for (let at = 0; at < bytes.length; ) {
     const nameEnd = at + 1 + bytes.readUInt8(at);

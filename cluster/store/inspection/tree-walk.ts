@@ -1,4 +1,4 @@
-import { headerBytes, noPage, numberAt, type PageFile, type Tree } from './page-file.js';
+import { noPage, type PageFile, pageHeaderBytes, readUint64LE, type TreeHeader } from './page-file.js';
 
 // A page: number, transaction, flags, end of the list of node offsets (all little-endian); that list; free space; the nodes.
 //
@@ -6,11 +6,11 @@ import { headerBytes, noPage, numberAt, type PageFile, type Tree } from './page-
 //     number   transaction    -   flags   end   -        offsets of the nodes …      … flags, length of the key, key, value
 
 export const pageFlags = { branch: 1, leaf: 2, overflow: 4 };
-export const pageAt = { number: 0, transaction: 8, flags: 18, nodesEnd: 20, overflows: 20 };
-export const nodeAt = { number: 0, flags: 4, keyBytes: 6, key: 8 };
+export const pageOffsets = { number: 0, transaction: 8, flags: 18, nodesEnd: 20, overflows: 20 };
+export const nodeOffsets = { number: 0, flags: 4, keyBytes: 6, key: 8 };
 
 /** A page of a tree, usually a leaf. All of its keys are >= `from` and < `to`. */
-export interface Leaf {
+export interface LeafPage {
   readonly page: number;
   readonly from: Buffer | undefined;
   readonly to: Buffer | undefined;
@@ -49,7 +49,7 @@ export class TreeWalk {
    * The leaves of a tree in key order, one branch page at a time. `isSorted`: keys are in byte order.
    * @throws ClusterError store-damaged
    */
-  *leavesOf({ root, depth, branches, leaves }: Tree, isSorted: boolean): Generator<readonly Leaf[]> {
+  *leavesOf({ root, depth, branches, leaves }: TreeHeader, isSorted: boolean): Generator<readonly LeafPage[]> {
     if (root === noPage) return;
     const found = { branches: 0, leaves: 0 };
     for (const some of this.#below({ page: root, from: undefined, to: undefined }, depth, found))
@@ -58,7 +58,11 @@ export class TreeWalk {
       throw this.#file.damaged(root, 'pages of a tree are missing');
   }
 
-  *#below(reference: Leaf, height: number, found: { branches: number; leaves: number }): Generator<readonly Leaf[]> {
+  *#below(
+    reference: LeafPage,
+    height: number,
+    found: { branches: number; leaves: number },
+  ): Generator<readonly LeafPage[]> {
     this.take(reference.page, 1);
     if (height === 1) {
       found.leaves += 1;
@@ -76,20 +80,20 @@ export class TreeWalk {
     yield children;
   }
 
-  #childrenOf({ page: number, from, to }: Leaf): readonly Leaf[] {
+  #childrenOf({ page: number, from, to }: LeafPage): readonly LeafPage[] {
     const page = Buffer.alloc(this.#file.meta.pageSize);
     this.#file.read(number, page);
-    checkHeader(this.#file, page, 0, number, pageFlags.branch);
+    checkPageHeader(this.#file, page, 0, number, pageFlags.branch);
     const nodes = Array.from(
-      { length: page.readUInt16LE(pageAt.nodesEnd) / 2 },
-      (_, position) => headerBytes + page.readUInt16LE(headerBytes + 2 * position),
+      { length: page.readUInt16LE(pageOffsets.nodesEnd) / 2 },
+      (_, position) => pageHeaderBytes + page.readUInt16LE(pageHeaderBytes + 2 * position),
     );
     const keyOf = (node: number): Buffer =>
-      page.subarray(node + nodeAt.key, node + nodeAt.key + page.readUInt16LE(node + nodeAt.keyBytes));
+      page.subarray(node + nodeOffsets.key, node + nodeOffsets.key + page.readUInt16LE(node + nodeOffsets.keyBytes));
     return nodes.map((node, position) => {
       const next = nodes[position + 1];
       return {
-        page: page.readUIntLE(node + nodeAt.number, 6),
+        page: page.readUIntLE(node + nodeOffsets.number, 6),
         from: position === 0 ? from : keyOf(node),
         to: next === undefined ? to : keyOf(next),
       };
@@ -98,10 +102,10 @@ export class TreeWalk {
 }
 
 /** `at`: offset of the page in `bytes`. @throws ClusterError store-damaged */
-export function checkHeader(file: PageFile, bytes: Buffer, at: number, page: number, flags: number): void {
+export function checkPageHeader(file: PageFile, bytes: Buffer, at: number, page: number, flags: number): void {
   const isIt =
-    numberAt(bytes, at + pageAt.number) === page &&
-    numberAt(bytes, at + pageAt.transaction) <= file.meta.transaction &&
-    bytes.readUInt16LE(at + pageAt.flags) === flags;
+    readUint64LE(bytes, at + pageOffsets.number) === page &&
+    readUint64LE(bytes, at + pageOffsets.transaction) <= file.meta.transaction &&
+    bytes.readUInt16LE(at + pageOffsets.flags) === flags;
   if (!isIt) throw file.damaged(page, 'a page has a wrong header');
 }

@@ -1,11 +1,11 @@
-import { readNumber, writeNumber } from '../../bytes.js';
+import { readUint64, writeUint64 } from '../../bytes.js';
 import { ClusterError } from '../../errors.js';
 import { CompactionMeasures } from '../../measures.js';
 import { type Revision, revision } from '../../numbers.js';
 import type { Table } from '../../tables.js';
 import type { History } from './history.js';
 import type { KeyTree } from './key-tree.js';
-import { type ChangeId, changeIdKey, decodeHead, type Record, readChangeId } from './records.js';
+import { type ChangeId, changeIdKey, decodeKeyHead, type RevisionRecord, readChangeId } from './records.js';
 
 const compactedKey = Buffer.from('compacted');
 const sweptKey = Buffer.from('swept');
@@ -45,7 +45,7 @@ export class Compaction {
     this.#measures = measures;
     const compacted = meta.get(compactedKey);
     const swept = meta.get(sweptKey);
-    this.#compacted = revision(compacted === undefined ? never : readNumber(Buffer.from(compacted), 0));
+    this.#compacted = revision(compacted === undefined ? never : readUint64(Buffer.from(compacted), 0));
     this.#swept = swept === undefined ? { main: revision(0), sub: lastSub } : readChangeId(swept);
   }
 
@@ -94,7 +94,7 @@ export class Compaction {
   step(budget: number): boolean {
     if (!this.pending) return false;
     const began = performance.now();
-    const slice: (readonly [ChangeId, Record])[] = [];
+    const slice: (readonly [ChangeId, RevisionRecord])[] = [];
     for (const change of this.#history.between(this.#swept, this.#compacted)) {
       slice.push(change);
       if (slice.length >= budget) break;
@@ -122,7 +122,7 @@ export class Compaction {
     this.#meta.put(sweptKey, changeIdKey(changeId));
   }
 
-  #sweep(changeId: ChangeId, record: Record): void {
+  #sweep(changeId: ChangeId, record: RevisionRecord): void {
     // A key that was created again follows a tombstone, which is removed when the walk reaches it.
     const isMadeAnew = !record.tombstone && record.create === changeId.main;
     const hadOneBefore = this.#history.removeBefore(record);
@@ -131,7 +131,7 @@ export class Compaction {
     this.#history.remove(changeId, { depth: record.depth, root: record.root ?? changeId });
     this.#measures.removed += 1;
     const row = this.#keys.get(record.key);
-    const head = row && decodeHead(row);
+    const head = row && decodeKeyHead(row);
     if (head !== undefined && head.mod.main === changeId.main && head.mod.sub === changeId.sub)
       this.#keys.removeDead(record.key);
   }
@@ -148,10 +148,10 @@ const beforeAll = (of: Revision): ChangeId => ({ main: revision(Math.max(0, of -
 
 function putCompacted(meta: Table, to: Revision): void {
   const value = Buffer.alloc(8);
-  writeNumber(value, to, 0);
+  writeUint64(value, to, 0);
   meta.put(compactedKey, value);
 }
 
 /** The latest revision's record can only be missing when it was a deletion and is compacted. */
-export const latestOf = (history: History, compaction: Compaction): Revision =>
+export const latestRevision = (history: History, compaction: Compaction): Revision =>
   revision(Math.max(1, history.latest(), compaction.revision));

@@ -2,20 +2,20 @@ import assert from 'node:assert/strict';
 import { type LeaseId, noLease, type Revision, revision } from '../../numbers.js';
 import type { Table, TableSource } from '../../tables.js';
 import {
+  type ChainPosition,
   type ChangeId,
   changeIdBytes,
   changeIdKey,
   decodeRecord,
   encodeRecord,
-  type Head,
-  type Link,
-  type Record,
+  type KeyHead,
+  type KeyVersion,
+  type RevisionRecord,
   readChangeId,
-  type Version,
   valueOfRecord,
 } from './records.js';
 
-export interface Found extends Version {
+export interface FoundKey extends KeyVersion {
   readonly key: Uint8Array;
   /** Only when it was already loaded. */
   readonly value: Uint8Array | undefined;
@@ -44,7 +44,7 @@ export class History {
     this.#milestones = tables('milestones');
   }
 
-  append(changeId: ChangeId, record: Record): void {
+  append(changeId: ChangeId, record: RevisionRecord): void {
     this.#records.put(changeIdKey(changeId), encodeRecord(record));
     if (isMilestone(record.depth) && record.root !== undefined) {
       this.#milestones.put(milestoneKey(record.root, changeId), mark);
@@ -52,7 +52,7 @@ export class History {
   }
 
   /** Undefined when it was compacted or never existed. */
-  record(changeId: ChangeId): Record | undefined {
+  record(changeId: ChangeId): RevisionRecord | undefined {
     const row = this.#records.get(changeIdKey(changeId));
     return row && decodeRecord(row);
   }
@@ -64,14 +64,14 @@ export class History {
   }
 
   /** All records from a revision on, in order. */
-  *since(from: Revision): Generator<readonly [ChangeId, Record]> {
+  *since(from: Revision): Generator<readonly [ChangeId, RevisionRecord]> {
     for (const [key, row] of this.#records.range({ from: changeIdKey({ main: from, sub: 0 }) })) {
       yield [readChangeId(key), decodeRecord(row)];
     }
   }
 
   /** The records after `after`, up to and including revision `to`. */
-  *between(after: ChangeId, to: Revision): Generator<readonly [ChangeId, Record]> {
+  *between(after: ChangeId, to: Revision): Generator<readonly [ChangeId, RevisionRecord]> {
     const from = changeIdKey({ main: after.main, sub: after.sub + 1 });
     for (const [key, row] of this.#records.range({ from, to: changeIdKey({ main: revision(to + 1), sub: 0 }) })) {
       yield [readChangeId(key), decodeRecord(row)];
@@ -84,7 +84,7 @@ export class History {
   }
 
   /** The key at a revision; undefined when it did not exist then. */
-  versionAt(head: Head, at: Revision): (Version & { readonly value?: Uint8Array }) | undefined {
+  versionAt(head: KeyHead, at: Revision): (KeyVersion & { readonly value?: Uint8Array }) | undefined {
     if (head.mod.main <= at) return head.live ? head : undefined;
     let changeId: ChangeId | undefined = this.#startOf(head, at);
     while (changeId !== undefined) {
@@ -98,18 +98,18 @@ export class History {
   }
 
   /** Removes the record before `record` in its chain. Returns whether there was one. */
-  removeBefore(record: Record): boolean {
+  removeBefore(record: RevisionRecord): boolean {
     if (record.before === undefined || record.root === undefined) return false;
     this.remove(record.before, { depth: record.depth - 1, root: record.root });
     return true;
   }
 
-  remove(changeId: ChangeId, { depth, root }: Link): void {
+  remove(changeId: ChangeId, { depth, root }: ChainPosition): void {
     this.#records.delete(changeIdKey(changeId));
     if (isMilestone(depth)) this.#milestones.delete(milestoneKey(root, changeId));
   }
 
-  #startOf({ root, depth, mod }: Head, at: Revision): ChangeId {
+  #startOf({ root, depth, mod }: KeyHead, at: Revision): ChangeId {
     if (depth < milestoneEvery) return mod;
     const from = milestoneKey(root, { main: revision(at + 1), sub: 0 });
     const to = milestoneKey(root, { main: mod.main, sub: lastSub });
@@ -123,7 +123,7 @@ const isMilestone = (depth: number): boolean => depth > 0 && depth % milestoneEv
 const milestoneKey = (root: ChangeId, changeId: ChangeId): Buffer =>
   Buffer.concat([changeIdKey(root), changeIdKey(changeId)]);
 
-type Attached = Pick<Version, 'lease' | 'mod'>;
+type Attached = Pick<KeyVersion, 'lease' | 'mod'>;
 
 /**
  * The keys attached to each lease. A row is named by the lease and the id of the key's latest record, and contains the key:

@@ -1,15 +1,15 @@
-import { readNumber, writeNumber } from '../../bytes.js';
+import { readUint64, writeUint64 } from '../../bytes.js';
 import type { KeyRange } from '../../operations/kv.js';
 import type { RangeOptions, Table, TableSource } from '../../tables.js';
 import {
   type Bounds,
   type Directory,
   directoryBounds,
+  keySegmentBytes,
   leafBounds,
-  root,
+  narrowBounds,
+  rootDirectory,
   rowKey,
-  segmentBytes,
-  within,
 } from './segments.js';
 
 // Stores keys of any length in tables that only accept short keys. A key is split into segments of `segmentBytes`. All but the
@@ -79,7 +79,7 @@ export class KeyTree {
     const path = this.#path(key);
     const leaf = path?.at(-1);
     if (path === undefined || leaf === undefined) return;
-    const row = rowKey(leaf, key.subarray(leaf.depth * segmentBytes));
+    const row = rowKey(leaf, key.subarray(leaf.depth * keySegmentBytes));
     this.#keys.delete(row);
     this.#dead.delete(row);
     for (let n = path.length - 1; n > 0; n--) {
@@ -92,10 +92,11 @@ export class KeyTree {
   /** In key order. Lazy: the tree must not change during the iteration. */
   *range(bounds: Bounds): Generator<Entry> {
     if (this.#flat) {
-      for (const [row, head] of this.#keys.range(leafBounds(root, bounds))) yield [row.subarray(root.tag.length), head];
+      for (const [row, head] of this.#keys.range(leafBounds(rootDirectory, bounds)))
+        yield [row.subarray(rootDirectory.tag.length), head];
       return;
     }
-    const levels = [this.#enter(root, bounds)];
+    const levels = [this.#enter(rootDirectory, bounds)];
     try {
       yield* walk(levels, (directory, inside) => this.#enter(directory, inside));
     } finally {
@@ -109,7 +110,7 @@ export class KeyTree {
   /** Number of live keys. */
   count(bounds: Bounds): number {
     let total = 0;
-    const open: [Directory, Bounds][] = [[root, bounds]];
+    const open: [Directory, Bounds][] = [[rootDirectory, bounds]];
     for (let next = open.pop(); next !== undefined; next = open.pop()) {
       const [directory, inside] = next;
       const leaves = leafBounds(directory, inside);
@@ -117,7 +118,7 @@ export class KeyTree {
       if (this.#flat) break;
       for (const [row, id] of this.#directories.range(directoryBounds(directory, inside))) {
         const segment = row.subarray(directory.tag.length);
-        open.push([directoryAt(directory.depth + 1, id), within(inside, segment, directory.depth)]);
+        open.push([directoryAt(directory.depth + 1, id), narrowBounds(inside, segment, directory.depth)]);
       }
     }
     return total;
@@ -131,8 +132,8 @@ export class KeyTree {
 
   /** The directories on the way to the key, root first; undefined when one is missing. */
   #path(key: Uint8Array): Directory[] | undefined {
-    const path = [root];
-    for (let parent = root; key.length > (parent.depth + 1) * segmentBytes; ) {
+    const path = [rootDirectory];
+    for (let parent = rootDirectory; key.length > (parent.depth + 1) * keySegmentBytes; ) {
       const id = this.#directories.get(rowKey(parent, segmentOf(key, parent.depth)));
       if (id === undefined) return undefined;
       parent = directoryAt(parent.depth + 1, id);
@@ -142,24 +143,24 @@ export class KeyTree {
   }
 
   #row(key: Uint8Array): Buffer | undefined {
-    if (key.length <= segmentBytes) return rowKey(root, key);
+    if (key.length <= keySegmentBytes) return rowKey(rootDirectory, key);
     const leaf = this.#path(key)?.at(-1);
-    return leaf && rowKey(leaf, key.subarray(leaf.depth * segmentBytes));
+    return leaf && rowKey(leaf, key.subarray(leaf.depth * keySegmentBytes));
   }
 
   #makeRow(key: Uint8Array): Buffer {
-    let parent = root;
-    while (key.length > (parent.depth + 1) * segmentBytes) {
+    let parent = rootDirectory;
+    while (key.length > (parent.depth + 1) * keySegmentBytes) {
       const row = rowKey(parent, segmentOf(key, parent.depth));
       parent = directoryAt(parent.depth + 1, this.#directories.get(row) ?? this.#makeDirectory(row));
     }
-    return rowKey(parent, key.subarray(parent.depth * segmentBytes));
+    return rowKey(parent, key.subarray(parent.depth * keySegmentBytes));
   }
 
   #makeDirectory(row: Uint8Array): Uint8Array {
     const last = this.#meta.get(nextIdKey);
     const id = Buffer.alloc(8);
-    writeNumber(id, 1 + (last === undefined ? 0 : readNumber(Buffer.from(last), 0)), 0);
+    writeUint64(id, 1 + (last === undefined ? 0 : readUint64(Buffer.from(last), 0)), 0);
     this.#meta.put(nextIdKey, id);
     this.#directories.put(row, id);
     this.#flat = false;
@@ -172,10 +173,10 @@ export class KeyTree {
 }
 
 function* walk(levels: Level[], enter: (directory: Directory, bounds: Bounds) => Level): Generator<Entry> {
-  let path = Buffer.alloc(segmentBytes);
+  let path = Buffer.alloc(keySegmentBytes);
   for (let level = levels.at(-1); level !== undefined; level = levels.at(-1)) {
     const { directory, leaf, child } = level;
-    const start = directory.depth * segmentBytes;
+    const start = directory.depth * keySegmentBytes;
     const tag = directory.tag.length;
     if (!leaf.done && (child.done || Buffer.compare(leaf.value[0], child.value[0]) <= 0)) {
       level.leaf = level.leaves.next();
@@ -183,10 +184,10 @@ function* walk(levels: Level[], enter: (directory: Directory, bounds: Bounds) =>
     } else if (!child.done) {
       level.child = level.children.next();
       const segment = child.value[0].subarray(tag);
-      if (path.length < start + segmentBytes) path = Buffer.concat([path, Buffer.alloc(path.length)]);
+      if (path.length < start + keySegmentBytes) path = Buffer.concat([path, Buffer.alloc(path.length)]);
       path.set(segment, start);
       levels.push(
-        enter(directoryAt(directory.depth + 1, child.value[1]), within(level.bounds, segment, directory.depth)),
+        enter(directoryAt(directory.depth + 1, child.value[1]), narrowBounds(level.bounds, segment, directory.depth)),
       );
     } else {
       levels.pop();
@@ -195,7 +196,7 @@ function* walk(levels: Level[], enter: (directory: Directory, bounds: Bounds) =>
 }
 
 const segmentOf = (key: Uint8Array, depth: number): Uint8Array =>
-  key.subarray(depth * segmentBytes, (depth + 1) * segmentBytes);
+  key.subarray(depth * keySegmentBytes, (depth + 1) * keySegmentBytes);
 
 const directoryAt = (depth: number, id: Uint8Array): Directory => ({ depth, tag: Buffer.concat([mark, id]) });
 

@@ -17,11 +17,18 @@ import type {
   TxnResult,
 } from '../../operations/kv.js';
 import type { TableSource } from '../../tables.js';
-import { Compaction, latestOf } from './compaction.js';
+import { Compaction, latestRevision } from './compaction.js';
 import { History, LeasedKeys } from './history.js';
 import { KeyTree } from './key-tree.js';
-import { type ChangeId, decodeHead, encodeHead, type Head, type Record, tombstone } from './records.js';
-import { checkRevision, View } from './view.js';
+import {
+  type ChangeId,
+  decodeKeyHead,
+  encodeKeyHead,
+  type KeyHead,
+  type RevisionRecord,
+  tombstone,
+} from './records.js';
+import { checkRevision, KvReader } from './view.js';
 
 export interface KvOptions {
   /** Whether the lease exists and may be attached to keys. Default: no lease does. */
@@ -41,7 +48,7 @@ interface Plan {
 export class Kv {
   readonly #history: History;
   readonly #keys: KeyTree;
-  readonly #view: View;
+  readonly #view: KvReader;
   readonly #compaction: Compaction;
   readonly #leased: LeasedKeys;
   readonly #leaseExists: (lease: LeaseId) => boolean;
@@ -55,12 +62,12 @@ export class Kv {
     const meta = tables('kv-meta');
     this.#history = new History(tables);
     this.#keys = new KeyTree(tables, meta);
-    this.#view = new View(this.#keys, this.#history);
+    this.#view = new KvReader(this.#keys, this.#history);
     this.#measures = options.measures ?? new KeyMeasures();
     this.#compaction = new Compaction(meta, this.#keys, this.#history, this.#measures.compaction);
     this.#leased = new LeasedKeys(tables);
     this.#leaseExists = options.leaseExists ?? (() => false);
-    this.#revision = latestOf(this.#history, this.#compaction);
+    this.#revision = latestRevision(this.#history, this.#compaction);
     this.#onChange = options.onChange;
   }
 
@@ -217,7 +224,7 @@ export class Kv {
     const old = this.#head(op.key);
     const live = old?.live === true;
     const changeId = this.#nextChangeId();
-    const head: Head = {
+    const head: KeyHead = {
       live: true,
       mod: changeId,
       create: live ? old.create : changeId.main,
@@ -230,7 +237,7 @@ export class Kv {
     const value = op.ignoreValue && live ? this.#history.valueAt(old.mod) : op.value;
     const before = this.#chained(old)?.mod;
     this.#append(changeId, { tombstone: false, key: op.key, value, before, ...head });
-    this.#keys.put(op.key, encodeHead(head), true, old?.live);
+    this.#keys.put(op.key, encodeKeyHead(head), true, old?.live);
     if (live) this.#leased.detach(old);
     this.#leased.attach(head, op.key);
     return prevKv === undefined ? { kind: 'put' } : { kind: 'put', prevKv };
@@ -250,27 +257,27 @@ export class Kv {
     this.#measures.deletes += 1;
     const changeId = this.#nextChangeId();
     const link = this.#link(old, changeId);
-    const dead: Head = { live: false, mod: changeId, create: revision(0), version: 0, lease: noLease, ...link };
+    const dead: KeyHead = { live: false, mod: changeId, create: revision(0), version: 0, lease: noLease, ...link };
     this.#append(changeId, tombstone(key, old.mod, link));
-    this.#keys.put(key, encodeHead(dead), false, true);
+    this.#keys.put(key, encodeKeyHead(dead), false, true);
   }
 
-  #append(changeId: ChangeId, record: Record): void {
+  #append(changeId: ChangeId, record: RevisionRecord): void {
     this.#history.append(changeId, record);
     this.#onChange?.(changeId.main, record);
   }
 
-  #head(key: Uint8Array): Head | undefined {
+  #head(key: Uint8Array): KeyHead | undefined {
     const row = this.#keys.get(key);
-    return row && decodeHead(row);
+    return row && decodeKeyHead(row);
   }
 
   /** A compacted deletion ends the chain, whether or not its rows are removed yet: that differs between members. */
-  #chained(old: Head | undefined): Head | undefined {
+  #chained(old: KeyHead | undefined): KeyHead | undefined {
     return old !== undefined && (old.live || old.mod.main > this.compactedRevision) ? old : undefined;
   }
 
-  #link(old: Head | undefined, changeId: ChangeId): Pick<Head, 'depth' | 'root'> {
+  #link(old: KeyHead | undefined, changeId: ChangeId): Pick<KeyHead, 'depth' | 'root'> {
     const chained = this.#chained(old);
     return chained === undefined ? { depth: 0, root: changeId } : { depth: chained.depth + 1, root: chained.root };
   }

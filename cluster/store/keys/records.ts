@@ -1,6 +1,6 @@
-import { asBuffer, readNumber, writeNumber } from '../../bytes.js';
+import { asBuffer, readUint64, writeUint64 } from '../../bytes.js';
 import { type LeaseId, leaseId, noLease, type Revision, revision } from '../../numbers.js';
-import { NumberReader, numberBytesMax, putNumber } from '../numbers.js';
+import { maxVarintBytes, VarintReader, writeVarint } from '../numbers.js';
 
 // Two kinds of rows. A *record* is one change of one key, stored under its revision and never modified:
 //
@@ -18,26 +18,26 @@ export interface ChangeId {
   readonly sub: number;
 }
 
-export interface Link {
+export interface ChainPosition {
   /** Number of earlier records in the chain. */
   readonly depth: number;
   readonly root: ChangeId;
 }
 
 /** A key's metadata at some revision, without the value. */
-export interface Version {
+export interface KeyVersion {
   readonly mod: ChangeId;
   readonly create: Revision;
   readonly version: number;
   readonly lease: LeaseId;
 }
 
-export interface Head extends Link, Version {
+export interface KeyHead extends ChainPosition, KeyVersion {
   /** False when the latest record is a tombstone; create, version and lease are then 0. */
   readonly live: boolean;
 }
 
-export interface Record {
+export interface RevisionRecord {
   readonly tombstone: boolean;
   readonly key: Uint8Array;
   readonly value: Uint8Array;
@@ -65,14 +65,14 @@ export function changeIdKey({ main, sub }: ChangeId): Buffer {
 
 export function readChangeId(bytes: Uint8Array, at = 0): ChangeId {
   const view = asBuffer(bytes);
-  return { main: revision(readNumber(view, at)), sub: view.readUInt32BE(at + 8) };
+  return { main: revision(readUint64(view, at)), sub: view.readUInt32BE(at + 8) };
 }
 
 // head: flags, mod, [revisions since create, version, depth, root as revisions before mod and number], [lease]
 
-const headBytesMax = 1 + 7 * numberBytesMax + leaseBytes;
+const headBytesMax = 1 + 7 * maxVarintBytes + leaseBytes;
 
-export function encodeHead(head: Head): Buffer {
+export function encodeKeyHead(head: KeyHead): Buffer {
   const { mod, create, version, depth, root, lease } = head;
   const leased = lease !== noLease;
   const first = head.live && version === 1 && depth === 0 && create === mod.main && sameChangeId(root, mod);
@@ -80,11 +80,11 @@ export function encodeHead(head: Head): Buffer {
   bytes[0] = flag.always | (head.live ? 0 : flag.dead) | (leased ? flag.lease : 0) | (first ? flag.first : 0);
   let at = putChangeId(bytes, mod, 1);
   if (!first) {
-    at = putNumber(bytes, mod.main - create, at);
-    at = putNumber(bytes, version, at);
-    at = putNumber(bytes, depth, at);
-    at = putNumber(bytes, mod.main - root.main, at);
-    at = putNumber(bytes, root.sub, at);
+    at = writeVarint(bytes, mod.main - create, at);
+    at = writeVarint(bytes, version, at);
+    at = writeVarint(bytes, depth, at);
+    at = writeVarint(bytes, mod.main - root.main, at);
+    at = writeVarint(bytes, root.sub, at);
   }
   if (leased) at = bytes.writeBigUInt64BE(BigInt.asUintN(64, lease), at);
   return bytes.subarray(0, at);
@@ -92,8 +92,8 @@ export function encodeHead(head: Head): Buffer {
 
 export const isLive = (head: Uint8Array): boolean => ((head[0] ?? 0) & flag.dead) === 0;
 
-export function decodeHead(row: Uint8Array): Head {
-  const fields = new NumberReader(row, 1);
+export function decodeKeyHead(row: Uint8Array): KeyHead {
+  const fields = new VarintReader(row, 1);
   const mod = takeChangeId(fields);
   const live = isLive(row);
   if (isFirst(row))
@@ -106,8 +106,8 @@ export function decodeHead(row: Uint8Array): Head {
 }
 
 /** The fields of a head that most reads need. */
-export function decodeVersion(row: Uint8Array): Version {
-  const fields = new NumberReader(row, 1);
+export function decodeVersion(row: Uint8Array): KeyVersion {
+  const fields = new VarintReader(row, 1);
   const mod = takeChangeId(fields);
   if (isFirst(row)) return { mod, create: mod.main, version: 1, lease: leaseOf(row, fields.at) };
   const create = revision(mod.main - fields.next());
@@ -123,20 +123,20 @@ const leaseOf = (row: Uint8Array, at: number): LeaseId =>
 
 // record: flags, create, version, length of the key, [before, depth, root], [lease], key, value
 
-const fieldsBytesMax = 1 + 8 * numberBytesMax + leaseBytes;
+const fieldsBytesMax = 1 + 8 * maxVarintBytes + leaseBytes;
 
-export function encodeRecord(record: Record): Buffer {
+export function encodeRecord(record: RevisionRecord): Buffer {
   const { key, value, before, root, lease } = record;
   const linked = before !== undefined && root !== undefined;
   const leased = lease !== noLease;
   const bytes = Buffer.allocUnsafe(fieldsBytesMax + key.length + value.length);
   bytes[0] = flag.always | (record.tombstone ? flag.dead : 0) | (leased ? flag.lease : 0) | (linked ? flag.before : 0);
-  let at = putNumber(bytes, record.create, 1);
-  at = putNumber(bytes, record.version, at);
-  at = putNumber(bytes, key.length, at);
+  let at = writeVarint(bytes, record.create, 1);
+  at = writeVarint(bytes, record.version, at);
+  at = writeVarint(bytes, key.length, at);
   if (linked) {
     at = putChangeId(bytes, before, at);
-    at = putNumber(bytes, record.depth, at);
+    at = writeVarint(bytes, record.depth, at);
     at = putChangeId(bytes, root, at);
   }
   if (leased) at = bytes.writeBigUInt64BE(BigInt.asUintN(64, lease), at);
@@ -146,9 +146,9 @@ export function encodeRecord(record: Record): Buffer {
 }
 
 /** Key and value are views into `row`. */
-export function decodeRecord(row: Uint8Array): Record {
+export function decodeRecord(row: Uint8Array): RevisionRecord {
   const bytes = asBuffer(row);
-  const fields = new NumberReader(row, 1);
+  const fields = new VarintReader(row, 1);
   const create = revision(fields.next());
   const version = fields.next();
   const keyLength = fields.next();
@@ -173,7 +173,7 @@ export function decodeRecord(row: Uint8Array): Record {
 
 /** Only the value of a record, as a view into `row`. */
 export function valueOfRecord(row: Uint8Array): Uint8Array {
-  const fields = new NumberReader(row, 1);
+  const fields = new VarintReader(row, 1);
   fields.skip(2);
   const keyLength = fields.next();
   if (isLinked(row)) fields.skip(5);
@@ -183,13 +183,13 @@ export function valueOfRecord(row: Uint8Array): Uint8Array {
 const isLinked = (row: Uint8Array): boolean => ((row[0] ?? 0) & flag.before) !== 0;
 
 const putChangeId = (bytes: Uint8Array, { main, sub }: ChangeId, at: number): number =>
-  putNumber(bytes, sub, putNumber(bytes, main, at));
+  writeVarint(bytes, sub, writeVarint(bytes, main, at));
 
-const takeChangeId = (fields: NumberReader): ChangeId => ({ main: revision(fields.next()), sub: fields.next() });
+const takeChangeId = (fields: VarintReader): ChangeId => ({ main: revision(fields.next()), sub: fields.next() });
 
 const sameChangeId = (a: ChangeId, b: ChangeId): boolean => a.main === b.main && a.sub === b.sub;
 
-export const tombstone = (key: Uint8Array, before: ChangeId, link: Link): Record => ({
+export const tombstone = (key: Uint8Array, before: ChangeId, link: ChainPosition): RevisionRecord => ({
   tombstone: true,
   key,
   value: empty,
@@ -201,6 +201,6 @@ export const tombstone = (key: Uint8Array, before: ChangeId, link: Link): Record
 });
 
 function writeChangeId(bytes: Buffer, { main, sub }: ChangeId, at: number): void {
-  writeNumber(bytes, main, at);
+  writeUint64(bytes, main, at);
   bytes.writeUInt32BE(sub, at + 8);
 }

@@ -1,15 +1,15 @@
-import { readNumber, writeNumber } from '../../bytes.js';
+import { readUint64, writeUint64 } from '../../bytes.js';
 import { noLease, type Revision, revision } from '../../numbers.js';
 import type { Table, TableSource } from '../../tables.js';
-import { Compaction, latestOf, markCompacted } from './compaction.js';
+import { Compaction, latestRevision, markCompacted } from './compaction.js';
 import { History, LeasedKeys } from './history.js';
 import { KeyTree } from './key-tree.js';
-import { type ChangeId, decodeHead, encodeHead, type Head, type Record } from './records.js';
+import { type ChangeId, decodeKeyHead, encodeKeyHead, type KeyHead, type RevisionRecord } from './records.js';
 
 /** One change of one key, with its position. */
 export interface Change {
   readonly changeId: ChangeId;
-  readonly record: Record;
+  readonly record: RevisionRecord;
 }
 
 /** The store as a sequence of changes, read from tables that do not change. */
@@ -26,8 +26,8 @@ export class Revisions {
     this.#history = new History(tables);
     this.#keys = new KeyTree(tables, meta);
     this.#compaction = new Compaction(meta, this.#keys, this.#history);
-    this.latest = latestOf(this.#history, this.#compaction);
-    this.raised = readRaised(meta);
+    this.latest = latestRevision(this.#history, this.#compaction);
+    this.raised = readBumpedRevision(meta);
   }
 
   /** Undefined when nothing was ever compacted. */
@@ -57,13 +57,13 @@ export class Revisions {
   isCurrentAt({ changeId, record }: Change, at: Revision): boolean {
     if (record.tombstone) return false;
     const row = this.#keys.get(record.key);
-    const mod = row && this.#history.versionAt(decodeHead(row), at)?.mod;
+    const mod = row && this.#history.versionAt(decodeKeyHead(row), at)?.mod;
     return mod !== undefined && mod.main === changeId.main && mod.sub === changeId.sub;
   }
 
   /** For each key in the store, whether it existed at a revision. */
   *existence(at: Revision): Generator<boolean> {
-    for (const [, row] of this.#keys.range({})) yield this.#history.versionAt(decodeHead(row), at) !== undefined;
+    for (const [, row] of this.#keys.range({})) yield this.#history.versionAt(decodeKeyHead(row), at) !== undefined;
   }
 
   #portion(after: ChangeId, to: Revision): readonly Change[] {
@@ -89,14 +89,14 @@ const beforeAll: ChangeId = { main: 0 as Revision, sub: 0xfffffffe };
 const raisedKey = Buffer.from('raised');
 
 /** Undefined when the revision was never raised. */
-export function readRaised(meta: Table): Revision | undefined {
+export function readBumpedRevision(meta: Table): Revision | undefined {
   const row = meta.get(raisedKey);
-  return row === undefined ? undefined : revision(readNumber(Buffer.from(row), 0));
+  return row === undefined ? undefined : revision(readUint64(Buffer.from(row), 0));
 }
 
-export function writeRaised(meta: Table, to: Revision): void {
+export function writeBumpedRevision(meta: Table, to: Revision): void {
   const value = Buffer.alloc(8);
-  writeNumber(value, to, 0);
+  writeUint64(value, to, 0);
   meta.put(raisedKey, value);
 }
 
@@ -109,13 +109,13 @@ export interface CompactionState {
 }
 
 /** A change made by another store. */
-export type ForeignChange = Pick<Record, 'tombstone' | 'key' | 'value' | 'create' | 'version' | 'lease'>;
+export type ImportedChange = Pick<RevisionRecord, 'tombstone' | 'key' | 'value' | 'create' | 'version' | 'lease'>;
 
 /**
  * Fills empty tables with another store's history, change by change and in order. A Kv on these tables then equals that
  * store.
  */
-export class HistoryImport {
+export class HistoryImporter {
   readonly #meta: Table;
   readonly #history: History;
   readonly #keys: KeyTree;
@@ -133,21 +133,21 @@ export class HistoryImport {
 
   /** Records that a restore raised the revision to `to`, and that everything up to it is to be compacted. */
   raise(to: Revision): void {
-    writeRaised(this.#meta, to);
+    writeBumpedRevision(this.#meta, to);
   }
 
-  add(changeId: ChangeId, change: ForeignChange): void {
+  add(changeId: ChangeId, change: ImportedChange): void {
     const { tombstone, key, create, version, lease } = change;
     const row = this.#keys.get(key);
-    const old = row && decodeHead(row);
+    const old = row && decodeKeyHead(row);
     // As in Kv: a compacted deletion ends the chain.
     const before = old !== undefined && (old.live || old.mod.main > this.#compacted) ? old : undefined;
     const link = before === undefined ? { depth: 0, root: changeId } : { depth: before.depth + 1, root: before.root };
-    const head: Head = tombstone
+    const head: KeyHead = tombstone
       ? { live: false, mod: changeId, create: revision(0), version: 0, lease: noLease, ...link }
       : { live: true, mod: changeId, create, version, lease, ...link };
     this.#history.append(changeId, { before: before?.mod, ...change, ...link });
-    this.#keys.put(key, encodeHead(head), head.live, old?.live);
+    this.#keys.put(key, encodeKeyHead(head), head.live, old?.live);
     if (old?.live) this.#leased.detach(old);
     this.#leased.attach(head, key);
   }

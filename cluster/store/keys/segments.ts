@@ -4,7 +4,7 @@
  * Length of a segment. LMDB accepts longer keys, but its branch pages contain whole keys: this length gives a fan-out
  * of at least four, and about 1,600 segments for a key of 1.5 MiB.
  */
-export const segmentBytes = 960;
+export const keySegmentBytes = 960;
 
 /** from <= key < to; no bound when absent. */
 export interface Bounds {
@@ -19,7 +19,7 @@ export interface Directory {
   readonly tag: Uint8Array;
 }
 
-export const root: Directory = { depth: 0, tag: new Uint8Array([0]) };
+export const rootDirectory: Directory = { depth: 0, tag: new Uint8Array([0]) };
 
 const zero = new Uint8Array(1);
 
@@ -34,9 +34,9 @@ export function rowKey({ tag }: Directory, segment: Uint8Array, suffix?: Uint8Ar
 /**
  * Narrows `bounds` to the directory named by `segment` at `depth`, dropping bounds that the segment already satisfies.
  */
-export function within(bounds: Bounds, segment: Uint8Array, depth: number): Bounds {
+export function narrowBounds(bounds: Bounds, segment: Uint8Array, depth: number): Bounds {
   const { from, to } = bounds;
-  const start = depth * segmentBytes;
+  const start = depth * keySegmentBytes;
   return {
     ...(from !== undefined && leadsInto(from, start, segment) ? { from } : {}),
     ...(to !== undefined && leadsInto(to, start, segment) ? { to } : {}),
@@ -54,7 +54,8 @@ export function directoryBounds(directory: Directory, { from, to }: Bounds): { f
 }
 
 const leadsInto = (bound: Uint8Array, start: number, segment: Uint8Array): boolean =>
-  bound.length > start + segmentBytes && Buffer.compare(bound.subarray(start, start + segmentBytes), segment) === 0;
+  bound.length > start + keySegmentBytes &&
+  Buffer.compare(bound.subarray(start, start + keySegmentBytes), segment) === 0;
 
 /**
  * When the bound lies deeper than this directory, the leaf with the same segment is excluded: it is shorter and
@@ -62,21 +63,21 @@ const leadsInto = (bound: Uint8Array, start: number, segment: Uint8Array): boole
  */
 function lowerRow(directory: Directory, from: Uint8Array | undefined, leaves: boolean): Buffer {
   const rest = restOf(directory, from);
-  return rest.length <= segmentBytes
+  return rest.length <= keySegmentBytes
     ? rowKey(directory, rest)
-    : rowKey(directory, rest.subarray(0, segmentBytes), leaves ? zero : undefined);
+    : rowKey(directory, rest.subarray(0, keySegmentBytes), leaves ? zero : undefined);
 }
 
 function upperRow(directory: Directory, to: Uint8Array | undefined): Buffer {
   if (to === undefined) return afterTag(directory);
   const rest = restOf(directory, to);
-  return rest.length <= segmentBytes
+  return rest.length <= keySegmentBytes
     ? rowKey(directory, rest)
-    : rowKey(directory, rest.subarray(0, segmentBytes), zero);
+    : rowKey(directory, rest.subarray(0, keySegmentBytes), zero);
 }
 
 const restOf = ({ depth }: Directory, bound: Uint8Array | undefined): Uint8Array =>
-  bound === undefined ? zero.subarray(1) : bound.subarray(depth * segmentBytes);
+  bound === undefined ? zero.subarray(1) : bound.subarray(depth * keySegmentBytes);
 
 /** The first row after all rows that start with the tag. */
 function afterTag({ tag }: Directory): Buffer {

@@ -1,6 +1,6 @@
-import { keyText } from '../../bytes.js';
+import { keyToLatin1 } from '../../bytes.js';
 import { ClusterError } from '../../errors.js';
-import { add, contains, type Interval, union } from '../../operations/intervals.js';
+import { addInterval, containsKey, type Interval, union } from '../../operations/intervals.js';
 import type { KeyRange, Operation, Txn } from '../../operations/kv.js';
 
 /** The keys that a branch may write, including both branches of nested txns. */
@@ -26,7 +26,7 @@ function footprintOf(branch: readonly Operation[]): Footprint {
   const deleted = [...union(deletes)];
 
   const refuseOverlap = (key: string): void => {
-    if (contains(deleted, key)) throw duplicate(key, 'put and deleted');
+    if (containsKey(deleted, key)) throw duplicate(key, 'put and deleted');
   };
   for (const op of branch) {
     if (op.kind !== 'txn') continue;
@@ -38,12 +38,12 @@ function footprintOf(branch: readonly Operation[]): Footprint {
     }
     for (const interval of [...then.deletes, ...otherwise.deletes]) {
       deletes.push(interval);
-      add(deleted, interval);
+      addInterval(deleted, interval);
     }
   }
   for (const op of branch) {
     if (op.kind !== 'put') continue;
-    const key = keyText(op.key);
+    const key = keyToLatin1(op.key);
     if (puts.has(key)) throw duplicate(key, 'put twice');
     refuseOverlap(key);
     puts.add(key);
@@ -53,8 +53,8 @@ function footprintOf(branch: readonly Operation[]): Footprint {
 
 /** etcd does not treat the end "\0" (all keys from here on) specially here, and so finds no key in that interval. */
 function intervalOf({ key, end }: KeyRange): Interval {
-  const from = keyText(key);
-  return { from, to: end === undefined || end.length === 0 ? `${from}\0` : keyText(end) };
+  const from = keyToLatin1(key);
+  return { from, to: end === undefined || end.length === 0 ? `${from}\0` : keyToLatin1(end) };
 }
 
 const shownMax = 64;

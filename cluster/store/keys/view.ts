@@ -1,16 +1,16 @@
-import { keyText } from '../../bytes.js';
+import { keyToLatin1 } from '../../bytes.js';
 import { ClusterError } from '../../errors.js';
 import { noLease, type Revision, revision } from '../../numbers.js';
 import type { Compare, KeyRange, KeyValue, Range, RangeResult } from '../../operations/kv.js';
-import type { Found, History } from './history.js';
+import type { FoundKey, History } from './history.js';
 import { boundsOf, type KeyTree } from './key-tree.js';
-import { decodeHead, decodeVersion, isLive, type Version } from './records.js';
+import { decodeKeyHead, decodeVersion, isLive, type KeyVersion } from './records.js';
 
 const none = new Uint8Array(0);
 const pagesMax = 64;
 
 /** Reads keys and values at a revision, which must be neither compacted nor in the future. */
-export class View {
+export class KvReader {
   readonly #keys: KeyTree;
   readonly #history: History;
   /**
@@ -28,17 +28,18 @@ export class View {
   range(op: Range, latest: Revision, settled = true): RangeResult {
     const at = op.revision > 0 ? op.revision : latest;
     if (op.countOnly) return { kind: 'range', kvs: [], more: false, count: this.count(op, at, latest) };
-    const all = needsAll(op);
-    const found: Found[] = [];
+    const all = needsFullScan(op);
+    const found: FoundKey[] = [];
     for (const version of this.versions(op, at, latest)) {
       found.push(version);
       if (!all && op.limit > 0 && found.length > op.limit) break;
     }
-    const selected = selection(op, found, (version) => this.#valueOf(version));
+    const selected = filterAndSort(op, found, (version) => this.#valueOf(version));
     const more = op.limit > 0 && selected.length > op.limit;
     const kvs = (more ? selected.slice(0, op.limit) : selected).map((version) => this.keyValue(version, op.keysOnly));
     if (all || !more) return { kind: 'range', kvs, more, count: found.length };
-    const count = settled && isNatural(op) ? this.#countPage(op, kvs, at, latest) : this.count(op, at, latest);
+    const count =
+      settled && isAscendingKeyOrder(op) ? this.#countPage(op, kvs, at, latest) : this.count(op, at, latest);
     return { kind: 'range', kvs, more, count };
   }
 
@@ -52,7 +53,7 @@ export class View {
   }
 
   /** In key order, with values only where they are already loaded. The store must not change during the iteration. */
-  *versions(range: KeyRange, at: Revision, latest: Revision): Generator<Found> {
+  *versions(range: KeyRange, at: Revision, latest: Revision): Generator<FoundKey> {
     if (range.end === undefined || range.end.length === 0) {
       const version = this.version(range.key, at, latest);
       if (version !== undefined) yield foundAt(range.key, version);
@@ -64,12 +65,12 @@ export class View {
     }
   }
 
-  version(key: Uint8Array, at: Revision, latest: Revision): Version | undefined {
+  version(key: Uint8Array, at: Revision, latest: Revision): KeyVersion | undefined {
     const row = this.#keys.get(key);
     return row && this.#versionOf(row, at, latest);
   }
 
-  keyValue(found: Found, keysOnly = false): KeyValue {
+  keyValue(found: FoundKey, keysOnly = false): KeyValue {
     return {
       key: found.key,
       value: keysOnly ? none : this.#valueOf(found),
@@ -90,12 +91,12 @@ export class View {
     return some || (compare.against.target !== 'value' && this.#matches(compare, missing));
   }
 
-  #versionOf(row: Uint8Array, at: Revision, latest: Revision): Version | undefined {
-    if (at < latest) return this.#history.versionAt(decodeHead(row), at);
+  #versionOf(row: Uint8Array, at: Revision, latest: Revision): KeyVersion | undefined {
+    if (at < latest) return this.#history.versionAt(decodeKeyHead(row), at);
     return isLive(row) ? decodeVersion(row) : undefined;
   }
 
-  #valueOf({ value, mod }: Found): Uint8Array {
+  #valueOf({ value, mod }: FoundKey): Uint8Array {
     return value ?? this.#history.valueAt(mod);
   }
 
@@ -113,11 +114,11 @@ export class View {
   }
 
   #countPage(op: Range, kvs: readonly KeyValue[], at: Revision, latest: Revision): number {
-    const end = op.end === undefined ? '' : keyText(op.end);
+    const end = op.end === undefined ? '' : keyToLatin1(op.end);
     const countKey = (start: string): string => `${at}/${start.length}/${start}${end}`;
-    const count = this.#left.get(countKey(keyText(op.key))) ?? this.count(op, at, latest);
+    const count = this.#left.get(countKey(keyToLatin1(op.key))) ?? this.count(op, at, latest);
     const last = kvs.at(-1);
-    if (last !== undefined) this.#left.set(countKey(`${keyText(last.key)}\0`), count - kvs.length);
+    if (last !== undefined) this.#left.set(countKey(`${keyToLatin1(last.key)}\0`), count - kvs.length);
     for (const oldest of this.#left.keys()) {
       if (this.#left.size <= pagesMax) break;
       this.#left.delete(oldest);
@@ -125,7 +126,7 @@ export class View {
     return count;
   }
 
-  #matches({ against, result }: Compare, found: Found): boolean {
+  #matches({ against, result }: Compare, found: FoundKey): boolean {
     const order = orderOf(against, found, () => this.#valueOf(found));
     switch (result) {
       case 'equal':
@@ -157,7 +158,7 @@ export function checkRevision(at: Revision, latest: Revision, compacted: Revisio
 }
 
 /** Written field by field for speed: a range creates one object per key. */
-const foundAt = (key: Uint8Array, version: Version & { readonly value?: Uint8Array }): Found => ({
+const foundAt = (key: Uint8Array, version: KeyVersion & { readonly value?: Uint8Array }): FoundKey => ({
   key,
   value: version.value,
   mod: version.mod,
@@ -166,7 +167,7 @@ const foundAt = (key: Uint8Array, version: Version & { readonly value?: Uint8Arr
   lease: version.lease,
 });
 
-const missing: Found = {
+const missing: FoundKey = {
   key: none,
   value: undefined,
   mod: { main: revision(0), sub: 0 },
@@ -175,7 +176,7 @@ const missing: Found = {
   lease: noLease,
 };
 
-function orderOf(against: Compare['against'], found: Found, value: () => Uint8Array): number {
+function orderOf(against: Compare['against'], found: FoundKey, value: () => Uint8Array): number {
   switch (against.target) {
     case 'value':
       return Buffer.compare(value(), against.value);
@@ -199,25 +200,26 @@ function countOf(items: Iterable<unknown>): number {
 
 // Filters and sorts the result of a range. The count ignores both.
 
-type LoadValue = (found: Found) => Uint8Array;
+type LoadValue = (found: FoundKey) => Uint8Array;
 type Filters = Pick<Range, 'minModRevision' | 'maxModRevision' | 'minCreateRevision' | 'maxCreateRevision'>;
 
 /**
  * Whether all keys must be read before the limit applies, because of a filter or a sort order other than ascending
  * keys. As in etcd, a sort target without an order sorts only the keys within the limit.
  */
-export const needsAll = (op: Range): boolean => (op.order !== 'none' && !isNatural(op)) || isFiltered(op);
+export const needsFullScan = (op: Range): boolean =>
+  (op.order !== 'none' && !isAscendingKeyOrder(op)) || isFiltered(op);
 
 /** Whether keys are returned as they are read, unfiltered and in key order. */
-export const isPlain = (op: Range): boolean => isNatural(op) && !isFiltered(op);
+export const isUnfilteredKeyOrder = (op: Range): boolean => isAscendingKeyOrder(op) && !isFiltered(op);
 
-export function selection(op: Range, found: readonly Found[], load: LoadValue): readonly Found[] {
+export function filterAndSort(op: Range, found: readonly FoundKey[], load: LoadValue): readonly FoundKey[] {
   const kept = isFiltered(op) ? found.filter((version) => passes(op, version)) : found;
-  return isNatural(op) ? kept : sorted(op, kept, load);
+  return isAscendingKeyOrder(op) ? kept : sorted(op, kept, load);
 }
 
 /** Whether the result is in key order. */
-export const isNatural = ({ target, order }: Range): boolean => target === 'key' && order !== 'descend';
+export const isAscendingKeyOrder = ({ target, order }: Range): boolean => target === 'key' && order !== 'descend';
 
 const isFiltered = (op: Filters): boolean =>
   op.minModRevision !== 0 || op.maxModRevision !== 0 || op.minCreateRevision !== 0 || op.maxCreateRevision !== 0;
@@ -225,17 +227,17 @@ const isFiltered = (op: Filters): boolean =>
 /** Only 0 means no bound: as in etcd, nothing is at or below a negative one. */
 const between = (value: number, min: number, max: number): boolean => value >= min && (max === 0 || value <= max);
 
-const passes = (op: Filters, { mod, create }: Found): boolean =>
+const passes = (op: Filters, { mod, create }: FoundKey): boolean =>
   between(mod.main, op.minModRevision, op.maxModRevision) &&
   between(create, op.minCreateRevision, op.maxCreateRevision);
 
-function sorted({ target, order }: Range, found: readonly Found[], load: LoadValue): Found[] {
+function sorted({ target, order }: Range, found: readonly FoundKey[], load: LoadValue): FoundKey[] {
   const sign = order === 'descend' ? -1 : 1;
   const loaded = target === 'value' ? found.map((version) => ({ ...version, value: load(version) })) : [...found];
   return loaded.sort((a, b) => sign * orders[target](a, b));
 }
 
-const orders: Readonly<Record<Range['target'], (a: Found, b: Found) => number>> = {
+const orders: Readonly<Record<Range['target'], (a: FoundKey, b: FoundKey) => number>> = {
   key: (a, b) => Buffer.compare(a.key, b.key),
   version: (a, b) => a.version - b.version,
   create: (a, b) => a.create - b.create,

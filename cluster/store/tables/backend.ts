@@ -4,13 +4,13 @@ import { rename, rm } from 'node:fs/promises';
 import { syncPath } from '../../disk.js';
 import { type Index, index } from '../../numbers.js';
 import type { TableSource } from '../../tables.js';
-import { failureOf } from '../failures.js';
-import { type Contents, inspectFile } from '../inspection/inspection.js';
+import { diagnoseStoreError } from '../failures.js';
+import { type StoreChecksums, verifyStoreFile } from '../inspection/inspection.js';
 import { PageFile } from '../inspection/page-file.js';
-import type { Sums } from '../inspection/row-hash.js';
-import { CompactCopy, copyCommitted, removeCompactCopy } from './copies.js';
+import type { TableChecksums } from '../inspection/row-hash.js';
+import { copyCommitted, DefragCopy, removeDefragCopy } from './copies.js';
 import * as file from './data-file.js';
-import { LayeredTable, type Rows } from './layered-table.js';
+import { LayeredTable, type LmdbTable } from './layered-table.js';
 import { StateView } from './state-view.js';
 
 export interface BackendOptions {
@@ -20,7 +20,7 @@ export interface BackendOptions {
   readonly inline?: boolean;
 }
 
-const nothing: Contents = { index: index(0), sums: new Map() };
+const nothing: StoreChecksums = { index: index(0), sums: new Map() };
 
 /**
  * The member's state: ordered tables in one LMDB file, changed in memory entry by entry and committed in batches.
@@ -38,9 +38,9 @@ export class Backend {
   /** Returns a table by name, always the same object for the same name. */
   readonly table: TableSource;
   readonly #inline: boolean;
-  #root: file.Root;
+  #root: file.LmdbRoot;
   readonly #tables = new Map<string, LayeredTable>();
-  #indexRows: Rows;
+  #indexRows: LmdbTable;
   #appliedIndex: Index;
   #durableIndex: Index;
   #inTransaction = false;
@@ -51,13 +51,13 @@ export class Backend {
   readonly #copies = new Set<Promise<unknown>>();
   readonly #views = new Set<StateView>();
 
-  private constructor(root: file.Root, { index: applied, sums }: Contents, options: BackendOptions) {
+  private constructor(root: file.LmdbRoot, { index: applied, sums }: StoreChecksums, options: BackendOptions) {
     this.#root = root;
     this.path = options.path;
     this.#inline = options.inline ?? false;
     this.table = (name) => this.#table(name);
-    for (const [name, sum] of sums) this.#addTable(name, file.openRows(root, name), sum);
-    this.#indexRows = file.openBackendRows(root);
+    for (const [name, sum] of sums) this.#addTable(name, file.openLmdbTable(root, name), sum);
+    this.#indexRows = file.openBackendTable(root);
     this.#appliedIndex = this.#durableIndex = applied;
     this.#size = file.bytesOfFile(root);
   }
@@ -65,9 +65,9 @@ export class Backend {
   /** Opens or creates the file. Throws ClusterError: store-damaged, disk-full. */
   static async open(options: BackendOptions): Promise<Backend> {
     const fresh = !existsSync(options.path) || statSync(options.path).size === 0;
-    await removeCompactCopy(options.path);
-    const contents = fresh ? nothing : await inspectFile(options.path);
-    const root = file.openRoot(options.path, { noSync: options.inline ?? false });
+    await removeDefragCopy(options.path);
+    const contents = fresh ? nothing : await verifyStoreFile(options.path);
+    const root = file.openLmdb(options.path, { noSync: options.inline ?? false });
     try {
       const backend = new Backend(root, contents, options);
       // Otherwise a power cut could remove the new file's name after its first commits.
@@ -75,7 +75,7 @@ export class Backend {
       return backend;
     } catch (error) {
       await root.close();
-      throw await failureOf(error, options.path);
+      throw await diagnoseStoreError(error, options.path);
     }
   }
 
@@ -84,7 +84,7 @@ export class Backend {
    * must be in the same file system. Returns the snapshot's applied index. Throws ClusterError store-damaged.
    */
   static async install(path: string, snapshotFile: string): Promise<Index> {
-    const { index: applied } = await inspectFile(snapshotFile);
+    const { index: applied } = await verifyStoreFile(snapshotFile);
     await syncPath(snapshotFile);
     await rename(snapshotFile, path);
     await rm(`${path}-lock`, { force: true });
@@ -117,7 +117,7 @@ export class Backend {
   /** Bytes of the file used by committed rows; the rest is free space. */
   get sizeInUse(): number {
     const tables = [...this.#tables.values()].flatMap(({ rows }) => (rows === undefined ? [] : [rows]));
-    return [this.#indexRows, ...tables].reduce((sum, rows) => sum + file.bytesOf(rows), 0);
+    return [this.#indexRows, ...tables].reduce((sum, rows) => sum + file.tableSizeBytes(rows), 0);
   }
 
   /**
@@ -188,7 +188,7 @@ export class Backend {
     const pages = PageFile.open(this.path);
     const transaction = this.#root.useReadTransaction();
     // Another commit may have happened in between, so the index is read from the file.
-    const applied = file.readApplied(this.#indexRows, { transaction });
+    const applied = file.readAppliedIndex(this.#indexRows, { transaction });
     // Tables created later are invisible to this transaction.
     const rows = new Map([...this.#tables].map(([name, table]) => [name, table.rows]));
     const view = new StateView(applied, transaction, pages, (name) => rows.get(name));
@@ -228,7 +228,7 @@ export class Backend {
 
   async #commit(dirty: readonly LayeredTable[], applied: Index): Promise<void> {
     // LMDB creates a table in its own transaction, which must not run inside the batch.
-    for (const table of dirty) table.rows ??= file.openRows(this.#root, table.name);
+    for (const table of dirty) table.rows ??= file.openLmdbTable(this.#root, table.name);
     const before = this.#root.useReadTransaction();
     for (const table of dirty) table.freeze(before);
     try {
@@ -239,7 +239,7 @@ export class Backend {
       this.#size = file.bytesOfFile(this.#root);
     } catch (error) {
       for (const table of dirty) table.restore();
-      throw await failureOf(error, this.path);
+      throw await diagnoseStoreError(error, this.path);
     } finally {
       before.done();
     }
@@ -247,7 +247,7 @@ export class Backend {
 
   async #defragment(): Promise<void> {
     const [before, applied] = [this.#root, this.#durableIndex];
-    const copy = await CompactCopy.make(this.path, before, this.#inline);
+    const copy = await DefragCopy.make(this.path, before, this.#inline);
     try {
       assert.equal(copy.index, applied, 'nothing is committed while the file is copied');
       // Views and copies read the old file. No new ones can start here, because they wait for the commit in progress.
@@ -255,7 +255,7 @@ export class Backend {
       copy.replaceOriginal();
     } catch (error) {
       await copy.discard();
-      throw await failureOf(error, this.path);
+      throw await diagnoseStoreError(error, this.path);
     }
     this.#changeTo(copy.root);
     try {
@@ -263,25 +263,25 @@ export class Backend {
     } catch (error) {
       // The rename may not survive a power cut, so nothing may be reported as durable any more.
       this.#fatalError = error;
-      throw await failureOf(error, this.path);
+      throw await diagnoseStoreError(error, this.path);
     } finally {
       await before.close();
     }
   }
 
-  #changeTo(root: file.Root): void {
+  #changeTo(root: file.LmdbRoot): void {
     this.#root = root;
-    this.#indexRows = file.openBackendRows(root);
+    this.#indexRows = file.openBackendTable(root);
     for (const table of this.#tables.values()) {
-      if (table.rows !== undefined) table.rows = file.openRows(root, table.name);
+      if (table.rows !== undefined) table.rows = file.openLmdbTable(root, table.name);
     }
     this.#size = file.bytesOfFile(root);
   }
 
-  #write(dirty: readonly LayeredTable[], applied: Index, sums: Sums): Promise<unknown> | undefined {
+  #write(dirty: readonly LayeredTable[], applied: Index, sums: TableChecksums): Promise<unknown> | undefined {
     const fill = (): void => {
       for (const table of dirty) table.writeOut();
-      file.writeApplied(this.#indexRows, applied, sums);
+      file.writeAppliedRecord(this.#indexRows, applied, sums);
     };
     if (!this.#inline) return this.#root.batch(fill);
     this.#root.transactionSync(fill);
@@ -292,7 +292,7 @@ export class Backend {
     return this.#tables.get(name) ?? this.#addTable(name, undefined, 0);
   }
 
-  #addTable(name: string, rows: Rows | undefined, sum: number): LayeredTable {
+  #addTable(name: string, rows: LmdbTable | undefined, sum: number): LayeredTable {
     const table = new LayeredTable(name, rows, sum, {
       beforeWrite: () => {
         assert(this.#inTransaction, 'a write outside of a transaction');

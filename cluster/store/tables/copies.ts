@@ -2,8 +2,8 @@ import { renameSync } from 'node:fs';
 import { chmod, rm } from 'node:fs/promises';
 import { syncPath } from '../../disk.js';
 import type { Index } from '../../numbers.js';
-import { failureOf } from '../failures.js';
-import { inspectFile } from '../inspection/inspection.js';
+import { diagnoseStoreError } from '../failures.js';
+import { verifyStoreFile } from '../inspection/inspection.js';
 import * as file from './data-file.js';
 
 // Copies of the data file. They are complete and durable before they replace anything.
@@ -11,43 +11,43 @@ import * as file from './data-file.js';
 /**
  * Copies the committed state to a new file without free pages, and returns its index. The copy is checked for damage.
  */
-export async function copyCommitted(root: file.Root, path: string): Promise<Index> {
+export async function copyCommitted(root: file.LmdbRoot, path: string): Promise<Index> {
   try {
     await rm(path, { force: true });
     await root.backup(path, true);
     await chmod(path, 0o600);
     await syncPath(path);
     // Another commit may have happened in between, so the index is read from the copy.
-    return (await inspectFile(path)).index;
+    return (await verifyStoreFile(path)).index;
   } catch (error) {
     await rm(path, { force: true });
-    throw await failureOf(error, path);
+    throw await diagnoseStoreError(error, path);
   }
 }
 
 /** Temporary name of a compact copy. A killed process may leave such a file behind. */
 const compactFile = (path: string): string => `${path}.compact`;
 
-export const removeCompactCopy = (path: string): Promise<void> => file.removeFile(compactFile(path));
+export const removeDefragCopy = (path: string): Promise<void> => file.removeLmdbFiles(compactFile(path));
 
 /** An open compact copy that has not replaced the data file yet. */
-export class CompactCopy {
-  readonly root: file.Root;
+export class DefragCopy {
+  readonly root: file.LmdbRoot;
   readonly index: Index;
   readonly #path: string;
 
-  private constructor(path: string, root: file.Root, index: Index) {
+  private constructor(path: string, root: file.LmdbRoot, index: Index) {
     this.#path = path;
     this.root = root;
     this.index = index;
   }
 
-  static async make(path: string, original: file.Root, noSync: boolean): Promise<CompactCopy> {
+  static async make(path: string, original: file.LmdbRoot, noSync: boolean): Promise<DefragCopy> {
     const index = await copyCommitted(original, compactFile(path));
     try {
-      return new CompactCopy(path, file.openRoot(compactFile(path), { noSync }), index);
+      return new DefragCopy(path, file.openLmdb(compactFile(path), { noSync }), index);
     } catch (error) {
-      await removeCompactCopy(path);
+      await removeDefragCopy(path);
       throw error;
     }
   }
@@ -69,6 +69,6 @@ export class CompactCopy {
 
   async discard(): Promise<void> {
     await this.root.close();
-    await removeCompactCopy(this.#path);
+    await removeDefragCopy(this.#path);
   }
 }

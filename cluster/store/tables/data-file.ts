@@ -4,12 +4,18 @@ import { open, type RootDatabase, type Transaction } from 'lmdb';
 import { syncPath } from '../../disk.js';
 import { type Index, index } from '../../numbers.js';
 import { storeError } from '../failures.js';
-import { appliedKey, backendTable, encodeApplied, indexOf, type Sums } from '../inspection/row-hash.js';
-import type { Rows } from './layered-table.js';
+import {
+  appliedIndexKey,
+  backendTable,
+  decodeAppliedIndex,
+  encodeAppliedRecord,
+  type TableChecksums,
+} from '../inspection/row-hash.js';
+import type { LmdbTable } from './layered-table.js';
 
 // The LMDB file that holds the state. LMDB does not verify what it reads, so a file is inspected before it is opened.
 
-export type Root = RootDatabase<Buffer, Uint8Array>;
+export type LmdbRoot = RootDatabase<Buffer, Uint8Array>;
 
 /**
  * Copies bytes out of a buffer that LMDB reuses. The copy is in Node's pool; LMDB's own copies would take an
@@ -42,9 +48,12 @@ const tablesMax = 64;
  */
 const mapBytes = 16 * 1024 ** 3;
 
-export function openRoot(path: string, options: { readonly readOnly?: boolean; readonly noSync?: boolean } = {}): Root {
+export function openLmdb(
+  path: string,
+  options: { readonly readOnly?: boolean; readonly noSync?: boolean } = {},
+): LmdbRoot {
   try {
-    const root: Root = open<Buffer, Uint8Array>({
+    const root: LmdbRoot = open<Buffer, Uint8Array>({
       path,
       noSubdir: true,
       maxDbs: tablesMax,
@@ -72,18 +81,19 @@ export function openRoot(path: string, options: { readonly readOnly?: boolean; r
  * LMDB takes its own unfinished list for a usable one and the process ends (lmdb 3.5.6: an assertion, or SIGSEGV). A
  * commit that frees few pages creates the list.
  */
-function beginFreeList(root: Root): void {
+function beginFreeList(root: LmdbRoot): void {
   const { free } = root.getStats() as { readonly free: { readonly entryCount: number } };
   if (free.entryCount > 0) return;
-  const rows = openBackendRows(root);
-  const row = rows.get(appliedKey);
-  if (row !== undefined) rows.putSync(appliedKey, row);
+  const rows = openBackendTable(root);
+  const row = rows.get(appliedIndexKey);
+  if (row !== undefined) rows.putSync(appliedIndexKey, row);
 }
 
-export const openRows = (root: Root, name: string): Rows => root.openDB<Buffer, Uint8Array>({ name, ...binary });
+export const openLmdbTable = (root: LmdbRoot, name: string): LmdbTable =>
+  root.openDB<Buffer, Uint8Array>({ name, ...binary });
 
 /** The names of the tables in the file. lmdb-js stores them as C strings with a trailing zero. */
-export const tableNames = (root: Root): string[] =>
+export const tableNames = (root: LmdbRoot): string[] =>
   [...root.getKeys()]
     .map((key) => Buffer.from(key).toString('latin1').replace(/\0$/, ''))
     .filter((name) => name !== backendTable);
@@ -96,30 +106,30 @@ interface Pages {
 }
 
 /** Size of the pages that hold a table's rows. */
-export function bytesOf(rows: Rows): number {
+export function tableSizeBytes(rows: LmdbTable): number {
   const pages = rows.getStats() as Pages;
   return (pages.treeBranchPageCount + pages.treeLeafPageCount + pages.overflowPages) * pages.pageSize;
 }
 
 /** Size of all pages ever used, including free ones. */
-export function bytesOfFile(root: Root): number {
+export function bytesOfFile(root: LmdbRoot): number {
   const { lastPageNumber, pageSize } = root.getStats() as { lastPageNumber: number; pageSize: number };
   return (lastPageNumber + 1) * pageSize;
 }
 
-export const openBackendRows = (root: Root): Rows => openRows(root, backendTable);
+export const openBackendTable = (root: LmdbRoot): LmdbTable => openLmdbTable(root, backendTable);
 
-export function readApplied(rows: Rows, options?: { readonly transaction: Transaction }): Index {
-  const row = rows.get(appliedKey, options);
-  return row === undefined ? index(0) : indexOf(row);
+export function readAppliedIndex(rows: LmdbTable, options?: { readonly transaction: Transaction }): Index {
+  const row = rows.get(appliedIndexKey, options);
+  return row === undefined ? index(0) : decodeAppliedIndex(row);
 }
 
 /** Also records the row format and the sums of all other tables. */
-export const writeApplied = (rows: Rows, applied: Index, sums: Sums): void =>
-  void rows.put(appliedKey, encodeApplied(applied, sums));
+export const writeAppliedRecord = (rows: LmdbTable, applied: Index, sums: TableChecksums): void =>
+  void rows.put(appliedIndexKey, encodeAppliedRecord(applied, sums));
 
 /** Removes the file, if it exists, and LMDB's lock file. */
-export async function removeFile(path: string): Promise<void> {
+export async function removeLmdbFiles(path: string): Promise<void> {
   await rm(path, { force: true });
   await rm(`${path}-lock`, { force: true });
 }

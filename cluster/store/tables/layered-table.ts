@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import type { Database, Transaction } from 'lmdb';
-import { asBuffer, keyBytes, keyText } from '../../bytes.js';
+import { asBuffer, keyFromLatin1, keyToLatin1 } from '../../bytes.js';
 import { type RangeOptions, type Table, tableKeyBytesMax } from '../../tables.js';
 import { hashOfRow } from '../inspection/row-hash.js';
 import { firstKey, Overlay, rowRange } from './overlay.js';
 
-export type Rows = Database<Buffer, Uint8Array>;
+export type LmdbTable = Database<Buffer, Uint8Array>;
 type Row = readonly [key: Uint8Array, value: Uint8Array];
 type OverlayRow = readonly [key: string, value: Uint8Array | null];
 
@@ -25,7 +25,7 @@ export class LayeredTable implements Table {
   readonly #guard: WriteGuard;
   #top = new Overlay();
   #committing: Overlay | undefined;
-  #rows: Rows | undefined;
+  #rows: LmdbTable | undefined;
   /** LMDB's state before `committing` is written. Reads use it, so that they do not see the rows arrive. */
   #before: Transaction | undefined;
   #sum: number;
@@ -35,7 +35,7 @@ export class LayeredTable implements Table {
   #read: { readonly key: string; readonly value: Uint8Array | undefined } | undefined;
 
   /** `rows` is undefined until the table's first commit; `sum` is the sum of its row hashes. */
-  constructor(name: string, rows: Rows | undefined, sum: number, guard: WriteGuard) {
+  constructor(name: string, rows: LmdbTable | undefined, sum: number, guard: WriteGuard) {
     this.name = name;
     this.#rows = rows;
     this.#sum = sum;
@@ -59,7 +59,7 @@ export class LayeredTable implements Table {
     const top = this.#top.values;
     const leaving = this.#committing?.values;
     if (top.size > 0 || leaving !== undefined) {
-      const text = keyText(key);
+      const text = keyToLatin1(key);
       const above = top.get(text) ?? (top.has(text) ? null : leaving?.get(text));
       const value = above === undefined ? this.#rows?.get(key) : (above ?? undefined);
       this.#read = { key: text, value };
@@ -71,7 +71,7 @@ export class LayeredTable implements Table {
   put(key: Uint8Array, value: Uint8Array): void {
     assert(key.length > 0 && key.length <= tableKeyBytesMax, `a table key of ${key.length} bytes`);
     this.#guard.beforeWrite();
-    const text = keyText(key);
+    const text = keyToLatin1(key);
     this.#forget(key, text);
     this.#sum = (this.#sum + hashOfRow(key, value)) | 0;
     this.#top.set(text, value);
@@ -79,7 +79,7 @@ export class LayeredTable implements Table {
 
   delete(key: Uint8Array): void {
     this.#guard.beforeWrite();
-    const text = keyText(key);
+    const text = keyToLatin1(key);
     this.#forget(key, text);
     this.#top.set(text, null);
   }
@@ -90,7 +90,7 @@ export class LayeredTable implements Table {
     const reverse = options.reverse ?? false;
     const base = this.#baseRange(options);
     const above = this.#layers()
-      .map((overlay) => ({ overlay, keys: overlay.keys(from && keyText(from), to && keyText(to)) }))
+      .map((overlay) => ({ overlay, keys: overlay.keys(from && keyToLatin1(from), to && keyToLatin1(to)) }))
       .filter(({ keys }) => keys.length > 0)
       .map(({ overlay, keys }) => overlayRows(overlay, keys, reverse));
     const [older, newer] = above;
@@ -101,10 +101,10 @@ export class LayeredTable implements Table {
   count(options: RangeOptions = {}): number {
     const { from, to } = options;
     if (from !== undefined && to !== undefined && bytesCompare(from, to) >= 0) return 0;
-    const [low, high] = [from && keyText(from), to && keyText(to)];
+    const [low, high] = [from && keyToLatin1(from), to && keyToLatin1(to)];
     const pinned = this.#before === undefined ? {} : { transaction: this.#before };
     let total = this.#rows?.getKeysCount({ start: from ?? firstKey, ...(to && { end: to }), ...pinned }) ?? 0;
-    const inBase = (key: string): boolean => this.#rows?.get(keyBytes(key), pinned) !== undefined;
+    const inBase = (key: string): boolean => this.#rows?.get(keyFromLatin1(key), pinned) !== undefined;
     const leaving = this.#committing;
     if (leaving !== undefined) total += leaving.countDelta(low, high, inBase);
     return (
@@ -128,17 +128,17 @@ export class LayeredTable implements Table {
     const rows = this.#rows;
     assert(rows !== undefined && this.#committing !== undefined);
     for (const [key, value] of this.#committing.values) {
-      if (value === null) void rows.remove(keyBytes(key));
-      else void rows.put(keyBytes(key), asBuffer(value));
+      if (value === null) void rows.remove(keyFromLatin1(key));
+      else void rows.put(keyFromLatin1(key), asBuffer(value));
     }
   }
 
   /** The LMDB table; undefined before the first commit. */
-  get rows(): Rows | undefined {
+  get rows(): LmdbTable | undefined {
     return this.#rows;
   }
 
-  set rows(rows: Rows) {
+  set rows(rows: LmdbTable) {
     this.#rows = rows;
   }
 
@@ -168,7 +168,7 @@ export class LayeredTable implements Table {
   }
 
   #lastKey(): string {
-    for (const [key] of this.range({ reverse: true })) return keyText(key);
+    for (const [key] of this.range({ reverse: true })) return keyToLatin1(key);
     return '';
   }
 
@@ -235,7 +235,7 @@ interface Above {
 
 function nextAbove(above: Iterator<OverlayRow>): Above | undefined {
   const { done, value } = above.next();
-  return done ? undefined : { key: keyBytes(value[0]), value: value[1] };
+  return done ? undefined : { key: keyFromLatin1(value[0]), value: value[1] };
 }
 
 const orderOf = (top: Above | undefined, below: Row, reverse: boolean): number =>

@@ -3,9 +3,9 @@ import type { Transaction } from 'lmdb';
 import { ClusterError } from '../../errors.js';
 import type { Index } from '../../numbers.js';
 import type { RangeOptions, Table, TableSource } from '../../tables.js';
-import { inspect } from '../inspection/inspection.js';
+import { verifyPages } from '../inspection/inspection.js';
 import type { PageFile } from '../inspection/page-file.js';
-import type { Rows } from './layered-table.js';
+import type { LmdbTable } from './layered-table.js';
 import { rowRange } from './overlay.js';
 
 /**
@@ -25,7 +25,7 @@ export class StateView {
   #revoked = false;
 
   /** `file` must be opened at the same state as the transaction. */
-  constructor(index: Index, transaction: Transaction, file: PageFile, rowsOf: (name: string) => Rows | undefined) {
+  constructor(index: Index, transaction: Transaction, file: PageFile, rowsOf: (name: string) => LmdbTable | undefined) {
     this.index = index;
     this.#file = file;
     this.#transaction = transaction;
@@ -41,7 +41,7 @@ export class StateView {
    * @throws ClusterError store-damaged, stopped, and what `pause` throws
    */
   async verify(pause: () => Promise<unknown>): Promise<void> {
-    const { index } = await inspect(this.#file, async () => {
+    const { index } = await verifyPages(this.#file, async () => {
       await pause();
       this.#readable();
     });
@@ -69,10 +69,10 @@ export class StateView {
 }
 
 class ViewedTable implements Table {
-  readonly #rows: Rows | undefined;
+  readonly #rows: LmdbTable | undefined;
   readonly #transaction: () => Transaction;
 
-  constructor(rows: Rows | undefined, transaction: () => Transaction) {
+  constructor(rows: LmdbTable | undefined, transaction: () => Transaction) {
     this.#rows = rows;
     this.#transaction = transaction;
   }

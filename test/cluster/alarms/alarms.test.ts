@@ -1,5 +1,5 @@
 import test from 'ava';
-import { costOf } from '../../../cluster/alarms/alarms.js';
+import { quotaCostBytes } from '../../../cluster/alarms/alarms.js';
 import { memberId, revision } from '../../../cluster/numbers.js';
 import type { Action, AlarmKind } from '../../../cluster/operations/action.js';
 import { inside, put, range, remove, txn } from '../apply/kv-words.js';
@@ -91,9 +91,9 @@ test('the target of a downgrade survives a restart', async (t) => {
 
 test('a request is charged for its puts with their metadata, in the larger branch', (t) => {
   const one = 256 + 'k'.length + 'v'.length;
-  t.is(costOf(put('k')), one);
-  t.is(costOf(txn({ success: [put('k'), range('k')], failure: [put('a'), put('b')] })), 2 * one);
-  t.is(costOf(txn({ success: [txn({ failure: [put('k')] }), put('a')] })), 2 * one);
-  t.is(costOf(txn({ success: [range('k'), remove('k')] })), 0);
-  t.is(costOf(remove('k')), 0);
+  t.is(quotaCostBytes(put('k')), one);
+  t.is(quotaCostBytes(txn({ success: [put('k'), range('k')], failure: [put('a'), put('b')] })), 2 * one);
+  t.is(quotaCostBytes(txn({ success: [txn({ failure: [put('k')] }), put('a')] })), 2 * one);
+  t.is(quotaCostBytes(txn({ success: [range('k'), remove('k')] })), 0);
+  t.is(quotaCostBytes(remove('k')), 0);
 });

@@ -1,6 +1,6 @@
 import { Client, credentials, Metadata, type ServiceError, status } from '@grpc/grpc-js';
 import test, { type ExecutionContext } from 'ava';
-import { drawToken } from '../../../cluster/auth/tokens.js';
+import { randomTokenPrefix } from '../../../cluster/auth/tokens.js';
 import type { Action } from '../../../cluster/operations/action.js';
 import { kvMethods, leaseMethods } from '../../../cluster/wire/services.js';
 import { addPasswordless, addRole, enable, grant, permit } from '../auth/operations.js';
@@ -53,7 +53,7 @@ const access: readonly Action[] = [
 
 async function signIn({ log, state }: TestMember, user: string): Promise<string> {
   const caller = { user, authRevision: state.auth.revision };
-  const { result } = await log.propose({ kind: 'authenticate', user, token: drawToken() }, caller);
+  const { result } = await log.propose({ kind: 'authenticate', user, token: randomTokenPrefix() }, caller);
   if (result.kind !== 'authenticated') throw new Error(result.kind);
   return result.token;
 }

@@ -9,20 +9,20 @@ import { GrpcServer } from '../../../cluster/api/grpc/server.js';
 import type { ApiState } from '../../../cluster/api/state.js';
 import { Applier } from '../../../cluster/apply/applier.js';
 import { encodeCommand } from '../../../cluster/apply/command.js';
-import { Permissions, watchGrants } from '../../../cluster/apply/permissions.js';
+import { createWatchAuthorizer, PermissionChecker } from '../../../cluster/apply/permissions.js';
 import { Auth } from '../../../cluster/auth/auth.js';
 import { Authenticator } from '../../../cluster/auth/authenticator.js';
-import { Passwords } from '../../../cluster/auth/passwords.js';
-import { Tokens } from '../../../cluster/auth/tokens.js';
+import { PasswordHasher } from '../../../cluster/auth/passwords.js';
+import { SimpleTokenStore } from '../../../cluster/auth/tokens.js';
 import { type ConnectOptions, connect, type EtcdClient } from '../../../cluster/client/client.js';
 import { systemClock } from '../../../cluster/clock.js';
 import type { Consensus } from '../../../cluster/consensus.js';
 import { ClusterError } from '../../../cluster/errors.js';
-import { Deadlines, LeaseKeeper, Leases, Lessor } from '../../../cluster/lease/index.js';
+import { LeaseDeadlines, LeaseKeeper, Leases, Lessor } from '../../../cluster/lease/index.js';
 import { silentLogger } from '../../../cluster/logger.js';
 import { Maintenance } from '../../../cluster/maintenance/index.js';
 import { Measures } from '../../../cluster/measures.js';
-import { Downgrade } from '../../../cluster/members/downgrade.js';
+import { DowngradeState } from '../../../cluster/members/downgrade.js';
 import { Members } from '../../../cluster/members/members.js';
 import { clusterId, type Index, index, type MemberId, memberId, noMember, term } from '../../../cluster/numbers.js';
 import { entryKindOf } from '../../../cluster/operations/action.js';
@@ -104,7 +104,7 @@ export interface TestMember {
 function buildState(t: ExecutionContext, clientCertAuth: boolean) {
   const tables = memoryTables();
   const leaseTime = { skippedMs: 0 };
-  const deadlines = new Deadlines(() => systemClock.now() + leaseTime.skippedMs);
+  const deadlines = new LeaseDeadlines(() => systemClock.now() + leaseTime.skippedMs);
   const leases = new Leases(tables, deadlines);
   const measures = new Measures();
   const kv = new Kv(tables, {
@@ -112,17 +112,17 @@ function buildState(t: ExecutionContext, clientCertAuth: boolean) {
     leaseExists: (id) => leases.has(id),
     onChange: (at, change) => watches.note(at, change),
   });
-  const tokens = new Tokens({ now: () => Date.now() });
+  const tokens = new SimpleTokenStore({ now: () => Date.now() });
   const auth = new Auth(tables, tokens);
   const members = new Members(tables);
   members.initialise([
     { id: self, name: 'm1', peerUrls: ['https://p:2380'], clientUrls: ['https://c:2379'], isLearner: false },
   ]);
   const alarms = new Alarms(tables);
-  const downgrade = new Downgrade(tables);
+  const downgrade = new DowngradeState(tables);
   const backend = { transact: <T>(_: Index, work: () => T): T => work() };
   const applier = new Applier({ backend, kv, auth, leases, members, alarms, downgrade });
-  const watches = new WatchHub({ history: kv, grants: watchGrants(auth), immediate: setImmediate });
+  const watches = new WatchHub({ history: kv, grants: createWatchAuthorizer(auth), immediate: setImmediate });
   const log = new DirectLog(applier, () => watches.checkGrants());
   const lessor = new Lessor({
     leases,
@@ -137,7 +137,7 @@ function buildState(t: ExecutionContext, clientCertAuth: boolean) {
   });
   lessor.leadsIn(term(2));
   t.teardown(() => lessor.stop());
-  const permissions = new Permissions(auth, kv);
+  const permissions = new PermissionChecker(auth, kv);
   const leaseKeeper = new LeaseKeeper({
     lessor,
     deadlines,
@@ -149,7 +149,7 @@ function buildState(t: ExecutionContext, clientCertAuth: boolean) {
     certainMs: 100,
     measures: measures.leases,
   });
-  const passwords = new Passwords(4);
+  const passwords = new PasswordHasher(4);
   const authenticator = new Authenticator({
     auth,
     tokens,

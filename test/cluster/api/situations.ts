@@ -1,12 +1,12 @@
 import type { ServiceError } from '@grpc/grpc-js';
-import { ClusterCalls } from '../../../cluster/client/cluster-calls.js';
+import { FailoverCaller } from '../../../cluster/client/cluster-calls.js';
 import { ClusterError } from '../../../cluster/errors.js';
 import type { etcdserverpb } from '../../../cluster/wire/generated/messages.js';
 import { authMethods, clusterMethods, kvMethods, maintenanceMethods } from '../../../cluster/wire/services.js';
 
 // What a client can do wrong, in order: later situations build on what earlier ones left behind.
 
-type Ask = (calls: ClusterCalls) => Promise<unknown>;
+type Ask = (calls: FailoverCaller) => Promise<unknown>;
 export type Situation = readonly [what: string, ask: Ask];
 
 const bytes = (text: string): Buffer => Buffer.from(text);
@@ -176,7 +176,7 @@ function signedIn(name: string, ask: Ask): Ask {
 }
 
 /** "INVALID_ARGUMENT etcdserver: key is not provided", or "OK". */
-export async function answered(calls: ClusterCalls, ask: Ask): Promise<string> {
+export async function answered(calls: FailoverCaller, ask: Ask): Promise<string> {
   try {
     await ask(calls);
     return 'OK';
@@ -187,4 +187,4 @@ export async function answered(calls: ClusterCalls, ask: Ask): Promise<string> {
   }
 }
 
-export const callsTo = (endpoint: string): ClusterCalls => new ClusterCalls([endpoint], undefined, undefined);
+export const callsTo = (endpoint: string): FailoverCaller => new FailoverCaller([endpoint], undefined, undefined);

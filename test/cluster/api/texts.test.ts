@@ -1,5 +1,5 @@
 import type { ExecutionContext } from 'ava';
-import type { ClusterCalls } from '../../../cluster/client/cluster-calls.js';
+import type { FailoverCaller } from '../../../cluster/client/cluster-calls.js';
 import { startEtcd } from '../../etcd.js';
 import { judge } from '../../judges.js';
 import { startMember } from './member.js';
@@ -24,7 +24,7 @@ const deviations: ReadonlyMap<string, string> = new Map([
 ]);
 
 async function compareAnswers(t: ExecutionContext, situations: readonly Situation[]): Promise<void> {
-  const calls = async (endpoint: Promise<{ endpoint: string }>): Promise<ClusterCalls> => {
+  const calls = async (endpoint: Promise<{ endpoint: string }>): Promise<FailoverCaller> => {
     const made = callsTo((await endpoint).endpoint);
     t.teardown(() => made.close());
     return made;

@@ -1,18 +1,18 @@
 import { connect } from '../../../cluster/client/client.js';
-import { ClusterCalls } from '../../../cluster/client/cluster-calls.js';
+import { FailoverCaller } from '../../../cluster/client/cluster-calls.js';
 import { ClusterError } from '../../../cluster/errors.js';
 import type { DeleteRange, Put, Txn } from '../../../cluster/operations/kv.js';
-import { deleteRangeMessage, putMessage, txnMessage } from '../../../cluster/wire/requests.js';
+import { deleteRangeToProto, putToProto, txnToProto } from '../../../cluster/wire/requests.js';
 import { kvMethods } from '../../../cluster/wire/services.js';
 import { startEtcd } from '../../etcd.js';
 import { judge } from '../../judges.js';
 import { carryOut, password } from '../auth/real-etcd.js';
 import { annsGrants, grants } from './grants.js';
 
-function attempt(calls: ClusterCalls, action: Put | DeleteRange | Txn): Promise<unknown> {
-  if (action.kind === 'put') return calls.anywhere(kvMethods.put, putMessage(action), 'once');
-  if (action.kind === 'txn') return calls.anywhere(kvMethods.txn, txnMessage(action), 'once');
-  return calls.anywhere(kvMethods.deleteRange, deleteRangeMessage(action), 'once');
+function attempt(calls: FailoverCaller, action: Put | DeleteRange | Txn): Promise<unknown> {
+  if (action.kind === 'put') return calls.anywhere(kvMethods.put, putToProto(action), 'once');
+  if (action.kind === 'txn') return calls.anywhere(kvMethods.txn, txnToProto(action), 'once');
+  return calls.anywhere(kvMethods.deleteRange, deleteRangeToProto(action), 'once');
 }
 
 judge('etcd').test('a real etcd allows and denies the same operations on keys', async (t) => {
@@ -20,7 +20,7 @@ judge('etcd').test('a real etcd allows and denies the same operations on keys', 
   const client = connect({ endpoints: [endpoint] });
   t.teardown(() => client.close());
   for (const operation of annsGrants) await carryOut(client, operation);
-  const calls = new ClusterCalls([endpoint], undefined, await client.auth.authenticate('ann', password));
+  const calls = new FailoverCaller([endpoint], undefined, await client.auth.authenticate('ann', password));
   t.teardown(() => calls.close());
   for (const { title, action, expected } of grants) {
     const verdict = await attempt(calls, action).then(

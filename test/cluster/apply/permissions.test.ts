@@ -1,7 +1,7 @@
 import test from 'ava';
-import { Permissions } from '../../../cluster/apply/permissions.js';
+import { PermissionChecker } from '../../../cluster/apply/permissions.js';
 import { Auth } from '../../../cluster/auth/auth.js';
-import { Tokens } from '../../../cluster/auth/tokens.js';
+import { SimpleTokenStore } from '../../../cluster/auth/tokens.js';
 import { ClusterError, type ClusterErrorCode } from '../../../cluster/errors.js';
 import { authRevision, memberId, revision } from '../../../cluster/numbers.js';
 import type { Action, Caller } from '../../../cluster/operations/action.js';
@@ -11,10 +11,10 @@ import { annsGrants, grants, holes } from './grants.js';
 import { inside, put, range, remove, txn } from './kv-words.js';
 
 function fixture(enabled = true) {
-  const auth = new Auth(memoryTables(), new Tokens({ now: () => 0 }));
+  const auth = new Auth(memoryTables(), new SimpleTokenStore({ now: () => 0 }));
   for (const operation of annsGrants) auth.apply(operation);
   if (!enabled) auth.apply(op.disable);
-  const permissions = new Permissions(auth, { keysOf: () => [] });
+  const permissions = new PermissionChecker(auth, { keysOf: () => [] });
   const caller = (user: string): Caller => ({ user, authRevision: auth.revision });
   return { auth, permissions, caller };
 }

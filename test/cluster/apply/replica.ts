@@ -2,13 +2,13 @@ import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { Alarms } from '../../../cluster/alarms/alarms.js';
-import { type Applied, Applier } from '../../../cluster/apply/applier.js';
+import { Applier, type ApplyResult } from '../../../cluster/apply/applier.js';
 import { encodeCommand } from '../../../cluster/apply/command.js';
 import { Auth } from '../../../cluster/auth/auth.js';
-import { Tokens } from '../../../cluster/auth/tokens.js';
+import { SimpleTokenStore } from '../../../cluster/auth/tokens.js';
 import { ClusterError } from '../../../cluster/errors.js';
-import { Deadlines, Leases } from '../../../cluster/lease/index.js';
-import { Downgrade } from '../../../cluster/members/downgrade.js';
+import { LeaseDeadlines, Leases } from '../../../cluster/lease/index.js';
+import { DowngradeState } from '../../../cluster/members/downgrade.js';
 import { initialMembers, Members } from '../../../cluster/members/members.js';
 import { index, memberId, term } from '../../../cluster/numbers.js';
 import type { Action, Caller } from '../../../cluster/operations/action.js';
@@ -26,11 +26,11 @@ export interface Replica {
   readonly kv: Kv;
   readonly leases: Leases;
   readonly auth: Auth;
-  readonly tokens: Tokens;
+  readonly tokens: SimpleTokenStore;
   readonly members: Members;
   readonly alarms: Alarms;
-  readonly downgrade: Downgrade;
-  apply(entry: Entry): Applied | undefined;
+  readonly downgrade: DowngradeState;
+  apply(entry: Entry): ApplyResult | undefined;
   /** Applies the action as the next entry; its outcome is the result's kind, or the error's code. */
   run(action: Action, caller?: Caller): string;
   /** As the user, identified now. */
@@ -43,14 +43,14 @@ export async function openReplica(t: ExecutionContext, options: KvOptions = {}, 
   await mkdir(place, { recursive: true });
   const backend = await Backend.open({ path: join(place, 'data') });
   t.teardown(() => backend.close());
-  const tokens = new Tokens({ now: () => 0 });
-  const leases = new Leases(backend.table, new Deadlines(() => 0));
+  const tokens = new SimpleTokenStore({ now: () => 0 });
+  const leases = new Leases(backend.table, new LeaseDeadlines(() => 0));
   const kv = new Kv(backend.table, { leaseExists: (id) => leases.has(id), ...options });
   const auth = new Auth(backend.table, tokens);
   const members = new Members(backend.table);
   backend.transact(backend.appliedIndex, () => members.initialise(initial));
   const alarms = new Alarms(backend.table);
-  const downgrade = new Downgrade(backend.table);
+  const downgrade = new DowngradeState(backend.table);
   const applier = new Applier({ backend, kv, auth, leases, members, alarms, downgrade });
   const apply = (entry: Entry) => applier.apply(entry);
   return {
@@ -85,7 +85,7 @@ export function commandEntry(at: number, action: Action, caller?: Caller): Entry
   return entry(at, entryKindOf(action), encodeCommand({ proposal, caller, action }));
 }
 
-export function outcomeText(applied: Applied | undefined): string {
+export function outcomeText(applied: ApplyResult | undefined): string {
   if (applied === undefined) return 'nothing';
   const { outcome } = applied;
   return outcome instanceof ClusterError ? outcome.code : outcome.result.kind;

@@ -1,6 +1,6 @@
 import test from 'ava';
 import { Auth } from '../../../cluster/auth/auth.js';
-import { Tokens } from '../../../cluster/auth/tokens.js';
+import { SimpleTokenStore } from '../../../cluster/auth/tokens.js';
 import { ClusterError, type ClusterErrorCode } from '../../../cluster/errors.js';
 import { authRevision } from '../../../cluster/numbers.js';
 import type { AccessDeclaration, AuthOperation } from '../../../cluster/operations/action.js';
@@ -27,7 +27,7 @@ import { ann, situations } from './situations.js';
 
 function authAfter(operations: readonly AuthOperation[]) {
   const tables = memoryTables();
-  const tokens = new Tokens({ now: () => 0 });
+  const tokens = new SimpleTokenStore({ now: () => 0 });
   const auth = new Auth(tables, tokens);
   for (const operation of operations) auth.apply(operation);
   return { auth, tokens, tables };
@@ -59,7 +59,11 @@ for (const { title, before, operation, expected } of situations) {
     const code = refusal(() => auth.apply(operation));
     t.is(code ?? (auth.revision > old.revision ? 'counts' : 'does not count'), expected);
     if (code !== undefined) t.deepEqual(shown(auth), old, 'a refused change leaves no trace');
-    t.deepEqual(shown(new Auth(tables, new Tokens({ now: () => 0 }))), shown(auth), 'memory and tables agree');
+    t.deepEqual(
+      shown(new Auth(tables, new SimpleTokenStore({ now: () => 0 }))),
+      shown(auth),
+      'memory and tables agree',
+    );
   });
 }
 
@@ -150,7 +154,11 @@ test('with the tables of a snapshot, users and roles are those of the snapshot, 
   t.false(auth.mayRead('ann', keys('b')));
   t.is(tokens.size, 0);
   auth.apply(deleteUser('ben'));
-  t.is(new Auth(snapshot, new Tokens({ now: () => 0 })).user('ben'), undefined, 'changes go to the new tables');
+  t.is(
+    new Auth(snapshot, new SimpleTokenStore({ now: () => 0 })).user('ben'),
+    undefined,
+    'changes go to the new tables',
+  );
 });
 
 const plan: AccessDeclaration = {
@@ -172,7 +180,7 @@ test('a bootstrap creates users, roles and auth in one change, and only once', (
     auth.roles().map(({ name }) => name),
     ['app', 'root'],
   );
-  const reopened = new Auth(tables, new Tokens({ now: () => 0 }));
+  const reopened = new Auth(tables, new SimpleTokenStore({ now: () => 0 }));
   const once = shown(reopened);
   reopened.bootstrap({ ...plan, users: [...plan.users, { name: 'eve', roles: ['root'], passwordHash: '' }] });
   t.deepEqual(shown(reopened), once);

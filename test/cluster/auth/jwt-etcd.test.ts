@@ -2,7 +2,7 @@ import { createPublicKey, generateKeyPairSync } from 'node:crypto';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { JwtTokens } from '../../../cluster/auth/jwt.js';
-import { ClusterCalls } from '../../../cluster/client/cluster-calls.js';
+import { FailoverCaller } from '../../../cluster/client/cluster-calls.js';
 import { authRevision } from '../../../cluster/numbers.js';
 import { authMethods, kvMethods } from '../../../cluster/wire/services.js';
 import { temporaryFolder } from '../../certificates.js';
@@ -20,7 +20,7 @@ judge('etcd').test('a real etcd accepts our signed tokens, and we accept its tok
   const { endpoint } = await startEtcd(t, undefined, undefined, ['--auth-token', flag]);
   const ours = await JwtTokens.open({ method: 'PS256', publicKeyFile, privateKeyFile, ttlMs: 300_000 }, Date.now);
 
-  const calls = new ClusterCalls([endpoint], undefined, undefined);
+  const calls = new FailoverCaller([endpoint], undefined, undefined);
   t.teardown(() => calls.close());
   await calls.anywhere(authMethods.userAdd, { name: 'root', password: 'x' }, 'once');
   await calls.anywhere(authMethods.roleAdd, { name: 'root' }, 'once');

@@ -6,8 +6,8 @@ import { Auth } from '../../../cluster/auth/auth.js';
 import { Authenticator } from '../../../cluster/auth/authenticator.js';
 import { JwtTokens } from '../../../cluster/auth/jwt.js';
 import { type JwtOptions, type SignMethod, signMethods } from '../../../cluster/auth/jwt-options.js';
-import { Passwords } from '../../../cluster/auth/passwords.js';
-import { Tokens } from '../../../cluster/auth/tokens.js';
+import { PasswordHasher } from '../../../cluster/auth/passwords.js';
+import { SimpleTokenStore } from '../../../cluster/auth/tokens.js';
 import { authRevision, index } from '../../../cluster/numbers.js';
 import { temporaryFolder } from '../../certificates.js';
 import { memoryTables } from './memory-tables.js';
@@ -180,14 +180,14 @@ test('unsuitable keys are refused, with all problems', async (t) => {
 
 async function identified(t: ExecutionContext) {
   const jwt = await open(t, 'HS256', secret(32));
-  const auth = new Auth(memoryTables(), new Tokens({ now: () => 0 }));
+  const auth = new Auth(memoryTables(), new SimpleTokenStore({ now: () => 0 }));
   for (const operation of [addUser('ann'), ...withRoot]) auth.apply(operation);
   const caughtUp: (() => void)[] = [];
   const authenticator = new Authenticator({
     auth,
-    tokens: new Tokens({ now: () => 0 }),
+    tokens: new SimpleTokenStore({ now: () => 0 }),
     jwt,
-    passwords: new Passwords(4),
+    passwords: new PasswordHasher(4),
     clientCertAuth: true,
     appliedIndex: () => index(1),
     linearize: async () => {

@@ -1,8 +1,8 @@
 import test from 'ava';
 import { Auth } from '../../../cluster/auth/auth.js';
 import { Authenticator } from '../../../cluster/auth/authenticator.js';
-import { Passwords } from '../../../cluster/auth/passwords.js';
-import { completeToken, drawToken, Tokens, tokenIndex } from '../../../cluster/auth/tokens.js';
+import { PasswordHasher } from '../../../cluster/auth/passwords.js';
+import { formatSimpleToken, randomTokenPrefix, SimpleTokenStore, tokenIndex } from '../../../cluster/auth/tokens.js';
 import { index } from '../../../cluster/numbers.js';
 import { memoryTables } from './memory-tables.js';
 import { addPasswordless, addUser, authenticate, disable, withRoot } from './operations.js';
@@ -12,9 +12,9 @@ const signal = new AbortController().signal;
 function fixture({ clientCertAuth = true } = {}) {
   const clock = { ms: 0 };
   const applied = { index: 10, whenCaughtUp: () => {} };
-  const tokens = new Tokens({ now: () => clock.ms, ttlMs: 1000, tokensMax: 3 });
+  const tokens = new SimpleTokenStore({ now: () => clock.ms, ttlMs: 1000, tokensMax: 3 });
   const auth = new Auth(memoryTables(), tokens);
-  const passwords = new Passwords(4);
+  const passwords = new PasswordHasher(4);
   const linearize = async () => applied.whenCaughtUp();
   const appliedIndex = () => index(applied.index);
   const authenticator = new Authenticator({ auth, tokens, passwords, clientCertAuth, appliedIndex, linearize });
@@ -23,11 +23,19 @@ function fixture({ clientCertAuth = true } = {}) {
 }
 
 test('a token consists of sixteen random letters and the index of its log entry', (t) => {
-  const token = completeToken(drawToken(), 73);
+  const token = formatSimpleToken(randomTokenPrefix(), 73);
   t.regex(token, /^[a-zA-Z]{16}\.73$/);
-  t.not(drawToken(), drawToken());
+  t.not(randomTokenPrefix(), randomTokenPrefix());
   t.is(tokenIndex(token), 73);
-  for (const other of ['', 'x', 'a.1', `${drawToken()}.`, `${drawToken()}.-1`, `${drawToken()}.1e9`, `${token} `]) {
+  for (const other of [
+    '',
+    'x',
+    'a.1',
+    `${randomTokenPrefix()}.`,
+    `${randomTokenPrefix()}.-1`,
+    `${randomTokenPrefix()}.1e9`,
+    `${token} `,
+  ]) {
     t.is(tokenIndex(other), undefined, other);
   }
 });
@@ -80,7 +88,7 @@ test('with auth disabled nobody is authenticated, not even with a valid token', 
 
 test('a token from a member that is ahead is accepted once its log entry is applied', async (t) => {
   const { applied, auth, authenticator } = fixture();
-  const token = completeToken(drawToken(), 11);
+  const token = formatSimpleToken(randomTokenPrefix(), 11);
   applied.whenCaughtUp = () => auth.apply(authenticate('ann', token));
   t.like(await authenticator.identify({ token }, signal), { user: 'ann' });
 });
@@ -88,7 +96,7 @@ test('a token from a member that is ahead is accepted once its log entry is appl
 test('an unknown token from an applied log entry is rejected immediately', async (t) => {
   const { applied, authenticator } = fixture();
   applied.whenCaughtUp = () => t.fail();
-  for (const token of [completeToken(drawToken(), 10), 'nonsense', 'x'.repeat(10_000)]) {
+  for (const token of [formatSimpleToken(randomTokenPrefix(), 10), 'nonsense', 'x'.repeat(10_000)]) {
     await t.throwsAsync(authenticator.identify({ token }, signal), { code: 'invalid-auth-token' });
   }
 });
@@ -123,7 +131,7 @@ test('a login has the auth revision from before the password was checked', async
 });
 
 test('an empty password is valid, as in etcd', async (t) => {
-  const passwords = new Passwords(4);
+  const passwords = new PasswordHasher(4);
   const account = { passwordHash: await passwords.hash(''), noPassword: false };
   t.true(await passwords.check(account, ''));
   t.false(await passwords.check(account, 'x'));
@@ -131,15 +139,15 @@ test('an empty password is valid, as in etcd', async (t) => {
 
 test('a password hash of etcd 3.4.23 is accepted', async (t) => {
   const passwordHash = '$2a$10$fEuOHSIF/wkkKrMHLpOof.p9d.zUyV0jyIVgITDNdFl6iysPB5HHW';
-  t.true(await new Passwords().check({ passwordHash, noPassword: false }, 'r'));
+  t.true(await new PasswordHasher().check({ passwordHash, noPassword: false }, 'r'));
 });
 
 test('a password that bcrypt would truncate is refused', async (t) => {
-  await t.throwsAsync(new Passwords(4).hash('é'.repeat(37)), { code: 'invalid-argument', message: /74 bytes/ });
+  await t.throwsAsync(new PasswordHasher(4).hash('é'.repeat(37)), { code: 'invalid-argument', message: /74 bytes/ });
 });
 
 test('more than a hundred waiting logins are refused', async (t) => {
-  const passwords = new Passwords(4);
+  const passwords = new PasswordHasher(4);
   const checks = Array.from({ length: 150 }, () => passwords.check(undefined, 'x'));
   const results = await Promise.allSettled(checks);
   t.is(results.filter(({ status }) => status === 'fulfilled').length, 102);

@@ -2,7 +2,7 @@ import type { ExecutionContext } from 'ava';
 import { connect, type EtcdClient } from '../../../cluster/client/client.js';
 import { ClusterError, type ClusterErrorCode } from '../../../cluster/errors.js';
 import { revision } from '../../../cluster/numbers.js';
-import { keysWithPrefix, put, range } from '../../../cluster/operations/kv.js';
+import { keysWithPrefix, putOperation, rangeOperation } from '../../../cluster/operations/kv.js';
 import { type TestAuthority, testAuthority } from '../../certificates.js';
 import { startEtcd } from '../../etcd.js';
 import { judge } from '../../judges.js';
@@ -41,8 +41,8 @@ etcd.test('a transaction on a real etcd executes the branch that its compares se
   const key = Buffer.from('k');
   const once = {
     compare: [{ key, result: 'equal', against: { target: 'version', number: 0 } }],
-    success: [put('k', 'first')],
-    failure: [range({ key }), { kind: 'txn', compare: [], success: [range({ key })], failure: [] }],
+    success: [putOperation('k', 'first')],
+    failure: [rangeOperation({ key }), { kind: 'txn', compare: [], success: [rangeOperation({ key })], failure: [] }],
   } as const;
   t.true((await client.txn(once)).succeeded);
   const { succeeded, results } = await client.txn(once);
@@ -114,10 +114,13 @@ etcd.test('a certificate authenticates its user on a real etcd with mutual TLS',
 const provoked: readonly (readonly [ClusterErrorCode, (client: EtcdClient) => Promise<unknown>])[] = [
   ['empty-key', (client) => client.put('', 'v')],
   ['empty-key', (client) => client.delete('')],
-  ['key-not-found', (client) => client.txn({ success: [{ ...put('missing', ''), ignoreValue: true }] })],
-  ['value-provided', (client) => client.txn({ success: [{ ...put('k', 'v'), ignoreValue: true }] })],
-  ['too-many-ops', (client) => client.txn({ success: Array.from({ length: 129 }, (_, n) => put(`k${n}`, 'v')) })],
-  ['duplicate-key', (client) => client.txn({ success: [put('k', '1'), put('k', '2')] })],
+  ['key-not-found', (client) => client.txn({ success: [{ ...putOperation('missing', ''), ignoreValue: true }] })],
+  ['value-provided', (client) => client.txn({ success: [{ ...putOperation('k', 'v'), ignoreValue: true }] })],
+  [
+    'too-many-ops',
+    (client) => client.txn({ success: Array.from({ length: 129 }, (_, n) => putOperation(`k${n}`, 'v')) }),
+  ],
+  ['duplicate-key', (client) => client.txn({ success: [putOperation('k', '1'), putOperation('k', '2')] })],
   ['request-too-large', (client) => client.put('k', Buffer.alloc(1.6 * 1024 * 1024))],
   ['future-revision', (client) => client.range({ key: Buffer.from('k'), revision: revision(1000) })],
   ['future-revision', (client) => client.compact(revision(1000))],

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import test from 'ava';
 import { EtcdClient } from '#cluster';
-import { parseEndpoint, proxyBefore } from '../../../cluster/client/endpoint.js';
+import { parseEndpoint, proxyForEndpoint } from '../../../cluster/client/endpoint.js';
 
 const proxy = 'http://ann:secret@proxy.example:3128';
 
@@ -25,7 +25,7 @@ const byProxy: readonly (readonly [host: string, noProxy: string])[] = [
 for (const variable of ['https_proxy', 'HTTPS_PROXY', 'grpc_proxy']) {
   test(`${variable} is used for remote endpoints, and not for local or excluded ones`, (t) => {
     const before = (host: string, exempt: string) =>
-      proxyBefore(parseEndpoint(`https://${host}:2379`, true), { [variable]: proxy, no_proxy: exempt });
+      proxyForEndpoint(parseEndpoint(`https://${host}:2379`, true), { [variable]: proxy, no_proxy: exempt });
     for (const [host, exempt] of directly) t.is(before(host, exempt), undefined, `${host} with ${exempt}`);
     for (const [host, exempt] of byProxy)
       t.like(
@@ -54,7 +54,7 @@ test.serial('a proxy that does not respond is reported, with a way to bypass it'
 });
 
 test('http_proxy is ignored, as by etcdctl', (t) => {
-  t.is(proxyBefore(parseEndpoint('https://db1.example:2379', true), { http_proxy: proxy }), undefined);
+  t.is(proxyForEndpoint(parseEndpoint('https://db1.example:2379', true), { http_proxy: proxy }), undefined);
 });
 
 test.serial('the proxy in HTTPS_PROXY is asked for the endpoint, with its credentials', async (t) => {

@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
 import { isFlagName } from '../../../cluster/config/flags/flags.js';
-import { successorOf } from '../../../cluster/config/flags/renamed.js';
+import { findReplacementFlag } from '../../../cluster/config/flags/renamed.js';
 import { type FlagFinding, readMemberConfig } from '../../../cluster/config/index.js';
 import { ClusterError } from '../../../cluster/errors.js';
 import { temporaryFolder } from '../../certificates.js';
@@ -15,7 +15,7 @@ etcd.test('all flags of the installed etcd are known', async (t) => {
   const { stdout, stderr } = await run('etcd', ['--help']);
   const names = [...`${stdout}${stderr}`.matchAll(/^ {2}--([a-z0-9-]+)/gm)].map(([, name]) => name ?? '');
   t.true(names.length > 70);
-  const unknown = names.filter((name) => !isFlagName(name) && successorOf(name) === undefined);
+  const unknown = names.filter((name) => !isFlagName(name) && findReplacementFlag(name) === undefined);
   t.deepEqual(unknown, []);
 });
 

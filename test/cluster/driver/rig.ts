@@ -1,21 +1,21 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { Tokens } from '../../../cluster/auth/tokens.js';
+import { SimpleTokenStore } from '../../../cluster/auth/tokens.js';
 import { Driver } from '../../../cluster/driver/driver.js';
 import { type ConsensusLimits, RaftConsensus } from '../../../cluster/driver/raft-consensus.js';
-import { Reads } from '../../../cluster/driver/reads.js';
-import { Snapshots } from '../../../cluster/driver/snapshots.js';
+import { LinearizableReads } from '../../../cluster/driver/reads.js';
+import { SnapshotFiles } from '../../../cluster/driver/snapshots.js';
 import type { ClusterError } from '../../../cluster/errors.js';
-import { Deadlines } from '../../../cluster/lease/index.js';
+import { LeaseDeadlines } from '../../../cluster/lease/index.js';
 import { Log } from '../../../cluster/log/log.js';
 import { silentLogger } from '../../../cluster/logger.js';
 import { Measures } from '../../../cluster/measures.js';
 import { dataDir } from '../../../cluster/member/data/folder.js';
-import { State } from '../../../cluster/member/state.js';
+import { MemberState } from '../../../cluster/member/state.js';
 import { clusterId, index, type MemberId, memberId, term } from '../../../cluster/numbers.js';
 import type { PeerNetwork } from '../../../cluster/peers/network.js';
-import { Proposals } from '../../../cluster/proposals.js';
+import { PendingProposals } from '../../../cluster/proposals.js';
 import { Raft } from '../../../cluster/raft/raft.js';
 import type { Message } from '../../../cluster/raft/types.js';
 import { temporaryFolder } from '../../certificates.js';
@@ -34,7 +34,7 @@ const tickMs = 100;
 export interface Rig {
   readonly consensus: RaftConsensus;
   readonly driver: Driver;
-  readonly state: State;
+  readonly state: MemberState;
   readonly log: Log;
   readonly disk: SimulatedDisk;
   readonly sent: Message[];
@@ -65,8 +65,8 @@ export async function buildRig(
   const disk = new SimulatedDisk(random);
   const dir = dataDir(await temporaryFolder(t));
   await mkdir(dir.store, { recursive: true });
-  const proposals = new Proposals(self, 0);
-  const reads = new Reads(0, 200);
+  const proposals = new PendingProposals(self, 0);
+  const reads = new LinearizableReads(0, 200);
   const sent: Message[] = [];
   const failures: ClusterError[] = [];
   let connectedMs = Number.POSITIVE_INFINITY;
@@ -88,9 +88,9 @@ export async function buildRig(
     connectedMs: () => connectedMs,
     close: async () => {},
   };
-  const state = await State.open(dir, {
-    tokens: new Tokens({ now: () => clock.now() }),
-    leaseFollower: new Deadlines(() => clock.now()),
+  const state = await MemberState.open(dir, {
+    tokens: new SimpleTokenStore({ now: () => clock.now() }),
+    leaseFollower: new LeaseDeadlines(() => clock.now()),
     onApplied: ({ proposal, outcome }) => proposals.settle(proposal, outcome),
     onReplaced() {},
     inline: true,
@@ -117,7 +117,7 @@ export async function buildRig(
       log,
       machine: state,
       network,
-      snapshots: new Snapshots(join(dir.snapshots), state, log),
+      snapshots: new SnapshotFiles(join(dir.snapshots), state, log),
       reads,
       clock,
       logger: silentLogger,

@@ -1,15 +1,15 @@
 import { copyFile, cp, mkdir, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
-import { Tokens } from '../../../cluster/auth/tokens.js';
+import { SimpleTokenStore } from '../../../cluster/auth/tokens.js';
 import type { StateMachine } from '../../../cluster/driver/machine.js';
-import { Snapshots } from '../../../cluster/driver/snapshots.js';
-import { Deadlines } from '../../../cluster/lease/index.js';
+import { SnapshotFiles } from '../../../cluster/driver/snapshots.js';
+import { LeaseDeadlines } from '../../../cluster/lease/index.js';
 import { Log } from '../../../cluster/log/log.js';
 import { type DataDir, dataDir } from '../../../cluster/member/data/folder.js';
-import { State } from '../../../cluster/member/state.js';
+import { MemberState } from '../../../cluster/member/state.js';
 import { index, memberId, noMember, revision, term } from '../../../cluster/numbers.js';
-import type { HardState, SnapshotMark } from '../../../cluster/raft/types.js';
+import type { HardState, SnapshotMetadata } from '../../../cluster/raft/types.js';
 import { temporaryFolder } from '../../certificates.js';
 import { SimulatedDisk } from '../../simulation/disk.js';
 import { commandEntry, initial } from '../apply/replica.js';
@@ -19,15 +19,15 @@ import { get, put } from '../store/operations.js';
 // both new, never one of them.
 
 const membership = { voters: [memberId(1n), memberId(2n)], outgoing: [], learners: [] };
-const mark: SnapshotMark = { index: index(20), term: term(3), membership };
+const mark: SnapshotMetadata = { index: index(20), term: term(3), membership };
 const hardState: HardState = { term: term(4), vote: memberId(2n), commit: index(20) };
 const logFolder = '/log';
 
-async function openState({ store }: DataDir): Promise<State> {
+async function openState({ store }: DataDir): Promise<MemberState> {
   const place = { root: store, log: store, store, snapshots: store };
-  const tokens = new Tokens({ now: () => 0 });
-  const leaseFollower = new Deadlines(() => 0);
-  return State.open(place, {
+  const tokens = new SimpleTokenStore({ now: () => 0 });
+  const leaseFollower = new LeaseDeadlines(() => 0);
+  return MemberState.open(place, {
     tokens,
     leaseFollower,
     onApplied() {},
@@ -37,7 +37,7 @@ async function openState({ store }: DataDir): Promise<State> {
   });
 }
 
-async function fill(state: State, entries: number, value: string): Promise<void> {
+async function fill(state: MemberState, entries: number, value: string): Promise<void> {
   await state.initialise(initial);
   for (let at = 1; at <= entries; at += 1) state.apply(commandEntry(at, put('k', value)));
   await state.commit();
@@ -47,7 +47,7 @@ async function fill(state: State, entries: number, value: string): Promise<void>
 class Follower {
   readonly dir: DataDir;
   readonly disk = new SimulatedDisk(Math.random);
-  state: State;
+  state: MemberState;
   log: Log;
 
   static async make(t: ExecutionContext): Promise<Follower> {
@@ -72,7 +72,7 @@ class Follower {
     return follower;
   }
 
-  private constructor(dir: DataDir, disk: SimulatedDisk, state: State, log: Log) {
+  private constructor(dir: DataDir, disk: SimulatedDisk, state: MemberState, log: Log) {
     this.dir = dir;
     this.disk = disk;
     this.state = state;
@@ -83,8 +83,8 @@ class Follower {
     return join(this.dir.snapshots, 'incoming');
   }
 
-  snapshots(machine: StateMachine = this.state): Snapshots {
-    return new Snapshots(this.dir.snapshots, machine, this.log);
+  snapshots(machine: StateMachine = this.state): SnapshotFiles {
+    return new SnapshotFiles(this.dir.snapshots, machine, this.log);
   }
 
   /** The member's state, with something else in the place of its replacement. */
@@ -207,7 +207,7 @@ test('an installation that was interrupted before its marker was removed is comp
 
 test('a newer snapshot that arrives during an installation is kept', async (t) => {
   const follower = await Follower.make(t);
-  const later: SnapshotMark = { ...mark, index: index(30) };
+  const later: SnapshotMetadata = { ...mark, index: index(30) };
   const copy = join(follower.dir.snapshots, 'later.db');
   const machine = follower.machine(async (file, at) => {
     await copyFile(file, copy);

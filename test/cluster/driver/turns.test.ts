@@ -1,5 +1,5 @@
 import test from 'ava';
-import { Turns } from '../../../cluster/driver/turns.js';
+import { TurnScheduler } from '../../../cluster/driver/turns.js';
 
 /** A round of the event loop by hand: what is to come at once and what at its end. */
 class Rounds {
@@ -28,7 +28,7 @@ class Rounds {
 const setting = () => {
   const rounds = new Rounds();
   let taken = 0;
-  const turns = new Turns(rounds, () => {
+  const turns = new TurnScheduler(rounds, () => {
     taken += 1;
   });
   const input = (): void => rounds.callback(() => turns.wake());
@@ -84,7 +84,7 @@ test('after a busy round all inputs wait for the end of the next one, until a ro
 test('a turn that requests another one gets it in a later round', (t) => {
   const rounds = new Rounds();
   let left = 3;
-  const turns: Turns = new Turns(rounds, () => {
+  const turns: TurnScheduler = new TurnScheduler(rounds, () => {
     left -= 1;
     if (left > 0) turns.wake();
   });

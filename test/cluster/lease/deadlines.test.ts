@@ -1,6 +1,6 @@
 import test from 'ava';
 import fc from 'fast-check';
-import { Deadlines } from '../../../cluster/lease/index.js';
+import { LeaseDeadlines } from '../../../cluster/lease/index.js';
 import { type LeaseId, leaseId } from '../../../cluster/numbers.js';
 
 const lease = (id: number, seconds: number, remainingSeconds = 0) => ({
@@ -13,7 +13,7 @@ const id = (number: number): LeaseId => leaseId(BigInt(number));
 /** With a clock that a test moves. */
 function leading(...leases: readonly ReturnType<typeof lease>[]) {
   const time = { now: 1_000_000 };
-  const deadlines = new Deadlines(() => time.now);
+  const deadlines = new LeaseDeadlines(() => time.now);
   deadlines.lead(leases, 0);
   const pass = (seconds: number) => {
     time.now += seconds * 1000;

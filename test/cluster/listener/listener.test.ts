@@ -16,7 +16,7 @@ import {
   type sendUnaryData,
 } from '@grpc/grpc-js';
 import test, { type ExecutionContext } from 'ava';
-import { parseAddress, remoteOf } from '../../../cluster/address.js';
+import { parseAddress, remoteHostPort } from '../../../cluster/address.js';
 import { ClusterError } from '../../../cluster/errors.js';
 import { Listener, type ListenerLimits } from '../../../cluster/listener/listener.js';
 import { TlsMaterial } from '../../../cluster/tls/material.js';
@@ -122,7 +122,7 @@ test('0.0.0.0 stands for the addresses of IPv6 too, as in etcd, and IPv4 clients
   const listener = await Listener.open({
     address: parseAddress('http://0.0.0.0:0'),
     serveHttp2: greetingHttp2(),
-    serveHttp1: ({ socket }, response) => response.end(remoteOf(socket)),
+    serveHttp1: ({ socket }, response) => response.end(remoteHostPort(socket)),
     logger: recordingLogger(),
   });
   t.teardown(() => listener.close());

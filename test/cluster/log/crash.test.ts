@@ -1,7 +1,7 @@
 import test from 'ava';
 import { Log, type LogOptions } from '../../../cluster/log/log.js';
 import { noMember } from '../../../cluster/numbers.js';
-import type { Entry, HardState, SnapshotMark } from '../../../cluster/raft/types.js';
+import type { Entry, HardState, SnapshotMetadata } from '../../../cluster/raft/types.js';
 import { SimulatedDisk, type Tearing } from '../../simulation/disk.js';
 import { contents, entryAt, folder, identity, markAt, reopened, seeded, smallSegments, stateAt } from './fixtures.js';
 
@@ -9,7 +9,7 @@ import { contents, entryAt, folder, identity, markAt, reopened, seeded, smallSeg
 // some step (an entry, a hard state, a mark, a reset) from the last acknowledged one on.
 
 interface State {
-  readonly mark: SnapshotMark;
+  readonly mark: SnapshotMetadata;
   readonly entries: readonly Entry[];
   readonly hardState: HardState;
 }
@@ -22,7 +22,7 @@ const withEntry = (state: State, entry: Entry): State => ({
   entries: [...state.entries.slice(0, entry.index - state.mark.index - 1), entry],
 });
 
-const compacted = (state: State, mark: SnapshotMark): State => ({
+const compacted = (state: State, mark: SnapshotMetadata): State => ({
   ...state,
   mark,
   entries: state.entries.slice(mark.index - state.mark.index),

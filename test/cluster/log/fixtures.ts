@@ -1,13 +1,13 @@
 import { Log, type LogOptions } from '../../../cluster/log/log.js';
 import { memberId, index as toIndex, term as toTerm } from '../../../cluster/numbers.js';
-import type { Entry, EntryKind, HardState, SnapshotMark } from '../../../cluster/raft/types.js';
+import type { Entry, EntryKind, HardState, SnapshotMetadata } from '../../../cluster/raft/types.js';
 import { SimulatedDisk } from '../../simulation/disk.js';
 
 export const folder = '/data/log';
 export const identity = Uint8Array.of(1, 2, 3, 4);
 export const smallSegments: LogOptions = { segmentBytes: 4096, chunkBytes: 1024, cacheBytes: 2048 };
 
-export const markAt = (index: number, term: number): SnapshotMark => ({
+export const markAt = (index: number, term: number): SnapshotMetadata => ({
   index: toIndex(index),
   term: toTerm(term),
   membership: { voters: [memberId(2n ** 64n - 1n), memberId(7n)], outgoing: [memberId(9n)], learners: [] },

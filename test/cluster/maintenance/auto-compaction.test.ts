@@ -2,7 +2,7 @@ import test from 'ava';
 import type { Clock } from '../../../cluster/clock.js';
 import { ClusterError } from '../../../cluster/errors.js';
 import { silentLogger } from '../../../cluster/logger.js';
-import { AutoCompaction, type Retention } from '../../../cluster/maintenance/auto-compaction.js';
+import { AutoCompactor, type Retention } from '../../../cluster/maintenance/auto-compaction.js';
 import { type Revision, revision } from '../../../cluster/numbers.js';
 
 const minute = 60_000;
@@ -15,7 +15,7 @@ class Rig {
   /** "at minute: to revision" */
   readonly compactions: string[] = [];
   #timers: { readonly everyMs: number; readonly callback: () => void; dueMs: number }[] = [];
-  readonly #compaction: AutoCompaction;
+  readonly #compaction: AutoCompactor;
 
   constructor(retention: Retention) {
     const clock: Pick<Clock, 'now' | 'every'> = {
@@ -27,7 +27,7 @@ class Rig {
         };
       },
     };
-    this.#compaction = new AutoCompaction(retention, {
+    this.#compaction = new AutoCompactor(retention, {
       clock: clock as Clock,
       logger: silentLogger,
       revision: () => revision(1000 + this.minutes),

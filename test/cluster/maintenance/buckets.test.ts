@@ -1,5 +1,5 @@
 import test from 'ava';
-import { bucketsOf } from '../../../cluster/maintenance/buckets.js';
+import { toEtcdBuckets } from '../../../cluster/maintenance/buckets.js';
 import { Members } from '../../../cluster/members/members.js';
 import { index, memberId, term } from '../../../cluster/numbers.js';
 import { memoryTables } from '../auth/memory-tables.js';
@@ -18,7 +18,7 @@ test("a snapshot has members in etcd's format, including removed ones", async (t
   );
   members.change({ kind: 'member-remove', id: memberId(2n), strict: false }, index(6));
   const rows: Record<string, string[]> = {};
-  for (const { name, lots } of bucketsOf({ index: index(6), table, close: () => {} }, term(3))) {
+  for (const { name, lots } of toEtcdBuckets({ index: index(6), table, close: () => {} }, term(3))) {
     for await (const lot of lots) {
       rows[name] = [
         ...(rows[name] ?? []),

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import type { ClusterError } from '../../../cluster/errors.js';
 import { silentLogger } from '../../../cluster/logger.js';
-import { CorruptionCheck, HashResponses, Maintenance } from '../../../cluster/maintenance/index.js';
+import { CorruptionChecker, HashKvResponder, Maintenance } from '../../../cluster/maintenance/index.js';
 import { index, type MemberId, memberId, noMember, revision, term } from '../../../cluster/numbers.js';
 import type { Put } from '../../../cluster/operations/kv.js';
 import { Backend, Kv } from '../../../cluster/store/index.js';
@@ -16,7 +16,7 @@ interface TestMember {
   readonly backend: Backend;
   readonly kv: Kv;
   readonly maintenance: Maintenance;
-  readonly answers: HashResponses;
+  readonly answers: HashKvResponder;
   apply(change: (kv: Kv) => unknown): void;
 }
 
@@ -28,7 +28,7 @@ async function memberOf(t: ExecutionContext, number: number): Promise<TestMember
   const apply = (change: (kv: Kv) => unknown): void =>
     backend.transact(index(backend.appliedIndex + 1), () => void change(kv));
   const kv = new Kv(backend.table);
-  const answers = new HashResponses((at) => maintenance.hashKeys(at));
+  const answers = new HashKvResponder((at) => maintenance.hashKeys(at));
   return { id: memberId(BigInt(number)), backend, kv, maintenance, answers, apply };
 }
 
@@ -51,14 +51,14 @@ const damage = ({ backend }: TestMember): void => {
 };
 
 interface Found {
-  readonly check: CorruptionCheck;
+  readonly check: CorruptionChecker;
   readonly alarms: readonly bigint[];
 }
 
 /** What `self` comes to; `silent` do not answer. */
 function checkOf(self: TestMember, all: readonly TestMember[], silent: readonly TestMember[] = []): Found {
   const alarms: bigint[] = [];
-  const check = new CorruptionCheck({
+  const check = new CorruptionChecker({
     self: self.id,
     peers: () => all.filter((member) => member !== self).map(({ id }) => id),
     hashKeys: (at) => self.maintenance.hashKeys(at),
@@ -151,7 +151,7 @@ test('concurrent requests for the same hash share its computation', async (t) =>
   const slow = new Promise<void>((resolve) => {
     finish = resolve;
   });
-  const answers = new HashResponses(async (at) => {
+  const answers = new HashKvResponder(async (at) => {
     made += 1;
     await slow;
     return { hash: 7, revision: at, compacted: undefined, latest: at };

@@ -3,7 +3,7 @@ import { createWriteStream } from 'node:fs';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import type { EtcdClient } from '../../../cluster/client/client.js';
-import { ClusterCalls } from '../../../cluster/client/cluster-calls.js';
+import { FailoverCaller } from '../../../cluster/client/cluster-calls.js';
 import { revision } from '../../../cluster/numbers.js';
 import { everything, keysWithPrefix } from '../../../cluster/operations/kv.js';
 import type { Method } from '../../../cluster/wire/method.js';
@@ -26,7 +26,7 @@ const compacting =
   (client) =>
     client.compact(revision(at), { physical: true });
 
-export const calls = ({ endpoints }: EtcdClient) => new ClusterCalls(endpoints, undefined, undefined);
+export const calls = ({ endpoints }: EtcdClient) => new FailoverCaller(endpoints, undefined, undefined);
 /** A lease of an hour. */
 const granting =
   (id: number): Step =>
@@ -103,9 +103,9 @@ export const access: readonly Step[] = [
 ];
 
 /** A client of the endpoint that has signed in with a password. */
-export async function signedIn(client: EtcdClient, name: string, password: string): Promise<ClusterCalls> {
+export async function signedIn(client: EtcdClient, name: string, password: string): Promise<FailoverCaller> {
   const { token } = await calls(client).anywhere(authMethods.authenticate, { name, password }, 'once');
-  return new ClusterCalls(client.endpoints, undefined, token);
+  return new FailoverCaller(client.endpoints, undefined, token);
 }
 
 /** Everything that a store of the two can be asked and must answer alike. `root`: with a token, once auth is on. */

@@ -9,7 +9,7 @@ import type { ClusterError } from '../../../cluster/errors.js';
 import { silentLogger } from '../../../cluster/logger.js';
 import { SnapshotReader } from '../../../cluster/maintenance/index.js';
 import { Member } from '../../../cluster/member/member.js';
-import { type RestoreOrder, restoreSnapshot } from '../../../cluster/member/restore/restore.js';
+import { restoreSnapshot, type SnapshotRestoreOptions } from '../../../cluster/member/restore/restore.js';
 import { revision } from '../../../cluster/numbers.js';
 import { everything } from '../../../cluster/operations/kv.js';
 import { snapshotStatus } from '../../../cluster/snapshots.js';
@@ -32,14 +32,18 @@ function clientOf(t: ExecutionContext, endpoint: string): EtcdClient {
 }
 
 interface ChangeId {
-  readonly order: RestoreOrder;
+  readonly order: SnapshotRestoreOptions;
   readonly dataDir: string;
   readonly flags: readonly string[];
   readonly endpoint: string;
 }
 
 /** Where one member is to be restored to, and the flags that it is started with then. */
-async function placeFor(t: ExecutionContext, file: string, rest: Partial<RestoreOrder> = {}): Promise<ChangeId> {
+async function placeFor(
+  t: ExecutionContext,
+  file: string,
+  rest: Partial<SnapshotRestoreOptions> = {},
+): Promise<ChangeId> {
   const dataDir = join(await temporaryFolder(t), 'data');
   const [peerPort, port] = [await freePort(), await freePort()];
   const [peer, endpoint] = [`http://127.0.0.1:${peerPort}`, `http://127.0.0.1:${port}`];

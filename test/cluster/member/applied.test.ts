@@ -1,8 +1,8 @@
 import test from 'ava';
-import { Tokens } from '../../../cluster/auth/tokens.js';
-import { Deadlines } from '../../../cluster/lease/index.js';
+import { SimpleTokenStore } from '../../../cluster/auth/tokens.js';
+import { LeaseDeadlines } from '../../../cluster/lease/index.js';
 import { Measures } from '../../../cluster/measures.js';
-import { State } from '../../../cluster/member/state.js';
+import { MemberState } from '../../../cluster/member/state.js';
 import { leaseId, revision } from '../../../cluster/numbers.js';
 import type { Action } from '../../../cluster/operations/action.js';
 import { temporaryFolder } from '../../certificates.js';
@@ -22,10 +22,10 @@ const actions: readonly Action[] = [
 test("applied entries are timed by etcd's operation names and by success, including failed compactions", async (t) => {
   const store = await temporaryFolder(t);
   const measures = new Measures();
-  const state = await State.open(
+  const state = await MemberState.open(
     { root: store, log: store, store, snapshots: store },
     {
-      ...{ tokens: new Tokens({ now: () => 0 }), leaseFollower: new Deadlines(() => 0), measures },
+      ...{ tokens: new SimpleTokenStore({ now: () => 0 }), leaseFollower: new LeaseDeadlines(() => 0), measures },
       ...{ onApplied() {}, onReplaced() {}, inline: true, immediate: setImmediate },
     },
   );

@@ -1,11 +1,11 @@
 import test from 'ava';
 import type { Clock } from '../../../cluster/clock.js';
 import { ClusterError } from '../../../cluster/errors.js';
-import { DataIds } from '../../../cluster/member/data/ids.js';
+import { DataIdStore } from '../../../cluster/member/data/ids.js';
 import { DataIdCheck } from '../../../cluster/member/data-id-check.js';
 import { initialMembers, Members } from '../../../cluster/members/members.js';
 import { index, type MemberId } from '../../../cluster/numbers.js';
-import type { AnswerQuestion } from '../../../cluster/peers/network.js';
+import type { RpcHandler } from '../../../cluster/peers/network.js';
 import { SimulatedDisk } from '../../simulation/disk.js';
 import { memoryTables } from '../auth/memory-tables.js';
 
@@ -16,7 +16,7 @@ const founders = initialMembers(
 const [m1, m2, m3] = founders.map(({ id }) => id) as [MemberId, MemberId, MemberId];
 
 interface Started {
-  readonly dataIds: DataIds;
+  readonly dataIds: DataIdStore;
   /** One round: the member counts acceptances, and asks the members that are missing. */
   turn(): Promise<void>;
   outcome(): string;
@@ -24,7 +24,7 @@ interface Started {
 
 /** Members of a new cluster, each of which does something only in its turn. */
 class NewCluster {
-  readonly #answers = new Map<MemberId, AnswerQuestion>();
+  readonly #answers = new Map<MemberId, RpcHandler>();
   readonly #down = new Set<MemberId>();
 
   async start(id: MemberId, data: string): Promise<Started> {
@@ -38,7 +38,7 @@ class NewCluster {
         return () => {};
       },
     };
-    const dataIds = await DataIds.open(new SimulatedDisk(() => 0).boot(), '/log');
+    const dataIds = await DataIdStore.open(new SimulatedDisk(() => 0).boot(), '/log');
     const check = new DataIdCheck({
       ...{ self: { id, name: `${id}` }, data, dataIds, hasRun: false, clock },
       state: { members, appliedIndex: index(0), durableIndex: index(0) },

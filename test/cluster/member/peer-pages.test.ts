@@ -2,19 +2,19 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import test, { type ExecutionContext } from 'ava';
-import { type PeerPages, peerHandler } from '../../../cluster/member/peer-pages.js';
+import { type PeerHttpState, peerHandler } from '../../../cluster/member/peer-pages.js';
 import { clusterId, memberId } from '../../../cluster/numbers.js';
 import { startEtcd } from '../../etcd.js';
 import { judge } from '../../judges.js';
 import { post } from '../api/http/front.js';
 
-const started: PeerPages = {
+const started: PeerHttpState = {
   clusterId: clusterId(0xabcn),
   members: () => [{ id: memberId(0x1n), name: 'm1', peerUrls: ['http://h:2380'], clientUrls: [], isLearner: false }],
   learner: () => 'behind',
 };
 
-async function serve(t: ExecutionContext, pages: PeerPages | undefined): Promise<string> {
+async function serve(t: ExecutionContext, pages: PeerHttpState | undefined): Promise<string> {
   const server = createServer(peerHandler(() => pages));
   server.listen(0, '127.0.0.1');
   await once(server, 'listening');

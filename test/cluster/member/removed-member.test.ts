@@ -1,6 +1,6 @@
 import test from 'ava';
 import { KnownMembers } from '../../../cluster/member/known-members.js';
-import { Removal } from '../../../cluster/member/removal.js';
+import { RemovalDetector } from '../../../cluster/member/removal.js';
 import { initialMembers, Members } from '../../../cluster/members/members.js';
 import { type Index, index, type MemberId } from '../../../cluster/numbers.js';
 import type { Member } from '../../../cluster/operations/action.js';
@@ -57,7 +57,7 @@ const [first, second, third] = initialMembers(servers, 't') as [Member, Member, 
 function removedMember(remaining: readonly Member[]) {
   const schedule = new Schedule();
   let hasEnded = false;
-  const removal = new Removal({
+  const removal = new RemovalDetector({
     ...{ clock: new SimulatedClock(schedule, 1), electionMs: 200, isLeader: () => false },
     others: () => [first, second, { ...third, isLearner: true }],
     findRemaining: async () => remaining,

@@ -4,10 +4,10 @@ import { readdir, readFile, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import test from 'ava';
-import { RotatingFile, type Rotation } from '../../../cluster/member/logs/rotating-file.js';
+import { type FileRotationOptions, RotatingFile } from '../../../cluster/member/logs/rotating-file.js';
 import { temporaryFolder } from '../../certificates.js';
 
-const rotation: Rotation = { bytesMax: 20, filesMax: 2, daysMax: 0, localTime: false, compress: false };
+const rotation: FileRotationOptions = { bytesMax: 20, filesMax: 2, daysMax: 0, localTime: false, compress: false };
 const line = (text: string): Buffer => Buffer.from(`${text}\n`);
 
 /** A clock that moves on by a second with every look at it. */

@@ -2,10 +2,10 @@ import test from 'ava';
 import { encodeCommand } from '../../../cluster/apply/command.js';
 import { type LogFields, silentLogger } from '../../../cluster/logger.js';
 import { Measures } from '../../../cluster/measures.js';
-import { slowApplies } from '../../../cluster/member/logs/slow-applies.js';
+import { createSlowApplyLogger } from '../../../cluster/member/logs/slow-applies.js';
 import { index, leaseId, memberId, term } from '../../../cluster/numbers.js';
 import type { Action } from '../../../cluster/operations/action.js';
-import { actionText } from '../../../cluster/operations/describe.js';
+import { describeAction } from '../../../cluster/operations/describe.js';
 import type { Put } from '../../../cluster/operations/kv.js';
 
 const put: Put = {
@@ -16,7 +16,7 @@ const put: Put = {
 test('an entry that took too long is counted, and logged without its value', (t) => {
   const said: [string, LogFields | undefined][] = [];
   const measures = new Measures();
-  const note = slowApplies({ ...silentLogger, warn: (...line) => said.push(line as never) }, measures, 100);
+  const note = createSlowApplyLogger({ ...silentLogger, warn: (...line) => said.push(line as never) }, measures, 100);
   const data = encodeCommand({ proposal: { proposer: memberId(1n), sequence: 1 }, caller: undefined, action: put });
   for (const at of [1, 2]) note({ index: index(at), term: term(1), kind: 'command', data }, 123.4567);
   t.is(measures.slowApplies, 2);
@@ -48,12 +48,12 @@ test('logged requests contain no passwords, hashes, tokens or values', (t) => {
       access: { roles: [], users: [{ name: 'ada', roles: [], passwordHash: 'secret' }], enable: true },
     },
   ];
-  for (const action of actions) t.false(actionText(action).includes('secret'), actionText(action));
-  t.is(actionText({ kind: 'user-grant-role', user: 'ada', role: 'r' }), 'user-grant-role:<user:"ada" role:"r">');
+  for (const action of actions) t.false(describeAction(action).includes('secret'), describeAction(action));
+  t.is(describeAction({ kind: 'user-grant-role', user: 'ada', role: 'r' }), 'user-grant-role:<user:"ada" role:"r">');
 });
 
 test('a binary key is escaped, and a long one is truncated', (t) => {
-  const text = (key: Uint8Array) => actionText({ kind: 'delete-range', key, prevKv: false });
+  const text = (key: Uint8Array) => describeAction({ kind: 'delete-range', key, prevKv: false });
   t.is(text(Uint8Array.of(0x61, 0xff, 0x22)), String.raw`delete_range:<key:"a\xff\x22" >`);
   t.is(text(Buffer.alloc(1000, 'k')), `delete_range:<key:"${'k'.repeat(128)}"... (1000 bytes) >`);
 });

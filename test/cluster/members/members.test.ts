@@ -1,6 +1,6 @@
 import test from 'ava';
 import { initialClusterId, initialMemberId, initialMembers, Members } from '../../../cluster/members/members.js';
-import { idText, memberId } from '../../../cluster/numbers.js';
+import { formatHexId, memberId } from '../../../cluster/numbers.js';
 import { memoryTables } from '../auth/memory-tables.js';
 
 const servers = [
@@ -18,15 +18,15 @@ function members() {
 // From etcd's log as it started such members.
 test('ids are the same as those of etcd 3.4.23', (t) => {
   const alone = initialMemberId(['http://127.0.0.1:34580'], 'tok');
-  t.is(idText(alone), 'd5bfcf560b281f09');
-  t.is(idText(initialClusterId([alone])), '92f367525c9d5a29');
+  t.is(formatHexId(alone), 'd5bfcf560b281f09');
+  t.is(formatHexId(initialClusterId([alone])), '92f367525c9d5a29');
   const three = [
     initialMemberId(['http://127.0.0.1:34681', 'http://127.0.0.1:34680'], 'demo'),
     initialMemberId(['http://127.0.0.1:34690'], 'demo'),
     initialMemberId(['http://127.0.0.1:34691'], 'demo'),
   ];
-  t.deepEqual(three.map(idText), ['425fabc2ddceef7b', 'ab779964a9edcc38', '56eb8afa7dd53e45']);
-  t.is(idText(initialClusterId(three)), '9a1154ea405bc1b3');
+  t.deepEqual(three.map(formatHexId), ['425fabc2ddceef7b', 'ab779964a9edcc38', '56eb8afa7dd53e45']);
+  t.is(formatHexId(initialClusterId(three)), '9a1154ea405bc1b3');
 });
 
 test('ids do not depend on the order of URLs and members', (t) => {

@@ -1,6 +1,13 @@
 import test from 'ava';
 import fc from 'fast-check';
-import { contains, type Intervals, includes, intervalOf, minus, union } from '../../../cluster/operations/intervals.js';
+import {
+  containsInterval,
+  containsKey,
+  type IntervalSet,
+  intervalOf,
+  subtractIntervals,
+  union,
+} from '../../../cluster/operations/intervals.js';
 import { keys } from '../auth/operations.js';
 
 type Words = readonly [key: string, end?: string];
@@ -9,7 +16,7 @@ const containment = test.macro({
   title: (name) => `permissions ${name}`,
   exec(t, permissions: readonly Words[], wanted: Words, expected: boolean) {
     const merged = union(permissions.map((words) => intervalOf(keys(...words))));
-    t.is(includes(merged, intervalOf(keys(...wanted))), expected);
+    t.is(containsInterval(merged, intervalOf(keys(...wanted))), expected);
   },
 });
 
@@ -81,7 +88,7 @@ test('the union contains a key exactly when one of its parts does', (t) => {
     fc.property(fc.array(words, { maxLength: 8 }), key, (parts, one) => {
       const merged = union(parts.map(([from, end]) => intervalOf(keys(from, end))));
       t.is(
-        includes(merged, intervalOf(keys(one))),
+        containsInterval(merged, intervalOf(keys(one))),
         parts.some((part) => holds(part, one)),
       );
     }),
@@ -103,7 +110,7 @@ test('a set holds what any of its intervals holds, and is written in one way onl
       const gaps = whole.every(
         ({ to }, at) => at === whole.length - 1 || (to !== undefined && to < (whole[at + 1]?.from ?? '')),
       );
-      return contains(whole, probe) === held && gaps;
+      return containsKey(whole, probe) === held && gaps;
     }),
     { numRuns: 5000 },
   );
@@ -112,10 +119,10 @@ test('a set holds what any of its intervals holds, and is written in one way onl
 
 test('a difference holds what the one has and the other has not', (t) => {
   fc.assert(
-    fc.property(set, set, anyKey, (a: Intervals, b: Intervals, probe) => {
-      const difference = minus(a, b);
+    fc.property(set, set, anyKey, (a: IntervalSet, b: IntervalSet, probe) => {
+      const difference = subtractIntervals(a, b);
       const normal = JSON.stringify(union(difference)) === JSON.stringify(difference);
-      return normal && contains(difference, probe) === (contains(a, probe) && !contains(b, probe));
+      return normal && containsKey(difference, probe) === (containsKey(a, probe) && !containsKey(b, probe));
     }),
     { numRuns: 5000 },
   );

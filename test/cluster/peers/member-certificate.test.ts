@@ -3,7 +3,12 @@ import { readFileSync } from 'node:fs';
 import test from 'ava';
 import { ClusterError, type ClusterErrorCode } from '../../../cluster/errors.js';
 import { clusterId, memberId } from '../../../cluster/numbers.js';
-import { admit, certifies, helloHeaders, type Identity } from '../../../cluster/peers/handshake.js';
+import {
+  authenticatePeer,
+  certificateMatchesPeer,
+  helloHeaders,
+  type PeerIdentity,
+} from '../../../cluster/peers/handshake.js';
 import type { Peer } from '../../../cluster/peers/network.js';
 import type { AllowedNames } from '../../../cluster/tls/certificate-rules.js';
 import { folderOf, issue, makeAuthority } from '../tls/certificates.js';
@@ -24,7 +29,7 @@ const certified = test.macro({
     const folder = folderOf(t);
     const { cert } = issue(folder, makeAuthority(folder), { name, names, file: 'any' });
     const certificate = new X509Certificate(readFileSync(cert));
-    const owners = all.filter((one) => certifies(certificate, one, all)).map((one) => one.name);
+    const owners = all.filter((one) => certificateMatchesPeer(certificate, one, all)).map((one) => one.name);
     t.is(owners.join(' and ') || 'nobody', owner);
   },
 });
@@ -47,7 +52,7 @@ test('members may share a certificate if the operator allows its name', (t) => {
   const owners = (name: string, names: string, allowed: AllowedNames): string[] => {
     const { cert } = issue(folder, authority, { name, names, file: 'any' });
     const certificate = new X509Certificate(readFileSync(cert));
-    return all.filter((one) => certifies(certificate, one, all, allowed)).map((one) => one.name);
+    return all.filter((one) => certificateMatchesPeer(certificate, one, all, allowed)).map((one) => one.name);
   };
   const byName = { kind: 'common-names', names: ['etcd', 'm1'] } as const;
   t.deepEqual(owners('etcd', 'IP:127.0.0.1', byName), ['m1', 'm2', 'm3']);
@@ -64,7 +69,7 @@ test("a member that has no name yet can use any certificate for its host that is
   const unnamed = peer(9n, '', '127.0.0.1');
   const isTaken = (name: string, names: string): boolean => {
     const { cert } = issue(folder, authority, { name, names, file: 'any' });
-    return certifies(new X509Certificate(readFileSync(cert)), unnamed, [...all, unnamed]);
+    return certificateMatchesPeer(new X509Certificate(readFileSync(cert)), unnamed, [...all, unnamed]);
   };
   t.true(isTaken('m9', 'IP:127.0.0.1'));
   t.false(isTaken('m1', 'IP:127.0.0.1'));
@@ -74,28 +79,37 @@ test("a member that has no name yet can use any certificate for its host that is
 
 test('a removed member is told so before all other checks', (t) => {
   const headers = { ...hello, 'quorate-from': '63' };
-  t.throws(() => admit(headers, here, peers, undefined, (id) => id === memberId(0x63n)), { code: 'member-removed' });
+  t.throws(() => authenticatePeer(headers, here, peers, undefined, (id) => id === memberId(0x63n)), {
+    code: 'member-removed',
+  });
 });
 
 test('a member named localhost is not identified by that name, which every certificate has', (t) => {
   const folder = folderOf(t);
   const { cert } = issue(folder, makeAuthority(folder), { name: 'node', names: 'DNS:localhost,IP:127.0.0.1' });
   const certificate = new X509Certificate(readFileSync(cert));
-  t.false(certifies(certificate, peer(4n, 'localhost', '127.0.0.1'), [...all, peer(4n, 'localhost', '127.0.0.1')]));
+  t.false(
+    certificateMatchesPeer(certificate, peer(4n, 'localhost', '127.0.0.1'), [
+      ...all,
+      peer(4n, 'localhost', '127.0.0.1'),
+    ]),
+  );
 });
 
-const here: Identity = { clusterId: clusterId(0xabcn), self: m1 };
+const here: PeerIdentity = { clusterId: clusterId(0xabcn), self: m1 };
 const peers = new Map(all.slice(1).map((one) => [one.id, one]));
 const hello = helloHeaders({ ...here, self: m2 }, m1.id) as Record<string, string>;
 
 test('a stream of a known member is accepted', (t) => {
-  t.is(admit(hello, here, peers, undefined), m2);
+  t.is(authenticatePeer(hello, here, peers, undefined), m2);
 });
 
 const refused = test.macro({
   title: (_, what: string) => `a stream is refused: ${what}`,
   exec: (t, message: string, code: ClusterErrorCode, change: Record<string, string>) => {
-    const error = t.throws(() => admit({ ...hello, ...change }, here, peers, undefined), { instanceOf: ClusterError });
+    const error = t.throws(() => authenticatePeer({ ...hello, ...change }, here, peers, undefined), {
+      instanceOf: ClusterError,
+    });
     t.is(error?.message, message);
     t.is(error?.code, code);
   },

@@ -1,7 +1,7 @@
 import { connect, createServer, type Socket } from 'node:net';
 import test, { type ExecutionContext } from 'ava';
 import { defaultLimits } from '../../../cluster/peers/limits.js';
-import { PeerStream, type Side } from '../../../cluster/peers/peer-stream.js';
+import { type ConnectionSide, PeerStream } from '../../../cluster/peers/peer-stream.js';
 import { freePort } from '../../ports.js';
 
 const limits = { ...defaultLimits, pingMs: 100, pingsMissedMax: 5 };
@@ -9,7 +9,7 @@ const limits = { ...defaultLimits, pingMs: 100, pingsMissedMax: 5 };
 const patienceMs = 2000;
 
 /** A stream, and the bare socket of whoever is at its other end. */
-async function openStream(t: ExecutionContext, side: Side): Promise<{ stream: PeerStream; other: Socket }> {
+async function openStream(t: ExecutionContext, side: ConnectionSide): Promise<{ stream: PeerStream; other: Socket }> {
   const port = await freePort();
   const accepted = new Promise<Socket>((resolve) => {
     const server = createServer(resolve).listen(port, '127.0.0.1');

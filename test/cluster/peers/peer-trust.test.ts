@@ -2,7 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
-import { mayBeMember } from '../../../cluster/tls/certificate-id.js';
+import { mayBeMemberCertificate } from '../../../cluster/tls/certificate-id.js';
 import type { TlsFiles } from '../../../cluster/tls/pair.js';
 import { eventually } from '../../eventually.js';
 import { folderOf, issue, makeAuthority } from '../tls/certificates.js';
@@ -95,10 +95,10 @@ test('certificates without a purpose are accepted for members, except for client
   const [foreign, clients] = [made('OpenSSL Generated Certificate'), made(undefined, 'clientAuth')];
   const own = made('issued by quorate as peer');
   for (const each of [own, foreign, made()])
-    t.deepEqual([mayBeMember(each, own), mayBeMember(each, foreign)], [true, true]);
-  t.deepEqual([mayBeMember(clients, own), mayBeMember(clients, foreign)], [false, true]);
+    t.deepEqual([mayBeMemberCertificate(each, own), mayBeMemberCertificate(each, foreign)], [true, true]);
+  t.deepEqual([mayBeMemberCertificate(clients, own), mayBeMemberCertificate(clients, foreign)], [false, true]);
   for (const profile of ['client', 'server', 'proxy-client', 'of-ours'])
-    t.false(mayBeMember(made(`issued by quorate as ${profile}`), foreign), profile);
+    t.false(mayBeMemberCertificate(made(`issued by quorate as ${profile}`), foreign), profile);
 });
 
 test('a member that connects from an address that is not in its certificate is refused, unless this check is disabled', async (t) => {

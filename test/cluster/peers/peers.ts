@@ -2,11 +2,11 @@ import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { parseAddress } from '../../../cluster/address.js';
 import { clusterId, index, type MemberId, memberId, term } from '../../../cluster/numbers.js';
-import type { Identity } from '../../../cluster/peers/handshake.js';
+import type { PeerIdentity } from '../../../cluster/peers/handshake.js';
 import type { PeerLimits } from '../../../cluster/peers/limits.js';
 import type { Peer } from '../../../cluster/peers/network.js';
 import { TcpPeerNetwork } from '../../../cluster/peers/peer-network.js';
-import type { Message, SnapshotMark } from '../../../cluster/raft/types.js';
+import type { Message, SnapshotMetadata } from '../../../cluster/raft/types.js';
 import type { CertificateRules } from '../../../cluster/tls/certificate-rules.js';
 import { TlsMaterial } from '../../../cluster/tls/material.js';
 import type { TlsFiles } from '../../../cluster/tls/pair.js';
@@ -43,7 +43,7 @@ export async function openMember(t: ExecutionContext, options: MemberOptions) {
   const port = options.port ?? (await freePort());
   const address = parseAddress(`${files ? 'https' : 'http'}://127.0.0.1:${port}`);
   const snapshotFolder = options.snapshotFolder ?? join(folderOf(t), 'snapshots');
-  const identity: Identity = {
+  const identity: PeerIdentity = {
     clusterId: clusterId(options.cluster ?? cluster),
     self: { id: memberId(id), name, urls: [address.text] },
   };
@@ -100,7 +100,7 @@ export const heartbeat = (from: Member, to: Member, context: number): Message =>
 export const contexts = (messages: readonly Message[]): readonly number[] =>
   messages.flatMap((message) => (message.kind === 'heartbeat' ? [message.context] : []));
 
-export const mark: SnapshotMark = {
+export const mark: SnapshotMetadata = {
   index: index(1000),
   term: term(3),
   membership: { voters: [memberId(1n), memberId(2n ** 64n - 1n)], outgoing: [], learners: [memberId(3n)] },

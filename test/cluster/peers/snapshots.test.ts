@@ -4,12 +4,12 @@ import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { ClusterError } from '../../../cluster/errors.js';
-import { markFields } from '../../../cluster/peers/codec.js';
+import { snapshotMetadataToProto } from '../../../cluster/peers/codec.js';
 import { dial } from '../../../cluster/peers/dial.js';
 import { defaultLimits } from '../../../cluster/peers/limits.js';
-import { decodeAnswer } from '../../../cluster/peers/questions.js';
+import { decodeRpcResponse } from '../../../cluster/peers/questions.js';
 import { snapshotPath } from '../../../cluster/peers/snapshots.js';
-import type { SnapshotMark } from '../../../cluster/raft/types.js';
+import type { SnapshotMetadata } from '../../../cluster/raft/types.js';
 import { quorate } from '../../../cluster/wire/generated/messages.js';
 import { eventually } from '../../eventually.js';
 import { folderOf } from '../tls/certificates.js';
@@ -49,7 +49,7 @@ test('a snapshot of 120 MB is sent completely, without blocking messages', async
   const [one, two] = [await openMember(t, { id: 1n, files: first }), await openMember(t, { id: 2n, files: second })];
   introduce(one, two);
   const file = await makeFile(t, 120);
-  const received: { from: bigint; mark: SnapshotMark; hash: string }[] = [];
+  const received: { from: bigint; mark: SnapshotMetadata; hash: string }[] = [];
   two.network.onSnapshot(async (from, at, place) => {
     received.push({ from, mark: at, hash: await hashOf(place) });
   });
@@ -103,14 +103,14 @@ async function sendParts(from: Member, to: Member, parts: readonly Part[]) {
   const url = to.peer.urls[0] ?? '';
   const stream = await dial(dialing, to.peer, url, snapshotPath, new AbortController().signal);
   const said = new Promise<ClusterError | undefined>((resolve) => {
-    stream.read((message) => resolve(decodeAnswer(message).failure));
+    stream.read((message) => resolve(decodeRpcResponse(message).failure));
   });
   for (const part of parts) stream.write(quorate.SnapshotPart.encode(part).finish());
   return { stream, said };
 }
 
 const chunk = Buffer.from('the state');
-const head: Part = { head: { mark: markFields(mark), size: chunk.length } };
+const head: Part = { head: { mark: snapshotMetadataToProto(mark), size: chunk.length } };
 const sum: Part = { sha256: createHash('sha256').update(chunk).digest() };
 
 const damaged = test.macro({

@@ -1,12 +1,12 @@
 import test from 'ava';
 import fc from 'fast-check';
 import { index, term } from '../../../cluster/numbers.js';
-import { Durability } from '../../../cluster/raft/raft-log.js';
+import { DurableIndexTracker } from '../../../cluster/raft/raft-log.js';
 
-const reached = (durability: Durability) => Number(durability.index);
+const reached = (durability: DurableIndexTracker) => Number(durability.index);
 
 test('entries become durable as their writes finish, also if only the last of several is reported', (t) => {
-  const durability = new Durability(index(2));
+  const durability = new DurableIndexTracker(index(2));
   durability.taken(index(3), index(4), term(1));
   durability.taken(index(5), index(5), term(1));
   durability.taken(index(6), index(9), term(1));
@@ -19,7 +19,7 @@ test('entries become durable as their writes finish, also if only the last of se
 });
 
 test('overwritten entries are not durable, even if an identical entry follows', (t) => {
-  const durability = new Durability(index(2));
+  const durability = new DurableIndexTracker(index(2));
   durability.taken(index(3), index(5), term(2));
   durability.taken(index(5), index(5), term(3));
   durability.taken(index(5), index(5), term(2));
@@ -32,7 +32,7 @@ test('overwritten entries are not durable, even if an identical entry follows', 
 });
 
 test('reports of unknown writes, or of writes from before a snapshot, are ignored', (t) => {
-  const durability = new Durability(index(2));
+  const durability = new DurableIndexTracker(index(2));
   durability.finished(index(7), term(1));
   t.is(reached(durability), 2);
   durability.taken(index(3), index(4), term(1));
@@ -45,7 +45,7 @@ test('after any writes, the durable index is what the disk has and no pending wr
   const writes = fc.array(fc.tuple(fc.nat(6), fc.integer({ min: 1, max: 4 })), { minLength: 1, maxLength: 12 });
   fc.assert(
     fc.property(writes, (lengths) => {
-      const durability = new Durability(index(0));
+      const durability = new DurableIndexTracker(index(0));
       const taken: { first: number; last: number; at: number }[] = [];
       let end = 0;
       for (const [back, length] of lengths) {

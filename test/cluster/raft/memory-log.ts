@@ -1,13 +1,13 @@
 import { strict as assert } from 'node:assert';
 import { type Index, index, type Term, term } from '../../../cluster/numbers.js';
-import type { Entry, LogView, Membership, SnapshotMark } from '../../../cluster/raft/types.js';
+import type { Entry, LogView, Membership, SnapshotMetadata } from '../../../cluster/raft/types.js';
 
 /** A log in memory: what a test's raft sees, and as a copy of it what its disk holds. */
 export class MemoryLog implements LogView {
-  #mark: SnapshotMark;
+  #mark: SnapshotMetadata;
   #entries: Entry[];
 
-  constructor(mark: SnapshotMark, entries: readonly Entry[] = []) {
+  constructor(mark: SnapshotMetadata, entries: readonly Entry[] = []) {
     this.#mark = mark;
     this.#entries = [...entries];
   }
@@ -16,7 +16,7 @@ export class MemoryLog implements LogView {
     return new MemoryLog(this.#mark, this.#entries);
   }
 
-  mark(): SnapshotMark {
+  mark(): SnapshotMetadata {
     return this.#mark;
   }
 
@@ -62,7 +62,7 @@ export class MemoryLog implements LogView {
     this.#mark = { index: upTo, term: atTerm, membership };
   }
 
-  reset(mark: SnapshotMark): void {
+  reset(mark: SnapshotMetadata): void {
     this.#mark = mark;
     this.#entries = [];
   }

@@ -5,9 +5,9 @@ import type {
   HardState,
   Membership,
   Message,
-  ReadGrant,
+  ReadState,
   Ready,
-  SnapshotMark,
+  SnapshotMetadata,
 } from '../../../cluster/raft/types.js';
 import { changed } from './changed.js';
 import type { MemoryLog } from './memory-log.js';
@@ -51,7 +51,7 @@ export class SimulatedMember {
   #saved = 0;
   #writes: Ready[] = [];
   #incoming: readonly Entry[] = [];
-  #reads: ReadGrant[] = [];
+  #reads: ReadState[] = [];
   #readsLost: number[] = [];
 
   constructor(
@@ -76,7 +76,7 @@ export class SimulatedMember {
   }
 
   /** A copy of the state as it is. */
-  get mark(): SnapshotMark {
+  get mark(): SnapshotMetadata {
     const at = index(this.state.length);
     return { index: at, term: this.log.term(at) ?? term(0), membership: this.#membershipAt(at) };
   }
@@ -137,7 +137,7 @@ export class SimulatedMember {
     this.raft.step(message);
   }
 
-  takeReads(): readonly ReadGrant[] {
+  takeReads(): readonly ReadState[] {
     return this.#reads.length === 0 ? [] : this.#reads.splice(0);
   }
 
@@ -197,7 +197,7 @@ export class SimulatedMember {
     this.raft.applied(last.index);
   }
 
-  #install(mark: SnapshotMark): void {
+  #install(mark: SnapshotMetadata): void {
     this.#memberships = [{ from: mark.index, membership: mark.membership }];
     this.state.splice(0, Number.POSITIVE_INFINITY, ...this.#incoming.slice(0, mark.index));
     this.log.reset(mark);

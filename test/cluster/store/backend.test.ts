@@ -7,7 +7,7 @@ import test from 'ava';
 import type { ClusterError } from '../../../cluster/errors.js';
 import { index } from '../../../cluster/numbers.js';
 import { Backend } from '../../../cluster/store/index.js';
-import { openBackendRows, openRoot } from '../../../cluster/store/tables/data-file.js';
+import { openBackendTable, openLmdb } from '../../../cluster/store/tables/data-file.js';
 import { freshFolder, openBackend } from './folder.js';
 import { killAfter } from './killing.js';
 import { rowCount, rowKey } from './writer.js';
@@ -219,9 +219,9 @@ test('a truncated data file is refused as damaged, and so is a truncated snapsho
 test('a file with a different format version is refused, also as a snapshot', async (t) => {
   const folder = await freshFolder(t);
   const [path, snapshot] = [join(folder, 'state.mdb'), join(folder, 'snapshot.mdb')];
-  const root = openRoot(path);
+  const root = openLmdb(path);
   // As it was before there was a format.
-  await openBackendRows(root).put(bytes('appliedIndex'), Buffer.alloc(8, 1));
+  await openBackendTable(root).put(bytes('appliedIndex'), Buffer.alloc(8, 1));
   await root.close();
   await copyFile(path, snapshot);
   const refusal = { code: 'store-damaged', message: /format 0/ };

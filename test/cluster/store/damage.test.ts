@@ -4,8 +4,8 @@ import test, { type ExecutionContext } from 'ava';
 import { ClusterError } from '../../../cluster/errors.js';
 import { index } from '../../../cluster/numbers.js';
 import { Backend } from '../../../cluster/store/index.js';
-import { appliedKey, backendTable } from '../../../cluster/store/inspection/row-hash.js';
-import { openRoot, openRows } from '../../../cluster/store/tables/data-file.js';
+import { appliedIndexKey, backendTable } from '../../../cluster/store/inspection/row-hash.js';
+import { openLmdb, openLmdbTable } from '../../../cluster/store/tables/data-file.js';
 import { seeded } from '../log/fixtures.js';
 import { freshFolder, openBackend } from './folder.js';
 
@@ -141,9 +141,9 @@ test('a value that changes on the disk while the store is open is not copied, an
 
 test('a file of the first version, which has no checksums of rows, opens and gets them with the next commit', async (t) => {
   const { path, states } = await filled(t);
-  const root = openRoot(path);
-  const rows = openRows(root, backendTable);
-  await rows.put(appliedKey, rows.get(appliedKey)?.subarray(0, 12) ?? Buffer.alloc(0));
+  const root = openLmdb(path);
+  const rows = openLmdbTable(root, backendTable);
+  await rows.put(appliedIndexKey, rows.get(appliedIndexKey)?.subarray(0, 12) ?? Buffer.alloc(0));
   await root.close();
   const backend = await Backend.open({ path });
   t.is(contentsOf(backend), states.get(6) ?? '');

@@ -3,13 +3,13 @@ import fc from 'fast-check';
 import { leaseId, noLease, revision } from '../../../cluster/numbers.js';
 import {
   type ChangeId,
-  decodeHead,
+  decodeKeyHead,
   decodeRecord,
   decodeVersion,
-  encodeHead,
+  encodeKeyHead,
   encodeRecord,
-  type Head,
-  type Record,
+  type KeyHead,
+  type RevisionRecord,
   valueOfRecord,
 } from '../../../cluster/store/keys/records.js';
 
@@ -23,7 +23,7 @@ const inOrder = fc
   .tuple(changeId, changeId)
   .map(([a, b]): readonly [ChangeId, ChangeId] => (a.main <= b.main ? [a, b] : [b, a]));
 
-const later: fc.Arbitrary<Head> = fc
+const later: fc.Arbitrary<KeyHead> = fc
   .record({
     places: inOrder,
     live: fc.boolean(),
@@ -38,11 +38,11 @@ const later: fc.Arbitrary<Head> = fc
     root,
     create: revision(Math.floor(mod.main * age)),
   }));
-const first: fc.Arbitrary<Head> = fc
+const first: fc.Arbitrary<KeyHead> = fc
   .record({ mod: changeId, lease })
   .map(({ mod, lease }) => ({ live: true, mod, create: mod.main, version: 1, depth: 0, root: mod, lease }));
 
-const record: fc.Arbitrary<Record> = fc
+const record: fc.Arbitrary<RevisionRecord> = fc
   .record({ tombstone: fc.boolean(), key: bytes, value: bytes, create: number.map(revision), version: number, lease })
   .chain((fields) =>
     fc.oneof(
@@ -54,8 +54,8 @@ const record: fc.Arbitrary<Record> = fc
 test('a head is decoded as it was encoded, completely or only the part that most reads need', (t) => {
   fc.assert(
     fc.property(fc.oneof(first, later), (head) => {
-      const row = encodeHead(head);
-      t.deepEqual(decodeHead(row), head);
+      const row = encodeKeyHead(head);
+      t.deepEqual(decodeKeyHead(row), head);
       const { mod, create, version, lease } = head;
       t.deepEqual(decodeVersion(row), { mod, create, version, lease });
     }),
@@ -74,5 +74,5 @@ test('a record is decoded as it was encoded, completely or only its value', (t) 
 
 test('the head of a new key in a store of a million revisions takes five bytes', (t) => {
   const mod = { main: revision(1_000_000), sub: 0 };
-  t.is(encodeHead({ live: true, mod, create: mod.main, version: 1, depth: 0, root: mod, lease: noLease }).length, 5);
+  t.is(encodeKeyHead({ live: true, mod, create: mod.main, version: 1, depth: 0, root: mod, lease: noLease }).length, 5);
 });

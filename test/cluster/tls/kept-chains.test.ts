@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { connect, createServer, type TLSSocket } from 'node:tls';
 import test from 'ava';
 import { silentLogger } from '../../../cluster/logger.js';
-import { Admission } from '../../../cluster/tls/admission.js';
-import { keepChains } from '../../../cluster/tls/certificate-id.js';
+import { TlsAdmissionControl } from '../../../cluster/tls/admission.js';
+import { cachePeerChains } from '../../../cluster/tls/certificate-id.js';
 import { TlsMaterial } from '../../../cluster/tls/material.js';
 import { contentsOf, folderOf, issue, issueAuthority, makeAuthority } from './certificates.js';
 import { Revocations } from './revocations.js';
@@ -26,9 +26,9 @@ test('a certificate chain that Node has lost is detected and refused, and kept f
   let lost = 0;
   const onLostChain = (): void => {
     lost += 1;
-    keepChains(server);
+    cachePeerChains(server);
   };
-  const admission = new Admission({ material, rules: {}, logger: silentLogger, onLostChain });
+  const admission = new TlsAdmissionControl({ material, rules: {}, logger: silentLogger, onLostChain });
   t.teardown(() => {
     admission.close();
     material.close();

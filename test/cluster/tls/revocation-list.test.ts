@@ -3,8 +3,8 @@ import { X509Certificate } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
-import { idOf } from '../../../cluster/tls/certificate-id.js';
-import { Revocation, readCrls } from '../../../cluster/tls/revocation-list.js';
+import { toCertificateId } from '../../../cluster/tls/certificate-id.js';
+import { CrlSet, readCrls } from '../../../cluster/tls/revocation-list.js';
 import { judge } from '../../judges.js';
 import { type Authority, folderOf, issue, makeAuthority } from './certificates.js';
 import { type ListOptions, Revocations } from './revocations.js';
@@ -27,7 +27,7 @@ function setUp(t: ExecutionContext) {
 }
 
 const revoked = (content: Buffer, authorities: readonly X509Certificate[], ...chain: readonly X509Certificate[]) =>
-  new Revocation(readCrls(content, authorities)).revokedOf(chain.map(idOf))?.subject;
+  new CrlSet(readCrls(content, authorities)).revokedOf(chain.map(toCertificateId))?.subject;
 
 for (const form of ['PEM', 'DER'] as const) {
   test(`all serials of a revocation list that openssl wrote as ${form} are read`, (t) => {

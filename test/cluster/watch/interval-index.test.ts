@@ -1,5 +1,5 @@
 import test from 'ava';
-import { IntervalIndex, noEnd } from '../../../cluster/watch/interval-index.js';
+import { IntervalIndex, unboundedEnd } from '../../../cluster/watch/interval-index.js';
 import { seededRandom } from '../raft/seeded-random.js';
 
 interface Interval {
@@ -17,7 +17,7 @@ test('a lookup returns exactly the intervals that contain a key, after any chang
   for (let n = 0; n < 3000; n++) {
     if (random() < 0.6 || there.length === 0) {
       const [from = '', to = ''] = [text(), text()].sort();
-      const interval = { from, to: random() < 0.1 ? noEnd : to, n };
+      const interval = { from, to: random() < 0.1 ? unboundedEnd : to, n };
       index.add(interval.from, interval.to, interval);
       there.push(interval);
     } else {

@@ -1,7 +1,7 @@
 import { type Revision, revision } from '../../../cluster/numbers.js';
-import { type Change, deletion, put } from '../../../cluster/operations/kv.js';
+import { type Change, deleteOperation, putOperation } from '../../../cluster/operations/kv.js';
 import { Kv } from '../../../cluster/store/index.js';
-import { type Watch, WatchHub, type WatchMessage, type WatchStream } from '../../../cluster/watch/index.js';
+import { WatchHub, type WatchMessage, type WatchOptions, type WatchStream } from '../../../cluster/watch/index.js';
 import { memoryTables } from '../auth/memory-tables.js';
 
 // A store with watchers whose clients read when they like, and what they are owed, worked out from a list of all changes.
@@ -17,7 +17,7 @@ interface Noted {
 
 /** What a client knows of one of its watches. */
 interface Watched {
-  readonly watch: Watch;
+  readonly watch: WatchOptions;
   /** The first revision that it is owed. */
   readonly from: number;
   heard: string[];
@@ -30,7 +30,7 @@ interface Client {
   readonly stream: WatchStream;
   readonly watches: Map<bigint, Watched>;
   /** Asked for and not answered yet, in order. */
-  readonly asked: Watch[];
+  readonly asked: WatchOptions[];
   /** What it waits for. */
   next: Promise<IteratorResult<WatchMessage, undefined>> | undefined;
 }
@@ -39,7 +39,7 @@ const keys = ['a', 'b', 'b\0', 'ba', 'c', 'd\xff', 'e'];
 const textOf = (at: number, { key, value, tombstone, version, create }: Change): string =>
   `${at} ${tombstone ? 'DELETE' : 'PUT'} ${Buffer.from(key).toString('latin1')}=${Buffer.from(value)} ${create} ${version}`;
 
-const inRange = (key: string, { range: { key: from, end } }: Watch): boolean => {
+const inRange = (key: string, { range: { key: from, end } }: WatchOptions): boolean => {
   const [first, last] = [Buffer.from(from).toString('latin1'), end && Buffer.from(end).toString('latin1')];
   if (last === undefined) return key === first;
   return key >= first && (last === '\0' || key < last);
@@ -125,11 +125,11 @@ export class WatchModel {
   #write(): void {
     const [one, other] = [this.#key(), this.#key()].sort();
     const dice = this.#random();
-    if (dice < 0.6) this.#kv.apply(put(this.#bytes(one), 'v'.repeat(this.#below(60))));
-    else if (dice < 0.75) this.#kv.apply(deletion(this.#bytes(one)));
-    else if (dice < 0.85) this.#kv.apply(deletion({ key: this.#bytes(one), end: this.#bytes(other) }));
+    if (dice < 0.6) this.#kv.apply(putOperation(this.#bytes(one), 'v'.repeat(this.#below(60))));
+    else if (dice < 0.75) this.#kv.apply(deleteOperation(this.#bytes(one)));
+    else if (dice < 0.85) this.#kv.apply(deleteOperation({ key: this.#bytes(one), end: this.#bytes(other) }));
     else {
-      const success = keys.filter(() => this.#random() < 0.5).map((key) => put(this.#bytes(key), 'txn'));
+      const success = keys.filter(() => this.#random() < 0.5).map((key) => putOperation(this.#bytes(key), 'txn'));
       this.#kv.apply({ kind: 'txn', compare: [], success, failure: [] });
     }
   }
@@ -141,7 +141,7 @@ export class WatchModel {
     const end = this.#pick([undefined, this.#bytes(other), Buffer.of(0)]);
     const now = this.#kv.revision;
     const from = revision(this.#pick([0, 0, Math.max(1, now - this.#below(12)), now + this.#below(6)]));
-    const watch: Watch = {
+    const watch: WatchOptions = {
       range: { key: this.#bytes(one), ...(end === undefined ? {} : { end }) },
       from,
       id: 0n,

@@ -1,7 +1,7 @@
 import type { ExecutionContext } from 'ava';
 import { connect, type EtcdClient } from '../../../cluster/client/client.js';
 import { revision } from '../../../cluster/numbers.js';
-import { deletion, put } from '../../../cluster/operations/kv.js';
+import { deleteOperation, putOperation } from '../../../cluster/operations/kv.js';
 import { range, talkTo, type WatchTalk } from './talk.js';
 
 interface Setting {
@@ -34,12 +34,16 @@ export const script: readonly Step[] = [
   },
   {
     what: 'several keys at one revision',
-    act: ({ client }) => client.txn({ success: [put('k1', 'x'), put('a', '3'), put('k2', 'y'), put('b', '2')] }),
+    act: ({ client }) =>
+      client.txn({
+        success: [putOperation('k1', 'x'), putOperation('a', '3'), putOperation('k2', 'y'), putOperation('b', '2')],
+      }),
     answers: { a: 7 },
   },
   {
     what: 'puts and deletions at one revision',
-    act: ({ client }) => client.txn({ success: [deletion('k1'), put('k2', 'z'), put('k3', 'new')] }),
+    act: ({ client }) =>
+      client.txn({ success: [deleteOperation('k1'), putOperation('k2', 'z'), putOperation('k3', 'new')] }),
     answers: { a: 8 },
   },
   {
@@ -131,7 +135,7 @@ export const script: readonly Step[] = [
   },
   {
     what: 'many keys at one revision',
-    act: ({ client }) => client.txn({ success: Array.from({ length: 20 }, (_, n) => put(key(n), 'v')) }),
+    act: ({ client }) => client.txn({ success: Array.from({ length: 20 }, (_, n) => putOperation(key(n), 'v')) }),
     answers: { a: 11, b: 17, e: 7 },
   },
   {

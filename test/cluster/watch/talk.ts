@@ -1,6 +1,6 @@
 import { Client, type ClientDuplexStream, credentials, Metadata, status } from '@grpc/grpc-js';
 import type { ExecutionContext } from 'ava';
-import { toCount } from '../../../cluster/wire/fields.js';
+import { int64ToNumber } from '../../../cluster/wire/fields.js';
 import type { etcdserverpb, mvccpb } from '../../../cluster/wire/generated/messages.js';
 import { watchMethods } from '../../../cluster/wire/services.js';
 import { eventually } from '../../eventually.js';
@@ -24,7 +24,7 @@ export const range = (key: string, end?: string): Pick<Creation, 'key' | 'rangeE
 });
 
 const kvText = ({ key, value, createRevision, modRevision, version, lease }: mvccpb.KeyValue.$Properties): string => {
-  const numbers = [createRevision, modRevision, version].map((number) => toCount(number)).join('/');
+  const numbers = [createRevision, modRevision, version].map((number) => int64ToNumber(number)).join('/');
   const leased = lease && String(lease) !== '0' ? ` lease ${lease}` : '';
   return `${Buffer.from(key ?? '')}=${Buffer.from(value ?? '')} ${numbers}${leased}`;
 };
@@ -38,9 +38,9 @@ export function answerText(answer: WatchMessage): string {
   const { watchId, created, canceled, compactRevision, cancelReason, fragment, events, header } = answer;
   const flags = { created, canceled, fragment };
   return [
-    `${toCount(watchId)} at ${toCount(header?.revision)}`,
+    `${int64ToNumber(watchId)} at ${int64ToNumber(header?.revision)}`,
     ...Object.entries(flags).flatMap(([name, set]) => (set ? [name] : [])),
-    ...(toCount(compactRevision) > 0 ? [`compacted ${toCount(compactRevision)}`] : []),
+    ...(int64ToNumber(compactRevision) > 0 ? [`compacted ${int64ToNumber(compactRevision)}`] : []),
     ...(cancelReason ? [`because ${cancelReason}`] : []),
     ...(events ?? []).map(eventText),
   ].join(', ');

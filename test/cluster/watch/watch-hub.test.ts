@@ -1,11 +1,11 @@
 import test from 'ava';
 import { revision } from '../../../cluster/numbers.js';
-import { put } from '../../../cluster/operations/kv.js';
+import { putOperation } from '../../../cluster/operations/kv.js';
 import { Kv } from '../../../cluster/store/index.js';
-import { type Watch, WatchHub, type WatchMessage, type WatchStream } from '../../../cluster/watch/index.js';
+import { WatchHub, type WatchMessage, type WatchOptions, type WatchStream } from '../../../cluster/watch/index.js';
 import { memoryTables } from '../auth/memory-tables.js';
 
-const all: Watch = {
+const all: WatchOptions = {
   range: { key: Buffer.of(0), end: Buffer.of(0) },
   from: revision(0),
   id: 0n,
@@ -37,7 +37,7 @@ test('events of one turn are sent in one response, with the latest revision', as
   const { kv, hub } = setting();
   const stream = hub.open();
   stream.watch(all);
-  for (const key of ['a', 'b', 'c']) kv.apply(put(key, 'v'));
+  for (const key of ['a', 'b', 'c']) kv.apply(putOperation(key, 'v'));
   const [, told] = await take(stream, 2);
   t.like(told, { kind: 'events', revision: 4, events: { length: 3 } });
 });
@@ -46,7 +46,7 @@ test('a progress response that is requested during a turn follows the events of 
   const { kv, hub } = setting();
   const stream = hub.open();
   stream.watch(all);
-  kv.apply(put('a', 'v'));
+  kv.apply(putOperation('a', 'v'));
   stream.requestProgress();
   const kinds = (await take(stream, 3)).map(({ kind }) => kind);
   t.deepEqual(kinds, ['created', 'events', 'progress']);
@@ -91,7 +91,7 @@ test('a failed stream returns its error to the reader', async (t) => {
 
 test('a long history is read in slices, and a watcher that is slightly behind does not wait for its end', async (t) => {
   const { kv, hub } = setting();
-  for (let n = 0; n < 5000; n++) kv.apply(put(`${n % 7}`, 'v'));
+  for (let n = 0; n < 5000; n++) kv.apply(putOperation(`${n % 7}`, 'v'));
   const [old, late] = [hub.open(), hub.open()];
   old.watch({ ...all, from: revision(1) });
   late.watch({ ...all, from: revision(4990) });

@@ -1,6 +1,6 @@
 import test from 'ava';
 import { noMember, revision } from '../../../cluster/numbers.js';
-import { deletion, put } from '../../../cluster/operations/kv.js';
+import { deleteOperation, putOperation } from '../../../cluster/operations/kv.js';
 import type { WatchHub } from '../../../cluster/watch/index.js';
 import { eventually } from '../../eventually.js';
 import { startMember, type TestMember } from '../api/member.js';
@@ -29,7 +29,8 @@ test.serial(
   async (t) => {
     const { endpoint, client } = await startMember(t);
     const keys = ['k1', 'k2', 'k3'];
-    const write = (value: string) => client().txn({ success: keys.map((key) => put(key, value.repeat(500_000))) });
+    const write = (value: string) =>
+      client().txn({ success: keys.map((key) => putOperation(key, value.repeat(500_000))) });
     await write('a');
     const talk = talkTo(t, endpoint)();
     talk.watch({ ...range('k', 'l'), prevKv: true, fragment: true });
@@ -240,7 +241,7 @@ test.serial(
     const client = member.client();
     await client.put('k', 'v');
     await client.put('other', '1');
-    await client.txn({ success: [deletion('k'), put('other', '2')] });
+    await client.txn({ success: [deleteOperation('k'), putOperation('other', '2')] });
     await client.put('other', '3');
     await client.compact(revision(4), { physical: true });
     const open = talkTo(t, member.endpoint);

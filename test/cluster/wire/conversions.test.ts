@@ -5,7 +5,7 @@ import { leaseId, revision } from '../../../cluster/numbers.js';
 import type { Compare, KeyValue, Operation, OperationResult, Txn } from '../../../cluster/operations/kv.js';
 import { permissionMessage, permissionOf } from '../../../cluster/wire/fields.js';
 import { etcdserverpb } from '../../../cluster/wire/generated/messages.js';
-import { txnMessage, txnOf } from '../../../cluster/wire/requests.js';
+import { txnFromProto, txnToProto } from '../../../cluster/wire/requests.js';
 import { txnResponse, txnResultOf } from '../../../cluster/wire/responses.js';
 
 const bytes = fc.uint8Array({ maxLength: 8 }).map((value) => Buffer.from(value));
@@ -73,8 +73,8 @@ const { txn } = fc.letrec<{ txn: Txn; operation: Operation }>((tie) => ({
 test('any transaction is decoded as it was encoded', (t) => {
   fc.assert(
     fc.property(txn, (given) => {
-      const wire = etcdserverpb.TxnRequest.encode(txnMessage(given)).finish();
-      t.deepEqual(txnOf(etcdserverpb.TxnRequest.decode(wire)), given);
+      const wire = etcdserverpb.TxnRequest.encode(txnToProto(given)).finish();
+      t.deepEqual(txnFromProto(etcdserverpb.TxnRequest.decode(wire)), given);
     }),
     { seed: 1, numRuns: 300 },
   );
@@ -113,11 +113,11 @@ test('a permission is decoded as it was encoded, without an empty range_end', (t
 // As numbers: the enums' types would rule out what only the wire can bring.
 const [three, four, five]: readonly [number, number, number] = [3, 4, 5];
 const refused: readonly (readonly [what: string, code: ClusterErrorCode, read: () => unknown])[] = [
-  ['a sort order', 'invalid-sort-option', () => txnOf({ success: [{ requestRange: { sortOrder: three } }] })],
-  ['a sort target', 'invalid-sort-option', () => txnOf({ success: [{ requestRange: { sortTarget: five } }] })],
-  ['an operation', 'key-not-found', () => txnOf({ failure: [{}] })],
-  ['a result of a compare', 'invalid-argument', () => txnOf({ compare: [{ result: four }] })],
-  ['a target of a compare', 'invalid-argument', () => txnOf({ compare: [{ target: five }] })],
+  ['a sort order', 'invalid-sort-option', () => txnFromProto({ success: [{ requestRange: { sortOrder: three } }] })],
+  ['a sort target', 'invalid-sort-option', () => txnFromProto({ success: [{ requestRange: { sortTarget: five } }] })],
+  ['an operation', 'key-not-found', () => txnFromProto({ failure: [{}] })],
+  ['a result of a compare', 'invalid-argument', () => txnFromProto({ compare: [{ result: four }] })],
+  ['a target of a compare', 'invalid-argument', () => txnFromProto({ compare: [{ target: five }] })],
   ['a permission type', 'invalid-argument', () => permissionOf({ permType: three })],
 ];
 

@@ -1,8 +1,19 @@
 import test from 'ava';
 import fc from 'fast-check';
-import { allows, bothOf, type Permission, sameRights } from '../../../wizard/access/rights.js';
-import { type AccessStep, accessPhases, type Phase, stepsOf, wantedAccess } from '../../../wizard/access/steps.js';
-import { type UsersAndRoles, userRights } from '../../../wizard/access/users-and-roles.js';
+import {
+  arePermissionsEqual,
+  coversPermissions,
+  type Permission,
+  unionPermissions,
+} from '../../../wizard/access/rights.js';
+import {
+  type AccessPhase,
+  type AccessStep,
+  desiredAccess,
+  flattenPhases,
+  planAccessPhases,
+} from '../../../wizard/access/steps.js';
+import { effectiveUserPermissions, type UsersAndRoles } from '../../../wizard/access/users-and-roles.js';
 
 const keys = ['a', 'b', 'c', 'd'];
 const kind = fc.constantFrom('read', 'write', 'readwrite' as const);
@@ -63,7 +74,7 @@ function take(state: UsersAndRoles, step: AccessStep): UsersAndRoles {
 }
 
 /** The steps in one of the orders in which they may be taken. */
-function inSomeOrder(phases: readonly Phase[], choose: (below: number) => number): AccessStep[] {
+function inSomeOrder(phases: readonly AccessPhase[], choose: (below: number) => number): AccessStep[] {
   return phases.flatMap((phase) => {
     const left = phase.map((chain) => [...chain]);
     const order: AccessStep[] = [];
@@ -81,17 +92,21 @@ const names = ['ann', 'bob', 'cy', 'root'];
 test('whatever is declared is reached, and nobody ever may do what they may do neither before nor after', (t) => {
   fc.assert(
     fc.property(access, access, fc.boolean(), fc.infiniteStream(fc.nat(9)), (live, declared, prune, numbers) => {
-      const wanted = wantedAccess(live, declared, prune);
-      const allowed = names.map((name) => bothOf(userRights(live, name), userRights(wanted, name)));
+      const wanted = desiredAccess(live, declared, prune);
+      const allowed = names.map((name) =>
+        unionPermissions(effectiveUserPermissions(live, name), effectiveUserPermissions(wanted, name)),
+      );
       let state = live;
-      for (const step of inSomeOrder(accessPhases(live, wanted), (below) => numbers.next().value % below)) {
+      for (const step of inSomeOrder(planAccessPhases(live, wanted), (below) => numbers.next().value % below)) {
         state = take(state, step);
         for (const [at, name] of names.entries()) {
-          if (!allows(allowed[at] as never, userRights(state, name))) return false;
+          if (!coversPermissions(allowed[at] as never, effectiveUserPermissions(state, name))) return false;
         }
       }
-      const reached = names.every((name) => sameRights(userRights(state, name), userRights(wanted, name)));
-      return reached && accessPhases(state, wantedAccess(state, declared, prune)).length === 0;
+      const reached = names.every((name) =>
+        arePermissionsEqual(effectiveUserPermissions(state, name), effectiveUserPermissions(wanted, name)),
+      );
+      return reached && planAccessPhases(state, desiredAccess(state, declared, prune)).length === 0;
     }),
     { numRuns: 3000 },
   );
@@ -105,10 +120,10 @@ test('a role that keeps its members never loses what it is to keep', (t) => {
       const live: UsersAndRoles = { roles: new Map([['r1', has]]), users };
       const goal: UsersAndRoles = { roles: new Map([['r1', wanted]]), users };
       let state = live;
-      for (const step of stepsOf(accessPhases(live, goal))) {
+      for (const step of flattenPhases(planAccessPhases(live, goal))) {
         state = take(state, step);
-        const now = userRights(state, 'ann');
-        const lost = [userRights(live, 'ann'), userRights(goal, 'ann')];
+        const now = effectiveUserPermissions(state, 'ann');
+        const lost = [effectiveUserPermissions(live, 'ann'), effectiveUserPermissions(goal, 'ann')];
         for (const key of keys) {
           for (const side of ['read', 'write'] as const) {
             const [was, will] = lost.map((rights) =>

@@ -1,4 +1,4 @@
-import { apply } from '../../../wizard/apply/apply.js';
+import { applyArtifacts } from '../../../wizard/apply/apply.js';
 import { samplePlan } from '../plans.js';
 
 // One run of apply as a process of its own, which kills itself at its n-th step: apply-once.js DIR [STEPS].
@@ -6,7 +6,7 @@ import { samplePlan } from '../plans.js';
 const [, , dir = '', steps] = process.argv;
 let seen = 0;
 
-await apply({
+await applyArtifacts({
   plan: samplePlan('included', 'local', 3),
   dir,
   now: () => new Date(),

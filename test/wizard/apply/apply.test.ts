@@ -3,9 +3,9 @@ import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { compare } from 'bcrypt';
 import { PkiError } from '#pki';
-import { apply, outstandingSteps, type Step } from '../../../wizard/apply/apply.js';
+import { type ApplyStep, applyArtifacts, computePendingSteps } from '../../../wizard/apply/apply.js';
 import { WizardError } from '../../../wizard/errors.js';
-import { passwordFinding } from '../../../wizard/passwords.js';
+import { validatePassword } from '../../../wizard/passwords.js';
 import { parsePlan } from '../../../wizard/plan/parse.js';
 import type { Plan } from '../../../wizard/plan/plan.js';
 import { samplePlan } from '../plans.js';
@@ -14,7 +14,7 @@ import { filesBelow, keysBelow, temporaryFolder } from './folder.js';
 interface Session {
   readonly dir: string;
   readonly said: string[];
-  run(plan: Plan, passwords?: ReadonlyMap<string, string>): Promise<readonly Step[]>;
+  run(plan: Plan, passwords?: ReadonlyMap<string, string>): Promise<readonly ApplyStep[]>;
   outstanding(plan: Plan): Promise<string[]>;
 }
 
@@ -29,7 +29,7 @@ function session(t: ExecutionContext, days = 0): Session {
     dir,
     said,
     run: (plan, passwords = new Map()) =>
-      apply({
+      applyArtifacts({
         plan,
         dir,
         now,
@@ -38,11 +38,11 @@ function session(t: ExecutionContext, days = 0): Session {
         say: (text) => said.push(text),
         progress: () => {},
       }),
-    outstanding: async (plan) => lines(await outstandingSteps(plan, dir, now())),
+    outstanding: async (plan) => lines(await computePendingSteps(plan, dir, now())),
   };
 }
 
-const lines = (steps: readonly Step[]): string[] =>
+const lines = (steps: readonly ApplyStep[]): string[] =>
   steps.map(({ action, artifact, because }) => `${action} ${artifact.path}: ${because}`);
 
 const plan = samplePlan('included', 'local', 3);
@@ -106,7 +106,7 @@ test('a unit that was edited by hand is shown as a diff, and is as generated aga
   const unit = join(dir, 'members/m1/etc/systemd/system/etcd.service');
   const generated = readFileSync(unit, 'utf8');
   writeFileSync(unit, generated.replace('[Service]\n', '[Service]\nUser=nobody\n'));
-  const [step, ...more] = await outstandingSteps(sample, dir, new Date(start));
+  const [step, ...more] = await computePendingSteps(sample, dir, new Date(start));
   t.deepEqual(more, []);
   t.is(step?.action, 'replace');
   t.deepEqual(
@@ -168,10 +168,10 @@ test('certificates are renewed in their last 30 days, under the same keys', asyn
   await run(plan);
   const keys = keysBelow(dir);
   const due = async (days: number): Promise<number> =>
-    (await outstandingSteps(plan, dir, new Date(start + days * dayMs))).length;
+    (await computePendingSteps(plan, dir, new Date(start + days * dayMs))).length;
   t.is(await due(334), 0);
   t.is(await due(336), 10);
-  await apply({
+  await applyArtifacts({
     plan,
     dir,
     now: () => new Date(start + 340 * dayMs),
@@ -249,7 +249,7 @@ for (const [password, what] of [
   ['a\nb', /control/],
 ] as const) {
   test(`the password ${JSON.stringify(password).slice(0, 20)} is refused`, (t) =>
-    t.regex(passwordFinding(password)?.what ?? '', what));
+    t.regex(validatePassword(password)?.what ?? '', what));
 }
 
 test('a change of access rewrites the access files only', async (t) => {
@@ -295,7 +295,7 @@ test('certificates of an authority that is lost are not replaced by those of ano
 test('a run that is cancelled ends between two steps, says how far it got and how to go on, and the next finishes', async (t) => {
   const { run, outstanding, dir } = session(t);
   const controller = new AbortController();
-  const interrupted = apply({
+  const interrupted = applyArtifacts({
     plan,
     dir,
     now: () => new Date(start),
@@ -319,7 +319,7 @@ test('a run that is cancelled ends between two steps, says how far it got and ho
 test("a DIR that can't be made says what, where and why", async (t) => {
   const folder = temporaryFolder(t);
   writeFileSync(join(folder, 'file'), '');
-  const error = await t.throwsAsync(outstandingSteps(plan, join(folder, 'file/quorate'), new Date()), {
+  const error = await t.throwsAsync(computePendingSteps(plan, join(folder, 'file/quorate'), new Date()), {
     instanceOf: PkiError,
   });
   t.regex(error?.message ?? '', /file\/quorate.*not a folder/);
@@ -347,6 +347,6 @@ test('a DIR with a hostile name is filled and recognized like any other', async 
     say: () => {},
     progress: () => {},
   };
-  await apply(options);
-  t.deepEqual(await apply(options), []);
+  await applyArtifacts(options);
+  t.deepEqual(await applyArtifacts(options), []);
 });

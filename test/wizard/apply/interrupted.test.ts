@@ -4,7 +4,7 @@ import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import test from 'ava';
-import { outstandingSteps } from '../../../wizard/apply/apply.js';
+import { computePendingSteps } from '../../../wizard/apply/apply.js';
 import { judge } from '../../judges.js';
 import { samplePlan } from '../plans.js';
 import { appliedCluster } from '../run/cluster.js';
@@ -51,7 +51,7 @@ judge('openssl').test(
     t.is(run.code, 0, run.said);
     t.true(kills >= 5, `${kills} kills`);
     t.regex(said, /an earlier run \(process \d+\) was interrupted; continuing with \d+ changes?/);
-    t.deepEqual(await outstandingSteps(samplePlan('included', 'local', 3), dir, new Date()), []);
+    t.deepEqual(await computePendingSteps(samplePlan('included', 'local', 3), dir, new Date()), []);
     const files = filesBelow(dir);
     t.deepEqual(
       files.filter((path) => /\.tmp$|\.lock/.test(path)),

@@ -6,7 +6,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { parse } from 'yaml';
-import { engines } from '../../../wizard/plan/values.js';
+import { engineNames } from '../../../wizard/plan/values.js';
 import { temporaryFolder } from '../../certificates.js';
 import { runHere } from '../cli/commands/quorate.js';
 
@@ -22,7 +22,7 @@ members: [${members}]
   return { dir, run: (...words: string[]) => runHere([...words, '--dir', dir]) };
 }
 
-for (const engine of engines)
+for (const engine of engineNames)
   test(`the Secret has each pod's files but no CA key, and follows renewals and revocations: ${engine}`, async (t) => {
     const { dir, run } = await planned(t, `name: demo, engine: ${engine}`);
     const path = join(dir, 'kubernetes/secret.yaml');

@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs';
 import test from 'ava';
 import { inspectKeyPair, readCertificate } from '#pki';
-import { outstandingSteps } from '../../../wizard/apply/apply.js';
-import { heldCertificates } from '../../../wizard/certificates/renew/held.js';
-import { isDue } from '../../../wizard/operations/status.js';
+import { computePendingSteps } from '../../../wizard/apply/apply.js';
+import { readManagedCertificates } from '../../../wizard/certificates/renew/held.js';
+import { isRenewalDue } from '../../../wizard/operations/status.js';
 import { certificateMetrics } from '../../../wizard/operations/upkeep/metrics.js';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
 import { plannedCluster } from '../run/cluster.js';
@@ -24,8 +24,8 @@ for (const [days, left] of [
     const report = { name: 'app', path: '', daysLeft: 0, notBefore: `${notBefore}`, notAfter: `${notAfter}` };
 
     const dueAt = async (now: Date) => {
-      const steps = await outstandingSteps(plan, dir, now);
-      const held = await heldCertificates(plan, dir, now);
+      const steps = await computePendingSteps(plan, dir, now);
+      const held = await readManagedCertificates(plan, dir, now);
       const [, since = ''] =
         /renewal_timestamp_seconds\{[^}]*name="app"[^}]*\} (\S+)/.exec(await certificateMetrics(held, dir, now)) ?? [];
       return {
@@ -33,7 +33,7 @@ for (const [days, left] of [
         check: held.find(({ name }) => name === 'app')?.standing === 'due',
         metrics: now.getTime() >= Number(since) * 1000,
         doctor: (await inspectKeyPair({ ...paths, now })).some(({ code }) => code === 'expires-soon'),
-        status: isDue(report, now),
+        status: isRenewalDue(report, now),
       };
     };
     const backdatedMs = 300_000;

@@ -5,7 +5,7 @@ import { type AddressInfo, createServer as createPlainServer, type Server, type 
 import test, { type ExecutionContext } from 'ava';
 import type { Finding, Issued } from '#pki';
 import { parseEndpoints } from '../../../wizard/certificates/verify/endpoints.js';
-import { inspectEndpoint, type LiveTarget } from '../../../wizard/certificates/verify/live.js';
+import { inspectEndpoint, type TlsProbeTarget } from '../../../wizard/certificates/verify/live.js';
 import { judge } from '../../judges.js';
 import { type Bench, bench, later } from '../../pki/setting.js';
 import { quorate } from '../cli/commands/quorate.js';
@@ -86,7 +86,7 @@ async function listening(t: ExecutionContext, server: Server): Promise<number> {
   return (server.address() as AddressInfo).port;
 }
 
-async function look(setting: Bench, port: number, more: Partial<LiveTarget> = {}): Promise<readonly string[]> {
+async function look(setting: Bench, port: number, more: Partial<TlsProbeTarget> = {}): Promise<readonly string[]> {
   const { authority, ca, issue } = setting;
   const { chainPem: cert, keyPem: key } = await issue({
     profile: 'client',
@@ -115,7 +115,7 @@ test('each thing that is wrong with an endpoint is seen from outside', async (t)
     what: string,
     wanted: Partial<Wanted>,
     codes: readonly string[],
-    more: Partial<LiveTarget> = {},
+    more: Partial<TlsProbeTarget> = {},
   ) => {
     const port = await serving(t, setting, { issued: good, ...wanted });
     t.deepEqual(await look(setting, port, more), codes, what);

@@ -13,7 +13,7 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ExecutionContext } from 'ava';
 import { Ledger } from '#pki';
-import { outstandingSteps } from '../../../wizard/apply/apply.js';
+import { computePendingSteps } from '../../../wizard/apply/apply.js';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
 import { judge } from '../../judges.js';
 import { temporaryFolder } from '../apply/folder.js';
@@ -177,13 +177,13 @@ openssl.test(
 
     const { plan: parsed } = parsePlanText(plan, 'quorate.yaml');
     chmodSync(at('users/app/app.key'), 0o644);
-    const loose = await outstandingSteps(parsed, dir, new Date());
+    const loose = await computePendingSteps(parsed, dir, new Date());
     t.deepEqual(
       loose.map(({ action, artifact }) => [action, artifact.path]),
       [['restrict', 'users/app/app.crt']],
     );
     chmodSync(at('users/app/app.key'), 0o600);
-    const late = await outstandingSteps(parsed, dir, new Date(Date.now() + 350 * 86_400_000));
+    const late = await computePendingSteps(parsed, dir, new Date(Date.now() + 350 * 86_400_000));
     t.deepEqual(
       late
         .filter(({ action }) => action === 'renew')

@@ -3,7 +3,7 @@ import { cpSync, existsSync, readdirSync, readFileSync, renameSync, rmSync } fro
 import { setTimeout as delay } from 'node:timers/promises';
 import { connect } from 'node:tls';
 import test from 'ava';
-import { nextName } from '../../../wizard/operations/rotation/new-authority.js';
+import { nextCaName } from '../../../wizard/operations/rotation/new-authority.js';
 import { judge } from '../../judges.js';
 import { appliedCluster, eventually, rootClient, type TestCluster } from '../run/cluster.js';
 
@@ -226,9 +226,9 @@ test("the new authority's key is under the passphrase of the old one", async (t)
 });
 
 test('the name of the next authority counts on, and fits into a certificate', (t) => {
-  t.is(nextName('demo CA'), 'demo CA 2');
-  t.is(nextName('demo CA 9'), 'demo CA 10');
-  const long = nextName(`${'x'.repeat(61)} CA`);
+  t.is(nextCaName('demo CA'), 'demo CA 2');
+  t.is(nextCaName('demo CA 9'), 'demo CA 10');
+  const long = nextCaName(`${'x'.repeat(61)} CA`);
   t.regex(long, /^x{61} +2$/);
   t.true(long.length <= 64);
 });

@@ -1,14 +1,14 @@
 import test from 'ava';
-import { outdatedNode } from '../../../wizard/cli/node-release.js';
+import { nodeEndOfLifeWarning } from '../../../wizard/cli/node-release.js';
 
 test('a release of Node.js without security fixes is named with one that gets them', (t) => {
   const day = (text: string): Date => new Date(text);
-  t.is(outdatedNode('20.20.2', day('2026-04-29')), undefined);
+  t.is(nodeEndOfLifeWarning('20.20.2', day('2026-04-29')), undefined);
   t.is(
-    outdatedNode('20.20.2', day('2026-12-01')),
+    nodeEndOfLifeWarning('20.20.2', day('2026-12-01')),
     'no security fixes for Node.js 20 since 2026-04-30; install Node.js 24',
   );
-  t.is(outdatedNode('24.16.0', day('2026-12-01')), undefined);
-  t.is(outdatedNode('24.16.0', day('2028-12-01')), 'no security fixes for Node.js 24 since 2028-04-30');
-  t.is(outdatedNode('26.1.0', day('2030-01-01')), undefined);
+  t.is(nodeEndOfLifeWarning('24.16.0', day('2026-12-01')), undefined);
+  t.is(nodeEndOfLifeWarning('24.16.0', day('2028-12-01')), 'no security fixes for Node.js 24 since 2028-04-30');
+  t.is(nodeEndOfLifeWarning('26.1.0', day('2030-01-01')), undefined);
 });

@@ -1,12 +1,12 @@
 import { execFileSync } from 'node:child_process';
 import test from 'ava';
-import { wrap, wrapAdvice, wrapCommand } from '../../../wizard/cli/wrap.js';
+import { wrapAdvice, wrapCommand, wrapText } from '../../../wizard/cli/wrap.js';
 
 test('long lines break at spaces, and paint takes no room', (t) => {
-  t.is(wrap('one two three\nfour', 8), 'one two\nthree\nfour');
-  t.is(wrap('  one two three', 9), '  one two\n  three');
-  t.is(wrap('\u001b[31merror:\u001b[39m it', 9), '\u001b[31merror:\u001b[39m it');
-  t.is(wrap('a incomprehensible b', 8), 'a\nincomprehensible\nb');
+  t.is(wrapText('one two three\nfour', 8), 'one two\nthree\nfour');
+  t.is(wrapText('  one two three', 9), '  one two\n  three');
+  t.is(wrapText('\u001b[31merror:\u001b[39m it', 9), '\u001b[31merror:\u001b[39m it');
+  t.is(wrapText('a incomprehensible b', 8), 'a\nincomprehensible\nb');
 });
 
 test('a command that is advised is not broken', (t) => {

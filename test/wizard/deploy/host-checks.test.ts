@@ -2,7 +2,7 @@ import test from 'ava';
 import { engineFor } from '../../../wizard/engine/engines.js';
 import type { Release } from '../../../wizard/packaging/release.js';
 import { defaultPlan, type Member, type Plan } from '../../../wizard/plan/plan.js';
-import { parseFacts, parseProbe } from '../../../wizard/runtime/hosts/facts.js';
+import { parseHostFacts, parseHostProbe } from '../../../wizard/runtime/hosts/facts.js';
 import { checkHost } from '../../../wizard/runtime/hosts/host-checks.js';
 import { runtimeFor } from '../../../wizard/runtime/runtimes.js';
 
@@ -43,7 +43,7 @@ function check(lines: string, setup: Setup = {}): string {
     requirements: { libraries, glibcMinor: 28 },
     archive: () => Promise.reject(new Error('preflight does not read the archive')),
   };
-  const [facts, probe] = [parseFacts(lines + plainServer), parseProbe(lines + plainServer, asked)];
+  const [facts, probe] = [parseHostFacts(lines + plainServer), parseHostProbe(lines + plainServer, asked)];
   const layout = runtimeFor(plan).hostLayout();
   return checkHost({ plan, layout, member: own, facts, probe, release, isAdopted, versions: [] })
     .map(({ what, hint }) => (hint === undefined ? what : `${what}; ${hint}`))
@@ -51,17 +51,17 @@ function check(lines: string, setup: Setup = {}): string {
 }
 
 test('the report of a host is parsed', (t) => {
-  const facts = parseFacts(`${plainServer}data log\ndata store\nsetting ETCD_NAME=m1\nrestart settings\n`);
+  const facts = parseHostFacts(`${plainServer}data log\ndata store\nsetting ETCD_NAME=m1\nrestart settings\n`);
   t.like(facts, { architecture: 'x86_64', systemd: 252, runs: false });
   t.deepEqual(facts.pendingRestart, ['settings']);
   t.deepEqual(facts.data, ['log', 'store']);
   t.deepEqual([...facts.ports], [22, 3306]);
   t.deepEqual([...facts.settings], [['ETCD_NAME', 'm1']]);
-  t.like(parseProbe(plainServer, asked), { syncMs: 0.21, glibcMinor: 36 });
+  t.like(parseHostProbe(plainServer, asked), { syncMs: 0.21, glibcMinor: 36 });
 });
 
 test('the time that an answer takes does not count as a clock error', (t) => {
-  const aheadMs = (clock: number): number => parseProbe(`clock ${clock}\n`, asked).aheadMs;
+  const aheadMs = (clock: number): number => parseHostProbe(`clock ${clock}\n`, asked).aheadMs;
   t.deepEqual([1100, 5000, 400].map(aheadMs), [0, 3800, -600]);
 });
 

@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { readdirSync, renameSync, rmSync, utimesSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
-import { down } from '../../../wizard/runtime/local/member-process.js';
+import { stopAllMembers } from '../../../wizard/runtime/local/member-process.js';
 import { temporaryFolder } from '../apply/folder.js';
 import { runHere } from '../cli/commands/quorate.js';
 import { appliedCluster } from '../run/cluster.js';
@@ -10,7 +10,7 @@ import { appliedCluster } from '../run/cluster.js';
 test('a copy of DIR changes neither the members nor the users of the original', async (t) => {
   const cluster = await appliedCluster(t);
   const copy = join(temporaryFolder(t), 'copy');
-  t.teardown(() => down(copy));
+  t.teardown(() => stopAllMembers(copy));
   const inCopy = (command: string) => runHere([...command.split(' '), '--dir', copy]);
   const isRefused = async (command: string, reason: RegExp): Promise<void> => {
     const { code, stderr } = await inCopy(command);

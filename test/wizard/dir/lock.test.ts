@@ -3,15 +3,15 @@ import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import test from 'ava';
-import { requestCa } from '../../../wizard/certificates/ca.js';
+import { createCaCsr } from '../../../wizard/certificates/ca.js';
 import { deploy, removeFromHosts } from '../../../wizard/operations/deploy/deploy.js';
 import { addMember } from '../../../wizard/operations/members/add.js';
-import { rotate } from '../../../wizard/operations/rotation/rotate.js';
+import { runCaRotation } from '../../../wizard/operations/rotation/rotate.js';
 import type { Plan } from '../../../wizard/plan/plan.js';
 import { defaultPlan } from '../../../wizard/plan/plan.js';
 import { noPassphrases } from '../../../wizard/workspace/authority.js';
 import { takeLock, withLock } from '../../../wizard/workspace/lock.js';
-import { identityOf } from '../../../wizard/workspace/process-identity.js';
+import { processIdentity } from '../../../wizard/workspace/process-identity.js';
 import { openWorkspace } from '../../../wizard/workspace/workspace.js';
 import { temporaryFolder } from '../apply/folder.js';
 import { appliedCluster } from '../run/cluster.js';
@@ -47,7 +47,7 @@ test('an operation that finds DIR in use waits for it, and the parts of one do n
 
 test('a command that waits in vain says which process and which command hold DIR', async (t) => {
   const cluster = await appliedCluster(t);
-  const holder = { ...identityOf(process.pid), command: 'member add' };
+  const holder = { ...processIdentity(process.pid), command: 'member add' };
   writeFileSync(join(cluster.dir, 'run/apply.lock'), JSON.stringify(holder));
   const { code, stderr } = await cluster.run(['user', 'add', 'ann', '--role', 'writer']);
   t.is(code, 1);
@@ -67,8 +67,8 @@ test('an operation that a program calls waits for DIR as a command does', async 
   const workspace = openWorkspace({ ...session, say: nothing, progress: nothing, confirm: agree }, plan);
   const operations: readonly Promise<unknown>[] = [
     addMember(workspace, { name: 'm4', host: '127.0.0.1', clientPort: 4379, peerPort: 4380 }, { applyPlan: nothing }),
-    rotate({ ...workspace, newKeys: false, confirmFinish: nothing, syncPortal: nothing, finish: false }),
-    requestCa(workspace, plan),
+    runCaRotation({ ...workspace, newKeys: false, confirmFinish: nothing, syncPortal: nothing, finish: false }),
+    createCaCsr(workspace, plan),
     deploy(workspace, { members: [] }),
     removeFromHosts(workspace, [], { agree: nothing, agreeToLoseData: agree }),
   ];

@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import test from 'ava';
 import type { LedgerEntry } from '#pki';
-import { certificateFindings } from '../../../wizard/doctor/access.js';
+import { userCertificateFindings } from '../../../wizard/doctor/access.js';
 import { defaultPlan } from '../../../wizard/plan/plan.js';
 
 const names = ['ok', 'a b', "it's", 'a\u001b[1m7', 'é\u202ex', '$(id)`id`\\', '%s%n', '-x\u0001'];
@@ -11,7 +11,7 @@ function* noCertificates(): Generator<LedgerEntry> {}
 for (const name of names)
   test(`what takes ${JSON.stringify(name)} out of the store can be typed`, (t) => {
     const live = { roles: new Map(), users: new Map([[name, []]]) };
-    const [found] = certificateFindings(live, { select: noCertificates }, defaultPlan, new Date());
+    const [found] = userCertificateFindings(live, { select: noCertificates }, defaultPlan, new Date());
     const [, words = ''] = /etcdctl user delete (.*)$/.exec(found?.hint ?? '') ?? [];
     t.regex(words, /^[^\p{C}\u2028\u2029]+$/u);
     t.is(execFileSync('sh', ['-c', `printf %s ${words}`], { encoding: 'utf8' }), name);
@@ -19,6 +19,6 @@ for (const name of names)
 
 test('a user of the plan without a certificate gets another one, and is not added or deleted', (t) => {
   const live = { roles: new Map(), users: new Map([['app', []]]) };
-  const [found] = certificateFindings(live, { select: noCertificates }, defaultPlan, new Date());
+  const [found] = userCertificateFindings(live, { select: noCertificates }, defaultPlan, new Date());
   t.is(found?.hint, 'quorate cert renew app --new-key');
 });

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import test, { type ExecutionContext } from 'ava';
 import { EtcdClient } from '#cluster';
-import { examineForeign, examinePlan } from '../../../wizard/doctor/examine.js';
+import { examineManagedCluster, examineUnmanagedCluster } from '../../../wizard/doctor/examine.js';
 import type { DoctorFinding } from '../../../wizard/doctor/finding.js';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
 import { startEtcd } from '../../etcd.js';
@@ -24,7 +24,7 @@ const isOfCluster = ({ code }: DoctorFinding): boolean => code !== 'slow-answers
 
 async function look(cluster: TestCluster): Promise<readonly DoctorFinding[]> {
   const { plan } = parsePlanText(readFileSync(cluster.at('quorate.yaml'), 'utf8'), 'a plan');
-  return (await examinePlan(plan, surroundings(cluster.dir))).filter(isOfCluster);
+  return (await examineManagedCluster(plan, surroundings(cluster.dir))).filter(isOfCluster);
 }
 
 const short = (found: readonly DoctorFinding[]): string[] => found.map(({ code, where }) => `${code} ${where}`);
@@ -154,7 +154,7 @@ judge('etcd', 'openssl').test(
     const credentials = { ca: read('ca.crt'), cert: read('a.crt'), key: read('a.key') };
     const client = EtcdClient.connect({ endpoints: [urls], tls: credentials });
     t.teardown(() => client.close());
-    const found = await examineForeign(
+    const found = await examineUnmanagedCluster(
       { client, tls: credentials, paths: { ca: at('ca.crt'), certificate: at('a.crt'), key: at('a.key') } },
       surroundings(folder),
     );

@@ -2,19 +2,19 @@ import test from 'ava';
 import type { MemberInfo, MemberStatus } from '#cluster';
 import {
   hashFindings,
+  type MemberStatusResponse,
   membershipFindings,
   otherEndpoints,
-  type Seen,
   statusFindings,
 } from '../../../wizard/doctor/members.js';
-import { diskFindings, parseFigures, percentile99, quotaFindings } from '../../../wizard/doctor/metrics.js';
+import { diskFindings, parseMetrics, percentile99, quotaFindings } from '../../../wizard/doctor/metrics.js';
 import { samplePlan } from '../plans.js';
 
 // What can't be planted in a real cluster in a moment: judged from what members would say.
 
 const mebibyte = 1024 * 1024;
 
-const seen = (n: number, status: Partial<MemberStatus> = {}, tookMs = 1): Seen => ({
+const seen = (n: number, status: Partial<MemberStatus> = {}, tookMs = 1): MemberStatusResponse => ({
   ...{ endpoint: `https://m${n}:2379`, tookMs },
   status: {
     ...{ header: { memberId: BigInt(n), revision: 7 }, leader: 1n, version: '3.6.0', errors: [] },
@@ -129,19 +129,19 @@ etcd_server_quota_backend_bytes 1.048576e+08
 `;
 
 test('a slow disk is told by the bucket that holds the slowest of a hundred', (t) => {
-  t.true((percentile99(parseFigures(histogram(0)), 'etcd_disk_wal_fsync_duration_seconds') ?? 9) < 0.512);
-  t.is(percentile99(parseFigures(histogram(100)), 'etcd_disk_wal_fsync_duration_seconds'), 1.024);
-  t.deepEqual(diskFindings('e', parseFigures(histogram(0))), []);
-  t.deepEqual(diskFindings('e', parseFigures(histogram(100)))[0]?.severity, 'error');
-  t.deepEqual(diskFindings('e', parseFigures('')), []);
+  t.true((percentile99(parseMetrics(histogram(0)), 'etcd_disk_wal_fsync_duration_seconds') ?? 9) < 0.512);
+  t.is(percentile99(parseMetrics(histogram(100)), 'etcd_disk_wal_fsync_duration_seconds'), 1.024);
+  t.deepEqual(diskFindings('e', parseMetrics(histogram(0))), []);
+  t.deepEqual(diskFindings('e', parseMetrics(histogram(100)))[0]?.severity, 'error');
+  t.deepEqual(diskFindings('e', parseMetrics('')), []);
 });
 
 test('a store is held against its quota, and against what of it is in use', (t) => {
-  const figures = parseFigures(histogram(0));
+  const figures = parseMetrics(histogram(0));
   t.deepEqual(codes(quotaFindings(seen(1, { dbSize: 90 * mebibyte, dbSizeInUse: 80 * mebibyte }), figures)), [
     'store-full',
   ]);
-  t.deepEqual(codes(quotaFindings(seen(1, { dbSize: 200 * mebibyte, dbSizeInUse: 20 * mebibyte }), parseFigures(''))), [
+  t.deepEqual(codes(quotaFindings(seen(1, { dbSize: 200 * mebibyte, dbSizeInUse: 20 * mebibyte }), parseMetrics(''))), [
     'store-sparse',
   ]);
   t.deepEqual(quotaFindings(seen(1), figures), []);

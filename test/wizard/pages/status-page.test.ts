@@ -3,8 +3,8 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import test from 'ava';
-import { accessMatrix } from '../../../wizard/access/matrix.js';
-import { permissionOf } from '../../../wizard/access/rights.js';
+import { buildAccessMatrix } from '../../../wizard/access/matrix.js';
+import { fromPlanPermission } from '../../../wizard/access/rights.js';
 import type { StatusReport } from '../../../wizard/operations/status.js';
 import { statusPage } from '../../../wizard/pages/status-page.js';
 import { judge } from '../../judges.js';
@@ -48,8 +48,8 @@ const report: StatusReport = {
   ],
 };
 
-const matrix = accessMatrix({
-  roles: new Map([[hostile, [permissionOf({ access: 'read', prefix: hostile })]]]),
+const matrix = buildAccessMatrix({
+  roles: new Map([[hostile, [fromPlanPermission({ access: 'read', prefix: hostile })]]]),
   users: new Map([
     [hostile, [hostile]],
     [long, []],

@@ -4,12 +4,12 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import test from 'ava';
 import { stringify } from 'yaml';
-import { parseDeclared } from '../../../wizard/access/export.js';
+import { parseAccessDeclaration } from '../../../wizard/access/export.js';
 import { WizardError } from '../../../wizard/errors.js';
 import { withUser } from '../../../wizard/plan/edit-text.js';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
-import { readSource } from '../../../wizard/plan/source.js';
-import { largeLength, readYamlValue } from '../../../wizard/plan/yaml-text.js';
+import { readPlanSource } from '../../../wizard/plan/source.js';
+import { largeYamlLength, readYamlValue } from '../../../wizard/plan/yaml-text.js';
 import { temporaryFolder } from '../apply/folder.js';
 
 const repeated = (count: number, entry: (at: number) => string): string =>
@@ -69,7 +69,7 @@ for (const indent of [0, 2]) {
 
 test('a large file with users only may name users as no certificate can', (t) => {
   const text = `access:\n  users:\n${repeated(10_000, (at) => `    - name: "user ${at}"\n      roles: [root]\n`)}`;
-  t.is(parseDeclared(text, 'access.yaml').declared.users.length, 10_000);
+  t.is(parseAccessDeclaration(text, 'access.yaml').declared.users.length, 10_000);
 });
 
 test('a plan of several MB is read, as by every released version', (t) => {
@@ -81,7 +81,7 @@ test('a plan of several MB is read, as by every released version', (t) => {
 });
 
 test('a text has the same value when it is large', (t) => {
-  const padding = `# ${'x'.repeat(largeLength)}\n`;
+  const padding = `# ${'x'.repeat(largeYamlLength)}\n`;
   const scalars = [
     'yes',
     'No',
@@ -153,7 +153,7 @@ for (const [form, text] of Object.entries(forms)) {
   test(`no plan is refused for the place where its beginning ends: ${form}`, (t) => {
     for (let shift = 0; shift < 130; shift += 17) {
       const shifted = text.replace('1', `${' '.repeat(shift)}1`);
-      t.notThrows(() => readSource(shifted, 'quorate.yaml'), `${shift}`);
+      t.notThrows(() => readPlanSource(shifted, 'quorate.yaml'), `${shift}`);
     }
   });
 }

@@ -1,6 +1,6 @@
 import test from 'ava';
 import fc from 'fast-check';
-import { lookFinding, skeleton } from '../../../wizard/plan/look-alikes.js';
+import { checkConfusableName, confusableSkeleton } from '../../../wizard/plan/look-alikes.js';
 import { parsePlan } from '../../../wizard/plan/parse.js';
 import { userNameRule } from '../../../wizard/plan/rules.js';
 
@@ -17,7 +17,7 @@ for (const name of [
   'm-1.x@y_z',
   'x9',
 ]) {
-  test(`${name} will do as a user name`, (t) => t.is(lookFinding(name), undefined));
+  test(`${name} will do as a user name`, (t) => t.is(checkConfusableName(name), undefined));
 }
 
 for (const [name, what] of [
@@ -32,7 +32,7 @@ for (const [name, what] of [
   ['ᎠᏢᏢ', /letters of a rare one/],
 ] as const) {
   test(`${name} is refused as a user name, and the message tells the letters apart`, (t) => {
-    const finding = lookFinding(name);
+    const finding = checkConfusableName(name);
     t.regex(finding?.what ?? '', what);
     t.regex(finding?.what ?? '', /U\+/);
   });
@@ -63,13 +63,16 @@ for (const [names, said] of [
 test('a name looks like itself in any case and any form of Unicode, and a skeleton like itself', (t) => {
   fc.assert(
     fc.property(fc.string({ unit: 'grapheme', maxLength: 30 }), (name) => {
-      const forms = ['NFC', 'NFD', 'NFKC', 'NFKD'].map((form) => skeleton(name.normalize(form)));
+      const forms = ['NFC', 'NFD', 'NFKC', 'NFKD'].map((form) => confusableSkeleton(name.normalize(form)));
       return new Set(forms).size === 1;
     }),
   );
   fc.assert(
     fc.property(fc.stringMatching(/^[a-zA-Z0-9._@-]{1,30}$/), (name) => {
-      return skeleton(name.toUpperCase()) === skeleton(name) && skeleton(skeleton(name)) === skeleton(name);
+      return (
+        confusableSkeleton(name.toUpperCase()) === confusableSkeleton(name) &&
+        confusableSkeleton(confusableSkeleton(name)) === confusableSkeleton(name)
+      );
     }),
   );
   t.pass();

@@ -1,6 +1,6 @@
 import test from 'ava';
 import { WizardError } from '../../../wizard/errors.js';
-import { planFindingText } from '../../../wizard/finding.js';
+import { formatPlanFinding } from '../../../wizard/finding.js';
 import { withUser } from '../../../wizard/plan/edit-text.js';
 import { parsePlan, parsePlanText } from '../../../wizard/plan/parse.js';
 import { defaultPlan, usersOf } from '../../../wizard/plan/plan.js';
@@ -315,7 +315,7 @@ for (const [title, text, findings] of refusals) {
     const error = refusal(text);
     t.is(error.code, 'plan-refused');
     t.deepEqual(
-      error.findings.map(planFindingText),
+      error.findings.map(formatPlanFinding),
       findings.map((line) => `quorate.yaml:${line}`),
     );
   });
@@ -379,7 +379,7 @@ for (const [title, text] of [
 test('a value that did not come from text is refused with the path alone', (t) => {
   const error = t.throws(() => parsePlan({ version: 1, cluster: { name: '' }, members: [] }, 'the answers'));
   t.true(error instanceof WizardError);
-  t.deepEqual(error instanceof WizardError && error.findings.map(planFindingText), [
+  t.deepEqual(error instanceof WizardError && error.findings.map(formatPlanFinding), [
     'the answers: cluster.name: a cluster name may not be empty',
     'the answers: members: must have at least one entry',
   ]);

@@ -1,6 +1,6 @@
 import test from 'ava';
 import fc from 'fast-check';
-import { leafProfiles, profileOf, profileReasons } from '#pki';
+import { leafProfiles, profileProblems, resolveProfile } from '#pki';
 import { parsePlan, parsePlanText } from '../../../wizard/plan/parse.js';
 import { printPlan } from '../../../wizard/plan/print.js';
 import { findProfile } from '../../../wizard/plan/profiles.js';
@@ -103,9 +103,9 @@ test('whatever a plan declares, a profile that is taken signs nothing and lasts 
       taken += 1;
       const [own] = parsePlan(plan, 'plan').plan.pki.profiles;
       const choice = findProfile(parsePlan(plan, 'plan').plan, own?.name ?? '')?.choice ?? 'client';
-      const { keyUsages, pathLength, daysMax } = profileOf(choice);
+      const { keyUsages, pathLength, daysMax } = resolveProfile(choice);
       t.deepEqual([keyUsages, pathLength], [['digitalSignature'], undefined]);
-      return daysMax <= 3650 && typeof choice === 'object' && profileReasons(choice).length === 0;
+      return daysMax <= 3650 && typeof choice === 'object' && profileProblems(choice).length === 0;
     }),
     { numRuns: 1000 },
   );

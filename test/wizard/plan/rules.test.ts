@@ -6,12 +6,12 @@ import {
   imageRule,
   memberNameRule,
   portRule,
-  type Rule,
   roleNameRule,
   userNameRule,
+  type ValidationRule,
 } from '../../../wizard/plan/rules.js';
 
-const table = <T>(kind: string, rule: Rule<T>, fine: readonly T[], refused: readonly T[]): void => {
+const table = <T>(kind: string, rule: ValidationRule<T>, fine: readonly T[], refused: readonly T[]): void => {
   for (const value of fine) {
     test(`${JSON.stringify(value)} will do as ${kind}`, (t) => t.is(rule(value), undefined));
   }

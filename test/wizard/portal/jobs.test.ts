@@ -5,7 +5,7 @@ import { createServer } from 'node:https';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { exportJWK, generateKeyPair, SignJWT, UnsecuredJWT } from 'jose';
-import { linkTo } from '../../../wizard/portal/contact.js';
+import { portalLink } from '../../../wizard/portal/contact.js';
 import { matchesPattern } from '../../../wizard/portal/enrolment/token.js';
 import { curlOptions } from '../../../wizard/portal/script.js';
 import { judge } from '../../judges.js';
@@ -59,7 +59,7 @@ for (const engine of ['included', 'etcd'] as const)
       const kit = { name: 'ci', folder: join(home, 'ci') };
       const exchange = (token: string) => {
         process.env[`TOKEN_${engine}`] = token;
-        return runHere(['join', linkTo(contact, '/'), '--token-env', `TOKEN_${engine}`, '--out', kit.folder]);
+        return runHere(['join', portalLink(contact, '/'), '--token-env', `TOKEN_${engine}`, '--out', kit.folder]);
       };
       const token = await sign();
       t.is((await exchange(token)).code, 0);

@@ -1,10 +1,10 @@
 import { generateKeyPairSync } from 'node:crypto';
 import test from 'ava';
 import { mapConcurrent } from '../../../wizard/concurrent.js';
-import { call } from '../../../wizard/portal/client/http.js';
-import { enter } from '../../../wizard/portal/client/join.js';
+import { sendPortalRequest } from '../../../wizard/portal/client/http.js';
+import { submitInvitationCode } from '../../../wizard/portal/client/join.js';
 import { hashCode, newId } from '../../../wizard/portal/codes.js';
-import { partsOfLink } from '../../../wizard/portal/contact.js';
+import { parseInvitationLink } from '../../../wizard/portal/contact.js';
 import { rootClient } from '../run/cluster.js';
 import { recordsOf, runningPortal } from './portal.js';
 
@@ -18,7 +18,7 @@ test('100 people join, several at a time', async (t) => {
   const client = rootClient(t, portal.cluster);
   const records = await recordsOf(t, portal.cluster);
   const { link } = await portal.invite('first');
-  const target = partsOfLink(link);
+  const target = parseInvitationLink(link);
   if (target === undefined) return t.fail(link);
   const ends = new Date(Date.now() + 3_600_000).toISOString();
   const invited = await Promise.all(
@@ -35,12 +35,12 @@ test('100 people join, several at a time', async (t) => {
   await mapConcurrent(
     invited,
     async ({ name, id }) => {
-      const offer = await enter(target, id, code);
+      const offer = await submitInvitationCode(target, id, code);
       t.is(offer.name, name);
       const { publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
       const key = publicKey.export({ type: 'spki', format: 'pem' });
       const body = { ticket: offer.ticket, key };
-      const { status, body: answer } = await call(target, { path: `/join/${id}/certificate`, body });
+      const { status, body: answer } = await sendPortalRequest(target, { path: `/join/${id}/certificate`, body });
       t.is(status, 200, answer);
     },
     atOnce,

@@ -4,7 +4,7 @@ import { mkdirSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import type { ExecutionContext } from 'ava';
 import { PortalRecords } from '../../../wizard/portal/records/invitations.js';
-import { deriveRecordKey, SealedClient } from '../../../wizard/portal/records/sealed.js';
+import { deriveRecordKey, EncryptedStore } from '../../../wizard/portal/records/sealed.js';
 import { freePort } from '../../ports.js';
 import { main } from '../cli/commands/quorate.js';
 import { appliedCluster, type ClusterOptions, rootClient, type TestCluster } from '../run/cluster.js';
@@ -96,5 +96,5 @@ export async function runningPortal(
 
 /** The portal's records in the store of a cluster, signed in as root. */
 export async function recordsOf(t: ExecutionContext, cluster: TestCluster): Promise<PortalRecords> {
-  return new PortalRecords(new SealedClient(rootClient(t, cluster), await deriveRecordKey(cluster.at('portal'))));
+  return new PortalRecords(new EncryptedStore(rootClient(t, cluster), await deriveRecordKey(cluster.at('portal'))));
 }

@@ -4,7 +4,7 @@ import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import type { Page } from 'playwright-core';
-import { call } from '../../../wizard/portal/client/http.js';
+import { sendPortalRequest } from '../../../wizard/portal/client/http.js';
 import { browserWindow } from '../../chromium.js';
 import { judge } from '../../judges.js';
 import { shell } from '../../shell.js';
@@ -120,13 +120,13 @@ test.serial('requests are opt-in, limited, and give only what was offered and ap
   const here = await portalHere(t);
   const { cluster, url, events, portal, clock } = here;
   const post = async (path: string, body: object) => {
-    const response = await call({ url, pin: undefined }, { path, body, isSigned: true });
+    const response = await sendPortalRequest({ url, pin: undefined }, { path, body, isSigned: true });
     return { ...JSON.parse(response.body), status: response.status };
   };
   const key = newKey();
   const ask = (fields: object) => post('/request', { name: 'ann', role: 'writer', reason: 'work', key, ...fields });
   t.is((await ask({})).status, 403);
-  t.is((await call({ url, pin: undefined }, { path: '//', body: {}, isSigned: true })).status, 404);
+  t.is((await sendPortalRequest({ url, pin: undefined }, { path: '//', body: {}, isSigned: true })).status, 404);
   await here.configure({ requests });
   const refusals: readonly [object, RegExp][] = [
     [{ role: 'root' }, /requested the role "root", which is not offered/],

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import test from 'ava';
 import { WizardError } from '../../../wizard/errors.js';
-import { planFindingText } from '../../../wizard/finding.js';
+import { formatPlanFinding } from '../../../wizard/finding.js';
 import { parsePlan, parsePlanText } from '../../../wizard/plan/parse.js';
 import { printPlan } from '../../../wizard/plan/print.js';
 import { plannedCluster } from '../run/cluster.js';
@@ -37,7 +37,7 @@ const mistakes: Readonly<Record<string, { readonly signIn: object; readonly mess
 for (const [what, { signIn, message }] of Object.entries(mistakes))
   test(`refused in signIn: ${what}`, (t) => {
     const error = t.throws(() => parsePlan(planWith(signIn), 'quorate.yaml'), { instanceOf: WizardError });
-    t.regex(error.findings.map((each) => planFindingText(each)).join('\n'), message);
+    t.regex(error.findings.map((each) => formatPlanFinding(each)).join('\n'), message);
   });
 
 test('apply copies the client secret for the portal, and shows it nowhere', async (t) => {

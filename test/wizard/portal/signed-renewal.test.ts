@@ -2,10 +2,10 @@ import { createPrivateKey, generateKeyPairSync } from 'node:crypto';
 import { appendFileSync, cpSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { dayMs } from '#pki';
-import { call } from '../../../wizard/portal/client/http.js';
+import { sendPortalRequest } from '../../../wizard/portal/client/http.js';
 import {
   noncePath,
-  requestText,
+  renewalRequestText,
   signedRenewalPath,
   signResponse,
   signText,
@@ -32,14 +32,14 @@ judge(...tools).test('a renewal works once, only with the key, and for a while a
   const here = await portalHere(t);
   const { cluster, clock, events, url } = here;
   const [ann, bob] = [await joined(t, here, 'ann'), await joined(t, here, 'bob')];
-  const post = (path: string, body = {}) => call({ url, pin: undefined }, { path, body, isSigned: true });
+  const post = (path: string, body = {}) => sendPortalRequest({ url, pin: undefined }, { path, body, isSigned: true });
   const signedBy = async (key = createPrivateKey(fileOf(ann, 'ann.key'))) => {
     const [{ body: nonce }, challenge] = [await post(noncePath), 'a-challenge-of-the-kit'];
     return {
       certificate: fileOf(ann, 'ann.crt'),
       nonce,
       challenge,
-      signature: signText(requestText(nonce, challenge), key),
+      signature: signText(renewalRequestText(nonce, challenge), key),
     };
   };
   const refusal = async (request: object) => {

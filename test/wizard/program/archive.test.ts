@@ -4,7 +4,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { machine } from 'node:os';
 import { join } from 'node:path';
 import test from 'ava';
-import { programHome, writeProgram } from '../../../wizard/packaging/archive.js';
+import { releaseInstallPath, writeReleaseFile } from '../../../wizard/packaging/archive.js';
 import { checkSelfContained, ownPlatform } from '../../../wizard/packaging/own-platform.js';
 import { version } from '../../../wizard/version.js';
 import { temporaryFolder } from '../../certificates.js';
@@ -13,7 +13,7 @@ import { quorate } from '../cli/commands/quorate.js';
 test('the archive brings a program that runs without the Node.js and the packages of this machine', async (t) => {
   const folder = await temporaryFolder(t);
   const path = join(folder, 'program.tar.gz');
-  const written = await writeProgram(path, ownPlatform());
+  const written = await writeReleaseFile(path, ownPlatform());
   const content = readFileSync(path);
   t.deepEqual(written, {
     version: version(),
@@ -35,7 +35,7 @@ test('the archive brings a program that runs without the Node.js and the package
   const hosts = await temporaryFolder(t);
   execFileSync('tar', ['-xzf', path, '-C', hosts]);
   t.deepEqual(readdirSync(join(hosts, 'opt/quorate')), [version()]);
-  const home = join(hosts, programHome(version()));
+  const home = join(hosts, releaseInstallPath(version()));
   const run = (...args: string[]) =>
     execFileSync(join(home, 'bin/node'), args, { cwd: home, env: {}, encoding: 'utf8' });
   t.regex(run('bin/quorate', 'serve', '--version'), new RegExp(`^Quorate Version: ${version()}$`, 'm'));

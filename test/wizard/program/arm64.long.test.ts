@@ -1,7 +1,7 @@
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
-import { programHome } from '../../../wizard/packaging/archive.js';
+import { releaseInstallPath } from '../../../wizard/packaging/archive.js';
 import { version } from '../../../wizard/version.js';
 import { temporaryFolder } from '../../certificates.js';
 import { until } from '../../interop/until.js';
@@ -19,7 +19,7 @@ judge('qemu-aarch64-static', 'etcdctl').test('a release for arm64 that is built 
   t.is(built.code, 0, built.stderr);
   execFileSync('tar', ['-xzf', archive, '-C', folder]);
 
-  const home = join(folder, programHome(version()));
+  const home = join(folder, releaseInstallPath(version()));
   const [client, peer] = [await freePort(), await freePort()].map((port) => `http://127.0.0.1:${port}`);
   const flags = [
     `--data-dir=${folder}/data`,

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { cpSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import test from 'ava';
-import { program } from '../../../wizard/version.js';
+import { mainScriptPath } from '../../../wizard/version.js';
 import { temporaryFolder } from '../../certificates.js';
 import { until } from '../../interop/until.js';
 import { freePort } from '../../ports.js';
@@ -11,7 +11,7 @@ import { freePort } from '../../ports.js';
 test('a member runs on after its program was removed: metrics, JSON and passwords work', async (t) => {
   const folder = await temporaryFolder(t);
   const installation = join(folder, 'program');
-  const root = resolve(program, '../../..');
+  const root = resolve(mainScriptPath, '../../..');
   for (const path of ['package.json', 'dist/bundle'])
     cpSync(join(root, path), join(installation, path), { recursive: true });
   symlinkSync(join(root, 'node_modules'), join(installation, 'node_modules'));

@@ -3,20 +3,20 @@ import { readFileSync, readlinkSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import test from 'ava';
-import { compressedTar, type Entry } from '../../../wizard/packaging/tar.js';
+import { packCompressedTar, type TarEntry } from '../../../wizard/packaging/tar.js';
 import { temporaryFolder } from '../../certificates.js';
 
 const long = Array.from({ length: 9 }, (_, index) => `folder-${index}-of-a-long-path`).join('/');
 
 test('tar unpacks what was packed, also at paths that do not fit into one field', async (t) => {
   const folder = await temporaryFolder(t);
-  const entries: readonly Entry[] = [
+  const entries: readonly TarEntry[] = [
     { path: 'empty', mode: 0o700 },
     { path: 'text', mode: 0o644, content: 'größe\n' },
     { path: `${long}/program`, mode: 0o755, source: fileURLToPath(import.meta.url) },
     { path: 'link', mode: 0o777, target: `${long}/program`.slice(0, 90) },
   ];
-  execFileSync('tar', ['-xz', '-C', folder], { input: await compressedTar(entries) });
+  execFileSync('tar', ['-xz', '-C', folder], { input: await packCompressedTar(entries) });
   t.is(statSync(join(folder, 'empty')).mode & 0o777, 0o700);
   t.is(readFileSync(join(folder, 'text'), 'utf8'), 'größe\n');
   t.true(readFileSync(join(folder, long, 'program')).equals(readFileSync(fileURLToPath(import.meta.url))));
@@ -26,7 +26,7 @@ test('tar unpacks what was packed, also at paths that do not fit into one field'
 
 test('long names, and names with letters of several bytes, are kept whole', async (t) => {
   const paths = ['x'.repeat(101), `${long}/${long}`, `${'я'.repeat(60)}.crt`];
-  const input = await compressedTar(paths.map((path) => ({ path, mode: 0o644, content: '' })));
+  const input = await packCompressedTar(paths.map((path) => ({ path, mode: 0o644, content: '' })));
   const listed = execFileSync('tar', ['--quoting-style=literal', '-tz'], { input, encoding: 'utf8' });
   t.deepEqual(listed.trimEnd().split('\n'), paths);
 });

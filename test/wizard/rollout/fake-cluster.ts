@@ -2,8 +2,8 @@
 
 import assert from 'node:assert';
 import type { ReleaseName } from '../../../wizard/packaging/release.js';
-import type { Desired, Observed } from '../../../wizard/rollout/planner.js';
-import type { FileChange, HostState, Scope, Step } from '../../../wizard/runtime/driver.js';
+import type { DesiredState, ObservedState } from '../../../wizard/rollout/planner.js';
+import type { ChangeScope, FileChange, HostState, RolloutStep } from '../../../wizard/runtime/driver.js';
 
 export const oldRelease: ReleaseName = { id: 'old', version: '1.0.0' };
 export const newRelease: ReleaseName = { id: 'new', version: '2.0.0' };
@@ -24,8 +24,8 @@ export interface FakeMember {
   /** Files that differ from DIR's. */
   changes: FileChange[];
   /** The scopes of what is on its disk and not in its process. Unlike `pendingRestart`, the planner does not see it. */
-  unread: Set<Scope>;
-  pendingRestart: Scope[];
+  unread: Set<ChangeScope>;
+  pendingRestart: ChangeScope[];
   release: ReleaseName | undefined;
   staged: string[];
   isUpgrading: boolean;
@@ -54,7 +54,7 @@ export class FakeCluster {
     return running.length > this.voters.length / 2;
   }
 
-  desired(restart?: Scope): Desired {
+  desired(restart?: ChangeScope): DesiredState {
     return {
       members: this.members.map(({ name, role }) => ({
         name,
@@ -69,7 +69,7 @@ export class FakeCluster {
   }
 
   /** @param pick chooses a new leader */
-  observe(pick: (names: readonly string[]) => string | undefined): Observed {
+  observe(pick: (names: readonly string[]) => string | undefined): ObservedState {
     const hasQuorum = this.hasQuorum();
     const running = this.voters.filter(({ isRunning }) => isRunning).map(({ name }) => name);
     if (!hasQuorum || !running.includes(this.#leader ?? '')) this.#leader = hasQuorum ? pick(running) : undefined;
@@ -84,7 +84,7 @@ export class FakeCluster {
   }
 
   /** @throws AssertionError if a host would reject the step, or if it would do harm */
-  perform(step: Step): void {
+  perform(step: RolloutStep): void {
     const member = this.members.find(({ name }) => name === step.member);
     assert(member?.isReachable, 'a step is for a host that does not answer');
     switch (step.kind) {
@@ -163,7 +163,7 @@ export class FakeCluster {
   }
 }
 
-function upload(member: FakeMember, paths: readonly string[], restartFor: readonly Scope[]): void {
+function upload(member: FakeMember, paths: readonly string[], restartFor: readonly ChangeScope[]): void {
   for (const { path, scope, effect } of member.changes)
     if (paths.includes(path) && member.isRunning && (effect === 'restart' || effect === 'turn'))
       member.unread.add(scope);

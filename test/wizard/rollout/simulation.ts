@@ -2,13 +2,17 @@
 
 import assert from 'node:assert';
 import { planRollout, type Rollout } from '../../../wizard/rollout/planner.js';
-import type { FileChange, Scope, Step } from '../../../wizard/runtime/driver.js';
+import type { ChangeScope, FileChange, RolloutStep } from '../../../wizard/runtime/driver.js';
 import { FakeCluster, type FakeMember, newRelease, oldRelease } from './fake-cluster.js';
 
-const allScopes: readonly Scope[] = ['certificates', 'settings', 'version', 'membership', 'data'];
+const allScopes: readonly ChangeScope[] = ['certificates', 'settings', 'version', 'membership', 'data'];
 
 /** What commands ask for: renewal and revocation, membership changes, and a deployment. */
-const commandScopes: readonly (readonly Scope[])[] = [['certificates'], ['certificates', 'membership'], allScopes];
+const commandScopes: readonly (readonly ChangeScope[])[] = [
+  ['certificates'],
+  ['certificates', 'membership'],
+  allScopes,
+];
 
 const files: readonly FileChange[] = [
   { path: 'server.crt', scope: 'certificates', effect: 'live' },
@@ -76,15 +80,15 @@ function randomCluster(random: Random): FakeCluster {
   return new FakeCluster(members, origin !== 'deployed' || chance(0.5) ? newRelease : oldRelease, isRestoring);
 }
 
-const stopsMember = ({ kind }: Step): boolean => kind === 'restart' || kind === 'take-over' || kind === 'stop';
+const stopsMember = ({ kind }: RolloutStep): boolean => kind === 'restart' || kind === 'take-over' || kind === 'stop';
 
 /** Whatever a step changes on a member that is installed has to be within the command's scopes. */
-function checkScope(cluster: FakeCluster, step: Step, allowed: ReadonlySet<Scope>): void {
+function checkScope(cluster: FakeCluster, step: RolloutStep, allowed: ReadonlySet<ChangeScope>): void {
   const member = cluster.members.find(({ name }) => name === step.member);
   assert(member !== undefined && allowed.has(step.scope), `${step.kind} is outside of the scopes`);
   if (!member.isInstalled || member.role === 'joining') return;
   const uploaded = step.kind === 'upload' ? member.changes.filter(({ path }) => step.paths.includes(path)) : [];
-  const changed: readonly Scope[] = [
+  const changed: readonly ChangeScope[] = [
     ...uploaded.map(({ scope }) => scope),
     ...(step.kind === 'restart' ? member.unread : []),
     ...(step.kind === 'switch-release' ? ['version' as const] : []),
@@ -94,7 +98,7 @@ function checkScope(cluster: FakeCluster, step: Step, allowed: ReadonlySet<Scope
 }
 
 /** Where a quorum serves, one member is down at a time, and the others are a majority. */
-function checkAvailability(cluster: FakeCluster, phase: readonly Step[], hadQuorum: boolean): void {
+function checkAvailability(cluster: FakeCluster, phase: readonly RolloutStep[], hadQuorum: boolean): void {
   const running = cluster.members.filter(({ isRunning }) => isRunning).map(({ name }) => name);
   const stopped = running.filter((name) => phase.some((step) => step.member === name && stopsMember(step)));
   if (!hadQuorum || cluster.isRestoring || stopped.length === 0) return;
@@ -117,10 +121,16 @@ function checkOrder(cluster: FakeCluster, { phases }: Rollout, leader: string | 
     assert(restarted.at(-1) === leader, 'the leader is not restarted last');
 }
 
-const isUpload = (phase: readonly Step[]): boolean => phase.every(({ kind }) => kind === 'upload');
+const isUpload = (phase: readonly RolloutStep[]): boolean => phase.every(({ kind }) => kind === 'upload');
 
 /** Runs one command. @param limit the number of steps after which it is killed @returns whether it ran to its end */
-function runCommand(cluster: FakeCluster, scopes: readonly Scope[], random: Random, limit: number, restart?: Scope) {
+function runCommand(
+  cluster: FakeCluster,
+  scopes: readonly ChangeScope[],
+  random: Random,
+  limit: number,
+  restart?: ChangeScope,
+) {
   const allowed = new Set(scopes);
   const observed = cluster.observe(random.pick);
   const rollout = planRollout(cluster.desired(restart), observed, allowed);
@@ -140,7 +150,7 @@ function runCommand(cluster: FakeCluster, scopes: readonly Scope[], random: Rand
   return { rollout, isComplete: true };
 }
 
-const needsQuorum = ({ kind }: Step): boolean => kind === 'verify' || kind === 'promote';
+const needsQuorum = ({ kind }: RolloutStep): boolean => kind === 'verify' || kind === 'promote';
 
 /** Revocations and renewals reach every installed member whose host answers, whatever else is wrong. */
 function checkDelivery(cluster: FakeCluster): void {
@@ -175,11 +185,11 @@ function checkConverged(cluster: FakeCluster): void {
  * Runs some commands with faults, and then deployments without any, which have to reach the desired state.
  * That is at least three rollouts. @returns the steps that were planned @throws AssertionError
  */
-export function simulate(seed: number): readonly Step[] {
+export function simulate(seed: number): readonly RolloutStep[] {
   const random = new Random(seed);
   const { chance, pick } = random;
   const cluster = randomCluster(random);
-  const planned: Step[] = [];
+  const planned: RolloutStep[] = [];
   for (let round = pick([1, 2, 3, 4]); round > 0; round--) {
     for (const member of cluster.members) {
       member.isReachable = chance(0.88);

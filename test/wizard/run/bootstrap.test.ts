@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs';
 import test from 'ava';
 import { EtcdClient } from '#cluster';
-import { bootstrap } from '../../../wizard/access/bootstrap.js';
+import { bootstrapUsersAndRoles } from '../../../wizard/access/bootstrap.js';
 import { verifyAccess } from '../../../wizard/access/verify.js';
-import { checkApiServer } from '../../../wizard/cli/commands/bootstrap.js';
+import { checkApiServerUser } from '../../../wizard/cli/commands/bootstrap.js';
 import { WizardError } from '../../../wizard/errors.js';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
 import { connectAsRoot } from '../../../wizard/store/client.js';
@@ -95,7 +95,7 @@ judge('etcd').test('killed between any two steps it goes on, auth last, and what
   let kills = 0;
   for (;;) {
     // One step further each time: what was done before is not done again.
-    const run = bootstrap(killedAfter(client, 1), withoutPasswords, folder, signal);
+    const run = bootstrapUsersAndRoles(killedAfter(client, 1), withoutPasswords, folder, signal);
     const ended = await run.then(
       () => true,
       (error: unknown) => {
@@ -170,7 +170,7 @@ test('auth is not turned on under an API server of Kubernetes that the store wou
   const context = { signal: new AbortController().signal };
   const { plan } = parsePlanText(readFileSync(cluster.at('quorate.yaml'), 'utf8'), 'quorate.yaml');
   const client = { auth: { status: async () => ({ enabled: false }) } } as unknown as EtcdClient;
-  await t.throwsAsync(checkApiServer(client, plan, context), { message: /reject the Kubernetes API server/ });
+  await t.throwsAsync(checkApiServerUser(client, plan, context), { message: /reject the Kubernetes API server/ });
   const users = [...plan.access.users, { name: 'kube-apiserver-etcd-client', roles: ['root'], password: false }];
-  await t.notThrowsAsync(checkApiServer(client, { ...plan, access: { ...plan.access, users } }, context));
+  await t.notThrowsAsync(checkApiServerUser(client, { ...plan, access: { ...plan.access, users } }, context));
 });

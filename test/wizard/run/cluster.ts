@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ExecutionContext } from 'ava';
 import { EtcdClient } from '#cluster';
-import { apply } from '../../../wizard/apply/apply.js';
+import { applyArtifacts } from '../../../wizard/apply/apply.js';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
-import { down } from '../../../wizard/runtime/local/member-process.js';
+import { stopAllMembers } from '../../../wizard/runtime/local/member-process.js';
 import { mayBeAlive } from '../../../wizard/workspace/process-identity.js';
 import { freePort } from '../../ports.js';
 import { temporaryFolder } from '../apply/folder.js';
@@ -115,7 +115,7 @@ export async function plannedCluster(
     writePlan: (change) => writeFileSync(plan, change(readFileSync(plan, 'utf8'))),
   };
   t.teardown(async () => {
-    await down(dir);
+    await stopAllMembers(dir);
   });
   return cluster;
 }
@@ -126,6 +126,6 @@ export async function appliedCluster(t: ExecutionContext, options: ClusterOption
   const { now = new Date() } = options;
   const { plan } = parsePlanText(readFileSync(cluster.at('quorate.yaml'), 'utf8'), 'quorate.yaml');
   const { signal } = new AbortController();
-  await apply({ plan, dir: cluster.dir, now: () => now, signal, say: () => {}, progress: () => {} });
+  await applyArtifacts({ plan, dir: cluster.dir, now: () => now, signal, say: () => {}, progress: () => {} });
   return cluster;
 }

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { processesWith } from '../../../wizard/workspace/process-identity.js';
+import { findProcessesByEnv } from '../../../wizard/workspace/process-identity.js';
 import { quorate } from '../cli/commands/quorate.js';
 import { appliedCluster, isAlive } from './cluster.js';
 
@@ -9,7 +9,7 @@ const maxSideEffects = 12;
 test('a member is found again if up is killed right after starting it', async (t) => {
   t.timeout(180_000);
   const cluster = await appliedCluster(t);
-  const processes = () => processesWith('ETCD_DATA_DIR', [cluster.at('data/m1')]);
+  const processes = () => findProcessesByEnv('ETCD_DATA_DIR', [cluster.at('data/m1')]);
   // The first side effect at which the kill leaves a process is the one that records its pid.
   for (let killAt = 1; killAt <= maxSideEffects && (await processes()).length === 0; killAt += 1) {
     const environment = { NODE_OPTIONS: `--import ${killHook}`, KILL_AT: String(killAt) };

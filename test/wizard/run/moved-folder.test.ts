@@ -1,7 +1,7 @@
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import test from 'ava';
-import { down } from '../../../wizard/runtime/local/member-process.js';
-import { variableOf } from '../../../wizard/workspace/process-identity.js';
+import { stopAllMembers } from '../../../wizard/runtime/local/member-process.js';
+import { readProcessEnv } from '../../../wizard/workspace/process-identity.js';
 import { quorate } from '../cli/commands/quorate.js';
 import { appliedCluster, eventually, isAlive, type TestCluster } from './cluster.js';
 
@@ -15,7 +15,7 @@ test('after DIR was moved, up restarts the members in the new folder, and kits n
   t.timeout(120_000);
   const cluster = await appliedCluster(t);
   const dir = `${cluster.dir}-moved`;
-  t.teardown(() => down(dir));
+  t.teardown(() => stopAllMembers(dir));
   t.is((await cluster.run(['up', '-d'])).code, 0);
   renameSync(cluster.dir, dir);
   t.regex(
@@ -31,7 +31,7 @@ test('after DIR was moved, up restarts the members in the new folder, and kits n
   t.is(up.code, 0, up.stderr);
   t.regex(up.stderr, /restarted with their present settings: m1\n/);
   const pid = Number(readFileSync(`${dir}/run/m1.pid`, 'utf8').split('\n')[0]);
-  t.is(variableOf(pid, 'ETCD_DATA_DIR'), `${dir}/data/m1`);
+  t.is(readProcessEnv(pid, 'ETCD_DATA_DIR'), `${dir}/data/m1`);
   t.regex(readFileSync(`${dir}/users/app/app.env`, 'utf8'), new RegExp(`ETCDCTL_KEY=.*${dir}/users/app/app.key`));
   t.is((await quorate(['plan', '--dir', dir])).code, 0);
   t.notRegex((await quorate(['up', '-d', '--dir', dir])).stderr, /restarted/);

@@ -5,8 +5,8 @@ import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import test from 'ava';
-import { down } from '../../../wizard/runtime/local/member-process.js';
-import { identityOf, mayBeAlive } from '../../../wizard/workspace/process-identity.js';
+import { stopAllMembers } from '../../../wizard/runtime/local/member-process.js';
+import { mayBeAlive, processIdentity } from '../../../wizard/workspace/process-identity.js';
 import { judge } from '../../judges.js';
 import { main, quorate } from '../cli/commands/quorate.js';
 import { appliedCluster, eventually, isAlive, plannedCluster, type TestCluster } from './cluster.js';
@@ -160,7 +160,7 @@ function pretendToRun(
 ): () => void {
   const sleeper = spawn('sleep', ['600']);
   t.teardown(() => sleeper.kill('SIGKILL'));
-  const { pid, host, started } = identityOf(sleeper.pid ?? 0);
+  const { pid, host, started } = processIdentity(sleeper.pid ?? 0);
   for (const name of names) writeFileSync(cluster.at(`run/${name}.pid`), `${pid}\n${host}\n${started}\n`);
   return () => sleeper.kill('SIGKILL');
 }
@@ -259,7 +259,7 @@ test('a pid file that names no living member is none: down passes it, up starts 
   };
   for (const [title, content] of Object.entries(stale)) {
     writeFileSync(cluster.at('run/m1.pid'), content);
-    t.deepEqual(await down(cluster.dir), [], title);
+    t.deepEqual(await stopAllMembers(cluster.dir), [], title);
     t.is(cluster.pid('m1'), undefined, title);
   }
   writeFileSync(cluster.at('run/m1.pid'), stale['with the number of another, later process']);
@@ -308,7 +308,7 @@ test('a zombie does not count as alive', async (t) => {
   const parent = spawn('sh', ['-c', 'sleep 600 & echo $!; exec sleep 600'], { stdio: ['ignore', 'pipe', 'ignore'] });
   t.teardown(() => parent.kill('SIGKILL'));
   const [line] = await once(parent.stdout.setEncoding('utf8'), 'data');
-  const identity = identityOf(Number(line));
+  const identity = processIdentity(Number(line));
   t.true(mayBeAlive(identity));
   process.kill(identity.pid, 'SIGKILL');
   await eventually('it is a zombie', () => (mayBeAlive(identity) ? undefined : true));

@@ -1,16 +1,16 @@
 import test from 'ava';
-import { planFindingText } from '../../../wizard/finding.js';
+import { formatPlanFinding } from '../../../wizard/finding.js';
 import { parsePlan, parsePlanText } from '../../../wizard/plan/parse.js';
-import { backupsOf, defaultPlan } from '../../../wizard/plan/plan.js';
+import { backupSettings, defaultPlan } from '../../../wizard/plan/plan.js';
 import { printPlan } from '../../../wizard/plan/print.js';
 
 const withBackups = (backups: object) => parsePlan({ ...defaultPlan, upkeep: { backups } }, 'a plan').plan;
 
 test('backups have defaults, and a printed plan keeps the settings', (t) => {
-  t.deepEqual(backupsOf(defaultPlan), { keep: 14, everyHours: 24 });
+  t.deepEqual(backupSettings(defaultPlan), { keep: 14, everyHours: 24 });
   const backups = { folder: '/mnt/50% of it', keep: 3, everyHours: 6, command: "rclone rcat 'remote:{name}'" };
   const plan = withBackups(backups);
-  t.deepEqual(backupsOf(plan), backups);
+  t.deepEqual(backupSettings(plan), backups);
   t.deepEqual(parsePlanText(printPlan(plan), 'a plan').plan, plan);
 });
 
@@ -26,7 +26,7 @@ for (const [field, value, said] of [
   test(`${field}: ${JSON.stringify(value)} is refused`, (t) => {
     const refused = t.throws(() => withBackups({ [field]: value })) as Error & { findings: [] };
     t.regex(
-      refused.findings.map((each) => `${planFindingText(each)} ${(each as { hint?: string }).hint}`).join(),
+      refused.findings.map((each) => `${formatPlanFinding(each)} ${(each as { hint?: string }).hint}`).join(),
       said,
     );
   });

@@ -6,9 +6,9 @@ import { promisify } from 'node:util';
 import test, { type ExecutionContext } from 'ava';
 import type { ClusterError, Revision } from '#cluster';
 import { openAuthority } from '#pki';
-import { issueOne } from '../../../wizard/certificates/issue-one.js';
+import { issueAdHocCertificate } from '../../../wizard/certificates/issue-one.js';
 import { updateCrl } from '../../../wizard/certificates/revoking.js';
-import { type Asked, parseSingleRequest } from '../../../wizard/certificates/single-request.js';
+import { type IssueArguments, parseIssueArguments } from '../../../wizard/certificates/single-request.js';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
 import { judge } from '../../judges.js';
 import { appliedCluster, eventually, isAlive, rootClient, type TestCluster } from '../run/cluster.js';
@@ -21,11 +21,15 @@ const textOf = (cluster: TestCluster, path: string): string => readFileSync(clus
 const certificateOf = (cluster: TestCluster, path: string) => new X509Certificate(textOf(cluster, path));
 
 /** As `cert issue` did some time ago. */
-async function issued(cluster: TestCluster, given: Asked & { readonly out?: string }, now: Date): Promise<void> {
+async function issued(
+  cluster: TestCluster,
+  given: IssueArguments & { readonly out?: string },
+  now: Date,
+): Promise<void> {
   const { plan } = parsePlanText(textOf(cluster, 'quorate.yaml'), 'a plan');
   const authority = await openAuthority(cluster.at('pki'));
   const folder = cluster.at(given.out ?? `issued/${given.profile}`);
-  await issueOne({ authority, request: parseSingleRequest(given, plan), folder, now });
+  await issueAdHocCertificate({ authority, request: parseIssueArguments(given, plan), folder, now });
   await authority.close();
 }
 

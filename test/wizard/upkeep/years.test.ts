@@ -1,13 +1,13 @@
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import test from 'ava';
-import { heldCertificates } from '../../../wizard/certificates/renew/held.js';
+import { readManagedCertificates } from '../../../wizard/certificates/renew/held.js';
 import { updateCrl } from '../../../wizard/certificates/revoking.js';
 import type { Context } from '../../../wizard/cli/commands/command.js';
 import { renewCertificates } from '../../../wizard/operations/upkeep/certificates.js';
-import { renewRevocations } from '../../../wizard/operations/upkeep/revocations.js';
+import { renewCrl } from '../../../wizard/operations/upkeep/revocations.js';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
-import { noPassphrases, withLedgerOf } from '../../../wizard/workspace/authority.js';
+import { noPassphrases, withDirLedger } from '../../../wizard/workspace/authority.js';
 import { plannedCluster } from '../run/cluster.js';
 
 const dayMs = 86_400_000;
@@ -35,14 +35,14 @@ test('for years nothing in DIR expires, and the end of the CA is reported three 
   // The timer runs more often than this.
   for (let day = 0; day < authorityDays; day += 28) {
     now = new Date(start + day * dayMs);
-    for (const { name, standing } of await heldCertificates(plan, dir, now))
+    for (const { name, standing } of await readManagedCertificates(plan, dir, now))
       t.true(['current', 'due'].includes(standing), `day ${day}: ${name} is ${standing}`);
-    const list = await withLedgerOf({ dir }, (ledger) => ledger.listState());
+    const list = await withDirLedger({ dir }, (ledger) => ledger.listState());
     t.true(Date.parse(list.nextUpdate ?? '') > now.getTime(), `day ${day}: the revocation list has expired`);
     const portal = new X509Certificate(readFileSync(at('portal/clients-ca.crt')));
     t.true(Date.parse(portal.validTo) > now.getTime(), `day ${day}: the CA of the portal has expired`);
     await renewCertificates(job);
-    await renewRevocations(job);
+    await renewCrl(job);
     if (day < reportedFrom) t.deepEqual(failures, [], `day ${day}`);
   }
   t.regex(failures[0] ?? '', /^the CA certificate demo CA expires /);

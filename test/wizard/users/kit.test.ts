@@ -18,10 +18,10 @@ import { Encrypter } from 'age-encryption';
 import test, { type ExecutionContext } from 'ava';
 import { EtcdClient } from '#cluster';
 import { PkiError } from '#pki';
-import { tryKit } from '../../../wizard/access/try-kit.js';
+import { testKit } from '../../../wizard/access/try-kit.js';
 import { WizardError } from '../../../wizard/errors.js';
 import { packKit, unpackKit } from '../../../wizard/operations/users/kit-archive.js';
-import { findKit, type KitFolder, settleKit } from '../../../wizard/operations/users/kit-folder.js';
+import { findKit, installKitKey, type KitFolder } from '../../../wizard/operations/users/kit-folder.js';
 import { requestAccess } from '../../../wizard/operations/users/request.js';
 import { judge } from '../../judges.js';
 import { filesBelow, temporaryFolder } from '../apply/folder.js';
@@ -34,7 +34,7 @@ async function triedWith({ name, endpoints, ca, certificate, key }: KitFolder): 
   const read = (path: string): string => readFileSync(path, 'utf8');
   const client = EtcdClient.connect({ endpoints, tls: { ca: read(ca), cert: read(certificate), key: read(key) } });
   try {
-    return (await tryKit(client, name, signal)).map(({ what, outcome }) => `${what} ${outcome}`);
+    return (await testKit(client, name, signal)).map(({ what, outcome }) => `${what} ${outcome}`);
   } finally {
     client.close();
   }
@@ -56,18 +56,18 @@ const lifeOf = (engine: 'included' | 'etcd') => async (t: ExecutionContext) => {
   const folder = join(own, 'kit');
   cpSync(cluster.at('users/ann'), folder, { recursive: true });
   const kit = await findKit(folder);
-  await t.throwsAsync(settleKit(kit, undefined), { instanceOf: WizardError, message: /private key is missing/ });
-  await t.throwsAsync(settleKit(kit, cluster.at('users/app/app.key')), { message: /is not the key of/ });
+  await t.throwsAsync(installKitKey(kit, undefined), { instanceOf: WizardError, message: /private key is missing/ });
+  await t.throwsAsync(installKitKey(kit, cluster.at('users/app/app.key')), { message: /is not the key of/ });
   t.false(existsSync(kit.key), 'a wrong key is not copied');
   cpSync(cluster.at('users/app/app.key'), kit.key);
-  await t.throwsAsync(settleKit(kit, keyPath), { instanceOf: PkiError, code: 'file-exists' });
+  await t.throwsAsync(installKitKey(kit, keyPath), { instanceOf: PkiError, code: 'file-exists' });
   const again = join(own, 'again');
   cpSync(cluster.at('users/ann'), again, { recursive: true });
   // READMEs of the first version have the administrator's paths.
   writeFileSync(join(again, 'README.md'), `    . ${cluster.at('users/ann/ann.env')}\n`);
   const ann = await findKit(again);
-  await settleKit(ann, keyPath);
-  await settleKit(ann, keyPath);
+  await installKitKey(ann, keyPath);
+  await installKitKey(ann, keyPath);
   t.is(statSync(ann.key).mode & 0o777, 0o600);
   for (const file of ['ann.env', 'README.md']) {
     const text = readFileSync(join(again, file), 'utf8');
@@ -147,12 +147,12 @@ test('a kit whose files lead elsewhere is not written through', async (t) => {
   const before = readFileSync(victim, 'utf8');
   rmSync(join(folder, 'app.env'));
   symlinkSync(victim, join(folder, 'app.env'));
-  await settleKit(await findKit(folder), undefined);
+  await installKitKey(await findKit(folder), undefined);
   t.is(readFileSync(victim, 'utf8'), before);
   t.true(lstatSync(join(folder, 'app.env')).isFile());
   rmSync(join(folder, 'app.key'));
   symlinkSync(join(own, 'stolen'), join(folder, 'app.key'));
-  await t.throwsAsync(settleKit(await findKit(folder), cluster.at('users/app/app.key')), { code: 'file-exists' });
+  await t.throwsAsync(installKitKey(await findKit(folder), cluster.at('users/app/app.key')), { code: 'file-exists' });
   t.false(existsSync(join(own, 'stolen')));
   cpSync(join(folder, 'app.crt'), join(folder, '$(id).crt'));
   rmSync(join(folder, 'app.env'));
@@ -183,7 +183,7 @@ test('a kit whose settings do more than set, or that is of somebody else, is ref
   }
   const others = fresh('others');
   for (const end of ['crt', 'key']) cpSync(cluster.at(`users/root/root.${end}`), join(others, `app.${end}`));
-  await t.throwsAsync(settleKit(await findKit(others), undefined), { message: /is for "root", not for app/ });
+  await t.throwsAsync(installKitKey(await findKit(others), undefined), { message: /is for "root", not for app/ });
 });
 
 test('settings saved with the line ends of Windows are refused with the command that corrects them', async (t) => {

@@ -21,7 +21,7 @@ export type EventKind =
 export type GrantSource = 'plan' | 'request' | 'sign-in' | 'store';
 
 /** Kinds and fields of later releases are kept. */
-export const eventShape = z.looseObject({
+export const eventSchema = z.looseObject({
   id: z.string().regex(/^[\w-]+$/),
   at: z.iso.datetime(),
   kind: z.string(),
@@ -38,12 +38,12 @@ export const eventShape = z.looseObject({
   reason: z.string().optional(),
 });
 
-export type AccessEvent = z.infer<typeof eventShape>;
+export type AccessEvent = z.infer<typeof eventSchema>;
 
 /** Sorted by time. */
-export type History = readonly AccessEvent[];
+export type AccessHistory = readonly AccessEvent[];
 
-export interface NewEvent
+export interface NewAccessEvent
   extends Pick<AccessEvent, 'user' | 'by' | 'role' | 'until' | 'device' | 'deviceName' | 'invitation' | 'reason'> {
   readonly kind: EventKind;
   readonly source?: GrantSource;
@@ -56,19 +56,19 @@ export const unknownAuthor = 'unknown';
 
 const compare = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);
 
-export function mergeHistories(...all: readonly History[]): History {
+export function mergeHistories(...all: readonly AccessHistory[]): AccessHistory {
   const byId = new Map<string, AccessEvent>();
   for (const event of all.flat()) if (!byId.has(event.id)) byId.set(event.id, event);
   return [...byId.values()].sort((a, b) => compare(a.at, b.at) || compare(a.id, b.id));
 }
 
-export function eventsMissingFrom(history: History, events: History): History {
+export function eventsMissingFrom(history: AccessHistory, events: AccessHistory): AccessHistory {
   const known = new Set(history.map(({ id }) => id));
   return events.filter(({ id }) => !known.has(id));
 }
 
 /** Gives each event an id, and a time after the user's earlier events, which may have been recorded with another clock. */
-export function stampEvents(history: History, events: readonly NewEvent[], now: Date): History {
+export function stampEvents(history: AccessHistory, events: readonly NewAccessEvent[], now: Date): AccessHistory {
   const latest = new Map(history.map(({ user, at }) => [user, at]));
   return events.map(({ id = randomBytes(9).toString('base64url'), ...event }) => {
     const at = new Date(Math.max(now.getTime(), Date.parse(latest.get(event.user) ?? '') + 1 || 0)).toISOString();

@@ -1,20 +1,27 @@
 import { join } from 'node:path';
 import pLimit from 'p-limit';
-import { isTaken, privateMode, readText, replaceFile } from '#pki';
-import { cached } from '../../cached.js';
+import { pathExists, privateMode, readText, replaceFile } from '#pki';
+import { memoizeRecent } from '../../cached.js';
 import { WizardError } from '../../errors.js';
 import { parseJson } from '../../input.js';
 import { historyFile } from '../../workspace/layout.js';
 import { withStateLock } from '../../workspace/lock.js';
-import { eventShape, eventsMissingFrom, type History, mergeHistories, type NewEvent, stampEvents } from './events.js';
+import {
+  type AccessHistory,
+  eventSchema,
+  eventsMissingFrom,
+  mergeHistories,
+  type NewAccessEvent,
+  stampEvents,
+} from './events.js';
 
 /** More than 200,000 events. */
 const maxBytes = 64 * 1024 * 1024;
 
-const parseHistory = cached((text: string, path: string): History => {
+const parseHistory = memoizeRecent((text: string, path: string): AccessHistory => {
   const events = text.split('\n').flatMap((line, index) => {
     if (line.trim() === '') return [];
-    const event = parseJson(eventShape, line);
+    const event = parseJson(eventSchema, line);
     if (event !== undefined) return [event];
     const hint =
       'restore the file from a backup, or delete that line; events that the portal or the store has come back';
@@ -35,22 +42,22 @@ export class HistoryFile {
   }
 
   exists(): Promise<boolean> {
-    return isTaken(this.#path);
+    return pathExists(this.#path);
   }
 
-  async read(): Promise<History> {
+  async read(): Promise<AccessHistory> {
     return (await this.exists()) ? parseHistory(await readText(this.#path, { bytesMax: maxBytes }), this.#path) : [];
   }
 
   /** Adds the events that are missing. @returns the whole history, once it is on disk */
-  async merge(events: History): Promise<History> {
+  async merge(events: AccessHistory): Promise<AccessHistory> {
     const before = await this.read();
     if (eventsMissingFrom(before, events).length === 0) return before;
     await this.#write(events);
     return this.read();
   }
 
-  async record(events: readonly NewEvent[], now: Date): Promise<History> {
+  async record(events: readonly NewAccessEvent[], now: Date): Promise<AccessHistory> {
     return this.merge(stampEvents(await this.read(), events, now));
   }
 
@@ -58,7 +65,7 @@ export class HistoryFile {
     if (!(await this.exists())) await this.#write([]);
   }
 
-  #write(events: History): Promise<void> {
+  #write(events: AccessHistory): Promise<void> {
     return this.#exclusively(async () => {
       const lines = mergeHistories(await this.read(), events).map((event) => `${JSON.stringify(event)}\n`);
       await replaceFile(this.#path, lines.join(''), privateMode);
@@ -66,4 +73,5 @@ export class HistoryFile {
   }
 }
 
-export const historyOf = (dir: string): HistoryFile => new HistoryFile(dir, (update) => withStateLock(dir, update));
+export const openHistoryFile = (dir: string): HistoryFile =>
+  new HistoryFile(dir, (update) => withStateLock(dir, update));

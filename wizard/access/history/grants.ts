@@ -1,9 +1,9 @@
 // Who had which role when, according to the history. Pure.
 
-import type { AccessEvent, History } from './events.js';
+import type { AccessEvent, AccessHistory } from './events.js';
 
 /** A period in which a user had a role. Changing its end date or its source begins a new one. */
-export interface Grant {
+export interface RoleGrant {
   readonly user: string;
   readonly role: string;
   readonly from: string;
@@ -21,8 +21,8 @@ export interface Grant {
 const isDecision = ({ source }: AccessEvent): boolean => source === 'plan' || source === 'request';
 
 /** In the order in which they began. */
-export function grantsIn(history: History): readonly Grant[] {
-  const grants: Grant[] = [];
+export function grantsFromHistory(history: AccessHistory): readonly RoleGrant[] {
+  const grants: RoleGrant[] = [];
   /** Positions in `grants`, by user and role. */
   const open = new Map<string, Map<string, number>>();
   for (const event of history) {
@@ -57,18 +57,18 @@ export function groupByUser<Item extends { readonly user: string }>(items: Itera
   return groups;
 }
 
-export const openGrants = (history: History): readonly Grant[] =>
-  grantsIn(history).filter(({ to }) => to === undefined);
+export const activeGrants = (history: AccessHistory): readonly RoleGrant[] =>
+  grantsFromHistory(history).filter(({ to }) => to === undefined);
 
-export const isOverdue = ({ until, to }: Grant, now: Date): boolean =>
+export const isOverdue = ({ until, to }: RoleGrant, now: Date): boolean =>
   to === undefined && until !== undefined && Date.parse(until) <= now.getTime();
 
 /** Whether the user had the role at any time from `start` up to, but not including, `end`. */
-export const wasHeld = ({ from, to }: Grant, start: number, end: number): boolean =>
+export const wasHeldDuring = ({ from, to }: RoleGrant, start: number, end: number): boolean =>
   Date.parse(from) < end && (to === undefined || Date.parse(to) > start);
 
 /** The users who got access by a request, with its approval. One who was removed or added to the plan since is not among them. */
-export function approvedUsers(history: History): ReadonlyMap<string, AccessEvent> {
+export function approvedUsers(history: AccessHistory): ReadonlyMap<string, AccessEvent> {
   const approvals = new Map<string, AccessEvent>();
   for (const event of history) {
     if (event.kind === 'approved' && event.role !== undefined) approvals.set(event.user, event);

@@ -1,4 +1,4 @@
-import { shownTime } from '../../shown.js';
+import { formatTimestamp } from '../../shown.js';
 import type { AccessEvent, EventKind } from './events.js';
 
 const deviceOf = ({ device = '', deviceName }: AccessEvent): string =>
@@ -10,7 +10,7 @@ const descriptions: Readonly<Record<EventKind, (event: AccessEvent) => string>> 
   requested: ({ role }) => `requested role ${role}`,
   approved: ({ role }) => (role === undefined ? 'key approved' : 'request approved'),
   rejected: ({ role }) => (role === undefined ? 'key rejected' : 'request rejected'),
-  granted: ({ role, until }) => `granted role ${role}${until === undefined ? '' : ` until ${shownTime(until)}`}`,
+  granted: ({ role, until }) => `granted role ${role}${until === undefined ? '' : ` until ${formatTimestamp(until)}`}`,
   revoked: ({ role }) => `revoked role ${role}`,
   expired: ({ role }) => `role ${role} expired`,
   'device-added': (event) => `added device ${deviceOf(event)}`,

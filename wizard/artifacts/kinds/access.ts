@@ -4,18 +4,18 @@ import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import { changeTimeOf, privateMode, readTextIfPresent, replaceFile } from '#pki';
-import { type Permission, permissionOf, toStore } from '../../access/rights.js';
-import { onePerRange } from '../../access/steps.js';
-import { cached } from '../../cached.js';
+import { fromPlanPermission, type Permission, toStoredPermission } from '../../access/rights.js';
+import { mergePermissionsByRange } from '../../access/steps.js';
+import { memoizeRecent } from '../../cached.js';
 import { mapConcurrent } from '../../concurrent.js';
 import { parseJson } from '../../input.js';
 import { hashPassword, passwordMatches, readPassword } from '../../passwords.js';
 import { type Plan, usersOf } from '../../plan/plan.js';
-import type { Read } from '../../plan/shape.js';
-import { untilOf } from '../../plan/until.js';
-import { accesses } from '../../plan/values.js';
-import { type Kind, phases } from '../artifact.js';
-import type { RunContext } from '../run-context.js';
+import type { DeepReadonly } from '../../plan/shape.js';
+import { grantExpiry } from '../../plan/until.js';
+import { accessTypes } from '../../plan/values.js';
+import { type ArtifactKind, artifactPhases } from '../artifact.js';
+import type { ArtifactRunContext } from '../run-context.js';
 import { textDiff } from '../text-diff.js';
 
 /** The initial users and roles of a new cluster of the included store. */
@@ -40,8 +40,8 @@ interface Seen {
   readonly staleUsers: readonly string[];
 }
 
-export const access: Kind<AccessArtifact, Seen> = {
-  phase: phases.files,
+export const accessKind: ArtifactKind<AccessArtifact, Seen> = {
+  phase: artifactPhases.files,
   called: 'file',
   title: () => 'initial users and roles',
   modes: ({ path }) => [{ path, mode: privateMode }],
@@ -81,7 +81,9 @@ const shape = z.strictObject({
     z.strictObject({
       name: z.string(),
       /** Without `end` for one key; with "\0" for all keys from `key` on. */
-      permissions: z.array(z.strictObject({ access: z.enum(accesses), key: keyShape, end: keyShape.exactOptional() })),
+      permissions: z.array(
+        z.strictObject({ access: z.enum(accessTypes), key: keyShape, end: keyShape.exactOptional() }),
+      ),
     }),
   ),
   /** The bcrypt hash is empty for users without a password. */
@@ -90,7 +92,7 @@ const shape = z.strictObject({
 });
 
 /** Returns undefined if the text is not an initial-access file. */
-const parse = cached((text: string): InitialAccess | undefined => parseJson(shape, text));
+const parse = memoizeRecent((text: string): InitialAccess | undefined => parseJson(shape, text));
 
 const print = (value: InitialAccess): string => `${JSON.stringify(value, undefined, 2)}\n`;
 
@@ -134,7 +136,7 @@ async function staleUsers(
   return [...stale.flat(), ...surplus];
 }
 
-function hashOf({ dir, hashes }: RunContext, { user, path }: PasswordFile): Promise<string> {
+function hashOf({ dir, hashes }: ArtifactRunContext, { user, path }: PasswordFile): Promise<string> {
   const hash = hashes.get(user) ?? hashFile(join(dir, path));
   hashes.set(user, hash);
   return hash;
@@ -149,15 +151,19 @@ async function hashFile(path: string): Promise<string> {
 // The file for --initial-access-file: users, roles and permissions in JSON. Keys that are not valid UTF-8, such as the end of some
 // prefixes, are in base64.
 
-export type InitialAccess = Read<z.output<typeof shape>>;
+export type InitialAccess = DeepReadonly<z.output<typeof shape>>;
 type KeyText = z.output<typeof keyShape>;
 
-export const keyText = (key: Uint8Array): KeyText =>
+export const encodeKeyForJson = (key: Uint8Array): KeyText =>
   isUtf8(key) ? Buffer.from(key).toString() : { base64: Buffer.from(key).toString('base64') };
 
 function initialPermission(permission: Permission) {
-  const { key, end } = toStore(permission);
-  return { access: permission.access, key: keyText(key), ...(end === undefined ? {} : { end: keyText(end) }) };
+  const { key, end } = toStoredPermission(permission);
+  return {
+    access: permission.access,
+    key: encodeKeyForJson(key),
+    ...(end === undefined ? {} : { end: encodeKeyForJson(end) }),
+  };
 }
 
 /** The plan's users and roles for the first start of the included store, without password hashes. */
@@ -165,12 +171,12 @@ export function initialAccess(plan: Plan): InitialAccess {
   return {
     roles: plan.access.roles.map(({ name, permissions }) => ({
       name,
-      permissions: onePerRange(permissions.map(permissionOf)).map(initialPermission),
+      permissions: mergePermissionsByRange(permissions.map(fromPlanPermission)).map(initialPermission),
     })),
     // Grants with an end date are left to `up` and `deploy`: the file may be read after it.
     users: usersOf(plan).map((user) => ({
       name: user.name,
-      roles: user.roles.filter((role) => untilOf(user, role) === undefined),
+      roles: user.roles.filter((role) => grantExpiry(user, role) === undefined),
       passwordHash: '',
     })),
     enable: true,

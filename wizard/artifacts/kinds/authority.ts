@@ -2,21 +2,21 @@ import { join } from 'node:path';
 import {
   type Authority,
   type AuthorityState,
+  authorityPendingError,
   authorityState,
-  authorityWaiting,
   type Certificate,
   createAuthority,
-  isTaken,
+  createAuthorityCsr,
   type KeyType,
-  requestAuthority,
+  pathExists,
   type Subtree,
 } from '#pki';
 import { mapConcurrent } from '../../concurrent.js';
 import { WizardError } from '../../errors.js';
-import { counted } from '../../shown.js';
+import { pluralize } from '../../shown.js';
 import { nextPkiFolder } from '../../workspace/layout.js';
-import { created, type Kind, phases, privateFolder } from '../artifact.js';
-import type { RunContext } from '../run-context.js';
+import { type ArtifactKind, artifactPhases, createChange, privateFolderMode } from '../artifact.js';
+import type { ArtifactRunContext } from '../run-context.js';
 
 export interface AuthorityArtifact {
   readonly kind: 'authority';
@@ -42,25 +42,25 @@ interface Seen {
   readonly hasSuccessor: boolean;
 }
 
-export const authority: Kind<AuthorityArtifact, Seen> = {
-  phase: phases.authority,
+export const authorityKind: ArtifactKind<AuthorityArtifact, Seen> = {
+  phase: artifactPhases.authority,
   called: 'CA',
   title: ({ commonName, root }) => {
     if (root === undefined) return `key and certificate of ${commonName}`;
     if (root === 'elsewhere') return `key and certificate signing request of ${commonName}`;
     return `keys and certificates of ${commonName} and ${root.commonName}`;
   },
-  modes: ({ path }) => [{ path, mode: privateFolder }],
+  modes: ({ path }) => [{ path, mode: privateFolderMode }],
   observe: async (dir, { path, issues }) => {
     const ca = await authorityState(join(dir, path));
     const orphans = ca.state === 'absent' ? await existing(dir, issues) : [];
-    return { ca, orphans, hasSuccessor: await isTaken(join(dir, nextPkiFolder)) };
+    return { ca, orphans, hasSuccessor: await pathExists(join(dir, nextPkiFolder)) };
   },
   compare: ({ path, root }, { ca, orphans, hasSuccessor }) => {
     if (ca.state === 'broken') throw ca.error;
     if (ca.state === 'waiting') return { action: 'create', because: 'the root CA has not signed ca.csr yet' };
     if (ca.state === 'absent' && orphans.length > 0) throw authorityLost(path, orphans);
-    if (ca.state === 'absent') return created;
+    if (ca.state === 'absent') return createChange;
     if (root !== undefined && ca.issuers.length === 0 && !hasSuccessor) throw noIntermediate(path, ca.certificate);
     return undefined;
   },
@@ -75,14 +75,14 @@ export const authority: Kind<AuthorityArtifact, Seen> = {
   },
 };
 
-async function create(run: RunContext, artifact: AuthorityArtifact): Promise<Authority> {
+async function create(run: ArtifactRunContext, artifact: AuthorityArtifact): Promise<Authority> {
   const { path, commonName, keyType, days, root, permitted, key } = artifact;
   const folder = join(run.dir, path);
   const common = { folder, commonName, keyType, permitted };
   const createWith = async (keyStorage: KeyStorage): Promise<Authority> => {
     if (root !== 'elsewhere') return createAuthority({ ...common, ...keyStorage, days, root, now: run.now() });
-    await requestAuthority({ ...common, ...keyStorage });
-    throw authorityWaiting(folder);
+    await createAuthorityCsr({ ...common, ...keyStorage });
+    throw authorityPendingError(folder);
   };
   if (key === undefined) return createWith({ passphrase: await run.passphrases.forNew() });
   return run.passphrases.open((pin) => createWith({ token: { uri: key, pin } }));
@@ -93,13 +93,13 @@ type KeyStorage =
   | { readonly token: { readonly uri: string; readonly pin: string | undefined } };
 
 async function existing(dir: string, paths: readonly string[]): Promise<readonly string[]> {
-  const found = await mapConcurrent(paths, async (path) => ((await isTaken(join(dir, path))) ? [path] : []));
+  const found = await mapConcurrent(paths, async (path) => ((await pathExists(join(dir, path))) ? [path] : []));
   return found.flat();
 }
 
 /** Refuses to create a CA if DIR has certificates of a lost one: they could neither be renewed nor verified. */
 function authorityLost(path: string, orphans: readonly string[]): WizardError {
-  const what = `the CA in ${path} is missing, but it has issued ${counted(orphans.length, 'certificate')}, such as ${orphans[0]}`;
+  const what = `the CA in ${path} is missing, but it has issued ${pluralize(orphans.length, 'certificate')}, such as ${orphans[0]}`;
   const hint = `restore ${path} from a backup, import the CA with quorate cert ca-import, or move members/ and users/ away to start with a new CA`;
   return new WizardError('authority-incomplete', what, { hint });
 }

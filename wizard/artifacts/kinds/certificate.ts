@@ -1,28 +1,28 @@
 import { join } from 'node:path';
 import {
   type ExistingKeyPair,
-  isTaken,
   type KeyType,
   keyPairFindings,
-  observeCertified,
-  observeKeyPair,
+  type LeafRequest,
+  maxCsrBytes,
   parseCertificateRequest,
+  pathExists,
   privateMode,
   publicMode,
-  type Request,
   readBytes,
+  readExistingCertificateAndCsr,
+  readExistingKeyPair,
   readKeyIfPresent,
   renewalTime,
   replaceFile,
   replaceKeyPair,
-  requestSizeMax,
   setMode,
   writeKeyPair,
 } from '#pki';
 import { WizardError } from '../../errors.js';
-import { type Change, created, type Kind, phases } from '../artifact.js';
-import { followsServers, issuerOf, needsNewKey } from '../issuer.js';
-import type { Reference } from '../reference.js';
+import { type ArtifactChange, type ArtifactKind, artifactPhases, createChange } from '../artifact.js';
+import { isSignedByServerCa, needsNewKey, openIssuer } from '../issuer.js';
+import type { PkiState } from '../reference.js';
 
 /** The certificate of a user who keeps the key and sent a certificate signing request. */
 export interface CertificateArtifact {
@@ -30,21 +30,22 @@ export interface CertificateArtifact {
   readonly path: string;
   readonly csrPath: string;
   readonly title: string;
-  readonly request: Request;
+  readonly request: LeafRequest;
 }
 
-export const certificate: Kind<CertificateArtifact, ExistingKeyPair> = {
-  phase: phases.certificates,
+export const certificateKind: ArtifactKind<CertificateArtifact, ExistingKeyPair> = {
+  phase: artifactPhases.certificates,
   called: 'certificate',
   title: ({ title }) => title,
   modes: ({ path }) => [{ path, mode: publicMode }],
-  observe: (dir, { path, csrPath }) => observeCertified({ certificate: join(dir, path), csr: join(dir, csrPath) }),
-  compare: certificateChange,
+  observe: (dir, { path, csrPath }) =>
+    readExistingCertificateAndCsr({ certificate: join(dir, path), csr: join(dir, csrPath) }),
+  compare: compareCertificate,
   prepare: (run) => run.authority(),
   make: async (run, { path, csrPath, request, title }) => {
     const csrFile = join(run.dir, csrPath);
-    if (!(await isTaken(csrFile))) throw requestMissing(request.commonName, csrFile);
-    const csr = parseCertificateRequest(await readBytes(csrFile, requestSizeMax), csrFile);
+    if (!(await pathExists(csrFile))) throw requestMissing(request.commonName, csrFile);
+    const csr = parseCertificateRequest(await readBytes(csrFile, maxCsrBytes), csrFile);
     const authority = await run.authority();
     const { chainPem, notes } = await authority.certify({ ...request, csr, now: run.now() });
     await replaceFile(join(run.dir, path), chainPem, publicMode);
@@ -53,15 +54,18 @@ export const certificate: Kind<CertificateArtifact, ExistingKeyPair> = {
 };
 
 /** Compares a certificate with the request for it, wherever its key is. */
-export function certificateChange(
+export function compareCertificate(
   artifact: Pick<CertificateArtifact, 'path' | 'request'>,
   existing: ExistingKeyPair,
-  reference: Reference,
-): Change | undefined {
+  reference: PkiState,
+): ArtifactChange | undefined {
   const { revokedSerials, now } = reference;
-  const authority = followsServers(artifact, reference.replacesKeys) ? reference.serverAuthority : reference.authority;
+  const authority = isSignedByServerCa(artifact, reference.replacesKeys)
+    ? reference.serverAuthority
+    : reference.authority;
   const found = existing.certificate;
-  if (found === undefined) return existing.key === 'absent' ? created : { ...created, because: 'for the existing key' };
+  if (found === undefined)
+    return existing.key === 'absent' ? createChange : { ...createChange, because: 'for the existing key' };
   // A new CA replaces all certificates.
   if (authority.state !== 'whole') return { action: 'replace', because: 'the CA is new' };
   // A revoked certificate is not replaced automatically, only by cert renew with its name.
@@ -95,26 +99,26 @@ export interface KeyPairArtifact {
 }
 
 /** What all certificates have in common whose keys are in DIR. */
-export const withKey = {
-  phase: phases.certificates,
+export const keyPairKindBase = {
+  phase: artifactPhases.certificates,
   modes: ({ path, keyPath }) => [
     { path: keyPath, mode: privateMode, what: 'mode of its key' },
     { path, mode: publicMode },
   ],
-  observe: (dir, { path, keyPath }) => observeKeyPair({ certificate: join(dir, path), key: join(dir, keyPath) }),
+  observe: (dir, { path, keyPath }) => readExistingKeyPair({ certificate: join(dir, path), key: join(dir, keyPath) }),
   prepare: (run) => run.authority(),
-} satisfies Partial<Kind<Pick<KeyPairArtifact, 'path' | 'keyPath'>, ExistingKeyPair>>;
+} satisfies Partial<ArtifactKind<Pick<KeyPairArtifact, 'path' | 'keyPath'>, ExistingKeyPair>>;
 
-export const keyPair: Kind<KeyPairArtifact, ExistingKeyPair> = {
-  ...withKey,
+export const keyPairKind: ArtifactKind<KeyPairArtifact, ExistingKeyPair> = {
+  ...keyPairKindBase,
   called: 'certificate',
   title: ({ title }) => title,
-  compare: certificateChange,
+  compare: compareCertificate,
   // Issues a certificate for the existing key, if there is one and a rotation does not rule it out.
   make: async (run, artifact) => {
     const { path, keyPath, keyType, request, title } = artifact;
     const paths = { certificate: join(run.dir, path), key: join(run.dir, keyPath) };
-    const authority = await issuerOf(run, artifact);
+    const authority = await openIssuer(run, artifact);
     const existing = await readKeyIfPresent(paths.key);
     const replacesKey = existing !== undefined && (await needsNewKey(run, path, authority));
     const keyPem = replacesKey ? undefined : existing;

@@ -2,14 +2,14 @@ import { join } from 'node:path';
 import {
   type ExistingKeyPair,
   type KeyType,
-  observeKeyPair,
+  readExistingKeyPair,
   readKeyIfPresent,
   renewalTime,
   replaceKeyPair,
 } from '#pki';
-import { created, type Kind } from '../artifact.js';
+import { type ArtifactKind, createChange } from '../artifact.js';
 import { needsNewKey } from '../issuer.js';
-import { withKey } from './certificate.js';
+import { keyPairKindBase } from './certificate.js';
 
 /** A CA that may issue client certificates only, with its key. */
 export interface ClientAuthorityArtifact {
@@ -22,12 +22,12 @@ export interface ClientAuthorityArtifact {
   readonly days: number;
 }
 
-export const clientAuthority: Kind<ClientAuthorityArtifact, ExistingKeyPair> = {
-  ...withKey,
+export const clientAuthorityKind: ArtifactKind<ClientAuthorityArtifact, ExistingKeyPair> = {
+  ...keyPairKindBase,
   called: 'CA',
   title: ({ commonName }) => `key and certificate of ${commonName}`,
   compare: (_artifact, { key, certificate }, { authority, revokedSerials, now }) => {
-    if (certificate === undefined) return created;
+    if (certificate === undefined) return createChange;
     if (key !== 'matches') return { action: 'replace', because: 'its key is missing or does not match' };
     if (authority.state !== 'whole') return { action: 'replace', because: 'the CA is new' };
     const { commonName } = authority.certificate;
@@ -40,7 +40,7 @@ export const clientAuthority: Kind<ClientAuthorityArtifact, ExistingKeyPair> = {
   make: async (run, { path, keyPath, commonName, keyType, days }) => {
     const paths = { certificate: join(run.dir, path), key: join(run.dir, keyPath) };
     const authority = await run.authority();
-    const { certificate } = await observeKeyPair(paths);
+    const { certificate } = await readExistingKeyPair(paths);
     const isRevoked = authority.ledger.revocationOf(certificate?.serial ?? '') !== undefined;
     const keyPem =
       isRevoked || (await needsNewKey(run, path, authority)) ? undefined : await readKeyIfPresent(paths.key);

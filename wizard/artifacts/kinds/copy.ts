@@ -1,7 +1,7 @@
 import { join, resolve } from 'node:path';
 import { privateMode, readTextIfPresent, replaceFile } from '#pki';
 import { WizardError } from '../../errors.js';
-import { type Kind, phases } from '../artifact.js';
+import { type ArtifactKind, artifactPhases } from '../artifact.js';
 
 /** A copy of a file with a secret, which is never shown. */
 export interface CopyArtifact {
@@ -17,8 +17,8 @@ interface Seen {
   readonly original: string | undefined;
 }
 
-export const copy: Kind<CopyArtifact, Seen> = {
-  phase: phases.files,
+export const copyKind: ArtifactKind<CopyArtifact, Seen> = {
+  phase: artifactPhases.files,
   called: 'file',
   title: ({ title }) => title,
   modes: ({ path }) => [{ path, mode: privateMode }],

@@ -1,9 +1,18 @@
 import { join } from 'node:path';
-import { makeFolder, modeOf, privateMode, publicMode, readTextIfPresent, replaceFile, setMode, writeNew } from '#pki';
+import {
+  ensureFolder,
+  modeOf,
+  privateMode,
+  publicMode,
+  readTextIfPresent,
+  replaceFile,
+  setMode,
+  writeNewFile,
+} from '#pki';
 import { generatePassword } from '../../passwords.js';
 import type { EngineName } from '../../plan/plan.js';
-import { type Kind, phases } from '../artifact.js';
-import { listSignersOf, readMemberCrl } from '../member-trust.js';
+import { type ArtifactKind, artifactPhases } from '../artifact.js';
+import { readCrlSigners, readMemberCrl } from '../member-trust.js';
 import { digestIfPresent } from '../reference.js';
 import { textDiff } from '../text-diff.js';
 
@@ -20,8 +29,8 @@ export interface FileArtifact {
   readonly content: string;
 }
 
-export const file: Kind<FileArtifact, string> = {
-  phase: phases.files,
+export const fileKind: ArtifactKind<FileArtifact, string> = {
+  phase: artifactPhases.files,
   called: 'file',
   title: ({ title }) => title,
   modes: (artifact) => [artifact],
@@ -35,29 +44,29 @@ export const file: Kind<FileArtifact, string> = {
   },
 };
 
-export const folder: Kind<At & { readonly kind: 'folder'; readonly mode: number }, number> = {
-  phase: phases.folders,
+export const folderKind: ArtifactKind<At & { readonly kind: 'folder'; readonly mode: number }, number> = {
+  phase: artifactPhases.folders,
   called: 'folder',
   title: () => 'folder',
   modes: (artifact) => [artifact],
   observe: (dir, { path }) => modeOf(join(dir, path)),
   compare: () => undefined,
   make: async ({ dir }, { path, mode }) => {
-    await makeFolder(join(dir, path));
+    await ensureFolder(join(dir, path));
     await setMode(join(dir, path), mode);
   },
 };
 
 /** The file with a user's password. */
-export const password: Kind<At & { readonly kind: 'password'; readonly user: string }, number> = {
-  phase: phases.passwords,
+export const passwordKind: ArtifactKind<At & { readonly kind: 'password'; readonly user: string }, number> = {
+  phase: artifactPhases.passwords,
   called: 'password',
   title: ({ user }) => `password of ${user}`,
   modes: ({ path }) => [{ path, mode: privateMode }],
   observe: (dir, { path }) => modeOf(join(dir, path)),
   compare: () => undefined,
   make: async ({ dir, passwords }, { path, user }) => {
-    await writeNew(join(dir, path), `${passwords.get(user) ?? generatePassword()}\n`, privateMode);
+    await writeNewFile(join(dir, path), `${passwords.get(user) ?? generatePassword()}\n`, privateMode);
   },
 };
 
@@ -68,8 +77,8 @@ interface TrustArtifact extends At {
 }
 
 /** A copy of the CA certificates that are trusted. */
-export const trust: Kind<TrustArtifact, string> = {
-  phase: phases.files,
+export const trustBundleKind: ArtifactKind<TrustArtifact, string> = {
+  phase: artifactPhases.files,
   called: 'file',
   title: () => 'CA certificate',
   modes: ({ path }) => [{ path, mode: publicMode }],
@@ -80,7 +89,7 @@ export const trust: Kind<TrustArtifact, string> = {
     return { action: 'replace', because: 'content differs from the plan', diff: diffOf(existing, wanted) };
   },
   make: async (run, { path, withListSigners }) => {
-    const signers = withListSigners === true ? await listSignersOf(run.dir) : '';
+    const signers = withListSigners === true ? await readCrlSigners(run.dir) : '';
     await replaceFile(join(run.dir, path), (await run.trust()) + signers, publicMode);
   },
 };
@@ -90,8 +99,8 @@ const diffOf = (existing: string, wanted: string | undefined): readonly string[]
   wanted === undefined || existing.startsWith('-----BEGIN CERTIFICATE') ? [] : textDiff(existing, wanted);
 
 /** A copy of the revocation list. */
-export const crl: Kind<At & { readonly kind: 'crl'; readonly engine: EngineName }, string> = {
-  phase: phases.revocations,
+export const crlKind: ArtifactKind<At & { readonly kind: 'crl'; readonly engine: EngineName }, string> = {
+  phase: artifactPhases.revocations,
   called: 'file',
   title: () => 'revocation list',
   modes: ({ path }) => [{ path, mode: publicMode }],

@@ -1,5 +1,5 @@
-import { setAside } from '../../workspace/set-aside.js';
-import { type Kind, phases } from '../artifact.js';
+import { moveToRetired } from '../../workspace/set-aside.js';
+import { type ArtifactKind, artifactPhases } from '../artifact.js';
 
 /** A file or folder that only an earlier plan needed. */
 export interface SurplusArtifact {
@@ -9,12 +9,12 @@ export interface SurplusArtifact {
   readonly because: string;
 }
 
-export const surplus: Kind<SurplusArtifact, true> = {
-  phase: phases.surplus,
+export const surplusKind: ArtifactKind<SurplusArtifact, true> = {
+  phase: artifactPhases.surplus,
   called: 'unneeded file',
   title: ({ title }) => title,
   modes: () => [],
   observe: async () => true,
   compare: ({ because }) => ({ action: 'remove', because }),
-  make: async ({ dir, now }, { path }) => [`moved ${path} to ${await setAside(dir, path, now())}`],
+  make: async ({ dir, now }, { path }) => [`moved ${path} to ${await moveToRetired(dir, path, now())}`],
 };

@@ -1,6 +1,6 @@
 // Converts a certificate with its key and chain to the files of an export format. Pure.
 
-import { anchorsOf, type Bundle, makePkcs12, makeTruststore, pemOf } from '#pki';
+import { type Bundle, createPkcs12, createTruststore, pemOf, trustAnchorsOf } from '#pki';
 import { tlsSecret } from '#templates';
 import { WizardError } from '../../errors.js';
 
@@ -55,21 +55,21 @@ export async function pkcs12File(
   ask: () => Promise<string>,
 ): Promise<ExportedFile> {
   const complete = withKey(bundle, 'pkcs12');
-  const content = await makePkcs12({ bundle: complete, name, password: await ask(), isLegacy });
+  const content = await createPkcs12({ bundle: complete, name, password: await ask(), isLegacy });
   return { name: `${name}.p12`, content, secret: true };
 }
 
-export interface SecretNames {
+export interface KubernetesSecretOptions {
   readonly name: string;
   readonly namespace: string | undefined;
   readonly opaque: boolean;
 }
 
 /** @throws WizardError `key-elsewhere`, TemplateError */
-export function secretFile(
+export function kubernetesSecretFile(
   bundle: Bundle,
   name: string,
-  { name: secretName, namespace, opaque }: SecretNames,
+  { name: secretName, namespace, opaque }: KubernetesSecretOptions,
   extra: Readonly<Record<string, string>> = {},
 ): ExportedFile {
   const { trusted, keyPem } = opaque ? bundle : withKey(bundle, 'k8s-secret');
@@ -118,19 +118,19 @@ function withKey(bundle: Bundle, format: ExportFormat): Bundle & { readonly keyP
 
 /** A PKCS#12 trust store, for Java and other programs that don't read PEM. */
 export async function truststoreFile(bundle: Bundle, ask: () => Promise<string>): Promise<ExportedFile> {
-  const content = await makeTruststore({ certificates: anchorsOf(bundle), password: await ask() });
+  const content = await createTruststore({ certificates: trustAnchorsOf(bundle), password: await ask() });
   return { name: 'ca.p12', content, secret: false };
 }
 
 /** A CA certificate in any format. */
-export async function trustFile(
+export async function trustBundleFile(
   bundle: Bundle,
   format: ExportFormat,
-  names: SecretNames | undefined,
+  names: KubernetesSecretOptions | undefined,
   ask: () => Promise<string>,
 ): Promise<ExportedFile> {
   if (format === 'pkcs12') return truststoreFile(bundle, ask);
-  const caPem = pemOf(anchorsOf(bundle));
+  const caPem = pemOf(trustAnchorsOf(bundle));
   if (names === undefined) return { name: 'ca.crt', content: caPem, secret: false };
   const { name, namespace } = names;
   const content = tlsSecret({ name, type: 'Opaque', caPem, ...(namespace === undefined ? {} : { namespace }) });

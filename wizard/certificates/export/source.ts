@@ -7,8 +7,8 @@ import {
   type BundlePaths,
   Inventory,
   type InventoryFile,
-  isTaken,
   listFolder,
+  pathExists,
   profiles,
   readBundle,
 } from '#pki';
@@ -16,77 +16,86 @@ import { WizardError } from '../../errors.js';
 import { didYouMean } from '../../nearest.js';
 import { hasCluster, type Plan, usersOf } from '../../plan/plan.js';
 import { issuedFolder, pkiFolder } from '../../workspace/layout.js';
-import { trustFileOf } from '../../workspace/rotation-stage.js';
+import { trustBundlePath } from '../../workspace/rotation-stage.js';
 import { plannedCertificates } from '../planned.js';
-import { fileNameOf } from '../typed-names.js';
+import { toSafeFileName } from '../typed-names.js';
 import { type ExportedFile, type KubeadmUse, kubeadmFiles } from './formats.js';
 
 /** A certificate to export. */
-export interface Source {
+export interface CertificateSource {
   /** File name without extension. */
   readonly name: string;
   readonly paths: BundlePaths;
 }
 
 /** Files that are used instead of the usual ones. */
-export interface OtherFiles {
+export interface KeyAndCaPaths {
   readonly key: string | undefined;
   readonly ca: string | undefined;
 }
 
 /** Whether WHAT is a path, not a name in the plan. */
-export const isPath = (what: string): boolean => /^[./~]|\.(crt|pem|cer|der|p7b|crl|key)$/.test(what);
+export const looksLikePath = (what: string): boolean => /^[./~]|\.(crt|pem|cer|der|p7b|crl|key)$/.test(what);
 
 /**
  * Finds the key and the CA of a certificate by their content. Failing that it takes those with the usual names, and last the CA of
  * DIR, so that checks can say why they do not match.
  */
-export async function pairedSource(
+export async function sourceWithKeyAndCa(
   file: InventoryFile,
   inventory: Inventory,
   dir: string,
-  others: OtherFiles,
-): Promise<Source> {
+  others: KeyAndCaPaths,
+): Promise<CertificateSource> {
   const { path: certificate } = file;
   const name = basename(certificate, extname(certificate));
   const beside = async (...names: readonly string[]): Promise<string | undefined> => {
-    for (const path of names.map((each) => join(dirname(certificate), each))) if (await isTaken(path)) return path;
+    for (const path of names.map((each) => join(dirname(certificate), each))) if (await pathExists(path)) return path;
     return undefined;
   };
   const key = others.key ?? inventory.keyOf(file)?.path ?? (await beside(`${name}.key`, `${name}-key.pem`));
   const found = others.ca ?? inventory.authorityOf(file)?.path ?? (await beside('ca.crt', 'ca.pem'));
   // During a rotation, DIR trusts more than its signing CA.
   const isOwn = others.ca === undefined && found === join(dir, pkiFolder, authorityFiles.certificate);
-  const ca = found === undefined || isOwn ? await trustFileOf(dir) : found;
+  const ca = found === undefined || isOwn ? await trustBundlePath(dir) : found;
   return { name, paths: { certificate, ca: resolve(ca), key: key === undefined ? undefined : resolve(key) } };
 }
 
 /** Finds the key and the CA of the certificate in a file. @throws WizardError `usage` */
-export async function sourceAt(what: string, dir: string, others: OtherFiles): Promise<Source> {
+export async function resolveSourceByPath(
+  what: string,
+  dir: string,
+  others: KeyAndCaPaths,
+): Promise<CertificateSource> {
   const inventory = await Inventory.scan([what]);
   const [file] = inventory.files;
   if (file?.path !== resolve(what))
     throw new WizardError('usage', `${what} is a folder`, { hint: 'name a certificate in it' });
-  return pairedSource(file, inventory, dir, others);
+  return sourceWithKeyAndCa(file, inventory, dir, others);
 }
 
 /** The file of the certificate that `cert issue` has made for this name. @throws WizardError `usage` if there are several */
-export async function issuedPath(name: string, dir: string): Promise<string | undefined> {
+export async function findIssuedCertificatePath(name: string, dir: string): Promise<string | undefined> {
   const profiles = await listFolder(join(dir, issuedFolder('')));
-  const candidates = profiles.map((profile) => join(dir, issuedFolder(profile), `${fileNameOf(name)}.crt`));
-  const taken = await Promise.all(candidates.map(isTaken));
+  const candidates = profiles.map((profile) => join(dir, issuedFolder(profile), `${toSafeFileName(name)}.crt`));
+  const taken = await Promise.all(candidates.map(pathExists));
   const paths = candidates.filter((_, at) => taken[at]);
   if (paths.length <= 1) return paths[0];
   throw new WizardError('usage', `${name} has ${paths.length} certificates`, { hint: `use ${paths.join(' or ')}` });
 }
 
 /** Finds the files of a user (`app`), a member's certificate (`m1/server`), or one of `cert issue`. @throws WizardError `usage` */
-export async function sourceOf(what: string, plan: Plan, dir: string, others: OtherFiles): Promise<Source> {
+export async function resolveSourceByName(
+  what: string,
+  plan: Plan,
+  dir: string,
+  others: KeyAndCaPaths,
+): Promise<CertificateSource> {
   const found = plannedCertificates(plan, dir, hasCluster(plan) ? usersOf(plan) : []).find(({ name }) => name === what);
   if (found === undefined) {
-    const issued = await issuedPath(what, dir);
+    const issued = await findIssuedCertificatePath(what, dir);
     if (issued === undefined) throw unknown(what, plan);
-    return sourceAt(issued, dir, others);
+    return resolveSourceByPath(issued, dir, others);
   }
   const { certificate, ca } = found;
   const key = others.key ?? found.key;
@@ -139,7 +148,7 @@ export async function kubeadmExport(what: string, plan: Plan, dir: string, flag:
 }
 
 async function refuseMissing(paths: Readonly<Record<KubeadmUse, BundlePaths>>, flag: string): Promise<void> {
-  const exists = await Promise.all(issued.map((profile) => isTaken(paths[profile].certificate)));
+  const exists = await Promise.all(issued.map((profile) => pathExists(paths[profile].certificate)));
   const missing = issued.filter((_, index) => !exists[index]);
   if (missing.length === 0) return;
   const commands = missing.map((profile) => `quorate cert issue ${profile}${flag}`);

@@ -1,6 +1,6 @@
 import { realpath } from 'node:fs/promises';
 import { basename, dirname, join, resolve, sep } from 'node:path';
-import { placeFiles } from '#pki';
+import { writeOutputFiles } from '#pki';
 import { WizardError } from '../../errors.js';
 import { interimPkiFolder, nextPkiFolder, oldPkiFolder, pkiFolder } from '../../workspace/layout.js';
 import type { ExportedFile } from './formats.js';
@@ -32,7 +32,7 @@ export async function writeExport(files: readonly ExportedFile[], options: Write
   const { out, single, force, dir } = options;
   const placed = files.map(({ name, ...file }) => ({ ...file, path: single ? out : join(out, name) }));
   if (force) for (const { path } of placed) await refuseProtected(path, dir);
-  await placeFiles(placed, { replace: force });
+  await writeOutputFiles(placed, { replace: force });
   return placed.map(({ path }) => path);
 }
 

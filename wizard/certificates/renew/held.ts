@@ -7,12 +7,12 @@ import {
   type ExistingKeyPair,
   isFolder,
   listFolder,
-  observeCertified,
-  observeKeyPair,
   PkiError,
-  profileOf,
   type RevocationEntry,
+  readExistingCertificateAndCsr,
+  readExistingKeyPair,
   renewalTime,
+  resolveProfile,
 } from '#pki';
 import { desiredArtifacts } from '../../artifacts/desired.js';
 import type { CertificateArtifact, KeyPairArtifact } from '../../artifacts/kinds/certificate.js';
@@ -21,20 +21,20 @@ import { WizardError } from '../../errors.js';
 import { didYouMean } from '../../nearest.js';
 import type { Plan } from '../../plan/plan.js';
 import { findProfile } from '../../plan/profiles.js';
-import { withLedgersOf } from '../../workspace/authority.js';
+import { withDirLedgers } from '../../workspace/authority.js';
 import { issuedFolder, pkiFolder } from '../../workspace/layout.js';
 import { plannedCertificates } from '../planned.js';
-import { fileNameOf } from '../typed-names.js';
+import { toSafeFileName } from '../typed-names.js';
 
 /** A certificate of the plan, which may be missing in DIR, or one that `cert issue` made there. */
-export interface Listed {
+export interface CertificateRef {
   /** A user, `MEMBER/server`, `MEMBER/peer` or `issued/PROFILE/NAME`. */
   readonly name: string;
   readonly artifact: KeyPairArtifact | CertificateArtifact;
 }
 
 /** The same with the state of its files. */
-export interface ManagedCertificate extends Listed {
+export interface ManagedCertificate extends CertificateRef {
   readonly certificate: Certificate | undefined;
   readonly key: ExistingKeyPair['key'];
   readonly standing: RenewalState;
@@ -42,7 +42,7 @@ export interface ManagedCertificate extends Listed {
 }
 
 /** Lists the certificates of the plan, users first, then those made by `cert issue`. Reads none of them. */
-export async function listCertificates(plan: Plan, dir: string): Promise<readonly Listed[]> {
+export async function listCertificates(plan: Plan, dir: string): Promise<readonly CertificateRef[]> {
   const names = new Map(plannedCertificates(plan, '').map(({ certificate, name }) => [certificate, name]));
   const planned = desiredArtifacts(plan, dir).filter(
     (artifact) => artifact.kind === 'key-pair' || artifact.kind === 'certificate',
@@ -54,12 +54,15 @@ export async function listCertificates(plan: Plan, dir: string): Promise<readonl
 }
 
 /** Reads all certificates. @throws PkiError for file system errors */
-export const heldCertificates = async (plan: Plan, dir: string, now: Date): Promise<readonly ManagedCertificate[]> =>
-  readCertificates(await listCertificates(plan, dir), dir, now);
+export const readManagedCertificates = async (
+  plan: Plan,
+  dir: string,
+  now: Date,
+): Promise<readonly ManagedCertificate[]> => readCertificates(await listCertificates(plan, dir), dir, now);
 
 /** Reads the listed certificates. @throws PkiError for file system errors */
 export async function readCertificates(
-  listed: readonly Listed[],
+  listed: readonly CertificateRef[],
   dir: string,
   now: Date,
 ): Promise<readonly ManagedCertificate[]> {
@@ -99,7 +102,7 @@ async function revocationsOf(
   dir: string,
 ): Promise<readonly (RevocationEntry | undefined)[]> {
   try {
-    return await withLedgersOf({ dir }, (ledgers) =>
+    return await withDirLedgers({ dir }, (ledgers) =>
       certificates.map((each) => each && ledgers.map((ledger) => ledger.revocationOf(each.serial)).find(Boolean)),
     );
   } catch (error) {
@@ -111,8 +114,8 @@ async function revocationsOf(
 function observed(artifact: KeyPairArtifact | CertificateArtifact, dir: string): Promise<ExistingKeyPair> {
   const certificate = join(dir, artifact.path);
   return artifact.kind === 'key-pair'
-    ? observeKeyPair({ certificate, key: join(dir, artifact.keyPath) })
-    : observeCertified({ certificate, csr: join(dir, artifact.csrPath) });
+    ? readExistingKeyPair({ certificate, key: join(dir, artifact.keyPath) })
+    : readExistingCertificateAndCsr({ certificate, csr: join(dir, artifact.csrPath) });
 }
 
 /** Whether a certificate has to be renewed, and why. */
@@ -151,7 +154,7 @@ async function ofProfile(plan: Plan, dir: string, profile: string): Promise<read
     const request = {
       ...{ profile: choice, commonName, names: names.map(({ value }) => value) },
       ...(organization === undefined ? {} : { organization }),
-      days: Math.min(profileOf(choice).daysMax, Math.max(1, Math.round((+notAfter - +notBefore) / dayMs))),
+      days: Math.min(resolveProfile(choice).daysMax, Math.max(1, Math.round((+notAfter - +notBefore) / dayMs))),
     };
     return [{ kind: 'key-pair', path, keyPath, title: `${profile} certificate of ${name}`, keyType, request }];
   });
@@ -161,7 +164,7 @@ async function ofProfile(plan: Plan, dir: string, profile: string): Promise<read
 /** Undefined for files that are no certificate and key, which `cert verify` reports: others are renewed all the same. */
 async function certificateOf(certificate: string, key: string) {
   try {
-    return (await observeKeyPair({ certificate, key })).certificate;
+    return (await readExistingKeyPair({ certificate, key })).certificate;
   } catch (error) {
     if (error instanceof PkiError) return undefined;
     throw error;
@@ -169,7 +172,7 @@ async function certificateOf(certificate: string, key: string) {
 }
 
 /** Those that are renewed without being named. */
-export const dueOf = (held: readonly ManagedCertificate[]): readonly ManagedCertificate[] =>
+export const filterDueForRenewal = (held: readonly ManagedCertificate[]): readonly ManagedCertificate[] =>
   held.filter(({ standing }) => standing === 'due' || standing === 'expired');
 
 /**
@@ -177,13 +180,16 @@ export const dueOf = (held: readonly ManagedCertificate[]): readonly ManagedCert
  * @param names users, members (both certificates), `MEMBER/server`, `MEMBER/peer`, names that were given to `cert issue`
  * @throws WizardError `usage` with all unknown names
  */
-export function choose(held: readonly Listed[], names: readonly string[]): readonly Listed[] {
+export function selectCertificatesByName(
+  held: readonly CertificateRef[],
+  names: readonly string[],
+): readonly CertificateRef[] {
   const isPlanned = (name: string, wanted: string): boolean => name === wanted || name.startsWith(`${wanted}/`);
-  const matching = (wanted: string): readonly Listed[] => {
+  const matching = (wanted: string): readonly CertificateRef[] => {
     const planned = held.filter(({ name }) => isPlanned(name, wanted));
     return planned.length > 0
       ? planned
-      : held.filter(({ name }) => name.startsWith(issuedFolder('')) && basename(name) === fileNameOf(wanted));
+      : held.filter(({ name }) => name.startsWith(issuedFolder('')) && basename(name) === toSafeFileName(wanted));
   };
   const unknown = names.filter((wanted) => matching(wanted).length === 0);
   if (unknown.length > 0) {

@@ -1,9 +1,9 @@
 import { join } from 'node:path';
 import { replaceKeyPair } from '#pki';
-import { issuerOf } from '../../artifacts/issuer.js';
+import { openIssuer } from '../../artifacts/issuer.js';
 import type { KeyPairArtifact } from '../../artifacts/kinds/certificate.js';
 import { handlerOf } from '../../artifacts/kinds.js';
-import { RunContext } from '../../artifacts/run-context.js';
+import { ArtifactRunContext } from '../../artifacts/run-context.js';
 import { WizardError } from '../../errors.js';
 import type { Session } from '../../session.js';
 import { takeLock } from '../../workspace/lock.js';
@@ -25,13 +25,13 @@ interface RenewOptions extends Pick<Session, 'dir' | 'now' | 'passphrases' | 'si
  * @returns notes for the user
  * @throws WizardError `busy`, `usage`, `cancelled` · PkiError
  */
-export async function renew(options: RenewOptions): Promise<readonly string[]> {
+export async function renewManagedCertificates(options: RenewOptions): Promise<readonly string[]> {
   const { dir, held, newKey, now, passphrases, signal, progress } = options;
   if (newKey) refuseElsewhere(held);
   else refuseCompromised(held);
   refuseMissing(held);
   const lock = await takeLock(dir);
-  const run = new RunContext({ dir, now, passphrases });
+  const run = new ArtifactRunContext({ dir, now, passphrases });
   try {
     const notes: string[] = [];
     for (const [done, { name, artifact: planned }] of held.entries()) {
@@ -48,9 +48,9 @@ export async function renew(options: RenewOptions): Promise<readonly string[]> {
   }
 }
 
-async function withNewKey(run: RunContext, artifact: KeyPairArtifact): Promise<readonly string[]> {
+async function withNewKey(run: ArtifactRunContext, artifact: KeyPairArtifact): Promise<readonly string[]> {
   const { path, keyPath, keyType, request, title } = artifact;
-  const issued = await (await issuerOf(run, artifact)).issue({ ...request, keyType, now: run.now() });
+  const issued = await (await openIssuer(run, artifact)).issue({ ...request, keyType, now: run.now() });
   await replaceKeyPair({ certificate: join(run.dir, path), key: join(run.dir, keyPath) }, issued);
   return issued.notes.map((note) => `${title}: ${note}`);
 }

@@ -1,4 +1,4 @@
-import { type Register, readCertificates, readTextIfPresent } from '#pki';
+import { type LedgerLookup, readCertificates, readTextIfPresent } from '#pki';
 import { mapConcurrent } from '../../concurrent.js';
 import { WizardError } from '../../errors.js';
 import { isLoopback } from '../../plan/address.js';
@@ -6,17 +6,17 @@ import type { Member, Plan } from '../../plan/plan.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
 import type { Session } from '../../session.js';
 import type { Credentials, Endpoint } from '../../store/handshake.js';
-import { trustFileOf } from '../../workspace/rotation-stage.js';
-import { endpointText, inspectEndpoint, type LiveTarget } from './live.js';
-import { withNext } from './next-command.js';
-import { authorityPaths, planSubjects, type Subject } from './subject.js';
-import { type Verified, verifyLists } from './verify.js';
+import { trustBundlePath } from '../../workspace/rotation-stage.js';
+import { endpointText, inspectEndpoint, type TlsProbeTarget } from './live.js';
+import { addFixCommands } from './next-command.js';
+import { authorityPaths, plannedVerifyTargets, type VerifyTarget } from './subject.js';
+import { type VerificationResult, verifyCrls } from './verify.js';
 
 // Verifies the certificates that servers present.
 
 interface ServedOptions extends Pick<Session, 'dir' | 'now' | 'signal'> {
   readonly plan: Plan | undefined;
-  readonly register: Register | undefined;
+  readonly register: LedgerLookup | undefined;
   readonly flag: string;
   /** CA certificate and revocation list; by default those of DIR. */
   readonly ca?: string | undefined;
@@ -26,21 +26,28 @@ interface ServedOptions extends Pick<Session, 'dir' | 'now' | 'signal'> {
 }
 
 /** Verifies the TLS servers at these endpoints. @throws PkiError if the CA certificate can't be read */
-export async function verifyServed(endpoints: readonly Endpoint[], options: ServedOptions): Promise<Verified[]> {
+export async function verifyServedCertificates(
+  endpoints: readonly Endpoint[],
+  options: ServedOptions,
+): Promise<VerificationResult[]> {
   const { register, dir, flag, ca, crl, now, signal } = options;
   const authority = authorityPaths(dir);
-  const caPath = ca ?? (await trustFileOf(dir));
+  const caPath = ca ?? (await trustBundlePath(dir));
   const lists = crl === undefined ? (ca === undefined ? authority.lists : []) : [crl];
   const [trusted, { list }] = await Promise.all([
     readCertificates(caPath),
-    verifyLists(lists, ca ?? authority.certificate, { dir, flag, now: now() }),
+    verifyCrls(lists, ca ?? authority.certificate, { dir, flag, now: now() }),
   ]);
   const targets = await mapConcurrent(endpoints, (endpoint) => targetOf(endpoint, options));
   return mapConcurrent(targets, async (target) => {
     const findings = await inspectEndpoint(target, { trusted, caPath, list, register, now, signal });
     // A cancelled check is no finding.
     signal.throwIfAborted();
-    return { title: target.title, where: endpointText(target.endpoint), findings: withNext(findings, undefined, '') };
+    return {
+      title: target.title,
+      where: endpointText(target.endpoint),
+      findings: addFixCommands(findings, undefined, ''),
+    };
   });
 }
 
@@ -66,7 +73,7 @@ function parseEndpoint(text: string): Endpoint | undefined {
 }
 
 /** The client and the peer port of every member. */
-export const planEndpoints = ({ members }: Plan): Endpoint[] =>
+export const memberTlsEndpoints = ({ members }: Plan): Endpoint[] =>
   members.flatMap(({ host, clientPort, peerPort }) => [
     { host, port: clientPort },
     { host, port: peerPort },
@@ -84,8 +91,8 @@ function isOf(member: Member, { host, port }: Endpoint): 'server' | 'peer' | und
 async function targetOf(
   endpoint: Endpoint,
   { plan, dir, credentials }: Omit<ServedOptions, 'now' | 'signal' | 'register'>,
-): Promise<LiveTarget> {
-  const subjects = plan === undefined ? [] : planSubjects(plan, dir);
+): Promise<TlsProbeTarget> {
+  const subjects = plan === undefined ? [] : plannedVerifyTargets(plan, dir);
   const root = await credentialsOf(subjects.find(({ use }) => use === 'client'));
   // Members accept a member's certificate from its own addresses only.
   const hasAddress = plan !== undefined && runtimeFor(plan).sharesAddresses;
@@ -103,12 +110,12 @@ async function targetOf(
   return { endpoint, title: `server at ${endpointText(endpoint)}`, credentials: credentials ?? root };
 }
 
-async function filedOf({ certificate }: Subject): Promise<LiveTarget['filed']> {
+async function filedOf({ certificate }: VerifyTarget): Promise<TlsProbeTarget['filed']> {
   const [leaf] = (await readCertificates(certificate).catch(() => undefined)) ?? [];
   return leaf === undefined ? undefined : { path: certificate, fingerprint: leaf.fingerprint };
 }
 
-async function credentialsOf(subject: Subject | undefined): Promise<Credentials | undefined> {
+async function credentialsOf(subject: VerifyTarget | undefined): Promise<Credentials | undefined> {
   if (subject?.key === undefined) return undefined;
   const [cert, key] = await Promise.all([subject.certificate, subject.key].map((path) => readTextIfPresent(path)));
   return cert === undefined || key === undefined ? undefined : { cert, key };

@@ -2,27 +2,27 @@ import type { X509Certificate } from 'node:crypto';
 import type { SecureVersion } from 'node:tls';
 import {
   type Certificate,
-  type Expected,
+  type CertificateExpectations,
   type Finding,
   type FindingCode,
-  parseServed,
-  type ReadList,
-  type Register,
-  servedFindings,
+  type LedgerLookup,
+  type ParsedCrl,
+  parseServedChain,
+  servedChainFindings,
 } from '#pki';
 import { urlHost } from '../../plan/address.js';
 import {
-  ask,
   type Credentials,
   type Endpoint,
-  type Handshake,
+  type HandshakeResult,
   type HealthResponse,
+  requestHealth,
   tlsHandshake,
 } from '../../store/handshake.js';
 
 // Checks the TLS server at an endpoint: its certificates, TLS versions and client authentication.
 
-export interface LiveTarget extends Expected {
+export interface TlsProbeTarget extends CertificateExpectations {
   readonly endpoint: Endpoint;
   readonly title: string;
   /** The client certificate; without it, fewer checks are possible. */
@@ -34,8 +34,8 @@ export interface LiveTarget extends Expected {
 interface LiveOptions {
   readonly trusted: readonly Certificate[];
   readonly caPath: string;
-  readonly list: ReadList | undefined;
-  readonly register: Register | undefined;
+  readonly list: ParsedCrl | undefined;
+  readonly register: LedgerLookup | undefined;
   readonly now: () => Date;
   readonly signal: AbortSignal;
 }
@@ -55,7 +55,7 @@ const finding = (
 ): Finding => ({ severity, path, code, message, hint });
 
 /** Runs all checks, with several connections of at most five seconds each. */
-export async function inspectEndpoint(target: LiveTarget, options: LiveOptions): Promise<Finding[]> {
+export async function inspectEndpoint(target: TlsProbeTarget, options: LiveOptions): Promise<Finding[]> {
   const { endpoint, credentials } = target;
   const { signal } = options;
   const path = endpointText(endpoint);
@@ -63,8 +63,8 @@ export async function inspectEndpoint(target: LiveTarget, options: LiveOptions):
   if (first.chain.length === 0) return [unreachable(path, first.error)];
   const spoken = await spokenVersions(target, signal);
   const [anonymous, signedIn] = [
-    await ask({ endpoint, signal }),
-    credentials === undefined ? undefined : await ask({ endpoint, credentials, signal }),
+    await requestHealth({ endpoint, signal }),
+    credentials === undefined ? undefined : await requestHealth({ endpoint, credentials, signal }),
   ];
   const findings = [
     ...presented(first, target, options),
@@ -77,7 +77,7 @@ export async function inspectEndpoint(target: LiveTarget, options: LiveOptions):
   return [{ code: 'valid', severity: 'info', message, path }];
 }
 
-function unreachable(path: string, error: Handshake['error']): Finding {
+function unreachable(path: string, error: HandshakeResult['error']): Finding {
   if (/wrong version number|packet length too long|http request/i.test(error?.message ?? '')) {
     const hint = 'start it with certificates and https:// URLs';
     return finding('error', path, 'no-tls', 'the server does not use TLS', hint);
@@ -85,7 +85,7 @@ function unreachable(path: string, error: Handshake['error']): Finding {
   return finding('error', path, 'unreachable', reasonOf(error), 'check that it is running: quorate status');
 }
 
-const reasonOf = (error: Handshake['error']): string => {
+const reasonOf = (error: HandshakeResult['error']): string => {
   const { code = '', message = '' } = error ?? {};
   const known: Readonly<Record<string, string>> = {
     ECONNREFUSED: 'connection refused',
@@ -97,10 +97,10 @@ const reasonOf = (error: Handshake['error']): string => {
   return known[code] ?? (code === 'ETIMEDOUT' ? message || 'no response' : `${code} ${message}`.trim());
 };
 
-function presented({ chain }: Handshake, target: LiveTarget, options: LiveOptions): Finding[] {
+function presented({ chain }: HandshakeResult, target: TlsProbeTarget, options: LiveOptions): Finding[] {
   const { endpoint, filed } = target;
   const path = endpointText(endpoint);
-  const [leaf, ...rest] = parseServed(
+  const [leaf, ...rest] = parseServedChain(
     chain.map(({ raw }) => raw),
     path,
   );
@@ -108,7 +108,7 @@ function presented({ chain }: Handshake, target: LiveTarget, options: LiveOption
   const roots = options.trusted.map(({ fingerprint }) => fingerprint);
   const served = [leaf, ...rest.filter(({ fingerprint }) => !roots.includes(fingerprint))] as const;
   const chained = { served, path, trusted: options.trusted, caPath: options.caPath, now: options.now() };
-  const findings = servedFindings(chained, { ...target, list: options.list, register: options.register });
+  const findings = servedChainFindings(chained, { ...target, list: options.list, register: options.register });
   const [opened] = chain;
   if (opened !== undefined && !answersTo(opened, endpoint.host)) {
     const message = `its certificate does not contain ${endpoint.host}, the address used to connect`;
@@ -126,7 +126,7 @@ const answersTo = (certificate: X509Certificate, host: string): boolean =>
   (/^[\d.]+$|:/.test(host) ? certificate.checkIP(host) : certificate.checkHost(host)) !== undefined;
 
 /** The TLS versions that the server accepts. */
-async function spokenVersions({ endpoint, credentials }: LiveTarget, signal: AbortSignal): Promise<string[]> {
+async function spokenVersions({ endpoint, credentials }: TlsProbeTarget, signal: AbortSignal): Promise<string[]> {
   const spoken: string[] = [];
   for (const version of versions) {
     const { chain } = await tlsHandshake({ endpoint, credentials, version, signal });

@@ -1,7 +1,7 @@
 import { basename } from 'node:path';
 import type { Finding, FindingCode } from '#pki';
-import { shellArgument } from '#templates';
-import type { Subject } from './subject.js';
+import { quoteShellIfNeeded } from '#templates';
+import type { VerifyTarget } from './subject.js';
 
 // Finds the command that fixes a problem.
 
@@ -20,12 +20,12 @@ const fixes: readonly (readonly [Fix, readonly FindingCode[]])[] = [
   ['apply', ['wrong-usage', 'wrong-name', 'no-names', 'names-missing', 'names-surplus', 'name-forbidden']],
 ];
 
-const moved = (path: string): string => `mv ${shellArgument(path)} ${shellArgument(`${path}.old`)}`;
+const moved = (path: string): string => `mv ${quoteShellIfNeeded(path)} ${quoteShellIfNeeded(`${path}.old`)}`;
 
 /** Adds the next command to each finding. Those that need a new certificate get the same one. @param flag ` --dir DIR` if needed */
-export function withNext(
+export function addFixCommands(
   findings: readonly Finding[],
-  subject: Subject | undefined,
+  subject: VerifyTarget | undefined,
   flag: string,
 ): readonly (Finding & { readonly next?: string })[] {
   const [fix] = fixes.find(([, codes]) => findings.some(({ code }) => codes.includes(code))) ?? [];
@@ -38,17 +38,17 @@ export function withNext(
 }
 
 /** Undefined if another tool has made the certificate. */
-function commandFor(fix: Fix, { maker, certificate, key }: Subject, flag: string): string | undefined {
+function commandFor(fix: Fix, { maker, certificate, key }: VerifyTarget, flag: string): string | undefined {
   if (maker === 'other') return undefined;
   if ('profile' in maker) {
     // `cert issue` does not overwrite files.
     const there = [certificate, ...(key === undefined ? [] : [key])].map(moved);
-    const [profile, name] = [maker.profile, basename(certificate, '.crt')].map(shellArgument);
+    const [profile, name] = [maker.profile, basename(certificate, '.crt')].map(quoteShellIfNeeded);
     return [...there, `quorate cert issue ${profile} ${name}${flag}`].join(' && ');
   }
   if (fix === 'renew' || fix === 'new-key') {
     const option = fix === 'new-key' && key !== undefined ? ' --new-key' : '';
-    return `quorate cert renew ${shellArgument(maker.plan)}${option}${flag}`;
+    return `quorate cert renew ${quoteShellIfNeeded(maker.plan)}${option}${flag}`;
   }
   const away = fix === 'move-certificate' ? certificate : fix === 'move-key' ? key : undefined;
   return [...(away === undefined ? [] : [moved(away)]), `quorate apply${flag}`].join(' && ');

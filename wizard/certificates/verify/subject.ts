@@ -1,27 +1,27 @@
 import { basename, dirname, join, resolve } from 'node:path';
 import {
   authorityFiles,
+  type CertificateExpectations,
   type CertificateUse,
-  type Expected,
   Inventory,
   type InventoryFile,
-  isTaken,
   listFolder,
+  pathExists,
   peerName,
 } from '#pki';
-import { memberNames } from '../../artifacts/members.js';
+import { memberAltNames } from '../../artifacts/members.js';
 import { mapConcurrent } from '../../concurrent.js';
 import type { Plan } from '../../plan/plan.js';
 import { pkiFolder } from '../../workspace/layout.js';
-import { trustFileOf } from '../../workspace/rotation-stage.js';
-import { isPath, issuedPath, type OtherFiles, pairedSource } from '../export/source.js';
+import { trustBundlePath } from '../../workspace/rotation-stage.js';
+import { findIssuedCertificatePath, type KeyAndCaPaths, looksLikePath, sourceWithKeyAndCa } from '../export/source.js';
 import { plannedCertificates } from '../planned.js';
 
 /** Which command creates it: apply, for a name in the plan; `cert issue`, for a profile; or another tool. */
 type Maker = { readonly plan: string } | { readonly profile: string } | 'other';
 
 /** A certificate in a file. */
-export interface Subject extends Expected {
+export interface VerifyTarget extends CertificateExpectations {
   /** `server certificate of m1` */
   readonly title: string;
   readonly maker: Maker;
@@ -33,7 +33,7 @@ export interface Subject extends Expected {
 const markDomain = peerName.slice(peerName.indexOf('.') + 1);
 
 /** The certificates of members and users in the plan. */
-export const planSubjects = (plan: Plan, dir: string): Subject[] =>
+export const plannedVerifyTargets = (plan: Plan, dir: string): VerifyTarget[] =>
   plannedCertificates(plan, dir).map(({ name, ...planned }) => {
     const { use, commonName } = planned;
     const member = plan.members.find((each) => use !== 'client' && each.name === commonName);
@@ -41,7 +41,7 @@ export const planSubjects = (plan: Plan, dir: string): Subject[] =>
       ...planned,
       maker: { plan: name },
       title: `${use === 'client' ? '' : `${use} `}certificate of ${commonName}`,
-      ...(member === undefined || use === 'client' ? {} : { names: memberNames(plan, member, use) }),
+      ...(member === undefined || use === 'client' ? {} : { names: memberAltNames(plan, member, use) }),
       ...(use === 'peer' ? {} : { forbiddenDomain: markDomain }),
     };
   });
@@ -49,9 +49,9 @@ export const planSubjects = (plan: Plan, dir: string): Subject[] =>
 const uses: Readonly<Record<string, CertificateUse>> = { server: 'server', peer: 'peer', client: 'client' };
 
 /** The certificates made by `cert issue`, which may have any names. */
-export async function issuedSubjects(dir: string): Promise<Subject[]> {
+export async function issuedVerifyTargets(dir: string): Promise<VerifyTarget[]> {
   const profiles = await listFolder(join(dir, 'issued'));
-  const ca = await trustFileOf(dir);
+  const ca = await trustBundlePath(dir);
   const subjects = await Promise.all(
     profiles.map(async (profile) => {
       const folder = join(dir, 'issued', profile);
@@ -63,7 +63,7 @@ export async function issuedSubjects(dir: string): Promise<Subject[]> {
   return subjects.flat();
 }
 
-function issuedSubject(certificate: string, profile: string, files: readonly string[], ca: string): Subject {
+function issuedSubject(certificate: string, profile: string, files: readonly string[], ca: string): VerifyTarget {
   const name = basename(certificate, '.crt');
   const use = uses[profile];
   return {
@@ -85,28 +85,28 @@ export function authorityPaths(dir: string) {
 }
 
 /** The copies of the CA certificate. */
-export const trustPaths = (plan: Plan, dir: string): string[] => [
+export const trustBundlePaths = (plan: Plan, dir: string): string[] => [
   ...new Set(plannedCertificates(plan, dir).map(({ ca }) => ca)),
 ];
 
 // Finds the certificates and revocation lists in the paths given on the command line.
 
 interface Collected {
-  readonly subjects: readonly Subject[];
+  readonly subjects: readonly VerifyTarget[];
   readonly authorities: readonly string[];
   /** Each with the file of the CA that has signed it, if that was found. */
   readonly lists: readonly { readonly path: string; readonly ca: string | undefined }[];
 }
 
 /** Searches folders recursively. Certificates of the plan are checked against it. A key stands for its certificate. */
-export async function collect(
+export async function collectVerifyTargets(
   paths: readonly string[],
-  known: readonly Subject[],
+  known: readonly VerifyTarget[],
   dir: string,
-  others: OtherFiles,
+  others: KeyAndCaPaths,
 ): Promise<Collected> {
   const located = await mapConcurrent(paths, async (path) =>
-    (await isTaken(path)) || isPath(path) ? path : ((await issuedPath(path, dir)) ?? path),
+    (await pathExists(path)) || looksLikePath(path) ? path : ((await findIssuedCertificatePath(path, dir)) ?? path),
   );
   const inventory = await Inventory.scan(located);
   const named = new Set(located.map((path) => resolve(path)));
@@ -120,9 +120,9 @@ export async function collect(
   const lists = unique.filter((file) => file.kind === 'revocation list' || isDamagedList(file));
   const subjects = await mapConcurrent(
     unique.filter((file) => file.kind !== 'authority' && !lists.includes(file)),
-    async (file): Promise<Subject> =>
+    async (file): Promise<VerifyTarget> =>
       known.find((each) => each.certificate === file.path) ?? {
-        ...(await pairedSource(file, inventory, dir, others)).paths,
+        ...(await sourceWithKeyAndCa(file, inventory, dir, others)).paths,
         title: `certificate ${basename(file.path)}`,
         maker: 'other',
       },

@@ -4,22 +4,22 @@ import {
   type Finding,
   inspectAuthority,
   inspectCertificate,
-  inspectList,
+  inspectCrl,
   isRoot,
+  type LedgerLookup,
+  type ParsedCrl,
   type PkiError,
-  type ReadList,
-  type Register,
   readCertificates,
 } from '#pki';
 import { mapConcurrent } from '../../concurrent.js';
 import type { Plan } from '../../plan/plan.js';
 import { pkiFolder } from '../../workspace/layout.js';
-import { inspectCopies } from '../revoking.js';
-import { withNext } from './next-command.js';
-import { authorityPaths, type Subject, trustPaths } from './subject.js';
+import { inspectCrlCopies } from '../revoking.js';
+import { addFixCommands } from './next-command.js';
+import { authorityPaths, trustBundlePaths, type VerifyTarget } from './subject.js';
 
 /** The findings about a file or an endpoint. */
-export interface Verified {
+export interface VerificationResult {
   readonly title: string;
   /** A path, or HOST:PORT. */
   readonly where: string;
@@ -34,40 +34,40 @@ export interface VerifyOptions {
 }
 
 /** Revoked and issued certificates. */
-export interface Known {
-  readonly list: ReadList | undefined;
-  readonly register: Register | undefined;
+export interface RevocationSources {
+  readonly list: ParsedCrl | undefined;
+  readonly register: LedgerLookup | undefined;
 }
 
 /** Checks certificates against their keys, chains, purposes and the revocation list. */
-export const verifySubjects = (
-  subjects: readonly Subject[],
-  known: Known,
+export const verifyCertificates = (
+  subjects: readonly VerifyTarget[],
+  known: RevocationSources,
   { flag, now }: VerifyOptions,
-): Promise<Verified[]> =>
+): Promise<VerificationResult[]> =>
   mapConcurrent(subjects, async (subject) => ({
     title: subject.title,
     where: subject.certificate,
-    findings: withNext(await inspectCertificate({ ...subject, ...known, now }), subject, flag),
+    findings: addFixCommands(await inspectCertificate({ ...subject, ...known, now }), subject, flag),
   }));
 
 /** Checks CA certificates. */
-export async function verifyAuthority(ca: string, { flag, now }: VerifyOptions): Promise<Verified> {
+export async function verifyAuthority(ca: string, { flag, now }: VerifyOptions): Promise<VerificationResult> {
   return {
     title: 'CA',
     where: ca,
-    findings: withNext(await inspectAuthority(ca, [], now), undefined, flag),
+    findings: addFixCommands(await inspectAuthority(ca, [], now), undefined, flag),
   };
 }
 
 /** Checks the CA in DIR: missing files, certificates, modes of the keys. */
-export async function verifyOwnAuthority({ dir, flag, now }: VerifyOptions): Promise<Verified> {
+export async function verifyDirAuthority({ dir, flag, now }: VerifyOptions): Promise<VerificationResult> {
   const { certificate, keys } = authorityPaths(dir);
   const found = await authorityState(join(dir, pkiFolder));
   const broken = found.state === 'broken' ? [brokenAuthority(certificate, found.error)] : [];
   const findings = [...broken, ...(await inspectAuthority(certificate, keys, now))];
   const said = broken.length > 0 ? findings.filter(({ code }) => code !== 'valid') : findings;
-  return { title: 'CA', where: certificate, findings: withNext(said, undefined, flag) };
+  return { title: 'CA', where: certificate, findings: addFixCommands(said, undefined, flag) };
 }
 
 const brokenAuthority = (path: string, { message, hint }: PkiError): Finding => ({
@@ -79,27 +79,27 @@ const brokenAuthority = (path: string, { message, hint }: PkiError): Finding => 
 });
 
 /** Checks revocation lists. @returns also the first valid one */
-export async function verifyLists(
+export async function verifyCrls(
   paths: readonly string[],
   ca: string,
   { flag, now }: VerifyOptions,
-): Promise<{ readonly verified: Verified[]; readonly list: ReadList | undefined }> {
+): Promise<{ readonly verified: VerificationResult[]; readonly list: ParsedCrl | undefined }> {
   const trusted = await readCertificates(ca).catch(() => []);
-  const read = await mapConcurrent(paths, (path) => inspectList(path, trusted, now));
+  const read = await mapConcurrent(paths, (path) => inspectCrl(path, trusted, now));
   const verified = read.map(({ findings }, index) => ({
     title: 'revocation list',
     where: paths[index] ?? '',
-    findings: withNext(findings, undefined, flag),
+    findings: addFixCommands(findings, undefined, flag),
   }));
   return { verified, list: read.find(({ list }) => list !== undefined)?.list };
 }
 
 /** Finds copies of the CA certificates that are incomplete. */
-export async function verifyTrust(plan: Plan, { dir, flag }: VerifyOptions): Promise<Verified[]> {
+export async function verifyTrustBundles(plan: Plan, { dir, flag }: VerifyOptions): Promise<VerificationResult[]> {
   const ca = authorityPaths(dir).certificate;
   // Only root certificates are trusted; servers present the intermediates.
   const own = (await readCertificates(ca).catch(() => [])).filter(isRoot);
-  const copies = await mapConcurrent(trustPaths(plan, dir), async (path) => ({
+  const copies = await mapConcurrent(trustBundlePaths(plan, dir), async (path) => ({
     path,
     held: await readCertificates(path).catch(() => undefined),
   }));
@@ -116,9 +116,9 @@ export async function verifyTrust(plan: Plan, { dir, flag }: VerifyOptions): Pro
 }
 
 /** Finds members' copies of the revocation list that are outdated. */
-export async function verifyCopies(plan: Plan, { dir, flag }: VerifyOptions): Promise<Verified[]> {
+export async function verifyCrlCopies(plan: Plan, { dir, flag }: VerifyOptions): Promise<VerificationResult[]> {
   // verifyLists reports an unreadable list.
-  const copies = await inspectCopies(plan, dir).catch(() => []);
+  const copies = await inspectCrlCopies(plan, dir).catch(() => []);
   return copies
     .filter(({ state }) => state !== 'current')
     .map(({ member, path, state }) => {

@@ -1,25 +1,25 @@
 // Verifies all certificates in DIR.
 
 import { join } from 'node:path';
-import { type Ledger, openLedger, PkiError, type Register, readCertificates } from '#pki';
+import { type Ledger, type LedgerLookup, openLedger, PkiError, readCertificates } from '#pki';
 import type { Plan } from '../../plan/plan.js';
 import { pkiFolder } from '../../workspace/layout.js';
-import { authorityPaths, issuedSubjects, planSubjects } from './subject.js';
+import { authorityPaths, issuedVerifyTargets, plannedVerifyTargets } from './subject.js';
 import {
-  type Verified,
+  type VerificationResult,
   type VerifyOptions,
-  verifyCopies,
-  verifyLists,
-  verifyOwnAuthority,
-  verifySubjects,
-  verifyTrust,
+  verifyCertificates,
+  verifyCrlCopies,
+  verifyCrls,
+  verifyDirAuthority,
+  verifyTrustBundles,
 } from './verify.js';
 
 /** Opens the ledger of the CA in DIR for `work`. If there is none, the certificates are verified without it. */
-export async function withRegister<Result>(
+export async function withOptionalLedger<Result>(
   dir: string,
   note: (text: string) => void,
-  work: (register: Register | undefined) => Promise<Result>,
+  work: (register: LedgerLookup | undefined) => Promise<Result>,
 ): Promise<Result> {
   let ledger: Ledger;
   try {
@@ -40,18 +40,18 @@ export async function withRegister<Result>(
 /** Verifies everything in DIR. */
 export async function verifyDir(
   plan: Plan,
-  register: Register | undefined,
+  register: LedgerLookup | undefined,
   options: VerifyOptions,
-): Promise<Verified[]> {
+): Promise<VerificationResult[]> {
   const { dir } = options;
   const authority = authorityPaths(dir);
-  const { verified, list } = await verifyLists(authority.lists, authority.certificate, options);
-  const subjects = [...planSubjects(plan, dir), ...(await issuedSubjects(dir))];
+  const { verified, list } = await verifyCrls(authority.lists, authority.certificate, options);
+  const subjects = [...plannedVerifyTargets(plan, dir), ...(await issuedVerifyTargets(dir))];
   return [
-    await verifyOwnAuthority(options),
+    await verifyDirAuthority(options),
     ...verified,
-    ...(await verifyTrust(plan, options)),
-    ...(await verifyCopies(plan, options)),
-    ...(await verifySubjects(subjects, { list, register }, options)),
+    ...(await verifyTrustBundles(plan, options)),
+    ...(await verifyCrlCopies(plan, options)),
+    ...(await verifyCertificates(subjects, { list, register }, options)),
   ];
 }

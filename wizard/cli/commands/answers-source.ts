@@ -1,15 +1,15 @@
 import { decodeText, type PkiError, readText, textSizeMax } from '#pki';
 import { WizardError } from '../../errors.js';
 import { readAtMost } from '../../input.js';
-import { parsePlanText, type ReadPlan } from '../../plan/parse.js';
+import { type ParsedPlan, parsePlanText } from '../../plan/parse.js';
 import { defaultPlan, type Plan } from '../../plan/plan.js';
 import { probePort } from '../../runtime/local/ports.js';
 import { chosenPasswords, planFromAnswers } from '../questions/answers.js';
 import { chooseOne, prompter } from '../questions/ask.js';
 import { Interview, type InterviewState } from '../questions/interview.js';
-import { observeMachine } from '../questions/observation.js';
+import { gatherMachineFacts } from '../questions/observation.js';
 import type { Answer, Question } from '../questions/question.js';
-import { sayFinding } from '../report.js';
+import { printPlanFinding } from '../report.js';
 import type { Terminal } from '../terminal.js';
 import { wrapQuestion } from '../wrap.js';
 import type { Context } from './command.js';
@@ -36,7 +36,7 @@ async function readStdin(): Promise<string> {
   return decodeText(await readAtMost(process.stdin, textSizeMax, tooLarge), 'stdin');
 }
 
-async function readAnswers(file: string): Promise<ReadPlan> {
+async function readAnswers(file: string): Promise<ParsedPlan> {
   const text = await (file === stdin ? readStdin() : readText(file)).catch((cause: PkiError) => {
     const { message, hint = 'check the path' } = cause;
     throw new WizardError('files-refused', `the answers can't be read: ${message}`, { hint, cause });
@@ -74,7 +74,7 @@ function shown(question: Question, answer: Answer | undefined): string {
 }
 
 async function askedSource({ terminal }: Context): Promise<AnswerSource> {
-  const surroundings = { probe: probePort, observed: await observeMachine() };
+  const surroundings = { probe: probePort, observed: await gatherMachineFacts() };
   terminal.say(wrapQuestion(howToAnswer(terminal)));
   return asked(new Interview(prompter, surroundings));
 }
@@ -83,17 +83,21 @@ const howToAnswer = ({ plain }: Terminal): string =>
   `Enter accepts the default, ${plain ? '<' : 'Esc'} goes back, Ctrl-C quits. Nothing is written before you confirm.`;
 
 /** Answers that nobody can change any more. */
-export const settled = (answered: AnsweredPlan): AnswerSource => ({
+export const fixedAnswerSource = (answered: AnsweredPlan): AnswerSource => ({
   answer: async () => answered,
   reconsider: async () => false,
 });
 
 /** @throws WizardError `plan-refused`, `files-refused`, `cancelled` */
-export async function answersFrom(context: Context, file: string | undefined, ask: boolean): Promise<AnswerSource> {
+export async function openAnswerSource(
+  context: Context,
+  file: string | undefined,
+  ask: boolean,
+): Promise<AnswerSource> {
   if (file !== undefined) {
     const { plan, warnings } = await readAnswers(file);
-    for (const warning of warnings) sayFinding(context.terminal, warning);
-    return settled({ plan, passwords: new Map() });
+    for (const warning of warnings) printPlanFinding(context.terminal, warning);
+    return fixedAnswerSource({ plan, passwords: new Map() });
   }
-  return ask ? askedSource(context) : settled({ plan: defaultPlan, passwords: new Map() });
+  return ask ? askedSource(context) : fixedAnswerSource({ plan: defaultPlan, passwords: new Map() });
 }

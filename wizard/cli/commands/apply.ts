@@ -1,23 +1,23 @@
 import { join } from 'node:path';
-import { driftOf, isDrifted, type Live, liveAccess } from '../../access/drift.js';
-import { recordAccess } from '../../access/ever-declared.js';
-import { historyOf } from '../../access/history/file.js';
+import { computeDrift, isDrifted, type LiveAccess, readLiveAccess } from '../../access/drift.js';
+import { recordDeclaredAccess } from '../../access/ever-declared.js';
+import { openHistoryFile } from '../../access/history/file.js';
 import { updatePasswords } from '../../access/passwords.js';
-import { type ApplyOptions, apply as applyPlan, type Step } from '../../apply/apply.js';
-import { handlerOf, titleOf } from '../../artifacts/kinds.js';
+import { type ApplyOptions, type ApplyStep, applyArtifacts as applyPlan } from '../../apply/apply.js';
+import { artifactTitle, handlerOf } from '../../artifacts/kinds.js';
 import { requireCa } from '../../artifacts/missing-ca.js';
-import { carryPortalKeys } from '../../operations/portal-changes.js';
+import { migratePortalKeys } from '../../operations/portal-changes.js';
 import type { Plan } from '../../plan/plan.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
-import { counted } from '../../shown.js';
-import { asRoot } from '../../store/client.js';
+import { pluralize } from '../../shown.js';
+import { withRootClient } from '../../store/client.js';
 import { pkiFolder } from '../../workspace/layout.js';
 import { withLock } from '../../workspace/lock.js';
 import type { Context } from './command.js';
 import type { Options } from './options.js';
 import { readPlan } from './plan-file.js';
-import { portalContactIn, warnOfStrandedKits } from './portal/changes.js';
-import { reconcileUsersOf, revokeDeletedUsers } from './user/reconcile.js';
+import { readPortalTarget, warnOfStrandedKits } from './portal/changes.js';
+import { reconcileUsersAndReport, revokeDeletedUsers } from './user/reconcile.js';
 
 const keyNotEncrypted = 'the CA key is not encrypted; quorate cert passphrase encrypts it';
 
@@ -25,7 +25,7 @@ const keyNotEncrypted = 'the CA key is not encrypted; quorate cert passphrase en
 const rootAside = (dir: string): string =>
   `${join(dir, pkiFolder, 'root.key')} is only needed to sign another intermediate CA: move it to a safe place off this machine`;
 
-export const makesAuthority = (steps: readonly Step[]): boolean =>
+export const createsAuthority = (steps: readonly ApplyStep[]): boolean =>
   steps.some(({ action, artifact }) => artifact.kind === 'authority' && action === 'create');
 
 type MatchOptions = Partial<Pick<ApplyOptions, 'passwords' | 'keepSurplus' | 'users'>>;
@@ -35,12 +35,12 @@ export async function applyPlanFiles(
   context: Context,
   plan: Plan,
   options: MatchOptions = {},
-): Promise<readonly Step[]> {
+): Promise<readonly ApplyStep[]> {
   const { terminal, dir, signal, now, passphrases } = context;
   try {
     const steps = await withLock(dir, { signal }, async () => {
-      const contact = await portalContactIn(plan, dir);
-      await carryPortalKeys(plan, dir);
+      const contact = await readPortalTarget(plan, dir);
+      await migratePortalKeys(plan, dir);
       await revokeDeletedUsers(context, plan);
       const taken = await applyPlan({
         plan,
@@ -50,15 +50,15 @@ export async function applyPlanFiles(
         passphrases,
         signal,
         say: terminal.say,
-        progress: (done, all, { artifact }) => terminal.progress(`[${done}/${all}] ${titleOf(artifact)}`),
+        progress: (done, all, { artifact }) => terminal.progress(`[${done}/${all}] ${artifactTitle(artifact)}`),
       });
-      await recordAccess(dir, plan.access);
+      await recordDeclaredAccess(dir, plan.access);
       await warnOfStrandedKits(context, plan, contact);
       return taken;
     });
-    if (makesAuthority(steps)) {
+    if (createsAuthority(steps)) {
       // The history of a new cluster is complete from the start.
-      await historyOf(dir).create();
+      await openHistoryFile(dir).create();
       if (plan.pki.key === undefined && (await passphrases.forNew()) === undefined) terminal.say(keyNotEncrypted);
       if (plan.pki.authority === 'intermediate') terminal.say(rootAside(dir));
     }
@@ -69,65 +69,70 @@ export async function applyPlanFiles(
 }
 
 /** What operations on a cluster take from the command that runs them. */
-export const jobOf = (context: Context) => ({
+export const createPlanEditOptions = (context: Context) => ({
   ...context,
   now: context.now(),
   match: (plan: Plan, users?: readonly string[]) => applyPlanFiles(context, plan, { users }),
 });
 
 /** `quorate apply` */
-export async function apply(context: Context, { json }: Options): Promise<void> {
+export async function applyCommand(context: Context, { json }: Options): Promise<void> {
   const { terminal, dir, flag, signal } = context;
   const plan = await readPlan(context);
   await requireCa(plan, dir);
   const steps = await applyPlanFiles(context, plan);
   if (json === true) terminal.json({ dir, steps: steps.map(stepJson) });
-  terminal.say(`${dir} is up to date${steps.length === 0 ? '' : ` (${counted(steps.length, 'change')})`}`);
+  terminal.say(`${dir} is up to date${steps.length === 0 ? '' : ` (${pluralize(steps.length, 'change')})`}`);
   const runtime = runtimeFor(plan);
   const install = runtime.texts.deliver(dir, flag);
   if (steps.length > 0 && install !== undefined && !(await runtime.isManaged(dir)))
     terminal.sayOnce(`to install the changed files: ${install}`);
-  await reconcileUsersOf(context, plan);
-  const live = await liveAccess(plan, dir, signal, plan.access.users);
+  await reconcileUsersAndReport(context, plan);
+  const live = await readLiveAccess(plan, dir, signal, plan.access.users);
   for (const line of await setPasswords(plan, dir, live, signal)) terminal.say(line);
-  const drift = driftOf(plan, 'unknown' in live ? live : { ...live, passwords: [] });
+  const drift = computeDrift(plan, 'unknown' in live ? live : { ...live, passwords: [] });
   if (isDrifted(drift))
     terminal.say('users or roles of the running cluster differ from the plan: quorate access apply');
 }
 
 /** Sets passwords in the cluster, if it runs. Leaves roles to `access apply`, which shows the changes first. @returns what was done */
-async function setPasswords(plan: Plan, dir: string, live: Live, signal: AbortSignal): Promise<readonly string[]> {
+async function setPasswords(
+  plan: Plan,
+  dir: string,
+  live: LiveAccess,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
   if ('unknown' in live || live.passwords.length === 0) return [];
-  return asRoot(plan, dir, ({ auth }) => updatePasswords(auth, live.passwords, dir, signal));
+  return withRootClient(plan, dir, ({ auth }) => updatePasswords(auth, live.passwords, dir, signal));
 }
 
 /** A step for --json. */
-export const stepJson = ({ action, artifact, because, diff }: Step): object => ({
+export const stepJson = ({ action, artifact, because, diff }: ApplyStep): object => ({
   action,
   path: artifact.path,
-  what: titleOf(artifact),
+  what: artifactTitle(artifact),
   because,
   diff,
 });
 
 /** `create  users/app/app.crt  certificate of app` */
-export function stepLines(steps: readonly Step[]): string[] {
+export function formatApplySteps(steps: readonly ApplyStep[]): string[] {
   const width = steps.reduce((widest, { artifact }) => Math.max(widest, artifact.path.length), 0);
   return steps.map(({ action, artifact, because }) => {
     const reason = because === '' ? '' : ` (${because})`;
-    return `${action.padEnd(8)} ${artifact.path.padEnd(width)}  ${titleOf(artifact)}${reason}`;
+    return `${action.padEnd(8)} ${artifact.path.padEnd(width)}  ${artifactTitle(artifact)}${reason}`;
   });
 }
 
-export const changeCount = (steps: readonly Step[]): string => counted(steps.length, 'change');
+export const formatChangeCount = (steps: readonly ApplyStep[]): string => pluralize(steps.length, 'change');
 
 /** `41 changes: 1 CA, 20 folders, 8 certificates, 12 files` */
-export function stepSummary(steps: readonly Step[]): string {
+export function stepSummary(steps: readonly ApplyStep[]): string {
   const counts = new Map<string, number>();
   for (const { artifact } of steps) {
     const { called } = handlerOf(artifact);
     counts.set(called, (counts.get(called) ?? 0) + 1);
   }
-  const parts = [...counts].map(([called, count]) => counted(count, called));
-  return `${changeCount(steps)}: ${parts.join(', ')}`;
+  const parts = [...counts].map(([called, count]) => pluralize(count, called));
+  return `${formatChangeCount(steps)}: ${parts.join(', ')}`;
 }

@@ -1,20 +1,20 @@
 import type { EtcdClient } from '#cluster';
-import { bootstrap as bootstrapAccess } from '../../access/bootstrap.js';
+import { bootstrapUsersAndRoles as bootstrapAccess } from '../../access/bootstrap.js';
 import { verifyAccess } from '../../access/verify.js';
 import { importCaHint } from '../../artifacts/missing-ca.js';
 import { WizardError } from '../../errors.js';
-import { type Plan, root } from '../../plan/plan.js';
+import { type Plan, rootUserAndRole } from '../../plan/plan.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
-import { asRoot, servesKubernetes } from '../../store/client.js';
+import { servesKubernetes, withRootClient } from '../../store/client.js';
 import { adminFiles, adoptedFiles } from '../../workspace/admin-files.js';
 import { isAdopted } from '../../workspace/adoption.js';
-import { apiServer } from '../../workspace/control-plane.js';
-import { confirmLockout, undoLine } from './access/lockout.js';
-import { sayPendingAccess } from './access/pending.js';
+import { apiServerUser } from '../../workspace/control-plane.js';
+import { confirmLockout, disableAuthHint } from './access/lockout.js';
+import { printPendingAccess } from './access/pending.js';
 import type { Context } from './command.js';
 import type { Options } from './options.js';
 import { readPlan } from './plan-file.js';
-import { reconcileUsersOf } from './user/reconcile.js';
+import { reconcileUsersAndReport } from './user/reconcile.js';
 
 function needsRoot(dir: string): WizardError {
   const what = 'enabling auth needs a certificate for root, and so the key of the CA';
@@ -22,24 +22,24 @@ function needsRoot(dir: string): WizardError {
 }
 
 /** `quorate bootstrap` */
-export async function bootstrap(context: Context, given: Options): Promise<void> {
+export async function bootstrapCommand(context: Context, given: Options): Promise<void> {
   await bootstrapAuth(context, await readPlan(context), given);
 }
 
 /** Applies the plan's users and roles to the running cluster, enables auth, and verifies it. `keepAccess` only reports what differs. */
 export async function bootstrapAuth(context: Context, plan: Plan, given: Options): Promise<void> {
   const { terminal, dir, signal } = context;
-  if (given.keepAccess === true) return sayPendingAccess(context, plan);
-  await asRoot(plan, dir, async (client) => {
+  if (given.keepAccess === true) return printPendingAccess(context, plan);
+  await withRootClient(plan, dir, async (client) => {
     const mayLockOut = (await isAdopted(dir)) && !(await client.auth.status({ signal })).enabled;
     if (mayLockOut) {
       // Only root's certificate is sure to be accepted afterwards.
       if ((await adminFiles(dir)) === adoptedFiles) throw needsRoot(dir);
       await confirmLockout(context, plan, client, given);
-      terminal.say(undoLine(plan, dir));
-    } else if (given.yes !== true) await checkApiServer(client, plan, context);
+      terminal.say(disableAuthHint(plan, dir));
+    } else if (given.yes !== true) await checkApiServerUser(client, plan, context);
     const done = await bootstrapAccess(client, plan, dir, signal, { announce: terminal.say });
-    await reconcileUsersOf(context, plan);
+    await reconcileUsersAndReport(context, plan);
     const verified = await verifyAccess(client, plan, dir, signal);
     if (given.json === true) terminal.json({ done, verified });
     terminal.say('users, roles and auth are up to date');
@@ -51,15 +51,17 @@ export async function bootstrapAuth(context: Context, plan: Plan, given: Options
  * Refuses to enable auth if the store would then reject the Kubernetes API server, because the plan has no user for it.
  * @throws WizardError `answer-refused`
  */
-export async function checkApiServer(
+export async function checkApiServerUser(
   client: EtcdClient,
   plan: Plan,
   { signal }: Pick<Context, 'signal'>,
 ): Promise<void> {
-  const isKnown = plan.access.users.some(({ name, roles }) => name === apiServer && roles.includes(root));
+  const isKnown = plan.access.users.some(
+    ({ name, roles }) => name === apiServerUser && roles.includes(rootUserAndRole),
+  );
   if (isKnown || (await client.auth.status({ signal })).enabled) return;
   if (!runtimeFor(plan).servesKubernetes && !(await servesKubernetes(client, signal))) return;
-  const what = `the plan has no user ${apiServer} with the role root: with auth enabled, the store would reject the Kubernetes API server`;
+  const what = `the plan has no user ${apiServerUser} with the role root: with auth enabled, the store would reject the Kubernetes API server`;
   const hint = 'quorate kubeadm adds it; or use --yes if no API server uses this store';
   throw new WizardError('answer-refused', what, { hint });
 }

@@ -2,8 +2,8 @@ import { version } from '../../version.js';
 import { accessCommands } from './access/catalogue.js';
 import { certCommands } from './cert/catalogue.js';
 import {
-  type Catalogue,
   type CliCommand,
+  type CommandCatalogue,
   connectionOptions,
   jsonOption,
   releaseOptions,
@@ -18,7 +18,7 @@ import { userCommands } from './user/catalogue.js';
 
 // Every command as data. Its code is loaded when it runs.
 
-const catalogue: Catalogue = {
+const catalogue: CommandCatalogue = {
   init: {
     isDefault: true,
     summary: 'set up a cluster: ask questions, write the plan, create all files and start local members',
@@ -34,7 +34,7 @@ const catalogue: Catalogue = {
     },
     changesCluster: ({ dryRun }) => dryRun !== true,
     hosts: () => 'none',
-    load: async () => (await import('./init.js')).init,
+    load: async () => (await import('./init.js')).initCommand,
   },
   adopt: {
     summary:
@@ -49,7 +49,7 @@ const catalogue: Catalogue = {
       'quorate adopt --endpoints https://10.0.0.1:2379 --cacert ca.crt --cert root.crt --key root.key':
         'one endpoint is enough; exit code 2 if something is unsafe',
     },
-    load: async () => (await import('./adopt.js')).adopt,
+    load: async () => (await import('./adopt.js')).adoptCommand,
   },
   plan: {
     summary: 'show what apply would change, without changing it; exit code 2 if there are changes',
@@ -58,14 +58,14 @@ const catalogue: Catalogue = {
       'quorate plan': 'changes to files and to users and roles of the running cluster',
       'quorate plan --json | jq .steps': 'the same for programs',
     },
-    load: async () => (await import('./plan.js')).plan,
+    load: async () => (await import('./plan.js')).planCommand,
   },
   apply: {
     summary: 'generate the files that DIR/quorate.yaml describes: certificates, units, manifests, client kits',
     options: { '-y, --yes': 'do not ask for a passphrase for a new CA key', ...jsonOption },
     examples: { 'quorate apply': 'applies what quorate plan shows; safe to repeat' },
     changesDir: true,
-    load: async () => (await import('./apply.js')).apply,
+    load: async () => (await import('./apply.js')).applyCommand,
   },
   up: {
     summary: 'start the members of this machine, apply users and roles, and print how to connect',
@@ -79,7 +79,7 @@ const catalogue: Catalogue = {
     },
     changesCluster: true,
     hosts: () => 'none',
-    load: async () => (await import('./up.js')).up,
+    load: async () => (await import('./up.js')).upCommand,
   },
   down: {
     summary: 'stop the members of this machine; their data is kept',
@@ -87,7 +87,7 @@ const catalogue: Catalogue = {
     examples: { 'quorate down': 'quorate up starts them again' },
     changesCluster: true,
     hosts: () => 'none',
-    load: async () => (await import('./up.js')).down,
+    load: async () => (await import('./up.js')).downCommand,
   },
   status: {
     summary: 'show health, leader, Raft and store status of the members, and when certificates expire',
@@ -101,7 +101,7 @@ const catalogue: Catalogue = {
       'quorate status --html status.html': 'a single file without external resources',
       'quorate status --json | jq .members': 'the same for programs',
     },
-    load: async () => (await import('./status.js')).status,
+    load: async () => (await import('./status.js')).statusCommand,
   },
   doctor: {
     summary: 'find mistakes in DIR, on this machine and in the running cluster, and say how to fix them',
@@ -123,7 +123,7 @@ const catalogue: Catalogue = {
       'quorate doctor /etc/kubernetes/manifests/etcd.yaml': 'a static-pod manifest',
     },
     changesDir: ({ fix }) => fix === true,
-    load: async () => (await import('./doctor.js')).doctor,
+    load: async () => (await import('./doctor.js')).doctorCommand,
   },
   deploy: {
     copiesNode: true,
@@ -155,7 +155,7 @@ const catalogue: Catalogue = {
     changesDir: ({ dryRun }) => dryRun !== true,
     changesCluster: true,
     hosts: ({ recover, script }) => (recover === true ? 'none' : script === undefined ? 'deploy' : 'read'),
-    load: async () => (await import('./deploy.js')).deploy,
+    load: async () => (await import('./deploy.js')).deployCommand,
   },
   bootstrap: {
     summary: 'apply users and roles of the plan to a running cluster, enable auth, and verify it',
@@ -167,7 +167,7 @@ const catalogue: Catalogue = {
     },
     examples: { 'quorate bootstrap': 'after the first start of etcd members on other hosts; safe to repeat' },
     changesCluster: true,
-    load: async () => (await import('./bootstrap.js')).bootstrap,
+    load: async () => (await import('./bootstrap.js')).bootstrapCommand,
   },
   upkeep: {
     summary:
@@ -186,7 +186,7 @@ const catalogue: Catalogue = {
       'quorate upkeep --status': 'exit code 1 if a task failed or has not run',
     },
     changesCluster: ({ status, uninstall }) => status !== true && uninstall !== true,
-    load: async () => (await import('./upkeep.js')).upkeep,
+    load: async () => (await import('./upkeep.js')).upkeepCommand,
   },
   recover: {
     summary: 'diagnose a broken cluster, and repair it after showing the steps and what may be lost',
@@ -208,7 +208,7 @@ const catalogue: Catalogue = {
     changesDir: ({ dryRun }) => dryRun !== true,
     changesCluster: true,
     hosts: ({ dryRun }) => (dryRun === true ? 'read' : 'check'),
-    load: async () => (await import('./recover/recover.js')).recover,
+    load: async () => (await import('./recover/recover.js')).recoverCommand,
   },
   pull: {
     summary: "fetch the newest copy of DIR from the hosts or from the backups; needs a key of the plan's admins",
@@ -224,27 +224,27 @@ const catalogue: Catalogue = {
       'quorate pull --identity key.txt --host admin@10.0.0.1': 'on a new machine, or in a CI job',
       'quorate pull --identity key.txt --from backups': 'after all hosts were lost; then quorate recover',
     },
-    load: async () => (await import('./pull.js')).pull,
+    load: async () => (await import('./pull.js')).pullCommand,
   },
   logs: {
     summary: "print the end of the members' logs",
     arguments: { '[members...]': 'names of members; by default all' },
     options: { '--lines <n>': 'number of lines of each member; by default 20' },
     examples: { 'quorate logs m2 --lines 200': 'over SSH, if it runs on a host' },
-    load: async () => (await import('./maintenance.js')).logs,
+    load: async () => (await import('./maintenance.js')).logsCommand,
   },
   compact: {
     summary: 'delete the history of keys; their current values stay',
     arguments: { '[revision]': 'the oldest revision to keep; by default the current one' },
     options: { ...connectionOptions, '-y, --yes': 'do not ask', ...jsonOption },
     examples: { 'quorate compact': 'clients that watch from an older revision have to read their keys again' },
-    load: async () => (await import('./maintenance.js')).compact,
+    load: async () => (await import('./maintenance.js')).compactCommand,
   },
   defrag: {
     summary: 'return unused space to the disks: one member at a time, the leader last',
     options: { ...connectionOptions, ...jsonOption },
     examples: { 'quorate defrag': 'all members have to be healthy' },
-    load: async () => (await import('./maintenance.js')).defrag,
+    load: async () => (await import('./maintenance.js')).defragCommand,
   },
   monitoring: {
     summary: 'write a configuration and alert rules for Prometheus, and a dashboard for Grafana',
@@ -252,7 +252,7 @@ const catalogue: Catalogue = {
     options: jsonOption,
     examples: { 'quorate monitoring /etc/prometheus/demo': 'again after a change of the members or of the CA' },
     changesDir: true,
-    load: async () => (await import('./monitoring.js')).monitoring,
+    load: async () => (await import('./monitoring.js')).monitoringCommand,
   },
   ...certCommands,
   ...userCommands,
@@ -266,7 +266,7 @@ const catalogue: Catalogue = {
     kind: 'passed',
     summary: "run one member of the included store; takes etcd's flags and ETCD_* variables",
     examples: { 'quorate serve --help': 'lists the flags' },
-    load: async () => (await import('./serve.js')).serve,
+    load: async () => (await import('./serve.js')).serveCommand,
   },
   kubeadm: {
     summary: 'add a user for the Kubernetes API server, and print the configuration for kubeadm init',
@@ -280,7 +280,7 @@ const catalogue: Catalogue = {
       'quorate kubeadm --api-version v1beta3': 'for Kubernetes 1.22 to 1.30',
     },
     changesDir: true,
-    load: async () => (await import('./kubeadm.js')).kubeadm,
+    load: async () => (await import('./kubeadm.js')).kubeadmCommand,
   },
   program: {
     copiesNode: true,
@@ -297,7 +297,7 @@ const catalogue: Catalogue = {
       'quorate program quorate.deb': 'a package for Debian and Ubuntu',
       'quorate program quorate.image.tar': 'the container image that manifests of static pods name',
     },
-    load: async () => (await import('./program.js')).program,
+    load: async () => (await import('./program.js')).packReleaseCommand,
   },
   completion: {
     summary: 'print a script that completes commands, options, files and names in your shell',
@@ -306,7 +306,7 @@ const catalogue: Catalogue = {
       'source <(quorate completion bash)': 'in ~/.bashrc; the same for zsh in ~/.zshrc, after compinit',
       'quorate completion fish > ~/.config/fish/completions/quorate.fish': 'for fish',
     },
-    load: async () => (await import('./completion.js')).completion,
+    load: async () => (await import('./completion.js')).completionCommand,
   },
   version: {
     summary: 'print the version',
@@ -334,7 +334,7 @@ export const helpSections: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** What commands of two words have in common, by the first. */
-export const groups: Readonly<Record<string, string>> = {
+export const commandGroups: Readonly<Record<string, string>> = {
   cert: 'issue, renew, revoke, export and verify certificates; manage the CA',
   access: 'manage users, roles and permissions of any etcd-compatible cluster as code',
   user: 'add, remove and renew users, grant them roles, and approve their requests',
@@ -346,7 +346,7 @@ export const groups: Readonly<Record<string, string>> = {
 };
 
 /** Our commands by the names that etcdctl and other programs have for them. */
-export const otherNames: Readonly<Record<string, string>> = {
+export const commandSynonyms: Readonly<Record<string, string>> = {
   start: 'up',
   stop: 'down',
   restart: 'up',
@@ -380,7 +380,7 @@ export const etcdctlOnly: readonly string[] = [
   'downgrade',
 ];
 
-export const otherSecondNames: Readonly<Record<string, string>> = {
+export const subcommandSynonyms: Readonly<Record<string, string>> = {
   create: 'add',
   new: 'add',
   delete: 'remove',

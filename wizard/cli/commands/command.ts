@@ -3,8 +3,8 @@ import type { ReleaseOptions } from '../../packaging/release.js';
 import type { GuardOptions } from '../../runtime/runtime.js';
 import type { Session } from '../../session.js';
 import { passphraseVariable, passwordVariable } from '../given-secrets.js';
-import { plainVariable, type Terminal } from '../terminal.js';
-import { type Options, type OptionTexts, pathOf } from './options.js';
+import { plainModeVariable, type Terminal } from '../terminal.js';
+import { type OptionDescriptions, type Options, resolveOptionalPath } from './options.js';
 
 /** The environment of a command. */
 export interface Context extends Session {
@@ -20,22 +20,22 @@ export interface Context extends Session {
 export type Operands = readonly (string | undefined)[];
 
 /** Arguments or examples, each with what it means; in the order of --help. */
-export type Texts = Readonly<Record<string, string>>;
+export type HelpTexts = Readonly<Record<string, string>>;
 
 interface Described {
   /** Words: `init`, `cert list`. */
   readonly name: string;
   readonly summary: string;
   /** Command lines. */
-  readonly examples: Texts;
+  readonly examples: HelpTexts;
 }
 
 /** A command whose options commander parses. */
 export interface ParsedCommand extends Described {
   readonly kind?: never;
   /** In commander's syntax: `<name>`, `[file]`. */
-  readonly arguments?: Texts;
-  readonly options?: OptionTexts;
+  readonly arguments?: HelpTexts;
+  readonly options?: OptionDescriptions;
   /** Runs if no command is given. */
   readonly isDefault?: true;
   /** Whether it changes DIR. It then holds DIR's lock from reading the plan to writing the last file. */
@@ -67,12 +67,12 @@ interface PassedCommand extends Described {
 export type CliCommand = ParsedCommand | PassedCommand;
 
 /** Commands by their names. */
-export type Catalogue = Readonly<Record<string, Omit<ParsedCommand, 'name'> | Omit<PassedCommand, 'name'>>>;
+export type CommandCatalogue = Readonly<Record<string, Omit<ParsedCommand, 'name'> | Omit<PassedCommand, 'name'>>>;
 
-export const jsonOption: OptionTexts = { '--json': 'print the result as JSON' };
-export const yesOption: OptionTexts = { '-y, --yes': 'accept the defaults without asking' };
+export const jsonOption: OptionDescriptions = { '--json': 'print the result as JSON' };
+export const yesOption: OptionDescriptions = { '-y, --yes': 'accept the defaults without asking' };
 
-export const untilOptions: OptionTexts = {
+export const expiryOptions: OptionDescriptions = {
   '--until <date>':
     'when the access ends: the last day in UTC (2030-01-31), a time with its zone, or a duration (8h, 30d)',
 };
@@ -80,16 +80,16 @@ export const untilOptions: OptionTexts = {
 export const defaultDir = './quorate';
 
 /** What every command takes, besides --help. */
-export const globalOptions: OptionTexts = {
+export const globalOptions: OptionDescriptions = {
   '--dir <dir>': `folder of the cluster (default: QUORATE_DIR, else ${defaultDir})`,
   '--ca-passphrase-fd <n>': `read the passphrase of the CA key, or the PIN of its token, from this file descriptor; ${passphraseVariable} does the same`,
   '--debug': 'print every remote command and request, without secrets',
   '--no-color': 'no colours; NO_COLOR does the same',
-  '--plain': `redraw nothing, for screen readers; ${plainVariable} does the same`,
+  '--plain': `redraw nothing, for screen readers; ${plainModeVariable} does the same`,
 };
 
 /** Which store, and as whom, for commands on one that need not be a plan's. */
-export const connectionOptions: OptionTexts = {
+export const connectionOptions: OptionDescriptions = {
   '--endpoints <urls...>': 'use this cluster instead of the one in DIR: https://HOST:PORT, one or more',
   '--cacert <file>': 'CA certificate to verify its servers with',
   '--cert <file>': 'client certificate',
@@ -98,15 +98,15 @@ export const connectionOptions: OptionTexts = {
 };
 
 /** Which release hosts get. */
-export const releaseOptions: OptionTexts = {
+export const releaseOptions: OptionDescriptions = {
   '--etcd <file>': 'with engine: etcd, install this etcd: an official release archive, or the binary',
   '--program <file>': 'with engine: included, install this file of quorate program instead of building one',
   '--node <file>':
     'with engine: included, build the release with this official Node.js archive; a version instead is downloaded',
 };
 
-export const releaseOf = ({ etcd, program, node }: Options): ReleaseOptions => ({
-  etcd: pathOf(etcd),
-  program: pathOf(program),
+export const parseReleaseOptions = ({ etcd, program, node }: Options): ReleaseOptions => ({
+  etcd: resolveOptionalPath(etcd),
+  program: resolveOptionalPath(program),
   node: node,
 });

@@ -1,12 +1,12 @@
-import { scripts, shells } from '../../shell-completion.js';
-import { usage } from '../../usage.js';
+import { completionScripts, shells } from '../../shell-completion.js';
+import { usageError } from '../../usage.js';
 import type { Context } from './command.js';
 import type { Options } from './options.js';
 
 /** `quorate completion` */
-export async function completion({ terminal }: Context, { shell }: Options): Promise<void> {
+export async function completionCommand({ terminal }: Context, { shell }: Options): Promise<void> {
   const known = shells.find((each) => each === shell);
   if (known === undefined)
-    throw usage(`there is no completion for ${JSON.stringify(shell)}`, `${shells.join(', ')} are known`);
-  terminal.bytes(scripts[known]);
+    throw usageError(`there is no completion for ${JSON.stringify(shell)}`, `${shells.join(', ')} are known`);
+  terminal.bytes(completionScripts[known]);
 }

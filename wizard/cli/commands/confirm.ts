@@ -1,11 +1,11 @@
 import { WizardError } from '../../errors.js';
-import { usage } from '../../usage.js';
+import { usageError } from '../../usage.js';
 import { confirmChange } from '../questions/ask.js';
 import type { Context } from './command.js';
 import type { Options } from './options.js';
 
 /** Asks before what can't be undone, unless `--yes` agreed. @throws WizardError `usage` without a terminal, `cancelled` */
-export async function confirmed(
+export async function requireConfirmation(
   { terminal }: Context,
   { yes }: Options,
   question: string,
@@ -13,6 +13,6 @@ export async function confirmed(
 ): Promise<void> {
   if (yes === true) return;
   if (!terminal.interactive)
-    throw usage("this can't be undone, and there is no terminal to ask for confirmation", '--yes confirms it');
+    throw usageError("this can't be undone, and there is no terminal to ask for confirmation", '--yes confirms it');
   if (!(await confirmChange(question))) throw new WizardError('cancelled', `cancelled: ${unchanged}`);
 }

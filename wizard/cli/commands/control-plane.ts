@@ -1,18 +1,18 @@
 // What commands do and say about the API server's files.
 
 import { join } from 'node:path';
-import { shellArgument } from '#templates';
+import { quoteShellIfNeeded } from '#templates';
 import type { Plan } from '../../plan/plan.js';
 import { controlPlaneFolder } from '../../workspace/control-plane.js';
 import { kubeadmFolder } from '../../workspace/layout.js';
 import type { Context } from './command.js';
 
-export function copyLine(plan: Plan, dir: string): string {
+export function copyToControlPlaneHint(plan: Plan, dir: string): string {
   const folder = controlPlaneFolder(plan);
-  return `tar -cC ${shellArgument(join(dir, kubeadmFolder))} . | ssh root@HOST 'mkdir -p ${folder} && tar -xC ${folder} --no-same-owner'`;
+  return `tar -cC ${quoteShellIfNeeded(join(dir, kubeadmFolder))} . | ssh root@HOST 'mkdir -p ${folder} && tar -xC ${folder} --no-same-owner'`;
 }
 
-export const restartLine = `ssh root@HOST 'crictl stop $(crictl ps -q --name kube-apiserver)'    # the kubelet starts it again`;
+export const restartApiServerHint = `ssh root@HOST 'crictl stop $(crictl ps -q --name kube-apiserver)'    # the kubelet starts it again`;
 
 /** Uploads DIR/kubeadm to these hosts, if that is confirmed. @throws WizardError `host-failed` after it has tried all */
 export async function uploadToControlPlane(context: Context, plan: Plan, hosts: readonly string[]): Promise<void> {
@@ -27,7 +27,7 @@ export async function uploadToControlPlane(context: Context, plan: Plan, hosts: 
   if (updated.length > 0) terminal.say(`uploaded the API server's certificate to ${updated.join(', ')}`);
   if (withNewCa.length > 0)
     terminal.say(
-      `restart the API servers of ${withNewCa.join(', ')} one at a time, because they read the CA only at startup:\n  ${restartLine}`,
+      `restart the API servers of ${withNewCa.join(', ')} one at a time, because they read the CA only at startup:\n  ${restartApiServerHint}`,
     );
-  if (failures.length > 0) throw (await import('../../runtime/hosts/host.js')).unusableHosts(failures);
+  if (failures.length > 0) throw (await import('../../runtime/hosts/host.js')).unusableHostsError(failures);
 }

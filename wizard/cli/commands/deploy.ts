@@ -1,39 +1,39 @@
 import { resolve } from 'node:path';
-import { outstandingSteps } from '../../apply/apply.js';
+import { computePendingSteps } from '../../apply/apply.js';
 import { requireCa } from '../../artifacts/missing-ca.js';
 import { WizardError } from '../../errors.js';
 import {
-  chosenMembers,
   deploy as deployMembers,
-  downgradesIn,
+  describeDowngrades,
   removeFromHosts,
+  selectMembersByName,
   writeInstallers,
 } from '../../operations/deploy/deploy.js';
-import { importFromOtherCa } from '../../operations/deploy/recover.js';
+import { importOtherCaRevocations } from '../../operations/deploy/recover.js';
 import type { Member, Plan } from '../../plan/plan.js';
 import { deferredLines, rolloutLines } from '../../rollout/describe.js';
 import type { PlannedRollout } from '../../rollout/rollout.js';
-import { counted } from '../../shown.js';
-import { asRoot } from '../../store/client.js';
+import { pluralize } from '../../shown.js';
+import { withRootClient } from '../../store/client.js';
 import { verifyWrites } from '../../store/verify-writes.js';
-import { usage } from '../../usage.js';
+import { usageError } from '../../usage.js';
 import { adoptedMembers } from '../../workspace/adoption.js';
 import { openWorkspace, type Workspace } from '../../workspace/workspace.js';
 import { confirmChange } from '../questions/ask.js';
-import { sayPendingAccess } from './access/pending.js';
+import { printPendingAccess } from './access/pending.js';
 import { applyPlanFiles } from './apply.js';
 import { bootstrapAuth } from './bootstrap.js';
-import { type Context, releaseOf } from './command.js';
-import { confirmed } from './confirm.js';
-import { recover } from './deploy-recover.js';
-import { sayPendingOnHosts } from './hosts.js';
+import { type Context, parseReleaseOptions } from './command.js';
+import { requireConfirmation } from './confirm.js';
+import { deployRecoverCommand } from './deploy-recover.js';
+import { printPendingHostChanges } from './hosts.js';
 import type { Options } from './options.js';
 import { readPlan } from './plan-file.js';
 import { rolloutJson } from './rollout-json.js';
-import { reconcileUsersOf } from './user/reconcile.js';
+import { reconcileUsersAndReport } from './user/reconcile.js';
 
 /** `quorate deploy` */
-export async function deploy(context: Context, given: Options): Promise<void> {
+export async function deployCommand(context: Context, given: Options): Promise<void> {
   const { terminal, dir, now } = context;
   const plan = await readPlan(context);
   const workspace = openWorkspace(context, plan);
@@ -44,9 +44,9 @@ export async function deploy(context: Context, given: Options): Promise<void> {
     workspace.runtime.hostLayout();
     await requireCa(plan, dir);
   }
-  const members = chosenMembers(plan, given.members ?? []);
+  const members = selectMembersByName(plan, given.members ?? []);
   refuseMixtures(given, members.length === plan.members.length);
-  if (given.recover === true) return recover(context, given, plan);
+  if (given.recover === true) return deployRecoverCommand(context, given, plan);
   if (given.remove === true) return remove(context, given, workspace, members);
   const [dryRun, replaceCa, onlyCertificates] = [
     given.dryRun === true,
@@ -54,15 +54,15 @@ export async function deploy(context: Context, given: Options): Promise<void> {
     given.certificates === true,
   ];
   if (!dryRun && !onlyCertificates) await applyPlanFiles(context, plan);
-  else if (!onlyCertificates && (await outstandingSteps(plan, dir, now())).length > 0)
+  else if (!onlyCertificates && (await computePendingSteps(plan, dir, now())).length > 0)
     throw new WizardError('plan-differs', `files in ${dir} differ from the plan`, {
       hint: 'quorate apply writes them',
     });
   if (typeof given.script === 'string') return writeScripts(context, given, workspace, members);
-  if (replaceCa && !dryRun) await importFromOtherCa(workspace);
+  if (replaceCa && !dryRun) await importOtherCaRevocations(workspace);
   const deployment = await deployMembers(workspace, {
     members,
-    release: releaseOf(given),
+    release: parseReleaseOptions(given),
     restart: given.restart === true,
     restore: given.restore === true,
     replaceCa,
@@ -72,12 +72,12 @@ export async function deploy(context: Context, given: Options): Promise<void> {
   });
   if (given.json === true) terminal.json(rolloutJson(deployment));
   const changed = deployment.facts.filter(({ failure }) => failure === undefined).map(({ member }) => member);
-  if (dryRun && !onlyCertificates && (await workspace.runtime.isManaged(dir))) await sayPendingAccess(context, plan);
+  if (dryRun && !onlyCertificates && (await workspace.runtime.isManaged(dir))) await printPendingAccess(context, plan);
   if (!dryRun && !onlyCertificates) {
     // Without the missing hosts there may be no quorum; their error is the one to report.
     await conclude(context, given, plan, changed).catch((error: unknown) => Promise.reject(deployment.error ?? error));
   }
-  if (!dryRun) await sayPendingOnHosts(context, plan);
+  if (!dryRun) await printPendingHostChanges(context, plan);
   if (deployment.error !== undefined) throw deployment.error;
 }
 
@@ -87,7 +87,7 @@ async function conclude(context: Context, given: Options, plan: Plan, members: r
   const names = members.map(({ name }) => name);
   terminal.say(`${plan.cluster.name} is healthy: ${names.join(', ')}`);
   if (await staysWithoutAuth(context, plan)) {
-    await reconcileUsersOf(context, plan);
+    await reconcileUsersAndReport(context, plan);
     terminal.say(authStaysOff);
   } else await bootstrapAuth(context, plan, { yes: given.yes, keepAccess: given.keepAccess });
   await verifyWrites(plan, { dir, signal, progress: terminal.progress });
@@ -99,17 +99,24 @@ async function conclude(context: Context, given: Options, plan: Plan, members: r
 function refuseMixtures(given: Options, isAll: boolean): void {
   const isGiven = (name: keyof Options): boolean => given[name] !== undefined;
   const actions = ['remove', 'script', 'restore', 'restart', 'etcd', 'program', 'node', 'replaceCa'] as const;
-  if (isGiven('crl') && !isGiven('recover')) throw usage('--crl needs --recover');
+  if (isGiven('crl') && !isGiven('recover')) throw usageError('--crl needs --recover');
   if (isGiven('recover') && (!isAll || ([...actions, 'dryRun', 'certificates'] as const).some(isGiven)))
-    throw usage('--recover changes no member, and takes no members or other actions', 'quorate deploy --recover');
+    throw usageError('--recover changes no member, and takes no members or other actions', 'quorate deploy --recover');
   if (isGiven('certificates') && actions.some(isGiven))
-    throw usage('--certificates changes nothing else, and takes no other actions', 'quorate deploy --certificates');
-  if (isGiven('program') && isGiven('node')) throw usage('the file of --program has its Node.js', 'omit --node');
+    throw usageError(
+      '--certificates changes nothing else, and takes no other actions',
+      'quorate deploy --certificates',
+    );
+  if (isGiven('program') && isGiven('node')) throw usageError('the file of --program has its Node.js', 'omit --node');
   if (isGiven('replaceCa') && (!isAll || isGiven('remove')))
-    throw usage('--replace-ca deploys to all members at once', 'quorate deploy --replace-ca');
+    throw usageError('--replace-ca deploys to all members at once', 'quorate deploy --replace-ca');
   if (isGiven('replaceCa') && isGiven('script'))
-    throw usage('--replace-ca is an option of the scripts themselves', 'on each host: sh install-NAME.sh --replace-ca');
-  if (isGiven('remove') && isGiven('dryRun')) throw usage('--remove has no dry run', 'without --yes it asks first');
+    throw usageError(
+      '--replace-ca is an option of the scripts themselves',
+      'on each host: sh install-NAME.sh --replace-ca',
+    );
+  if (isGiven('remove') && isGiven('dryRun'))
+    throw usageError('--remove has no dry run', 'without --yes it asks first');
 }
 
 const authStaysOff =
@@ -118,7 +125,7 @@ const authStaysOff =
 /** Clients of a cluster that was set up by other means may be no users. */
 async function staysWithoutAuth({ dir, signal }: Context, plan: Plan): Promise<boolean> {
   if ((await adoptedMembers(dir)) === undefined) return false;
-  return !(await asRoot(plan, dir, (client) => client.auth.status({ signal }))).enabled;
+  return !(await withRootClient(plan, dir, (client) => client.auth.status({ signal }))).enabled;
 }
 
 /** `--remove` */
@@ -131,13 +138,14 @@ async function remove(
   const { terminal } = context;
   const names = members.map(({ name }) => name).join(', ');
   const hasGone = await removeFromHosts(workspace, members, {
-    agree: () => confirmed(context, given, `Stop ${names}, and remove them from their hosts? This can't be undone.`),
+    agree: () =>
+      requireConfirmation(context, given, `Stop ${names}, and remove them from their hosts? This can't be undone.`),
     agreeToLoseData: async () =>
       given.yes === true
         ? given.data === true
         : confirmChange(`Delete the data of ${names} as well? This can't be undone.`),
   });
-  terminal.say(`removed ${names} from ${counted(members.length, 'host')}`);
+  terminal.say(`removed ${names} from ${pluralize(members.length, 'host')}`);
   const folders = new Set(members.map(workspace.runtime.hostLayout().dataFolder));
   terminal.say(hasGone ? 'deleted the data' : `the data is still in ${[...folders].join(', ')} on each host`);
 }
@@ -149,7 +157,12 @@ async function writeScripts(
   workspace: Workspace,
   members: readonly Member[],
 ): Promise<void> {
-  for (const path of await writeInstallers(workspace, members, resolve(String(given.script)), releaseOf(given)))
+  for (const path of await writeInstallers(
+    workspace,
+    members,
+    resolve(String(given.script)),
+    parseReleaseOptions(given),
+  ))
     terminal.result(path);
   terminal.say('copy each to its host, run it there as root, and delete it: it holds private keys');
   if (!workspace.engine.readsInitialAccess) terminal.say(`when all run: quorate bootstrap${flag}`);
@@ -169,10 +182,10 @@ async function review(context: Context, given: Options, rollout: PlannedRollout)
   if (given.replaceCa === true) terminal.say('clients with certificates of another CA will be rejected');
   if (given.dryRun === true || changes.length === 0) return;
   if (given.yes !== true && !terminal.interactive)
-    throw usage('there is no terminal to ask on, so nothing was changed', 'add --yes');
-  const downgrades = given.allowDowngrade === true ? [] : downgradesIn(rollout);
+    throw usageError('there is no terminal to ask on, so nothing was changed', 'add --yes');
+  const downgrades = given.allowDowngrade === true ? [] : describeDowngrades(rollout);
   if (downgrades.length > 0 && given.yes === true)
-    throw usage(
+    throw usageError(
       `this is a downgrade (${downgrades.join(', ')}); nothing was changed`,
       'add --allow-downgrade, or use the newer version',
     );

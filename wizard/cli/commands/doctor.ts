@@ -1,27 +1,33 @@
 import { ClusterError } from '#cluster';
-import { examineForeign, examinePlan, type Surroundings } from '../../doctor/examine.js';
-import { type DoctorFinding, findingJson, whyOf } from '../../doctor/finding.js';
+import { type DoctorContext, examineManagedCluster, examineUnmanagedCluster } from '../../doctor/examine.js';
+import { type DoctorFinding, explainFinding, findingJson } from '../../doctor/finding.js';
 import type { MemberVerdict } from '../../doctor/settings/findings.js';
-import type { EtcdRelease } from '../../engine/etcd.js';
-import { installedEtcd } from '../../engine/etcd.js';
+import type { EtcdVersion } from '../../engine/etcd.js';
+import { installedEtcdVersion } from '../../engine/etcd.js';
 import { type ExitCode, exitCodes } from '../../errors.js';
-import { counted } from '../../shown.js';
-import { usage } from '../../usage.js';
+import { pluralize } from '../../shown.js';
+import { usageError } from '../../usage.js';
 import type { Terminal } from '../terminal.js';
 import { applyPlanFiles } from './apply.js';
 import type { Context } from './command.js';
 import type { Options } from './options.js';
 import { readPlan } from './plan-file.js';
-import { connectionOf, endpointsOf, type OpenStore, openStore, othersOf } from './store-connection.js';
+import {
+  discoverOtherEndpoints,
+  openStore,
+  parseEndpointsOption,
+  resolveConnectionOptions,
+  type StoreHandle,
+} from './store-connection.js';
 
 /** `quorate doctor`: exit code 1 for errors, 2 for warnings only. */
-export async function doctor(context: Context, given: Options): Promise<ExitCode> {
+export async function doctorCommand(context: Context, given: Options): Promise<ExitCode> {
   const { terminal } = context;
   const paths = given.files ?? [];
-  refuseMixtures(paths.length > 0, endpointsOf(given).length > 0, given.fix === true);
+  refuseMixtures(paths.length > 0, parseEndpointsOption(given).length > 0, given.fix === true);
   if (paths.length > 0) return doctorOfFiles(context, paths, given);
   if (given.etcdVersion !== undefined)
-    throw usage('--etcd-version is only for files', 'running members report their version');
+    throw usageError('--etcd-version is only for files', 'running members report their version');
   let found = await examine(context, given);
   if (given.fix === true && found.some(({ fixedByApply }) => fixedByApply)) {
     terminal.say('running quorate apply');
@@ -30,40 +36,44 @@ export async function doctor(context: Context, given: Options): Promise<ExitCode
     found = await examine(context, given);
   }
   if (given.json === true) terminal.json({ found: found.map(findingJson) });
-  else sayFound(terminal, found);
+  else printDoctorFindings(terminal, found);
   return conclude(terminal, found);
 }
 
 async function examine(context: Context, given: Options): Promise<readonly DoctorFinding[]> {
   const { terminal } = context;
-  const around: Surroundings = { ...context, note: terminal.say };
-  if ((await connectionOf(context, given)).endpoints === undefined) return examinePlan(await readPlan(context), around);
-  return withWholeStore(context, given, (store) => examineForeign(store, around));
+  const around: DoctorContext = { ...context, note: terminal.say };
+  if ((await resolveConnectionOptions(context, given)).endpoints === undefined)
+    return examineManagedCluster(await readPlan(context), around);
+  return withAllEndpoints(context, given, (store) => examineUnmanagedCluster(store, around));
 }
 
 /** Opens the cluster that the options name, with the endpoints of all its members. */
-export async function withWholeStore<Result>(
+export async function withAllEndpoints<Result>(
   context: Context,
   given: Options,
-  work: (store: OpenStore) => Promise<Result>,
+  work: (store: StoreHandle) => Promise<Result>,
 ): Promise<Result> {
   const { terminal } = context;
-  const [options, others] = [await connectionOf(context, given), await othersOf(context, given)];
+  const [options, others] = [
+    await resolveConnectionOptions(context, given),
+    await discoverOtherEndpoints(context, given),
+  ];
   if (others.length > 0) terminal.say(`also checking the other members of the cluster: ${others.join(', ')}`);
-  return withStore(context, { ...options, endpoints: [...endpointsOf(options), ...others] }, work);
+  return withStore(context, { ...options, endpoints: [...parseEndpointsOption(options), ...others] }, work);
 }
 
 /** Refuses combinations of options that would otherwise be ignored. */
 function refuseMixtures(hasFiles: boolean, hasEndpoints: boolean, fixes: boolean): void {
-  if (hasFiles && hasEndpoints) throw usage('files and --endpoints exclude each other');
+  if (hasFiles && hasEndpoints) throw usageError('files and --endpoints exclude each other');
   if (fixes && (hasFiles || hasEndpoints))
-    throw usage(
+    throw usageError(
       '--fix works for DIR only, not for other files or clusters',
       'run it without --fix: each problem is shown with its fix',
     );
 }
 
-async function withStore<Result>(context: Context, given: Options, work: (store: OpenStore) => Promise<Result>) {
+async function withStore<Result>(context: Context, given: Options, work: (store: StoreHandle) => Promise<Result>) {
   const store = await openStore(context, given).catch((error: unknown) => {
     // Doctor has to work for users who can't sign in.
     if (!(error instanceof ClusterError)) throw error;
@@ -73,11 +83,11 @@ async function withStore<Result>(context: Context, given: Options, work: (store:
   return work(store).finally(() => store.client.close());
 }
 
-function parseRelease(version: string | undefined): EtcdRelease | undefined {
+function parseRelease(version: string | undefined): EtcdVersion | undefined {
   if (version === undefined) return undefined;
   const [, minor, patch] = /^v?3\.(\d{1,2})(?:\.(\d{1,3}))?$/.exec(version) ?? [];
   if (minor === undefined)
-    throw usage(`--etcd-version ${version} is not a version of etcd 3`, 'use one such as 3.5 or 3.6.4');
+    throw usageError(`--etcd-version ${version} is not a version of etcd 3`, 'use one such as 3.5 or 3.6.4');
   return patch === undefined ? [3, Number(minor)] : [3, Number(minor), Number(patch)];
 }
 
@@ -88,14 +98,18 @@ function describeMember({ where, program, starts, anonymousUrls }: MemberVerdict
 }
 
 async function doctorOfFiles({ terminal, now }: Context, paths: readonly string[], given: Options): Promise<ExitCode> {
-  const { examineFiles } = await import('../../doctor/settings/findings.js');
+  const { examineConfigFiles } = await import('../../doctor/settings/findings.js');
   const release = parseRelease(given.etcdVersion);
-  const { read, members, found } = await examineFiles(paths, { release, installed: await installedEtcd(), now: now() });
+  const { read, members, found } = await examineConfigFiles(paths, {
+    release,
+    installed: await installedEtcdVersion(),
+    now: now(),
+  });
   if (given.json === true) terminal.json({ found: found.map(findingJson), read, members });
   else {
     for (const path of read) terminal.say(`read ${path}`);
     for (const member of members) terminal.say(describeMember(member));
-    sayFound(terminal, found);
+    printDoctorFindings(terminal, found);
   }
   return conclude(terminal, found);
 }
@@ -115,13 +129,13 @@ function byReason(found: readonly DoctorFinding[]): readonly (readonly [DoctorFi
   return [...groups.values()];
 }
 
-export function sayFound(terminal: Terminal, found: readonly DoctorFinding[]): void {
+export function printDoctorFindings(terminal: Terminal, found: readonly DoctorFinding[]): void {
   for (const alike of byReason(found)) {
     for (const { severity, where, what } of alike)
       terminal.finding(`${terminal.paint(colors[severity], labels[severity])} ${where}: ${what}`);
     const [first] = alike;
     const { hint: next, fixedByApply } = first;
-    terminal.finding(`    why:  ${whyOf(first)}`);
+    terminal.finding(`    why:  ${explainFinding(first)}`);
     const orFix = fixedByApply && next?.startsWith('quorate apply') !== true ? ' (or quorate doctor --fix)' : '';
     // Not wrapped: it is copied.
     if (next !== undefined) terminal.result(terminal.typed(`    next: ${next}${orFix}`));
@@ -133,7 +147,7 @@ function conclude(terminal: Terminal, found: readonly DoctorFinding[]): ExitCode
   const [errors, warnings] = [count('error'), count('warning')];
   const color = errors > 0 ? 'red' : warnings > 0 ? 'yellow' : 'green';
   const summary =
-    errors + warnings === 0 ? 'no problems found' : `${counted(errors, 'error')}, ${counted(warnings, 'warning')}`;
+    errors + warnings === 0 ? 'no problems found' : `${pluralize(errors, 'error')}, ${pluralize(warnings, 'warning')}`;
   terminal.say(terminal.paint(color, summary));
   return errors > 0 ? exitCodes.failed : warnings > 0 ? exitCodes.pending : exitCodes.done;
 }

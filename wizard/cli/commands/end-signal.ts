@@ -1,7 +1,7 @@
 import { exitCodes } from '../../errors.js';
 
 /** Returns a signal that is aborted when this process receives one of these. The second one ends the process at once. */
-export function endSignal(...names: readonly NodeJS.Signals[]): AbortSignal {
+export function abortOnSignals(...names: readonly NodeJS.Signals[]): AbortSignal {
   const controller = new AbortController();
   for (const name of names) {
     process.on(name, () => {

@@ -1,12 +1,12 @@
-import { shellArgument } from '#templates';
+import { quoteShellIfNeeded } from '#templates';
 import type { ExitCode } from '../../errors.js';
 import type { Plan } from '../../plan/plan.js';
-import { stageOf } from '../../workspace/rotation-stage.js';
+import { readRotationStage } from '../../workspace/rotation-stage.js';
 import { prompter } from '../questions/ask.js';
 import { applyLabel } from '../questions/last-steps.js';
-import { type Answer, back, proposing, type Question } from '../questions/question.js';
-import type { Task } from '../questions/task.js';
-import { tasksOf } from '../questions/tasks.js';
+import { type Answer, backAnswer, type Question, withDefaultAnswer } from '../questions/question.js';
+import type { MenuTask } from '../questions/task.js';
+import { menuTasks } from '../questions/tasks.js';
 import type { Context } from './command.js';
 
 const applyPlan = 'apply';
@@ -16,8 +16,8 @@ const applyPlan = 'apply';
  * @returns undefined when the plan is to be applied as it is
  * @throws WizardError `cancelled`, and what the command throws
  */
-export async function guided(context: Context, plan: Plan): Promise<ExitCode | undefined> {
-  const tasks = tasksOf({ plan, stage: await stageOf(context.dir) });
+export async function runTaskMenu(context: Context, plan: Plan): Promise<ExitCode | undefined> {
+  const tasks = menuTasks({ plan, stage: await readRotationStage(context.dir) });
   const first = {
     value: applyPlan,
     label: applyLabel(plan),
@@ -30,13 +30,13 @@ export async function guided(context: Context, plan: Plan): Promise<ExitCode | u
     const task = tasks.find(({ id }) => id === wanted);
     if (task === undefined) return undefined;
     const words = await commandOf(context, task);
-    if (words !== back) return context.run(words);
+    if (words !== backAnswer) return context.run(words);
   }
 }
 
 /** So that it can be typed next time. */
 const sayCommand = ({ terminal, flag }: Context, words: readonly string[]): void =>
-  terminal.say(terminal.paint('dim', `quorate ${words.map(shellArgument).join(' ')}${flag}`));
+  terminal.say(terminal.paint('dim', `quorate ${words.map(quoteShellIfNeeded).join(' ')}${flag}`));
 
 const confirmation: Question = { kind: 'yes-no', id: 'run', message: 'Run it?', default: true };
 
@@ -45,22 +45,22 @@ const confirmation: Question = { kind: 'yes-no', id: 'run', message: 'Run it?', 
  * defaults.
  * @returns the words of its command; `back` when a person leaves the first question. @throws WizardError `cancelled`
  */
-async function commandOf(context: Context, task: Task): Promise<readonly string[] | typeof back> {
+async function commandOf(context: Context, task: MenuTask): Promise<readonly string[] | typeof backAnswer> {
   const { questions, command } = task;
   const answers: Record<string, Answer> = {};
   for (let at = 0; at >= 0; ) {
     const question = questions[at];
     if (question !== undefined) {
-      const answer = await prompter.ask(proposing(question, answers[question.id]), true);
-      if (answer !== back) answers[question.id] = answer;
-      at += answer === back ? -1 : 1;
+      const answer = await prompter.ask(withDefaultAnswer(question, answers[question.id]), true);
+      if (answer !== backAnswer) answers[question.id] = answer;
+      at += answer === backAnswer ? -1 : 1;
       continue;
     }
     const words = command(answers);
     sayCommand(context, words);
     const run = task.confirmation === 'here' ? await prompter.ask(confirmation, true) : true;
     if (run === true) return words;
-    at = run === back || questions.length === 0 ? questions.length - 1 : 0;
+    at = run === backAnswer || questions.length === 0 ? questions.length - 1 : 0;
   }
-  return back;
+  return backAnswer;
 }

@@ -5,11 +5,11 @@ import type { Plan } from '../../plan/plan.js';
 import type { PendingChange } from '../../runtime/runtime.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
 import {
-  byHand,
   type ControlPlaneCopy,
   controlPlaneCopies,
-  currentCopy,
-  outdatedHosts,
+  currentControlPlaneCopy,
+  manualCopyHost,
+  outdatedControlPlaneHosts,
 } from '../../workspace/control-plane.js';
 import { manifestFolder } from '../../workspace/layout.js';
 import { openWorkspace } from '../../workspace/workspace.js';
@@ -30,7 +30,7 @@ export async function uploadCertificates(context: Context, plan: Plan): Promise<
     context.terminal.endProgress();
     if (uploads.length > 0) context.say(`uploaded certificates to ${uploads.map(({ member }) => member).join(', ')}`);
   }
-  await sayPendingOnHosts(context, plan);
+  await printPendingHostChanges(context, plan);
 }
 
 interface BundleState {
@@ -41,7 +41,7 @@ interface BundleState {
 export async function readBundleState(dir: string): Promise<BundleState> {
   const folder = join(dir, manifestFolder);
   const manifests = await Promise.all((await listFolder(folder)).map((name) => changeTimeOf(join(folder, name))));
-  return { apiServer: await currentCopy(dir), manifests: manifests.join() };
+  return { apiServer: await currentControlPlaneCopy(dir), manifests: manifests.join() };
 }
 
 /** After a command that changed DIR: uploads the API server's files if they have changed, or says how to deliver them and the manifests. */
@@ -52,12 +52,13 @@ export async function deliverBundles(context: Context, plan: Plan, before: Bundl
   if (after.manifests !== before.manifests && before.manifests !== '')
     terminal.sayOnce(`to install the changed files: ${command}`);
   if (before.apiServer === undefined || isDeepStrictEqual(after.apiServer, before.apiServer)) return;
-  if (plan.controlPlane !== undefined) return uploadToControlPlane(context, plan, await outdatedHosts(plan, dir));
-  if ((await controlPlaneCopies.read(dir))?.[byHand]?.serial !== after.apiServer?.serial)
+  if (plan.controlPlane !== undefined)
+    return uploadToControlPlane(context, plan, await outdatedControlPlaneHosts(plan, dir));
+  if ((await controlPlaneCopies.read(dir))?.[manualCopyHost]?.serial !== after.apiServer?.serial)
     terminal.warn(`the API server has a new certificate: quorate kubeadm${flag} says how to copy it`);
 }
 
-export async function sayPendingOnHosts({ terminal, dir, flag }: Context, plan: Plan): Promise<void> {
+export async function printPendingHostChanges({ terminal, dir, flag }: Context, plan: Plan): Promise<void> {
   const pending = await runtimeFor(plan).pendingChanges(dir);
   const [certificates, settings] = [membersWith(pending, 'certificates'), membersWith(pending, 'settings')];
   if (certificates.length > 0)

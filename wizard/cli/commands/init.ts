@@ -1,25 +1,25 @@
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { publicMode, writeNew } from '#pki';
-import { outstandingSteps } from '../../apply/apply.js';
+import { publicMode, writeNewFile } from '#pki';
+import { computePendingSteps } from '../../apply/apply.js';
 import { type ExitCode, exitCodes, WizardError } from '../../errors.js';
 import type { Plan } from '../../plan/plan.js';
 import { printPlan } from '../../plan/print.js';
-import { counted } from '../../shown.js';
-import { usage } from '../../usage.js';
+import { pluralize } from '../../shown.js';
+import { usageError } from '../../usage.js';
 import type { PassphraseSource } from '../../workspace/authority.js';
 import { planFile } from '../../workspace/layout.js';
 import { withLock } from '../../workspace/lock.js';
-import { warnOfNode } from '../node-release.js';
+import { warnIfNodeOutdated } from '../node-release.js';
 import { Passphrases } from '../passphrases.js';
 import { confirm } from '../questions/ask.js';
-import { deploys, encryptsKey, installSteps, startsHere } from '../questions/last-steps.js';
-import { summaryOf } from '../questions/summary.js';
+import { canDeployOverSsh, installInstructions, runsLocally, shouldEncryptCaKey } from '../questions/last-steps.js';
+import { summarizePlan } from '../questions/summary.js';
 import { wrapQuestion } from '../wrap.js';
-import { type AnsweredPlan, type AnswerSource, answersFrom, settled } from './answers-source.js';
-import { applyPlanFiles, makesAuthority, stepLines, stepSummary } from './apply.js';
+import { type AnsweredPlan, type AnswerSource, fixedAnswerSource, openAnswerSource } from './answers-source.js';
+import { applyPlanFiles, createsAuthority, formatApplySteps, stepSummary } from './apply.js';
 import type { Context } from './command.js';
-import { linesToTry, sayUpkeep } from './next-lines.js';
+import { exampleCommandLines, suggestUpkeep } from './next-lines.js';
 import type { Options } from './options.js';
 import { findPlan } from './plan-file.js';
 
@@ -39,13 +39,13 @@ function planDiffers(path: string, answers: string): WizardError {
 
 /** An existing plan is continued with, and never overwritten. */
 async function sourceOf({ context, ask, answersFile, existing }: Session): Promise<AnswerSource> {
-  if (existing === undefined) return answersFrom(context, answersFile, ask);
+  if (existing === undefined) return openAnswerSource(context, answersFile, ask);
   const path = join(context.dir, planFile);
   if (answersFile === undefined) {
     context.terminal.say(`using the existing plan ${path}`);
-    return settled({ plan: existing, passwords: new Map() });
+    return fixedAnswerSource({ plan: existing, passwords: new Map() });
   }
-  const source = await answersFrom(context, answersFile, ask);
+  const source = await openAnswerSource(context, answersFile, ask);
   if (isDeepStrictEqual((await source.answer()).plan, existing)) return source;
   throw planDiffers(path, answersFile === '-' ? 'the answers on stdin' : answersFile);
 }
@@ -57,7 +57,7 @@ async function sourceOf({ context, ask, answersFile, existing }: Session): Promi
  */
 async function onFreePorts({ context, answersFile, existing }: Session, chosen: AnsweredPlan): Promise<AnsweredPlan> {
   const { plan } = chosen;
-  if (!startsHere(plan) || existing !== undefined) return chosen;
+  if (!runsLocally(plan) || existing !== undefined) return chosen;
   const { probePort, withFreePorts } = await import('../../runtime/local/ports.js');
   if (answersFile === undefined) {
     return { ...chosen, plan: await withFreePorts(plan, probePort, context.terminal.say) };
@@ -72,7 +72,7 @@ async function currentPlan({ context, existing }: Session, chosen: Plan): Promis
   const path = join(context.dir, planFile);
   const found = await findPlan(context);
   if (found === undefined) {
-    await writeNew(path, printPlan(chosen), publicMode);
+    await writeNewFile(path, printPlan(chosen), publicMode);
     return chosen;
   }
   if (existing === undefined && !isDeepStrictEqual(found, chosen)) throw planDiffers(path, 'your answers');
@@ -82,7 +82,7 @@ async function currentPlan({ context, existing }: Session, chosen: Plan): Promis
 /** Writes quorate.yaml and everything that follows from it. @returns the plan */
 async function make(session: Session, { plan, passwords }: AnsweredPlan): Promise<Plan> {
   const { terminal, dir, signal, now } = session.context;
-  if (session.existing === undefined) warnOfNode(terminal, now());
+  if (session.existing === undefined) warnIfNodeOutdated(terminal, now());
   const made = await withLock(dir, { command: 'init', signal }, async () => {
     const current = await currentPlan(session, plan);
     await applyPlanFiles(session.context, current, { passwords });
@@ -94,29 +94,29 @@ async function make(session: Session, { plan, passwords }: AnsweredPlan): Promis
 
 async function finish({ context, ask, existing }: Session, plan: Plan): Promise<void> {
   const { terminal, flag } = context;
-  if (!startsHere(plan)) {
+  if (!runsLocally(plan)) {
     if (existing !== undefined) {
-      const { sayPendingAccess } = await import('./access/pending.js');
-      await sayPendingAccess(context, plan);
+      const { printPendingAccess } = await import('./access/pending.js');
+      await printPendingAccess(context, plan);
     }
-    const question = `Install on ${counted(plan.members.length, 'host')} over SSH now (as root)?`;
-    if (ask && deploys(plan) && (await confirm(question))) await context.run(['deploy']);
+    const question = `Install on ${pluralize(plan.members.length, 'host')} over SSH now (as root)?`;
+    if (ask && canDeployOverSsh(plan) && (await confirm(question))) await context.run(['deploy']);
     else {
-      const { intro, lines } = installSteps(plan, context.dir, flag);
+      const { intro, lines } = installInstructions(plan, context.dir, flag);
       terminal.say(intro);
       for (const line of lines) terminal.result(terminal.typed(line));
     }
     return;
   }
-  const { start } = await import('./up.js');
-  const started = await start(plan, context);
+  const { startLocalCluster } = await import('./up.js');
+  const started = await startLocalCluster(plan, context);
   terminal.say('try it:');
-  for (const line of await linesToTry(plan, context)) terminal.result(line);
-  await sayUpkeep(context, plan, started);
+  for (const line of await exampleCommandLines(plan, context)) terminal.result(line);
+  await suggestUpkeep(context, plan, started);
 }
 
 function confirmed({ context, existing }: Session, plan: Plan): Promise<boolean> {
-  const start = startsHere(plan) ? ' and start it' : '';
+  const start = runsLocally(plan) ? ' and start it' : '';
   return confirm(`${existing === undefined ? 'Create it in' : 'Apply this to'} ${context.dir}${start}?`);
 }
 
@@ -130,10 +130,10 @@ async function agreed(session: Session, source: AnswerSource): Promise<AnsweredP
   for (;;) {
     const chosen = await onFreePorts(session, await source.answer());
     const { plan } = chosen;
-    const steps = await outstandingSteps(plan, dir, now());
-    if (existing === undefined) terminal.say(wrapQuestion(summaryOf(plan).join('\n')));
+    const steps = await computePendingSteps(plan, dir, now());
+    if (existing === undefined) terminal.say(wrapQuestion(summarizePlan(plan).join('\n')));
     if (!ask || steps.length === 0) return chosen;
-    if (encryptsKey(plan) && makesAuthority(steps)) await context.passphrases.forNew();
+    if (shouldEncryptCaKey(plan) && createsAuthority(steps)) await context.passphrases.forNew();
     if (existing !== undefined) terminal.say(stepSummary(steps));
     // Somebody else may have taken a port meanwhile.
     if (await confirmed(session, plan)) return onFreePorts(session, chosen);
@@ -145,7 +145,7 @@ async function agreed(session: Session, source: AnswerSource): Promise<AnsweredP
 }
 
 function passphrasesFor(plan: Plan, { terminal, environment, passphrases }: Context, given: Options): PassphraseSource {
-  if (encryptsKey(plan)) return passphrases;
+  if (shouldEncryptCaKey(plan)) return passphrases;
   return new Passphrases({ terminal, environment, descriptor: given.caPassphraseFd, askForNew: false });
 }
 
@@ -153,11 +153,11 @@ function passphrasesFor(plan: Plan, { terminal, environment, passphrases }: Cont
 function unattended({ dir, flag }: Context, existing: Plan | undefined): WizardError {
   const what =
     existing === undefined ? 'accepts the defaults: three members on this machine' : `applies the plan in ${dir}`;
-  return usage('there is no terminal to ask on, so nothing was changed', `quorate init --yes${flag} ${what}`);
+  return usageError('there is no terminal to ask on, so nothing was changed', `quorate init --yes${flag} ${what}`);
 }
 
 /** `quorate init`, and `quorate` alone: answers, plan, confirmation, apply, start. */
-export async function init(context: Context, given: Options): Promise<ExitCode> {
+export async function initCommand(context: Context, given: Options): Promise<ExitCode> {
   const { terminal, dir, now } = context;
   const answersFile = given.answers;
   const [accepted, dryRun] = [given.yes === true, given.dryRun === true];
@@ -165,8 +165,8 @@ export async function init(context: Context, given: Options): Promise<ExitCode> 
   const existing = await findPlan(context);
   if (!terminal.interactive && !accepted && !dryRun && answersFile === undefined) throw unattended(context, existing);
   if (existing !== undefined && ask && answersFile === undefined && !dryRun) {
-    const { guided } = await import('./guided.js');
-    const ended = await guided(context, existing);
+    const { runTaskMenu } = await import('./guided.js');
+    const ended = await runTaskMenu(context, existing);
     if (ended !== undefined) return ended;
   }
   const session: Session = { context, ask, answersFile, existing };
@@ -174,7 +174,7 @@ export async function init(context: Context, given: Options): Promise<ExitCode> 
   if (dryRun) {
     const { plan } = await onFreePorts(session, await source.answer());
     terminal.result(printPlan(plan).trimEnd());
-    for (const line of stepLines(await outstandingSteps(plan, dir, now()))) terminal.say(line);
+    for (const line of formatApplySteps(await computePendingSteps(plan, dir, now()))) terminal.say(line);
     return exitCodes.done;
   }
   const chosen = await agreed(session, source);

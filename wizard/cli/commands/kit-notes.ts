@@ -7,21 +7,21 @@ import { synchronizeHistory } from '../../portal/records/synchronize.js';
 export const namesOf = (items: readonly { readonly name: string }[]): string[] => items.map(({ name }) => name);
 
 /** The line, unless its list is empty. */
-export const lineFor = (text: string, names: readonly string[]): string[] =>
+export const labelledNamesLine = (text: string, names: readonly string[]): string[] =>
   names.length === 0 ? [] : [`${text}: ${names.join(', ')}`];
 
-export const sendKitsLine = (users: readonly { readonly name: string }[]): string[] =>
-  lineFor('send the new client kits in users/ to', namesOf(users));
+export const sendKitsHint = (users: readonly { readonly name: string }[]): string[] =>
+  labelledNamesLine('send the new client kits in users/ to', namesOf(users));
 
 /** @param change what the renewal fetches */
-export async function renewalLines(plan: Plan, dir: string, change: string): Promise<string[]> {
+export async function kitRenewalHints(plan: Plan, dir: string, change: string): Promise<string[]> {
   if (plan.portal === undefined) return [];
   const renew = `renew their kits, which fetches ${change} (quorate user renew . in the folder of the kit)`;
   const invited = namesOf(invitedUsersOf(plan));
   const approved = [...approvedUsers((await synchronizeHistory(plan, dir)).history).keys()];
   return [
-    ...lineFor(`invited users have to ${renew}`, invited),
-    ...lineFor(`approved users have to ${renew}`, approved),
+    ...labelledNamesLine(`invited users have to ${renew}`, invited),
+    ...labelledNamesLine(`approved users have to ${renew}`, approved),
     ...(plan.portal.signIn === undefined ? [] : [`single sign-on users have to ${renew}`]),
   ];
 }

@@ -1,38 +1,46 @@
 import { kubeadmVersions } from '#templates';
 import { addControlPlane } from '../../operations/control-plane.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
-import { usage } from '../../usage.js';
-import { apiServer, byHand, controlPlaneCopies, recordCopy } from '../../workspace/control-plane.js';
-import { jobOf } from './apply.js';
+import { usageError } from '../../usage.js';
+import {
+  apiServerUser,
+  controlPlaneCopies,
+  manualCopyHost,
+  recordControlPlaneCopy,
+} from '../../workspace/control-plane.js';
+import { createPlanEditOptions } from './apply.js';
 import type { Context } from './command.js';
-import { copyLine, uploadToControlPlane } from './control-plane.js';
+import { copyToControlPlaneHint, uploadToControlPlane } from './control-plane.js';
 import type { Options } from './options.js';
 import { readPlan } from './plan-file.js';
 
 /** `quorate kubeadm` */
-export async function kubeadm(context: Context, { apiVersion = kubeadmVersions[0], json }: Options): Promise<void> {
+export async function kubeadmCommand(
+  context: Context,
+  { apiVersion = kubeadmVersions[0], json }: Options,
+): Promise<void> {
   const { terminal, dir, flag } = context;
   const version = kubeadmVersions.find((each) => each === apiVersion);
   if (version === undefined)
-    throw usage(`no --api-version ${String(apiVersion)}`, `use ${kubeadmVersions.join(' or ')}`);
+    throw usageError(`no --api-version ${String(apiVersion)}`, `use ${kubeadmVersions.join(' or ')}`);
   if (runtimeFor(await readPlan(context)).kubeadmPki !== undefined)
-    throw usage(
+    throw usageError(
       'kubeadm runs this etcd, so its API servers have their certificates',
-      `quorate user add ${apiServer} --role root${flag} keeps their access when auth is enabled`,
+      `quorate user add ${apiServerUser} --role root${flag} keeps their access when auth is enabled`,
     );
   const isFirst = (await controlPlaneCopies.read(dir)) === undefined;
-  const { plan, store, files, configuration } = await addControlPlane(jobOf(context), version);
-  if (plan.controlPlane === undefined) await recordCopy(dir, byHand);
+  const { plan, store, files, configuration } = await addControlPlane(createPlanEditOptions(context), version);
+  if (plan.controlPlane === undefined) await recordControlPlaneCopy(dir, manualCopyHost);
   else await uploadToControlPlane(context, plan, plan.controlPlane.hosts);
   if (json === true)
-    return terminal.json({ user: apiServer, store: store.reached ? 'done' : 'not reached', files, configuration });
-  const missing = `${apiServer} is not in the store yet: start the cluster, then run this again`;
+    return terminal.json({ user: apiServerUser, store: store.reached ? 'done' : 'not reached', files, configuration });
+  const missing = `${apiServerUser} is not in the store yet: start the cluster, then run this again`;
   for (const line of store.reached ? store.done : [`${missing} (${store.reason})`]) terminal.say(line);
   terminal.bytes(configuration);
   for (const line of runtimeFor(plan).texts.reachability) terminal.say(line);
   // In this order: kubeadm refuses a store that does not answer.
   terminal.say(`next, when quorate status${flag} says healthy, and this configuration is in kubeadm.yaml:`);
-  if (plan.controlPlane === undefined) terminal.say(`  ${copyLine(plan, dir)}`);
+  if (plan.controlPlane === undefined) terminal.say(`  ${copyToControlPlaneHint(plan, dir)}`);
   const which = isFirst ? 'the first of the control plane' : 'unless the control plane runs already';
   terminal.say(`  kubeadm init --upload-certs --config kubeadm.yaml    # on HOST, ${which}`);
 }

@@ -1,28 +1,32 @@
 import { type ExitCode, exitCodes, WizardError } from '../../errors.js';
-import { chosenMembers } from '../../operations/deploy/deploy.js';
+import { selectMembersByName } from '../../operations/deploy/deploy.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
-import { inMegabytes, visible } from '../../shown.js';
-import { compactTo, currentRevision, defragmentInTurn, respondingMembers } from '../../store/maintenance.js';
-import { usage } from '../../usage.js';
-import { report } from '../report.js';
+import { escapeInvisible, formatMegabytes } from '../../shown.js';
+import { compactTo, currentRevision, defragmentSequentially, respondingMembers } from '../../store/maintenance.js';
+import { usageError } from '../../usage.js';
+import { reportError } from '../report.js';
 import type { Context } from './command.js';
-import { confirmed } from './confirm.js';
+import { requireConfirmation } from './confirm.js';
 import type { Options } from './options.js';
 import { readPlan } from './plan-file.js';
 import { withClient } from './store-connection.js';
 
 function wholeNumber(what: string, text: string, max: number): number {
   if (/^\d{1,16}$/.test(text) && Number(text) >= 1 && Number(text) <= max) return Number(text);
-  throw usage(`${what} ${visible(text)}: must be a whole number from 1 to ${max}`);
+  throw usageError(`${what} ${escapeInvisible(text)}: must be a whole number from 1 to ${max}`);
 }
 
 /** `quorate compact` */
-export async function compact(context: Context, given: Options): Promise<void> {
+export async function compactCommand(context: Context, given: Options): Promise<void> {
   const { terminal, signal } = context;
   await withClient(context, given, async (client) => {
     const current = await currentRevision(client, signal);
     const revision = given.revision === undefined ? current : wholeNumber('revision', given.revision, current);
-    await confirmed(context, given, `Delete the history of all keys before revision ${revision}? Current values stay.`);
+    await requireConfirmation(
+      context,
+      given,
+      `Delete the history of all keys before revision ${revision}? Current values stay.`,
+    );
     const isChanged = await compactTo(client, revision, signal);
     if (given.json === true) terminal.json({ revision, isChanged });
     terminal.say(
@@ -34,15 +38,15 @@ export async function compact(context: Context, given: Options): Promise<void> {
 }
 
 /** `quorate defrag` */
-export async function defrag(context: Context, given: Options): Promise<void> {
+export async function defragCommand(context: Context, given: Options): Promise<void> {
   const { terminal, signal } = context;
   await withClient(context, given, async (client) => {
     // Says why, if no member responds.
     await currentRevision(client, signal);
     const defragmented = [];
-    for await (const each of defragmentInTurn(client, await respondingMembers(client, signal), signal)) {
+    for await (const each of defragmentSequentially(client, await respondingMembers(client, signal), signal)) {
       defragmented.push(each);
-      if (given.json !== true) terminal.result(`${each.endpoint}  ${inMegabytes(each.freedBytes)} freed`);
+      if (given.json !== true) terminal.result(`${each.endpoint}  ${formatMegabytes(each.freedBytes)} freed`);
     }
     if (given.json === true) terminal.json({ defragmented });
   });
@@ -51,20 +55,20 @@ export async function defrag(context: Context, given: Options): Promise<void> {
 const maxLines = 10_000;
 
 /** `quorate logs` */
-export async function logs(context: Context, given: Options): Promise<ExitCode> {
+export async function logsCommand(context: Context, given: Options): Promise<ExitCode> {
   const { terminal } = context;
   const lines = wholeNumber('--lines', given.lines ?? '20', maxLines);
   const plan = await readPlan(context);
-  const members = chosenMembers(plan, given.members ?? []);
+  const members = selectMembersByName(plan, given.members ?? []);
   const runtime = runtimeFor(plan);
   const control = await runtime.openControl(context);
   if (control === undefined)
-    throw usage('Quorate has not started these members', runtime.texts.restartMember(context.dir));
+    throw usageError('Quorate has not started these members', runtime.texts.restartMember(context.dir));
   let code: ExitCode = exitCodes.done;
   for (const member of members) {
     const text = await control.log(member, lines).catch((error: unknown) => {
       if (!(error instanceof WizardError)) throw error;
-      code = report(terminal, error);
+      code = reportError(terminal, error);
       return '';
     });
     for (const line of text.split('\n').filter((each) => each !== ''))

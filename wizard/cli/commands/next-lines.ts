@@ -1,9 +1,9 @@
 import { join } from 'node:path';
-import { shellArgument } from '#templates';
+import { quoteShellIfNeeded } from '#templates';
 import { findInPath } from '../../find-in-path.js';
-import { type Plan, root, usersOf } from '../../plan/plan.js';
+import { type Plan, rootUserAndRole, usersOf } from '../../plan/plan.js';
 import { kitFiles } from '../../workspace/layout.js';
-import { self } from '../typed.js';
+import { cliInvocationName } from '../typed.js';
 import type { Context } from './command.js';
 
 // What a person types next.
@@ -17,34 +17,34 @@ function writableKey(plan: Plan, roles: readonly string[]): string | undefined {
 }
 
 /** The user to try a new cluster as: the first one whose key is here and who may write something, or root. */
-export function trialUser(plan: Plan): { readonly name: string; readonly key: string } {
+export function exampleUser(plan: Plan): { readonly name: string; readonly key: string } {
   for (const user of usersOf(plan)) {
-    const key = user.name === root || user.key === 'elsewhere' ? undefined : writableKey(plan, user.roles);
+    const key = user.name === rootUserAndRole || user.key === 'elsewhere' ? undefined : writableKey(plan, user.roles);
     if (key !== undefined) return { name: user.name, key };
   }
-  return { name: root, key: 'hello' };
+  return { name: rootUserAndRole, key: 'hello' };
 }
 
 /** The first lines for a cluster that runs: with etcdctl where it is installed. */
-export async function linesToTry(plan: Plan, { dir, flag }: Context): Promise<readonly string[]> {
-  const { name, key } = trialUser(plan);
+export async function exampleCommandLines(plan: Plan, { dir, flag }: Context): Promise<readonly string[]> {
+  const { name, key } = exampleUser(plan);
   const put = (await findInPath('etcdctl'))
-    ? [`. ${shellArgument(join(dir, kitFiles(name).environment))}`, `etcdctl put ${shellArgument(key)} world`]
-    : [`${self()} kv put ${shellArgument(key)} world${flag}`];
-  return [...put, `${self()} status${flag}`];
+    ? [`. ${quoteShellIfNeeded(join(dir, kitFiles(name).environment))}`, `etcdctl put ${quoteShellIfNeeded(key)} world`]
+    : [`${cliInvocationName()} kv put ${quoteShellIfNeeded(key)} world${flag}`];
+  return [...put, `${cliInvocationName()} status${flag}`];
 }
 
 /** Suggests `quorate upkeep` when all members were started, unless it has run or has a timer. */
-export async function sayUpkeep(
+export async function suggestUpkeep(
   { terminal, dir, flag }: Context,
   plan: Plan,
   started: readonly unknown[],
 ): Promise<void> {
   if (started.length < plan.members.length) return;
-  const [{ readResults }, { hasTimer }] = await Promise.all([
+  const [{ readUpkeepResults }, { hasTimer }] = await Promise.all([
     import('../../workspace/upkeep-record.js'),
     import('../../operations/upkeep/timer.js'),
   ]);
-  if (Object.keys(await readResults(dir)).length > 0 || (await hasTimer(plan, dir))) return;
+  if (Object.keys(await readUpkeepResults(dir)).length > 0 || (await hasTimer(plan, dir))) return;
   terminal.say(`for daily backups and renewed certificates: quorate upkeep --install${flag}`);
 }

@@ -1,16 +1,16 @@
 import { WizardError } from '../../errors.js';
-import { upLine } from '../../runtime/local/member-faults.js';
+import { upCommandLine } from '../../runtime/local/member-faults.js';
 import { isStopped } from '../../runtime/runtimes.js';
 import type { Context } from './command.js';
 import type { Options } from './options.js';
 import { findPlan } from './plan-file.js';
 
 /** Explains a failed connection to the cluster of DIR: if its members are on this machine and none runs, by the command that starts them. */
-export async function explainedByMembers(error: unknown, context: Context, given: Options): Promise<unknown> {
+export async function addMemberStateToError(error: unknown, context: Context, given: Options): Promise<unknown> {
   const isRefused = error instanceof Error && 'code' in error && error.code === 'connection-failed';
   if (!isRefused || [given.endpoints, given.endpoint].some((named) => named !== undefined)) return error;
   const plan = await findPlan(context);
   if (plan === undefined || !(await isStopped(plan, context.dir))) return error;
-  const options = { cause: error, hint: upLine(context.dir) };
+  const options = { cause: error, hint: upCommandLine(context.dir) };
   return new WizardError('not-running', `${plan.cluster.name} is not running on this machine`, { ...options });
 }

@@ -1,24 +1,24 @@
 // Commands that root runs on a member's host, without DIR.
 
 import { join } from 'node:path';
-import { isTaken } from '#pki';
+import { pathExists } from '#pki';
 import { WizardError } from '../../errors.js';
-import { defaultHostFolder, type Installation, readInstallation } from '../../operations/on-host/installation.js';
+import { defaultHostFolder, type HostInstallation, readInstallation } from '../../operations/on-host/installation.js';
 import { planFile } from '../../workspace/layout.js';
 import type { Context } from './command.js';
 import type { Options } from './options.js';
 
 /** The member whose folder `--dir` names, or else the one on this machine. Undefined if DIR has a plan, or endpoints are given. */
-export async function installationFor(
+export async function findHostInstallation(
   { dir, flag, environment }: Context,
   given: Options,
-): Promise<Installation | undefined> {
-  if (given.endpoints !== undefined || (await isTaken(join(dir, planFile)))) return undefined;
+): Promise<HostInstallation | undefined> {
+  if (given.endpoints !== undefined || (await pathExists(join(dir, planFile)))) return undefined;
   return readInstallation(flag === '' && !environment.QUORATE_DIR ? defaultHostFolder : dir);
 }
 
 /** The options that connect to the member. @throws WizardError `files-refused` */
-export function connectionTo({ client, endpoint, folder }: Installation): Options {
+export function hostConnectionOptions({ client, endpoint, folder }: HostInstallation): Options {
   if (client !== undefined)
     return { endpoints: [endpoint], cacert: client.ca, cert: client.certificate, key: client.key };
   throw new WizardError('files-refused', `${folder} has no client certificate`, {

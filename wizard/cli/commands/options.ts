@@ -184,13 +184,15 @@ type LongFlag =
   | '--no-color';
 
 /** Options in commander's syntax, such as `--answers <file>`, each with what it means; in the order of --help. */
-export type OptionTexts = { readonly [Flag in LongFlag | `-${string}, ${LongFlag}`]?: string };
+export type OptionDescriptions = { readonly [Flag in LongFlag | `-${string}, ${LongFlag}`]?: string };
 
-export const optionEntries = (texts: OptionTexts = {}): readonly (readonly [flags: string, description: string])[] =>
+export const optionEntries = (
+  texts: OptionDescriptions = {},
+): readonly (readonly [flags: string, description: string])[] =>
   Object.entries(texts).flatMap(([flags, description]) =>
     description === undefined ? [] : [[flags, description] as const],
   );
 
 /** The absolute path of a file or folder. */
-export const pathOf = (value: string | undefined): string | undefined =>
+export const resolveOptionalPath = (value: string | undefined): string | undefined =>
   value === undefined ? undefined : resolve(value);

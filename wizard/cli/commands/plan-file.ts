@@ -1,12 +1,12 @@
 import { dirname, join } from 'node:path';
-import { isTaken, modeOf, readTextIfPresent } from '#pki';
-import { shellArgument } from '#templates';
+import { modeOf, pathExists, readTextIfPresent } from '#pki';
+import { quoteShellIfNeeded } from '#templates';
 import { WizardError } from '../../errors.js';
 import { parsePlanText } from '../../plan/parse.js';
 import { type Plan, standalonePlan } from '../../plan/plan.js';
 import { currentSshPool } from '../../runtime/hosts/ssh-pool.js';
 import { kitsFolder, membersFolder, pkiFolder, planFile } from '../../workspace/layout.js';
-import { sayFinding } from '../report.js';
+import { printPlanFinding } from '../report.js';
 import type { Context } from './command.js';
 
 /** Reads the plan in DIR and prints its warnings; returns undefined if there is none. @throws WizardError `plan-refused` */
@@ -15,7 +15,7 @@ export async function findPlan({ dir, terminal }: Context): Promise<Plan | undef
   const text = await readTextIfPresent(path);
   if (text === undefined) return undefined;
   const { plan, warnings } = parsePlanText(text, path);
-  for (const warning of warnings) sayFinding(terminal, warning);
+  for (const warning of warnings) printPlanFinding(terminal, warning);
   currentSshPool()?.allowTunnels(plan, dir);
   return plan;
 }
@@ -35,14 +35,14 @@ export async function readPlan(context: Context): Promise<Plan> {
 export async function readPlanOrStandalone(context: Context, needsCa = true): Promise<Plan> {
   const plan = await findPlan(context);
   if (plan !== undefined) return plan;
-  const has = (folder: string): Promise<boolean> => isTaken(join(context.dir, folder));
+  const has = (folder: string): Promise<boolean> => pathExists(join(context.dir, folder));
   if ((await has(membersFolder)) || (await has(kitsFolder)) || (needsCa && !(await has(pkiFolder))))
     throw await missing(context);
   return standalonePlan;
 }
 
 /** Checks that DIR has a plan, without reading it. @throws WizardError `plan-missing` */
-export async function checkPlanIsThere(context: Context): Promise<void> {
+export async function requirePlanFile(context: Context): Promise<void> {
   if ((await modeOf(join(context.dir, planFile))) === undefined) throw await missing(context);
 }
 
@@ -50,8 +50,8 @@ async function missing({ dir }: Context): Promise<WizardError> {
   const path = join(dir, planFile);
   const around = dirname(dir);
   // Most often the command was run inside DIR.
-  const hint = (await isTaken(join(around, planFile)))
-    ? `add --dir ${shellArgument(around)}, which has a plan`
+  const hint = (await pathExists(join(around, planFile)))
+    ? `add --dir ${quoteShellIfNeeded(around)}, which has a plan`
     : 'quorate init creates one; --dir or QUORATE_DIR selects another folder';
   return new WizardError('plan-missing', `there is no plan at ${path}`, { hint });
 }

@@ -1,9 +1,9 @@
-import { accessDrift, isDrifted } from '../../access/drift.js';
-import { outstanding, type Step } from '../../apply/apply.js';
+import { detectAccessDrift, isDrifted } from '../../access/drift.js';
+import { type ApplyStep, computePendingChanges } from '../../apply/apply.js';
 import { type ExitCode, exitCodes } from '../../errors.js';
 import type { Style, Terminal } from '../terminal.js';
 import { showDrift } from './access/show.js';
-import { changeCount, stepJson, stepLines } from './apply.js';
+import { formatApplySteps, formatChangeCount, stepJson } from './apply.js';
 import type { Context } from './command.js';
 import type { Options } from './options.js';
 import { readPlan } from './plan-file.js';
@@ -11,8 +11,8 @@ import { readPlan } from './plan-file.js';
 const diffColors: Readonly<Record<string, Style>> = { '+': 'green', '-': 'red', '@': 'dim' };
 const diffLinesMax = 40;
 
-function showSteps(terminal: Terminal, steps: readonly Step[]): void {
-  const lines = stepLines(steps);
+function showSteps(terminal: Terminal, steps: readonly ApplyStep[]): void {
+  const lines = formatApplySteps(steps);
   for (const [position, { diff = [] }] of steps.entries()) {
     terminal.result(lines[position] ?? '');
     for (const line of diff.slice(0, diffLinesMax))
@@ -22,19 +22,20 @@ function showSteps(terminal: Terminal, steps: readonly Step[]): void {
 }
 
 /** `quorate plan` */
-export async function plan(context: Context, { json, offline }: Options): Promise<ExitCode> {
+export async function planCommand(context: Context, { json, offline }: Options): Promise<ExitCode> {
   const { terminal, dir, now, signal } = context;
   const wanted = await readPlan(context);
   const [{ steps, kept }, drift] = await Promise.all([
-    outstanding(wanted, dir, now()),
-    offline === true ? undefined : accessDrift(wanted, dir, signal),
+    computePendingChanges(wanted, dir, now()),
+    offline === true ? undefined : detectAccessDrift(wanted, dir, signal),
   ]);
   if (json === true) terminal.json({ dir, steps: steps.map(stepJson), kept, access: drift ?? null });
   else {
     showSteps(terminal, steps);
     showDrift(terminal, drift);
   }
-  if (steps.length > 0) terminal.say(`${changeCount(steps)}, ${kept} up to date; quorate apply makes the changes`);
+  if (steps.length > 0)
+    terminal.say(`${formatChangeCount(steps)}, ${kept} up to date; quorate apply makes the changes`);
   else terminal.say(`${dir} is up to date`);
   return steps.length > 0 || isDrifted(drift) ? exitCodes.pending : exitCodes.done;
 }

@@ -1,12 +1,17 @@
 import { resolve } from 'node:path';
-import { makeFolder } from '#pki';
-import { adaptToFolder, installCopy, newestCopy, newestOnHosts } from '../../operations/sharing/pull.js';
+import { ensureFolder } from '#pki';
+import {
+  fetchNewestDirCopy,
+  findNewestDirCopy,
+  fixModesAndKitPaths,
+  installDirCopy,
+} from '../../operations/sharing/pull.js';
 import { readIdentity } from '../../packaging/age.js';
-import { sshWord } from '../../plan/operation-shape.js';
+import { sshArgumentSchema } from '../../plan/operation-shape.js';
 import { standalonePlan } from '../../plan/plan.js';
-import { visible } from '../../shown.js';
-import { usage } from '../../usage.js';
-import { fingerprintPattern, ownFingerprint } from '../../workspace/dir-copy.js';
+import { escapeInvisible } from '../../shown.js';
+import { usageError } from '../../usage.js';
+import { fingerprintPattern, signingKeyFingerprint } from '../../workspace/dir-copy.js';
 import { protectFromGit } from '../../workspace/gitignore.js';
 import { withLock } from '../../workspace/lock.js';
 import type { Context } from './command.js';
@@ -19,10 +24,10 @@ async function trustedFingerprints(
   typed: string | undefined,
   comments: string,
 ): Promise<readonly string[]> {
-  const own = typed === undefined ? await ownFingerprint(dir) : undefined;
+  const own = typed === undefined ? await signingKeyFingerprint(dir) : undefined;
   const found = [...((typed ?? comments).match(fingerprintPattern) ?? []), ...(own === undefined ? [] : [own])];
   if (found.length > 0) return found;
-  throw usage(
+  throw usageError(
     typed === undefined
       ? 'without a fingerprint, a forged copy would not be noticed'
       : '--fingerprint has to be SHA256: and 43 characters',
@@ -31,37 +36,40 @@ async function trustedFingerprints(
 }
 
 /** `quorate pull` */
-export async function pull(
+export async function pullCommand(
   context: Context,
   { identity: keyFile, fingerprint, from, host, json }: Options,
 ): Promise<void> {
   const { terminal, dir, signal } = context;
-  if (keyFile === undefined) throw usage('which key?', 'add --identity FILE, with your age key');
-  if (from !== undefined && host !== undefined) throw usage('--from and --host exclude each other');
-  if (host !== undefined && !sshWord.safeParse(host).success)
-    throw usage(`--host ${visible(host)} is not a host for ssh`);
+  if (keyFile === undefined) throw usageError('which key?', 'add --identity FILE, with your age key');
+  if (from !== undefined && host !== undefined) throw usageError('--from and --host exclude each other');
+  if (host !== undefined && !sshArgumentSchema.safeParse(host).success)
+    throw usageError(`--host ${escapeInvisible(host)} is not a host for ssh`);
   const identity = await readIdentity(resolve(keyFile));
   const fingerprints = await trustedFingerprints(dir, fingerprint, identity.comments);
   const plan = from === undefined ? await findPlan(context) : undefined;
   const hosts = host === undefined ? plan?.members : [{ name: host, host }];
   if (from === undefined && hosts === undefined)
-    throw usage(`${dir} has no plan that names hosts`, "add --host with a member's host, or --from with the backups");
+    throw usageError(
+      `${dir} has no plan that names hosts`,
+      "add --host with a member's host, or --from with the backups",
+    );
   const copy =
     from === undefined
-      ? await newestOnHosts(context, plan ?? standalonePlan, hosts ?? [], fingerprints)
-      : await newestCopy(resolve(from), fingerprints);
-  await makeFolder(dir);
+      ? await fetchNewestDirCopy(context, plan ?? standalonePlan, hosts ?? [], fingerprints)
+      : await findNewestDirCopy(resolve(from), fingerprints);
+  await ensureFolder(dir);
   const { isChanged, former } = await withLock(dir, { command: 'pull', signal }, async () => {
-    const pulled = await installCopy(context, copy, identity);
+    const pulled = await installDirCopy(context, copy, identity);
     const next = await readPlan(context);
-    await adaptToFolder(context, next);
+    await fixModesAndKitPaths(context, next);
     await protectFromGit(dir, next);
     return pulled;
   });
   const { cluster, sequence, by, at } = copy.header;
   if (json === true) terminal.json({ cluster, sequence, by, at, isChanged, former });
   terminal.say(
-    `${dir} ${isChanged ? 'now has' : 'already has'} copy ${sequence} of ${visible(cluster)}, stored by ${visible(by)} at ${at}; verified`,
+    `${dir} ${isChanged ? 'now has' : 'already has'} copy ${sequence} of ${escapeInvisible(cluster)}, stored by ${escapeInvisible(by)} at ${at}; verified`,
   );
   if (former !== undefined) terminal.say(`its former files are in ${former}`);
 }

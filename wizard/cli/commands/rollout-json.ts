@@ -1,7 +1,7 @@
 import type { PlannedRollout } from '../../rollout/rollout.js';
-import type { Step } from '../../runtime/driver.js';
+import type { RolloutStep } from '../../runtime/driver.js';
 
-function stepJson(step: Step): object {
+function stepJson(step: RolloutStep): object {
   const { member, kind, scope } = step;
   const name = (release: { readonly id: string; readonly version: string } | undefined) =>
     release && { id: release.id, version: release.version };
@@ -19,7 +19,7 @@ function stepJson(step: Step): object {
 export function rolloutJson({ phases, deferred, facts }: PlannedRollout): object {
   const hosts = facts.map(({ member: { name }, host, destination, measurements, failure }) => {
     const steps = phases.flat().filter(({ member }) => member === name);
-    const has = (...kinds: readonly Step['kind'][]): boolean => steps.some(({ kind }) => kinds.includes(kind));
+    const has = (...kinds: readonly RolloutStep['kind'][]): boolean => steps.some(({ kind }) => kinds.includes(kind));
     const tasks = {
       files: host?.changes.map(({ path }) => path) ?? [],
       program: has('switch-release'),

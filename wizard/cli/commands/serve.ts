@@ -5,15 +5,15 @@ import {
   type FlagHelp,
   flagHelp,
   loadConfigFile,
-  loadLateCode,
   Member,
   type MemberOptions,
   openLogger,
+  preloadLazyModules,
   readMemberConfig,
 } from '#cluster/server';
 import { type ExitCode, exitCodes } from '../../errors.js';
 import { version } from '../../version.js';
-import { endSignal, untilAborted } from './end-signal.js';
+import { abortOnSignals, untilAborted } from './end-signal.js';
 
 const isHelp = (arg: string): boolean => ['--help', '-help', '-h'].includes(arg);
 const isVersion = (arg: string): boolean => ['--version', '-version'].includes(arg);
@@ -32,7 +32,7 @@ function helpText(): string {
 const lateCodeMs = 5_000;
 
 /** `quorate serve`: runs one member until a signal or an error ends it. */
-export async function serve(args: readonly string[]): Promise<ExitCode> {
+export async function serveCommand(args: readonly string[]): Promise<ExitCode> {
   if (args.some(isHelp)) {
     process.stdout.write(helpText());
     return exitCodes.done;
@@ -48,11 +48,11 @@ export async function serve(args: readonly string[]): Promise<ExitCode> {
   const { config, warnings } = readMemberConfig(args, process.env, file);
   const { logger, close } = openLogger(config);
   for (const warning of warnings) logger.warn(warning);
-  const signal = endSignal('SIGTERM', 'SIGINT');
+  const signal = abortOnSignals('SIGTERM', 'SIGINT');
   try {
     const member = await startUnlessEnded({ config, logger, version: version() }, signal);
     const loading = setTimeout(() => {
-      loadLateCode().catch((error: unknown) =>
+      preloadLazyModules().catch((error: unknown) =>
         logger.warn('failed to load the code for metrics, JSON and passwords', { error }),
       );
     }, lateCodeMs);

@@ -1,20 +1,20 @@
 // The output of `quorate status` for people.
 
-import { shellArgument } from '#templates';
+import { quoteShellIfNeeded } from '#templates';
 import { enginesByName } from '../../engine/engines.js';
 import {
   type CertificateReport,
-  isDue,
-  leftWords,
+  formatDaysLeft,
+  isRenewalDue,
   type MemberReport,
   type StatusReport,
 } from '../../operations/status.js';
 import type { EngineName } from '../../plan/plan.js';
-import { upLine } from '../../runtime/local/member-faults.js';
-import { isLeftBehind } from '../../runtime/local/pid-files.js';
-import { counted, inMegabytes, shownTime, visible } from '../../shown.js';
+import { upCommandLine } from '../../runtime/local/member-faults.js';
+import { usesOldDirPath } from '../../runtime/local/pid-files.js';
+import { escapeInvisible, formatMegabytes, formatTimestamp, pluralize } from '../../shown.js';
 import { alarmTexts } from '../../store/maintenance.js';
-import { program } from '../../version.js';
+import { mainScriptPath } from '../../version.js';
 import type { Terminal } from '../terminal.js';
 import type { Context } from './command.js';
 
@@ -24,7 +24,7 @@ const figureHeads = ['PID', 'TERM', 'APPLIED', 'REVISION', 'STORE'];
 
 const figuresOf = ({ pid, term, appliedIndex, revision, dbSize }: MemberReport): string[] => [
   ...[pid, term, appliedIndex, revision].map(shown),
-  dbSize === undefined ? '-' : inMegabytes(dbSize),
+  dbSize === undefined ? '-' : formatMegabytes(dbSize),
 ];
 
 /** @param hasVersions whether the versions of the engines are known, and not only that of their API */
@@ -35,7 +35,7 @@ export function memberRows(members: readonly MemberReport[], hasVersions = false
   const rows = members.map((member, at) => [
     ...[member.name, member.ended === undefined ? member.state : 'not running', member.endpoint],
     ...(hasFigures ? figuresOf(member) : []),
-    ...(showsVersions ? [visible(shown(versions[at]))] : []),
+    ...(showsVersions ? [escapeInvisible(shown(versions[at]))] : []),
     member.reason ?? '',
   ]);
   return [
@@ -61,14 +61,14 @@ const clockHint = ([authority]: readonly CertificateReport[], now: Date): readon
 
 /** After DIR was moved, its client kits name files in the old folder. */
 async function movedHint(dir: string, members: readonly MemberReport[]): Promise<readonly string[]> {
-  const moved = await Promise.all(members.map(({ name, pid }) => pid !== undefined && isLeftBehind(dir, name)));
-  return moved.includes(true) ? [`this folder was moved; to update paths in it: ${upLine(dir)}`] : [];
+  const moved = await Promise.all(members.map(({ name, pid }) => pid !== undefined && usesOldDirPath(dir, name)));
+  return moved.includes(true) ? [`this folder was moved; to update paths in it: ${upCommandLine(dir)}`] : [];
 }
 
 export const certificateRow = ({ name, daysLeft, path, reason }: CertificateReport): string[] => [
   // Its name in the JSON, which programs read.
   name === 'authority' ? 'CA' : name,
-  leftWords({ daysLeft }),
+  formatDaysLeft({ daysLeft }),
   path,
   reason ?? '',
 ];
@@ -90,7 +90,7 @@ export async function sayTables(terminal: Terminal, report: StatusReport, { dir,
   terminal.table(memberRows(members, true));
   terminal.result('');
   terminal.table([['CERTIFICATE', 'VALID', 'FILE', ''], ...certificates.map(certificateRow)]);
-  const due = certificates.filter((certificate) => isDue(certificate, now())).length;
+  const due = certificates.filter((certificate) => isRenewalDue(certificate, now())).length;
   if (due > 0) terminal.say(terminal.paint('yellow', `warning: certificates that are due for renewal: ${due}`));
   const general = [
     ...clockHint(certificates, now()),
@@ -117,19 +117,19 @@ export function sayBackup(
   const hours = Math.floor((now().getTime() - Date.parse(last ?? '')) / 3_600_000);
   terminal.result('');
   terminal.result(
-    `last good backup: ${last === undefined ? 'none yet' : `${shownTime(last)} UTC, ${counted(hours, 'hour')} ago`}`,
+    `last good backup: ${last === undefined ? 'none yet' : `${formatTimestamp(last)} UTC, ${pluralize(hours, 'hour')} ago`}`,
   );
   if (hostUpkeep !== undefined && hours >= 2 * everyHours)
     terminal.warn('the hosts have stopped saving backups: journalctl --unit=quorate-upkeep there shows why');
-  for (const error of hostUpkeep?.errors ?? []) terminal.warn(`upkeep on the host of ${visible(error)}`);
+  for (const error of hostUpkeep?.errors ?? []) terminal.warn(`upkeep on the host of ${escapeInvisible(error)}`);
 }
 
 /** A line of crontab(5) that starts the members of DIR when this machine starts. */
 async function bootLine(engine: EngineName, dir: string): Promise<string> {
   // cron's PATH is short: programs are named in full.
   const { searchPath = [] } = await enginesByName[engine].executable().catch(() => ({ searchPath: undefined }));
-  const path = searchPath.map((folder) => `PATH=${shellArgument(folder)}:"$PATH"`);
-  const words = [process.execPath, program, 'up', '--detach', '--dir', dir].map(shellArgument);
+  const path = searchPath.map((folder) => `PATH=${quoteShellIfNeeded(folder)}:"$PATH"`);
+  const words = [process.execPath, mainScriptPath, 'up', '--detach', '--dir', dir].map(quoteShellIfNeeded);
   // There % begins the input of the command.
   return `@reboot ${[...path, ...words].join(' ').replaceAll('%', '\\%')}`;
 }

@@ -2,14 +2,14 @@ import { EtcdClient } from '#cluster';
 import { type ClientFilePaths, type ClientFiles, parseCertificate, readClientFiles } from '#pki';
 import { otherEndpoints } from '../../doctor/members.js';
 import { WizardError } from '../../errors.js';
-import { root } from '../../plan/plan.js';
+import { rootUserAndRole } from '../../plan/plan.js';
 import { connectAsRoot } from '../../store/client.js';
-import { usage } from '../../usage.js';
-import { passwordVariable, secretOf } from '../given-secrets.js';
+import { usageError } from '../../usage.js';
+import { passwordVariable, readSecretFromEnv } from '../given-secrets.js';
 import type { Context } from './command.js';
-import { connectionTo, installationFor } from './on-host.js';
-import { type Options, pathOf } from './options.js';
-import { checkPlanIsThere, findPlan } from './plan-file.js';
+import { findHostInstallation, hostConnectionOptions } from './on-host.js';
+import { type Options, resolveOptionalPath } from './options.js';
+import { findPlan, requirePlanFile } from './plan-file.js';
 
 // Connections to any etcd v3 endpoint, with or without a plan.
 
@@ -29,7 +29,9 @@ export async function withStore<Result>(
   given: Options,
   work: (store: Connection) => Promise<Result>,
 ): Promise<Result> {
-  const { client, user } = await (endpointsOf(given).length === 0 ? ownStore(context) : openStore(context, given));
+  const { client, user } = await (parseEndpointsOption(given).length === 0
+    ? ownStore(context)
+    : openStore(context, given));
   const working = async (): Promise<Result> => {
     const { enabled } = await client.auth.status({ signal: context.signal });
     return work({ client, operator: enabled ? user : undefined, authIsOn: enabled });
@@ -38,16 +40,16 @@ export async function withStore<Result>(
 }
 
 /** The options, or on a member's host without DIR those that connect to its member. */
-export async function connectionOf(context: Context, given: Options): Promise<Options> {
-  const installation = await installationFor(context, given);
-  return installation === undefined ? given : { ...given, ...connectionTo(installation) };
+export async function resolveConnectionOptions(context: Context, given: Options): Promise<Options> {
+  const installation = await findHostInstallation(context, given);
+  return installation === undefined ? given : { ...given, ...hostConnectionOptions(installation) };
 }
 
 /** The endpoints of the other members; on a member's host also if the cluster can't list them. */
-export async function othersOf(context: Context, given: Options): Promise<readonly string[]> {
-  const { client } = await openStore(context, await connectionOf(context, given));
+export async function discoverOtherEndpoints(context: Context, given: Options): Promise<readonly string[]> {
+  const { client } = await openStore(context, await resolveConnectionOptions(context, given));
   const listed = await otherEndpoints(client, context.signal).finally(() => client.close());
-  return listed.length > 0 ? listed : ((await installationFor(context, given))?.likelyEndpoints ?? []);
+  return listed.length > 0 ? listed : ((await findHostInstallation(context, given))?.likelyEndpoints ?? []);
 }
 
 /** Like `withStore`, with the endpoints of all members, and without a first request, which would need a quorum. */
@@ -56,24 +58,24 @@ export async function withClient<Result>(
   given: Options,
   work: (client: EtcdClient) => Promise<Result>,
 ): Promise<Result> {
-  const options = await connectionOf(context, given);
-  const named = endpointsOf(options);
-  if (named.length === 0) await checkPlanIsThere(context);
+  const options = await resolveConnectionOptions(context, given);
+  const named = parseEndpointsOption(options);
+  if (named.length === 0) await requirePlanFile(context);
   const { client } = await (named.length === 0
     ? ownStore(context)
-    : openStore(context, { ...options, endpoints: [...named, ...(await othersOf(context, given))] }));
+    : openStore(context, { ...options, endpoints: [...named, ...(await discoverOtherEndpoints(context, given))] }));
   return work(client).finally(() => client.close());
 }
 
-async function ownStore(context: Context): Promise<Pick<OpenStore, 'client' | 'user'>> {
+async function ownStore(context: Context): Promise<Pick<StoreHandle, 'client' | 'user'>> {
   const { dir } = context;
   const plan = await findPlan(context);
-  if (plan !== undefined) return { client: await connectAsRoot(plan, dir), user: root };
+  if (plan !== undefined) return { client: await connectAsRoot(plan, dir), user: rootUserAndRole };
   const hint = 'run it where quorate init was run, name that folder with --dir, or a cluster with --endpoints';
   throw new WizardError('plan-missing', `there is no plan in ${dir}`, { hint });
 }
 
-export interface OpenStore {
+export interface StoreHandle {
   readonly client: EtcdClient;
   /** Options by `--user`, or by the certificate. */
   readonly user: string | undefined;
@@ -83,12 +85,15 @@ export interface OpenStore {
 }
 
 /** Opens the store that the options name, and signs in with `--user`, where it is given. @throws WizardError `usage`, `files-refused`; ClusterError */
-export async function openStore(context: Pick<Context, 'environment' | 'signal'>, given: Options): Promise<OpenStore> {
-  const [ca, certificate, key] = [given.cacert, given.cert, given.key].map(pathOf);
-  if ((certificate === undefined) !== (key === undefined)) throw usage('--cert and --key must be given together');
+export async function openStore(
+  context: Pick<Context, 'environment' | 'signal'>,
+  given: Options,
+): Promise<StoreHandle> {
+  const [ca, certificate, key] = [given.cacert, given.cert, given.key].map(resolveOptionalPath);
+  if ((certificate === undefined) !== (key === undefined)) throw usageError('--cert and --key must be given together');
   const paths = { ca, certificate, key };
   const tls = await readClientFiles(paths);
-  const client = EtcdClient.connect({ endpoints: endpointsOf(given), ...(ca || key ? { tls } : {}) });
+  const client = EtcdClient.connect({ endpoints: parseEndpointsOption(given), ...(ca || key ? { tls } : {}) });
   try {
     return { client, user: (await signIn(client, context, given)) ?? commonName(tls.cert), tls, paths };
   } catch (error) {
@@ -98,7 +103,7 @@ export async function openStore(context: Pick<Context, 'environment' | 'signal'>
 }
 
 /** Of a cluster other than DIR's. */
-export const endpointsOf = ({ endpoints }: Options): string[] =>
+export const parseEndpointsOption = ({ endpoints }: Options): string[] =>
   (endpoints ?? [])
     .flatMap((text) => text.split(','))
     .map((text) => text.trim())
@@ -110,10 +115,10 @@ async function signIn(
   { user }: Options,
 ): Promise<string | undefined> {
   if (typeof user !== 'string') return undefined;
-  const password = secretOf(environment, passwordVariable);
+  const password = readSecretFromEnv(environment, passwordVariable);
   if (password === undefined) {
     const hint = `read -rs ${passwordVariable} && export ${passwordVariable}, then repeat the command`;
-    throw usage(`${passwordVariable} is not set: it holds the password of ${user}`, hint);
+    throw usageError(`${passwordVariable} is not set: it holds the password of ${user}`, hint);
   }
   if ((await client.auth.status({ signal })).enabled)
     client.useToken(await client.auth.authenticate(user, password, { signal }));

@@ -1,27 +1,28 @@
 import { hasTimer } from '../../operations/upkeep/timer.js';
 import type { Plan } from '../../plan/plan.js';
-import { endOf, parseDuration, untilRule } from '../../plan/until.js';
-import { shownTime } from '../../shown.js';
-import { usage } from '../../usage.js';
+import { expiryRule, parseDuration, parseExpiry } from '../../plan/until.js';
+import { formatTimestamp } from '../../shown.js';
+import { usageError } from '../../usage.js';
 import type { Context } from './command.js';
 import type { Options } from './options.js';
 
 /** `--until` as the plan has it. @throws WizardError `usage` */
-export function untilOption({ until }: Options, now: Date): string | undefined {
+export function parseUntilOption({ until }: Options, now: Date): string | undefined {
   if (until === undefined) return undefined;
   const duration = parseDuration(until);
   const date = Number.isNaN(duration) ? until : new Date(now.getTime() + duration).toISOString().replace(/\.\d+/, '');
-  const finding = untilRule(date);
-  if (finding !== undefined) throw usage(`--until: ${finding.what}`, `${finding.hint}, 8h, 30d`);
-  if (endOf(date) <= now.getTime())
-    throw usage(`--until ${until} is in the past`, 'quorate user revoke ends a role now');
+  const finding = expiryRule(date);
+  if (finding !== undefined) throw usageError(`--until: ${finding.what}`, `${finding.hint}, 8h, 30d`);
+  if (parseExpiry(date) <= now.getTime())
+    throw usageError(`--until ${until} is in the past`, 'quorate user revoke ends a role now');
   return date;
 }
 
-export const untilWords = (until: string): string => `until ${shownTime(new Date(endOf(until)).toISOString())} UTC`;
+export const formatGrantExpiry = (until: string): string =>
+  `until ${formatTimestamp(new Date(parseExpiry(until)).toISOString())} UTC`;
 
 /** Neither engine has grants that expire, so something has to run at that time. */
-export async function sayWhoEndsIt({ terminal, dir, flag }: Context, plan: Plan): Promise<void> {
+export async function explainGrantExpiry({ terminal, dir, flag }: Context, plan: Plan): Promise<void> {
   if (plan.portal !== undefined)
     terminal.say('at the end date the portal revokes the role; if it is not running, the next quorate upkeep does');
   else if (await hasTimer(plan, dir)) terminal.say('the first run of the upkeep timer after that revokes it');

@@ -1,24 +1,28 @@
 import { type ExitCode, exitCodes } from '../../errors.js';
-import { up as startMembers } from '../../operations/up.js';
+import { startCluster as startMembers } from '../../operations/up.js';
 import type { Plan } from '../../plan/plan.js';
-import { type StartedMember, stopMembers, down as takeDown } from '../../runtime/local/member-process.js';
-import { recordedNames } from '../../runtime/local/pid-files.js';
+import { type StartedMember, stopMembers, stopAllMembers as takeDown } from '../../runtime/local/member-process.js';
+import { membersWithPidFiles } from '../../runtime/local/pid-files.js';
 import type { MemberFault } from '../../runtime/runtime.js';
-import { exposureWarning, protectFromGit } from '../../workspace/gitignore.js';
-import { report } from '../report.js';
-import { sayPendingAccess } from './access/pending.js';
+import { gitExposureWarning, protectFromGit } from '../../workspace/gitignore.js';
+import { reportError } from '../report.js';
+import { printPendingAccess } from './access/pending.js';
 import type { Context } from './command.js';
-import { endSignal, untilAborted } from './end-signal.js';
-import { linesToTry, sayUpkeep } from './next-lines.js';
+import { abortOnSignals, untilAborted } from './end-signal.js';
+import { exampleCommandLines, suggestUpkeep } from './next-lines.js';
 import type { Options } from './options.js';
-import { checkPlanIsThere, readPlan } from './plan-file.js';
-import { reconcileUsersOf } from './user/reconcile.js';
+import { readPlan, requirePlanFile } from './plan-file.js';
+import { reconcileUsersAndReport } from './user/reconcile.js';
 
 /**
  * Starts the members on this machine, which keep running, and reports broken ones.
  * @returns those that it started, once a majority is healthy
  */
-export async function start(plan: Plan, context: Context, newCluster = false): Promise<readonly StartedMember[]> {
+export async function startLocalCluster(
+  plan: Plan,
+  context: Context,
+  newCluster = false,
+): Promise<readonly StartedMember[]> {
   const { terminal, dir, signal, say } = context;
   const { started, faults, restarted, pending } = await startMembers({
     ...context,
@@ -27,7 +31,7 @@ export async function start(plan: Plan, context: Context, newCluster = false): P
     appliesAccess: true,
   });
   terminal.say(summary(plan, started, faults));
-  const exposure = (await protectFromGit(dir, plan)) ? await exposureWarning(dir, plan) : undefined;
+  const exposure = (await protectFromGit(dir, plan)) ? await gitExposureWarning(dir, plan) : undefined;
   if (exposure !== undefined) say(exposure);
   if (restarted.length > 0) terminal.say(`restarted with their present settings: ${restarted.join(', ')}`);
   for (const line of pending) terminal.warn(`deferred on ${line}`);
@@ -36,8 +40,8 @@ export async function start(plan: Plan, context: Context, newCluster = false): P
     terminal.hint(next);
   }
   try {
-    await reconcileUsersOf(context, plan);
-    await sayPendingAccess(context, plan);
+    await reconcileUsersAndReport(context, plan);
+    await printPendingAccess(context, plan);
   } catch (error) {
     // After Ctrl-C the caller still needs the members, to stop them.
     if (!signal.aborted) throw error;
@@ -66,7 +70,7 @@ async function attend(started: readonly StartedMember[], { terminal, dir, signal
   const alive = setInterval(() => {}, 60_000);
   const ends = started.map(async ({ ended }) => {
     const error = await ended;
-    if (!signal.aborted) report(terminal, error);
+    if (!signal.aborted) reportError(terminal, error);
     return error;
   });
   const errors = await Promise.race([untilAborted(signal), Promise.all(ends)]);
@@ -82,15 +86,15 @@ async function attend(started: readonly StartedMember[], { terminal, dir, signal
 }
 
 /** `quorate up` */
-export async function up(given: Context, { detach, newCluster }: Options): Promise<ExitCode> {
-  const signal = AbortSignal.any([given.signal, endSignal('SIGTERM', 'SIGHUP')]);
+export async function upCommand(given: Context, { detach, newCluster }: Options): Promise<ExitCode> {
+  const signal = AbortSignal.any([given.signal, abortOnSignals('SIGTERM', 'SIGHUP')]);
   const context = { ...given, signal };
   const { terminal, flag } = context;
   const plan = await readPlan(context);
-  const started = await start(plan, context, newCluster === true);
-  for (const line of await linesToTry(plan, context)) terminal.result(line);
+  const started = await startLocalCluster(plan, context, newCluster === true);
+  for (const line of await exampleCommandLines(plan, context)) terminal.result(line);
   if (detach === true) {
-    await sayUpkeep(context, plan, started);
+    await suggestUpkeep(context, plan, started);
     return exitCodes.done;
   }
   if (started.length === 0) {
@@ -102,9 +106,9 @@ export async function up(given: Context, { detach, newCluster }: Options): Promi
 }
 
 /** `quorate down`: also works with an invalid plan, and without one if members run. */
-export async function down(context: Context, { json }: Options): Promise<void> {
+export async function downCommand(context: Context, { json }: Options): Promise<void> {
   const { terminal, dir } = context;
-  if ((await recordedNames(dir)).length === 0) await checkPlanIsThere(context);
+  if ((await membersWithPidFiles(dir)).length === 0) await requirePlanFile(context);
   const stopped = await takeDown(dir);
   if (json === true) terminal.json({ stopped });
   terminal.say(

@@ -3,36 +3,42 @@ import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ClusterError } from '#cluster';
 import { authorityState, openAuthority, PkiError } from '#pki';
-import { shellArgument } from '#templates';
+import { quoteShellIfNeeded } from '#templates';
 import { type ExitCode, exitCodes, WizardError } from '../../errors.js';
-import type { Installation } from '../../operations/on-host/installation.js';
+import type { HostInstallation } from '../../operations/on-host/installation.js';
 import {
   cronLine,
   hasSystemd,
   installTimer,
-  nextRun,
+  nextTimerRun,
   removeTimer,
-  stopsAtSignOut,
-  timerOf,
+  timerStopsAtLogout,
+  timerUnitName,
 } from '../../operations/upkeep/timer.js';
-import { refusedWithoutAgent } from '../../operations/upkeep/timer-login.js';
-import { keepUp, timeText } from '../../operations/upkeep/upkeep.js';
+import { findMembersNeedingSshAgent } from '../../operations/upkeep/timer-login.js';
+import { formatIsoSeconds, runUpkeep } from '../../operations/upkeep/upkeep.js';
 import type { Plan } from '../../plan/plan.js';
-import { hintOf } from '../../store-hints.js';
-import { usage } from '../../usage.js';
+import { storeErrorHint } from '../../store-hints.js';
+import { usageError } from '../../usage.js';
 import { pkiFolder } from '../../workspace/layout.js';
-import { forgetResults, lateTasks, type Result, type Results, readResults } from '../../workspace/upkeep-record.js';
-import { readDescriptor } from '../given-secrets.js';
-import { report } from '../report.js';
+import {
+  clearUpkeepResults,
+  overdueTasks,
+  readUpkeepResults,
+  type UpkeepResult,
+  type UpkeepResults,
+} from '../../workspace/upkeep-record.js';
+import { readSecretFromFd } from '../given-secrets.js';
+import { reportError } from '../report.js';
 import type { Context } from './command.js';
-import { installationFor } from './on-host.js';
-import { type Options, pathOf } from './options.js';
+import { findHostInstallation } from './on-host.js';
+import { type Options, resolveOptionalPath } from './options.js';
 import { readPlan } from './plan-file.js';
 
 /** `quorate upkeep`: exit code 1 if a task failed. */
-export async function upkeep(context: Context, given: Options): Promise<ExitCode> {
+export async function upkeepCommand(context: Context, given: Options): Promise<ExitCode> {
   refuseMixtures(given);
-  const installation = await installationFor(context, given);
+  const installation = await findHostInstallation(context, given);
   if (installation !== undefined) return upkeepOnHost(context, given, installation);
   const plan = await readPlan(context);
   if (given.install === true) return install(context, given, plan);
@@ -41,14 +47,14 @@ export async function upkeep(context: Context, given: Options): Promise<ExitCode
   const { terminal } = context;
   const isJson = given.json === true;
   let isQuiet = true;
-  const results = await keepUp(context, plan, {
+  const results = await runUpkeep(context, plan, {
     did: (text) => {
       isQuiet = false;
       if (!isJson) terminal.result(text);
     },
     failed: (task, error) => {
       isQuiet = false;
-      report(terminal, named(task, error));
+      reportError(terminal, named(task, error));
     },
   });
   if (isJson) terminal.json({ tasks: results });
@@ -56,55 +62,58 @@ export async function upkeep(context: Context, given: Options): Promise<ExitCode
   return codeOf(results);
 }
 
-async function upkeepOnHost(context: Context, given: Options, installation: Installation): Promise<ExitCode> {
+async function upkeepOnHost(context: Context, given: Options, installation: HostInstallation): Promise<ExitCode> {
   const { terminal } = context;
   const settings = installation.upkeep;
   if (settings === undefined || given.install || given.uninstall || given.status || given.json)
-    throw usage(
+    throw usageError(
       "this is a member's host, whose upkeep quorate deploy installs with upkeep.onHosts; it takes no options",
       'quorate status shows its results',
     );
-  const { keepUpHost } = await import('../../operations/on-host/upkeep.js');
+  const { runHostUpkeep } = await import('../../operations/on-host/upkeep.js');
   const job = {
     ...context,
     installation,
     settings,
     did: (text: string) => terminal.result(text),
-    failed: (error: unknown) => void report(terminal, error),
+    failed: (error: unknown) => void reportError(terminal, error),
   };
-  return (await keepUpHost(job)) ? exitCodes.done : exitCodes.failed;
+  return (await runHostUpkeep(job)) ? exitCodes.done : exitCodes.failed;
 }
 
 /** Says which task it was. Mistakes of our own stay as they are. */
 function named(task: string, error: unknown): unknown {
   if (!(error instanceof WizardError || error instanceof PkiError || error instanceof ClusterError)) return error;
-  return new WizardError('unhealthy', `${task}: ${error.message}`, { hint: hintOf(error) });
+  return new WizardError('unhealthy', `${task}: ${error.message}`, { hint: storeErrorHint(error) });
 }
 
-const codeOf = (results: Results): ExitCode =>
+const codeOf = (results: UpkeepResults): ExitCode =>
   Object.values(results).some(({ errors }) => errors.length > 0) ? exitCodes.failed : exitCodes.done;
 
 function refuseMixtures(given: Options): void {
   const chosen = (['install', 'uninstall', 'status'] as const).filter((name) => given[name] === true);
-  if (chosen.length > 1) throw usage(`${chosen.map((name) => `--${name}`).join(' and ')} exclude each other`);
+  if (chosen.length > 1) throw usageError(`${chosen.map((name) => `--${name}`).join(' and ')} exclude each other`);
   if (given.caPassphraseFile === undefined || given.install === true) return;
-  throw usage('--ca-passphrase-file needs --install', 'quorate upkeep --ca-passphrase-fd 3 3< FILE');
+  throw usageError('--ca-passphrase-file needs --install', 'quorate upkeep --ca-passphrase-fd 3 3< FILE');
 }
 
 async function install(context: Context, given: Options, plan: Plan): Promise<ExitCode> {
   const { terminal, dir, flag } = context;
-  const passphraseFile = pathOf(given.caPassphraseFile);
+  const passphraseFile = resolveOptionalPath(given.caPassphraseFile);
   if (passphraseFile !== undefined) await checkPassphraseFile(passphraseFile, dir);
   const options = { plan, dir, passphraseFile };
   if (hasSystemd()) {
     await installTimer(options);
-    terminal.result(`installed ${timerOf(plan)}; next run ${timeText((await nextRun(plan, dir)) ?? context.now())}`);
-    if (stopsAtSignOut()) terminal.say('it runs only while you are signed in, until you type: loginctl enable-linger');
+    terminal.result(
+      `installed ${timerUnitName(plan)}; next run ${formatIsoSeconds((await nextTimerRun(plan, dir)) ?? context.now())}`,
+    );
+    if (timerStopsAtLogout())
+      terminal.say('it runs only while you are signed in, until you type: loginctl enable-linger');
   } else {
     terminal.say('this machine does not run systemd; add this line with crontab -e:');
     terminal.result(cronLine(options));
   }
-  const refused = await refusedWithoutAgent(context, plan);
+  const refused = await findMembersNeedingSshAgent(context, plan);
   if (refused.length > 0) {
     terminal.warn(
       `the timer has no SSH agent, and can't log in to ${refused.join(', ')} without one, so it can't deliver renewed certificates`,
@@ -131,34 +140,34 @@ async function checkPassphraseFile(path: string, dir: string): Promise<void> {
     refuse(`can't be read: ${cause.message}`, 'its first line is the passphrase of the CA key', cause),
   );
   if (!found.isFile()) refuse('is not a regular file', 'its first line is the passphrase of the CA key');
-  if ((found.mode & 0o077) !== 0) refuse('can be read by other users', `chmod 600 ${shellArgument(path)}`);
+  if ((found.mode & 0o077) !== 0) refuse('can be read by other users', `chmod 600 ${quoteShellIfNeeded(path)}`);
   // Its reader closes it.
-  const passphrase = await readDescriptor('--ca-passphrase-fd', String(openSync(path, 'r')));
+  const passphrase = await readSecretFromFd('--ca-passphrase-fd', String(openSync(path, 'r')));
   await (await openAuthority(join(dir, pkiFolder), passphrase)).close();
 }
 
 async function uninstall({ terminal, dir }: Context, plan: Plan): Promise<ExitCode> {
   const removed = hasSystemd() && (await removeTimer(plan, dir));
-  await forgetResults(dir);
-  terminal.result(removed ? `removed ${timerOf(plan)}` : `there is no ${timerOf(plan)}`);
+  await clearUpkeepResults(dir);
+  terminal.result(removed ? `removed ${timerUnitName(plan)}` : `there is no ${timerUnitName(plan)}`);
   if (!hasSystemd()) terminal.say('remove its line with crontab -e');
   return exitCodes.done;
 }
 
 async function showStatus({ terminal, dir, now }: Context, given: Options, plan: Plan): Promise<ExitCode> {
-  const results = await readResults(dir);
+  const results = await readUpkeepResults(dir);
   const rows = Object.entries(results).map(([name, result]) => [name, result.ranAt, resultText(result)]);
   if (given.json !== true && rows.length === 0) terminal.result('quorate upkeep has not run yet');
   else if (given.json !== true) terminal.table([['TASK', 'LAST RUN', 'RESULT'], ...rows]);
-  const next = await nextRun(plan, dir);
-  const nextText = next === undefined ? undefined : timeText(next);
+  const next = await nextTimerRun(plan, dir);
+  const nextText = next === undefined ? undefined : formatIsoSeconds(next);
   if (given.json === true) terminal.json({ tasks: results, next: nextText ?? null });
   else
     terminal.say(nextText === undefined ? 'no timer is installed: quorate upkeep --install' : `next run ${nextText}`);
-  return (await lateTasks(plan, dir, now())).length > 0 ? exitCodes.failed : codeOf(results);
+  return (await overdueTasks(plan, dir, now())).length > 0 ? exitCodes.failed : codeOf(results);
 }
 
-function resultText({ ranAt, errors, last }: Result): string {
+function resultText({ ranAt, errors, last }: UpkeepResult): string {
   if (errors.length > 0) return `failed: ${errors.join('; ')}`;
   if (last === undefined) return 'nothing was due';
   return `${last.at === ranAt ? '' : `nothing was due; ${last.at}: `}${last.did.join('; ')}`;

@@ -3,17 +3,17 @@ import { join } from 'node:path';
 import { keyTypes } from '../../plan/values.js';
 import { shells } from '../../shell-completion.js';
 import { kitsFolder, membersFolder } from '../../workspace/layout.js';
-import { commands, groups } from '../commands/catalogue.js';
-import { defaultDir, globalOptions, type ParsedCommand, type Texts } from '../commands/command.js';
+import { commandGroups, commands } from '../commands/catalogue.js';
+import { defaultDir, globalOptions, type HelpTexts, type ParsedCommand } from '../commands/command.js';
 import { optionEntries } from '../commands/options.js';
 
 /** What a shell offers for the word that is being typed; files and folders it looks up itself. */
-export interface Candidate {
+export interface CompletionCandidate {
   readonly value: string;
   readonly description: string;
 }
 
-export type Completion = readonly Candidate[] | 'files' | 'folders';
+export type Completion = readonly CompletionCandidate[] | 'files' | 'folders';
 
 /** Where in a command line the next word stands. */
 interface Cursor {
@@ -28,7 +28,7 @@ interface Cursor {
 
 const start: Cursor = { path: '', command: undefined, operands: 0, option: undefined };
 
-const optionsAt = ({ command }: Cursor): Texts =>
+const optionsAt = ({ command }: Cursor): HelpTexts =>
   Object.fromEntries(optionEntries({ ...command?.options, ...globalOptions }));
 
 function after(cursor: Cursor, word: string): Cursor {
@@ -41,7 +41,7 @@ function after(cursor: Cursor, word: string): Cursor {
   const longer = path === '' ? word : `${path} ${word}`;
   const command = commands.find(({ name }) => name === longer);
   if (command !== undefined && command.kind !== 'passed') return { ...start, path: longer, command };
-  return longer in groups ? { ...start, path: longer } : { ...cursor, operands: operands + 1 };
+  return longer in commandGroups ? { ...start, path: longer } : { ...cursor, operands: operands + 1 };
 }
 
 /**
@@ -49,7 +49,7 @@ function after(cursor: Cursor, word: string): Cursor {
  * @param words after the program's name; the last one may be empty
  * @param namesOf users or members of the cluster
  */
-export function complete(
+export function completeCommandLine(
   words: readonly string[],
   namesOf: (source: 'users' | 'members') => readonly string[],
 ): Completion {
@@ -60,7 +60,8 @@ export function complete(
     .filter((word) => word !== '=')
     .reduce(after, start);
   const { command, option, operands } = cursor;
-  const matching = (candidates: readonly Candidate[]) => candidates.filter(({ value }) => value.startsWith(typed));
+  const matching = (candidates: readonly CompletionCandidate[]) =>
+    candidates.filter(({ value }) => value.startsWith(typed));
   if (typed.startsWith('-')) return matching(Object.entries(optionsAt(cursor)).map(candidateOf));
   const source = option === undefined ? sourceOfArgument(command, operands) : sourceOfOption(option);
   if (option === undefined && command === undefined) return matching(nextWords(cursor));
@@ -68,37 +69,40 @@ export function complete(
   return matching(valuesOf(source, namesOf).map((value) => ({ value, description: '' })));
 }
 
-const candidateOf = ([flags, description]: readonly [string, string]): Candidate => ({
+const candidateOf = ([flags, description]: readonly [string, string]): CompletionCandidate => ({
   value: /--[\w-]+/.exec(flags)?.[0] ?? flags,
   description,
 });
 
-function valuesOf(source: Source, namesOf: (source: 'users' | 'members') => readonly string[]): readonly string[] {
+function valuesOf(
+  source: CompletionSource,
+  namesOf: (source: 'users' | 'members') => readonly string[],
+): readonly string[] {
   if (typeof source !== 'string') return source;
   if (source === 'bearers') return [...namesOf('members'), ...namesOf('users')];
   return source === 'users' || source === 'members' ? namesOf(source) : [];
 }
 
 /** Commands and groups, or the commands of a group. */
-function nextWords({ path }: Cursor): readonly Candidate[] {
+function nextWords({ path }: Cursor): readonly CompletionCandidate[] {
   const begin = path === '' ? '' : `${path} `;
   const below = commands.filter(({ name }) => name.startsWith(begin));
   const words = new Map(
     below.map(({ name, summary }) => {
       const [word = '', ...more] = name.slice(begin.length).split(' ');
-      return [word, more.length === 0 ? summary : (groups[word] ?? '')];
+      return [word, more.length === 0 ? summary : (commandGroups[word] ?? '')];
     }),
   );
   return [...words].map(([value, description]) => ({ value, description }));
 }
 
 /** Where values come from: the shell, the cluster (`bearers`: users and members, who have certificates), or a list. */
-export type Source = 'files' | 'folders' | 'users' | 'members' | 'bearers' | readonly string[];
+export type CompletionSource = 'files' | 'folders' | 'users' | 'members' | 'bearers' | readonly string[];
 
-const nothing: Source = [];
+const nothing: CompletionSource = [];
 
 /** By what stands between the brackets: `--out <folder>`, `[paths...]`. */
-const byPlaceholder: Readonly<Record<string, Source>> = {
+const byPlaceholder: Readonly<Record<string, CompletionSource>> = {
   file: 'files',
   files: 'files',
   path: 'files',
@@ -111,13 +115,13 @@ const byPlaceholder: Readonly<Record<string, Source>> = {
   shell: shells,
 };
 
-const byOption: Readonly<Record<string, Source>> = {
+const byOption: Readonly<Record<string, CompletionSource>> = {
   '--user': 'users',
   '--member': 'members',
   '--key-type': keyTypes,
 };
 
-const byCommand: Readonly<Record<string, Source>> = {
+const byCommand: Readonly<Record<string, CompletionSource>> = {
   'cert ca-import': 'files',
   'cert ca-install': 'files',
   'cert export': 'bearers',
@@ -133,11 +137,11 @@ const byCommand: Readonly<Record<string, Source>> = {
 
 const placeholderIn = (text: string): string => /[<[]([\w-]+)/.exec(text)?.[1] ?? '';
 
-const sourceOfOption = (flags: string): Source =>
+const sourceOfOption = (flags: string): CompletionSource =>
   byOption[flags.split(' ')[0] ?? ''] ?? byPlaceholder[placeholderIn(flags)] ?? nothing;
 
 /** @param index of the argument, from 0; the last one may be repeated */
-function sourceOfArgument(command: ParsedCommand | undefined, index: number): Source {
+function sourceOfArgument(command: ParsedCommand | undefined, index: number): CompletionSource {
   const known = Object.keys(command?.arguments ?? {});
   const last = known.at(-1);
   const argument = known[index] ?? (last?.includes('...') ? last : undefined);
@@ -155,14 +159,14 @@ function namesIn(dir: string, source: 'users' | 'members'): readonly string[] {
 }
 
 /** What a shell is answered when Tab is pressed; the last word is the one that is being typed. */
-export function answerShell(
+export function renderCompletions(
   words: readonly string[],
   environment: Readonly<Record<string, string | undefined>>,
 ): string {
   const at = words.indexOf('--dir');
   const given = at === -1 ? undefined : words.slice(at + 1, -1).find((word) => word !== '=');
   const dir = given || environment.QUORATE_DIR || defaultDir;
-  const completion = complete(words, (source) => namesIn(dir, source));
+  const completion = completeCommandLine(words, (source) => namesIn(dir, source));
   if (typeof completion === 'string') return `\t${completion}\n`;
   return completion.map(({ value, description }) => `${value}\t${description}\n`).join('');
 }

@@ -1,38 +1,40 @@
-import { permissionOf, rightsOf } from '../../access/rights.js';
-import { rightsLines } from '../../access/words.js';
+import { fromPlanPermission, toEffectivePermissions } from '../../access/rights.js';
+import { formatPermissions } from '../../access/words.js';
 import type { Finding } from '../../finding.js';
 import { withRole, withUser } from '../../plan/edit-text.js';
-import { type Plan, type Role, root } from '../../plan/plan.js';
-import { presets } from '../../plan/presets.js';
-import { parseDuration, untilRule } from '../../plan/until.js';
-import { rootExists } from './answers.js';
+import { type Plan, type Role, rootUserAndRole } from '../../plan/plan.js';
+import { rolePresets } from '../../plan/presets.js';
+import { expiryRule, parseDuration } from '../../plan/until.js';
+import { rootExistsFinding } from './answers.js';
 import { type Answers, type Question, textAnswer } from './question.js';
-import { choice, findingAfter, present, type Task, text } from './task.js';
+import { checkPathExists, createChoiceQuestion, createTextQuestion, type MenuTask, validatePlanEdit } from './task.js';
 
 // The wizard's tasks for users and roles.
 
 const grantsOf = ({ permissions }: Role): string =>
-  rightsLines(rightsOf(permissions.map(permissionOf))).join(', ') || 'no permissions yet';
+  formatPermissions(toEffectivePermissions(permissions.map(fromPlanPermission))).join(', ') || 'no permissions yet';
 
 const roleQuestion = ({ access }: Plan): Question =>
-  choice('role', 'Role', [
+  createChoiceQuestion('role', 'Role', [
     ...access.roles.map((role) => [role.name, role.name, grantsOf(role)] as const),
-    [root, root, 'everything, including users, roles and members'],
+    [rootUserAndRole, rootUserAndRole, 'everything, including users, roles and members'],
   ]);
 
-export function userTasks(plan: Plan): readonly Task[] {
-  const users = plan.access.users.filter(({ name }) => name !== root);
+export function userTasks(plan: Plan): readonly MenuTask[] {
+  const users = plan.access.users.filter(({ name }) => name !== rootUserAndRole);
   const nameFinding = (name: string): Finding | undefined =>
-    name === root ? rootExists : findingAfter(plan, (text) => withUser(text, { name, roles: [root] }));
-  const adding: Task = {
+    name === rootUserAndRole
+      ? rootExistsFinding
+      : validatePlanEdit(plan, (text) => withUser(text, { name, roles: [rootUserAndRole] }));
+  const adding: MenuTask = {
     id: 'new-user',
     label: 'add a user',
     description: 'with a role, and a client kit to hand over: certificate, key and settings',
-    questions: [text('name', 'User name', 'ann', nameFinding), roleQuestion(plan)],
+    questions: [createTextQuestion('name', 'User name', 'ann', nameFinding), roleQuestion(plan)],
     confirmation: 'here',
     command: ({ name, role }) => ['user', 'add', String(name), '--role', String(role)],
   };
-  const invitation: Task = {
+  const invitation: MenuTask = {
     id: 'invite-user',
     label: 'invite a user',
     description: 'by a link, with which they make the key themselves; quorate portal has to run',
@@ -40,20 +42,20 @@ export function userTasks(plan: Plan): readonly Task[] {
     confirmation: 'here',
     command: ({ name, role }) => ['invite', String(name), '--role', String(role)],
   };
-  const approval: Task = {
+  const approval: MenuTask = {
     id: 'approve-user',
     label: 'approve a certificate request',
     description: 'adds a user who keeps the key, and made the request with quorate user request',
-    questions: [text('file', 'Request file', '', present), roleQuestion(plan)],
+    questions: [createTextQuestion('file', 'Request file', '', checkPathExists), roleQuestion(plan)],
     confirmation: 'by the command',
     command: ({ file, role }) => ['user', 'approve', String(file), '--role', String(role)],
   };
-  const removal: Task = {
+  const removal: MenuTask = {
     id: 'remove-user',
     label: 'remove a user',
     description: 'revokes certificates, deletes the user, and moves the kit to retired/',
     questions: [
-      choice(
+      createChoiceQuestion(
         'name',
         'User',
         users.map(({ name, roles }) => [name, name, roles.join(', ')]),
@@ -65,13 +67,13 @@ export function userTasks(plan: Plan): readonly Task[] {
   return users.length === 0 ? [adding, invitation, approval] : [adding, invitation, approval, removal];
 }
 
-const accessQuestion = choice('access', 'Access', [
+const accessQuestion = createChoiceQuestion('access', 'Access', [
   ['readwrite', 'read and write', 'the usual choice for an application'],
   ['read', 'read', 'including watches'],
   ['write', 'write', 'without seeing the values'],
 ]);
 
-const prefixQuestion = text('prefix', 'Key prefix', '/shop/', (prefix) =>
+const prefixQuestion = createTextQuestion('prefix', 'Key prefix', '/shop/', (prefix) =>
   prefix.includes('*')
     ? { what: 'etcd has no wildcards', hint: 'a prefix covers all keys that begin with it' }
     : undefined,
@@ -81,25 +83,25 @@ const permissionWords = (answers: Answers): string[] => [
   `--${textAnswer(answers, 'access')}=${textAnswer(answers, 'prefix')}`,
 ];
 
-function grantTasks(plan: Plan): readonly Task[] {
-  const users = plan.access.users.filter(({ name }) => name !== root);
+function grantTasks(plan: Plan): readonly MenuTask[] {
+  const users = plan.access.users.filter(({ name }) => name !== rootUserAndRole);
   const grants = users.flatMap(({ name, roles }) =>
     roles.map((role) => [`${name} ${role}`, `${name}: ${role}`, ''] as const),
   );
   const untilFinding = (until: string) =>
-    until === 'never' || !Number.isNaN(parseDuration(until)) ? undefined : untilRule(until);
-  const granting: Task = {
+    until === 'never' || !Number.isNaN(parseDuration(until)) ? undefined : expiryRule(until);
+  const granting: MenuTask = {
     id: 'grant-role',
     label: 'give a user a role',
     description: 'for good, or until a date',
     questions: [
-      choice(
+      createChoiceQuestion(
         'name',
         'User',
         users.map(({ name, roles }) => [name, name, roles.join(', ')]),
       ),
       roleQuestion(plan),
-      text('until', 'Ends (a date, a duration such as 30d, or never)', 'never', untilFinding),
+      createTextQuestion('until', 'Ends (a date, a duration such as 30d, or never)', 'never', untilFinding),
     ],
     confirmation: 'here',
     command: ({ name, role, until }) => [
@@ -110,11 +112,11 @@ function grantTasks(plan: Plan): readonly Task[] {
       ...(until === 'never' ? [] : ['--until', String(until)]),
     ],
   };
-  const revoking: Task = {
+  const revoking: MenuTask = {
     id: 'revoke-role',
     label: 'take a role from a user',
     description: 'the user keeps their certificates and other roles',
-    questions: [choice('grant', 'User and role', grants)],
+    questions: [createChoiceQuestion('grant', 'User and role', grants)],
     confirmation: 'here',
     // A user name has no spaces.
     command: (answers) => ['user', 'revoke', ...textAnswer(answers, 'grant').split(/ (.*)/s, 2)],
@@ -122,13 +124,13 @@ function grantTasks(plan: Plan): readonly Task[] {
   return [...(users.length === 0 ? [] : [granting]), ...(grants.length === 0 ? [] : [revoking])];
 }
 
-export function roleTasks(plan: Plan): readonly Task[] {
+export function roleTasks(plan: Plan): readonly MenuTask[] {
   const { roles } = plan.access;
   const nameQuestion = (proposal: string) =>
-    text('name', 'Role name', proposal, (name) =>
-      findingAfter(plan, (source) => withRole(source, { name, permissions: [] })),
+    createTextQuestion('name', 'Role name', proposal, (name) =>
+      validatePlanEdit(plan, (source) => withRole(source, { name, permissions: [] })),
     );
-  const existing = choice(
+  const existing = createChoiceQuestion(
     'name',
     'Role',
     roles.map((role) => [role.name, role.name, grantsOf(role)]),
@@ -139,7 +141,7 @@ export function roleTasks(plan: Plan): readonly Task[] {
     description: string,
     questions: readonly Question[],
     more: (answers: Answers) => string[],
-  ): Task => ({
+  ): MenuTask => ({
     id: `role-${id}`,
     label,
     description,
@@ -147,10 +149,10 @@ export function roleTasks(plan: Plan): readonly Task[] {
     confirmation: 'here',
     command: (answers) => ['role', id.replace(/-.*/, ''), textAnswer(answers, 'name'), ...more(answers)],
   });
-  const preset = choice(
+  const preset = createChoiceQuestion(
     'preset',
     'For',
-    Object.entries(presets).map(([name, { summary }]) => [name, name, summary]),
+    Object.entries(rolePresets).map(([name, { summary }]) => [name, name, summary]),
   );
   const changes = [
     task(

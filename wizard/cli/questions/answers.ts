@@ -1,7 +1,7 @@
 import { WizardError } from '../../errors.js';
 import type { Finding } from '../../finding.js';
 import { defaultKubernetes, podMember } from '../../plan/kubernetes-shape.js';
-import { parsePlan, type ReadPlan } from '../../plan/parse.js';
+import { type ParsedPlan, parsePlan } from '../../plan/parse.js';
 import { defaultPki, planVersion } from '../../plan/values.js';
 import { parseMemberLine } from './member-line.js';
 import { type Answers, textAnswer } from './question.js';
@@ -10,10 +10,10 @@ import { type Answers, textAnswer } from './question.js';
 
 const usersMax = 100;
 
-export const rootExists: Finding = { what: 'user root exists in every cluster', hint: 'its kit is users/root' };
+export const rootExistsFinding: Finding = { what: 'user root exists in every cluster', hint: 'its kit is users/root' };
 
 /** Typed for "no user". */
-export const noUser = '-';
+export const noUserAnswer = '-';
 
 export const memberCount = (answers: Answers): number => Number(textAnswer(answers, 'count', '0'));
 
@@ -30,9 +30,9 @@ interface UserAnswers {
 export function answeredUsers(answers: Answers): readonly UserAnswers[] {
   const named = indexesUpTo(usersMax).map((index) => ({
     index,
-    name: textAnswer(answers, `user${index}Name`, noUser),
+    name: textAnswer(answers, `user${index}Name`, noUserAnswer),
   }));
-  const end = named.findIndex(({ name }) => name === noUser);
+  const end = named.findIndex(({ name }) => name === noUserAnswer);
   return named.slice(0, end).map(({ index, name }) => ({
     name,
     access: textAnswer(answers, `user${index}Access`, 'read'),
@@ -59,7 +59,7 @@ function accessOf(users: readonly UserAnswers[]): object {
  *
  * @throws WizardError `plan-refused`, `answer-refused`
  */
-export function planFromAnswers(answers: Answers): ReadPlan {
+export function planFromAnswers(answers: Answers): ParsedPlan {
   const lines = indexesUpTo(memberCount(answers)).map((index) => answers[`member${index}`]);
   const typed = lines.flatMap((line, at) => (typeof line === 'string' ? [parseMemberLine(line, `m${at + 1}`)] : []));
   const [name, namespace] = [
@@ -100,13 +100,13 @@ export function chosenPasswords(answers: Answers): ReadonlyMap<string, string> {
 }
 
 /** Why the plan's rules refuse the answers, if they do. */
-export const answerFinding = (answers: Answers): Finding | undefined =>
-  refusalOf(() => {
+export const validateAnswers = (answers: Answers): Finding | undefined =>
+  catchAsFinding(() => {
     planFromAnswers(answers);
   });
 
 /** The first reason why `parse` refuses a plan, or an answer to it; undefined when it accepts. */
-export function refusalOf(parse: () => void): Finding | undefined {
+export function catchAsFinding(parse: () => void): Finding | undefined {
   try {
     parse();
     return undefined;

@@ -2,8 +2,15 @@ import type { DistinctQuestion } from 'inquirer';
 import { WizardError } from '../../errors.js';
 import type { Finding } from '../../finding.js';
 import { questionColumns, wrapQuestion } from '../wrap.js';
-import { askPlainly, findingText, InputEnded, isPlain } from './plain.js';
-import { type Answer, back, type ChoiceQuestion, hasNumericLabels, type Prompter, type Question } from './question.js';
+import { askWithPlainPrompt, EndOfInputError, findingText, usesPlainPrompts } from './plain.js';
+import {
+  type Answer,
+  backAnswer,
+  type ChoiceQuestion,
+  hasNumericLabels,
+  type Prompter,
+  type Question,
+} from './question.js';
 
 // The only file that knows inquirer, which is loaded once a person is asked. Prompts go to stderr: stdout is for results.
 
@@ -96,7 +103,7 @@ async function prompt(question: Prompt, signal: AbortSignal): Promise<Answer> {
 /** inquirer ends with this when Ctrl-C or Ctrl-D is typed. */
 const isExit = (error: unknown): boolean => error instanceof Error && error.name === 'ExitPromptError';
 
-async function askOnScreen(question: Question, mayGoBack: boolean): Promise<Answer | typeof back> {
+async function askOnScreen(question: Question, mayGoBack: boolean): Promise<Answer | typeof backAnswer> {
   const goingBack = new AbortController();
   const { signal } = goingBack;
   const onKey = (_: unknown, key: { readonly name?: string } | undefined): void => {
@@ -107,7 +114,7 @@ async function askOnScreen(question: Question, mayGoBack: boolean): Promise<Answ
     const answer = await prompt(promptOf(question), signal);
     return typeof answer === 'string' && question.kind !== 'secret' ? answer.trim() : answer;
   } catch (error) {
-    if (signal.aborted) return back;
+    if (signal.aborted) return backAnswer;
     throw error;
   } finally {
     process.stdin.off('keypress', onKey);
@@ -123,17 +130,17 @@ function cancelled(question: Question, cause: unknown): WizardError {
 /** By inquirer, or line by line. Secrets are always asked by inquirer, which hides them. */
 export const prompter: Prompter = {
   async ask(question, mayGoBack) {
-    const plain = isPlain() && question.kind !== 'secret';
+    const plain = usesPlainPrompts() && question.kind !== 'secret';
     try {
-      return await (plain ? askPlainly(question, mayGoBack) : askOnScreen(question, mayGoBack));
+      return await (plain ? askWithPlainPrompt(question, mayGoBack) : askOnScreen(question, mayGoBack));
     } catch (error) {
-      if (!isExit(error) && !(error instanceof InputEnded)) throw error;
+      if (!isExit(error) && !(error instanceof EndOfInputError)) throw error;
       throw cancelled(question, error);
     }
   },
 };
 
-const askOne = (question: Question): Promise<Answer | typeof back> => prompter.ask(question, false);
+const askOne = (question: Question): Promise<Answer | typeof backAnswer> => prompter.ask(question, false);
 
 /** One of several. @throws WizardError `cancelled` */
 export const chooseOne = async (message: string, choices: ChoiceQuestion['choices']): Promise<string> =>
@@ -150,8 +157,8 @@ export async function confirmChange(message: string): Promise<boolean> {
 }
 
 /** Asks twice for what is not shown; empty when Enter is all that is typed. @throws WizardError `cancelled` */
-export async function askSecret(message: string, object: (value: string) => Finding | undefined): Promise<string> {
-  const ask = (text: string, check: (value: string) => Finding | undefined): Promise<Answer | typeof back> =>
+export async function askNewSecret(message: string, object: (value: string) => Finding | undefined): Promise<string> {
+  const ask = (text: string, check: (value: string) => Finding | undefined): Promise<Answer | typeof backAnswer> =>
     askOne({ kind: 'secret', id: 'secret', message: text, default: '', check: async (value) => check(value) });
   const first = String(await ask(message, (value) => (value === '' ? undefined : object(value))));
   if (first === '') return first;
@@ -160,5 +167,5 @@ export async function askSecret(message: string, object: (value: string) => Find
 }
 
 /** Asks once for what is not shown. @throws WizardError `cancelled` */
-export const askKnownSecret = async (message: string): Promise<string> =>
+export const askExistingSecret = async (message: string): Promise<string> =>
   String(await askOne({ kind: 'secret', id: 'secret', message, default: '', check: async () => undefined }));

@@ -1,19 +1,19 @@
 import type { Finding } from '../../finding.js';
-import { passwordFinding } from '../../passwords.js';
+import { validatePassword } from '../../passwords.js';
 import { defaultKubernetes } from '../../plan/kubernetes-shape.js';
-import { defaultPlan, root } from '../../plan/plan.js';
-import { freePorts, portFinding } from '../../runtime/local/ports.js';
-import { quoted } from '../../shown.js';
+import { defaultPlan, rootUserAndRole } from '../../plan/plan.js';
+import { findFreePorts, probeMemberPorts } from '../../runtime/local/ports.js';
+import { quoteValue } from '../../shown.js';
 import { imageName, version } from '../../version.js';
-import { answeredUsers, answerFinding, memberCount, noUser, rootExists } from './answers.js';
+import { answeredUsers, memberCount, noUserAnswer, rootExistsFinding, validateAnswers } from './answers.js';
 import { parseMemberLine, printMemberLine } from './member-line.js';
-import type { Observation, Surroundings } from './observation.js';
+import type { InterviewEnvironment, MachineFacts } from './observation.js';
 import { type Answers, type ChoiceQuestion, type Question, type TextQuestion, textAnswer } from './question.js';
-import { engineNames } from './summary.js';
+import { engineLabels } from './summary.js';
 
 // What the wizard asks, in order. Which question comes next depends only on the answers so far.
 
-const runQuestion = ({ hasSystemd, hasKubelet }: Observation): ChoiceQuestion => ({
+const runQuestion = ({ hasSystemd, hasKubelet }: MachineFacts): ChoiceQuestion => ({
   kind: 'choice',
   id: 'run',
   message: 'Where will the cluster run?',
@@ -38,7 +38,7 @@ const runQuestion = ({ hasSystemd, hasKubelet }: Observation): ChoiceQuestion =>
   ],
 });
 
-const engineQuestion = ({ hasEtcd }: Observation): ChoiceQuestion => ({
+const engineQuestion = ({ hasEtcd }: MachineFacts): ChoiceQuestion => ({
   kind: 'choice',
   id: 'engine',
   message: 'Engine',
@@ -46,12 +46,12 @@ const engineQuestion = ({ hasEtcd }: Observation): ChoiceQuestion => ({
   choices: [
     {
       value: 'included',
-      label: engineNames.included,
+      label: engineLabels.included,
       description: 'nothing else to install; serves the etcd v3 API',
     },
     {
       value: 'etcd',
-      label: engineNames.etcd,
+      label: engineLabels.etcd,
       description: `the original, which ${hasEtcd ? 'is installed on this machine' : 'has to be installed'}`,
     },
   ],
@@ -68,7 +68,7 @@ const count: TextQuestion = {
   check: async (value) => {
     if (memberCounts.includes(value)) return undefined;
     const hint = '3 members tolerate one failure, 5 two, 7 three';
-    return { what: `${quoted(value)} is not 1, 3, 5 or 7`, hint };
+    return { what: `${quoteValue(value)} is not 1, 3, 5 or 7`, hint };
   },
 };
 
@@ -78,7 +78,7 @@ function textQuestion(answers: Answers, id: string, message: string, proposal: s
     id,
     message,
     default: proposal,
-    check: async (value) => answerFinding({ ...answers, [id]: value }),
+    check: async (value) => validateAnswers({ ...answers, [id]: value }),
   };
 }
 
@@ -89,7 +89,7 @@ const earlierMembers = (answers: Answers, index: number) =>
 async function memberQuestion(
   answers: Answers,
   index: number,
-  { probe, observed }: Surroundings,
+  { probe, observed }: InterviewEnvironment,
 ): Promise<TextQuestion> {
   const id = `member${index + 1}`;
   const name = `m${index + 1}`;
@@ -98,11 +98,11 @@ async function memberQuestion(
   const elsewhere = index === 0 ? (observed.address ?? name) : name;
   const host = local ? (earlier[0]?.host ?? '127.0.0.1') : elsewhere;
   const taken = new Set(earlier.flatMap(({ clientPort, peerPort }) => [clientPort, peerPort]));
-  const ports = local ? await freePorts(index, host, taken, probe) : { clientPort: 2379, peerPort: 2380 };
+  const ports = local ? await findFreePorts(index, host, taken, probe) : { clientPort: 2379, peerPort: 2380 };
   const message = `Member ${index + 1} of ${memberCount(answers)}: name and address`;
   const question = textQuestion(answers, id, message, printMemberLine({ name, host, ...ports }));
   const check = async (value: string): Promise<Finding | undefined> =>
-    (await question.check(value)) ?? (local ? portFinding(parseMemberLine(value, name), probe) : undefined);
+    (await question.check(value)) ?? (local ? probeMemberPorts(parseMemberLine(value, name), probe) : undefined);
   return { ...question, check };
 }
 
@@ -116,13 +116,15 @@ function podQuestions(answers: Answers): Question[] {
 function userName(answers: Answers, index: number): Question {
   const id = `user${index}Name`;
   const first = index === 1;
-  const message = first ? `First user besides root (${noUser} for none)` : `Another user (${noUser} for none)`;
-  const question = textQuestion(answers, id, message, first ? 'app' : noUser);
+  const message = first
+    ? `First user besides root (${noUserAnswer} for none)`
+    : `Another user (${noUserAnswer} for none)`;
+  const question = textQuestion(answers, id, message, first ? 'app' : noUserAnswer);
   return {
     ...question,
     check: async (value) => {
-      if (value === root) return rootExists;
-      return value === noUser ? undefined : question.check(value);
+      if (value === rootUserAndRole) return rootExistsFinding;
+      return value === noUserAnswer ? undefined : question.check(value);
     },
   };
 }
@@ -152,7 +154,7 @@ function userQuestions(answers: Answers, name: string, index: number): Question[
     id: `user${index}Secret`,
     message: `Password of ${name} (Enter generates one)`,
     default: '',
-    check: async (value) => (value === '' ? undefined : passwordFinding(value)),
+    check: async (value) => (value === '' ? undefined : validatePassword(value)),
   };
   return [
     userAccess(name, index),
@@ -178,7 +180,7 @@ const assumedAnywhere = /^user\d+Password$|^user(?!1N)\d+Name$/;
 const isAssumed = ({ id, kind }: Question, { run }: Answers): boolean =>
   (run === 'local' && id !== 'count' && kind !== 'secret') || assumedAnywhere.test(id);
 
-async function firstOpen(answers: Answers, surroundings: Surroundings): Promise<Question | undefined> {
+async function firstOpen(answers: Answers, surroundings: InterviewEnvironment): Promise<Question | undefined> {
   const { observed } = surroundings;
   const open = (question: Question): boolean => answers[question.id] === undefined;
   const cluster = textQuestion(answers, 'cluster', 'Cluster name', defaultPlan.cluster.name);
@@ -192,7 +194,10 @@ async function firstOpen(answers: Answers, surroundings: Surroundings): Promise<
 }
 
 /** The first question that has no answer yet; undefined when all have one. */
-export async function nextQuestion(answers: Answers, surroundings: Surroundings): Promise<Question | undefined> {
+export async function nextQuestion(
+  answers: Answers,
+  surroundings: InterviewEnvironment,
+): Promise<Question | undefined> {
   const question = await firstOpen(answers, surroundings);
   return question === undefined ? undefined : { ...question, assumed: isAssumed(question, answers) };
 }

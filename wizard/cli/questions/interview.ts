@@ -1,6 +1,6 @@
 import { nextQuestion } from './catalogue.js';
-import type { Surroundings } from './observation.js';
-import { type Answer, type Answers, back, type Prompter, proposing, type Question } from './question.js';
+import type { InterviewEnvironment } from './observation.js';
+import { type Answer, type Answers, backAnswer, type Prompter, type Question, withDefaultAnswer } from './question.js';
 
 /** How far the questions have come. */
 export interface InterviewState {
@@ -15,13 +15,13 @@ export interface InterviewState {
 /** Asks a person the questions in order; they can go back by one, or to any of them. */
 export class Interview {
   readonly #prompter: Prompter;
-  readonly #surroundings: Surroundings;
+  readonly #surroundings: InterviewEnvironment;
   /** Every answer so far, also withdrawn ones: the default when its question comes again. */
   readonly #said: Record<string, Answer> = {};
   readonly #reopened = new Set<string>();
   #known: Answers = {};
 
-  constructor(prompter: Prompter, surroundings: Surroundings) {
+  constructor(prompter: Prompter, surroundings: InterviewEnvironment) {
     this.#prompter = prompter;
     this.#surroundings = surroundings;
   }
@@ -32,8 +32,11 @@ export class Interview {
       const state = await walk(this.#known, this.#surroundings, this.#reopened);
       if (state.open === undefined) return state;
       const last = state.answered.findLast(({ id }) => this.#known[id] !== undefined);
-      const answer = await this.#prompter.ask(proposing(state.open, this.#said[state.open.id]), last !== undefined);
-      if (answer !== back) this.#learn(state.open.id, answer);
+      const answer = await this.#prompter.ask(
+        withDefaultAnswer(state.open, this.#said[state.open.id]),
+        last !== undefined,
+      );
+      if (answer !== backAnswer) this.#learn(state.open.id, answer);
       else if (last !== undefined) this.reopen(last.id);
     }
   }
@@ -66,7 +69,7 @@ async function fits(question: Question, answer: Answer): Promise<boolean> {
  */
 async function walk(
   known: Answers,
-  surroundings: Surroundings,
+  surroundings: InterviewEnvironment,
   reopened: ReadonlySet<string>,
 ): Promise<InterviewState> {
   const answered: Question[] = [];

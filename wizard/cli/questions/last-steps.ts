@@ -6,19 +6,20 @@ import { runtimeFor } from '../../runtime/runtimes.js';
 import { membersFolder } from '../../workspace/layout.js';
 
 /** Whether it starts the members itself; otherwise it offers to deploy them. */
-export const startsHere = ({ cluster }: Plan): boolean => cluster.run === 'local';
+export const runsLocally = ({ cluster }: Plan): boolean => cluster.run === 'local';
 
 export const applyLabel = (plan: Plan): string =>
-  startsHere(plan) ? 'apply the plan and start the members' : 'apply the plan';
+  runsLocally(plan) ? 'apply the plan and start the members' : 'apply the plan';
 
 /** Whether it asks for a passphrase. For members on this machine it does not: `quorate cert passphrase` encrypts the CA key at any time. */
-export const encryptsKey = (plan: Plan): boolean => !startsHere(plan) && plan.pki.key === undefined;
+export const shouldEncryptCaKey = (plan: Plan): boolean => !runsLocally(plan) && plan.pki.key === undefined;
 
 /** Whether it offers to install the members over SSH. */
-export const deploys = ({ cluster }: Plan): boolean => cluster.run === 'systemd' || cluster.run === 'static-pod';
+export const canDeployOverSsh = ({ cluster }: Plan): boolean =>
+  cluster.run === 'systemd' || cluster.run === 'static-pod';
 
 /** What to type to start a cluster that the wizard does not start. */
-export function installSteps(
+export function installInstructions(
   plan: Plan,
   dir: string,
   flag: string,

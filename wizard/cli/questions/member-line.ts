@@ -1,6 +1,6 @@
 import { WizardError } from '../../errors.js';
 import { urlHost } from '../../plan/address.js';
-import { quoted } from '../../shown.js';
+import { quoteValue } from '../../shown.js';
 
 /** A member as it is typed: name, address, ports. */
 interface MemberLine {
@@ -13,7 +13,7 @@ interface MemberLine {
 const syntax = 'for example: m1 10.0.0.1, or with other ports than 2379,2380: m1 [::1]:22379,22380';
 
 function refuse(text: string): never {
-  throw new WizardError('answer-refused', `${quoted(text)} is not a member's name and address`, { hint: syntax });
+  throw new WizardError('answer-refused', `${quoteValue(text)} is not a member's name and address`, { hint: syntax });
 }
 
 /**

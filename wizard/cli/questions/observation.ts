@@ -4,7 +4,7 @@ import { findInPath } from '../../find-in-path.js';
 import type { PortProbe } from '../../runtime/local/ports.js';
 
 /** What the defaults depend on. */
-export interface Observation {
+export interface MachineFacts {
   /** Its address for others, IPv4 before IPv6; undefined when it has none. */
   readonly address: string | undefined;
   readonly hasSystemd: boolean;
@@ -13,20 +13,20 @@ export interface Observation {
 }
 
 /** What the questions look at besides the answers. */
-export interface Surroundings {
+export interface InterviewEnvironment {
   readonly probe: PortProbe;
-  readonly observed: Observation;
+  readonly observed: MachineFacts;
 }
 
-export function ownAddress(): string | undefined {
+export function detectHostAddress(): string | undefined {
   const all = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
   const others = all.filter(({ internal, address }) => !internal && !address.toLowerCase().startsWith('fe80:'));
   return (others.find(({ family }) => family === 'IPv4') ?? others[0])?.address;
 }
 
 /** Looks, and changes nothing. */
-export const observeMachine = async (): Promise<Observation> => ({
-  address: ownAddress(),
+export const gatherMachineFacts = async (): Promise<MachineFacts> => ({
+  address: detectHostAddress(),
   hasSystemd: existsSync('/run/systemd/system'),
   hasKubelet: (await findInPath('kubelet')) !== undefined || existsSync('/var/lib/kubelet/config.yaml'),
   hasEtcd: (await findInPath('etcd')) !== undefined,

@@ -1,28 +1,28 @@
 import { createInterface } from 'node:readline';
 import type { Finding } from '../../finding.js';
-import { quoted } from '../../shown.js';
-import { plainVariable } from '../terminal.js';
+import { quoteValue } from '../../shown.js';
+import { plainModeVariable } from '../terminal.js';
 import { wrapQuestion } from '../wrap.js';
-import { type Answer, back, type ChoiceQuestion, hasNumericLabels, type Question } from './question.js';
+import { type Answer, backAnswer, type ChoiceQuestion, hasNumericLabels, type Question } from './question.js';
 
 // Questions line by line, for screen readers: nothing on the screen is redrawn.
 
 /** Ctrl-C or Ctrl-D. */
-export class InputEnded extends Error {}
+export class EndOfInputError extends Error {}
 
-export const isPlain = (): boolean => (process.env[plainVariable] ?? '') !== '';
+export const usesPlainPrompts = (): boolean => (process.env[plainModeVariable] ?? '') !== '';
 
 export const findingText = ({ what, hint }: Finding): string => (hint === undefined ? what : `${what}; ${hint}`);
 
 /** What is typed to go back. */
 const backWord = '<';
 
-export async function askPlainly(question: Question, mayGoBack: boolean): Promise<Answer | typeof back> {
+export async function askWithPlainPrompt(question: Question, mayGoBack: boolean): Promise<Answer | typeof backAnswer> {
   if (question.kind === 'choice') for (const line of menuLines(question)) say(line);
   const ways = `${proposal(question)}${mayGoBack ? `, ${backWord} to go back` : ''}`;
   for (;;) {
     const typed = (await readLine(`${wrapQuestion(`${question.message} [${ways}]:`)} `)).trim();
-    if (mayGoBack && typed === backWord) return back;
+    if (mayGoBack && typed === backWord) return backAnswer;
     const read = await understand(question, typed);
     if ('answer' in read) return read.answer;
     say(findingText(read.finding));
@@ -57,7 +57,7 @@ async function understand(question: Question, typed: string): Promise<Read> {
     case 'yes-no': {
       if (typed === '') return { answer: question.default };
       if (/^(y|yes|n|no)$/i.test(typed)) return { answer: /^y/i.test(typed) };
-      return { finding: { what: `${quoted(typed)} is neither yes nor no` } };
+      return { finding: { what: `${quoteValue(typed)} is neither yes nor no` } };
     }
     case 'text':
     case 'secret': {
@@ -78,7 +78,7 @@ function chosen(question: ChoiceQuestion, typed: string): Read {
   const wanted = numbered
     ? `a number from 1 to ${choices.length}`
     : `one of ${choices.map(({ label }) => label).join(', ')}`;
-  return { finding: { what: `${quoted(typed)} is not ${wanted}` } };
+  return { finding: { what: `${quoteValue(typed)} is not ${wanted}` } };
 }
 
 /** @throws InputEnded */
@@ -88,7 +88,7 @@ function readLine(prompt: string): Promise<string> {
     const end = (): void => {
       process.off('SIGINT', end);
       input.close();
-      reject(new InputEnded());
+      reject(new EndOfInputError());
     };
     process.once('SIGINT', end);
     input.once('close', end);

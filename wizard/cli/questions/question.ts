@@ -40,7 +40,7 @@ interface SecretQuestion extends Asked {
 export type Question = TextQuestion | ChoiceQuestion | YesNoQuestion | SecretQuestion;
 
 /** The question with an earlier answer as its default. */
-export const proposing = (question: Question, said: Answer | undefined): Question =>
+export const withDefaultAnswer = (question: Question, said: Answer | undefined): Question =>
   said === undefined || question.kind === 'secret' ? question : ({ ...question, default: said } as Question);
 
 /** Whether labels begin with digits: then a typed digit is part of a label, and not the number of a line. */
@@ -53,10 +53,10 @@ export const textAnswer = (answers: Answers, id: string, otherwise = ''): string
 };
 
 /** Returned in place of an answer to go back to the previous question. */
-export const back = Symbol('back');
+export const backAnswer = Symbol('back');
 
 /** Puts a question to a person. */
 export interface Prompter {
   /** @throws WizardError `cancelled` */
-  ask(question: Question, mayGoBack: boolean): Promise<Answer | typeof back>;
+  ask(question: Question, mayGoBack: boolean): Promise<Answer | typeof backAnswer>;
 }

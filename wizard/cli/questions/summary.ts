@@ -1,10 +1,10 @@
-import { permissionOf, rightsOf } from '../../access/rights.js';
-import { rightsLines } from '../../access/words.js';
-import { type EngineName, type Plan, type RunMode, root, type User } from '../../plan/plan.js';
-import { counted } from '../../shown.js';
+import { fromPlanPermission, toEffectivePermissions } from '../../access/rights.js';
+import { formatPermissions } from '../../access/words.js';
+import { type EngineName, type Plan, type RunMode, rootUserAndRole, type User } from '../../plan/plan.js';
+import { pluralize } from '../../shown.js';
 import { printMemberLine } from './member-line.js';
 
-export const engineNames: Readonly<Record<EngineName, string>> = { included: 'included store', etcd: 'etcd' };
+export const engineLabels: Readonly<Record<EngineName, string>> = { included: 'included store', etcd: 'etcd' };
 
 const runModeNames: Readonly<Record<RunMode, string>> = {
   local: 'on this machine',
@@ -18,20 +18,20 @@ const runModeNames: Readonly<Record<RunMode, string>> = {
 const usersShownMax = 5;
 
 function permissionsOf({ access }: Plan, { roles }: User): string {
-  if (roles.includes(root)) return 'everything';
+  if (roles.includes(rootUserAndRole)) return 'everything';
   const permissions = access.roles.filter(({ name }) => roles.includes(name)).flatMap((role) => role.permissions);
-  return rightsLines(rightsOf(permissions.map(permissionOf))).join(', ') || 'no permissions';
+  return formatPermissions(toEffectivePermissions(permissions.map(fromPlanPermission))).join(', ') || 'no permissions';
 }
 
 /** A new cluster in a few lines, for a person to confirm. */
-export function summaryOf(plan: Plan): readonly string[] {
+export function summarizePlan(plan: Plan): readonly string[] {
   const { cluster, members, access } = plan;
   const { users } = access;
   const more = users.length - usersShownMax;
   return [
-    `cluster ${cluster.name}: ${engineNames[cluster.engine]}, ${counted(members.length, 'member')} ${runModeNames[cluster.run]}`,
+    `cluster ${cluster.name}: ${engineLabels[cluster.engine]}, ${pluralize(members.length, 'member')} ${runModeNames[cluster.run]}`,
     ...members.map((member) => `  ${printMemberLine(member)}`),
     ...users.slice(0, usersShownMax).map((user) => `  user ${user.name}: ${permissionsOf(plan, user)}`),
-    ...(more > 0 ? [`  and ${counted(more, 'more user')}`] : []),
+    ...(more > 0 ? [`  and ${pluralize(more, 'more user')}`] : []),
   ];
 }

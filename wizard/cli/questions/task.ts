@@ -3,13 +3,13 @@ import type { Finding } from '../../finding.js';
 import { parsePlanText } from '../../plan/parse.js';
 import type { Plan } from '../../plan/plan.js';
 import { printPlan } from '../../plan/print.js';
-import { quoted, visible } from '../../shown.js';
-import { refusalOf } from './answers.js';
+import { escapeInvisible, quoteValue } from '../../shown.js';
+import { catchAsFinding } from './answers.js';
 import type { Answers, ChoiceQuestion, Question, TextQuestion } from './question.js';
 
 // What the tasks of the wizard are made of.
 
-export interface Task {
+export interface MenuTask {
   readonly id: string;
   readonly label: string;
   readonly description: string;
@@ -23,11 +23,11 @@ export interface Task {
 
 /** The answers are shown as a command to confirm, so they must be what they look like. */
 const invisibleFinding = (value: string): Finding | undefined =>
-  visible(value) === value
+  escapeInvisible(value) === value
     ? undefined
-    : { what: `${quoted(value)} contains an invisible character`, hint: 'type it instead of pasting it' };
+    : { what: `${quoteValue(value)} contains an invisible character`, hint: 'type it instead of pasting it' };
 
-export const text = (
+export const createTextQuestion = (
   id: string,
   message: string,
   proposal: string,
@@ -40,7 +40,7 @@ export const text = (
   check: async (value) => findingOf(value) ?? invisibleFinding(value),
 });
 
-export const choice = (
+export const createChoiceQuestion = (
   id: string,
   message: string,
   choices: readonly (readonly [value: string, label: string, description: string])[],
@@ -57,15 +57,15 @@ function pathFinding(path: string): Finding | undefined {
   return invisibleFinding(path);
 }
 
-export const present = (path: string): Finding | undefined =>
-  pathFinding(path) ?? (existsSync(path) ? undefined : { what: `${quoted(path)} does not exist` });
+export const checkPathExists = (path: string): Finding | undefined =>
+  pathFinding(path) ?? (existsSync(path) ? undefined : { what: `${quoteValue(path)} does not exist` });
 
-export const absent = (path: string): Finding | undefined =>
+export const checkPathAbsent = (path: string): Finding | undefined =>
   pathFinding(path) ??
-  (existsSync(path) ? { what: `${quoted(path)} already exists`, hint: 'name a new file' } : undefined);
+  (existsSync(path) ? { what: `${quoteValue(path)} already exists`, hint: 'name a new file' } : undefined);
 
 /** Why the plan would be refused with an addition to its text. */
-export const findingAfter = (plan: Plan, added: (text: string) => string): Finding | undefined =>
-  refusalOf(() => {
+export const validatePlanEdit = (plan: Plan, added: (text: string) => string): Finding | undefined =>
+  catchAsFinding(() => {
     parsePlanText(added(printPlan(plan)), 'the plan');
   });

@@ -3,19 +3,26 @@ import { withMember } from '../../plan/edit-text.js';
 import { podMember } from '../../plan/kubernetes-shape.js';
 import { localPorts, type Plan } from '../../plan/plan.js';
 import { namespaceOf } from '../../runtime/statefulset/kubectl.js';
-import type { Stage } from '../../workspace/rotation-stage.js';
+import type { RotationStage } from '../../workspace/rotation-stage.js';
 import { roleTasks, userTasks } from './access-tasks.js';
 import { parseMemberLine } from './member-line.js';
 import { textAnswer } from './question.js';
-import { absent, choice, findingAfter, present, type Task, text } from './task.js';
+import {
+  checkPathAbsent,
+  checkPathExists,
+  createChoiceQuestion,
+  createTextQuestion,
+  type MenuTask,
+  validatePlanEdit,
+} from './task.js';
 
 // Tasks on an existing cluster. Each one ends in a command that could be typed as well.
 
 /** What the questions depend on. */
-export interface Existing {
+export interface ExistingCluster {
   readonly plan: Plan;
   /** Of the CA rotation. */
-  readonly stage: Stage;
+  readonly stage: RotationStage;
 }
 
 function nextMemberLine(plan: Plan): string {
@@ -27,24 +34,24 @@ function nextMemberLine(plan: Plan): string {
   return `${pod.name} ${pod.host}`;
 }
 
-function memberTasks(plan: Plan): readonly Task[] {
+function memberTasks(plan: Plan): readonly MenuTask[] {
   const { cluster, members } = plan;
   if (cluster.run === 'external') return [];
   const proposal = nextMemberLine(plan);
   const lineFinding = (line: string): Finding | undefined =>
-    findingAfter(plan, (text) => withMember(text, { ...parseMemberLine(line), joins: true }));
-  const adding: Task = {
+    validatePlanEdit(plan, (text) => withMember(text, { ...parseMemberLine(line), joins: true }));
+  const adding: MenuTask = {
     id: 'add-member',
     label: 'add a member',
     description: 'joins as a learner, and becomes a voter once it has caught up',
-    questions: [text('member', 'Name and address', proposal, lineFinding)],
+    questions: [createTextQuestion('member', 'Name and address', proposal, lineFinding)],
     confirmation: 'here',
     command: (answers) => ['member', 'add', ...textAnswer(answers, 'member').trim().split(/\s+/)],
   };
-  const onOne = (verb: string, label: string, description: string): Task => ({
+  const onOne = (verb: string, label: string, description: string): MenuTask => ({
     ...{ id: `${verb}-member`, label, description, confirmation: 'by the command' },
     questions: [
-      choice(
+      createChoiceQuestion(
         'name',
         'Member',
         members.map(({ name, host }) => [name, name, host]),
@@ -64,12 +71,12 @@ function memberTasks(plan: Plan): readonly Task[] {
   ];
 }
 
-const renewal: Task = {
+const renewal: MenuTask = {
   id: 'renew',
   label: 'renew certificates',
   description: 'for the same keys; members on this machine reload them',
   questions: [
-    choice('which', 'Certificates', [
+    createChoiceQuestion('which', 'Certificates', [
       ['due', 'those that are due', 'from 30 days before they expire'],
       ['all', 'all', 'of members and users'],
     ]),
@@ -78,12 +85,12 @@ const renewal: Task = {
   command: ({ which }) => ['cert', 'renew', ...(which === 'all' ? ['--all'] : [])],
 };
 
-const finishing = choice('how', 'The new CA signs, the old one is still trusted', [
+const finishing = createChoiceQuestion('how', 'The new CA signs, the old one is still trusted', [
   ['wait', 'show what is left to do', 'such as kits that have to be handed out again'],
   ['finish', 'stop trusting the old CA', 'its certificates are rejected from then on'],
 ]);
 
-const rotation = (stage: Stage): Task => ({
+const rotation = (stage: RotationStage): MenuTask => ({
   id: 'rotate',
   label: stage === 'none' ? 'rotate the CA' : 'continue the CA rotation',
   description: 'replaces the CA and all certificates while the cluster keeps running',
@@ -92,25 +99,25 @@ const rotation = (stage: Stage): Task => ({
   command: ({ how }) => ['cert', 'rotate-ca', ...(how === 'finish' ? ['--finish'] : [])],
 });
 
-const backup: Task = {
+const backup: MenuTask = {
   id: 'backup',
   label: 'save a snapshot',
   description: "a backup of the whole store, which etcd's tools can read as well",
-  questions: [text('file', 'File', 'backup.db', absent)],
+  questions: [createTextQuestion('file', 'File', 'backup.db', checkPathAbsent)],
   confirmation: 'here',
   command: (answers) => ['snapshot', 'save', textAnswer(answers, 'file')],
 };
 
-const restoration: Task = {
+const restoration: MenuTask = {
   id: 'restore',
   label: 'restore a snapshot',
   description: 'stop the members and move data/ away first: nothing is overwritten',
-  questions: [text('file', 'Snapshot file', '', present)],
+  questions: [createTextQuestion('file', 'Snapshot file', '', checkPathExists)],
   confirmation: 'here',
   command: (answers) => ['snapshot', 'restore', textAnswer(answers, 'file')],
 };
 
-const recovery: Task = {
+const recovery: MenuTask = {
   id: 'recover',
   label: 'repair the cluster',
   description: 'lost members, a full store, expired certificates; explains, then asks',
@@ -120,13 +127,13 @@ const recovery: Task = {
 };
 
 /** Runs a command that only reads. */
-const reading = (id: string, label: string, description: string): Task => ({
+const reading = (id: string, label: string, description: string): MenuTask => ({
   ...{ id, label, description, questions: [], confirmation: 'not needed' },
   command: () => [id],
 });
 
 /** In the order of the menu. */
-export const tasksOf = ({ plan, stage }: Existing): readonly Task[] => [
+export const menuTasks = ({ plan, stage }: ExistingCluster): readonly MenuTask[] => [
   reading('status', 'show its status', 'members, leader, certificates'),
   ...userTasks(plan),
   ...memberTasks(plan),

@@ -1,39 +1,42 @@
 // Checks the programs that connect to etcd: its gRPC proxy, the Kubernetes API server, and kubeadm.
 
 import { isLoopback } from '../../plan/address.js';
-import { quoted } from '../../shown.js';
-import { type DoctorFinding, error } from '../finding.js';
+import { quoteValue } from '../../shown.js';
+import { type DoctorFinding, doctorErrorFinding } from '../finding.js';
 import { parseUrl } from './member.js';
-import { certificateFindings, localPath, readIfThere } from './named-files.js';
+import { certificateFindings, localPath, readCertificateIfPresent } from './named-files.js';
 import type { SourceFiles } from './sources/files.js';
-import type { Launch } from './sources/launch.js';
+import type { ProcessLaunch } from './sources/launch.js';
 
 /** The value of `--name=VALUE` or `--name VALUE`. */
-function optionOf({ args }: Launch, name: string): string | undefined {
+function optionOf({ args }: ProcessLaunch, name: string): string | undefined {
   const at = args.findLastIndex((word) => word === `--${name}` || word.startsWith(`--${name}=`));
   return at < 0 ? undefined : args[at] === `--${name}` ? args[at + 1] : args[at]?.slice(`--${name}=`.length);
 }
 
-async function proxyFindings(launch: Launch): Promise<DoctorFinding[]> {
+async function proxyFindings(launch: ProcessLaunch): Promise<DoctorFinding[]> {
   const [path, address] = [optionOf(launch, 'cert'), optionOf(launch, 'listen-addr')];
-  const { commonName = '' } = (await readIfThere(localPath(path, launch))) ?? {};
+  const { commonName = '' } = (await readCertificateIfPresent(localPath(path, launch))) ?? {};
   const isOpen =
     address !== undefined && !isLoopback(parseUrl('', address).host) && optionOf(launch, 'cert-file') === undefined;
-  const named = `the certificate of etcd grpc-proxy, ${path}, has the common name ${quoted(commonName)}`;
+  const named = `the certificate of etcd grpc-proxy, ${path}, has the common name ${quoteValue(commonName)}`;
   return [
-    ...(commonName === '' ? [] : [error('proxy-named', launch.where, named)]),
-    ...(isOpen ? [error('without-tls', launch.where, `--listen-addr=${address} without --cert-file`)] : []),
+    ...(commonName === '' ? [] : [doctorErrorFinding('proxy-named', launch.where, named)]),
+    ...(isOpen
+      ? [doctorErrorFinding('without-tls', launch.where, `--listen-addr=${address} without --cert-file`)]
+      : []),
   ];
 }
 
-async function apiServerFindings(launch: Launch, files: SourceFiles, now: Date): Promise<DoctorFinding[]> {
+async function apiServerFindings(launch: ProcessLaunch, files: SourceFiles, now: Date): Promise<DoctorFinding[]> {
   const [servers, certificate, key, ca] = ['servers', 'certfile', 'keyfile', 'cafile'].map((name) =>
     optionOf(launch, `etcd-${name}`),
   );
   const plain = (servers?.split(',') ?? [])
     .map((url) => parseUrl('etcd-servers', url))
     .find(({ scheme, host }) => scheme === 'http' && !isLoopback(host));
-  const findings = plain === undefined ? [] : [error('without-tls', launch.where, `--etcd-servers=${plain.text}`)];
+  const findings =
+    plain === undefined ? [] : [doctorErrorFinding('without-tls', launch.where, `--etcd-servers=${plain.text}`)];
   if (certificate === undefined) return findings;
   return [
     ...findings,
@@ -41,10 +44,10 @@ async function apiServerFindings(launch: Launch, files: SourceFiles, now: Date):
   ];
 }
 
-export async function clientFindings(launch: Launch, files: SourceFiles, now: Date): Promise<DoctorFinding[]> {
+export async function clientFindings(launch: ProcessLaunch, files: SourceFiles, now: Date): Promise<DoctorFinding[]> {
   if (launch.program === 'etcd grpc-proxy') return proxyFindings(launch);
   if (launch.program === 'kube-apiserver') return apiServerFindings(launch, files, now);
   const hasEtcdFlags =
     launch.program === 'kubeadm' && launch.args.some((word) => /^--etcd-(servers|cafile|certfile|keyfile)/.test(word));
-  return hasEtcdFlags ? [error('flag-unknown', launch.where, 'kubeadm init --etcd-…')] : [];
+  return hasEtcdFlags ? [doctorErrorFinding('flag-unknown', launch.where, 'kubeadm init --etcd-…')] : [];
 }

@@ -1,18 +1,18 @@
 // Reads the file of `--config-file`. etcd ignores unknown keys, and refuses values of the wrong YAML type.
 
 import { describeSetting } from '#cluster/settings';
-import type { EtcdRelease } from '../../engine/etcd.js';
-import { fieldsOf } from '../../input.js';
+import type { EtcdVersion } from '../../engine/etcd.js';
+import { asRecord } from '../../input.js';
 import { didYouMean } from '../../nearest.js';
-import { quoted } from '../../shown.js';
-import { type DoctorFinding, error, warning } from '../finding.js';
-import { etcdFlags, type FlagType, hasFlag, isFileKey, tlsSections } from './etcd-flags.js';
-import { parseValue } from './flag-values.js';
+import { quoteValue } from '../../shown.js';
+import { type DoctorFinding, doctorErrorFinding, doctorWarningFinding } from '../finding.js';
+import { etcdFlags, type FlagType, isConfigFileKey, isFlagInRelease, tlsSections } from './etcd-flags.js';
+import { parseFlagValue } from './flag-values.js';
 import type { ConfiguredMember } from './member.js';
 import type { SourceFile, SourceFiles } from './sources/files.js';
-import type { Launch } from './sources/launch.js';
-import { readDocuments } from './sources/yaml.js';
-import { isKnown } from './values.js';
+import type { ProcessLaunch } from './sources/launch.js';
+import { readYamlDocuments } from './sources/yaml.js';
+import { isResolved } from './values.js';
 
 const sectionKeys = [
   'cert-file',
@@ -58,8 +58,8 @@ function ignoredHint(key: string, known: readonly string[]): string {
 export function readConfiguration(
   file: SourceFile,
   files: SourceFiles,
-  launch: Launch,
-  release: EtcdRelease | undefined,
+  launch: ProcessLaunch,
+  release: EtcdVersion | undefined,
 ): { readonly member: ConfiguredMember; readonly findings: readonly DoctorFinding[] } {
   const where = file.name;
   const settings = new Map<string, string>();
@@ -70,32 +70,39 @@ export function readConfiguration(
     const flag = etcdFlags.get(name);
     if (value === null || otherKeys.includes(key)) return;
     const isRead = isEtcd
-      ? known.includes(key) && flag !== undefined && hasFlag(flag, release)
+      ? known.includes(key) && flag !== undefined && isFlagInRelease(flag, release)
       : describeSetting(name) !== undefined;
     if (!isRead) {
       if (value && flag?.until !== 3)
-        findings.push(warning('settings-ignored', where, `etcd ignores the key ${key}`, ignoredHint(key, known)));
+        findings.push(
+          doctorWarningFinding('settings-ignored', where, `etcd ignores the key ${key}`, ignoredHint(key, known)),
+        );
       return;
     }
     const { type = 'text' } = flag ?? {};
     const text = `${value}${type === 'duration' && typeof value === 'number' ? 'ns' : ''}`;
     const [yamlType, typeHint] = yamlTypes[type];
-    const parsed = parseValue(name, type, text);
-    if (isKnown(text) && (typeof value !== yamlType || (yamlType === 'object' && !Array.isArray(value))))
-      findings.push(error('settings-refused', where, `${key} has a value of the wrong type`, typeHint));
+    const parsed = parseFlagValue(name, type, text);
+    if (isResolved(text) && (typeof value !== yamlType || (yamlType === 'object' && !Array.isArray(value))))
+      findings.push(doctorErrorFinding('settings-refused', where, `${key} has a value of the wrong type`, typeHint));
     else if (parsed.expected !== undefined && text !== '')
       findings.push(
-        error('settings-refused', where, `${key} has the invalid value ${quoted(text)}`, `use ${parsed.expected}`),
+        doctorErrorFinding(
+          'settings-refused',
+          where,
+          `${key} has the invalid value ${quoteValue(text)}`,
+          `use ${parsed.expected}`,
+        ),
       );
     if (parsed.value !== '') settings.set(name, parsed.value);
   }
 
-  const documents = readDocuments(file, files, 'yaml-invalid');
-  const topKeys = [...etcdFlags.keys(), ...tlsSections.keys()].filter(isFileKey);
+  const documents = readYamlDocuments(file, files, 'yaml-invalid');
+  const topKeys = [...etcdFlags.keys(), ...tlsSections.keys()].filter(isConfigFileKey);
   for (const [key, value] of Object.entries(documents?.[0] ?? {})) {
     const prefix = tlsSections.get(key);
     if (prefix === undefined) read(key, key, value, topKeys);
-    else for (const [inner, each] of Object.entries(fieldsOf(value))) read(inner, prefix + inner, each, sectionKeys);
+    else for (const [inner, each] of Object.entries(asRecord(value))) read(inner, prefix + inner, each, sectionKeys);
   }
   const gaps = [...file.gaps, ...(documents === undefined ? [`${where} is not valid YAML`] : [])];
   return { member: { launch, where, settings, isFromFile: true, release, gaps }, findings };

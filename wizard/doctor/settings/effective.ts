@@ -1,17 +1,17 @@
 // Computes a member's settings as etcd does: from its configuration file, or else from its flags and variables.
 
-import { describeSetting, variableOf } from '#cluster/settings';
-import type { EtcdRelease } from '../../engine/etcd.js';
+import { describeSetting, flagToEnvName } from '#cluster/settings';
+import type { EtcdVersion } from '../../engine/etcd.js';
 import { didYouMean } from '../../nearest.js';
-import { quoted } from '../../shown.js';
-import { type DoctorFinding, error, warning } from '../finding.js';
+import { quoteValue } from '../../shown.js';
+import { type DoctorFinding, doctorErrorFinding, doctorWarningFinding } from '../finding.js';
 import { readConfiguration } from './configuration-file.js';
-import { type EtcdFlag, etcdFlags, hasFlag } from './etcd-flags.js';
-import { missingFlag, parseValue } from './flag-values.js';
+import { type EtcdFlag, etcdFlags, isFlagInRelease } from './etcd-flags.js';
+import { parseFlagValue, unsupportedFlagFinding } from './flag-values.js';
 import type { ConfiguredMember } from './member.js';
 import type { SourceFiles } from './sources/files.js';
-import type { Launch } from './sources/launch.js';
-import { startsUnknown } from './values.js';
+import type { ProcessLaunch } from './sources/launch.js';
+import { startsUnresolved } from './values.js';
 
 /** ETCD_* variables of distributions, images and Kubernetes services, which are not meant for etcd. */
 const foreignVariables =
@@ -22,10 +22,10 @@ class SettingsReader {
   readonly findings: DoctorFinding[] = [];
   readonly gaps: string[] = [];
   readonly #onCommandLine = new Set<string>();
-  readonly #launch: Launch;
-  readonly #release: EtcdRelease | undefined;
+  readonly #launch: ProcessLaunch;
+  readonly #release: EtcdVersion | undefined;
 
-  constructor(launch: Launch, release: EtcdRelease | undefined) {
+  constructor(launch: ProcessLaunch, release: EtcdVersion | undefined) {
     this.#launch = launch;
     this.#release = release;
   }
@@ -36,12 +36,12 @@ class SettingsReader {
   }
 
   #refuse(what: string, hint: string): void {
-    this.findings.push(error('settings-refused', this.#launch.where, what, hint));
+    this.findings.push(doctorErrorFinding('settings-refused', this.#launch.where, what, hint));
   }
 
   #set(name: string, { type }: EtcdFlag, text: string, source: string): void {
-    const { value, expected } = parseValue(name, type, text);
-    if (expected !== undefined) this.#refuse(`${source} has the invalid value ${quoted(text)}`, `use ${expected}`);
+    const { value, expected } = parseFlagValue(name, type, text);
+    if (expected !== undefined) this.#refuse(`${source} has the invalid value ${quoteValue(text)}`, `use ${expected}`);
     if (value === '') this.settings.delete(name);
     else this.settings.set(name, value);
   }
@@ -52,16 +52,16 @@ class SettingsReader {
     for (let at = 0; at < args.length; at++) {
       const word = args[at] ?? '';
       const [, name, given] = /^--?([^-=][^=]*)(?:=(.*))?$/s.exec(word) ?? [];
-      if (startsUnknown(word)) this.gaps.push(`the arguments in ${word} are not known`);
-      else if (name === undefined) this.#refuse(`${quoted(word)} is not a valid flag`, strayHint(word));
+      if (startsUnresolved(word)) this.gaps.push(`the arguments in ${word} are not known`);
+      else if (name === undefined) this.#refuse(`${quoteValue(word)} is not a valid flag`, strayHint(word));
       else {
         const flag = this.#flag(name);
         const takesNext =
           given === undefined && (flag === undefined ? !args[at + 1]?.startsWith('-') : flag.type !== 'boolean');
         const text = takesNext ? args[++at] : (given ?? 'true');
         this.#onCommandLine.add(name);
-        if (flag === undefined || !hasFlag(flag, this.#release))
-          this.findings.push(missingFlag(name, where, this.#release));
+        if (flag === undefined || !isFlagInRelease(flag, this.#release))
+          this.findings.push(unsupportedFlagFinding(name, where, this.#release));
         if (flag === undefined) continue;
         if (text === undefined) this.#refuse(`--${name} has no value`, 'add one');
         else this.#set(name, flag, text, `--${name}`);
@@ -77,12 +77,12 @@ class SettingsReader {
       const flag = this.#flag(name);
       if (this.#onCommandLine.has(name))
         this.#refuse(`${variable} and --${name} are both set`, 'remove one of them, even if their values are the same');
-      else if (flag !== undefined && hasFlag(flag, this.#release)) {
+      else if (flag !== undefined && isFlagInRelease(flag, this.#release)) {
         if (text !== '') this.#set(name, flag, text, variable);
       } else if (text !== '' && !this.#isForOthers(variable, text)) {
-        const hint = flag === undefined ? didYouMean(variable, [...etcdFlags.keys()].map(variableOf)) : undefined;
+        const hint = flag === undefined ? didYouMean(variable, [...etcdFlags.keys()].map(flagToEnvName)) : undefined;
         const what = `${variable} is not a setting of ${flag === undefined ? 'etcd' : 'this version of etcd'}`;
-        this.findings.push(warning('settings-ignored', where, what, hint ?? 'remove it'));
+        this.findings.push(doctorWarningFinding('settings-ignored', where, what, hint ?? 'remove it'));
       }
     }
     for (const [name, value] of Object.entries(defaults)) if (!this.settings.has(name)) this.settings.set(name, value);
@@ -99,16 +99,16 @@ function strayHint(word: string): string {
   return /^\w+=/.test(word) ? 'remove the backslash before this line' : 'remove it, or put its flag before it';
 }
 
-export interface Effective {
+export interface EffectiveSettings {
   readonly member: ConfiguredMember;
   readonly findings: readonly DoctorFinding[];
 }
 
-export async function effectiveSettings(
-  launch: Launch,
-  release: EtcdRelease | undefined,
+export async function resolveEffectiveSettings(
+  launch: ProcessLaunch,
+  release: EtcdVersion | undefined,
   files: SourceFiles,
-): Promise<Effective> {
+): Promise<EffectiveSettings> {
   const reader = new SettingsReader(launch, release);
   const { where } = launch;
   reader.readArguments();
@@ -129,7 +129,12 @@ export async function effectiveSettings(
   const findings = [...reader.findings];
   if (ignored.length > 0)
     findings.push(
-      warning('settings-ignored', where, `ignored because of ${path}: ${ignored.join(', ')}`, `move them into ${path}`),
+      doctorWarningFinding(
+        'settings-ignored',
+        where,
+        `ignored because of ${path}: ${ignored.join(', ')}`,
+        `move them into ${path}`,
+      ),
     );
   const file = await files.follow(path, 'configuration', launch);
   if ('text' in file) {
@@ -137,7 +142,7 @@ export async function effectiveSettings(
     return { member: read.member, findings: [...findings, ...read.findings] };
   }
   if (file.isMissing && launch.isInstalled)
-    findings.push(error('settings-refused', where, `${path} does not exist`, 'create it'));
+    findings.push(doctorErrorFinding('settings-refused', where, `${path} does not exist`, 'create it'));
   return {
     member: { launch, where, settings: new Map(), isFromFile: true, release, gaps: [`${path} ${file.reason}`] },
     findings,

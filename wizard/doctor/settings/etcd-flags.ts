@@ -1,7 +1,7 @@
 // The flags of etcd 3.2 to 3.7, from `etcdmain/config.go` and `embed/config.go` of each version's latest release.
 
 import { flagNames } from '#cluster/settings';
-import type { EtcdRelease } from '../../engine/etcd.js';
+import type { EtcdVersion } from '../../engine/etcd.js';
 
 export type FlagType = 'text' | 'boolean' | 'number' | 'duration' | 'urls' | 'list';
 
@@ -128,10 +128,10 @@ export const etcdFlags: ReadonlyMap<string, EtcdFlag> = new Map(
 );
 
 /** Whether a version has a flag. An unknown version is any from 3.4 on. */
-export const hasFlag = ({ since, until }: EtcdFlag, release: EtcdRelease | undefined): boolean =>
-  release === undefined ? until >= 4 : isBefore(release, [3, 4]) || (since <= release[1] && release[1] <= until);
+export const isFlagInRelease = ({ since, until }: EtcdFlag, release: EtcdVersion | undefined): boolean =>
+  release === undefined ? until >= 4 : isReleaseBefore(release, [3, 4]) || (since <= release[1] && release[1] <= until);
 
-export function isBefore([major, minor, patch = current]: EtcdRelease, other: EtcdRelease): boolean {
+export function isReleaseBefore([major, minor, patch = current]: EtcdVersion, other: EtcdVersion): boolean {
   return (major - other[0] || minor - other[1] || patch - (other[2] ?? 0)) < 0;
 }
 
@@ -145,7 +145,8 @@ export const tlsSections: ReadonlyMap<string, string> = new Map([
 const notInFile =
   /^(config-file|(peer-)?(client-)?(ca|cert|key|crl|trusted-ca)-file|(peer-)?(client-cert-auth|auto-tls)|.*-allowed-.*|.*san-verification|socket-.*|raft-.*|config|force|snapshot|v|vv)$/;
 
-export const isFileKey = (key: string): boolean => tlsSections.has(key) || (etcdFlags.has(key) && !notInFile.test(key));
+export const isConfigFileKey = (key: string): boolean =>
+  tlsSections.has(key) || (etcdFlags.has(key) && !notInFile.test(key));
 
 /** Only `quorate serve` has these. */
-export const ownFlags: readonly string[] = flagNames.filter((name) => !etcdFlags.has(name));
+export const quorateOnlyFlags: readonly string[] = flagNames.filter((name) => !etcdFlags.has(name));

@@ -1,19 +1,26 @@
 // `quorate doctor FILE…`: finds the members that the files start, and checks the effective settings of each.
 
-import type { EtcdRelease } from '../../engine/etcd.js';
-import { type DoctorCode, type DoctorFinding, error, note, sorted, warning } from '../finding.js';
+import type { EtcdVersion } from '../../engine/etcd.js';
+import {
+  type DoctorCode,
+  type DoctorFinding,
+  dedupeAndSortFindings,
+  doctorErrorFinding,
+  doctorInfoFinding,
+  doctorWarningFinding,
+} from '../finding.js';
 import { clientFindings } from './clients.js';
-import { effectiveSettings } from './effective.js';
-import { isBefore } from './etcd-flags.js';
+import { resolveEffectiveSettings } from './effective.js';
+import { isReleaseBefore } from './etcd-flags.js';
 import { type ConfiguredMember, listenUrls } from './member.js';
-import { namedFileFindings } from './named-files.js';
+import { referencedFileFindings } from './named-files.js';
 import { podRule } from './pods.js';
-import { anonymousUrls, rules } from './rules.js';
+import { settingsRules, unauthenticatedUrls } from './rules.js';
 import { SourceFiles } from './sources/files.js';
-import type { Launch } from './sources/launch.js';
-import { launchesOf } from './sources/read.js';
-import { startRule } from './start.js';
-import { isKnown, placeholdersIn } from './values.js';
+import type { ProcessLaunch } from './sources/launch.js';
+import { findLaunchesInFile } from './sources/read.js';
+import { startupFailureRule } from './start.js';
+import { isResolved, placeholdersIn } from './values.js';
 
 export interface MemberVerdict {
   readonly where: string;
@@ -25,17 +32,17 @@ export interface MemberVerdict {
   readonly anonymousUrls: readonly string[];
 }
 
-export interface FileReport {
+export interface ConfigFilesReport {
   readonly read: readonly string[];
   readonly members: readonly MemberVerdict[];
   readonly found: readonly DoctorFinding[];
 }
 
-export interface FileOptions {
+export interface ExamineFilesOptions {
   /** The version of etcd on this machine, for members that do not run in a container. */
-  readonly installed?: EtcdRelease | undefined;
+  readonly installed?: EtcdVersion | undefined;
   /** The version to check all members for. */
-  readonly release?: EtcdRelease | undefined;
+  readonly release?: EtcdVersion | undefined;
   readonly now: Date;
 }
 
@@ -63,7 +70,7 @@ async function includedRefusals({
   gaps,
   isFromFile,
 }: ConfiguredMember): Promise<DoctorFinding[]> {
-  if (gaps.length > 0 || ![...settings.values()].every(isKnown)) return [];
+  if (gaps.length > 0 || ![...settings.values()].every(isResolved)) return [];
   const { ClusterError, readMemberConfig } = await import('#cluster/server');
   const flags = [...settings].map(([name, value]) => `--${name}=${value}`);
   try {
@@ -73,7 +80,7 @@ async function includedRefusals({
   } catch (cause) {
     if (!(cause instanceof ClusterError && Array.isArray(cause.details.findings))) throw cause;
     return cause.details.findings.map(({ message, hint = 'correct it' }) =>
-      error('settings-refused', where, message, hint),
+      doctorErrorFinding('settings-refused', where, message, hint),
     );
   }
 }
@@ -82,61 +89,70 @@ async function includedRefusals({
 function uncheckedFindings(member: ConfiguredMember): DoctorFinding[] {
   const { settings, where, gaps, release } = member;
   const placeholders = new Set([...settings.values()].flatMap(placeholdersIn));
-  const open = [...settings].filter(([, value]) => !isKnown(value)).map(([name]) => `--${name}`);
+  const open = [...settings].filter(([, value]) => !isResolved(value)).map(([name]) => `--${name}`);
   const isSchemeOpen = [...listenUrls(member, ''), ...listenUrls(member, 'peer-')].some(
-    ({ scheme, text }) => !isKnown(scheme || text),
+    ({ scheme, text }) => !isResolved(scheme || text),
   );
   return [
-    ...gaps.map((gap) => warning('settings-incomplete', where, gap)),
-    ...[...placeholders].map((name) => error('placeholder', where, `placeholder ${name}`)),
+    ...gaps.map((gap) => doctorWarningFinding('settings-incomplete', where, gap)),
+    ...[...placeholders].map((name) => doctorErrorFinding('placeholder', where, `placeholder ${name}`)),
     ...(open.length === 0
       ? []
-      : [(isSchemeOpen ? warning : note)('values-unknown', where, `only known when it starts: ${open.join(', ')}`)]),
-    ...(release !== undefined && isBefore(release, [3, 4])
-      ? [warning('version-unsupported', where, `etcd ${release.join('.')} is older than 3.4`)]
+      : [
+          (isSchemeOpen ? doctorWarningFinding : doctorInfoFinding)(
+            'values-unknown',
+            where,
+            `only known when it starts: ${open.join(', ')}`,
+          ),
+        ]),
+    ...(release !== undefined && isReleaseBefore(release, [3, 4])
+      ? [doctorWarningFinding('version-unsupported', where, `etcd ${release.join('.')} is older than 3.4`)]
       : []),
   ];
 }
 
 async function checkMember(
-  launch: Launch,
+  launch: ProcessLaunch,
   files: SourceFiles,
-  options: FileOptions,
+  options: ExamineFilesOptions,
 ): Promise<[MemberVerdict, DoctorFinding[]]> {
   const isEtcd = launch.program === 'etcd';
   const release = isEtcd ? (options.release ?? (launch.image ? launch.image.release : options.installed)) : undefined;
-  const { member, findings: syntax } = await effectiveSettings(launch, release, files);
-  const isSupported = release === undefined || !isBefore(release, [3, 4]);
+  const { member, findings: syntax } = await resolveEffectiveSettings(launch, release, files);
+  const isSupported = release === undefined || !isReleaseBefore(release, [3, 4]);
   const isEtcdOnly = ({ code }: DoctorFinding): boolean => code === 'settings-refused';
   const refusals = isEtcd
-    ? [...syntax, ...startRule(member)]
+    ? [...syntax, ...startupFailureRule(member)]
     : [...syntax.filter((each) => !isEtcdOnly(each)), ...(await includedRefusals(member))];
   const findings = [
     ...refusals.filter((each) => isSupported || !isEtcdOnly(each)),
-    ...[...rules, podRule].flatMap((rule) => rule(member)),
-    ...(await namedFileFindings(member, files, options.now)),
+    ...[...settingsRules, podRule].flatMap((rule) => rule(member)),
+    ...(await referencedFileFindings(member, files, options.now)),
     ...uncheckedFindings(member),
   ];
   const own = files.findings.filter(({ where }) => where === launch.where || where === member.where);
   const fails = [...own, ...findings].some(({ code, severity }) => severity === 'error' && fatalCodes.includes(code));
-  const isCertain = isSupported && member.gaps.length === 0 && [...member.settings.values()].every(isKnown);
+  const isCertain = isSupported && member.gaps.length === 0 && [...member.settings.values()].every(isResolved);
   const verdict = {
     where: launch.where,
     program: release === undefined ? launch.program : `etcd ${release.slice(0, 2).join('.')}`,
     starts: fails ? false : isCertain || null,
-    anonymousUrls: anonymousUrls(member).map(({ text }) => text),
+    anonymousUrls: unauthenticatedUrls(member).map(({ text }) => text),
   };
   return [verdict, findings];
 }
 
 /** @throws WizardError `files-refused`, PkiError for a given file that can't be read */
-export async function examineFiles(paths: readonly string[], options: FileOptions): Promise<FileReport> {
+export async function examineConfigFiles(
+  paths: readonly string[],
+  options: ExamineFilesOptions,
+): Promise<ConfigFilesReport> {
   const files = await SourceFiles.open(paths);
   const members: MemberVerdict[] = [];
   const found: DoctorFinding[] = [];
   const withoutLaunch = new Set<string>();
   for (let file = files.next(); file !== undefined; file = files.next()) {
-    const launches = await launchesOf(file, files);
+    const launches = await findLaunchesInFile(file, files);
     if (launches.length > 0) withoutLaunch.delete(file.container ?? '');
     else if (file.container === undefined) withoutLaunch.add(file.name);
     for (const launch of launches) {
@@ -150,6 +166,6 @@ export async function examineFiles(paths: readonly string[], options: FileOption
   }
   const unread = [...withoutLaunch]
     .filter((name) => !files.findings.some(({ where, severity }) => where === name && severity === 'error'))
-    .map((name) => warning('no-settings', name, 'it starts no etcd, or its format is not supported'));
-  return { read: files.read, members, found: sorted([...files.findings, ...found, ...unread]) };
+    .map((name) => doctorWarningFinding('no-settings', name, 'it starts no etcd, or its format is not supported'));
+  return { read: files.read, members, found: dedupeAndSortFindings([...files.findings, ...found, ...unread]) };
 }

@@ -1,12 +1,12 @@
 // Which flags and values etcd accepts.
 
 import { cipherSuiteNames } from '#cluster/settings';
-import type { EtcdRelease } from '../../engine/etcd.js';
+import type { EtcdVersion } from '../../engine/etcd.js';
 import { didYouMean } from '../../nearest.js';
-import { type DoctorFinding, error } from '../finding.js';
+import { type DoctorFinding, doctorErrorFinding } from '../finding.js';
 import { etcdFlags, type FlagType } from './etcd-flags.js';
 import { type MemberUrl, parseUrl } from './member.js';
-import { isKnown } from './values.js';
+import { isResolved } from './values.js';
 
 const choices: Readonly<Record<string, readonly string[]>> = {
   'initial-cluster-state': ['new', 'existing'],
@@ -25,7 +25,7 @@ const isCipherSuite = (name: string): boolean =>
   cipherSuiteNames.includes(name) || /^TLS_\w+_WITH_(RC4_128|3DES_EDE_CBC)_SHA$/.test(name);
 
 export const isValidUrl = ({ text, scheme, port, path }: MemberUrl): boolean =>
-  !isKnown(text) ||
+  !isResolved(text) ||
   /^unixs?:/.test(text) ||
   (/^https?$/.test(scheme) && /^\d+$/.test(port) && path === '' && !/[\s"'${}]/.test(text));
 
@@ -63,12 +63,12 @@ function expectedOf(name: string, type: FlagType, text: string): string | undefi
 }
 
 /** @returns the value as `Settings` has it, and what it should be if etcd rejects it */
-export function parseValue(
+export function parseFlagValue(
   name: string,
   type: FlagType,
   text: string,
 ): { value: string; expected: string | undefined } {
-  if (!isKnown(text)) return { value: text, expected: undefined };
+  if (!isResolved(text)) return { value: text, expected: undefined };
   return { value: type === 'boolean' ? String(/^[1tT]/.test(text)) : text, expected: expectedOf(name, type, text) };
 }
 
@@ -84,27 +84,27 @@ const replacements: readonly (readonly [RegExp, string])[] = [
   [/^experimental-/, 'use the flag without experimental-, or a feature gate'],
 ];
 
-export const removalHint = (name: string, until: number): string =>
+export const removedFlagHint = (name: string, until: number): string =>
   `removed in etcd 3.${until + 1}: ${replacements.find(([pattern]) => pattern.test(name))?.[1] ?? 'remove it'}`;
 
 /** For a flag on the command line that this version of etcd does not have. */
-export function missingFlag(name: string, where: string, release: EtcdRelease | undefined): DoctorFinding {
+export function unsupportedFlagFinding(name: string, where: string, release: EtcdVersion | undefined): DoctorFinding {
   const flag = etcdFlags.get(name);
   if (flag === undefined) {
     const hint = didYouMean(
       `--${name}`,
       [...etcdFlags.keys()].map((each) => `--${each}`),
     );
-    return error('settings-refused', where, `etcd has no flag --${name}`, hint ?? 'remove it');
+    return doctorErrorFinding('settings-refused', where, `etcd has no flag --${name}`, hint ?? 'remove it');
   }
   const what = `--${name} does not exist in etcd ${release?.slice(0, 2).join('.') ?? '3.4 and later'}`;
   const isNewer = release !== undefined && release[1] < flag.since;
-  return error(
+  return doctorErrorFinding(
     'flag-gone',
     where,
     what,
     isNewer
       ? `it needs etcd 3.${flag.since}; --etcd-version checks for another version`
-      : removalHint(name, flag.until),
+      : removedFlagHint(name, flag.until),
   );
 }

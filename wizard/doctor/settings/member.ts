@@ -1,31 +1,31 @@
-import type { EtcdRelease } from '../../engine/etcd.js';
+import type { EtcdVersion } from '../../engine/etcd.js';
 import type { DoctorFinding } from '../finding.js';
-import type { Launch } from './sources/launch.js';
+import type { ProcessLaunch } from './sources/launch.js';
 
 /** Values by the name of etcd's flag. Booleans are `true` or `false`; empty values are left out. */
-export type Settings = ReadonlyMap<string, string>;
+export type MemberFlagValues = ReadonlyMap<string, string>;
 
 /** A member with its effective settings. */
 export interface ConfiguredMember {
-  readonly launch: Launch;
+  readonly launch: ProcessLaunch;
   readonly where: string;
-  readonly settings: Settings;
+  readonly settings: MemberFlagValues;
   /** Whether they come from a configuration file. */
   readonly isFromFile: boolean;
   /** Undefined if it is unknown, and for the included store. */
-  readonly release: EtcdRelease | undefined;
+  readonly release: EtcdVersion | undefined;
   /** Why there may be more settings. With a gap, nothing follows from a setting that is absent. */
   readonly gaps: readonly string[];
 }
 
-export type Rule = (member: ConfiguredMember) => readonly DoctorFinding[];
+export type SettingsRule = (member: ConfiguredMember) => readonly DoctorFinding[];
 
-export const isOn = (value: string | undefined): boolean => value === 'true';
+export const isFlagEnabled = (value: string | undefined): boolean => value === 'true';
 
 /** Prefixes of the flags for the client port and the peer port. */
-export const prefixes = ['', 'peer-'] as const;
+export const tlsFlagPrefixes = ['', 'peer-'] as const;
 
-export type Prefix = (typeof prefixes)[number];
+export type TlsFlagPrefix = (typeof tlsFlagPrefixes)[number];
 
 export interface MemberUrl {
   readonly flag: string;
@@ -58,7 +58,7 @@ export const urlsOf = ({ settings, gaps }: ConfiguredMember, ...flags: readonly 
     return value?.split(',').map((url) => parseUrl(flag, url.trim())) ?? [];
   });
 
-export const listenUrls = (member: ConfiguredMember, prefix: Prefix): MemberUrl[] =>
+export const listenUrls = (member: ConfiguredMember, prefix: TlsFlagPrefix): MemberUrl[] =>
   prefix === '' ? urlsOf(member, 'listen-client-urls', 'listen-client-http-urls') : urlsOf(member, 'listen-peer-urls');
 
 export const isSecure = ({ scheme }: MemberUrl): boolean => scheme === 'https' || scheme === 'unixs';
@@ -72,11 +72,11 @@ export const initialCluster = ({ settings }: ConfiguredMember): { name: string; 
     });
 
 /** etcd only generates a certificate if it is given none. It then drops all other TLS settings of that port. */
-export const usesAutoTls = ({ settings }: ConfiguredMember, prefix: Prefix): boolean =>
-  isOn(settings.get(`${prefix}auto-tls`)) && !settings.has(`${prefix}cert-file`);
+export const usesAutoTls = ({ settings }: ConfiguredMember, prefix: TlsFlagPrefix): boolean =>
+  isFlagEnabled(settings.get(`${prefix}auto-tls`)) && !settings.has(`${prefix}cert-file`);
 
 /** etcd requires client certificates as soon as it has a CA for them. `--ca-file` is the old name. */
-export function requiresCertificate(member: ConfiguredMember, prefix: Prefix): boolean {
+export function requiresClientCertificate(member: ConfiguredMember, prefix: TlsFlagPrefix): boolean {
   const { settings } = member;
   const hasCa = ['trusted-ca-file', 'ca-file'].some((flag) => settings.has(prefix + flag));
   return !usesAutoTls(member, prefix) && (hasCa || (settings.get(`${prefix}client-cert-auth`) ?? 'false') !== 'false');

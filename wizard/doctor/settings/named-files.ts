@@ -6,24 +6,30 @@ import {
   type Certificate,
   type CertificateUse,
   inspectCertificate,
-  isTaken,
   PkiError,
+  pathExists,
   publicKeyOf,
   readBytes,
   readCertificates,
 } from '#pki';
 import { isUnspecified } from '../../plan/address.js';
-import { quoted } from '../../shown.js';
-import { type DoctorFinding, error, fromVerified, note, warning } from '../finding.js';
-import { isBefore } from './etcd-flags.js';
-import { type ConfiguredMember, isSecure, type Prefix, prefixes, urlsOf } from './member.js';
+import { quoteValue } from '../../shown.js';
+import {
+  type DoctorFinding,
+  doctorErrorFinding,
+  doctorInfoFinding,
+  doctorWarningFinding,
+  toDoctorFindings,
+} from '../finding.js';
+import { isReleaseBefore } from './etcd-flags.js';
+import { type ConfiguredMember, isSecure, type TlsFlagPrefix, tlsFlagPrefixes, urlsOf } from './member.js';
 import type { SourceFiles } from './sources/files.js';
-import type { Launch } from './sources/launch.js';
+import type { ProcessLaunch } from './sources/launch.js';
 import { loadsCertificates } from './start.js';
-import { isKnown } from './values.js';
+import { isResolved } from './values.js';
 
 /** A certificate as a command line names it. */
-export interface NamedCertificate {
+export interface ConfiguredCertificate {
   readonly flag: string;
   readonly use: CertificateUse;
   readonly certificate: string;
@@ -32,38 +38,40 @@ export interface NamedCertificate {
   readonly names?: readonly string[];
 }
 
-export const localPath = (path: string | undefined, { locate }: Launch): string | undefined =>
-  path === undefined || !isKnown(path) ? undefined : locate(path);
+export const localPath = (path: string | undefined, { locate }: ProcessLaunch): string | undefined =>
+  path === undefined || !isResolved(path) ? undefined : locate(path);
 
 /** Whether the files of a certificate have to be on this machine: the launch is installed here, or some of them are. */
-async function areExpectedHere(paths: readonly string[], { isInstalled }: Launch): Promise<boolean> {
+async function areExpectedHere(paths: readonly string[], { isInstalled }: ProcessLaunch): Promise<boolean> {
   const [certificate = ''] = paths;
   const beside = paths.filter((path) => dirname(path) === dirname(certificate));
   // Units create their files in /run when they start.
-  return (isInstalled && !certificate.startsWith('/run/')) || (await Promise.all(beside.map(isTaken))).includes(true);
+  return (
+    (isInstalled && !certificate.startsWith('/run/')) || (await Promise.all(beside.map(pathExists))).includes(true)
+  );
 }
 
 export async function certificateFindings(
-  named: NamedCertificate,
-  launch: Launch,
+  named: ConfiguredCertificate,
+  launch: ProcessLaunch,
   files: SourceFiles,
   now: Date,
 ): Promise<DoctorFinding[]> {
   const [certificate, key, ca] = [named.certificate, named.key, named.ca].map((path) => localPath(path, launch));
   const paths = [certificate, key, ca].filter((path) => path !== undefined);
   if (certificate === undefined || !(await areExpectedHere(paths, launch)))
-    return [note('files-elsewhere', launch.where, `${named.certificate} is not on this machine`)];
+    return [doctorInfoFinding('files-elsewhere', launch.where, `${named.certificate} is not on this machine`)];
   const irregular = await irregularFiles(paths);
   if (irregular.length > 0) return irregular;
-  for (const path of paths) if (await isTaken(path)) files.noteRead(path);
+  for (const path of paths) if (await pathExists(path)) files.noteRead(path);
   const { use, names } = named;
   const found = await inspectCertificate({ certificate, key, ca, use, now, ...(names && { names }) });
   // Additional names in the certificate may be for other purposes.
   const findings = found.filter(({ code }) => code !== 'names-surplus');
-  return fromVerified([{ title: `certificate of --${named.flag}`, where: certificate, findings }]);
+  return toDoctorFindings([{ title: `certificate of --${named.flag}`, where: certificate, findings }]);
 }
 
-function namedBy(member: ConfiguredMember, prefix: Prefix): NamedCertificate | undefined {
+function namedBy(member: ConfiguredMember, prefix: TlsFlagPrefix): ConfiguredCertificate | undefined {
   const [certificate, key, ca] = ['cert-file', 'key-file', 'trusted-ca-file'].map((flag) =>
     member.settings.get(prefix + flag),
   );
@@ -73,17 +81,17 @@ function namedBy(member: ConfiguredMember, prefix: Prefix): NamedCertificate | u
       ? urlsOf(member, 'listen-client-urls', 'advertise-client-urls')
       : urlsOf(member, 'initial-advertise-peer-urls');
   const hosts = urls.filter(isSecure).map(({ host }) => host);
-  const names = [...new Set(hosts)].filter((name) => name !== '' && isKnown(name) && !isUnspecified(name));
+  const names = [...new Set(hosts)].filter((name) => name !== '' && isResolved(name) && !isUnspecified(name));
   return { flag: `${prefix}cert-file`, use: prefix === '' ? 'server' : 'peer', certificate, key, ca, names };
 }
 
-export async function namedFileFindings(
+export async function referencedFileFindings(
   member: ConfiguredMember,
   files: SourceFiles,
   now: Date,
 ): Promise<DoctorFinding[]> {
   const findings = await listFindings(member);
-  for (const named of prefixes.map((prefix) => namedBy(member, prefix))) {
+  for (const named of tlsFlagPrefixes.map((prefix) => namedBy(member, prefix))) {
     if (named === undefined) continue;
     findings.push(
       ...(await certificateFindings(named, member.launch, files, now)),
@@ -97,7 +105,7 @@ export async function namedFileFindings(
 async function irregularFiles(paths: readonly string[]): Promise<DoctorFinding[]> {
   const checked = paths.map(async (path) =>
     (await stat(path).catch(() => undefined))?.isFile() === false
-      ? [error('certificate-unreadable', path, `${quoted(path)} is not a regular file`)]
+      ? [doctorErrorFinding('certificate-unreadable', path, `${quoteValue(path)} is not a regular file`)]
       : [],
   );
   return (await Promise.all(checked)).flat();
@@ -115,9 +123,12 @@ async function listFindings({ settings, where, release, launch }: ConfiguredMemb
     const local = localPath(path, launch);
     const irregular = await irregularFiles(local === undefined ? [] : [local]);
     if (irregular.length > 0) return irregular;
-    const bytes = local !== undefined && (await isTaken(local)) ? await readBytes(local, maxListBytes) : undefined;
+    const bytes = local !== undefined && (await pathExists(local)) ? await readBytes(local, maxListBytes) : undefined;
     if (bytes === undefined ? !/\.(pem|crl)$/.test(path) : !bytes.includes(pemStart)) return [];
-    const report = bytes !== undefined && release !== undefined && !isBefore(release, [3, 6]) ? error : warning;
+    const report =
+      bytes !== undefined && release !== undefined && !isReleaseBefore(release, [3, 6])
+        ? doctorErrorFinding
+        : doctorWarningFinding;
     return [
       report('list-format', where, `--${flag}=${path}`, 'use the list in DER, which every etcd reads: pki/ca.crl.der'),
     ];
@@ -129,16 +140,18 @@ async function listFindings({ settings, where, release, launch }: ConfiguredMemb
 async function suiteFindings(path: string, { settings, where, launch }: ConfiguredMember): Promise<DoctorFinding[]> {
   const suites = settings.get('cipher-suites')?.split(',') ?? [];
   const kinds = new Set(suites.flatMap((suite) => /_(ECDSA|RSA)_WITH_/.exec(suite)?.[1] ?? []));
-  const certificate = kinds.size === 0 ? undefined : await readIfThere(localPath(path, launch));
+  const certificate = kinds.size === 0 ? undefined : await readCertificateIfPresent(localPath(path, launch));
   const key = certificate && publicKeyOf(certificate);
   const kind = key?.asymmetricKeyType === 'rsa' ? 'RSA' : 'ECDSA';
   if (key === undefined || kinds.has(kind)) return [];
   const what = `all --cipher-suites are for ${[...kinds].join()} keys, but ${path} has an ${kind} key`;
-  return [error('suites-key', where, what, `use suites with ${kind} in their names, or remove --cipher-suites`)];
+  return [
+    doctorErrorFinding('suites-key', where, what, `use suites with ${kind} in their names, or remove --cipher-suites`),
+  ];
 }
 
 /** The first certificate of a file; undefined if it can't be read. */
-export async function readIfThere(path: string | undefined): Promise<Certificate | undefined> {
+export async function readCertificateIfPresent(path: string | undefined): Promise<Certificate | undefined> {
   if (path === undefined || (await irregularFiles([path])).length > 0) return undefined;
   try {
     return (await readCertificates(path))[0];

@@ -1,51 +1,60 @@
 // Checks the pod that a member runs in.
 
-import { fieldsOf } from '../../input.js';
-import { type DoctorFinding, error, warning } from '../finding.js';
-import { isBefore } from './etcd-flags.js';
-import { type ConfiguredMember, prefixes, type Rule, requiresCertificate } from './member.js';
-import { mountOf } from './sources/container.js';
+import { asRecord } from '../../input.js';
+import { type DoctorFinding, doctorErrorFinding, doctorWarningFinding } from '../finding.js';
+import { isReleaseBefore } from './etcd-flags.js';
+import { type ConfiguredMember, requiresClientCertificate, type SettingsRule, tlsFlagPrefixes } from './member.js';
+import { findContainingMount } from './sources/container.js';
 import type { PodContainer } from './sources/launch.js';
 import { mountsOf } from './sources/manifest.js';
 import { loadsCertificates } from './start.js';
-import { isKnown } from './values.js';
+import { isResolved } from './values.js';
 
 type PodRule = (pod: PodContainer, member: ConfiguredMember) => DoctorFinding[];
 
 const data: PodRule = (pod, { settings, where, gaps }) => {
   const given = settings.get('data-dir');
   const path = given ?? `${pod.container.workingDir ?? ''}/${settings.get('name') ?? 'default'}.etcd`;
-  if ((given === undefined && gaps.length > 0) || !isKnown(given?.split('/', 2).join('') ?? '')) return [];
-  const mount = mountOf(path, mountsOf(pod));
+  if ((given === undefined && gaps.length > 0) || !isResolved(given?.split('/', 2).join('') ?? '')) return [];
+  const mount = findContainingMount(path, mountsOf(pod));
   const hint = pod.isStatic
     ? 'mount a hostPath of type DirectoryOrCreate there'
     : 'mount a PersistentVolumeClaim there';
-  const report = (what: string): DoctorFinding[] => [error('pod-forgets', where, `${path} is ${what}`, hint)];
+  const report = (what: string): DoctorFinding[] => [
+    doctorErrorFinding('pod-forgets', where, `${path} is ${what}`, hint),
+  ];
   if (mount === undefined) return report('not on a volume');
   if (mount.volume === undefined) return report('on a volume that the pod does not define');
   return 'emptyDir' in mount.volume ? report('on an emptyDir') : [];
 };
 
 const certificateFiles: PodRule = (pod, member) => {
-  const outside = prefixes
+  const outside = tlsFlagPrefixes
     .filter((prefix) => loadsCertificates(member, prefix))
     .flatMap((prefix) => ['cert-file', 'key-file', 'trusted-ca-file'].map((flag) => prefix + flag))
     .flatMap((flag) => {
       const path = member.settings.get(flag);
-      return path === undefined || !isKnown(path) || mountOf(path, mountsOf(pod)) !== undefined
+      return path === undefined || !isResolved(path) || findContainingMount(path, mountsOf(pod)) !== undefined
         ? []
         : [`--${flag}=${path}`];
     });
-  return outside.length === 0 ? [] : [error('pod-files', member.where, `not on a volume: ${outside.join(', ')}`)];
+  return outside.length === 0
+    ? []
+    : [doctorErrorFinding('pod-files', member.where, `not on a volume: ${outside.join(', ')}`)];
 };
 
 const probes: PodRule = ({ container }, member) =>
   ['startupProbe', 'livenessProbe', 'readinessProbe']
     .filter(
-      (probe) => requiresCertificate(member, '') && fieldsOf(fieldsOf(container[probe]).httpGet).scheme === 'HTTPS',
+      (probe) =>
+        requiresClientCertificate(member, '') && asRecord(asRecord(container[probe]).httpGet).scheme === 'HTTPS',
     )
     .map((probe) =>
-      error('probe-refused', member.where, `${probe} uses HTTPS, and the member requires client certificates`),
+      doctorErrorFinding(
+        'probe-refused',
+        member.where,
+        `${probe} uses HTTPS, and the member requires client certificates`,
+      ),
     );
 
 const apiObjects: PodRule = ({ spec, volumes }, { where }) => {
@@ -55,11 +64,13 @@ const apiObjects: PodRule = ({ spec, volumes }, { where }) => {
     ['ConfigMap', volumes.some(({ configMap }) => configMap !== undefined) || /"configMap(Key)?Ref":/.test(written)],
     ['ServiceAccount', spec.serviceAccountName !== undefined],
   ] as const;
-  return referred.filter(([, isThere]) => isThere).map(([kind]) => error('pod-refers', where, `refers to a ${kind}`));
+  return referred
+    .filter(([, isThere]) => isThere)
+    .map(([kind]) => doctorErrorFinding('pod-refers', where, `refers to a ${kind}`));
 };
 
 const network: PodRule = ({ spec }, { where }) =>
-  spec.hostNetwork === true ? [] : [warning('pod-network', where, 'hostNetwork: true is missing')];
+  spec.hostNetwork === true ? [] : [doctorWarningFinding('pod-network', where, 'hostNetwork: true is missing')];
 
 const supervision: PodRule = ({ spec, container }, { where, release }) => {
   const missing = [
@@ -67,12 +78,12 @@ const supervision: PodRule = ({ spec, container }, { where, release }) => {
     ...(spec.priorityClassName === undefined ? ['priorityClassName'] : []),
   ];
   if (missing.length === 0) return [];
-  const path = release !== undefined && isBefore(release, [3, 5, 11]) ? '/health' : '/livez';
+  const path = release !== undefined && isReleaseBefore(release, [3, 5, 11]) ? '/health' : '/livez';
   const hint = `probe ${path} on http://127.0.0.1:2381, and set priorityClassName: system-node-critical`;
-  return [warning('pod-unwatched', where, `missing: ${missing.join(', ')}`, hint)];
+  return [doctorWarningFinding('pod-unwatched', where, `missing: ${missing.join(', ')}`, hint)];
 };
 
-export const podRule: Rule = (member) => {
+export const podRule: SettingsRule = (member) => {
   const { pod } = member.launch;
   if (pod === undefined) return [];
   const staticRules = pod.isStatic ? [apiObjects, network, supervision] : [];

@@ -1,20 +1,20 @@
 // Mistakes with which a member starts, but is open, unreachable, or does not survive an upgrade.
 
 import { isLoopback, isUnspecified } from '../../plan/address.js';
-import { type DoctorFinding, error, note, warning } from '../finding.js';
-import { etcdFlags, hasFlag } from './etcd-flags.js';
-import { removalHint } from './flag-values.js';
+import { type DoctorFinding, doctorErrorFinding, doctorInfoFinding, doctorWarningFinding } from '../finding.js';
+import { etcdFlags, isFlagInRelease } from './etcd-flags.js';
+import { removedFlagHint } from './flag-values.js';
 import {
   type ConfiguredMember,
   initialCluster,
-  isOn,
+  isFlagEnabled,
   isSecure,
   listenUrls,
   type MemberUrl,
-  type Prefix,
-  prefixes,
-  type Rule,
-  requiresCertificate,
+  requiresClientCertificate,
+  type SettingsRule,
+  type TlsFlagPrefix,
+  tlsFlagPrefixes,
   urlsOf,
   usesAutoTls,
 } from './member.js';
@@ -25,12 +25,12 @@ const isPlain = ({ scheme }: MemberUrl): boolean => scheme === 'http';
 const isRemote = ({ host }: MemberUrl): boolean => !isLoopback(host);
 
 /** The URLs at which a client needs no certificate. It can then read all keys, unless auth is enabled in the store. */
-export const anonymousUrls = (member: ConfiguredMember): MemberUrl[] =>
+export const unauthenticatedUrls = (member: ConfiguredMember): MemberUrl[] =>
   listenUrls(member, '').filter(
-    (url) => isPlain(url) || (isSecure(url) && member.gaps.length === 0 && !requiresCertificate(member, '')),
+    (url) => isPlain(url) || (isSecure(url) && member.gaps.length === 0 && !requiresClientCertificate(member, '')),
   );
 
-const deadAddresses: Rule = (member) => {
+const deadAddresses: SettingsRule = (member) => {
   const hasRemotePeers = initialCluster(member).some(
     ({ url }) => isRemote(url) && !isUnspecified(url.host) && url.host !== '',
   );
@@ -40,12 +40,12 @@ const deadAddresses: Rule = (member) => {
   return Object.values(advertiseFlags).flatMap((flag) => {
     const urls = member.settings.has(flag) ? urlsOf(member, flag) : [];
     const dead = urls.filter(({ host }) => isUnspecified(host) || (isCluster && hasRemotePeers && isLoopback(host)));
-    const report = isCluster && dead.length === urls.length ? error : warning;
+    const report = isCluster && dead.length === urls.length ? doctorErrorFinding : doctorWarningFinding;
     return dead.map(({ text }) => report('dead-address', member.where, `--${flag}=${text}`, hint));
   });
 };
 
-function plainFindings(member: ConfiguredMember, prefix: Prefix): DoctorFinding[] {
+function plainFindings(member: ConfiguredMember, prefix: TlsFlagPrefix): DoctorFinding[] {
   const { settings, where } = member;
   const listened = listenUrls(member, prefix);
   const describe = ({ flag, text }: MemberUrl): string =>
@@ -54,13 +54,13 @@ function plainFindings(member: ConfiguredMember, prefix: Prefix): DoctorFinding[
   if (!settings.has(certificate)) {
     const open = listened.find((url) => isPlain(url) && isRemote(url));
     const code = prefix === 'peer-' && settings.has('cert-file') ? 'peers-bare' : 'without-tls';
-    return open === undefined ? [] : [error(code, where, describe(open))];
+    return open === undefined ? [] : [doctorErrorFinding(code, where, describe(open))];
   }
   const advertised = settings.has(advertiseFlags[prefix]) ? urlsOf(member, advertiseFlags[prefix]) : [];
   return [...listened, ...advertised]
     .filter(isPlain)
     .map((url) =>
-      (isRemote(url) ? error : warning)(
+      (isRemote(url) ? doctorErrorFinding : doctorWarningFinding)(
         'plain-url',
         where,
         `${describe(url)} together with --${certificate}`,
@@ -69,81 +69,89 @@ function plainFindings(member: ConfiguredMember, prefix: Prefix): DoctorFinding[
     );
 }
 
-function clientAuthFindings(member: ConfiguredMember, prefix: Prefix): DoctorFinding[] {
+function clientAuthFindings(member: ConfiguredMember, prefix: TlsFlagPrefix): DoctorFinding[] {
   const { settings, where, gaps } = member;
   const secure = listenUrls(member, prefix).find(isSecure);
   if (secure === undefined || gaps.length > 0 || usesAutoTls(member, prefix)) return [];
   const [auth, ca] = [`${prefix}client-cert-auth`, `${prefix}trusted-ca-file`];
   const hint = `set both --${auth} and --${ca}`;
-  if (!requiresCertificate(member, prefix))
+  if (!requiresClientCertificate(member, prefix))
     return [
-      (isRemote(secure) ? error : warning)(
+      (isRemote(secure) ? doctorErrorFinding : doctorWarningFinding)(
         'client-auth-missing',
         where,
         `--${secure.flag}=${secure.text} without --${ca}`,
         hint,
       ),
     ];
-  if (isOn(settings.get(auth)) && !settings.has(ca) && !settings.has(`${prefix}ca-file`))
-    return [error('authority-missing', where, `--${auth} without --${ca}`, hint)];
+  if (isFlagEnabled(settings.get(auth)) && !settings.has(ca) && !settings.has(`${prefix}ca-file`))
+    return [doctorErrorFinding('authority-missing', where, `--${auth} without --${ca}`, hint)];
   const isUnnamed = prefix === '' && (settings.get(auth) ?? 'false') === 'false';
-  return isUnnamed ? [note('common-name-ignored', where, `--${ca} without --${auth}`, hint)] : [];
+  return isUnnamed ? [doctorInfoFinding('common-name-ignored', where, `--${ca} without --${auth}`, hint)] : [];
 }
 
-const ports: Rule = (member) =>
-  prefixes.flatMap((prefix) => [...plainFindings(member, prefix), ...clientAuthFindings(member, prefix)]);
+const ports: SettingsRule = (member) =>
+  tlsFlagPrefixes.flatMap((prefix) => [...plainFindings(member, prefix), ...clientAuthFindings(member, prefix)]);
 
-const metrics: Rule = (member) =>
+const metrics: SettingsRule = (member) =>
   urlsOf(member, 'listen-metrics-urls')
-    .filter((url) => isSecure(url) && requiresCertificate(member, ''))
-    .map(({ text }) => warning('metrics-guarded', member.where, `--listen-metrics-urls=${text}`));
+    .filter((url) => isSecure(url) && requiresClientCertificate(member, ''))
+    .map(({ text }) => doctorWarningFinding('metrics-guarded', member.where, `--listen-metrics-urls=${text}`));
 
-const discovery: Rule = ({ settings, where }) => {
+const discovery: SettingsRule = ({ settings, where }) => {
   const domain = settings.get('discovery-srv');
   if (domain === undefined || !settings.has('peer-cert-file')) return [];
   const hint = `add ${domain} to the names of all server and peer certificates`;
-  return [warning('srv-name', where, `--discovery-srv=${domain}`, hint)];
+  return [doctorWarningFinding('srv-name', where, `--discovery-srv=${domain}`, hint)];
 };
 
-const allowedNames: Rule = ({ settings, where }) => [
+const allowedNames: SettingsRule = ({ settings, where }) => [
   ...(settings.has('peer-cert-allowed-cn') &&
   settings.has('peer-cert-allowed-hostname') &&
   settings.has('peer-cert-file')
-    ? [error('flags-exclude', where, '--peer-cert-allowed-cn and --peer-cert-allowed-hostname')]
+    ? [doctorErrorFinding('flags-exclude', where, '--peer-cert-allowed-cn and --peer-cert-allowed-hostname')]
     : []),
   ...(settings.has('client-cert-allowed-hostname')
-    ? [warning('gateway-refused', where, '--client-cert-allowed-hostname')]
+    ? [doctorWarningFinding('gateway-refused', where, '--client-cert-allowed-hostname')]
     : []),
 ];
 
-const autoTls: Rule = (member) =>
-  prefixes
+const autoTls: SettingsRule = (member) =>
+  tlsFlagPrefixes
     .filter((prefix) => usesAutoTls(member, prefix))
     .map((prefix) =>
-      (listenUrls(member, prefix).some(isSecure) ? error : warning)('auto-tls', member.where, `--${prefix}auto-tls`),
+      (listenUrls(member, prefix).some(isSecure) ? doctorErrorFinding : doctorWarningFinding)(
+        'auto-tls',
+        member.where,
+        `--${prefix}auto-tls`,
+      ),
     );
 
-const suites: Rule = ({ settings, where }) => {
+const suites: SettingsRule = ({ settings, where }) => {
   const named = settings.get('cipher-suites')?.split(',') ?? [];
   if (named.length === 0 || !named.every((suite) => /^TLS_(AES|CHACHA20)_/.test(suite))) return [];
-  return [error('suites-tls13', where, `--cipher-suites=${named.join(',')}`)];
+  return [doctorErrorFinding('suites-tls13', where, `--cipher-suites=${named.join(',')}`)];
 };
 
-const newCluster: Rule = ({ settings, where }) =>
-  isOn(settings.get('force-new-cluster')) ? [warning('forces-new-cluster', where, '--force-new-cluster')] : [];
+const newCluster: SettingsRule = ({ settings, where }) =>
+  isFlagEnabled(settings.get('force-new-cluster'))
+    ? [doctorWarningFinding('forces-new-cluster', where, '--force-new-cluster')]
+    : [];
 
 /** Keys of a configuration file are left out: later versions ignore them. */
-const deprecatedFlags: Rule = ({ settings, where, release, isFromFile, launch }) =>
+const deprecatedFlags: SettingsRule = ({ settings, where, release, isFromFile, launch }) =>
   [...(isFromFile || launch.program !== 'etcd' ? [] : settings)].flatMap(([name, value]) => {
     if (name === 'logger' && value === 'capnslog' && (release?.[1] ?? 4) < 5)
-      return [warning('flag-deprecated', where, '--logger=capnslog', 'removed in etcd 3.5: use --logger=zap')];
+      return [
+        doctorWarningFinding('flag-deprecated', where, '--logger=capnslog', 'removed in etcd 3.5: use --logger=zap'),
+      ];
     const flag = etcdFlags.get(name);
-    if (flag === undefined || !Number.isFinite(flag.until) || !hasFlag(flag, release)) return [];
-    const report = release === undefined || release[1] === flag.until ? warning : note;
-    return [report('flag-deprecated', where, `--${name}`, removalHint(name, flag.until))];
+    if (flag === undefined || !Number.isFinite(flag.until) || !isFlagInRelease(flag, release)) return [];
+    const report = release === undefined || release[1] === flag.until ? doctorWarningFinding : doctorInfoFinding;
+    return [report('flag-deprecated', where, `--${name}`, removedFlagHint(name, flag.until))];
   });
 
-export const rules: readonly Rule[] = [
+export const settingsRules: readonly SettingsRule[] = [
   deadAddresses,
   ports,
   metrics,

@@ -1,27 +1,27 @@
 // The combinations of settings with which etcd does not start: `Config.Validate`, its listeners and `VerifyBootstrap`.
 
-import { canonicalHost, isAddress, isUnspecified } from '../../plan/address.js';
-import { error } from '../finding.js';
-import { isBefore } from './etcd-flags.js';
+import { canonicalHost, isIpAddress, isUnspecified } from '../../plan/address.js';
+import { doctorErrorFinding } from '../finding.js';
+import { isReleaseBefore } from './etcd-flags.js';
 import { isValidUrl } from './flag-values.js';
 import {
   type ConfiguredMember,
   initialCluster,
-  isOn,
+  isFlagEnabled,
   isSecure,
   listenUrls,
   type MemberUrl,
-  type Prefix,
-  prefixes,
-  type Rule,
+  type SettingsRule,
+  type TlsFlagPrefix,
+  tlsFlagPrefixes,
   urlsOf,
 } from './member.js';
-import { isKnown } from './values.js';
+import { isResolved } from './values.js';
 
 type Refusal = readonly [what: string, hint: string];
 type Check = (member: ConfiguredMember) => readonly Refusal[];
 
-const isCheckable = (url: MemberUrl): boolean => /^https?$/.test(url.scheme) && isKnown(url.text) && isValidUrl(url);
+const isCheckable = (url: MemberUrl): boolean => /^https?$/.test(url.scheme) && isResolved(url.text) && isValidUrl(url);
 const addressOf = ({ host }: MemberUrl): string => (host === 'localhost' ? '127.0.0.1' : canonicalHost(host));
 const allListenUrls = (member: ConfiguredMember): MemberUrl[] =>
   [...listenUrls(member, ''), ...listenUrls(member, 'peer-'), ...urlsOf(member, 'listen-metrics-urls')].filter(
@@ -30,7 +30,7 @@ const allListenUrls = (member: ConfiguredMember): MemberUrl[] =>
 
 const listenAddresses: Check = (member) =>
   allListenUrls(member)
-    .filter((url) => !isAddress(addressOf(url)))
+    .filter((url) => !isIpAddress(addressOf(url)))
     .map(({ flag, text }) => [
       `--${flag}=${text} is not an IP address`,
       'listen on an address of the host, or on 0.0.0.0',
@@ -96,16 +96,16 @@ const tlsVersions: Check = ({ settings }) => {
 };
 
 const logger: Check = ({ settings, release }) =>
-  settings.get('logger') === 'capnslog' && release !== undefined && !isBefore(release, [3, 5])
+  settings.get('logger') === 'capnslog' && release !== undefined && !isReleaseBefore(release, [3, 5])
     ? [['--logger=capnslog was removed in etcd 3.5', 'use --logger=zap']]
     : [];
 
 /** Whether etcd loads the certificate files of a port. It always loads those with which it connects to its peers. */
-export const loadsCertificates = (member: ConfiguredMember, prefix: Prefix): boolean =>
+export const loadsCertificates = (member: ConfiguredMember, prefix: TlsFlagPrefix): boolean =>
   prefix === 'peer-' || [...listenUrls(member, ''), ...urlsOf(member, 'listen-metrics-urls')].some(isSecure);
 
 const keyPairs: Check = (member) =>
-  prefixes.flatMap((prefix): Refusal[] => {
+  tlsFlagPrefixes.flatMap((prefix): Refusal[] => {
     const { settings, gaps } = member;
     const flags = [`${prefix}cert-file`, `${prefix}key-file`];
     const missing = flags.filter((flag) => !settings.has(flag));
@@ -116,13 +116,14 @@ const keyPairs: Check = (member) =>
       ...listenUrls(member, prefix),
       ...(prefix === '' ? urlsOf(member, 'listen-metrics-urls') : []),
     ].find(isSecure);
-    const isAutomatic = isOn(settings.get(`${prefix}auto-tls`)) || !isKnown(settings.get(`${prefix}auto-tls`) ?? '');
+    const isAutomatic =
+      isFlagEnabled(settings.get(`${prefix}auto-tls`)) || !isResolved(settings.get(`${prefix}auto-tls`) ?? '');
     return secure === undefined || isAutomatic ? [] : [[`--${secure.flag}=${secure.text} has no certificate`, hint]];
   });
 
 const discovery: Check = ({ settings }) => {
   const ways = ['initial-cluster', 'discovery', 'discovery-srv'].filter(
-    (flag) => settings.has(flag) && isKnown(settings.get(flag) ?? ''),
+    (flag) => settings.has(flag) && isResolved(settings.get(flag) ?? ''),
   );
   return ways.length > 1
     ? [[`--${ways.join(' and --')} are both set`, 'use only one way to find the other members']]
@@ -133,7 +134,7 @@ const discovery: Check = ({ settings }) => {
 const mayBeSame = (a: MemberUrl, b: MemberUrl): boolean =>
   a.scheme === b.scheme &&
   a.port === b.port &&
-  (canonicalHost(a.host) === canonicalHost(b.host) || [a, b].some((url) => !isAddress(addressOf(url))));
+  (canonicalHost(a.host) === canonicalHost(b.host) || [a, b].some((url) => !isIpAddress(addressOf(url))));
 
 /** etcd only reads the initial cluster while its data folder is empty. */
 const firstStart: Check = (member) => {
@@ -144,7 +145,7 @@ const firstStart: Check = (member) => {
   const given = settings.get('initial-cluster');
   // With a name of its own, the default is a cluster of this member alone.
   const isDefault = given === undefined || given === 'default=http://localhost:2380';
-  if (gaps.length > 0 || isDiscovered || !isKnown(`${name}${given}`) || (isDefault && name !== 'default')) return [];
+  if (gaps.length > 0 || isDiscovered || !isResolved(`${name}${given}`) || (isDefault && name !== 'default')) return [];
   const members = initialCluster(
     isDefault ? { ...member, settings: new Map([['initial-cluster', 'default=http://localhost:2380']]) } : member,
   );
@@ -182,5 +183,7 @@ const checks = [
   firstStart,
 ];
 
-export const startRule: Rule = (member) =>
-  checks.flatMap((check) => check(member)).map(([what, hint]) => error('settings-refused', member.where, what, hint));
+export const startupFailureRule: SettingsRule = (member) =>
+  checks
+    .flatMap((check) => check(member))
+    .map(([what, hint]) => doctorErrorFinding('settings-refused', member.where, what, hint));

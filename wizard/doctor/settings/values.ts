@@ -1,19 +1,19 @@
 // Values that a file leaves open. They are replaced by a marker, so that the rest of the file can still be checked.
 
 /** Stands for a value that is only known when the member starts, such as the address of a pod. */
-export const unknown = (name: string): string =>
+export const unresolvedMarker = (name: string): string =>
   `‹${name
     .replace(/[^\w.%]+/g, '_')
     .replace(/^_|_$/g, '')
     .slice(0, 40)}›`;
 
 /** Stands for a value that the author of a template left to the reader. */
-export const placeholder = (name: string): string => `«${unknown(name).slice(1, -1)}»`;
+export const placeholderMarker = (name: string): string => `«${unresolvedMarker(name).slice(1, -1)}»`;
 
-export const isKnown = (value: string): boolean => !/[‹«]/.test(value);
+export const isResolved = (value: string): boolean => !/[‹«]/.test(value);
 
 /** Whether a word begins with an open value, and so may be anything, even several flags. */
-export const startsUnknown = (word: string): boolean => /^-{0,2}[‹«]/.test(word);
+export const startsUnresolved = (word: string): boolean => /^-{0,2}[‹«]/.test(word);
 
 export const placeholdersIn = (value: string): string[] =>
   [...value.matchAll(/«([^«»]*)»/g)].map(([, name = '']) => name);
@@ -21,16 +21,19 @@ export const placeholdersIn = (value: string): string[] =>
 const maxValueLength = 64 * 1024;
 
 /** Limits variables that are built from each other, which can double their length in each line. */
-export const limited = (value: string): string => (value.length > maxValueLength ? unknown('too long') : value);
+export const limitValueLength = (value: string): string =>
+  value.length > maxValueLength ? unresolvedMarker('too long') : value;
 
 /** Replaces the expressions of Jinja, Helm and ERB, and placeholders such as `<NODE_NAME>`. */
-export function markOpenValues(text: string): { readonly text: string; readonly hasTemplateLogic: boolean } {
+export function markTemplateValues(text: string): { readonly text: string; readonly hasTemplateLogic: boolean } {
   const logic = /\{%[^{}]*%\}|\{\{-? *(?:if|else|end|range|with|define|\/\*)[^{}]*\}\}|^[ \t]*\{\{-[^{}]*\}\}[ \t]*$/gm;
   const withoutLogic = text.replace(logic, '');
   const marked = withoutLogic
-    .replace(/\{\{([^{}\n]*)\}\}|<%=([^<>%\n]*)%>/g, (_, curly?: string, erb?: string) => unknown(curly ?? erb ?? ''))
+    .replace(/\{\{([^{}\n]*)\}\}|<%=([^<>%\n]*)%>/g, (_, curly?: string, erb?: string) =>
+      unresolvedMarker(curly ?? erb ?? ''),
+    )
     .replace(/(?<!<)<([A-Za-z][\w -]{0,60}\w)>|\b(YOUR[-_][A-Z0-9_-]+)/g, (_, angled?: string, named?: string) =>
-      placeholder(angled ?? named ?? ''),
+      placeholderMarker(angled ?? named ?? ''),
     );
   return { text: marked, hasTemplateLogic: withoutLogic !== text };
 }

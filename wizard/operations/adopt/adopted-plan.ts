@@ -3,15 +3,15 @@
 import { X509Certificate } from 'node:crypto';
 import type { MemberInfo } from '#cluster';
 import { type Certificate, keyTypeOf } from '#pki';
-import { declarationOf } from '../../access/export.js';
+import { toAccessDeclaration } from '../../access/export.js';
 import type { UsersAndRoles } from '../../access/users-and-roles.js';
 import { WizardError } from '../../errors.js';
 import { hostOfUrl, httpsPortOf, isLoopback, isUnspecified } from '../../plan/address.js';
-import { rangeFinding } from '../../plan/permissions.js';
-import { type EngineName, type Member, type Plan, type Role, root } from '../../plan/plan.js';
+import { validateKeyRange } from '../../plan/permissions.js';
+import { type EngineName, type Member, type Plan, type Role, rootUserAndRole } from '../../plan/plan.js';
 import { hostRule, roleNameRule, userNameRule } from '../../plan/rules.js';
 import { defaultPki, planVersion } from '../../plan/values.js';
-import { quoted } from '../../shown.js';
+import { quoteValue } from '../../shown.js';
 
 /** A member as it is now. */
 export interface RunningMember extends Omit<MemberInfo, 'id' | 'learner'> {
@@ -19,7 +19,7 @@ export interface RunningMember extends Omit<MemberInfo, 'id' | 'learner'> {
   readonly served: Certificate | undefined;
 }
 
-export interface Running {
+export interface RunningCluster {
   readonly name: string;
   readonly engine: EngineName;
   readonly members: readonly RunningMember[];
@@ -37,7 +37,7 @@ interface AdoptedPlan {
 }
 
 /** @throws WizardError `host-unfit` if a plan can't describe a member */
-export function adoptedPlan({ name, engine, members, access, external }: Running): AdoptedPlan {
+export function buildAdoptionPlan({ name, engine, members, access, external }: RunningCluster): AdoptedPlan {
   const all = members.map(memberOf);
   const hosts = all.map(({ host }) => host);
   // Members may share one certificate, with the addresses of all.
@@ -46,15 +46,15 @@ export function adoptedPlan({ name, engine, members, access, external }: Running
     addresses: member.addresses.filter((each) => !hosts.includes(each)),
   }));
   const allHere = found.length > 1 && found.every(({ host }) => isLoopback(host));
-  const { declared } = declarationOf(access);
+  const { declared } = toAccessDeclaration(access);
   const roles = declared.roles.filter((role) => isWhole(role, access));
-  const known = new Set([root, ...roles.map((role) => role.name)]);
+  const known = new Set([rootUserAndRole, ...roles.map((role) => role.name)]);
   // Without one of their roles, `access apply` would take it from them.
   const users = declared.users.filter(
     (user) => userNameRule(user.name) === undefined && user.roles.every((role) => known.has(role)),
   );
   const without = (kind: string, all: readonly { name: string }[], kept: readonly object[]): string[] =>
-    all.filter((each) => !kept.includes(each)).map((each) => `${kind} ${quoted(each.name)}`);
+    all.filter((each) => !kept.includes(each)).map((each) => `${kind} ${quoteValue(each.name)}`);
   return {
     plan: {
       version: planVersion,
@@ -78,7 +78,7 @@ export function adoptedPlan({ name, engine, members, access, external }: Running
 const isWhole = ({ name, permissions }: Role, { roles }: UsersAndRoles): boolean =>
   roleNameRule(name) === undefined &&
   permissions.length === roles.get(name)?.length &&
-  permissions.every((permission) => rangeFinding(permission) === undefined);
+  permissions.every((permission) => validateKeyRange(permission) === undefined);
 
 function memberOf({ name, clientUrls, peerUrls, served }: RunningMember): Member {
   const [client, ...more] = clientUrls.map((url) => new URL(url)).filter(isReachable);

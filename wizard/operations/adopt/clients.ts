@@ -5,7 +5,7 @@ import { readdir, readFile, stat } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { parseCertificate } from '#pki';
 import type { UsersAndRoles } from '../../access/users-and-roles.js';
-import { usage } from '../../usage.js';
+import { usageError } from '../../usage.js';
 import type { KnownClient } from '../../workspace/adoption.js';
 
 const maxFileBytes = 1 << 20;
@@ -59,7 +59,10 @@ export const distinctClients = (clients: readonly KnownClient[]): readonly Known
  * Searches the folders of the files that a cluster was adopted with, and their parents: kubeadm keeps the API server's
  * certificate above pki/etcd. @param ca in PEM
  */
-export async function clientsNear(files: readonly string[], ca: string): Promise<readonly KnownClient[]> {
+export async function discoverClientCertificates(
+  files: readonly string[],
+  ca: string,
+): Promise<readonly KnownClient[]> {
   const issuers = certificatesIn(ca);
   const paths = files.map((file) => resolve(file));
   const folders = new Set(paths.flatMap((path) => [dirname(path), dirname(dirname(path))]));
@@ -69,14 +72,14 @@ export async function clientsNear(files: readonly string[], ca: string): Promise
 }
 
 /** @param paths files and folders. @throws WizardError `usage` for one without a client certificate of this CA */
-export async function clientsAt(paths: readonly string[], ca: string): Promise<readonly KnownClient[]> {
+export async function readClientCertificates(paths: readonly string[], ca: string): Promise<readonly KnownClient[]> {
   const issuers = certificatesIn(ca);
   const clients: KnownClient[] = [];
   for (const path of paths.map((each) => resolve(each))) {
     const single = await clientIn(path, issuers);
     const found = single === undefined ? await clientsIn(path, issuers) : [single];
     if (found.length === 0)
-      throw usage(
+      throw usageError(
         `no readable client certificate of this cluster's CA in ${path}`,
         'name a PEM certificate, or a folder that contains one',
       );
@@ -86,5 +89,5 @@ export async function clientsAt(paths: readonly string[], ca: string): Promise<r
 }
 
 /** The roles that a client has once the plan is applied; none if it is locked out. */
-export const rolesOf = ({ name }: KnownClient, live: UsersAndRoles, declared: UsersAndRoles): readonly string[] =>
+export const clientRoles = ({ name }: KnownClient, live: UsersAndRoles, declared: UsersAndRoles): readonly string[] =>
   declared.users.get(name) ?? live.users.get(name) ?? [];

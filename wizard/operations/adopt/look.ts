@@ -1,19 +1,23 @@
 import type { EtcdClient } from '#cluster';
-import { parseServed } from '#pki';
+import { parseServedChain } from '#pki';
 import { readAccess } from '../../access/live.js';
 import { parseEndpoints } from '../../certificates/verify/endpoints.js';
 import { endpointText } from '../../certificates/verify/live.js';
 import { mapConcurrent } from '../../concurrent.js';
-import { type DoctorFinding, error } from '../../doctor/finding.js';
-import { scrape } from '../../doctor/metrics.js';
+import { type DoctorFinding, doctorErrorFinding } from '../../doctor/finding.js';
+import { scrapeMetrics } from '../../doctor/metrics.js';
 import type { EngineName } from '../../plan/plan.js';
-import { ask, type Endpoint, type HealthResponse, tlsHandshake } from '../../store/handshake.js';
-import type { Tls } from '../../store/pages.js';
-import type { Running, RunningMember } from './adopted-plan.js';
+import { type Endpoint, type HealthResponse, requestHealth, tlsHandshake } from '../../store/handshake.js';
+import type { TlsCredentials } from '../../store/pages.js';
+import type { RunningCluster, RunningMember } from './adopted-plan.js';
 
 // Looks at a cluster that runs already. Changes nothing there.
 
-export async function lookAt(client: EtcdClient, tls: Tls, signal: AbortSignal): Promise<Omit<Running, 'name'>> {
+export async function inspectRunningCluster(
+  client: EtcdClient,
+  tls: TlsCredentials,
+  signal: AbortSignal,
+): Promise<Omit<RunningCluster, 'name'>> {
   const [members, access, engine] = await Promise.all([
     client.memberList({ signal }),
     readAccess(client, signal),
@@ -26,7 +30,7 @@ export async function lookAt(client: EtcdClient, tls: Tls, signal: AbortSignal):
     if (endpoint === undefined) return { ...member, served: undefined };
     const { chain } = await tlsHandshake({ endpoint, signal });
     const ders = chain.map(({ raw }) => raw);
-    return { ...member, served: ders.length === 0 ? undefined : parseServed(ders, endpointText(endpoint))[0] };
+    return { ...member, served: ders.length === 0 ? undefined : parseServedChain(ders, endpointText(endpoint))[0] };
   });
   return { engine, members: found, access };
 }
@@ -35,20 +39,24 @@ const secured = (urls: readonly string[]): readonly Endpoint[] =>
   urls.filter((url) => url.startsWith('https:')).flatMap(parseEndpoints);
 
 /** Only the included store has figures of its own. */
-async function engineOf({ endpoints }: EtcdClient, tls: Tls, signal: AbortSignal): Promise<EngineName> {
+async function engineOf({ endpoints }: EtcdClient, tls: TlsCredentials, signal: AbortSignal): Promise<EngineName> {
   const [endpoint = ''] = endpoints;
-  const figures = await scrape(endpoint, tls, signal);
+  const figures = await scrapeMetrics(endpoint, tls, signal);
   return [...(figures?.keys() ?? [])].some((name) => name.startsWith('quorate_')) ? 'included' : 'etcd';
 }
 
 /** Members that take anyone for a member who reaches their peer port. */
-export async function openPeerPorts(members: readonly RunningMember[], signal: AbortSignal): Promise<DoctorFinding[]> {
+export async function openPeerPortFindings(
+  members: readonly RunningMember[],
+  signal: AbortSignal,
+): Promise<DoctorFinding[]> {
   const found = await mapConcurrent(members, async ({ peerUrls }) => {
     const [endpoint] = secured(peerUrls);
-    const answer: HealthResponse | undefined = endpoint === undefined ? undefined : await ask({ endpoint, signal });
+    const answer: HealthResponse | undefined =
+      endpoint === undefined ? undefined : await requestHealth({ endpoint, signal });
     if (endpoint === undefined || answer?.error !== undefined) return [];
     const hint = 'start it with --peer-client-cert-auth and --peer-trusted-ca-file';
-    return [error('peers-bare', endpointText(endpoint), 'accepts members without a certificate', hint)];
+    return [doctorErrorFinding('peers-bare', endpointText(endpoint), 'accepts members without a certificate', hint)];
   });
   return found.flat();
 }

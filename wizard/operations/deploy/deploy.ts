@@ -1,15 +1,21 @@
 import coerce from 'semver/functions/coerce.js';
-import { makeFolder } from '#pki';
+import { ensureFolder } from '#pki';
 import { WizardError } from '../../errors.js';
 import type { ReleaseOptions } from '../../packaging/release.js';
 import { hasHostUpkeep, type Member, type Plan } from '../../plan/plan.js';
-import { blockedSteps, type PlannedRollout, type RolloutOptions, rollOut, unfinished } from '../../rollout/rollout.js';
-import type { Scope } from '../../runtime/driver.js';
+import {
+  blockedSteps,
+  incompleteRolloutError,
+  type PlannedRollout,
+  type RolloutOptions,
+  rollOut,
+} from '../../rollout/rollout.js';
+import type { ChangeScope } from '../../runtime/driver.js';
 import { writeInstaller } from '../../runtime/hosts/installer.js';
 import { advanceLineage } from '../../runtime/hosts/lineage.js';
-import { type RemoveConsent, uninstallMembers } from '../../runtime/hosts/remove.js';
+import { type UninstallPrompts, uninstallMembers } from '../../runtime/hosts/remove.js';
 import { withSshPool } from '../../runtime/hosts/ssh-pool.js';
-import { usage } from '../../usage.js';
+import { usageError } from '../../usage.js';
 import { adoptedMembers } from '../../workspace/adoption.js';
 import { withLock } from '../../workspace/lock.js';
 import type { Workspace } from '../../workspace/workspace.js';
@@ -33,14 +39,14 @@ export interface Deployment extends PlannedRollout {
   readonly error: WizardError | undefined;
 }
 
-const allScopes: readonly Scope[] = ['certificates', 'settings', 'version', 'membership', 'data'];
+const allScopes: readonly ChangeScope[] = ['certificates', 'settings', 'version', 'membership', 'data'];
 
 /** Makes the hosts what DIR says, and the members run there. @throws like `rollOut` */
 export async function deploy(workspace: Workspace, options: DeployOptions): Promise<Deployment> {
   const { plan, dir } = workspace;
   const { members, release = {}, restore = false, replaceCa = false, onlyCertificates = false } = options;
   if (restore) await checkRestoredEngine(plan, dir);
-  const scopes = new Set<Scope>(onlyCertificates ? ['certificates'] : allScopes);
+  const scopes = new Set<ChangeScope>(onlyCertificates ? ['certificates'] : allScopes);
   const restart = options.restart === true ? 'settings' : undefined;
   const review = async (rollout: PlannedRollout): Promise<void> => {
     if (!onlyCertificates) rejectPartialRestore(rollout);
@@ -53,7 +59,7 @@ export async function deploy(workspace: Workspace, options: DeployOptions): Prom
   const cause = failed[0]?.failure?.hint;
   return {
     ...rollout,
-    error: unfinished(
+    error: incompleteRolloutError(
       failed,
       blockedSteps(rollout, scopes),
       cause === undefined ? again : `${cause} Then run the same command again`,
@@ -66,11 +72,11 @@ function rejectPartialRestore({ deferred, facts }: PlannedRollout): void {
   if (!deferred.some(({ step }) => step.kind === 'replace-data')) return;
   const failure = facts.find((each) => each.failure !== undefined)?.failure;
   const hint = 'quorate deploy, without names; quorate snapshot restore creates data for all members';
-  throw failure ?? usage('a restored snapshot replaces the data of all members at once', hint);
+  throw failure ?? usageError('a restored snapshot replaces the data of all members at once', hint);
 }
 
 /** `0.2.0 -> 0.1.0`, for each change to an older version. */
-export function downgradesIn({ phases }: PlannedRollout): readonly string[] {
+export function describeDowngrades({ phases }: PlannedRollout): readonly string[] {
   const found = phases.flat().flatMap((step) => {
     if (step.kind !== 'switch-release' || !step.canRollBack) return [];
     const [from, to] = [coerce(step.from?.version), coerce(step.to.version)];
@@ -83,7 +89,7 @@ export function downgradesIn({ phases }: PlannedRollout): readonly string[] {
 export function removeFromHosts(
   workspace: Workspace,
   members: readonly Member[],
-  consent: RemoveConsent,
+  consent: UninstallPrompts,
 ): Promise<boolean> {
   const context = { ...workspace, layout: workspace.runtime.hostLayout() };
   return withLock(workspace.dir, workspace, () =>
@@ -101,9 +107,9 @@ export async function writeInstallers(
   const { plan, dir, runtime, signal, say, progress } = workspace;
   const adopted = await adoptedMembers(dir);
   if (members.some(({ name }) => adopted?.has(name)))
-    throw usage('an etcd that was set up by other means can only be taken over by ssh', 'quorate deploy');
+    throw usageError('an etcd that was set up by other means can only be taken over by ssh', 'quorate deploy');
   const layout = runtime.hostLayout();
-  await makeFolder(folder);
+  await ensureFolder(folder);
   const request = { ...options, architecture: undefined, signal, say, progress };
   const [release, toolsRelease] = [await layout.release(request), await layout.toolsRelease?.(request)];
   const lineage = await advanceLineage(plan, dir);
@@ -116,7 +122,7 @@ export async function writeInstallers(
 }
 
 /** The members that are named, or all. @throws WizardError `usage` */
-export function chosenMembers({ members }: Plan, names: readonly string[]): readonly Member[] {
+export function selectMembersByName({ members }: Plan, names: readonly string[]): readonly Member[] {
   const unknown = names.find((name) => !members.some((member) => member.name === name));
   if (unknown !== undefined) {
     const hint = `members: ${members.map(({ name }) => name).join(', ')}`;

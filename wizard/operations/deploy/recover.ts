@@ -5,21 +5,26 @@ import { readCertificate } from '#pki';
 import { updateCrl } from '../../certificates/revoking.js';
 import { WizardError } from '../../errors.js';
 import { usersOf } from '../../plan/plan.js';
-import { listOn, throwConflicts } from '../../runtime/hosts/conflicts.js';
-import { rememberDeployed } from '../../runtime/hosts/deployed.js';
+import { readInstalledCrl, throwConflicts } from '../../runtime/hosts/conflicts.js';
+import { addDeployedMembers } from '../../runtime/hosts/deployed.js';
 import type { IdentifiedHost } from '../../runtime/hosts/generations.js';
 import { identifyHosts, recordGeneration } from '../../runtime/hosts/generations.js';
 import { inheritGenerations } from '../../runtime/hosts/lineage.js';
 import { withSshPool } from '../../runtime/hosts/ssh-pool.js';
-import { knownAuthorities, missingSerials, type RevocationList, readList } from '../../workspace/authority-history.js';
+import {
+  type CrlSummary,
+  knownAuthorities,
+  readCrlSummary,
+  serialsNotRevokedInDir,
+} from '../../workspace/authority-history.js';
 import { kitFiles, memberFiles, memberFolder } from '../../workspace/layout.js';
 import type { Workspace } from '../../workspace/workspace.js';
-import { overruleCopies } from '../sharing/share.js';
+import { supersedeHostDirCopies } from '../sharing/share.js';
 
 const identify = (workspace: Workspace) =>
   identifyHosts({ ...workspace, layout: workspace.runtime.hostLayout() }, true);
 
-export interface Recovery {
+export interface RevocationRecovery {
   /** The serials that were revoked in DIR. */
   readonly imported: readonly string[];
   /** Hosts that were left out. */
@@ -27,11 +32,13 @@ export interface Recovery {
 }
 
 /** Revokes in DIR what the lists have, and signs a list with a higher number than theirs. */
-async function importLists(lists: readonly RevocationList[], options: Workspace): Promise<readonly string[]> {
+async function importLists(lists: readonly CrlSummary[], options: Workspace): Promise<readonly string[]> {
   const { dir } = options;
   const now = options.now();
   const known = await knownAuthorities(dir);
-  const serials = [...new Set((await Promise.all(lists.map((list) => missingSerials(dir, known, list)))).flat())];
+  const serials = [
+    ...new Set((await Promise.all(lists.map((list) => serialsNotRevokedInDir(dir, known, list)))).flat()),
+  ];
   const related = lists.filter(({ issuer }) => known.some(({ list }) => list?.issuer === issuer));
   const highest = Math.max(0, ...related.map(({ number }) => number));
   const isBehind = known.every(({ list }) => (list?.number ?? 0) < highest);
@@ -50,7 +57,7 @@ async function importLists(lists: readonly RevocationList[], options: Workspace)
 /** The generations come last: if this is interrupted, DIR is still refused. */
 async function importHosts(hosts: readonly IdentifiedHost[], options: Workspace): Promise<readonly string[]> {
   const found = hosts.flatMap(({ installation }) => installation ?? []);
-  const lists = (await Promise.all(found.map(listOn))).filter((list) => list !== undefined);
+  const lists = (await Promise.all(found.map(readInstalledCrl))).filter((list) => list !== undefined);
   const imported = await importLists(lists, options);
   await inheritGenerations(
     options.dir,
@@ -60,7 +67,7 @@ async function importHosts(hosts: readonly IdentifiedHost[], options: Workspace)
 }
 
 /** Before `deploy --replace-ca`: DIR may get an old CA back, so it keeps all that the hosts have revoked. Needs DIR's lock. */
-export const importFromOtherCa = (options: Workspace): Promise<readonly string[]> =>
+export const importOtherCaRevocations = (options: Workspace): Promise<readonly string[]> =>
   withSshPool(options, async () =>
     importHosts(
       (await identify(options)).hosts.filter(({ conflict }) => conflict?.kind === 'other-ca'),
@@ -72,7 +79,7 @@ export const importFromOtherCa = (options: Workspace): Promise<readonly string[]
  * Makes DIR the newest copy. On the hosts only their records change. Needs DIR's lock.
  * @throws WizardError `host-failed` if no host can be reached, `host-unfit` if they trust another CA
  */
-export const recoverFromHosts = (options: Workspace): Promise<Recovery> =>
+export const recoverRevocationsFromHosts = (options: Workspace): Promise<RevocationRecovery> =>
   withSshPool(options, async () => {
     const { hosts, unreachable } = await identify(options);
     const [failure] = unreachable;
@@ -85,9 +92,9 @@ export const recoverFromHosts = (options: Workspace): Promise<Recovery> =>
       throw new WizardError('host-unfit', 'the hosts have no members to recover from', { hint: 'quorate deploy' });
     }
     const imported = await importHosts(own, options);
-    await overruleCopies(options.dir);
+    await supersedeHostDirCopies(options.dir);
     const running = own.filter(({ installation }) => installation?.state === 'installed');
-    await rememberDeployed(
+    await addDeployedMembers(
       options.dir,
       running.map(({ member }) => member.name),
     );
@@ -95,13 +102,13 @@ export const recoverFromHosts = (options: Workspace): Promise<Recovery> =>
   });
 
 /** The same for hosts without ssh, from the revocation list of one. @throws PkiError if it can't be read */
-export const recoverFromList = async (path: string, options: Workspace): Promise<Recovery> => ({
-  imported: await importLists([await readList(path)], options),
+export const recoverRevocationsFromCrl = async (path: string, options: Workspace): Promise<RevocationRecovery> => ({
+  imported: await importLists([await readCrlSummary(path)], options),
   failures: [],
 });
 
 /** The users and members of the plan whose certificates in DIR are revoked. */
-export async function revokedInPlan({ plan, dir }: Pick<Workspace, 'plan' | 'dir'>) {
+export async function findRevokedUsersAndMembers({ plan, dir }: Pick<Workspace, 'plan' | 'dir'>) {
   const known = await knownAuthorities(dir);
   const isRevoked = async (path: string): Promise<boolean> => {
     const certificate = await readCertificate(join(dir, path)).catch(() => undefined);

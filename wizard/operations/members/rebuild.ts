@@ -4,19 +4,19 @@ import assert from 'node:assert';
 import * as z from 'zod';
 import { withPortalMember } from '../../plan/edit-text.js';
 import type { Member, NewMember } from '../../plan/plan.js';
-import { memberShape } from '../../plan/shape.js';
-import { asRoot } from '../../store/client.js';
+import { memberSchema } from '../../plan/shape.js';
+import { withRootClient } from '../../store/client.js';
 import { waitUntilHealthy } from '../../store/health.js';
-import { editPlan, tryEdit } from '../../workspace/plan-store.js';
+import { editPlan, previewPlanEdit } from '../../workspace/plan-store.js';
 import { StateSection } from '../../workspace/state.js';
 import { openWorkspace, type Workspace } from '../../workspace/workspace.js';
 import { addMember, type MembershipOptions } from './add.js';
-import { removalLines, retire } from './remove.js';
+import { decommissionMember, describeMemberRemoval } from './remove.js';
 
 const rebuildSchema = z.object({
   survivor: z.string(),
   /** The plan lacks these for a while. */
-  joining: z.array(memberShape),
+  joining: z.array(memberSchema),
   /** The members whose hosts may return with their old data. */
   unreachable: z.array(z.string()),
   /** The member that the portal returns to. */
@@ -24,22 +24,26 @@ const rebuildSchema = z.object({
   stage: z.enum(['start', 'remove', 'add']),
 });
 
-export const unfinishedRebuild = new StateSection('rebuild', rebuildSchema);
+export const rebuildStateSection = new StateSection('rebuild', rebuildSchema);
 
-export interface Rebuild {
+export interface RebuildRequest {
   readonly survivor: Member;
   readonly joining: readonly NewMember[];
   readonly unreachable: readonly string[];
 }
 
 /** All members that can be reached have to be stopped. Needs DIR's lock. @throws like `continueRebuild` */
-export async function rebuild(workspace: Workspace, wanted: Rebuild, options: MembershipOptions): Promise<void> {
+export async function rebuildFromSurvivor(
+  workspace: Workspace,
+  wanted: RebuildRequest,
+  options: MembershipOptions,
+): Promise<void> {
   const { plan, dir } = workspace;
   const portal = plan.members.find(({ name }) => name === plan.portal?.member);
   const keepsPortal = wanted.joining.some(({ name, host }) => name === portal?.name && host === portal.host);
-  await unfinishedRebuild.write(dir, {
+  await rebuildStateSection.write(dir, {
     survivor: wanted.survivor.name,
-    joining: wanted.joining.map((member) => memberShape.parse(member)),
+    joining: wanted.joining.map((member) => memberSchema.parse(member)),
     unreachable: [...wanted.unreachable],
     ...(keepsPortal && portal && { portal: portal.name }),
     stage: 'start',
@@ -50,29 +54,29 @@ export async function rebuild(workspace: Workspace, wanted: Rebuild, options: Me
 /** Needs DIR's lock. @throws WizardError `host-failed`, `host-unfit`, `unhealthy` · ClusterError · PkiError */
 export async function continueRebuild(workspace: Workspace, options: MembershipOptions): Promise<void> {
   const { plan, dir, runtime, signal, say, progress } = workspace;
-  const record = await unfinishedRebuild.read(dir);
+  const record = await rebuildStateSection.read(dir);
   const survivor = plan.members.find(({ name }) => name === record?.survivor);
   const control = await runtime.openControl(workspace);
   assert(record && survivor && control?.startAlone, 'a rebuild was begun');
-  const current = async () => openWorkspace(workspace, await tryEdit(dir, (text) => text));
+  const current = async () => openWorkspace(workspace, await previewPlanEdit(dir, (text) => text));
 
   if (record.stage === 'start') {
     progress(`starting ${survivor.name} as the only member`);
     await control.startAlone(survivor);
-    await asRoot({ ...plan, members: [survivor] }, dir, (client) =>
+    await withRootClient({ ...plan, members: [survivor] }, dir, (client) =>
       waitUntilHealthy(client, [survivor], { dir, signal, timeoutMs: runtime.startTimeoutMs }),
     );
-    await unfinishedRebuild.write(dir, { ...record, stage: 'remove' });
+    await rebuildStateSection.write(dir, { ...record, stage: 'remove' });
     say(`created a new cluster from the data of ${survivor.name}`);
   }
   if (record.stage !== 'add') {
     if (plan.portal?.member !== undefined) await editPlan(dir, (text) => withPortalMember(text, survivor.name));
     for (const { name } of plan.members.filter((member) => member !== survivor)) {
-      const removal = await retire(await current(), name, { mayReturn: record.unreachable.includes(name) });
-      for (const line of removalLines(name, removal)) say(line);
+      const removal = await decommissionMember(await current(), name, { mayReturn: record.unreachable.includes(name) });
+      for (const line of describeMemberRemoval(name, removal)) say(line);
     }
     await options.applyPlan((await current()).plan);
-    await unfinishedRebuild.write(dir, { ...record, stage: 'add' });
+    await rebuildStateSection.write(dir, { ...record, stage: 'add' });
   }
   for (const member of record.joining) {
     progress(`adding ${member.name}`);
@@ -80,5 +84,5 @@ export async function continueRebuild(workspace: Workspace, options: MembershipO
   }
   const { portal } = record;
   if (portal !== undefined) await options.applyPlan(await editPlan(dir, (text) => withPortalMember(text, portal)));
-  await unfinishedRebuild.write(dir, undefined);
+  await rebuildStateSection.write(dir, undefined);
 }

@@ -1,17 +1,17 @@
 import type { MemberInfo } from '#cluster';
 import { type Ledger, type LedgerEntry, stateOf } from '#pki';
-import { adminName } from '../../artifacts/members.js';
-import { revokeEverywhere } from '../../certificates/revoking.js';
+import { hostAdminUri } from '../../artifacts/members.js';
+import { revokeInAllCas } from '../../certificates/revoking.js';
 import { WizardError } from '../../errors.js';
 import { withoutMember } from '../../plan/edit-text.js';
-import { type Plan, root } from '../../plan/plan.js';
-import { asRoot } from '../../store/client.js';
-import { checkQuorumWithout, liveMember, retryUntil } from '../../store/membership.js';
-import { forgetAdopted } from '../../workspace/adoption.js';
-import { editPlan, type PlanEdit, tryEdit } from '../../workspace/plan-store.js';
+import { type Plan, rootUserAndRole } from '../../plan/plan.js';
+import { withRootClient } from '../../store/client.js';
+import { checkQuorumWithout, findMemberInfo, retryUntil } from '../../store/membership.js';
+import { forgetAdoptedMember } from '../../workspace/adoption.js';
+import { editPlan, type PlanEdit, previewPlanEdit } from '../../workspace/plan-store.js';
 import type { Workspace } from '../../workspace/workspace.js';
 import type { MembershipOptions } from './add.js';
-import { changingMembers } from './add.js';
+import { withMembershipLock } from './add.js';
 import { ensureQuorum } from './survivor.js';
 
 /** The result of taking a member out of the cluster. */
@@ -35,52 +35,63 @@ interface EvictOptions {
 }
 
 /** The valid certificates of the member. */
-export function certificatesOf(ledger: Ledger, name: string, now: Date, mayReturn = false): readonly LedgerEntry[] {
+export function memberLedgerEntries(
+  ledger: Ledger,
+  name: string,
+  now: Date,
+  mayReturn = false,
+): readonly LedgerEntry[] {
   const profiles = mayReturn ? ['server'] : ['server', 'peer'];
   const own = [...ledger.select({ now, subject: name })].filter(({ profile }) => profiles.includes(profile));
-  const ofHost = [...ledger.select({ now, subject: root })].filter(({ names }) => names.includes(adminName(name)));
+  const ofHost = [...ledger.select({ now, subject: rootUserAndRole })].filter(({ names }) =>
+    names.includes(hostAdminUri(name)),
+  );
   return [...own, ...ofHost].filter((entry) => stateOf(entry, now) === 'issued');
 }
 
 /** Finds a member that never started by its address, because the cluster doesn't know its name yet. */
 function unstarted(members: readonly MemberInfo[], { members: planned }: Plan, name: string): MemberInfo | undefined {
   const member = planned.find((each) => each.name === name);
-  const live = member === undefined ? undefined : liveMember(members, member);
+  const live = member === undefined ? undefined : findMemberInfo(members, member);
   return live?.name === '' ? live : undefined;
 }
 
 /** Removes a member from cluster, plan and DIR. @throws like `ensureQuorum`, `retire` */
 export const removeMember = (workspace: Workspace, name: string, options: MembershipOptions): Promise<MemberRemoval> =>
-  changingMembers(workspace, async () => {
+  withMembershipLock(workspace, async () => {
     await ensureQuorum(workspace, name);
-    const removal = await retire(workspace, name);
+    const removal = await decommissionMember(workspace, name);
     await options.applyPlan(removal.plan);
     return removal;
   });
 
-export const removalLines = (name: string, { wasLive, revoked, data }: Eviction): readonly string[] => [
+export const describeMemberRemoval = (name: string, { wasLive, revoked, data }: Eviction): readonly string[] => [
   wasLive ? `removed ${name} from the cluster` : `${name} was not in the cluster`,
   ...(revoked.length === 0 ? [] : [`revoked ${revoked.join(', ')}`]),
   ...(data === undefined ? [] : [`moved its data to ${data}; you can delete it`]),
 ];
 
 /** Evicts a member, and removes it from its host and, last, from the plan: a repeated call completes an interrupted one. */
-export async function retire(workspace: Workspace, name: string, options: EvictOptions = {}): Promise<MemberRemoval> {
+export async function decommissionMember(
+  workspace: Workspace,
+  name: string,
+  options: EvictOptions = {},
+): Promise<MemberRemoval> {
   const { plan, dir, runtime } = workspace;
   const edit: PlanEdit = (text) => withoutMember(text, name);
   // A plan without members is invalid, but checkQuorumWithout has the better message for the last one.
   if (plan.members.length > 1) {
-    refusePortalHost(plan, name);
-    await tryEdit(dir, edit);
+    rejectPortalHostRemoval(plan, name);
+    await previewPlanEdit(dir, edit);
   }
-  const eviction = await evict(workspace, name, options);
+  const eviction = await evictMember(workspace, name, options);
   const member = plan.members.find((each) => each.name === name);
   if (member !== undefined) await runtime.uninstall(workspace, member);
   return { ...eviction, plan: await editPlan(dir, edit) };
 }
 
 /** @throws WizardError `answer-refused` if the portal runs on this member's host, which is about to be given up */
-export function refusePortalHost({ portal }: Plan, name: string): void {
+export function rejectPortalHostRemoval({ portal }: Plan, name: string): void {
   if (portal?.member !== name) return;
   const hint =
     "move it first: set portal.member in the plan to another member, and portal.host too unless it is a name that you point to that member's host; then run quorate deploy";
@@ -91,11 +102,15 @@ export function refusePortalHost({ portal }: Plan, name: string): void {
  * Removes a member from the cluster, then revokes its certificates and moves its data away. Safe to repeat.
  * @throws WizardError `unhealthy` if the cluster would lose quorum, `busy` · ClusterError · PkiError
  */
-export async function evict(workspace: Workspace, name: string, { mayReturn }: EvictOptions = {}): Promise<Eviction> {
+export async function evictMember(
+  workspace: Workspace,
+  name: string,
+  { mayReturn }: EvictOptions = {},
+): Promise<Eviction> {
   const { plan, dir, runtime, passphrases, signal, progress } = workspace;
   const now = workspace.now();
   let wasLive = false;
-  await asRoot(plan, dir, async (client) => {
+  await withRootClient(plan, dir, async (client) => {
     const has = async (): Promise<MemberInfo | undefined> => {
       const members = await client.memberList({ signal });
       return members.find((each) => each.name === name) ?? unstarted(members, plan, name);
@@ -118,8 +133,8 @@ export async function evict(workspace: Workspace, name: string, { mayReturn }: E
     );
   });
   const job = { dir, passphrases, plan, now };
-  const { result: revoked } = await revokeEverywhere(job, (ledger) => certificatesOf(ledger, name, now, mayReturn));
+  const { result: revoked } = await revokeInAllCas(job, (ledger) => memberLedgerEntries(ledger, name, now, mayReturn));
   const data = await runtime.stopRemoved(workspace, name);
-  await forgetAdopted(dir, name);
+  await forgetAdoptedMember(dir, name);
   return { wasLive, revoked, data };
 }

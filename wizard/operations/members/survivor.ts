@@ -3,14 +3,14 @@
 import type { LastEntry } from '#cluster/snapshots';
 import { WizardError } from '../../errors.js';
 import type { Member, Plan } from '../../plan/plan.js';
-import { majorityOf } from '../../plan/plan.js';
-import { nothingLeft } from '../../runtime/local/checks.js';
-import { lastEntryOf } from '../../runtime/local/member-data.js';
-import { faultsOf, replaceLine } from '../../runtime/local/member-faults.js';
+import { quorumSize } from '../../plan/plan.js';
+import { allDataLostError } from '../../runtime/local/checks.js';
+import { readLastRaftEntry } from '../../runtime/local/member-data.js';
+import { diagnoseMembers, memberReplaceCommand } from '../../runtime/local/member-faults.js';
 import { stopMembers } from '../../runtime/local/member-process.js';
 import type { MemberFault } from '../../runtime/runtime.js';
 import type { Workspace } from '../../workspace/workspace.js';
-import { up } from '../up.js';
+import { startCluster } from '../up.js';
 
 /** The member with the most recent data. */
 export interface Survivor {
@@ -25,24 +25,26 @@ export interface Survivor {
  * @param replaced the member that will start without data
  * @throws WizardError `member-failed` if no other member has readable data
  */
-export async function survivorOf(plan: Plan, dir: string, replaced: string): Promise<Survivor | undefined> {
+export async function findSurvivor(plan: Plan, dir: string, replaced: string): Promise<Survivor | undefined> {
   const { members } = plan;
-  const faults = await faultsOf(plan, dir, members);
-  const lost = faults.filter(({ name, next }) => next === replaceLine(name, dir));
-  if (members.length - lost.length >= majorityOf(members.length)) return undefined;
+  const faults = await diagnoseMembers(plan, dir, members);
+  const lost = faults.filter(({ name, next }) => next === memberReplaceCommand(name, dir));
+  if (members.length - lost.length >= quorumSize(members.length)) return undefined;
   await stopMembers(
     dir,
     members.map(({ name }) => name),
   );
   const rest = members.filter(({ name }) => !lost.some((fault) => fault.name === name));
-  const read = await Promise.all(rest.map(async (member) => ({ member, last: await lastEntryOf(plan, dir, member) })));
+  const read = await Promise.all(
+    rest.map(async (member) => ({ member, last: await readLastRaftEntry(plan, dir, member) })),
+  );
   const found = read.flatMap(({ member, last }) => (last === undefined ? [] : [{ member, last, lost }]));
   const [best] = found.sort((a, b) => b.last.term - a.last.term || b.last.index - a.last.index);
-  if (best === undefined) throw nothingLeft({ plan, dir });
+  if (best === undefined) throw allDataLostError({ plan, dir });
   if (best.member.name !== replaced) return best;
   const what = `${replaced} has the most recent data of all members: replace another one`;
   const next = lost[0]?.name ?? '';
-  throw new WizardError('member-failed', what, { hint: replaceLine(next, dir) });
+  throw new WizardError('member-failed', what, { hint: memberReplaceCommand(next, dir) });
 }
 
 /**
@@ -54,6 +56,6 @@ export async function ensureQuorum(workspace: Workspace, leaving: string): Promi
   const { plan, dir, runtime, say } = workspace;
   const stopped = await runtime.stoppedMembers(dir);
   if (!stopped.some((name) => name !== leaving || plan.members.length === 1)) return;
-  const started = (await up({ ...workspace, leaving })).started.map(({ name }) => name);
+  const started = (await startCluster({ ...workspace, leaving })).started.map(({ name }) => name);
   if (started.length > 0) say(`started ${started.join(', ')}, because the cluster needs a quorum for this change`);
 }

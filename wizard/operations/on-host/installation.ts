@@ -2,16 +2,16 @@
 
 import { join } from 'node:path';
 import { parseEnv } from 'node:util';
-import { isTaken, readTextIfPresent } from '#pki';
+import { pathExists, readTextIfPresent } from '#pki';
 import { parseJson } from '../../input.js';
 import { hostOfUrl, httpsPortOf, httpsUrl, isUnspecified } from '../../plan/address.js';
 import type { EngineName } from '../../plan/plan.js';
-import { type HostUpkeep, hostUpkeepSchema } from '../../runtime/host-upkeep.js';
+import { type HostUpkeepSettings, hostUpkeepSchema } from '../../runtime/host-upkeep.js';
 import { memberFiles, upkeepFiles } from '../../workspace/layout.js';
 
 export const defaultHostFolder = '/etc/quorate';
 
-export interface Installation {
+export interface HostInstallation {
   readonly folder: string;
   readonly cluster: string;
   readonly member: string;
@@ -23,11 +23,11 @@ export interface Installation {
   readonly likelyEndpoints: readonly string[];
   /** Root's certificate, with `upkeep.onHosts`. */
   readonly client: { readonly ca: string; readonly certificate: string; readonly key: string } | undefined;
-  readonly upkeep: HostUpkeep | undefined;
+  readonly upkeep: HostUpkeepSettings | undefined;
 }
 
 /** @returns undefined if the folder has no settings of a member that this user can read */
-export async function readInstallation(folder: string): Promise<Installation | undefined> {
+export async function readInstallation(folder: string): Promise<HostInstallation | undefined> {
   const text = await readTextIfPresent(join(folder, memberFiles.environment)).catch(() => undefined);
   const settings = parseEnv(text ?? '') as Readonly<Record<string, string | undefined>>;
   const { ETCD_NAME: member, ETCD_DATA_DIR: dataFolder, ETCD_INITIAL_CLUSTER_TOKEN: cluster } = settings;
@@ -47,13 +47,13 @@ export async function readInstallation(folder: string): Promise<Installation | u
     likelyEndpoints: peers.flatMap(([name, url = '']) =>
       name === member || !URL.canParse(url) ? [] : [httpsUrl(hostOfUrl(new URL(url)), port)],
     ),
-    client: (await isTaken(key)) ? { ca: join(folder, memberFiles.ca), certificate, key } : undefined,
+    client: (await pathExists(key)) ? { ca: join(folder, memberFiles.ca), certificate, key } : undefined,
     upkeep: parseJson(hostUpkeepSchema, (await readTextIfPresent(join(folder, upkeepFiles.settings))) ?? ''),
   };
 }
 
 /** By name: `server`, `peer`, and `admin` if there is one. */
-export const certificatePaths = ({ folder, client }: Installation): Readonly<Record<string, string>> => ({
+export const certificatePaths = ({ folder, client }: HostInstallation): Readonly<Record<string, string>> => ({
   server: join(folder, memberFiles.serverCertificate),
   peer: join(folder, memberFiles.peerCertificate),
   ...(client && { admin: client.certificate }),

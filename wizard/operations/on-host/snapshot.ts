@@ -4,19 +4,19 @@ import type { SnapshotStatus } from '#cluster/snapshots';
 import { enginesByName } from '../../engine/engines.js';
 import { WizardError } from '../../errors.js';
 import { writeSnapshot } from '../../store/snapshot-save.js';
-import { processesWith } from '../../workspace/process-identity.js';
-import type { Installation } from './installation.js';
+import { findProcessesByEnv } from '../../workspace/process-identity.js';
+import type { HostInstallation } from './installation.js';
 
 /**
  * Saves the store of a member that does not serve. It works on a copy, because root must leave no files in the data folder.
  * @throws WizardError `busy` if its process runs, `files-refused` · ClusterError
  */
-export async function saveFromData(
-  { engine, dataFolder, member }: Installation,
+export async function saveSnapshotFromDataDir(
+  { engine, dataFolder, member }: HostInstallation,
   target: Parameters<typeof writeSnapshot>[2],
 ): Promise<SnapshotStatus> {
   const requireStopped = async (): Promise<void> => {
-    if ((await processesWith('ETCD_DATA_DIR', [dataFolder])).length === 0) return;
+    if ((await findProcessesByEnv('ETCD_DATA_DIR', [dataFolder])).length === 0) return;
     throw new WizardError('busy', `${member} runs, but does not serve`, {
       hint: 'stop its unit with systemctl, then run the same command again',
     });

@@ -9,8 +9,8 @@ import * as z from 'zod';
 import { EtcdClient } from '#cluster';
 import {
   type Certificate,
+  ensureFolder,
   isFolder,
-  makeFolder,
   publicMode,
   readCertificate,
   readClientFiles,
@@ -18,19 +18,25 @@ import {
   replaceFile,
 } from '#pki';
 import { otherEndpoints } from '../../doctor/members.js';
-import { isSparse } from '../../doctor/metrics.js';
+import { isFragmented } from '../../doctor/metrics.js';
 import { WizardError } from '../../errors.js';
 import { isInFuture } from '../../future.js';
-import type { HostUpkeep } from '../../runtime/host-upkeep.js';
+import type { HostUpkeepSettings } from '../../runtime/host-upkeep.js';
 import type { Session } from '../../session.js';
-import { inMegabytes } from '../../shown.js';
-import { defragmentInTurn, type EndpointStatus, isLeader, respondingMembers } from '../../store/maintenance.js';
-import { lastBackupTime, readReports, type UpkeepReport, writeReport } from '../../store/upkeep-reports.js';
+import { formatMegabytes } from '../../shown.js';
+import { defragmentSequentially, type EndpointStatus, isLeader, respondingMembers } from '../../store/maintenance.js';
+import { lastBackupTime, readUpkeepReports, type UpkeepReport, writeUpkeepReport } from '../../store/upkeep-reports.js';
 import { StateSection } from '../../workspace/state.js';
-import { type BackupSite, saveAndPrune, uploadBackup, uploadDirCopy, usableBackups } from '../upkeep/backups.js';
+import {
+  type BackupContext,
+  saveAndPruneBackups,
+  uploadBackup,
+  uploadDirCopy,
+  usableBackups,
+} from '../upkeep/backups.js';
 import { compactOldHistory } from '../upkeep/compact.js';
 import { failOnAlarm } from '../upkeep/defragment.js';
-import { certificatePaths, type Installation } from './installation.js';
+import { certificatePaths, type HostInstallation } from './installation.js';
 
 const hourMs = 3_600_000;
 /** The backups may share their disk with the member's data. */
@@ -40,25 +46,25 @@ const exporterFolder = '/var/lib/prometheus/node-exporter';
 /** When this host saved its last backup that also reached the off-site storage. */
 const goodBackup = new StateSection('goodBackup', z.number());
 
-export interface HostJob extends Pick<Session, 'signal' | 'now'> {
-  readonly installation: Installation;
-  readonly settings: HostUpkeep;
+export interface HostUpkeepJob extends Pick<Session, 'signal' | 'now'> {
+  readonly installation: HostInstallation;
+  readonly settings: HostUpkeepSettings;
   did(text: string): void;
   failed(error: unknown): void;
 }
 
-async function requireSpace({ backups }: BackupSite, { status }: EndpointStatus): Promise<void> {
+async function requireSpace({ backups }: BackupContext, { status }: EndpointStatus): Promise<void> {
   const disk = await statfs(backups.folder).catch(() => undefined);
   const needed = status.dbSize * (backups.recipients.length > 0 ? 2 : 1) + reserveBytes;
   if (disk === undefined || disk.bavail * disk.bsize >= needed) return;
-  const what = `${backups.folder} has ${inMegabytes(disk.bavail * disk.bsize)} free, and a backup needs ${inMegabytes(needed)} with its reserve`;
+  const what = `${backups.folder} has ${formatMegabytes(disk.bavail * disk.bsize)} free, and a backup needs ${formatMegabytes(needed)} with its reserve`;
   throw new WizardError('files-refused', what, {
     hint: 'free some space, or set upkeep.backups.hostFolder or keep in the plan',
   });
 }
 
 /** @param elsewhere when another host saved its last backup */
-async function backUp(site: BackupSite, client: EtcdClient, own: EndpointStatus, elsewhere: number): Promise<void> {
+async function backUp(site: BackupContext, client: EtcdClient, own: EndpointStatus, elsewhere: number): Promise<void> {
   const { dir, backups, now } = site;
   // Half an hour less, because the timer's delay varies.
   const isRecent = (time = 0): boolean =>
@@ -66,9 +72,9 @@ async function backUp(site: BackupSite, client: EtcdClient, own: EndpointStatus,
   if (isRecent(elsewhere) || isRecent(await goodBackup.read(dir))) return;
   // After a failed upload only that is repeated: further snapshots would push good backups out.
   if (!isRecent((await usableBackups(site))[0]?.savedAt)) {
-    if (backups.createsFolder) await makeFolder(backups.folder);
+    if (backups.createsFolder) await ensureFolder(backups.folder);
     await requireSpace(site, own);
-    await saveAndPrune(site, client);
+    await saveAndPruneBackups(site, client);
   }
   const [latest] = await usableBackups(site);
   assert(latest, 'a backup was saved');
@@ -77,16 +83,16 @@ async function backUp(site: BackupSite, client: EtcdClient, own: EndpointStatus,
 }
 
 async function defragment(
-  job: HostJob,
+  job: HostUpkeepJob,
   local: EtcdClient,
   connect: (endpoints: string[]) => EtcdClient,
 ): Promise<void> {
   const { signal, did } = job;
   const client = connect([...local.endpoints, ...(await otherEndpoints(local, signal))]);
   const work = async (): Promise<void> => {
-    const sparse = (await respondingMembers(client, signal)).filter(({ status }) => isSparse(status));
-    for await (const { endpoint, freedBytes } of defragmentInTurn(client, sparse, signal)) {
-      did(`defragmented ${endpoint}: ${inMegabytes(freedBytes)} freed`);
+    const sparse = (await respondingMembers(client, signal)).filter(({ status }) => isFragmented(status));
+    for await (const { endpoint, freedBytes } of defragmentSequentially(client, sparse, signal)) {
+      did(`defragmented ${endpoint}: ${formatMegabytes(freedBytes)} freed`);
       if (!(await respondingMembers(local, signal)).some(isLeader)) return;
     }
   };
@@ -94,7 +100,7 @@ async function defragment(
 }
 
 async function writeMetrics(
-  { installation, settings }: HostJob,
+  { installation, settings }: HostUpkeepJob,
   certificates: ReadonlyMap<string, Certificate>,
   backupAt: number,
   errors: number,
@@ -114,7 +120,7 @@ async function writeMetrics(
 }
 
 /** A task that fails keeps no other from running. @returns whether all succeeded */
-export async function keepUpHost(job: HostJob): Promise<boolean> {
+export async function runHostUpkeep(job: HostUpkeepJob): Promise<boolean> {
   const { installation, settings, signal, now, did } = job;
   const { cluster, member, endpoint } = installation;
   const errors: string[] = [];
@@ -126,7 +132,7 @@ export async function keepUpHost(job: HostJob): Promise<boolean> {
       return undefined;
     });
   const site = { dir: settings.stateFolder, signal, now, did, cluster, backups: settings.backups };
-  await makeFolder(site.dir);
+  await ensureFolder(site.dir);
   const certificates = new Map<string, Certificate>();
   for (const [name, path] of Object.entries(certificatePaths(installation)))
     certificates.set(name, await readCertificate(path));
@@ -138,7 +144,7 @@ export async function keepUpHost(job: HostJob): Promise<boolean> {
   try {
     const status = await attempt(client.status(endpoint, { signal }));
     const own = status && !status.learner ? { endpoint, status } : undefined;
-    const reports = (own && (await readReports(client, cluster, signal).catch(() => undefined))) ?? [];
+    const reports = (own && (await readUpkeepReports(client, cluster, signal).catch(() => undefined))) ?? [];
     const report = async (): Promise<void> => {
       const time = await goodBackup.read(site.dir);
       const next: UpkeepReport = {
@@ -148,7 +154,7 @@ export async function keepUpHost(job: HostJob): Promise<boolean> {
       };
       // Writes only changes, so that an idle store stays idle. A full one takes none.
       if (reports.some((each) => isDeepStrictEqual(each, next)) || own?.status.alarms.length !== 0) return;
-      await writeReport(client, cluster, next, signal);
+      await writeUpkeepReport(client, cluster, next, signal);
     };
     const leads = own !== undefined && isLeader(own);
     // Without a leader each host saves what it has: that may be all that is left.

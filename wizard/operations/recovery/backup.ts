@@ -6,12 +6,12 @@ import { basename, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { ClusterError } from '#cluster';
 import { snapshotStatus, summarizeSnapshot } from '#cluster/snapshots';
-import { isFolder, isTaken, listFolder, makeFolder, privateMode } from '#pki';
+import { ensureFolder, isFolder, listFolder, pathExists, privateMode } from '#pki';
 import { WizardError } from '../../errors.js';
-import { decrypted, type Identity } from '../../packaging/age.js';
+import { type AgeIdentity, decryptStream } from '../../packaging/age.js';
 import { snapshotTime } from '../../store/snapshot-save.js';
-import { upkeepPrefix, upkeepPrefixOf } from '../../store/upkeep-reports.js';
-import { usage } from '../../usage.js';
+import { clusterUpkeepPrefix, upkeepPrefix } from '../../store/upkeep-reports.js';
+import { usageError } from '../../usage.js';
 import { runFolder } from '../../workspace/layout.js';
 import type { Workspace } from '../../workspace/workspace.js';
 
@@ -26,17 +26,17 @@ export interface VerifiedBackup {
 const plainName = (path: string): string => basename(path).replace(/\.age$/, '');
 const decryptedPath = (dir: string): string => join(dir, runFolder, 'decrypted.db');
 
-export const removeDecrypted = (dir: string): Promise<void> => rm(decryptedPath(dir), { force: true });
+export const removeDecryptedBackup = (dir: string): Promise<void> => rm(decryptedPath(dir), { force: true });
 
-async function verify(workspace: Workspace, path: string, identity: Identity | undefined): Promise<VerifiedBackup> {
+async function verify(workspace: Workspace, path: string, identity: AgeIdentity | undefined): Promise<VerifiedBackup> {
   const { plan, dir, signal } = workspace;
   const { name } = plan.cluster;
   const snapshot = path.endsWith('.age') ? decryptedPath(dir) : path;
   if (snapshot !== path) {
-    if (identity === undefined) throw usage(`${path} is encrypted`, 'add --identity FILE, with your age key');
-    await makeFolder(join(dir, runFolder));
+    if (identity === undefined) throw usageError(`${path} is encrypted`, 'add --identity FILE, with your age key');
+    await ensureFolder(join(dir, runFolder));
     await pipeline(
-      decrypted(createReadStream(path), identity, path),
+      decryptStream(createReadStream(path), identity, path),
       createWriteStream(snapshot, { mode: privateMode }),
       { signal },
     );
@@ -46,7 +46,7 @@ async function verify(workspace: Workspace, path: string, identity: Identity | u
   const has = async (prefix: string): Promise<boolean> =>
     (await summarizeSnapshot(snapshot, prefix, { signal })).hasPrefix;
   const hasOtherName = /-\d{8}T\d{6}Z\.db$/.test(plainName(path)) && snapshotTime(name, plainName(path)) === undefined;
-  if (hasOtherName || (!(await has(upkeepPrefixOf(name))) && (await has(upkeepPrefix))))
+  if (hasOtherName || (!(await has(clusterUpkeepPrefix(name))) && (await has(upkeepPrefix))))
     throw new WizardError('files-refused', `${path} is a backup of another cluster than ${name}`, {
       hint: 'to use it all the same: quorate snapshot restore FILE',
     });
@@ -60,13 +60,13 @@ async function verify(workspace: Workspace, path: string, identity: Identity | u
 export async function chooseBackup(
   workspace: Workspace,
   place: string,
-  identity: Identity | undefined,
+  identity: AgeIdentity | undefined,
 ): Promise<VerifiedBackup> {
   const { name } = workspace.plan.cluster;
   const names = (await isFolder(place)) ? await listFolder(place) : undefined;
   const own = names?.filter((each) => snapshotTime(name, plainName(each)) !== undefined).toSorted();
   const [path, older] = own === undefined ? [place] : own.toReversed().map((each) => join(place, each));
-  if (path === undefined || (own === undefined && !(await isTaken(path))))
+  if (path === undefined || (own === undefined && !(await pathExists(path))))
     throw new WizardError('files-refused', `there is no backup of ${name} at ${place}`, {
       hint: 'name a backup, or a folder with backups: quorate recover --backup PATH',
     });

@@ -1,29 +1,29 @@
 // Finds the most urgent problem of a cluster. Changes nothing.
 
 import { type EtcdClient, revision } from '#cluster';
-import { servedBy } from '../../certificates/in-use.js';
-import { heldCertificates } from '../../certificates/renew/held.js';
+import { fetchServedCertificates } from '../../certificates/in-use.js';
+import { readManagedCertificates } from '../../certificates/renew/held.js';
 import { mapConcurrent } from '../../concurrent.js';
 import { WizardError } from '../../errors.js';
-import { clientUrl, type Member, majorityOf, type Plan, root } from '../../plan/plan.js';
+import { clientUrl, type Member, type Plan, quorumSize, rootUserAndRole } from '../../plan/plan.js';
 import type { DataFacts, MemberControl } from '../../runtime/member-control.js';
-import { asRoot } from '../../store/client.js';
-import { answerMs } from '../../store/health.js';
+import { withRootClient } from '../../store/client.js';
+import { responseTimeoutMs } from '../../store/health.js';
 import { alarmKinds, type EndpointStatus, respondingMembers } from '../../store/maintenance.js';
 import type { Workspace } from '../../workspace/workspace.js';
-import { unfinishedRebuild } from '../members/rebuild.js';
+import { rebuildStateSection } from '../members/rebuild.js';
 
-export interface Casualty extends DataFacts {
+export interface LostMember extends DataFacts {
   readonly member: Member;
 }
 
-export type Problem =
+export type ClusterProblem =
   | { readonly kind: 'interrupted' }
   | { readonly kind: 'expired'; readonly names: readonly string[] }
   | { readonly kind: 'stopped'; readonly members: readonly Member[] }
-  | { readonly kind: 'all-lost'; readonly lost: readonly Casualty[] }
-  | { readonly kind: 'majority-lost'; readonly lost: readonly Casualty[]; readonly survivors: readonly Member[] }
-  | { readonly kind: 'minority-lost'; readonly lost: readonly Casualty[] }
+  | { readonly kind: 'all-lost'; readonly lost: readonly LostMember[] }
+  | { readonly kind: 'majority-lost'; readonly lost: readonly LostMember[]; readonly survivors: readonly Member[] }
+  | { readonly kind: 'minority-lost'; readonly lost: readonly LostMember[] }
   | { readonly kind: 'diverged'; readonly members: readonly Member[] }
   | { readonly kind: 'full' };
 
@@ -37,9 +37,9 @@ export interface DiagnosisOptions {
 /** The certificates without which the cluster can't work or be administered: in DIR, or as members present them. */
 async function expiredCertificates({ plan, dir, now, signal }: Workspace): Promise<readonly string[]> {
   const isNeeded = (name: string): boolean =>
-    name === root || plan.members.some((member) => name.startsWith(`${member.name}/`));
-  const held = (await heldCertificates(plan, dir, now())).filter(({ name }) => isNeeded(name));
-  const served = (await mapConcurrent(plan.members, (member) => servedBy(member, '', signal))).flat();
+    name === rootUserAndRole || plan.members.some((member) => name.startsWith(`${member.name}/`));
+  const held = (await readManagedCertificates(plan, dir, now())).filter(({ name }) => isNeeded(name));
+  const served = (await mapConcurrent(plan.members, (member) => fetchServedCertificates(member, '', signal))).flat();
   const expired = [...held, ...served].filter(({ certificate }) => certificate && certificate.notAfter <= now());
   return [...new Set(expired.map(({ name }) => name))];
 }
@@ -84,7 +84,7 @@ async function divergedMembers(
   const comparable = new Set(hashes.map(({ compactRevision }) => compactRevision)).size === 1;
   const agreeing = (hash: number): number => hashes.filter((each) => each.hash === hash).length;
   const odd = comparable ? hashes.filter(({ hash }) => agreeing(hash) < hashes.length) : [];
-  const outvoted = odd.filter(({ hash }) => agreeing(hash) < majorityOf(plan.members.length));
+  const outvoted = odd.filter(({ hash }) => agreeing(hash) < quorumSize(plan.members.length));
   if (odd.length > 0 && outvoted.length === hashes.length)
     throw new WizardError('unhealthy', `members have different data at revision ${at}, and no majority agrees`, {
       hint: 'name those with wrong data: quorate recover --replace NAME…; or restore a backup: quorate recover --backup FILE',
@@ -103,10 +103,10 @@ async function divergedMembers(
 }
 
 /** Hosts that only this machine can't reach are not lost: a second cluster would run beside theirs. */
-async function refuseIfCutOff(client: EtcdClient, lost: readonly Casualty[], signal: AbortSignal): Promise<void> {
+async function refuseIfCutOff(client: EtcdClient, lost: readonly LostMember[], signal: AbortSignal): Promise<void> {
   const names = lost.filter(({ state }) => state === 'unreachable').map(({ member }) => member.name);
   const hasQuorum = (): Promise<boolean> =>
-    client.get('quorate/recover', { signal, timeoutMs: answerMs }).then(
+    client.get('quorate/recover', { signal, timeoutMs: responseTimeoutMs }).then(
       () => true,
       () => false,
     );
@@ -117,15 +117,15 @@ async function refuseIfCutOff(client: EtcdClient, lost: readonly Casualty[], sig
 }
 
 /** @returns undefined for a healthy cluster @throws WizardError `unhealthy` · ClusterError */
-export async function diagnose(
+export async function diagnoseCluster(
   workspace: Workspace,
   { control, givenUp }: DiagnosisOptions,
-): Promise<Problem | undefined> {
+): Promise<ClusterProblem | undefined> {
   const { plan, dir, signal } = workspace;
-  if ((await unfinishedRebuild.read(dir)) !== undefined) return { kind: 'interrupted' };
+  if ((await rebuildStateSection.read(dir)) !== undefined) return { kind: 'interrupted' };
   const names = control === undefined ? [] : await expiredCertificates(workspace);
   if (names.length > 0) return { kind: 'expired', names };
-  return asRoot(plan, dir, async (client) => {
+  return withRootClient(plan, dir, async (client) => {
     const serving = (await respondingMembers(client, signal)).filter(({ status }) => status.leader !== 0n);
     const alarms = alarmKinds(serving);
     if (control === undefined && serving.length < plan.members.length)
@@ -138,17 +138,17 @@ export async function diagnose(
       );
     if (control === undefined) return alarms.includes('NOSPACE') ? { kind: 'full' } : undefined;
     const serves = (member: Member): boolean => serving.some(({ endpoint }) => endpoint === clientUrl(member));
-    const found = await mapConcurrent(plan.members, async (member): Promise<Casualty> => {
+    const found = await mapConcurrent(plan.members, async (member): Promise<LostMember> => {
       const facts: DataFacts = serves(member) ? { state: 'present' } : await control.inspect(member);
       const isDiscarded = facts.state === 'present' && givenUp.includes(member.name);
       return isDiscarded ? { member, state: 'lost', why: 'you have given it up' } : { member, ...facts };
     });
     const lost = found.filter(({ state }) => state !== 'present');
     const survivors = found.filter(({ state }) => state === 'present').map(({ member }) => member);
-    if (survivors.length < majorityOf(plan.members.length) && serving.length > 0)
+    if (survivors.length < quorumSize(plan.members.length) && serving.length > 0)
       await refuseIfCutOff(client, lost, signal);
     if (survivors.length === 0) return { kind: 'all-lost', lost };
-    if (survivors.length < majorityOf(plan.members.length)) return { kind: 'majority-lost', lost, survivors };
+    if (survivors.length < quorumSize(plan.members.length)) return { kind: 'majority-lost', lost, survivors };
     const stopped = survivors.filter((member) => !serves(member));
     if (stopped.length > 0) return { kind: 'stopped', members: stopped };
     if (lost.length > 0) return { kind: 'minority-lost', lost };

@@ -2,37 +2,37 @@
 
 import { join } from 'node:path';
 import type { RaisedAlarm } from '#cluster';
-import { makeFolder } from '#pki';
-import { dueOf, heldCertificates } from '../../certificates/renew/held.js';
-import { renew } from '../../certificates/renew/renew.js';
-import { revokeEverywhere } from '../../certificates/revoking.js';
+import { ensureFolder } from '#pki';
+import { filterDueForRenewal, readManagedCertificates } from '../../certificates/renew/held.js';
+import { renewManagedCertificates } from '../../certificates/renew/renew.js';
+import { revokeInAllCas } from '../../certificates/revoking.js';
 import { mapConcurrent } from '../../concurrent.js';
 import { WizardError } from '../../errors.js';
 import { withMember, withoutMember } from '../../plan/edit-text.js';
 import { clientUrl, type Member, type NewMember, type Plan } from '../../plan/plan.js';
 import { deliverChanges } from '../../rollout/deliver.js';
 import type { MemberControl } from '../../runtime/member-control.js';
-import { inMegabytes } from '../../shown.js';
-import { asRoot } from '../../store/client.js';
+import { formatMegabytes } from '../../shown.js';
+import { withRootClient } from '../../store/client.js';
 import { pollHealth } from '../../store/health.js';
-import { compactTo, currentRevision, defragmentInTurn, respondingMembers } from '../../store/maintenance.js';
-import { saveSnapshot, snapshotName, snapshotSource } from '../../store/snapshot-save.js';
-import { retired } from '../../workspace/layout.js';
+import { compactTo, currentRevision, defragmentSequentially, respondingMembers } from '../../store/maintenance.js';
+import { chooseSnapshotSource, saveSnapshot, snapshotName } from '../../store/snapshot-save.js';
+import { retiredPath } from '../../workspace/layout.js';
 import { editPlan } from '../../workspace/plan-store.js';
 import type { Workspace } from '../../workspace/workspace.js';
-import { certificatesOf } from '../members/remove.js';
-import { setKeysAside } from '../members/replace.js';
+import { memberLedgerEntries } from '../members/remove.js';
+import { retireMemberKeys } from '../members/replace.js';
 
 async function newCopyFolder({ dir, now }: Workspace): Promise<string> {
-  const folder = join(dir, retired('recovery', now()));
-  await makeFolder(folder);
+  const folder = join(dir, retiredPath('recovery', now()));
+  await ensureFolder(folder);
   return folder;
 }
 
-export async function renewExpired(workspace: Workspace): Promise<void> {
+export async function renewExpiredCertificates(workspace: Workspace): Promise<void> {
   const { plan, dir, now, say } = workspace;
-  const held = dueOf(await heldCertificates(plan, dir, now()));
-  await renew({ ...workspace, held, days: undefined, newKey: false, progress: () => {} });
+  const held = filterDueForRenewal(await readManagedCertificates(plan, dir, now()));
+  await renewManagedCertificates({ ...workspace, held, days: undefined, newKey: false, progress: () => {} });
   if (held.length > 0) say(`renewed ${held.map(({ name }) => name).join(', ')}`);
   await deliverChanges(workspace, ['certificates']);
 }
@@ -40,7 +40,7 @@ export async function renewExpired(workspace: Workspace): Promise<void> {
 const inspectEveryMs = 5000;
 
 /** @throws WizardError `unhealthy` for those that do not serve afterwards, unless one turns out to have lost its data */
-export async function restartSilent(
+export async function restartUnresponsiveMembers(
   workspace: Workspace,
   control: MemberControl,
   members: readonly Member[],
@@ -48,7 +48,8 @@ export async function restartSilent(
   const { plan, dir, runtime, signal, say } = workspace;
   await mapConcurrent(members, (member) => control.restart(member));
   const deadline = performance.now() + runtime.startTimeoutMs;
-  const poll = () => asRoot(plan, dir, (client) => pollHealth(client, members, { signal, timeoutMs: inspectEveryMs }));
+  const poll = () =>
+    withRootClient(plan, dir, (client) => pollHealth(client, members, { signal, timeoutMs: inspectEveryMs }));
   let silent = await poll();
   while (silent.size > 0 && performance.now() < deadline) {
     const facts = await mapConcurrent(
@@ -68,7 +69,7 @@ export async function restartSilent(
 }
 
 /** Stops members, and copies their data to DIR. @returns the copies' folders */
-export async function stopAndCopy(
+export async function stopMembersAndCopyData(
   workspace: Workspace,
   control: MemberControl,
   members: readonly Member[],
@@ -83,9 +84,9 @@ export async function stopAndCopy(
 }
 
 /** The member whose log goes furthest (Raft §5.4.1). @throws WizardError `member-failed` if no copy can be read */
-export async function mostRecent(
+export async function findMostUpToDateMember(
   { engine }: Workspace,
-  copies: Awaited<ReturnType<typeof stopAndCopy>>,
+  copies: Awaited<ReturnType<typeof stopMembersAndCopyData>>,
 ): Promise<Member> {
   const read = await mapConcurrent(copies, async ({ member, folder }) => {
     const last = await engine.lastEntry(folder).catch(() => undefined);
@@ -99,18 +100,22 @@ export async function mostRecent(
 }
 
 /** Saves a snapshot of a running cluster in DIR. @param without members that are not asked */
-export async function saveCopy(workspace: Workspace, without: readonly Member[] = []): Promise<void> {
+export async function saveSafetySnapshot(workspace: Workspace, without: readonly Member[] = []): Promise<void> {
   const { plan, dir, signal, now, say } = workspace;
   const path = join(await newCopyFolder(workspace), snapshotName(plan.cluster.name, now()));
-  await asRoot({ ...plan, members: plan.members.filter((each) => !without.includes(each)) }, dir, async (client) => {
-    const { endpoint } = await snapshotSource(client, signal);
-    await saveSnapshot({ client, endpoint, path, force: false, signal, progress: () => {} });
-  });
+  await withRootClient(
+    { ...plan, members: plan.members.filter((each) => !without.includes(each)) },
+    dir,
+    async (client) => {
+      const { endpoint } = await chooseSnapshotSource(client, signal);
+      await saveSnapshot({ client, endpoint, path, force: false, signal, progress: () => {} });
+    },
+  );
   say(`saved a snapshot: ${path}`);
 }
 
 export async function clearAlarms({ plan, dir, signal }: Workspace, kind: RaisedAlarm['kind']): Promise<void> {
-  await asRoot(plan, dir, async (client) => {
+  await withRootClient(plan, dir, async (client) => {
     const alarms = (await respondingMembers(client, signal)).flatMap(({ status }) => status.alarms);
     for (const member of new Set(alarms.filter((each) => each.kind === kind).map((each) => each.member)))
       await client.disarm({ member, kind }, { signal });
@@ -118,14 +123,14 @@ export async function clearAlarms({ plan, dir, signal }: Workspace, kind: Raised
 }
 
 /** Deletes all history, and returns the space to the file systems. */
-export async function freeSpace(workspace: Workspace): Promise<void> {
+export async function reclaimDatabaseSpace(workspace: Workspace): Promise<void> {
   const { plan, dir, signal, say } = workspace;
-  await asRoot(plan, dir, async (client) => {
+  await withRootClient(plan, dir, async (client) => {
     await compactTo(client, await currentRevision(client, signal), signal);
     const members = await respondingMembers(client, signal);
-    for await (const { endpoint, freedBytes } of defragmentInTurn(client, members, signal))
+    for await (const { endpoint, freedBytes } of defragmentSequentially(client, members, signal))
       say(
-        `defragmented ${plan.members.find((each) => clientUrl(each) === endpoint)?.name}: ${inMegabytes(freedBytes)} freed`,
+        `defragmented ${plan.members.find((each) => clientUrl(each) === endpoint)?.name}: ${formatMegabytes(freedBytes)} freed`,
       );
   });
   await clearAlarms(workspace, 'NOSPACE');
@@ -135,12 +140,17 @@ export async function freeSpace(workspace: Workspace): Promise<void> {
  * Before a restore onto other hosts: revokes the certificates of lost members, and changes or removes them in the plan.
  * @param lost each with what takes its place, if anything does
  */
-export async function writeOff(workspace: Workspace, lost: ReadonlyMap<string, NewMember | undefined>): Promise<Plan> {
+export async function abandonLostMembers(
+  workspace: Workspace,
+  lost: ReadonlyMap<string, NewMember | undefined>,
+): Promise<Plan> {
   const { dir } = workspace;
   const now = workspace.now();
   const names = [...lost.keys()];
-  await revokeEverywhere({ ...workspace, now }, (ledger) => names.flatMap((name) => certificatesOf(ledger, name, now)));
-  for (const name of names) await setKeysAside(dir, name, now);
+  await revokeInAllCas({ ...workspace, now }, (ledger) =>
+    names.flatMap((name) => memberLedgerEntries(ledger, name, now)),
+  );
+  for (const name of names) await retireMemberKeys(dir, name, now);
   return editPlan(dir, (text) =>
     [...lost].reduce((next, [name, member]) => {
       const without = withoutMember(next, name);

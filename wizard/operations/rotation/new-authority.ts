@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { authorityState, createAuthority, openAuthority } from '#pki';
-import { authorityOf } from '../../artifacts/desired.js';
+import { authorityArtifact } from '../../artifacts/desired.js';
 import { WizardError } from '../../errors.js';
 import type { Plan } from '../../plan/plan.js';
 import { commonNameLengthMax } from '../../plan/rules.js';
@@ -15,13 +15,13 @@ interface NewAuthorityOptions {
 }
 
 /** The signing CA, and what the plan wants of its successor. @throws WizardError `rotation` if quorate cannot create one · PkiError */
-export async function replaceableAuthority({ plan, dir }: Pick<NewAuthorityOptions, 'plan' | 'dir'>) {
+export async function requireRotatableCa({ plan, dir }: Pick<NewAuthorityOptions, 'plan' | 'dir'>) {
   const existing = await authorityState(join(dir, pkiFolder));
   if (existing.state === 'absent') {
     throw new WizardError('rotation', `${dir} has no CA`, { dir, hint: 'quorate apply creates one' });
   }
   if (existing.state !== 'whole') throw existing.error;
-  const { root, ...wanted } = authorityOf(plan);
+  const { root, ...wanted } = authorityArtifact(plan);
   if (root === 'elsewhere') throw offlineRoot();
   if (wanted.key !== undefined && wanted.key === existing.keyUri) throw sameKey(wanted.key);
   return { existing, wanted, root };
@@ -30,10 +30,10 @@ export async function replaceableAuthority({ plan, dir }: Pick<NewAuthorityOptio
 /** Creates the new CA, with the passphrase of the present one. @returns its name */
 export async function createNextAuthority(options: NewAuthorityOptions): Promise<string> {
   const { dir, now, passphrases } = options;
-  const { existing, wanted, root: wantedRoot } = await replaceableAuthority(options);
+  const { existing, wanted, root: wantedRoot } = await requireRotatableCa(options);
   const [above] = existing.issuers;
-  const commonName = nextName(existing.certificate.commonName);
-  const root = wantedRoot && { ...wantedRoot, commonName: nextName(above?.commonName ?? wantedRoot.commonName) };
+  const commonName = nextCaName(existing.certificate.commonName);
+  const root = wantedRoot && { ...wantedRoot, commonName: nextCaName(above?.commonName ?? wantedRoot.commonName) };
   const { keyType, days, permitted, key } = wanted;
   const next = { folder: join(dir, nextPkiFolder), commonName, keyType, days, root, permitted, now: now() };
   // The PIN of a token can't be reused as the passphrase of a file.
@@ -54,7 +54,7 @@ const passphraseOf = (folder: string, passphrases: PassphraseSource): Promise<st
   });
 
 /** `demo CA` -> `demo CA 2` -> `demo CA 3` */
-export function nextName(name: string): string {
+export function nextCaName(name: string): string {
   const [, stem = name, number = '1'] = /^(.*) (\d{1,6})$/.exec(name) ?? [];
   const end = ` ${Number(number) + 1}`;
   return (

@@ -1,12 +1,12 @@
 import { join } from 'node:path';
-import { authorityState, isTaken, privateMode, replaceFile, signedBy } from '#pki';
-import { differingPasswords, updatePasswords } from '../../access/passwords.js';
+import { authorityState, isSignedBy, pathExists, privateMode, replaceFile } from '#pki';
+import { findPasswordDifferences, updatePasswords } from '../../access/passwords.js';
 import { handlerOf } from '../../artifacts/kinds.js';
-import { RunContext, type RunOptions } from '../../artifacts/run-context.js';
+import { ArtifactRunContext, type ArtifactRunOptions } from '../../artifacts/run-context.js';
 import { listCertificates, readCertificates } from '../../certificates/renew/held.js';
 import { generatePassword } from '../../passwords.js';
 import { type Plan, usersOf } from '../../plan/plan.js';
-import { asRoot } from '../../store/client.js';
+import { withRootClient } from '../../store/client.js';
 import { issuedFolder, kitFiles, pkiFolder } from '../../workspace/layout.js';
 
 // The secrets that `--new-keys` replaces and apply does not. Keys of the plan: artifacts/issuer.ts.
@@ -17,28 +17,29 @@ export const usersWithPasswords = (plan: Plan) => usersOf(plan).filter(({ passwo
 export async function replacePasswordFiles(plan: Plan, dir: string): Promise<void> {
   for (const { name } of usersWithPasswords(plan)) {
     const path = join(dir, kitFiles(name).password);
-    if (await isTaken(path)) await replaceFile(path, `${generatePassword()}\n`, privateMode);
+    if (await pathExists(path)) await replaceFile(path, `${generatePassword()}\n`, privateMode);
   }
 }
 
 /** Sets the passwords of the client kits in the store. @returns a line for each change */
 export const setPasswords = (plan: Plan, dir: string, signal: AbortSignal): Promise<readonly string[]> =>
-  asRoot(plan, dir, async ({ auth }) =>
-    updatePasswords(auth, await differingPasswords(auth, usersOf(plan), dir, signal), dir, signal),
+  withRootClient(plan, dir, async ({ auth }) =>
+    updatePasswords(auth, await findPasswordDifferences(auth, usersOf(plan), dir, signal), dir, signal),
   );
 
 /** Issues the certificates in DIR/issued again, with new keys. Skips revoked ones, and those of the new CA. */
-export async function reissueOthers(plan: Plan, options: RunOptions): Promise<void> {
+export async function reissueAdHocCertificates(plan: Plan, options: ArtifactRunOptions): Promise<void> {
   const { dir, now } = options;
   const authority = await authorityState(join(dir, pkiFolder));
   if (authority.state !== 'whole') return;
   const listed = (await listCertificates(plan, dir)).filter(({ artifact }) =>
     artifact.path.startsWith(issuedFolder('')),
   );
-  const run = new RunContext(options);
+  const run = new ArtifactRunContext(options);
   try {
     for (const { artifact, certificate, standing } of await readCertificates(listed, dir, now())) {
-      if (standing === 'revoked' || certificate === undefined || signedBy(certificate, authority.certificate)) continue;
+      if (standing === 'revoked' || certificate === undefined || isSignedBy(certificate, authority.certificate))
+        continue;
       await handlerOf(artifact).take(run, 'replace');
     }
   } finally {

@@ -1,9 +1,9 @@
 import { X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
-import { authorityFiles, dayMs, type Ledger, type LedgerEntry, readCertificate, signedBy } from '#pki';
+import { authorityFiles, dayMs, isSignedBy, type Ledger, type LedgerEntry, readCertificate } from '#pki';
 import { kitUsersOf, type Plan } from '../../plan/plan.js';
-import { withLedgerOf } from '../../workspace/authority.js';
-import { outgoingFoldersOf, replacesKeys } from '../../workspace/rotation-stage.js';
+import { withDirLedger } from '../../workspace/authority.js';
+import { outgoingCaFolders, rotationReplacesKeys } from '../../workspace/rotation-stage.js';
 
 /** Certificates with a shorter validity are ignored, such as those of probe.ts. */
 const shortLivedMs = 2 * dayMs;
@@ -13,17 +13,17 @@ const shortLivedMs = 2 * dayMs;
  * of members, which `--finish` replaces, and those that the portal has issued.
  * @throws PkiError `authority-absent`, `ledger-damaged`
  */
-export async function withoutSuccessor(plan: Plan, dir: string, now: Date): Promise<readonly LedgerEntry[]> {
-  const keysChange = await replacesKeys(dir);
+export async function findUnreplacedCertificates(plan: Plan, dir: string, now: Date): Promise<readonly LedgerEntry[]> {
+  const keysChange = await rotationReplacesKeys(dir);
   const found: LedgerEntry[] = [];
-  for (const folder of await outgoingFoldersOf(dir)) {
+  for (const folder of await outgoingCaFolders(dir)) {
     const authority = await readCertificate(join(dir, folder, authorityFiles.certificate));
     const search = (old: Ledger, current: Ledger): LedgerEntry[] =>
       [...old.select({ now, states: ['issued'] })].filter((entry) => {
         if (isAuthority(entry) || isServer(plan, entry) || isShortLived(entry)) return false;
         if (current.revocationOf(entry.serial) !== undefined) return false;
         const pem = old.certificateOf(entry.serial);
-        if (pem !== undefined && !signedBy({ pem }, authority)) return false;
+        if (pem !== undefined && !isSignedBy({ pem }, authority)) return false;
         // A user may have further certificates, for keys that are not in the client kit.
         const needsSameKey = !keysChange && kitUsersOf(plan).some(({ name }) => name === entry.subject);
         return !successorsOf(entry, current, now).some(
@@ -31,7 +31,7 @@ export async function withoutSuccessor(plan: Plan, dir: string, now: Date): Prom
         );
       });
     found.push(
-      ...(await withLedgerOf({ dir }, (current) => withLedgerOf({ dir }, (old) => search(old, current), folder))),
+      ...(await withDirLedger({ dir }, (current) => withDirLedger({ dir }, (old) => search(old, current), folder))),
     );
   }
   return found;

@@ -1,7 +1,7 @@
-import { signedBy } from '#pki';
+import { isSignedBy } from '#pki';
 import type { Member } from '../../plan/plan.js';
-import { ask, type Credentials, tlsHandshake } from '../../store/handshake.js';
-import { type Opener, withAuthorityOf } from '../../workspace/authority.js';
+import { type Credentials, requestHealth, tlsHandshake } from '../../store/handshake.js';
+import { type AuthorityContext, withDirAuthority } from '../../workspace/authority.js';
 
 // Checks with temporary certificates whether a running member has loaded new CA certificates.
 
@@ -13,23 +13,23 @@ const probe = {
 } as const;
 
 /** Issues a client certificate that is valid for a day and kept in memory only. @param folder of the CA, in DIR */
-export const probeOf = (opener: Opener, folder: string, now: Date): Promise<Credentials> =>
-  withAuthorityOf(opener, folder, async (authority) => {
+export const issueProbeCertificate = (opener: AuthorityContext, folder: string, now: Date): Promise<Credentials> =>
+  withDirAuthority(opener, folder, async (authority) => {
     const { chainPem, keyPem } = await authority.issue({ ...probe, keyType: 'ecdsa-p256', now });
     return { cert: chainPem, key: keyPem };
   });
 
 /** Whether the member accepts this client certificate. */
-export async function admits(
+export async function acceptsClientCertificate(
   { host, clientPort }: Member,
   credentials: Credentials,
   signal: AbortSignal,
 ): Promise<boolean> {
-  return (await ask({ endpoint: { host, port: clientPort }, credentials, signal })).error === undefined;
+  return (await requestHealth({ endpoint: { host, port: clientPort }, credentials, signal })).error === undefined;
 }
 
 /** Whether this CA signed the certificates that the member presents at its client and peer port. */
-export async function presents(
+export async function servesCertificatesFromCa(
   { host, clientPort, peerPort }: Member,
   authority: string,
   credentials: Credentials,
@@ -37,6 +37,6 @@ export async function presents(
 ): Promise<boolean> {
   const shakes = [clientPort, peerPort].map((port) => tlsHandshake({ endpoint: { host, port }, credentials, signal }));
   return (await Promise.all(shakes)).every(
-    ({ chain: [leaf] }) => leaf !== undefined && signedBy({ pem: leaf.toString() }, { pem: authority }),
+    ({ chain: [leaf] }) => leaf !== undefined && isSignedBy({ pem: leaf.toString() }, { pem: authority }),
   );
 }

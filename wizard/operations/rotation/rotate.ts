@@ -1,9 +1,9 @@
 import { join } from 'node:path';
-import { authorityFiles, authorityState, isTaken, readCertificate } from '#pki';
-import { apply, type Step } from '../../apply/apply.js';
+import { authorityFiles, authorityState, pathExists, readCertificate } from '#pki';
+import { type ApplyStep, applyArtifacts } from '../../apply/apply.js';
 import { requireCa } from '../../artifacts/missing-ca.js';
-import { choose, listCertificates, readCertificates } from '../../certificates/renew/held.js';
-import { shareRevocations } from '../../certificates/revoking.js';
+import { listCertificates, readCertificates, selectCertificatesByName } from '../../certificates/renew/held.js';
+import { syncRevocationsBetweenCas } from '../../certificates/revoking.js';
 import { WizardError } from '../../errors.js';
 import { resumeRestart } from '../../rollout/deliver.js';
 import { isStopped } from '../../runtime/runtimes.js';
@@ -13,27 +13,27 @@ import {
   nextPkiFolder,
   oldPkiFolder,
   pkiFolder,
-  retiredFolder,
+  retiredPkiFolder,
 } from '../../workspace/layout.js';
 import { withLock } from '../../workspace/lock.js';
 import {
-  exchange,
+  clearServerCaMarkers,
   finishCaSwap,
-  isMarked,
-  mark,
-  move,
-  outgoingFoldersOf,
-  releaseServers,
-  replacesKeys,
-  serverAuthorityOf,
-  stageOf,
-  trustedFoldersOf,
+  hasCaMarker,
+  moveWithinDir,
+  outgoingCaFolders,
+  promoteNextCa,
+  readRotationStage,
+  rotationReplacesKeys,
+  serverCaFolder,
+  trustedCaFolders,
+  writeCaMarker,
 } from '../../workspace/rotation-stage.js';
 import type { Workspace } from '../../workspace/workspace.js';
 import { waitForReload } from './members.js';
-import { createNextAuthority, replaceableAuthority } from './new-authority.js';
-import { reissueOthers, replacePasswordFiles, setPasswords } from './new-keys.js';
-import { admits, presents, probeOf } from './probe.js';
+import { createNextAuthority, requireRotatableCa } from './new-authority.js';
+import { reissueAdHocCertificates, replacePasswordFiles, setPasswords } from './new-keys.js';
+import { acceptsClientCertificate, issueProbeCertificate, servesCertificatesFromCa } from './probe.js';
 
 interface RotateOptions extends Workspace {
   /** Stop trusting the old CA. Ignored in the run that creates the new client kits, which users don't have yet. */
@@ -54,7 +54,7 @@ interface RotateOptions extends Workspace {
  * @returns whether the rotation is complete
  * @throws WizardError `rotation` if members did not load new files, `busy`, `cancelled` · PkiError
  */
-export const rotate = (options: RotateOptions): Promise<boolean> =>
+export const runCaRotation = (options: RotateOptions): Promise<boolean> =>
   withLock(options.dir, options, () => takeStages(options));
 
 async function takeStages(options: RotateOptions): Promise<boolean> {
@@ -63,32 +63,32 @@ async function takeStages(options: RotateOptions): Promise<boolean> {
   await requireCa(options.plan, dir);
   await finishCaSwap(dir);
   await resumeRestart(options);
-  const found = await stageOf(dir);
-  if (found === 'none' && finish && !(await replacesKeys(dir))) {
+  const found = await readRotationStage(dir);
+  if (found === 'none' && finish && !(await rotationReplacesKeys(dir))) {
     say('the CA is not being replaced; quorate cert rotate-ca starts that');
     return true;
   }
-  if (options.newKeys && !(await replacesKeys(dir))) await recordLeak(options);
-  const hasLeaked = await isMarked(dir, pkiFolder, 'leaked');
+  if (options.newKeys && !(await rotationReplacesKeys(dir))) await recordLeak(options);
+  const hasLeaked = await hasCaMarker(dir, pkiFolder, 'leaked');
   if (found === 'old-dropped') {
     await dropOld(options);
     if (!hasLeaked) return true;
   }
   // Members cannot wait for --finish with certificates that no client accepts.
-  if ((await invalidity(options, await serverAuthorityOf(dir))) !== undefined) await releaseServers(dir);
-  const stage = await stageOf(dir);
+  if ((await invalidity(options, await serverCaFolder(dir))) !== undefined) await clearServerCaMarkers(dir);
+  const stage = await readRotationStage(dir);
   const kitsExist = stage === 'leaves-replaced' && !hasLeaked;
   if (!kitsExist) {
     if (stage !== 'both-trusted') say(`created the new CA ${await createNextAuthority(options)}`);
     await activateNext(options);
   }
-  const isOldValid = (await validOf(options, await outgoingFoldersOf(dir))).length > 0;
+  const isOldValid = (await validOf(options, await outgoingCaFolders(dir))).length > 0;
   await replaceKits(options, isOldValid);
   if (isOldValid && !(finish && kitsExist)) return false;
   if (isOldValid) await switchMembers(options);
   // A higher list number lets deploy recognize a copy of DIR from before this step.
-  await shareRevocations({ ...options, now: options.now() }, true);
-  await move(dir, oldPkiFolder, droppedPkiFolder);
+  await syncRevocationsBetweenCas({ ...options, now: options.now() }, true);
+  await moveWithinDir(dir, oldPkiFolder, droppedPkiFolder);
   await dropOld(options);
   return true;
 }
@@ -96,9 +96,9 @@ async function takeStages(options: RotateOptions): Promise<boolean> {
 /** Marks the signing CA as leaked. A new CA that already exists may be in the leaked copy of DIR, so it is replaced as well. */
 async function recordLeak(options: RotateOptions): Promise<void> {
   const { dir } = options;
-  await replaceableAuthority(options);
-  if ((await stageOf(dir)) === 'both-trusted') await retire(dir, nextPkiFolder);
-  await mark(dir, pkiFolder, 'leaked');
+  await requireRotatableCa(options);
+  if ((await readRotationStage(dir)) === 'both-trusted') await retire(dir, nextPkiFolder);
+  await writeCaMarker(dir, pkiFolder, 'leaked');
 }
 
 /**
@@ -126,34 +126,32 @@ async function activateNext(options: RotateOptions): Promise<void> {
     await updateFiles(options);
     await untilAllTrusted(options);
     say('both CAs are trusted');
-    await mark(dir, await serverAuthorityOf(dir), 'signs-servers');
+    await writeCaMarker(dir, await serverCaFolder(dir), 'signs-servers');
   } else if (!options.runtime.restartsBlindly && !(await isStopped(plan, dir))) {
     const what = `the CA ${why}: it can only be replaced while all members are stopped`;
     throw new WizardError('rotation', what, { hint: 'quorate down, then run the same command again' });
   } else say(`the old CA ${why}: replacing it in one step`);
   await options.syncPortal();
-  await shareRevocations({ ...options, now: options.now() }, true);
+  await syncRevocationsBetweenCas({ ...options, now: options.now() }, true);
   // Before the exchange, so that a repeated command does not change passwords that users have received.
-  if (await replacesKeys(dir)) await replacePasswordFiles(plan, dir);
-  await exchange(dir);
+  if (await rotationReplacesKeys(dir)) await replacePasswordFiles(plan, dir);
+  await promoteNextCa(dir);
 }
 
 /** Gives clients certificates of the new CA. @param reachable false if the old CA is invalid, so that members cannot be asked */
 async function replaceKits(options: RotateOptions, reachable: boolean): Promise<void> {
   const { plan, dir, signal, say } = options;
-  const newKeys = await replacesKeys(dir);
-  await shareRevocations({ ...options, now: options.now() }, false);
+  const newKeys = await rotationReplacesKeys(dir);
+  await syncRevocationsBetweenCas({ ...options, now: options.now() }, false);
   const steps = await updateFiles(options);
-  if (newKeys) await reissueOthers(plan, options);
+  if (newKeys) await reissueAdHocCertificates(plan, options);
   if (reachable && !(await isStopped(plan, dir))) {
     await untilAllTrusted(options);
     if (newKeys) for (const line of await setPasswords(plan, dir, signal)) say(line);
   }
   await options.syncPortal();
   const whose =
-    (await serverAuthorityOf(dir)) === pkiFolder
-      ? 'all certificates of the plan'
-      : 'the client certificates of the plan';
+    (await serverCaFolder(dir)) === pkiFolder ? 'all certificates of the plan' : 'the client certificates of the plan';
   say(`the new CA has signed ${whose}${replacedText(steps)}`);
 }
 
@@ -163,12 +161,12 @@ async function switchMembers(options: RotateOptions): Promise<void> {
   const isRunning = !(await isStopped(plan, dir));
   if (isRunning) await refuseRevokedMembers(options);
   await options.confirmFinish();
-  await releaseServers(dir);
+  await clearServerCaMarkers(dir);
   const steps = await updateFiles(options);
   if (isRunning) {
     const { pem } = await readCertificate(join(dir, pkiFolder, authorityFiles.certificate));
-    const probe = await probeOf(options, pkiFolder, now());
-    await waitForReload(options, (member) => presents(member, pem, probe, signal));
+    const probe = await issueProbeCertificate(options, pkiFolder, now());
+    await waitForReload(options, (member) => servesCertificatesFromCa(member, pem, probe, signal));
   }
   say(`the members have certificates of the new CA${replacedText(steps)}`);
 }
@@ -176,7 +174,7 @@ async function switchMembers(options: RotateOptions): Promise<void> {
 /** A rotation does not replace revoked certificates, so such a member would never switch. */
 async function refuseRevokedMembers({ plan, dir, now }: RotateOptions): Promise<void> {
   const names = plan.members.flatMap(({ name }) => [`${name}/server`, `${name}/peer`]);
-  const held = await readCertificates(choose(await listCertificates(plan, dir), names), dir, now());
+  const held = await readCertificates(selectCertificatesByName(await listCertificates(plan, dir), names), dir, now());
   const revoked = held.filter(({ standing }) => standing === 'revoked').map(({ name }) => name);
   if (revoked.length === 0) return;
   const hint = `quorate cert renew ${revoked.join(' ')} --new-key, then run the same command again`;
@@ -185,17 +183,17 @@ async function refuseRevokedMembers({ plan, dir, now }: RotateOptions): Promise<
 
 async function dropOld(options: RotateOptions): Promise<void> {
   const { plan, dir, now, signal, say } = options;
-  const interim = (await isTaken(join(dir, interimPkiFolder))) ? [interimPkiFolder] : [];
+  const interim = (await pathExists(join(dir, interimPkiFolder))) ? [interimPkiFolder] : [];
   await updateFiles(options);
   const dropped = await validOf(options, [droppedPkiFolder, ...interim]);
   if (dropped.length > 0 && !(await isStopped(plan, dir))) {
     const [current, ...old] = await probesOf(options, [pkiFolder, ...dropped], now());
     await waitForReload(options, async (member) => {
-      const accepted = await Promise.all(old.map((probe) => admits(member, probe, signal)));
-      return !accepted.includes(true) && current !== undefined && admits(member, current, signal);
+      const accepted = await Promise.all(old.map((probe) => acceptsClientCertificate(member, probe, signal)));
+      return !accepted.includes(true) && current !== undefined && acceptsClientCertificate(member, current, signal);
     });
     // Until now, the holder of the leaked keys could have changed them.
-    if (await replacesKeys(dir)) for (const line of await setPasswords(plan, dir, signal)) say(line);
+    if (await rotationReplacesKeys(dir)) for (const line of await setPasswords(plan, dir, signal)) say(line);
   }
   for (const folder of interim) await retire(dir, folder);
   const retired = await retire(dir, droppedPkiFolder);
@@ -205,8 +203,8 @@ async function dropOld(options: RotateOptions): Promise<void> {
 /** @returns its new folder */
 async function retire(dir: string, folder: string): Promise<string> {
   const found = await authorityState(join(dir, folder));
-  const retired = retiredFolder(found.state === 'whole' ? found.certificate.serial : 'unknown');
-  await move(dir, folder, retired);
+  const retired = retiredPkiFolder(found.state === 'whole' ? found.certificate.serial : 'unknown');
+  await moveWithinDir(dir, folder, retired);
   return retired;
 }
 
@@ -218,12 +216,12 @@ async function updateFiles({
   signal,
   say,
   progress,
-}: RotateOptions): Promise<readonly Step[]> {
+}: RotateOptions): Promise<readonly ApplyStep[]> {
   const report = (done: number, all: number): void => progress(`[${done}/${all}] files`);
-  return apply({ plan, dir, now, passphrases, signal, say, progress: report });
+  return applyArtifacts({ plan, dir, now, passphrases, signal, say, progress: report });
 }
 
-function replacedText(steps: readonly Step[]): string {
+function replacedText(steps: readonly ApplyStep[]): string {
   const { length } = steps.filter(({ artifact: { kind } }) => kind === 'key-pair' || kind === 'certificate');
   return length > 0 ? ` (${length} replaced)` : '';
 }
@@ -231,7 +229,7 @@ function replacedText(steps: readonly Step[]): string {
 /** One after the other, so that the passphrase is asked for once. */
 async function probesOf(options: RotateOptions, folders: readonly string[], now: Date) {
   const probes = [];
-  for (const folder of folders) probes.push(await probeOf(options, folder, now));
+  for (const folder of folders) probes.push(await issueProbeCertificate(options, folder, now));
   return probes;
 }
 
@@ -239,8 +237,8 @@ async function probesOf(options: RotateOptions, folders: readonly string[], now:
 async function untilAllTrusted(options: RotateOptions): Promise<void> {
   const { plan, dir, now, signal } = options;
   if (await isStopped(plan, dir)) return;
-  const probes = await probesOf(options, await validOf(options, await trustedFoldersOf(dir)), now());
+  const probes = await probesOf(options, await validOf(options, await trustedCaFolders(dir)), now());
   await waitForReload(options, async (member) =>
-    (await Promise.all(probes.map((probe) => admits(member, probe, signal)))).every(Boolean),
+    (await Promise.all(probes.map((probe) => acceptsClientCertificate(member, probe, signal)))).every(Boolean),
   );
 }

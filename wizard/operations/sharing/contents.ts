@@ -5,8 +5,8 @@ import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
 import { listFolder } from '#pki';
-import { contentOf, type Entry, privateEntries } from '../../packaging/tar.js';
-import { ownPaths } from '../../workspace/gitignore.js';
+import { privateEntries, readEntryContent, type TarEntry } from '../../packaging/tar.js';
+import { generatedPaths } from '../../workspace/gitignore.js';
 import * as layout from '../../workspace/layout.js';
 import { StateSection } from '../../workspace/state.js';
 
@@ -22,18 +22,18 @@ const localOnly: readonly string[] = [
 /** At the top of DIR. The plan comes first, and the state last: an interrupted pull leaves a DIR that can be pulled again, and is refused until then. */
 export const sharedPaths: readonly string[] = [
   layout.planFile,
-  ...ownPaths.filter((path) => !localOnly.includes(path) && path !== layout.stateFile),
+  ...generatedPaths.filter((path) => !localOnly.includes(path) && path !== layout.stateFile),
   layout.stateFile,
 ];
 
 /** The copy that DIR last stored or pulled. An empty digest overrules the copies on the hosts. */
-export const lastCopy = new StateSection('dirCopy', z.object({ sequence: z.int(), digest: z.string() }));
+export const lastDirCopySection = new StateSection('dirCopy', z.object({ sequence: z.int(), digest: z.string() }));
 
-export async function sharedEntries(dir: string): Promise<readonly Entry[]> {
+export async function sharedEntries(dir: string): Promise<readonly TarEntry[]> {
   const present = await listFolder(dir);
   const entries = sharedPaths
     .filter((path) => present.includes(path))
-    .map(async (path): Promise<Entry[]> => {
+    .map(async (path): Promise<TarEntry[]> => {
       const source = join(dir, path);
       if (!(await stat(source)).isDirectory()) return [{ path, mode: 0o600, source }];
       return (await privateEntries(source)).map((entry) => ({ ...entry, path: join(path, entry.path) }));
@@ -45,12 +45,12 @@ export async function sharedEntries(dir: string): Promise<readonly Entry[]> {
 const ignoredSections = new Set(['upkeep', 'compaction', 'dirCopy', 'uploadedDirCopy']);
 
 /** Leaves out the files of client kits that contain the path of DIR, which differs between administrators. */
-export async function digestOf(entries: readonly Entry[]): Promise<string> {
+export async function digestOf(entries: readonly TarEntry[]): Promise<string> {
   const digest = createHash('sha256');
   for (const entry of entries.filter(
     ({ path, source }) => source !== undefined && !/^users\/.*\.(env|md|ps1)$/.test(path),
   )) {
-    const content = (await contentOf(entry)) ?? '';
+    const content = (await readEntryContent(entry)) ?? '';
     digest.update(`${entry.path}\0`);
     if (entry.path !== layout.stateFile) digest.update(content);
     else

@@ -3,28 +3,28 @@
 import { hostname } from 'node:os';
 import { dirname } from 'node:path';
 import { buffer } from 'node:stream/consumers';
-import { makeFolder, operator, privateMode, replaceFile } from '#pki';
+import { currentUsername, ensureFolder, privateMode, replaceFile } from '#pki';
 import { WizardError } from '../../errors.js';
-import { encrypted } from '../../packaging/age.js';
+import { encryptStream } from '../../packaging/age.js';
 import { streamCompressedTar } from '../../packaging/tar.js';
-import { backupsOf, type Plan } from '../../plan/plan.js';
-import { pullLine } from '../../runtime/hosts/conflicts.js';
+import { backupSettings, type Plan } from '../../plan/plan.js';
+import { pullHint } from '../../runtime/hosts/conflicts.js';
 import type { SharedHosts } from '../../runtime/runtime.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
 import type { Session } from '../../session.js';
-import { visible } from '../../shown.js';
+import { escapeInvisible } from '../../shown.js';
 import { backupFolder } from '../../store/backup-files.js';
 import {
-  type CopyHeader,
+  type DirCopyHeader,
   ensureSigningKey,
   fingerprintOf,
   localCopyPath,
-  ownFingerprint,
-  readHeader,
-  signCopy,
+  readDirCopyHeader,
+  signDirCopy,
+  signingKeyFingerprint,
 } from '../../workspace/dir-copy.js';
 import { withLock } from '../../workspace/lock.js';
-import { digestOf, lastCopy, sharedEntries } from './contents.js';
+import { digestOf, lastDirCopySection, sharedEntries } from './contents.js';
 
 export interface SharingOptions {
   /** For other administrators who wait. */
@@ -36,7 +36,7 @@ export interface SharingOptions {
   readonly readPlan: () => Promise<Plan | undefined>;
 }
 
-const author = (): string => `${operator()}@${hostname()}`;
+const author = (): string => `${currentUsername()}@${hostname()}`;
 
 async function hostsOf(session: Session, plan: Plan, isDeployment = false): Promise<SharedHosts | undefined> {
   const runtime = runtimeFor(plan);
@@ -47,8 +47,8 @@ async function hostsOf(session: Session, plan: Plan, isDeployment = false): Prom
 async function ownHeaders(
   dir: string,
   hosts: SharedHosts | undefined,
-): Promise<ReadonlyMap<string, CopyHeader | undefined>> {
-  const fingerprint = await ownFingerprint(dir);
+): Promise<ReadonlyMap<string, DirCopyHeader | undefined>> {
+  const fingerprint = await signingKeyFingerprint(dir);
   const headers = [...((await hosts?.readHeaders()) ?? [])];
   return new Map(
     headers.map(([name, header]) => [name, header && fingerprintOf(header) === fingerprint ? header : undefined]),
@@ -57,47 +57,47 @@ async function ownHeaders(
 
 /** Unlike a generation, a copy also follows changes that reach no member, such as `cert issue`. @throws WizardError `stale-dir` */
 async function refuseStale(dir: string, hosts: SharedHosts): Promise<void> {
-  const last = await lastCopy.read(dir);
+  const last = await lastDirCopySection.read(dir);
   if (last === undefined || last.digest === '') return;
   const newer = [...(await ownHeaders(dir, hosts)).values()].find((header) => (header?.sequence ?? 0) > last.sequence);
   if (newer === undefined) return;
-  const what = `${dir} is an outdated copy: ${visible(newer.by)} changed the cluster at ${newer.at}; nothing was changed`;
-  throw new WizardError('stale-dir', what, { hint: pullLine(dir) });
+  const what = `${dir} is an outdated copy: ${escapeInvisible(newer.by)} changed the cluster at ${newer.at}; nothing was changed`;
+  throw new WizardError('stale-dir', what, { hint: pullHint(dir) });
 }
 
 /** Stores a new copy if DIR has changed, and otherwise the last one on hosts that lack it. */
 async function storeCopy(session: Session, plan: Plan, recipients: readonly string[]): Promise<void> {
   const { dir, now, say } = session;
-  const isFirst = (await ownFingerprint(dir)) === undefined;
+  const isFirst = (await signingKeyFingerprint(dir)) === undefined;
   const key = await ensureSigningKey(dir);
   const hosts = await hostsOf(session, plan);
   const [headers, last, digest] = [
     await ownHeaders(dir, hosts),
-    await lastCopy.read(dir),
+    await lastDirCopySection.read(dir),
     await digestOf(await sharedEntries(dir)),
   ];
   const known = Math.max(last?.sequence ?? 0, ...[...headers.values()].map((header) => header?.sequence ?? 0));
   const sequence = digest === last?.digest ? last.sequence : known + 1;
   const lacking = [...headers].filter(([, header]) => (header?.sequence ?? 0) < sequence).map(([name]) => name);
   const path = localCopyPath(backupFolder(plan, dir), plan.cluster.name);
-  if (lacking.length === 0 && (await readHeader(path))?.sequence === sequence) return;
+  if (lacking.length === 0 && (await readDirCopyHeader(path))?.sequence === sequence) return;
 
   // First, so that the copy has this record, and no host is ever ahead of DIR.
-  await lastCopy.write(dir, { sequence, digest });
-  const ciphertext = await buffer(encrypted(streamCompressedTar(await sharedEntries(dir)), recipients));
-  const copy = signCopy(
+  await lastDirCopySection.write(dir, { sequence, digest });
+  const ciphertext = await buffer(encryptStream(streamCompressedTar(await sharedEntries(dir)), recipients));
+  const copy = signDirCopy(
     { cluster: plan.cluster.name, sequence, by: author(), at: now().toISOString() },
     ciphertext,
     key,
   );
   if (isFirst)
     say(
-      `every administrator needs the fingerprint of the copies of DIR for quorate pull; add this line to your age key file:\n# ${plan.cluster.name} ${await ownFingerprint(dir)}`,
+      `every administrator needs the fingerprint of the copies of DIR for quorate pull; add this line to your age key file:\n# ${plan.cluster.name} ${await signingKeyFingerprint(dir)}`,
     );
   const failures = (await hosts?.storeCopy(copy, lacking)) ?? [];
   if (hosts !== undefined && headers.size === 0)
     say('warning: no host has got the copy of DIR; the next command that reaches one stores it');
-  if (backupsOf(plan).folder === undefined) await makeFolder(dirname(path));
+  if (backupSettings(plan).folder === undefined) await ensureFolder(dirname(path));
   await replaceFile(path, copy, privateMode);
   const [first] = failures;
   if (first !== undefined && failures.length === headers.size) throw first;
@@ -144,5 +144,5 @@ export async function withSharedDir<Result>(
 }
 
 /** For a DIR that continues after the newest copy was lost: its next copy replaces those on the hosts. */
-export const overruleCopies = (dir: string): Promise<void> =>
-  lastCopy.update(dir, (last) => last && { ...last, digest: '' });
+export const supersedeHostDirCopies = (dir: string): Promise<void> =>
+  lastDirCopySection.update(dir, (last) => last && { ...last, digest: '' });

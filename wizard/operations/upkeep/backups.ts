@@ -2,53 +2,53 @@ import { readdir, rm } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import * as z from 'zod';
 import type { EtcdClient } from '#cluster';
-import { makeFolder } from '#pki';
+import { ensureFolder } from '#pki';
 import { isInFuture } from '../../future.js';
-import { backupRecipients, backupsOf, hasHostUpkeep } from '../../plan/plan.js';
-import type { HostUpkeep } from '../../runtime/host-upkeep.js';
-import { counted } from '../../shown.js';
-import { backupFolder, backupsIn, futureBackupHint } from '../../store/backup-files.js';
-import { asRoot } from '../../store/client.js';
-import { saveSnapshot, snapshotName, snapshotSource, snapshotTime } from '../../store/snapshot-save.js';
-import { copyName, localCopyPath, readHeader } from '../../workspace/dir-copy.js';
+import { backupRecipients, backupSettings, hasHostUpkeep } from '../../plan/plan.js';
+import type { HostUpkeepSettings } from '../../runtime/host-upkeep.js';
+import { pluralize } from '../../shown.js';
+import { backupFolder, futureBackupHint, listBackupsIn } from '../../store/backup-files.js';
+import { withRootClient } from '../../store/client.js';
+import { chooseSnapshotSource, saveSnapshot, snapshotName, snapshotTime } from '../../store/snapshot-save.js';
+import { dirCopyFileName, localCopyPath, readDirCopyHeader } from '../../workspace/dir-copy.js';
 import { StateSection } from '../../workspace/state.js';
-import { copyOffSite, type OffSite } from './off-site.js';
-import type { Job, Task } from './task.js';
+import { copyOffSite, type OffSiteCopyOptions } from './off-site.js';
+import type { UpkeepJob, UpkeepTask } from './task.js';
 
 const hourMs = 3_600_000;
 
 /** Where backups go, on the machine with DIR or on a member's host. */
-export interface BackupSite extends Pick<Job, 'did'>, Pick<Job['context'], 'dir' | 'signal' | 'now'> {
+export interface BackupContext extends Pick<UpkeepJob, 'did'>, Pick<UpkeepJob['context'], 'dir' | 'signal' | 'now'> {
   readonly cluster: string;
-  readonly backups: HostUpkeep['backups'];
+  readonly backups: HostUpkeepSettings['backups'];
 }
 
 /** The latest first, without those that a wrong clock has dated in the future. */
-export const usableBackups = async ({ backups, cluster, now }: BackupSite) =>
-  (await backupsIn(backups.folder, cluster)).filter(({ savedAt }) => !isInFuture(savedAt, now()));
+export const usableBackups = async ({ backups, cluster, now }: BackupContext) =>
+  (await listBackupsIn(backups.folder, cluster)).filter(({ savedAt }) => !isInFuture(savedAt, now()));
 
 /** Saves and verifies a snapshot, and only then removes the oldest ones. @returns its path */
-export async function saveAndPrune(site: BackupSite, client: EtcdClient): Promise<string> {
+export async function saveAndPruneBackups(site: BackupContext, client: EtcdClient): Promise<string> {
   const { backups, cluster, signal, now, did } = site;
   const path = join(backups.folder, snapshotName(cluster, now()));
-  if (backups.createsFolder) await makeFolder(backups.folder);
+  if (backups.createsFolder) await ensureFolder(backups.folder);
   await removeUnfinished(site);
-  const { endpoint, hasLeader } = await snapshotSource(client, signal);
+  const { endpoint, hasLeader } = await chooseSnapshotSource(client, signal);
   const status = await saveSnapshot({ client, endpoint, path, force: false, signal, progress: () => {} });
   const lacks = hasLeader ? '' : '; the cluster has no leader, so the latest writes may be missing';
-  did(`saved ${path}: revision ${status.revision}, ${counted(status.keys, 'key')}; verified${lacks}`);
+  did(`saved ${path}: revision ${status.revision}, ${pluralize(status.keys, 'key')}; verified${lacks}`);
   const surplus = (await usableBackups(site)).filter((each) => each.path !== path).slice(backups.keep - 1);
   for (const each of surplus) await rm(each.path, { force: true });
-  if (surplus.length > 0) did(`removed ${counted(surplus.length, 'older backup')}`);
+  if (surplus.length > 0) did(`removed ${pluralize(surplus.length, 'older backup')}`);
   return path;
 }
 
-function offSiteOf({ backups, dir, signal }: BackupSite): OffSite | undefined {
+function offSiteOf({ backups, dir, signal }: BackupContext): OffSiteCopyOptions | undefined {
   const { command, recipients, everyHours } = backups;
   return command === undefined ? undefined : { command, recipients, dir, signal, withinMs: (everyHours / 2) * hourMs };
 }
 
-export async function uploadBackup(site: BackupSite, path: string): Promise<void> {
+export async function uploadBackup(site: BackupContext, path: string): Promise<void> {
   const offSite = offSiteOf(site);
   if (offSite === undefined) return;
   await copyOffSite(path, basename(path), offSite);
@@ -58,20 +58,20 @@ export async function uploadBackup(site: BackupSite, path: string): Promise<void
 const uploadedCopy = new StateSection('uploadedDirCopy', z.string());
 
 /** Gives the copy of DIR to the plan's command, unless it has got this one. The copy is encrypted already. */
-export async function uploadDirCopy(site: BackupSite, path: string): Promise<void> {
+export async function uploadDirCopy(site: BackupContext, path: string): Promise<void> {
   const offSite = offSiteOf(site);
-  const header = offSite && (await readHeader(path));
+  const header = offSite && (await readDirCopyHeader(path));
   if (offSite === undefined || header === undefined || header.sha256 === (await uploadedCopy.read(site.dir))) return;
-  const name = copyName(site.cluster, header.sequence);
+  const name = dirCopyFileName(site.cluster, header.sequence);
   await copyOffSite(path, name, { ...offSite, recipients: [] });
   await uploadedCopy.write(site.dir, header.sha256);
   site.did(`copied ${name} with the command of the plan`);
 }
 
 /** On the machine with DIR. If the hosts run the plan's command, this machine does not. */
-export const saveBackup: Task = async ({ context, plan, did, hasFailed }) => {
+export const backupTask: UpkeepTask = async ({ context, plan, did, hasFailed }) => {
   const { dir, now } = context;
-  const { folder: given, keep, everyHours, command } = backupsOf(plan);
+  const { folder: given, keep, everyHours, command } = backupSettings(plan);
   const backups = {
     folder: backupFolder(plan, dir),
     // A missing folder of the plan may be a disk that is not mounted.
@@ -82,20 +82,20 @@ export const saveBackup: Task = async ({ context, plan, did, hasFailed }) => {
     ...(command !== undefined && !hasHostUpkeep(plan) && { command }),
   };
   const site = { ...context, did, cluster: plan.cluster.name, backups };
-  for (const { path, savedAt } of await backupsIn(backups.folder, site.cluster))
+  for (const { path, savedAt } of await listBackupsIn(backups.folder, site.cluster))
     if (isInFuture(savedAt, now()))
       did(`warning: ignored ${path}, which is dated in the future; ${futureBackupHint(path)}`);
   const [latest] = await usableBackups(site);
   // Half the time: neither the timer's random delay nor a backup made by hand in between may skip one.
   if (latest === undefined || now().getTime() - latest.savedAt >= (everyHours / 2) * hourMs)
-    await uploadBackup(site, await asRoot(plan, dir, (client) => saveAndPrune(site, client)));
+    await uploadBackup(site, await withRootClient(plan, dir, (client) => saveAndPruneBackups(site, client)));
   // Further snapshots would push good backups out.
   else if (hasFailed) await uploadBackup(site, latest.path);
   await uploadDirCopy(site, localCopyPath(backups.folder, site.cluster));
 };
 
 /** Removes what runs that were killed more than a day ago have left. */
-async function removeUnfinished({ backups: { folder }, cluster, now }: BackupSite): Promise<void> {
+async function removeUnfinished({ backups: { folder }, cluster, now }: BackupContext): Promise<void> {
   for (const name of await readdir(folder).catch(() => [])) {
     const [whole, of = ''] = /^(.*)\.part-\d+$/.exec(name) ?? [];
     const begunAt = whole === undefined ? undefined : snapshotTime(cluster, of);

@@ -12,35 +12,39 @@ import {
   renewalTime,
 } from '#pki';
 import { issuerFolderOf } from '../../artifacts/issuer.js';
-import { nameOf } from '../../certificates/find.js';
-import { dueOf, heldCertificates, type ManagedCertificate } from '../../certificates/renew/held.js';
-import { renew } from '../../certificates/renew/renew.js';
+import { ledgerEntryName } from '../../certificates/find.js';
+import {
+  filterDueForRenewal,
+  type ManagedCertificate,
+  readManagedCertificates,
+} from '../../certificates/renew/held.js';
+import { renewManagedCertificates } from '../../certificates/renew/renew.js';
 import { WizardError } from '../../errors.js';
 import type { Plan } from '../../plan/plan.js';
-import { withLedgerOf } from '../../workspace/authority.js';
+import { withDirLedger } from '../../workspace/authority.js';
 import { pkiFolder } from '../../workspace/layout.js';
 import { withLock } from '../../workspace/lock.js';
-import { serverAuthorityOf } from '../../workspace/rotation-stage.js';
+import { serverCaFolder } from '../../workspace/rotation-stage.js';
 import { renewPortalCa } from './portal.js';
-import type { Job, Task } from './task.js';
+import type { UpkeepJob, UpkeepTask } from './task.js';
 
 /** Replacing the CA takes time: users need new client kits. */
 const authorityNoticeMs = 90 * dayMs;
 
 /** Renews what has a third of its lifetime left and whose key is in DIR, and reports what only a person can renew. */
-export const renewCertificates: Task = async (job) => {
+export const renewCertificates: UpkeepTask = async (job) => {
   const { dir, now, signal } = job.context;
   const signing = await firstToExpire(dir, pkiFolder);
   // Nothing was issued yet.
   if (signing === undefined) return;
-  const servers = await serverAuthorityOf(dir);
+  const servers = await serverCaFolder(dir);
   const outgoing = servers === pkiFolder ? undefined : await firstToExpire(dir, servers);
   await withLock(dir, { command: 'upkeep', signal }, async () => {
-    const held = await heldCertificates(job.plan, dir, now());
+    const held = await readManagedCertificates(job.plan, dir, now());
     const early = held.filter(
       ({ standing, certificate }) => standing === 'current' && certificate && now() >= earlyRenewalTime(certificate),
     );
-    for (const each of [...dueOf(held), ...early]) {
+    for (const each of [...filterDueForRenewal(held), ...early]) {
       const issuer = (await issuerFolderOf(dir, each.artifact)) === pkiFolder ? signing : (outgoing ?? signing);
       // A certificate that ends with the CA gets no more time from it.
       if ((each.certificate?.notAfter ?? 0) < issuer.notAfter) await renewOne(job, each);
@@ -68,11 +72,11 @@ function oldAuthorityExpires({ commonName, notAfter }: Certificate): WizardError
 }
 
 /** One after the other: one that can't be renewed keeps no other from it. */
-async function renewOne({ context, did, failed }: Job, held: ManagedCertificate): Promise<void> {
+async function renewOne({ context, did, failed }: UpkeepJob, held: ManagedCertificate): Promise<void> {
   const { dir, now, passphrases, signal } = context;
   const options = { dir, held: [held], days: undefined, newKey: false, now, passphrases, signal, progress: () => {} };
   try {
-    const notes = await renew(options);
+    const notes = await renewManagedCertificates(options);
     did([`renewed ${held.name}`, ...notes].join('; '));
   } catch (error) {
     signal.throwIfAborted();
@@ -98,8 +102,8 @@ const monthMs = 30 * dayMs;
 
 /** The certificates that are due, can't be renewed here, and were not replaced by a later one. */
 async function endingElsewhere(plan: Plan, dir: string, now: Date): Promise<readonly LedgerEntry[]> {
-  const held = new Set((await heldCertificates(plan, dir, now)).map(({ certificate }) => certificate?.serial));
-  return withLedgerOf({ dir }, (ledger) =>
+  const held = new Set((await readManagedCertificates(plan, dir, now)).map(({ certificate }) => certificate?.serial));
+  return withDirLedger({ dir }, (ledger) =>
     [...ledger.select({ now, states: ['issued'], endsUntil: new Date(now.getTime() + monthMs) })].filter(
       (entry) => !held.has(entry.serial) && isDue(entry, now) && !isReplaced(ledger, entry, held, now),
     ),
@@ -123,7 +127,7 @@ function isReplaced(ledger: Ledger, entry: LedgerEntry, held: ReadonlySet<string
   return [...ledger.select({ now, states: ['issued'], subject: entry.subject })].some(
     (later) =>
       later.profile === entry.profile &&
-      nameOf(later) === nameOf(entry) &&
+      ledgerEntryName(later) === ledgerEntryName(entry) &&
       later.at > entry.at &&
       (!held.has(later.serial) || keyOf(ledger, later) === key),
   );
@@ -136,7 +140,7 @@ function keyOf(ledger: Ledger, { serial }: LedgerEntry): string | undefined {
 
 function renewedElsewhere(entry: LedgerEntry): WizardError {
   const { profile, serial, notAfter } = entry;
-  const what = `the ${profile} certificate of ${nameOf(entry)} expires ${notAfter}, and its key is not in DIR`;
+  const what = `the ${profile} certificate of ${ledgerEntryName(entry)} expires ${notAfter}, and its key is not in DIR`;
   const hint = `issue it again where its key is, or if it is not used any more: quorate cert revoke ${serial}`;
   return new WizardError('key-elsewhere', what, { serial, hint });
 }

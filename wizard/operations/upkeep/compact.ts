@@ -5,10 +5,10 @@ import type { EtcdClient } from '#cluster';
 import { dayMs } from '#pki';
 import { isInFuture } from '../../future.js';
 import { hasHostUpkeep } from '../../plan/plan.js';
-import { asRoot } from '../../store/client.js';
+import { withRootClient } from '../../store/client.js';
 import { compactTo, currentRevision } from '../../store/maintenance.js';
 import { StateSection } from '../../workspace/state.js';
-import type { Job, Task } from './task.js';
+import type { UpkeepJob, UpkeepTask } from './task.js';
 
 const markShape = z.object({ at: z.iso.datetime(), revision: z.int() });
 
@@ -20,7 +20,7 @@ const lastMark = new StateSection('compaction', markShape);
 /** Deletes the history that is older than a day: before the revision that an earlier run noted in `dir`. */
 export async function compactOldHistory(
   client: EtcdClient,
-  { dir, now, signal, did }: Pick<Job, 'did'> & Pick<Job['context'], 'dir' | 'now' | 'signal'>,
+  { dir, now, signal, did }: Pick<UpkeepJob, 'did'> & Pick<UpkeepJob['context'], 'dir' | 'now' | 'signal'>,
 ): Promise<void> {
   const noted = await lastMark.read(dir);
   // A mark of unknown age is replaced.
@@ -34,7 +34,7 @@ export async function compactOldHistory(
   await lastMark.write(dir, next);
 }
 
-export const compact: Task = async ({ context, plan, did }) => {
+export const compactionTask: UpkeepTask = async ({ context, plan, did }) => {
   if (plan.upkeep?.keepHistory === true || hasHostUpkeep(plan)) return;
-  return asRoot(plan, context.dir, (client) => compactOldHistory(client, { ...context, did }));
+  return withRootClient(plan, context.dir, (client) => compactOldHistory(client, { ...context, did }));
 };

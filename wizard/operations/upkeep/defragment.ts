@@ -1,11 +1,11 @@
 import type { EtcdClient } from '#cluster';
-import { isSparse } from '../../doctor/metrics.js';
+import { isFragmented } from '../../doctor/metrics.js';
 import { WizardError } from '../../errors.js';
 import { clientUrl, hasHostUpkeep } from '../../plan/plan.js';
-import { asRoot } from '../../store/client.js';
-import { alarmKinds, alarmTexts, defragmentInTurn, respondingMembers } from '../../store/maintenance.js';
+import { withRootClient } from '../../store/client.js';
+import { alarmKinds, alarmTexts, defragmentSequentially, respondingMembers } from '../../store/maintenance.js';
 import { withLock } from '../../workspace/lock.js';
-import type { Task } from './task.js';
+import type { UpkeepTask } from './task.js';
 
 /** Clearing an alarm deletes history or data, which a person has to decide. @throws WizardError `unhealthy` */
 export async function failOnAlarm(client: EtcdClient, signal: AbortSignal): Promise<void> {
@@ -14,15 +14,15 @@ export async function failOnAlarm(client: EtcdClient, signal: AbortSignal): Prom
 }
 
 /** Defragments members that have much unused space. */
-export const defragment: Task = async ({ context, plan, did }) => {
+export const defragmentationTask: UpkeepTask = async ({ context, plan, did }) => {
   const { dir, signal } = context;
-  return asRoot(plan, dir, async (client) => {
+  return withRootClient(plan, dir, async (client) => {
     await failOnAlarm(client, signal);
     if (hasHostUpkeep(plan)) return;
-    const sparse = (await respondingMembers(client, signal)).filter(({ status }) => isSparse(status));
+    const sparse = (await respondingMembers(client, signal)).filter(({ status }) => isFragmented(status));
     if (sparse.length === 0) return;
     await withLock(dir, { command: 'upkeep', signal }, async () => {
-      for await (const { endpoint, freedBytes } of defragmentInTurn(client, sparse, signal)) {
+      for await (const { endpoint, freedBytes } of defragmentSequentially(client, sparse, signal)) {
         const name = plan.members.find((member) => clientUrl(member) === endpoint)?.name ?? endpoint;
         did(`defragmented ${name}: ${Math.round(freedBytes / 1024 / 1024)} MB freed`);
       }

@@ -1,25 +1,25 @@
 import { join } from 'node:path';
 import { readCertificate } from '#pki';
-import { shellArgument } from '#templates';
+import { quoteShellIfNeeded } from '#templates';
 import { updateBundles } from '../../artifacts/bundles.js';
-import { waitsForCa } from '../../artifacts/missing-ca.js';
-import { certificatesInUse, isDue } from '../../certificates/in-use.js';
+import { needsCaImport } from '../../artifacts/missing-ca.js';
+import { certificatesInUse, isDueForRenewal } from '../../certificates/in-use.js';
 import { mapConcurrent } from '../../concurrent.js';
 import { WizardError } from '../../errors.js';
 import type { Member } from '../../plan/plan.js';
 import { deliverChanges } from '../../rollout/deliver.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
 import { tlsHandshake } from '../../store/handshake.js';
-import { outdatedHosts } from '../../workspace/control-plane.js';
+import { outdatedControlPlaneHosts } from '../../workspace/control-plane.js';
 import { memberFiles, memberFolder } from '../../workspace/layout.js';
 import { withLock } from '../../workspace/lock.js';
 import { openWorkspace, type Workspace } from '../../workspace/workspace.js';
 import { deliverToControlPlane } from '../control-plane.js';
-import { renewOnHost } from '../kubeadm-certificates.js';
-import type { Job, Task } from './task.js';
+import { renewKubeadmCertificates } from '../kubeadm-certificates.js';
+import type { UpkeepJob, UpkeepTask } from './task.js';
 
 /** Uploads certificates and revocation lists to the hosts that lack them, and reports members that do not use theirs. */
-export const deliverCertificates: Task = async (job) => {
+export const deliverCertificates: UpkeepTask = async (job) => {
   const workspace = openWorkspace(job.context, job.plan);
   const { plan, dir, runtime } = workspace;
   await withLock(dir, { command: 'upkeep', signal: workspace.signal }, async () => {
@@ -46,7 +46,7 @@ export const deliverCertificates: Task = async (job) => {
 };
 
 /** A login that fails has to be noticed before a renewal needs it. */
-async function checkReachable({ failed }: Job, workspace: Workspace): Promise<void> {
+async function checkReachable({ failed }: UpkeepJob, workspace: Workspace): Promise<void> {
   const control = await workspace.runtime.openControl(workspace);
   await mapConcurrent(workspace.plan.members, async (member) => {
     const facts = await control?.inspect(member);
@@ -57,19 +57,19 @@ async function checkReachable({ failed }: Job, workspace: Workspace): Promise<vo
 }
 
 /** Renews and uploads what is on hosts that Quorate has not set up, and reports what is due there all the same. */
-async function updateOtherHosts({ did, failed }: Job, workspace: Workspace): Promise<void> {
+async function updateOtherHosts({ did, failed }: UpkeepJob, workspace: Workspace): Promise<void> {
   const { plan, dir, runtime, signal, now } = workspace;
-  const hosts = await outdatedHosts(plan, dir);
+  const hosts = await outdatedControlPlaneHosts(plan, dir);
   if (hosts.length > 0) {
     const { updated, withNewCa, failures } = await deliverToControlPlane(workspace, plan, hosts);
     if (updated.length > 0) did(`uploaded the API server's certificate to ${updated.join(', ')}`);
     if (withNewCa.length > 0) did(`the API servers of ${withNewCa.join(', ')} need a restart to read the new CA`);
     failures.forEach(failed);
   }
-  const due = (await certificatesInUse(plan, dir, signal)).filter((each) => isDue(each, now()));
-  const canRenew = runtime.kubeadmPki !== undefined && !(await waitsForCa(plan, dir));
+  const due = (await certificatesInUse(plan, dir, signal)).filter((each) => isDueForRenewal(each, now()));
+  const canRenew = runtime.kubeadmPki !== undefined && !(await needsCaImport(plan, dir));
   for (const member of new Set(due.flatMap(({ member }) => (canRenew && member) || [])))
-    await renewOnHost(workspace, member, plan.pki.certDays).then(
+    await renewKubeadmCertificates(workspace, member, plan.pki.certDays).then(
       () => did(`renewed the certificates on the host of ${member.name}`),
       (error: unknown) => (signal.aborted ? Promise.reject(error) : failed(error)),
     );
@@ -80,7 +80,7 @@ async function updateOtherHosts({ did, failed }: Job, workspace: Workspace): Pro
 }
 
 /** Whether a member presents another certificate than the one in DIR. Whether it can be reached is for other tasks. */
-async function isOutdated({ context }: Job, { name, host, clientPort }: Member): Promise<boolean> {
+async function isOutdated({ context }: UpkeepJob, { name, host, clientPort }: Member): Promise<boolean> {
   const { dir, signal } = context;
   const filed = await readCertificate(join(dir, memberFolder(name), memberFiles.serverCertificate));
   const { chain } = await tlsHandshake({ endpoint: { host, port: clientPort }, signal });
@@ -88,7 +88,7 @@ async function isOutdated({ context }: Job, { name, host, clientPort }: Member):
   return served !== undefined && served.toString() !== filed.pem;
 }
 
-function notCopied({ context, plan }: Job, { name }: Member): WizardError {
-  const hint = runtimeFor(plan).texts.deliver(context.dir, ` --dir ${shellArgument(context.dir)}`);
+function notCopied({ context, plan }: UpkeepJob, { name }: Member): WizardError {
+  const hint = runtimeFor(plan).texts.deliver(context.dir, ` --dir ${quoteShellIfNeeded(context.dir)}`);
   return new WizardError('plan-differs', `${name} does not use its renewed certificate yet`, { name, hint });
 }

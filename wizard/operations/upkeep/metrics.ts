@@ -3,7 +3,7 @@ import { renewalTime } from '#pki';
 import type { ManagedCertificate } from '../../certificates/renew/held.js';
 import type { Plan } from '../../plan/plan.js';
 import { savedBackups } from '../../store/backup-files.js';
-import { lateTasks } from '../../workspace/upkeep-record.js';
+import { overdueTasks } from '../../workspace/upkeep-record.js';
 
 /** Metrics for the textfile collector of Prometheus' node exporter, beside those of certificates. */
 export async function upkeepMetrics(plan: Plan, dir: string, now: Date): Promise<string> {
@@ -15,7 +15,7 @@ export async function upkeepMetrics(plan: Plan, dir: string, now: Date): Promise
     { dir },
     (latest?.savedAt ?? 0) / 1000,
   );
-  const late = await lateTasks(plan, dir, now);
+  const late = await overdueTasks(plan, dir, now);
   gauge('upkeep_late_tasks', 'Tasks of quorate upkeep that fail again and again, or no longer run.').set(
     { dir },
     late.length,

@@ -2,28 +2,28 @@ import { join } from 'node:path';
 import { type Certificate, listFolder, readText, readTextIfPresent } from '#pki';
 import {
   alertRules,
-  dashboard,
-  type Monitored,
+  type MonitoredCluster,
+  monitoringFileHeader,
   monitoringFiles,
-  monitoringMark,
   prometheusConfiguration,
-  shellArgument,
+  quoteShellIfNeeded,
+  renderDashboard,
 } from '#templates';
 import type { ExportedFile } from '../../certificates/export/formats.js';
 import { writeExport } from '../../certificates/export/write.js';
-import { issueOne } from '../../certificates/issue-one.js';
-import { heldCertificates, type ManagedCertificate } from '../../certificates/renew/held.js';
-import { renew } from '../../certificates/renew/renew.js';
-import { parseSingleRequest } from '../../certificates/single-request.js';
+import { issueAdHocCertificate } from '../../certificates/issue-one.js';
+import { type ManagedCertificate, readManagedCertificates } from '../../certificates/renew/held.js';
+import { renewManagedCertificates } from '../../certificates/renew/renew.js';
+import { parseIssueArguments } from '../../certificates/single-request.js';
 import { WizardError } from '../../errors.js';
 import { urlHost } from '../../plan/address.js';
-import { backupsOf, clientUrl, hasHostUpkeep, type Plan, root } from '../../plan/plan.js';
+import { backupSettings, clientUrl, hasHostUpkeep, type Plan, rootUserAndRole } from '../../plan/plan.js';
 import { commonLayout } from '../../runtime/hosts/layout.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
 import type { Session } from '../../session.js';
-import { openAuthorityOf } from '../../workspace/authority.js';
+import { openDirAuthority } from '../../workspace/authority.js';
 import { issuedFolder, kitFiles } from '../../workspace/layout.js';
-import { forOwner } from '../../workspace/ownership.js';
+import { withDirOwnership } from '../../workspace/ownership.js';
 
 // Files for Prometheus and Grafana.
 
@@ -44,7 +44,7 @@ interface MonitoringOptions extends Pick<Session, 'dir' | 'passphrases' | 'now' 
  * @returns the paths, and when the certificate expires
  * @throws WizardError `files-refused` if there are other files with these names · PkiError
  */
-export async function writeMonitoring(
+export async function writeMonitoringFiles(
   plan: Plan,
   options: MonitoringOptions,
 ): Promise<{ readonly files: readonly string[]; readonly notAfter: Date }> {
@@ -53,7 +53,7 @@ export async function writeMonitoring(
   const { notAfter } = await freshCertificate(options, plan);
   const files = await filesFor(monitoredOf(plan, dir, notAfter), dir);
   const write = () => writeExport(files, { out: folder, single: false, force: true, dir });
-  return { files: await forOwner(folder, write), notAfter };
+  return { files: await withDirOwnership(folder, write), notAfter };
 }
 
 /**
@@ -62,11 +62,11 @@ export async function writeMonitoring(
  */
 async function refuseOthers(folder: string, { cluster }: Plan): Promise<void> {
   const configuration = await readTextIfPresent(join(folder, monitoringFiles.configuration));
-  if (configuration?.startsWith(monitoringMark) === true) return;
+  if (configuration?.startsWith(monitoringFileHeader) === true) return;
   const names = await listFolder(folder);
   const others = Object.values(monitoringFiles).filter((name) => names.includes(name));
   if (others.length === 0) return;
-  const hint = `choose a folder of its own: quorate monitoring ${shellArgument(join(folder, cluster.name))}`;
+  const hint = `choose a folder of its own: quorate monitoring ${quoteShellIfNeeded(join(folder, cluster.name))}`;
   const what = `${folder} has other files with the names ${others.join(', ')}`;
   throw new WizardError('files-refused', what, { folder, others, hint });
 }
@@ -78,10 +78,12 @@ async function refuseOthers(folder: string, { cluster }: Plan): Promise<void> {
 async function freshCertificate(options: MonitoringOptions, plan: Plan): Promise<Certificate> {
   const { dir, now } = options;
   const find = async (): Promise<ManagedCertificate | undefined> =>
-    (await heldCertificates(plan, dir, now())).find(({ artifact }) => artifact.path === `${certificateName}.crt`);
+    (await readManagedCertificates(plan, dir, now())).find(
+      ({ artifact }) => artifact.path === `${certificateName}.crt`,
+    );
   const held = await find();
   if (held === undefined) await issue(options, plan);
-  else await renew({ ...options, held: [held], days: undefined, newKey: false, progress: () => {} });
+  else await renewManagedCertificates({ ...options, held: [held], days: undefined, newKey: false, progress: () => {} });
   const { certificate } = (await find()) ?? {};
   if (certificate !== undefined) return certificate;
   throw new WizardError('files-refused', `${join(dir, certificateName)}.crt can't be read`, {});
@@ -89,16 +91,16 @@ async function freshCertificate(options: MonitoringOptions, plan: Plan): Promise
 
 async function issue(options: MonitoringOptions, plan: Plan): Promise<void> {
   const { dir, now } = options;
-  const request = parseSingleRequest({ profile }, plan);
-  const authority = await openAuthorityOf(options);
-  await forOwner(dir, () =>
-    issueOne({ authority, request, folder: join(dir, issuedFolder(profile)), now: now() }).finally(() =>
+  const request = parseIssueArguments({ profile }, plan);
+  const authority = await openDirAuthority(options);
+  await withDirOwnership(dir, () =>
+    issueAdHocCertificate({ authority, request, folder: join(dir, issuedFolder(profile)), now: now() }).finally(() =>
       authority.close(),
     ),
   );
 }
 
-function monitoredOf(plan: Plan, dir: string, accessEnds: Date): Monitored {
+function monitoredOf(plan: Plan, dir: string, accessEnds: Date): MonitoredCluster {
   const { cluster, members } = plan;
   const { machines, texts } = runtimeFor(plan);
   return {
@@ -107,20 +109,20 @@ function monitoredOf(plan: Plan, dir: string, accessEnds: Date): Monitored {
     nodes: [...new Set(machines)].map((host) => `${urlHost(host)}:${nodePort}`),
     dir,
     start: texts.restartMember(dir),
-    backupEveryHours: backupsOf(plan).everyHours,
+    backupEveryHours: backupSettings(plan).everyHours,
     ...(hasHostUpkeep(plan) && { hostUpkeepUnit: `${commonLayout(plan).prefix}-upkeep` }),
     accessEnds,
   };
 }
 
-async function filesFor(monitored: Monitored, dir: string): Promise<readonly ExportedFile[]> {
+async function filesFor(monitored: MonitoredCluster, dir: string): Promise<readonly ExportedFile[]> {
   const { configuration, rules, dashboard: page, ca, certificate, key } = monitoringFiles;
   const copy = (path: string): Promise<string> => readText(join(dir, path));
   const contents = {
     [configuration]: prometheusConfiguration(monitored),
     [rules]: alertRules(monitored),
-    [page]: dashboard(monitored),
-    [ca]: await copy(kitFiles(root).ca),
+    [page]: renderDashboard(monitored),
+    [ca]: await copy(kitFiles(rootUserAndRole).ca),
     [certificate]: await copy(`${certificateName}.crt`),
     [key]: await copy(`${certificateName}.key`),
   };

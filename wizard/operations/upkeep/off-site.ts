@@ -2,14 +2,14 @@ import { spawn } from 'node:child_process';
 import { createReadStream, createWriteStream } from 'node:fs';
 import { type FileHandle, open, rm } from 'node:fs/promises';
 import { pipeline } from 'node:stream/promises';
-import { within } from '#cluster';
+import { withTimeout } from '#cluster';
 import { privateMode } from '#pki';
-import { shellArgument } from '#templates';
+import { quoteShellIfNeeded } from '#templates';
 import { WizardError } from '../../errors.js';
-import { encrypted } from '../../packaging/age.js';
+import { encryptStream } from '../../packaging/age.js';
 import { foreignOwner, type Owner } from '../../workspace/ownership.js';
 
-export interface OffSite {
+export interface OffSiteCopyOptions {
   /** With `{name}` for the name of the file. */
   readonly command: string;
   /** The age keys to encrypt to, if any. */
@@ -29,7 +29,7 @@ const saidMax = 2_000;
 export async function copyOffSite(
   path: string,
   name: string,
-  { command: template, recipients, dir, signal, withinMs }: OffSite,
+  { command: template, recipients, dir, signal, withinMs }: OffSiteCopyOptions,
 ): Promise<void> {
   const owner = await foreignOwner(dir);
   const command = template.replaceAll('{name}', recipients.length === 0 ? name : `${name}.age`);
@@ -38,15 +38,19 @@ export async function copyOffSite(
   let file: FileHandle | undefined;
   try {
     if (sent !== path)
-      await pipeline(encrypted(createReadStream(path), recipients), createWriteStream(sent, { mode: privateMode }), {
-        signal,
-      });
+      await pipeline(
+        encryptStream(createReadStream(path), recipients),
+        createWriteStream(sent, { mode: privateMode }),
+        {
+          signal,
+        },
+      );
     file = await open(sent, 'r');
     const input = file.fd;
-    const failure = await within(withinMs, signal, (late) => run(command, { input, dir, owner }, late));
+    const failure = await withTimeout(withinMs, signal, (late) => run(command, { input, dir, owner }, late));
     signal.throwIfAborted();
     if (failure === undefined) return;
-    const hint = `to try it: cd ${shellArgument(dir)} && sh -c ${shellArgument(command)} < ${shellArgument(path)}`;
+    const hint = `to try it: cd ${quoteShellIfNeeded(dir)} && sh -c ${quoteShellIfNeeded(command)} < ${quoteShellIfNeeded(path)}`;
     throw new WizardError('files-refused', `the command of the plan ${failure}`, { command, hint });
   } finally {
     await file?.close();

@@ -1,24 +1,28 @@
 import { handlerOf } from '../../artifacts/kinds.js';
 import { portalArtifacts } from '../../artifacts/portal.js';
-import { readReference } from '../../artifacts/reference.js';
-import { RunContext } from '../../artifacts/run-context.js';
+import { readPkiState } from '../../artifacts/reference.js';
+import { ArtifactRunContext } from '../../artifacts/run-context.js';
 import { synchronizePortal } from '../../portal/records/synchronize.js';
-import { revokeLateCertificates } from '../users/revoke.js';
-import type { Job } from './task.js';
+import { revokeCertificatesOfRemovedUsers } from '../users/revoke.js';
+import type { UpkeepJob } from './task.js';
 
 /** Renews the CA of the portal, which reads it again by itself, and enters what it has issued into the ledger. */
-export async function renewPortalCa({ context, plan, did }: Pick<Job, 'context' | 'plan' | 'did'>): Promise<void> {
+export async function renewPortalCa({
+  context,
+  plan,
+  did,
+}: Pick<UpkeepJob, 'context' | 'plan' | 'did'>): Promise<void> {
   const { dir, now, passphrases } = context;
   const view = await synchronizePortal(plan, dir, now());
-  const { result } = await revokeLateCertificates({ dir, passphrases, plan, now: now() }, view);
+  const { result } = await revokeCertificatesOfRemovedUsers({ dir, passphrases, plan, now: now() }, view);
   if (result.length > 0)
     did(`revoked certificates that the portal had issued to removed users or devices: ${result.join(', ')}`);
   const authority = portalArtifacts(plan).find(({ kind }) => kind === 'client-authority');
   if (authority === undefined) return;
   const { observe, take, title } = handlerOf(authority);
-  const change = (await observe(dir))(await readReference(dir, now()));
+  const change = (await observe(dir))(await readPkiState(dir, now()));
   if (change?.action !== 'renew') return;
-  const run = new RunContext({ dir, now, passphrases });
+  const run = new ArtifactRunContext({ dir, now, passphrases });
   try {
     await take(run, change.action);
     did(`renewed ${title}`);

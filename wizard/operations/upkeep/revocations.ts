@@ -1,29 +1,29 @@
 import { join } from 'node:path';
-import { authorityFiles, isTaken, type ListState, readCertificate, renewalTime } from '#pki';
-import { inspectCopies, updateCrl } from '../../certificates/revoking.js';
+import { authorityFiles, type CrlState, pathExists, readCertificate, renewalTime } from '#pki';
+import { inspectCrlCopies, updateCrl } from '../../certificates/revoking.js';
 import { isInFuture } from '../../future.js';
-import { withLedgersOf } from '../../workspace/authority.js';
+import { withDirLedgers } from '../../workspace/authority.js';
 import { pkiFolder } from '../../workspace/layout.js';
-import type { Task } from './task.js';
+import type { UpkeepTask } from './task.js';
 
 /** Signs a new revocation list before the present one expires, and updates the members' copies. */
-export const renewRevocations: Task = async ({ context, plan, did }) => {
+export const renewCrl: UpkeepTask = async ({ context, plan, did }) => {
   const { dir, now, passphrases } = context;
   const authority = join(dir, pkiFolder, authorityFiles.certificate);
-  if (!(await isTaken(authority))) return;
-  const [list, isPending] = await withLedgersOf(
+  if (!(await pathExists(authority))) return;
+  const [list, isPending] = await withDirLedgers(
     context,
     (ledgers) => [ledgers[0].listState(), ledgers.some((ledger) => ledger.listState().pending)] as const,
   );
   const isDue = isPending || expiresSoon(list, (await readCertificate(authority)).notAfter, now());
-  if (!isDue && (await inspectCopies(plan, dir)).every(({ state }) => state === 'current')) return;
+  if (!isDue && (await inspectCrlCopies(plan, dir)).every(({ state }) => state === 'current')) return;
   const job = { dir, passphrases, plan, now: now() };
   const { listed } = await updateCrl(job, async () => undefined, isDue);
   did(listed === undefined ? 'updated the copies of the revocation list' : 'renewed the revocation list');
 };
 
 /** By default a list is valid until the CA expires: then a new one is valid no longer. */
-function expiresSoon({ thisUpdate, nextUpdate }: ListState, authorityEnds: Date, now: Date): boolean {
+function expiresSoon({ thisUpdate, nextUpdate }: CrlState, authorityEnds: Date, now: Date): boolean {
   if (thisUpdate === undefined || nextUpdate === undefined) return false;
   const [notBefore, notAfter] = [new Date(thisUpdate), new Date(nextUpdate)];
   // A list that was signed while the clock was ahead is not valid yet.

@@ -2,7 +2,7 @@ import type { Plan } from '../../plan/plan.js';
 import type { Session } from '../../session.js';
 
 /** What a task gets. */
-export interface Job {
+export interface UpkeepJob {
   readonly context: Session;
   readonly plan: Plan;
   /** Whether this task failed the last time. */
@@ -14,4 +14,4 @@ export interface Job {
 }
 
 /** Does what is due; says nothing if nothing is. */
-export type Task = (job: Job) => Promise<void>;
+export type UpkeepTask = (job: UpkeepJob) => Promise<void>;

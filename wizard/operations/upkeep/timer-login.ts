@@ -13,7 +13,7 @@ const options = ['BatchMode=yes', 'ControlPath=none', 'ConnectTimeout=10', 'Remo
 ]);
 
 /** The members whose hosts do not let a timer log in, which has no SSH agent. */
-export async function refusedWithoutAgent({ dir, signal }: Session, plan: Plan): Promise<readonly string[]> {
+export async function findMembersNeedingSshAgent({ dir, signal }: Session, plan: Plan): Promise<readonly string[]> {
   if (!(await isDeployed(dir))) return [];
   const { SSH_AUTH_SOCK, ...env } = process.env;
   const refused = await mapConcurrent(plan.members, (member) => {

@@ -4,13 +4,13 @@ import { rm } from 'node:fs/promises';
 import { homedir, userInfo } from 'node:os';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import { makeFolder, publicMode, readTextIfPresent, replaceFile } from '#pki';
-import { shellArgument, upkeepUnits } from '#templates';
+import { ensureFolder, publicMode, readTextIfPresent, replaceFile } from '#pki';
+import { quoteShellIfNeeded, upkeepUnits } from '#templates';
 import { WizardError } from '../../errors.js';
-import { programLink } from '../../packaging/archive.js';
+import { executableLinkPath } from '../../packaging/archive.js';
 import { packageRoot } from '../../packaging/contents.js';
-import { backupsOf, type Plan } from '../../plan/plan.js';
-import { program } from '../../version.js';
+import { backupSettings, type Plan } from '../../plan/plan.js';
+import { mainScriptPath } from '../../version.js';
 import { planFile } from '../../workspace/layout.js';
 import { foreignOwner } from '../../workspace/ownership.js';
 
@@ -34,7 +34,7 @@ interface TimerOptions {
 /** `quorate-upkeep-demo`, without characters that systemd gives a meaning. */
 const unitOf = ({ cluster }: Plan): string => `quorate-upkeep-${cluster.name.replace(/[^A-Za-z0-9._-]/g, '_')}`;
 
-export const timerOf = (plan: Plan): string => `${unitOf(plan)}.timer`;
+export const timerUnitName = (plan: Plan): string => `${unitOf(plan)}.timer`;
 
 function unitPaths(plan: Plan): { readonly service: string; readonly timer: string; readonly folder: string } {
   const own = join(process.env.XDG_CONFIG_HOME || join(homedir(), '.config'), 'systemd/user');
@@ -45,8 +45,8 @@ function unitPaths(plan: Plan): { readonly service: string; readonly timer: stri
 
 /** The installed command, if it is this program: it stays when a new version gets another folder. Else the files that run now. */
 function ownCommand(): [string, ...string[]] {
-  const isInstalled = existsSync(programLink) && realpathSync(programLink).startsWith(`${packageRoot}/`);
-  return isInstalled ? [programLink] : [process.execPath, program];
+  const isInstalled = existsSync(executableLinkPath) && realpathSync(executableLinkPath).startsWith(`${packageRoot}/`);
+  return isInstalled ? [executableLinkPath] : [process.execPath, mainScriptPath];
 }
 
 const commandOf = ({ dir, passphraseFile }: TimerOptions): [string, ...string[]] => [
@@ -61,7 +61,7 @@ async function unitsOf(options: TimerOptions): Promise<ReturnType<typeof upkeepU
   const user = isRoot() ? { user: String((await foreignOwner(dir))?.uid ?? 0) } : {};
   return upkeepUnits({
     ...{ cluster: plan.cluster.name, plan: join(dir, planFile), command: commandOf(options) },
-    everyHours: backupsOf(plan).everyHours,
+    everyHours: backupSettings(plan).everyHours,
     ...(passphraseFile === undefined ? {} : { input: passphraseFile }),
     ...user,
   });
@@ -69,9 +69,9 @@ async function unitsOf(options: TimerOptions): Promise<ReturnType<typeof upkeepU
 
 /** A line of crontab(5) that does the same, for machines without systemd. cron mails only what failed. */
 export function cronLine(options: TimerOptions): string {
-  const { everyHours } = backupsOf(options.plan);
-  const input = options.passphraseFile === undefined ? '' : ` < ${shellArgument(options.passphraseFile)}`;
-  const line = `${commandOf(options).map(shellArgument).join(' ')}${input} > /dev/null`;
+  const { everyHours } = backupSettings(options.plan);
+  const input = options.passphraseFile === undefined ? '' : ` < ${quoteShellIfNeeded(options.passphraseFile)}`;
+  const line = `${commandOf(options).map(quoteShellIfNeeded).join(' ')}${input} > /dev/null`;
   // There % begins the input of the command.
   return `17 ${everyHours === 24 ? '3' : `*/${everyHours}`} * * * ${line.replaceAll('%', '\\%')}`;
 }
@@ -90,40 +90,40 @@ export async function installTimer(options: TimerOptions): Promise<void> {
   const paths = unitPaths(options.plan);
   const other = await dirOfTimer(options.plan);
   if (other !== undefined && other !== options.dir) {
-    const hint = `remove it first: quorate upkeep --uninstall --dir ${shellArgument(other)}`;
-    throw new WizardError('files-refused', `${timerOf(options.plan)} is for the cluster in ${other}`, { hint });
+    const hint = `remove it first: quorate upkeep --uninstall --dir ${quoteShellIfNeeded(other)}`;
+    throw new WizardError('files-refused', `${timerUnitName(options.plan)} is for the cluster in ${other}`, { hint });
   }
   const units = await unitsOf(options);
-  await makeFolder(paths.folder);
+  await ensureFolder(paths.folder);
   await replaceFile(paths.service, units.service, publicMode);
   await replaceFile(paths.timer, units.timer, publicMode);
   await systemctl('daemon-reload');
-  await systemctl('enable', timerOf(options.plan));
+  await systemctl('enable', timerUnitName(options.plan));
   // Also starts it. One that runs already would go by its old times.
-  await systemctl('restart', timerOf(options.plan));
+  await systemctl('restart', timerUnitName(options.plan));
 }
 
 /** @returns false if there was none */
 export async function removeTimer(plan: Plan, dir: string): Promise<boolean> {
   if (!(await hasTimer(plan, dir))) return false;
   const { service, timer } = unitPaths(plan);
-  await systemctl('disable', '--now', timerOf(plan));
+  await systemctl('disable', '--now', timerUnitName(plan));
   for (const path of [timer, service]) await rm(path, { force: true });
   await systemctl('daemon-reload');
   return true;
 }
 
 /** When the timer starts the next run; undefined if there is no timer. */
-export async function nextRun(plan: Plan, dir: string): Promise<Date | undefined> {
+export async function nextTimerRun(plan: Plan, dir: string): Promise<Date | undefined> {
   if (!hasSystemd() || !(await hasTimer(plan, dir))) return undefined;
-  const shown = await systemctl('show', timerOf(plan), '--property=NextElapseUSecRealtime', '--value');
+  const shown = await systemctl('show', timerUnitName(plan), '--property=NextElapseUSecRealtime', '--value');
   // `Wed 2026-12-23 03:41:12 UTC`
   const [, day, time] = /(\d{4}-\d\d-\d\d) (\d\d:\d\d:\d\d) UTC/.exec(shown) ?? [];
   return day === undefined ? undefined : new Date(`${day}T${time}Z`);
 }
 
 /** Whether the timers of this user stop when the user signs out. */
-export const stopsAtSignOut = (): boolean =>
+export const timerStopsAtLogout = (): boolean =>
   !isRoot() && !existsSync(join('/var/lib/systemd/linger', userInfo().username));
 
 const systemctlWords = (): string[] => (isRoot() ? [] : ['--user']);

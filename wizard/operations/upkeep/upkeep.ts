@@ -1,46 +1,46 @@
 import type { Plan } from '../../plan/plan.js';
 import type { Session } from '../../session.js';
 import {
-  type Result,
-  type Results,
-  readResults,
-  type TaskName,
-  taskNames,
-  writeResults,
+  readUpkeepResults,
+  type UpkeepResult,
+  type UpkeepResults,
+  type UpkeepTaskName,
+  upkeepTaskNames,
+  writeUpkeepResults,
 } from '../../workspace/upkeep-record.js';
-import { saveBackup } from './backups.js';
+import { backupTask } from './backups.js';
 import { renewCertificates } from './certificates.js';
-import { compact } from './compact.js';
-import { defragment } from './defragment.js';
-import { endGrants } from './grants.js';
+import { compactionTask } from './compact.js';
+import { defragmentationTask } from './defragment.js';
+import { revokeExpiredGrants } from './grants.js';
 import { deliverCertificates } from './hosts.js';
-import { renewRevocations } from './revocations.js';
-import type { Job, Task } from './task.js';
+import { renewCrl } from './revocations.js';
+import type { UpkeepJob, UpkeepTask } from './task.js';
 
-const tasks: Readonly<Record<TaskName, Task>> = {
-  backups: saveBackup,
+const tasks: Readonly<Record<UpkeepTaskName, UpkeepTask>> = {
+  backups: backupTask,
   certificates: renewCertificates,
-  revocations: renewRevocations,
-  grants: endGrants,
+  revocations: renewCrl,
+  grants: revokeExpiredGrants,
   hosts: deliverCertificates,
-  compaction: compact,
-  defragmentation: defragment,
+  compaction: compactionTask,
+  defragmentation: defragmentationTask,
 };
 
-export interface Listener {
+export interface UpkeepListener {
   did(text: string): void;
-  failed(task: TaskName, error: unknown): void;
+  failed(task: UpkeepTaskName, error: unknown): void;
 }
 
 /** Does what is due. A task that fails keeps no other from running. @throws the reason of the signal */
-export async function keepUp(context: Session, plan: Plan, listener: Listener): Promise<Results> {
+export async function runUpkeep(context: Session, plan: Plan, listener: UpkeepListener): Promise<UpkeepResults> {
   const { dir, now, signal } = context;
-  let results = await readResults(dir);
-  for (const name of taskNames) {
+  let results = await readUpkeepResults(dir);
+  for (const name of upkeepTaskNames) {
     const before = results[name];
     const did: string[] = [];
     const errors: string[] = [];
-    const job: Job = {
+    const job: UpkeepJob = {
       ...{ context, plan, hasFailed: before?.failingSince !== undefined },
       did: (text) => {
         did.push(text);
@@ -55,16 +55,16 @@ export async function keepUp(context: Session, plan: Plan, listener: Listener): 
       signal.throwIfAborted();
       job.failed(error);
     });
-    results = { ...results, [name]: resultOf(timeText(now()), did, errors, before) };
-    await writeResults(dir, results);
+    results = { ...results, [name]: resultOf(formatIsoSeconds(now()), did, errors, before) };
+    await writeUpkeepResults(dir, results);
   }
   return results;
 }
 
 /** ISO 8601, without fractions of seconds. */
-export const timeText = (time: Date): string => time.toISOString().replace(/\.\d+/, '');
+export const formatIsoSeconds = (time: Date): string => time.toISOString().replace(/\.\d+/, '');
 
-function resultOf(at: string, did: string[], errors: string[], before: Result | undefined): Result {
+function resultOf(at: string, did: string[], errors: string[], before: UpkeepResult | undefined): UpkeepResult {
   const last = did.length > 0 ? { at, did } : before?.last;
   return {
     ...{ ranAt: at, errors },

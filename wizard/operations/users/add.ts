@@ -1,23 +1,23 @@
-import { ClusterError, within } from '#cluster';
+import { ClusterError, withTimeout } from '#cluster';
 import type { LedgerEntry } from '#pki';
 import { addUserAccess } from '../../access/bootstrap.js';
 import { requireCa } from '../../artifacts/missing-ca.js';
 import { WizardError } from '../../errors.js';
 import { withGrants, withUser } from '../../plan/edit-text.js';
-import { type Plan, root, type User, usersOf } from '../../plan/plan.js';
+import { type Plan, rootUserAndRole, type User, usersOf } from '../../plan/plan.js';
 import { userNameRule } from '../../plan/rules.js';
 import { readRoster } from '../../portal/records/roster.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
-import { asRoot } from '../../store/client.js';
-import type { Opener } from '../../workspace/authority.js';
+import { withRootClient } from '../../store/client.js';
+import type { AuthorityContext } from '../../workspace/authority.js';
 import { withLock } from '../../workspace/lock.js';
-import { editPlan, type PlanEdit, tryEdit } from '../../workspace/plan-store.js';
-import { otherCertificates } from './certificates.js';
+import { editPlan, type PlanEdit, previewPlanEdit } from '../../workspace/plan-store.js';
+import { certificatesOutsideKit } from './certificates.js';
 import { updateGrants } from './grants.js';
-import { dropInherited } from './inherited.js';
+import { revokeInheritedRoles } from './inherited.js';
 import { type RevokedUsers, revokeFormerHolders } from './revoke.js';
 
-export interface AddOptions extends Opener {
+export interface PlanEditOptions extends AuthorityContext {
   readonly now: Date;
   readonly signal: AbortSignal;
   /** Makes DIR match the plan, of which only these users changed. */
@@ -32,7 +32,7 @@ type NonEmpty<T> = readonly [T, ...T[]];
 export interface AddedUser {
   readonly user: User;
   readonly plan: Plan;
-  readonly store: StoreUser;
+  readonly store: UserSyncResult;
   /** Valid certificates of the user that are not in the client kit. */
   readonly others: readonly LedgerEntry[];
 }
@@ -41,43 +41,43 @@ export interface AddedUser {
  * Adds users to the plan, creates their client kits, and adds them to the store if the cluster runs. Safe to repeat.
  * @throws WizardError `answer-refused` if the plan has one of them with other roles, `busy`, `plan-refused` · PkiError · ClusterError
  */
-export async function addUsers(options: AddOptions, users: NonEmpty<User>): Promise<NonEmpty<AddedUser>> {
+export async function addUsers(options: PlanEditOptions, users: NonEmpty<User>): Promise<NonEmpty<AddedUser>> {
   const { dir, signal, match } = options;
   for (const { name } of users) {
     const finding = userNameRule(name);
-    if (finding !== undefined) throw refusedAnswer(finding.what, finding.hint ?? 'choose another name');
-    if (name === root) throw refusedAnswer('the user root always exists', 'choose another name');
+    if (finding !== undefined) throw invalidAnswerError(finding.what, finding.hint ?? 'choose another name');
+    if (name === rootUserAndRole) throw invalidAnswerError('the user root always exists', 'choose another name');
   }
   return withLock(dir, { signal }, async () => {
-    await freeNames(options, planWithAll(users), users, 'portal');
-    const plan = await editPlan(dir, planWithAll(users), refusedUser);
+    await revokeAccessOfReusedNames(options, addUsersEdit(users), users, 'portal');
+    const plan = await editPlan(dir, addUsersEdit(users), invalidUserError);
     await match(
       plan,
       users.map(({ name }) => name),
     );
     const [first, ...others] = users;
-    const added: [AddedUser, ...AddedUser[]] = [await addToStore(plan, first, options)];
-    for (const user of others) added.push(await addToStore(plan, user, options));
-    if (added.some(({ store }) => store.reached)) await recordGrantsOf(options, plan, users);
+    const added: [AddedUser, ...AddedUser[]] = [await addUserToStore(plan, first, options)];
+    for (const user of others) added.push(await addUserToStore(plan, user, options));
+    if (added.some(({ store }) => store.reached)) await recordUserGrants(options, plan, users);
     return added;
   });
 }
 
 /** Records in the history which roles these users have now. @throws ClusterError */
-export async function recordGrantsOf(
-  { dir, now, signal }: AddOptions,
+export async function recordUserGrants(
+  { dir, now, signal }: PlanEditOptions,
   plan: Plan,
   users: readonly Pick<User, 'name'>[],
 ): Promise<void> {
   const job = { plan, dir, now, names: users.map(({ name }) => name) };
-  await asRoot(plan, dir, (client) =>
-    within(2 * timeoutMs, signal, (late) => updateGrants(client, { ...job, signal: late })),
+  await withRootClient(plan, dir, (client) =>
+    withTimeout(2 * timeoutMs, signal, (late) => updateGrants(client, { ...job, signal: late })),
   );
 }
 
 /** Before users are added to the plan by `edit`: makes sure that earlier users with their names don't get their access. */
-export async function freeNames(
-  options: AddOptions,
+export async function revokeAccessOfReusedNames(
+  options: PlanEditOptions,
   edit: PlanEdit,
   users: readonly Pick<User, 'name'>[],
   issuedBy: 'portal' | 'any',
@@ -87,7 +87,7 @@ export async function freeNames(
     before = plan;
     return edit(text, plan);
   };
-  await tryEdit(options.dir, noting, refusedUser);
+  await previewPlanEdit(options.dir, noting, invalidUserError);
   if (before === undefined) return;
   await requireCa(before, options.dir);
   const names = users.map(({ name }) => name);
@@ -95,50 +95,54 @@ export async function freeNames(
     await options.onFormerHolders?.(before, revoked);
 }
 
-export const planWithAll =
+export const addUsersEdit =
   (users: readonly User[]): PlanEdit =>
   (before, plan) =>
-    users.reduce((text, user) => planWith(text, plan, user), before);
+    users.reduce((text, user) => addUserToPlanText(text, plan, user), before);
 
 /** Adds a user who is in the plan and in DIR. */
-export async function addToStore(plan: Plan, user: User, { dir, now, signal }: AddOptions): Promise<AddedUser> {
-  const store = await storeUser(plan, user, dir, signal);
-  return { user, plan, store, others: await otherCertificates({ name: user.name, plan }, dir, now) };
+export async function addUserToStore(
+  plan: Plan,
+  user: User,
+  { dir, now, signal }: PlanEditOptions,
+): Promise<AddedUser> {
+  const store = await syncUserToStore(plan, user, dir, signal);
+  return { user, plan, store, others: await certificatesOutsideKit({ name: user.name, plan }, dir, now) };
 }
 
 /** @throws WizardError `answer-refused` */
-export function userOf(plan: Plan, name: string): User {
+export function requireUser(plan: Plan, name: string): User {
   const user = usersOf(plan).find((each) => each.name === name);
   if (user !== undefined) return user;
   const names = usersOf(plan).map((each) => each.name);
-  throw refusedAnswer(`the plan has no user ${JSON.stringify(name)}`, `users: ${names.join(', ')}`);
+  throw invalidAnswerError(`the plan has no user ${JSON.stringify(name)}`, `users: ${names.join(', ')}`);
 }
 
-export const refusedAnswer = (what: string, hint: string): WizardError =>
+export const invalidAnswerError = (what: string, hint: string): WizardError =>
   new WizardError('answer-refused', what, { hint });
 
 /** Adds a user to the text of a plan; returns it unchanged if the user exists with the same roles. @throws WizardError `answer-refused` */
-export function planWith(text: string, plan: Plan, user: User): string {
+export function addUserToPlanText(text: string, plan: Plan, user: User): string {
   const known = plan.access.users.find(({ name }) => name === user.name);
   if (known !== undefined) {
     if (user.password && !known.password) {
       const hint = 'add "password: true" to the entry in the plan, then run quorate apply';
-      throw refusedAnswer(`the plan already has the user ${user.name}, without a password`, hint);
+      throw invalidAnswerError(`the plan already has the user ${user.name}, without a password`, hint);
     }
     if (known.roles.toSorted().join('\n') === user.roles.toSorted().join('\n'))
       return user.until === undefined ? text : withGrants(text, { ...known, until: user.until });
     const has = `the plan already has the user ${user.name}, with the roles ${known.roles.join(', ') || 'none'}`;
-    throw refusedAnswer(has, 'quorate user grant and quorate user revoke change them');
+    throw invalidAnswerError(has, 'quorate user grant and quorate user revoke change them');
   }
   return withUser(text, user);
 }
 
 /** Why a user can't be added: the mistakes that the plan would have. */
-export function refusedUser(error: unknown): unknown {
+export function invalidUserError(error: unknown): unknown {
   if (!(error instanceof WizardError) || error.code !== 'plan-refused') return error;
   const errors = error.findings.filter(({ severity }) => severity === 'error');
   const hints = new Set(errors.flatMap(({ hint }) => (hint === undefined ? [] : [hint])));
-  return refusedAnswer(errors.map(({ what }) => what).join('; '), [...hints].join('; ') || 'nothing was changed');
+  return invalidAnswerError(errors.map(({ what }) => what).join('; '), [...hints].join('; ') || 'nothing was changed');
 }
 
 const timeoutMs = 15_000;
@@ -146,26 +150,31 @@ const timeoutMs = 15_000;
 export const isUnreachable = (error: unknown): error is ClusterError =>
   error instanceof ClusterError && ['connection-failed', 'timeout', 'no-leader', 'cancelled'].includes(error.code);
 
-export type StoreUser =
+export type UserSyncResult =
   | { readonly reached: true; readonly done: readonly string[]; readonly authIsOn: boolean }
   | { readonly reached: false; readonly reason: string };
 
 /** What a user who is not in the store yet needs. */
-export const toStore = (name: string, plan: Plan, flag: string, reason: string): string =>
+export const notInStoreHint = (name: string, plan: Plan, flag: string, reason: string): string =>
   `${name} is not in the store yet: ${runtimeFor(plan).texts.addToStore(flag, reason)}`;
 
 /** The warning for a user whose roles have no effect. */
-export const allPermissions = (name: string, flag: string): string =>
+export const authDisabledWarning = (name: string, flag: string): string =>
   `auth is disabled, so ${name} has all permissions and can read, change and delete every key, whatever the roles say; to enable auth: quorate bootstrap${flag}`;
 
 /** Creates the user with their roles in the store, if the cluster runs. @throws ClusterError if a running cluster rejects it */
-export async function storeUser(plan: Plan, user: User, dir: string, signal: AbortSignal): Promise<StoreUser> {
+export async function syncUserToStore(
+  plan: Plan,
+  user: User,
+  dir: string,
+  signal: AbortSignal,
+): Promise<UserSyncResult> {
   try {
     const former = (await readRoster(plan, dir, new Date())).removed.find(({ name }) => name === user.name);
-    return await asRoot(plan, dir, (client) =>
-      within(timeoutMs, signal, async (late) => {
+    return await withRootClient(plan, dir, (client) =>
+      withTimeout(timeoutMs, signal, async (late) => {
         const done = await addUserAccess(client, plan, user, dir, late);
-        const taken = former === undefined ? [] : await dropInherited(client, user, former, dir, late);
+        const taken = former === undefined ? [] : await revokeInheritedRoles(client, user, former, dir, late);
         const { enabled } = await client.auth.status({ signal: late });
         const lines = taken.map((role) => `took away role ${role}, which an earlier user ${user.name} had`);
         return { reached: true, done: [...done, ...lines], authIsOn: enabled };

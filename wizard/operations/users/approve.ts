@@ -1,12 +1,13 @@
 import { X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
 import {
-  assertCertifiable,
+  assertCsrAllowed,
   authorityState,
   type CertificateRequest,
   csrNotes,
+  ensureFolder,
   keyFingerprint,
-  makeFolder,
+  maxCsrBytes,
   PkiError,
   parseCertificateRequest,
   profiles,
@@ -14,30 +15,29 @@ import {
   readBytes,
   readText,
   readTextIfPresent,
-  requestSizeMax,
-  spokenFingerprint,
+  shortFingerprint,
   subjectValues,
-  writeNew,
+  writeNewFile,
 } from '#pki';
-import { shellArgument } from '#templates';
+import { quoteShellIfNeeded } from '#templates';
 import { type Plan, type User, usersOf } from '../../plan/plan.js';
 import { userNameRule } from '../../plan/rules.js';
-import { printable, quoted } from '../../shown.js';
+import { quoteIfNeeded, quoteValue } from '../../shown.js';
 import { kitFiles, kitFolder, pkiFolder } from '../../workspace/layout.js';
 import { withLock } from '../../workspace/lock.js';
-import { editPlan, type PlanEdit, tryEdit } from '../../workspace/plan-store.js';
+import { editPlan, type PlanEdit, previewPlanEdit } from '../../workspace/plan-store.js';
 import {
   type AddedUser,
-  type AddOptions,
-  addToStore,
-  freeNames,
-  planWith,
-  recordGrantsOf,
-  refusedAnswer,
-  refusedUser,
+  addUserToPlanText,
+  addUserToStore,
+  invalidAnswerError,
+  invalidUserError,
+  type PlanEditOptions,
+  recordUserGrants,
+  revokeAccessOfReusedNames,
 } from './add.js';
 
-interface ApproveOptions extends AddOptions {
+interface ApproveOptions extends PlanEditOptions {
   /** The parsed request. It is not read again, so exactly what was shown is approved. */
   readonly csr: CertificateRequest;
   readonly roles: readonly string[];
@@ -49,8 +49,8 @@ interface Approved extends AddedUser {
 }
 
 /** @throws PkiError `request-unreadable`, or a file system error */
-export const readRequest = async (file: string): Promise<CertificateRequest> =>
-  parseCertificateRequest(await readBytes(file, requestSizeMax), file);
+export const readCsrFile = async (file: string): Promise<CertificateRequest> =>
+  parseCertificateRequest(await readBytes(file, maxCsrBytes), file);
 
 /**
  * Issues a certificate for the request, and adds the user to the plan and the store. All checks run before anything is written. Safe to
@@ -59,7 +59,7 @@ export const readRequest = async (file: string): Promise<CertificateRequest> =>
  * @throws WizardError `plan-missing`, `plan-refused`, `answer-refused`, `busy` · PkiError `request-unreadable`,
  * `request-refused` with all reasons, `file-exists`, or a file system error
  */
-export async function approve(options: ApproveOptions): Promise<Approved> {
+export async function approveCsr(options: ApproveOptions): Promise<Approved> {
   const { dir, csr, now } = options;
   const userOf = (plan: Plan): User => ({
     name: nameOf(csr, plan),
@@ -67,24 +67,24 @@ export async function approve(options: ApproveOptions): Promise<Approved> {
     password: false,
     key: 'elsewhere',
   });
-  const edit: PlanEdit = (text, plan) => planWith(text, plan, userOf(plan));
+  const edit: PlanEdit = (text, plan) => addUserToPlanText(text, plan, userOf(plan));
   return withLock(dir, { signal: options.signal }, async () => {
-    const next = await tryEdit(dir, edit, refusedUser);
+    const next = await previewPlanEdit(dir, edit, invalidUserError);
     const user = userOf(next);
     await check(csr, next, user, dir, now);
-    await freeNames(options, edit, [user], 'portal');
+    await revokeAccessOfReusedNames(options, edit, [user], 'portal');
     await placeRequest(dir, user.name, csr);
-    const plan = await editPlan(dir, edit, refusedUser);
+    const plan = await editPlan(dir, edit, invalidUserError);
     await options.match(plan, [user.name]);
-    const added = await addToStore(plan, user, options);
-    if (added.store.reached) await recordGrantsOf(options, plan, [user]);
+    const added = await addUserToStore(plan, user, options);
+    if (added.store.reached) await recordUserGrants(options, plan, [user]);
     return { ...added, ...fingerprintsOf(csr) };
   });
 }
 
 const fingerprintsOf = ({ publicKey }: Pick<CertificateRequest, 'publicKey'>) => ({
   fingerprint: keyFingerprint(publicKey),
-  spoken: spokenFingerprint(publicKey),
+  spoken: shortFingerprint(publicKey),
 });
 
 const normalized = (fingerprint: string): string => fingerprint.replace(/\s/g, '').toLowerCase();
@@ -93,15 +93,15 @@ const normalized = (fingerprint: string): string => fingerprint.replace(/\s/g, '
 export function checkFingerprint(csr: Pick<CertificateRequest, 'publicKey' | 'where'>, told: string): void {
   const { fingerprint, spoken } = fingerprintsOf(csr);
   if (told.trim() === fingerprint || normalized(told) === normalized(spoken)) return;
-  throw refusedAnswer(
-    `${csr.where} has a key with the fingerprint ${spoken}, not ${quoted(told)}`,
+  throw invalidAnswerError(
+    `${csr.where} has a key with the fingerprint ${spoken}, not ${quoteValue(told)}`,
     'the request may come from somebody else: ask the user by phone',
   );
 }
 
 /** Describes a request before it is approved. */
-export const requestWords = (csr: CertificateRequest): readonly string[] => [
-  `user:        ${subjectValues(csr, 'CN').map(printable).join(', ') || 'missing'}`,
+export const describeCsr = (csr: CertificateRequest): readonly string[] => [
+  `user:        ${subjectValues(csr, 'CN').map(quoteIfNeeded).join(', ') || 'missing'}`,
   `fingerprint: ${fingerprintsOf(csr).spoken} (ask the user by phone whether it is the same)`,
   ...csrNotes(csr, profiles.client, undefined),
 ];
@@ -110,14 +110,16 @@ export const requestWords = (csr: CertificateRequest): readonly string[] => [
 function nameOf(csr: CertificateRequest, plan: Plan): string {
   const [name, ...more] = subjectValues(csr, 'CN');
   const again = 'ask the user to create a new request: quorate user request NAME';
-  if (name === undefined) throw refusedAnswer(`${csr.where} has no common name, which has to be the user name`, again);
-  if (more.length > 0) throw refusedAnswer(`${csr.where} has ${more.length + 1} common names instead of one`, again);
+  if (name === undefined)
+    throw invalidAnswerError(`${csr.where} has no common name, which has to be the user name`, again);
+  if (more.length > 0)
+    throw invalidAnswerError(`${csr.where} has ${more.length + 1} common names instead of one`, again);
   const finding = userNameRule(name);
-  if (finding !== undefined) throw refusedAnswer(`${csr.where}: ${finding.what}`, finding.hint ?? again);
+  if (finding !== undefined) throw invalidAnswerError(`${csr.where}: ${finding.what}`, finding.hint ?? again);
   const known = usersOf(plan).find((user) => user.name === name);
   if (known === undefined || known.key === 'elsewhere') return name;
   const hint = `if ${name} will keep the key from now on, add "key: elsewhere" to the plan and move ${kitFolder(name)} away`;
-  throw refusedAnswer(
+  throw invalidAnswerError(
     `${csr.where} is for ${name}, who already has a key and a certificate in ${kitFolder(name)}`,
     hint,
   );
@@ -128,11 +130,11 @@ async function check(csr: CertificateRequest, plan: Plan, { name }: User, dir: s
   const authority = await authorityState(join(dir, pkiFolder));
   if (authority.state === 'broken' || authority.state === 'waiting') throw authority.error;
   if (authority.state === 'absent') {
-    const hint = `quorate apply --dir ${shellArgument(dir)} creates one`;
+    const hint = `quorate apply --dir ${quoteShellIfNeeded(dir)} creates one`;
     throw new PkiError('authority-absent', `there is no CA in ${join(dir, pkiFolder)}`, { dir, hint });
   }
   const request = { profile: 'client', commonName: name, names: [], days: plan.pki.certDays, csr, now } as const;
-  assertCertifiable(request, authority.certificate);
+  assertCsrAllowed(request, authority.certificate);
 }
 
 /** Refuses to overwrite an approved request: the new one may come from somebody else. */
@@ -141,8 +143,8 @@ async function placeRequest(dir: string, name: string, csr: CertificateRequest):
   const existing = await readTextIfPresent(path);
   if (existing === csr.pem) return;
   if (existing === undefined) {
-    await makeFolder(join(dir, kitFolder(name)));
-    await writeNew(path, csr.pem, publicMode);
+    await ensureFolder(join(dir, kitFolder(name)));
+    await writeNewFile(path, csr.pem, publicMode);
     return;
   }
   const hint = `if ${name} has a new key, move ${path} away and approve again; revoke the old certificate`;
@@ -153,18 +155,18 @@ async function placeRequest(dir: string, name: string, csr: CertificateRequest):
  * Checks that a request was signed with the key of the user's certificate.
  * @throws WizardError `answer-refused` · PkiError `request-unreadable`, or a file system error
  */
-export async function proveKey(dir: string, name: string, requestFile: string): Promise<void> {
-  const csr = await readRequest(requestFile);
+export async function verifyKeyPossession(dir: string, name: string, requestFile: string): Promise<void> {
+  const csr = await readCsrFile(requestFile);
   const names = subjectValues(csr, 'CN');
   if (names.length !== 1 || names[0] !== name)
-    throw refusedAnswer(
+    throw invalidAnswerError(
       `${csr.where} is not a request of ${name}`,
       `ask the user to run quorate user request ${name} --key ${name}.key`,
     );
   const { publicKey } = new X509Certificate(await readText(join(dir, kitFiles(name).certificate)));
   if (keyFingerprint(csr.publicKey) === keyFingerprint(publicKey)) return;
-  throw refusedAnswer(
-    `${csr.where} has the key ${spokenFingerprint(csr.publicKey)}, but the certificate of ${name} has the key ${spokenFingerprint(publicKey)}`,
+  throw invalidAnswerError(
+    `${csr.where} has the key ${shortFingerprint(csr.publicKey)}, but the certificate of ${name} has the key ${shortFingerprint(publicKey)}`,
     `to accept a new key, move ${join(dir, kitFiles(name).csr)} away, run quorate user approve, and revoke the old certificate`,
   );
 }

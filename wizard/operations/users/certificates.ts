@@ -1,14 +1,14 @@
 import { join } from 'node:path';
-import { type Ledger, type LedgerEntry, profileOf, readCertificates, stateOf } from '#pki';
+import { type Ledger, type LedgerEntry, readCertificates, resolveProfile, stateOf } from '#pki';
 import type { Plan } from '../../plan/plan.js';
 import { findProfile } from '../../plan/profiles.js';
-import { withLedgerOf } from '../../workspace/authority.js';
+import { withDirLedger } from '../../workspace/authority.js';
 import { kitFiles } from '../../workspace/layout.js';
 
 // Finds the certificates that sign in as a user: those with the user's name as common name, of any profile.
 
 /** A user, and the plan with the certificate profiles. */
-export interface Named {
+export interface UserInPlan {
   readonly name: string;
   readonly plan: Plan;
 }
@@ -19,27 +19,31 @@ function signsIn(plan: Plan, { subject, profile }: LedgerEntry): boolean {
   if (plan.members.some(({ name }) => name === subject)) return profile === 'client';
   const found = findProfile(plan, profile);
   // The profile may have been removed from the plan.
-  return found === undefined || profileOf(found.choice).extendedUsages.includes('clientAuth');
+  return found === undefined || resolveProfile(found.choice).extendedUsages.includes('clientAuth');
 }
 
 /** All certificates of the user, including revoked and expired ones. */
-export const issuedTo = (ledger: Ledger, { name, plan }: Named, now: Date): readonly LedgerEntry[] =>
+export const certificatesIssuedTo = (ledger: Ledger, { name, plan }: UserInPlan, now: Date): readonly LedgerEntry[] =>
   [...ledger.select({ now, subject: name })].filter((entry) => signsIn(plan, entry));
 
-export const validOf = (ledger: Ledger, user: Named, now: Date): readonly LedgerEntry[] =>
-  issuedTo(ledger, user, now).filter((entry) => stateOf(entry, now) === 'issued');
+export const validUserCertificates = (ledger: Ledger, user: UserInPlan, now: Date): readonly LedgerEntry[] =>
+  certificatesIssuedTo(ledger, user, now).filter((entry) => stateOf(entry, now) === 'issued');
 
 /** Valid certificates of the user that are not in the client kit. */
-export async function otherCertificates(user: Named, dir: string, now: Date): Promise<readonly LedgerEntry[]> {
+export async function certificatesOutsideKit(
+  user: UserInPlan,
+  dir: string,
+  now: Date,
+): Promise<readonly LedgerEntry[]> {
   const [own] = await readCertificates(join(dir, kitFiles(user.name).certificate));
-  const valid = await withLedgerOf({ dir }, (ledger) => validOf(ledger, user, now));
+  const valid = await withDirLedger({ dir }, (ledger) => validUserCertificates(ledger, user, now));
   return valid.filter(({ serial }) => serial !== own.serial);
 }
 
 /** Limits the output. */
 const shownMax = 10;
 
-export function otherLines(name: string, others: readonly LedgerEntry[]): readonly string[] {
+export function describeCertificatesOutsideKit(name: string, others: readonly LedgerEntry[]): readonly string[] {
   if (others.length === 0) return [];
   const shown = others.slice(0, shownMax);
   return [

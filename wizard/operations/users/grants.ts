@@ -2,18 +2,23 @@
 // restore, or a change with etcdctl.
 
 import type { EtcdClient } from '#cluster';
-import { operator } from '#pki';
-import { type GrantSource, type History, type NewEvent, unknownAuthor } from '../../access/history/events.js';
-import { historyOf } from '../../access/history/file.js';
-import { type Grant, groupByUser, isOverdue, openGrants } from '../../access/history/grants.js';
+import { currentUsername } from '#pki';
+import {
+  type AccessHistory,
+  type GrantSource,
+  type NewAccessEvent,
+  unknownAuthor,
+} from '../../access/history/events.js';
+import { openHistoryFile } from '../../access/history/file.js';
+import { activeGrants, groupByUser, isOverdue, type RoleGrant } from '../../access/history/grants.js';
 import { readRolesOfUsers } from '../../access/live.js';
 import { type Plan, type User, usersOf } from '../../plan/plan.js';
-import { endOf, untilOf } from '../../plan/until.js';
-import { expireGrants, reconcileRequested } from '../../portal/records/enforce.js';
-import { allPeople, isRequested, type Person } from '../../portal/records/people.js';
+import { grantExpiry, parseExpiry } from '../../plan/until.js';
+import { expireGrants, reconcileRequestedUsers } from '../../portal/records/enforce.js';
+import { isFromAccessRequest, listPortalUsers, type PortalUser } from '../../portal/records/people.js';
 import { noRevocations } from '../../portal/records/revocations.js';
 import { readRoster } from '../../portal/records/roster.js';
-import { hasPortal, synchronizeHistory, withRecords } from '../../portal/records/synchronize.js';
+import { hasPortal, synchronizeHistory, withPortalRecords } from '../../portal/records/synchronize.js';
 
 export interface GrantsJob {
   readonly plan: Plan;
@@ -30,10 +35,10 @@ export interface GrantsJob {
 interface Observed {
   readonly user: string;
   readonly planned: User | undefined;
-  readonly person: Person | undefined;
+  readonly person: PortalUser | undefined;
   /** Undefined if the store lacks the user. */
   readonly held: readonly string[] | undefined;
-  readonly open: readonly Grant[];
+  readonly open: readonly RoleGrant[];
   /** The author of changes that the plan explains. */
   readonly by: string;
 }
@@ -43,42 +48,52 @@ function originOf(
   role: string,
 ): { source: GrantSource; by: string; until?: string } {
   if (planned?.roles.includes(role)) {
-    const until = untilOf(planned, role);
-    return { source: 'plan', by, ...(until !== undefined && { until: new Date(endOf(until)).toISOString() }) };
+    const until = grantExpiry(planned, role);
+    return { source: 'plan', by, ...(until !== undefined && { until: new Date(parseExpiry(until)).toISOString() }) };
   }
-  const isOfGroup = person !== undefined && !isRequested(person) && person.roles.includes(role);
+  const isOfGroup = person !== undefined && !isFromAccessRequest(person) && person.roles.includes(role);
   return isOfGroup ? { source: 'sign-in', by: 'single sign-on' } : { source: 'store', by: unknownAuthor };
 }
 
-function changesOf(observed: Observed, now: Date): NewEvent[] {
+function changesOf(observed: Observed, now: Date): NewAccessEvent[] {
   const { user, planned, person, held = [], open, by } = observed;
-  const gains = held.flatMap((role): NewEvent[] => {
+  const gains = held.flatMap((role): NewAccessEvent[] => {
     const [grant, origin] = [open.find((each) => each.role === role), originOf(observed, role)];
     const hasNewTerms = origin.source === 'plan' && (grant?.source !== 'plan' || grant.until !== origin.until);
     return grant === undefined || hasNewTerms ? [{ kind: 'granted', user, role, ...origin }] : [];
   });
-  const isIntended = ({ role }: Grant): boolean => !planned?.roles.includes(role) && !person?.roles.includes(role);
+  const isIntended = ({ role }: RoleGrant): boolean => !planned?.roles.includes(role) && !person?.roles.includes(role);
   // `expireGrants` records the end of an overdue grant, also if another step has revoked the role.
   const losses = open
     .filter((grant) => !held.includes(grant.role) && !isOverdue(grant, now))
     .map(
-      (grant): NewEvent => ({ kind: 'revoked', user, role: grant.role, by: isIntended(grant) ? by : unknownAuthor }),
+      (grant): NewAccessEvent => ({
+        kind: 'revoked',
+        user,
+        role: grant.role,
+        by: isIntended(grant) ? by : unknownAuthor,
+      }),
     );
   return [...losses, ...gains];
 }
 
-async function observe(client: EtcdClient, job: GrantsJob, history: History, hasBegun: boolean): Promise<NewEvent[]> {
+async function observe(
+  client: EtcdClient,
+  job: GrantsJob,
+  history: AccessHistory,
+  hasBegun: boolean,
+): Promise<NewAccessEvent[]> {
   const { plan, dir, signal, names, isUnattended } = job;
   // The first record has every user, and does not know who granted what was there before.
   const live = await readRolesOfUsers(client, hasBegun ? names : undefined, signal);
   const authorOf = (user: string): string =>
-    isUnattended !== true && (hasBegun || names?.includes(user)) ? operator() : unknownAuthor;
+    isUnattended !== true && (hasBegun || names?.includes(user)) ? currentUsername() : unknownAuthor;
   const people = (await hasPortal(plan, dir))
-    ? await withRecords(plan, dir, (_records, store) => allPeople(store))
+    ? await withPortalRecords(plan, dir, (_records, store) => listPortalUsers(store))
     : [];
   const byName = <Item extends { name: string }>(items: readonly Item[]) =>
     new Map(items.map((each) => [each.name, each]));
-  const [planned, persons, open] = [byName(usersOf(plan)), byName(people), groupByUser(openGrants(history))];
+  const [planned, persons, open] = [byName(usersOf(plan)), byName(people), groupByUser(activeGrants(history))];
   return [...new Set([...live.keys(), ...(names ?? open.keys())])].flatMap((user) =>
     changesOf(
       {
@@ -95,7 +110,7 @@ async function observe(client: EtcdClient, job: GrantsJob, history: History, has
 }
 
 export interface GrantsOutcome {
-  readonly expired: readonly NewEvent[];
+  readonly expired: readonly NewAccessEvent[];
   /** Users of approved requests whose roles were set as the history has them. */
   readonly reconciled: readonly string[];
 }
@@ -103,13 +118,13 @@ export interface GrantsOutcome {
 /** Ends overdue grants, restores approved requests, and records the roles that users have now. @throws ClusterError */
 export async function updateGrants(client: EtcdClient, job: GrantsJob): Promise<GrantsOutcome> {
   const { plan, dir, now } = job;
-  const file = historyOf(dir);
+  const file = openHistoryFile(dir);
   const hasBegun = await file.exists();
   let { history } = await synchronizeHistory(plan, dir);
   const { length: known } = history;
   const revocations = { ...noRevocations, users: (await readRoster(plan, dir, now)).removed };
   const reconciled = (await hasPortal(plan, dir))
-    ? await withRecords(plan, dir, (_records, store) => reconcileRequested(store, history, revocations, now))
+    ? await withPortalRecords(plan, dir, (_records, store) => reconcileRequestedUsers(store, history, revocations, now))
     : [];
   // Before grants expire: the plan may have extended one.
   history = await file.record(await observe(client, job, history, hasBegun), now);

@@ -1,5 +1,5 @@
 import type { EtcdClient } from '#cluster';
-import { differingPasswords, updatePasswords } from '../../access/passwords.js';
+import { findPasswordDifferences, updatePasswords } from '../../access/passwords.js';
 import { reconcileRoles } from '../../access/reconcile.js';
 import type { User } from '../../plan/plan.js';
 import type { RemovedUser } from '../../portal/records/roster.js';
@@ -9,7 +9,7 @@ import type { RemovedUser } from '../../portal/records/roster.js';
  * password. The store has them after a restore, or if it was never pruned.
  * @returns the roles that were taken
  */
-export async function dropInherited(
+export async function revokeInheritedRoles(
   client: EtcdClient,
   user: User,
   former: RemovedUser,
@@ -22,7 +22,7 @@ export async function dropInherited(
   if (former.password) {
     // The store does not reveal whether a user has a password, so an unwanted one is overwritten unseen.
     const differences = user.password
-      ? await differingPasswords(auth, [user], dir, signal)
+      ? await findPasswordDifferences(auth, [user], dir, signal)
       : [{ user: user.name, password: undefined }];
     await updatePasswords(auth, differences, dir, signal);
   }

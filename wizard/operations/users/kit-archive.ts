@@ -2,7 +2,7 @@ import { mkdir, rm } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { Decrypter, Encrypter } from 'age-encryption';
 import * as z from 'zod';
-import { privateMode, readTextIfPresent, writeNew } from '#pki';
+import { privateMode, readTextIfPresent, writeNewFile } from '#pki';
 import { WizardError } from '../../errors.js';
 import { generatePassword } from '../../passwords.js';
 import { userNameRule } from '../../plan/rules.js';
@@ -42,7 +42,7 @@ export async function writePackedKit(dir: string, name: string, file: string): P
     }),
   );
   const passphrase = generatePassword();
-  await writeNew(file, await packKit({ kit: 1, name, files }, passphrase), privateMode);
+  await writeNewFile(file, await packKit({ kit: 1, name, files }, passphrase), privateMode);
   return passphrase;
 }
 

@@ -1,10 +1,10 @@
 import { readdir } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { observeKeyPair, privateMode, readText, readTextIfPresent, replaceFile, writeNew } from '#pki';
-import { shellArgument, shellWord } from '#templates';
+import { privateMode, readExistingKeyPair, readText, readTextIfPresent, replaceFile, writeNewFile } from '#pki';
+import { quoteShell, quoteShellIfNeeded } from '#templates';
 import { WizardError } from '../../errors.js';
 import { userNameRule } from '../../plan/rules.js';
-import { quoted } from '../../shown.js';
+import { quoteValue } from '../../shown.js';
 
 /** A client kit on the user's machine. Paths are absolute. */
 export interface KitFolder {
@@ -33,12 +33,12 @@ export async function findKit(folder: string): Promise<KitFolder> {
     throw noKit(`${folder} is not a client kit: it contains ${more.length > 0 ? 'several files' : 'no file'} NAME.env`);
   const name = basename(environment, '.env');
   if (userNameRule(name) !== undefined)
-    throw noKit(`${folder} is not a client kit: ${quoted(name)} is not a valid user name`);
+    throw noKit(`${folder} is not a client kit: ${quoteValue(name)} is not a valid user name`);
   const settings = await readText(join(folder, environment));
   if (settings.includes('\r')) throw windowsLines(join(folder, environment));
   const unexpected = settings.split('\n').find((line) => !settingLine.test(line));
   if (unexpected !== undefined)
-    throw tampered(`${join(folder, environment)} has an unexpected line: ${quoted(unexpected)}`);
+    throw tampered(`${join(folder, environment)} has an unexpected line: ${quoteValue(unexpected)}`);
   const [, endpoints = ''] = /^export ETCDCTL_ENDPOINTS='?([^'\n]*)'?$/m.exec(settings) ?? [];
   const { ca, certificate, key } = pathsIn(folder, name);
   return { name, folder, endpoints: endpoints.split(',').filter((each) => each !== ''), ca, certificate, key };
@@ -49,7 +49,7 @@ const settingLine = /^(?:#.*|export ETCDCTL_[A-Z_]+=(?:"\$PWD"\/)?(?:'[^']*'|\\'
 
 function windowsLines(path: string): WizardError {
   const what = `${path} was saved with the line ends of Windows, which a shell takes for a part of each path`;
-  return new WizardError('files-refused', what, { hint: `sed -i 's/\\r$//' ${shellArgument(path)}` });
+  return new WizardError('files-refused', what, { hint: `sed -i 's/\\r$//' ${quoteShellIfNeeded(path)}` });
 }
 
 /** For a kit that was changed after it was created. */
@@ -63,12 +63,12 @@ const noKit = (what: string, cause?: unknown): WizardError =>
  * Copies the user's key into the kit, and changes the paths in the settings to this folder. Never overwrites another key. Safe to repeat.
  * @throws PkiError `file-exists`, `key-unreadable` · WizardError `files-refused` if the key is missing or doesn't match
  */
-export async function settleKit(
+export async function installKitKey(
   { name, folder, key, certificate }: KitFolder,
   keyFile: string | undefined,
 ): Promise<void> {
   const given = keyFile === undefined ? undefined : await readText(keyFile);
-  const { key: state, certificate: found } = await observeKeyPair({ certificate, key: keyFile ?? key });
+  const { key: state, certificate: found } = await readExistingKeyPair({ certificate, key: keyFile ?? key });
   if (state === 'absent') {
     const hint = `quorate user kit ${folder} --key ${name}.key, the file created by quorate user request`;
     throw new WizardError('files-refused', `the private key is missing in ${folder}`, { hint });
@@ -78,8 +78,8 @@ export async function settleKit(
     throw new WizardError('files-refused', `${keyFile ?? key} is not the key of ${certificate}`, { hint });
   }
   if (found !== undefined && found.commonName !== name)
-    throw tampered(`${certificate} is for ${quoted(found.commonName)}, not for ${name}`);
-  if (given !== undefined && (await readTextIfPresent(key)) !== given) await writeNew(key, given, privateMode);
+    throw tampered(`${certificate} is for ${quoteValue(found.commonName)}, not for ${name}`);
+  if (given !== undefined && (await readTextIfPresent(key)) !== given) await writeNewFile(key, given, privateMode);
   const { ca, environment } = pathsIn(folder, name);
   const settings = await readText(environment);
   const paths = { CACERT: ca, CERT: certificate, KEY: key };
@@ -87,7 +87,7 @@ export async function settleKit(
     (text, [variable, path]) =>
       text.replace(
         new RegExp(`^export ETCDCTL_${variable}=.*$`, 'm'),
-        () => `export ETCDCTL_${variable}=${shellWord(path)}`,
+        () => `export ETCDCTL_${variable}=${quoteShell(path)}`,
       ),
     settings,
   );

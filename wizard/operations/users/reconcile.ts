@@ -1,20 +1,20 @@
-import { ClusterError, type EtcdClient, within } from '#cluster';
+import { ClusterError, type EtcdClient, withTimeout } from '#cluster';
 import { deleteUser } from '../../access/reconcile.js';
-import { forgetPerson } from '../../access/signed-in.js';
-import type { Revoked } from '../../certificates/revoking.js';
+import { deletePortalUserRecord } from '../../access/signed-in.js';
+import type { RevocationResult } from '../../certificates/revoking.js';
 import { invitedUsersOf, usersOf } from '../../plan/plan.js';
-import { isRequested } from '../../portal/records/people.js';
+import { isFromAccessRequest } from '../../portal/records/people.js';
 import { predatesRemoval } from '../../portal/records/revocations.js';
 import { type RemovedUser, readRoster } from '../../portal/records/roster.js';
 import { type PortalView, synchronizePortal } from '../../portal/records/synchronize.js';
-import { asRoot } from '../../store/client.js';
-import { accepts } from '../../store/health.js';
-import { withLedgerOf } from '../../workspace/authority.js';
-import { validOf } from './certificates.js';
+import { withRootClient } from '../../store/client.js';
+import { acceptsConnections } from '../../store/health.js';
+import { withDirLedger } from '../../workspace/authority.js';
+import { validUserCertificates } from './certificates.js';
 import { type GrantsOutcome, updateGrants } from './grants.js';
-import { applyGroupRoles, type GroupRoles, noGroupRoles } from './group-roles.js';
-import { dropInherited } from './inherited.js';
-import { revokeLateCertificates, type UserJob } from './revoke.js';
+import { applyGroupRoles, emptyGroupRoleSync, type GroupRoleSyncResult } from './group-roles.js';
+import { revokeInheritedRoles } from './inherited.js';
+import { revokeCertificatesOfRemovedUsers, type UserJob } from './revoke.js';
 
 // A restore returns users and the portal's records to the time of the snapshot. This undoes what would give access back.
 
@@ -22,7 +22,7 @@ export interface ReconcileJob extends UserJob {
   readonly signal: AbortSignal;
 }
 
-export interface Reconciled {
+export interface UserReconcileResult {
   /** False if the store did not answer; the work may then be incomplete. */
   readonly reached: boolean;
   /** Whether members run, but could not be checked for removed users. */
@@ -39,14 +39,14 @@ export interface Reconciled {
   readonly signedOut: readonly string[];
   /** Serial numbers of certificates of removed users that only the portal knew. */
   readonly revoked: readonly string[];
-  readonly list: Pick<Revoked, 'listed' | 'delivered'>;
-  readonly groupRoles: GroupRoles;
+  readonly list: Pick<RevocationResult, 'listed' | 'delivered'>;
+  readonly groupRoles: GroupRoleSyncResult;
   readonly grants: GrantsOutcome;
   /** Whether the running portal uses other single sign-on settings than the plan. */
   readonly signInOutdated: boolean;
 }
 
-const notReached: Reconciled = {
+const notReached: UserReconcileResult = {
   reached: false,
   unchecked: false,
   cameBack: [],
@@ -56,7 +56,7 @@ const notReached: Reconciled = {
   signedOut: [],
   revoked: [],
   list: { listed: undefined, delivered: [] },
-  groupRoles: noGroupRoles,
+  groupRoles: emptyGroupRoleSync,
   grants: { expired: [], reconciled: [] },
   signInOutdated: false,
 };
@@ -69,9 +69,9 @@ const timeoutMs = 30_000;
  * With nothing to do it only reads, and needs neither DIR's lock nor the CA key.
  * @throws WizardError `files-refused`, `busy` · PkiError
  */
-export async function reconcileUsers(job: ReconcileJob): Promise<Reconciled> {
+export async function reconcileUsers(job: ReconcileJob): Promise<UserReconcileResult> {
   const { plan, dir, now, signal } = job;
-  const reachable = await Promise.all(plan.members.map((member) => accepts(member, connectTimeoutMs)));
+  const reachable = await Promise.all(plan.members.map((member) => acceptsConnections(member, connectTimeoutMs)));
   if (!reachable.includes(true)) return notReached;
   const view = await synchronizePortal(plan, dir, now);
   const { removed } = await readRoster(plan, dir, now);
@@ -81,22 +81,22 @@ export async function reconcileUsers(job: ReconcileJob): Promise<Reconciled> {
   const people = view.store.people.filter(
     (each) => !planned.has(each.name) && !predatesRemoval(each, view.revocations),
   );
-  const inStore = await asRoot(plan, dir, async (client) => {
-    const users = await within(timeoutMs, signal, (late) =>
+  const inStore = await withRootClient(plan, dir, async (client) => {
+    const users = await withTimeout(timeoutMs, signal, (late) =>
       reconcileStore(client, { ...job, signal: late }, removed, view),
     );
     const groupRoles = await applyGroupRoles(
       plan,
       dir,
-      people.filter((each) => !isRequested(each)),
+      people.filter((each) => !isFromAccessRequest(each)),
     );
-    const grants = await within(timeoutMs, signal, (late) => updateGrants(client, { ...job, signal: late }));
+    const grants = await withTimeout(timeoutMs, signal, (late) => updateGrants(client, { ...job, signal: late }));
     return { ...users, groupRoles, grants };
   }).catch((error: unknown) => {
     if (signal.aborted || !(error instanceof ClusterError)) throw error;
     return undefined;
   });
-  const { result: revoked, ...list } = await revokeLateCertificates(job, view);
+  const { result: revoked, ...list } = await revokeCertificatesOfRemovedUsers(job, view);
   if (inStore === undefined) return { ...failed, revoked, list };
   const known = new Set([...planned, ...people.map(({ name }) => name)]);
   const signedOut = view.renewable.filter(({ name, account }) => account !== undefined && !known.has(name));
@@ -127,9 +127,9 @@ async function reconcileStore(
     const { name } = former;
     const user = planned.get(name);
     if (user !== undefined) {
-      if ((await dropInherited(client, user, former, dir, signal)).length > 0) inherited.push(name);
+      if ((await revokeInheritedRoles(client, user, former, dir, signal)).length > 0) inherited.push(name);
     } else if (former.fromStore && !(await isReadmitted(job, former, view))) {
-      await forgetPerson(client, name);
+      await deletePortalUserRecord(client, name);
       await deleteUser(auth, name, signal);
       cameBack.push(name);
     }
@@ -144,7 +144,7 @@ async function isReadmitted(job: UserJob, { name, at }: RemovedUser, { store, is
   const person = store?.people.find((each) => each.name === name);
   if (person !== undefined) return person.at > at;
   const ofPortal = new Set(issued.map(({ serial }) => serial));
-  const valid = await withLedgerOf(job, (ledger) => validOf(ledger, { name, plan: job.plan }, job.now));
+  const valid = await withDirLedger(job, (ledger) => validUserCertificates(ledger, { name, plan: job.plan }, job.now));
   return valid.some((entry) => entry.at > at && !ofPortal.has(entry.serial));
 }
 
@@ -154,7 +154,7 @@ async function unknownToPortal(job: UserJob, view: PortalView, missing: readonly
   const known = new Set([...view.renewable, ...open].map(({ name }) => name));
   const names = invitedUsersOf(plan).flatMap(({ name }) => (known.has(name) ? [] : [name]));
   if (names.length === 0 || !view.journalRead) return [];
-  return withLedgerOf(job, (ledger) =>
-    names.filter((name) => missing.includes(name) || validOf(ledger, { name, plan }, now).length > 0),
+  return withDirLedger(job, (ledger) =>
+    names.filter((name) => missing.includes(name) || validUserCertificates(ledger, { name, plan }, now).length > 0),
   );
 }

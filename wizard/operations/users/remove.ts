@@ -1,29 +1,29 @@
-import { ClusterError, type EtcdClient, type LeaseInfo, within } from '#cluster';
-import { historyOf } from '../../access/history/file.js';
+import { ClusterError, type EtcdClient, type LeaseInfo, withTimeout } from '#cluster';
+import { openHistoryFile } from '../../access/history/file.js';
 import { approvedUsers } from '../../access/history/grants.js';
 import { deleteUser } from '../../access/reconcile.js';
-import { rightsOfRoles } from '../../access/rights.js';
-import { forgetPerson } from '../../access/signed-in.js';
-import { waitsForCa } from '../../artifacts/missing-ca.js';
-import type { Revoked } from '../../certificates/revoking.js';
+import { readRolePermissions } from '../../access/rights.js';
+import { deletePortalUserRecord } from '../../access/signed-in.js';
+import { needsCaImport } from '../../artifacts/missing-ca.js';
+import type { RevocationResult } from '../../certificates/revoking.js';
 import { withoutUser } from '../../plan/edit-text.js';
 import { type Plan, usersOf } from '../../plan/plan.js';
 import { syncPortalRecords } from '../../portal/records/administration.js';
 import { readRoster } from '../../portal/records/roster.js';
 import { restartMembers, resumeRestart } from '../../rollout/deliver.js';
-import { asRoot } from '../../store/client.js';
+import { withRootClient } from '../../store/client.js';
 import type { PassphraseSource } from '../../workspace/authority.js';
 import { kitFolder } from '../../workspace/layout.js';
 import { withLock } from '../../workspace/lock.js';
-import { editPlan, type PlanEdit, tryEdit } from '../../workspace/plan-store.js';
-import { setAside } from '../../workspace/set-aside.js';
+import { editPlan, type PlanEdit, previewPlanEdit } from '../../workspace/plan-store.js';
+import { moveToRetired } from '../../workspace/set-aside.js';
 import type { Workspace } from '../../workspace/workspace.js';
-import { type AddOptions, isUnreachable } from './add.js';
-import { type FoundLeases, leasesWithin } from './leases.js';
-import { forgetRemoval, revokeUsers } from './revoke.js';
-import { membersAdmitting } from './still-admitted.js';
+import { isUnreachable, type PlanEditOptions } from './add.js';
+import { findWritableLeases, type LeaseSearchResult } from './leases.js';
+import { deleteRemovalRecord, revokeUsers } from './revoke.js';
+import { findMembersAcceptingUser } from './still-admitted.js';
 
-export interface RemoveOptions extends AddOptions {
+export interface RemoveUserOptions extends PlanEditOptions {
   readonly name: string;
   readonly passphrases: PassphraseSource;
   readonly workspace: Workspace;
@@ -32,7 +32,7 @@ export interface RemoveOptions extends AddOptions {
 const timeoutMs = 10_000;
 
 /** The result of removing a user. */
-export interface Removal extends Omit<Revoked, 'result'> {
+export interface UserRemoval extends Omit<RevocationResult, 'result'> {
   readonly revoked: readonly string[];
   readonly store: 'removed' | 'not-there' | { readonly unreachable: string };
   /** Whether the user has used single sign-on, and may do so again. */
@@ -58,21 +58,21 @@ export interface Removal extends Omit<Revoked, 'result'> {
  * Revokes the user's certificates, then removes the user from the store and the plan. A repeated call completes an interrupted one.
  * @throws WizardError `answer-refused` before anything is revoked, `busy`, `rotation` · PkiError · ClusterError if a running store rejects it
  */
-export const removeUser = (options: RemoveOptions, plan: Plan): Promise<Removal> =>
+export const removeUser = (options: RemoveUserOptions, plan: Plan): Promise<UserRemoval> =>
   withLock(options.dir, { signal: options.signal }, () => remove(options, plan));
 
 /** Without the CA, the user is only removed from the store. */
 const nothingRevoked = { result: [], later: [], listed: undefined, delivered: [], complete: true } as const;
 
-async function remove(options: RemoveOptions, plan: Plan): Promise<Removal> {
+async function remove(options: RemoveUserOptions, plan: Plan): Promise<UserRemoval> {
   const { dir, name, now, passphrases, match, workspace } = options;
   const edit: PlanEdit = (text) => withoutUser(text, name);
-  await tryEdit(dir, edit);
+  await previewPlanEdit(dir, edit);
   const isDeclared = usersOf(plan).some((user) => user.name === name);
   const job = { dir, passphrases, plan, now };
-  const hasCa = !(await waitsForCa(plan, dir));
+  const hasCa = !(await needsCaImport(plan, dir));
   const { users, removed } = await readRoster(plan, dir, now);
-  const wasRequested = approvedUsers(await historyOf(dir).read()).has(name);
+  const wasRequested = approvedUsers(await openHistoryFile(dir).read()).has(name);
   const wasKnown = isDeclared || wasRequested || [...users, ...removed].some((user) => user.name === name);
   const {
     result: revoked,
@@ -88,13 +88,13 @@ async function remove(options: RemoveOptions, plan: Plan): Promise<Removal> {
     leases,
     unseen,
   } = await removeFromStore(options, plan, wasRequested);
-  if (hasCa && store === 'not-there' && !wasKnown && revoked.length === 0) await forgetRemoval(job, name);
+  if (hasCa && store === 'not-there' && !wasKnown && revoked.length === 0) await deleteRemovalRecord(job, name);
   // After an interrupted removal the user may be gone from the store, but still have open watches.
   const mayWatch = store === 'removed' || (store === 'not-there' && isDeclared);
   const watchesEnded = workspace.engine.closesRevokedConnections || (mayWatch && (await closeConnections(workspace)));
-  const admittedBy = authIsOn ? [] : await membersAdmitting(name, plan, dir, options.signal);
+  const admittedBy = authIsOn ? [] : await findMembersAcceptingUser(name, plan, dir, options.signal);
   const next = await editPlan(dir, edit);
-  const kit = await setAside(dir, kitFolder(name), now);
+  const kit = await moveToRetired(dir, kitFolder(name), now);
   await match(next, [name]);
   await syncPortalRecords(next, dir, now);
   return {
@@ -129,36 +129,36 @@ async function closeConnections(workspace: Workspace): Promise<boolean> {
   return (await runtime.stoppedMembers(dir)).length === 0 && restartMembers(workspace);
 }
 
-const noLeases: FoundLeases = { leases: [], unseen: 0 };
+const noLeases: LeaseSearchResult = { leases: [], unseen: 0 };
 
-function ignoreClusterError(error: unknown): FoundLeases {
+function ignoreClusterError(error: unknown): LeaseSearchResult {
   if (error instanceof ClusterError) return noLeases;
   throw error;
 }
 
-type FromStore = Pick<Removal, 'store'> & Partial<Pick<Removal, 'signedIn' | 'authIsOn'>> & FoundLeases;
+type FromStore = Pick<UserRemoval, 'store'> & Partial<Pick<UserRemoval, 'signedIn' | 'authIsOn'>> & LeaseSearchResult;
 
 /** Removes the user from the store, which invalidates their tokens. */
 async function removeFromStore(
-  { dir, name, signal }: RemoveOptions,
+  { dir, name, signal }: RemoveUserOptions,
   plan: Plan,
   wasRequested: boolean,
 ): Promise<FromStore> {
   const work = async (client: EtcdClient, late: AbortSignal): Promise<FromStore> => {
     const { enabled: authIsOn } = await client.auth.status({ signal: late });
     // First: the portal takes a user without this record for one of the plan, and gives no access.
-    const signedIn = (await forgetPerson(client, name)) && !wasRequested;
+    const signedIn = (await deletePortalUserRecord(client, name)) && !wasRequested;
     if (!(await client.auth.userList({ signal: late })).includes(name))
       return { store: 'not-there', authIsOn, ...noLeases };
     const roles = await client.auth.userGet(name, { signal: late });
-    const rights = await rightsOfRoles(client, roles, late);
+    const rights = await readRolePermissions(client, roles, late);
     await deleteUser(client.auth, name, late);
     // The user is removed even if the leases can't be listed.
-    const found = await leasesWithin(client, rights, late).catch(ignoreClusterError);
+    const found = await findWritableLeases(client, rights, late).catch(ignoreClusterError);
     return { store: 'removed', signedIn, authIsOn, ...found };
   };
   try {
-    return await asRoot(plan, dir, (client) => within(timeoutMs, signal, (late) => work(client, late)));
+    return await withRootClient(plan, dir, (client) => withTimeout(timeoutMs, signal, (late) => work(client, late)));
   } catch (error) {
     if (signal.aborted) throw error;
     if (error instanceof ClusterError && error.code === 'user-not-found') return { store: 'not-there', ...noLeases };

@@ -1,22 +1,22 @@
 import { join } from 'node:path';
 import {
+  createCertificateRequest,
   generateKey,
-  isTaken,
   type KeyType,
   keyFingerprint,
   keyToPem,
-  makeCertificateRequest,
   PkiError,
+  pathExists,
   publicMode,
   readPrivateKey,
-  spokenFingerprint,
-  writeNew,
-  writeRequest,
+  shortFingerprint,
+  writeKeyAndCsr,
+  writeNewFile,
 } from '#pki';
 import { WizardError } from '../../errors.js';
 import { userNameRule } from '../../plan/rules.js';
 
-export interface RequestOptions {
+export interface AccessRequestOptions {
   readonly name: string;
   /** Absolute. */
   readonly folder: string;
@@ -37,7 +37,7 @@ interface Requested {
  * Creates a key and a certificate signing request on the user's machine, without DIR.
  * @throws WizardError `usage` · PkiError `file-exists`, `key-unreadable`, or a file system error
  */
-export async function requestAccess({ name, folder, keyType, keyFile }: RequestOptions): Promise<Requested> {
+export async function requestAccess({ name, folder, keyType, keyFile }: AccessRequestOptions): Promise<Requested> {
   const finding = userNameRule(name);
   if (finding !== undefined) {
     const hint = finding.hint ?? 'ask the administrator of the cluster for your user name';
@@ -45,13 +45,13 @@ export async function requestAccess({ name, folder, keyType, keyFile }: RequestO
   }
   const [keyPath, csrPath] = [keyFile ?? join(folder, `${name}.key`), join(folder, `${name}.csr`)];
   for (const path of keyFile === undefined ? [keyPath, csrPath] : [csrPath]) {
-    if (!(await isTaken(path))) continue;
+    if (!(await pathExists(path))) continue;
     const hint = `to start again, move ${name}.key and ${name}.csr away, or choose another folder with --out`;
     throw new PkiError('file-exists', `${path} already exists`, { path, hint });
   }
   const key = keyFile === undefined ? await generateKey(keyType) : await readPrivateKey(keyFile);
-  const csr = await makeCertificateRequest({ key, commonName: name });
-  if (keyFile === undefined) await writeRequest({ key: keyPath, csr: csrPath }, keyToPem(key), csr);
-  else await writeNew(csrPath, csr, publicMode);
-  return { keyPath, csrPath, fingerprint: keyFingerprint(key), spoken: spokenFingerprint(key) };
+  const csr = await createCertificateRequest({ key, commonName: name });
+  if (keyFile === undefined) await writeKeyAndCsr({ key: keyPath, csr: csrPath }, keyToPem(key), csr);
+  else await writeNewFile(csrPath, csr, publicMode);
+  return { keyPath, csrPath, fingerprint: keyFingerprint(key), spoken: shortFingerprint(key) };
 }

@@ -1,61 +1,64 @@
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { authorityState, type Ledger, type LedgerEntry, operator, stateOf } from '#pki';
-import { historyOf } from '../../access/history/file.js';
+import { authorityState, currentUsername, type Ledger, type LedgerEntry, stateOf } from '#pki';
+import { openHistoryFile } from '../../access/history/file.js';
 import { approvedUsers } from '../../access/history/grants.js';
-import { type Revoked, revokeEverywhere } from '../../certificates/revoking.js';
+import { type RevocationResult, revokeInAllCas } from '../../certificates/revoking.js';
 import { type Plan, usersOf } from '../../plan/plan.js';
-import { type Device, deviceOf } from '../../portal/records/devices.js';
+import { certificateDeviceId, type Device } from '../../portal/records/devices.js';
 import { enrolmentTime, predatesRemoval } from '../../portal/records/revocations.js';
 import {
   plannedUsers,
   type RemovedUser,
-  type Roster,
   readRoster,
   recordedRoster,
+  type UserRoster,
   writeRoster,
 } from '../../portal/records/roster.js';
 import { type PortalView, synchronizePortal } from '../../portal/records/synchronize.js';
-import { type Opener, withLedgerOf } from '../../workspace/authority.js';
+import { type AuthorityContext, withDirLedger } from '../../workspace/authority.js';
 import { pkiFolder } from '../../workspace/layout.js';
 import { withLock } from '../../workspace/lock.js';
-import { tryEdit } from '../../workspace/plan-store.js';
+import { previewPlanEdit } from '../../workspace/plan-store.js';
 import { secondTrustedCaDir } from '../../workspace/rotation-stage.js';
-import { issuedTo, validOf } from './certificates.js';
+import { certificatesIssuedTo, validUserCertificates } from './certificates.js';
 
 // Every way of removing a user ends here: the removal is recorded in DIR, sent to the portal, and the certificates are revoked.
 
-export interface UserJob extends Opener {
+export interface UserJob extends AuthorityContext {
   readonly plan: Plan;
   readonly now: Date;
 }
 
-export interface RevokedUsers extends Revoked {
+export interface RevokedUsers extends RevocationResult {
   readonly names: readonly string[];
   /** False if the portal may have issued certificates that DIR does not know yet. */
   readonly complete: boolean;
 }
 
-const nothingRevoked: Revoked = { result: [], later: [], listed: undefined, delivered: [] };
+const nothingRevoked: RevocationResult = { result: [], later: [], listed: undefined, delivered: [] };
 
 /** Valid certificates that the portal issued to users who were removed afterwards, or to revoked devices. */
 const outlivingRemoval = (ledger: Ledger, { issued, revocations }: PortalView, now: Date): readonly LedgerEntry[] =>
   issued
-    .filter((each) => predatesRemoval(each, revocations) || revocations.devices.includes(deviceOf(each)))
+    .filter((each) => predatesRemoval(each, revocations) || revocations.devices.includes(certificateDeviceId(each)))
     .flatMap(({ serial }) => ledger.find(serial) ?? [])
     .filter((entry) => stateOf(entry, now) === 'issued');
 
-async function revokeChosen(job: UserJob, choose: (ledger: Ledger) => readonly LedgerEntry[]): Promise<Revoked> {
-  const revoked = await revokeEverywhere(job, choose);
+async function revokeChosen(
+  job: UserJob,
+  choose: (ledger: Ledger) => readonly LedgerEntry[],
+): Promise<RevocationResult> {
+  const revoked = await revokeInAllCas(job, choose);
   await synchronizePortal(job.plan, job.dir, job.now);
   return { ...revoked, result: [...new Set(revoked.result)] };
 }
 
 /** Revokes the certificates of removed users and revoked devices that are still valid. */
-export async function revokeLateCertificates(job: UserJob, view: PortalView): Promise<Revoked> {
+export async function revokeCertificatesOfRemovedUsers(job: UserJob, view: PortalView): Promise<RevocationResult> {
   const choose = (ledger: Ledger) => outlivingRemoval(ledger, view, job.now);
   const { users, devices } = view.revocations;
-  if (users.length + devices.length === 0 || (await withLedgerOf(job, choose)).length === 0) return nothingRevoked;
+  if (users.length + devices.length === 0 || (await withDirLedger(job, choose)).length === 0) return nothingRevoked;
   return revokeChosen(job, choose);
 }
 
@@ -64,8 +67,8 @@ export async function revokeDevice(job: UserJob, device: Device, reason?: string
   const { plan, dir, now } = job;
   const { id, user, name: deviceName, state } = device;
   if (state !== 'revoked')
-    await historyOf(dir).record(
-      [{ kind: 'device-revoked', user, by: operator(), device: id, deviceName, reason }],
+    await openHistoryFile(dir).record(
+      [{ kind: 'device-revoked', user, by: currentUsername(), device: id, deviceName, reason }],
       now,
     );
   const view = await synchronizePortal(plan, dir, now);
@@ -102,8 +105,8 @@ async function recordRemovals(job: UserJob, names: readonly string[], fromStore:
   // A name without events is a typing mistake, and one that is removed already a repeated command.
   const lastEvents = new Map(history.map(({ user, kind }) => [user, kind]));
   const gone = fromStore ? names.filter((name) => (lastEvents.get(name) ?? 'removed') !== 'removed') : [];
-  await historyOf(dir).record(
-    gone.map((user) => ({ kind: 'removed', user, by: operator() })),
+  await openHistoryFile(dir).record(
+    gone.map((user) => ({ kind: 'removed', user, by: currentUsername() })),
     now,
   );
 }
@@ -111,7 +114,7 @@ async function recordRemovals(job: UserJob, names: readonly string[], fromStore:
 const without = <Named extends { readonly name: string }>(all: readonly Named[], names: readonly string[]): Named[] =>
   all.filter(({ name }) => !names.includes(name));
 
-async function changeRoster({ plan, dir, now }: UserJob, change: (roster: Roster) => Roster): Promise<void> {
+async function changeRoster({ plan, dir, now }: UserJob, change: (roster: UserRoster) => UserRoster): Promise<void> {
   await writeRoster(dir, change(await readRoster(plan, dir, now)));
 }
 
@@ -126,7 +129,7 @@ export function revokeUsers(job: UserJob, names: readonly string[], fromStore: b
     await recordRemovals(job, names, fromStore);
     const view = await synchronizePortal(plan, dir, now);
     const choose = (ledger: Ledger) => [
-      ...names.flatMap((name) => validOf(ledger, { name, plan }, now)),
+      ...names.flatMap((name) => validUserCertificates(ledger, { name, plan }, now)),
       ...outlivingRemoval(ledger, view, now),
     ];
     const revoked = (await hadCertificates(job, names)) ? await revokeChosen(job, choose) : nothingRevoked;
@@ -139,7 +142,9 @@ export function revokeUsers(job: UserJob, names: readonly string[], fromStore: b
 async function hadCertificates(job: UserJob, names: readonly string[]): Promise<boolean> {
   const { plan, dir, now } = job;
   if ((await secondTrustedCaDir(dir)) !== undefined) return true;
-  return withLedgerOf(job, (ledger) => names.some((name) => issuedTo(ledger, { name, plan }, now).length > 0));
+  return withDirLedger(job, (ledger) =>
+    names.some((name) => certificatesIssuedTo(ledger, { name, plan }, now).length > 0),
+  );
 }
 
 /** Lets removed users stay in the store, because they were declared again outside the plan. Their certificates stay revoked. */
@@ -155,14 +160,14 @@ export async function readmitUsers(job: UserJob, names: readonly string[]): Prom
 }
 
 /** For a name that turned out to belong to no user. */
-export const forgetRemoval = (job: UserJob, name: string): Promise<void> =>
+export const deleteRemovalRecord = (job: UserJob, name: string): Promise<void> =>
   changeRoster(job, (roster) => ({ ...roster, removed: without(roster.removed, [name]) }));
 
 /**
  * Revokes the users whose lines were deleted from the plan since it was last applied, and records the present ones.
  * @returns undefined if there are none
  */
-export async function revokeDeleted(job: UserJob): Promise<RevokedUsers | undefined> {
+export async function revokeUsersDeletedFromPlan(job: UserJob): Promise<RevokedUsers | undefined> {
   const { dir, now } = job;
   if (isDeepStrictEqual((await recordedRoster(dir))?.users, plannedUsers(job.plan))) return undefined;
   return withLock(dir, {}, async () => {
@@ -172,7 +177,7 @@ export async function revokeDeleted(job: UserJob): Promise<RevokedUsers | undefi
       return users.map(({ name }) => name).filter((name) => !planned.has(name));
     };
     // Read again under the lock: another command may have added a user since.
-    const plan = deletedFrom(job.plan).length === 0 ? job.plan : await tryEdit(dir, (text) => text);
+    const plan = deletedFrom(job.plan).length === 0 ? job.plan : await previewPlanEdit(dir, (text) => text);
     const names = deletedFrom(plan);
     const revoked = names.length === 0 ? undefined : await revokeUsers({ ...job, plan }, names, false);
     await changeRoster(job, (roster) => ({ ...roster, users: plannedUsers(plan) }));
@@ -197,14 +202,14 @@ export async function revokeFormerHolders(
   );
   if (fresh.length === 0 || (await authorityState(join(dir, pkiFolder))).state !== 'whole') return [];
   // A line may have been deleted from the plan without `quorate apply`.
-  const deleted = await revokeDeleted(job);
+  const deleted = await revokeUsersDeletedFromPlan(job);
   const view = await synchronizePortal(plan, dir, now);
   const people = (view.store?.people ?? []).filter((each) => !predatesRemoval(each, view.revocations));
   const ofPortal = new Set(view.issued.map(({ serial }) => serial));
   const isHeld = (ledger: Ledger, name: string): boolean =>
     view.renewable.some((each) => each.name === name) ||
-    validOf(ledger, { name, plan }, now).some(({ serial }) => issuedBy === 'any' || ofPortal.has(serial));
-  const held = await withLedgerOf(job, (ledger) =>
+    validUserCertificates(ledger, { name, plan }, now).some(({ serial }) => issuedBy === 'any' || ofPortal.has(serial));
+  const held = await withDirLedger(job, (ledger) =>
     fresh.map(({ name }) => name).filter((name) => !people.some((each) => each.name === name) && isHeld(ledger, name)),
   );
   const revoked = held.length === 0 ? undefined : await revokeUsers(job, held, false);

@@ -4,13 +4,18 @@ import type { Member, Plan } from '../../plan/plan.js';
 import { clientUrl } from '../../plan/plan.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
 import { connectAs } from '../../store/client.js';
-import { answerMs } from '../../store/health.js';
+import { responseTimeoutMs } from '../../store/health.js';
 
 /**
  * The members that accept the revoked certificates of a user, because they do not read the revocation list. Tries the user's client
  * kit if its key is in DIR. Otherwise these are the members that still run as others set them up.
  */
-export async function membersAdmitting(name: string, plan: Plan, dir: string, signal: AbortSignal): Promise<string[]> {
+export async function findMembersAcceptingUser(
+  name: string,
+  plan: Plan,
+  dir: string,
+  signal: AbortSignal,
+): Promise<string[]> {
   const client = await connectAs(name, plan, dir).catch((error: unknown) => {
     if (error instanceof PkiError) return undefined;
     throw error;
@@ -18,7 +23,7 @@ export async function membersAdmitting(name: string, plan: Plan, dir: string, si
   if (client === undefined) return [...(await runtimeFor(plan).foreignMembers(dir))];
   const admits = async (member: Member): Promise<string[]> => {
     try {
-      await client.status(clientUrl(member), { signal, timeoutMs: answerMs });
+      await client.status(clientUrl(member), { signal, timeoutMs: responseTimeoutMs });
       return [member.name];
     } catch (error) {
       if (error instanceof ClusterError && !signal.aborted) return [];

@@ -1,21 +1,21 @@
 // Grants and revokes a user's role: in the plan, or in the history for a user whose request was approved; and in the store.
 
-import { within } from '#cluster';
-import { operator } from '#pki';
+import { withTimeout } from '#cluster';
+import { currentUsername } from '#pki';
 import { addUserAccess } from '../../access/bootstrap.js';
-import type { NewEvent } from '../../access/history/events.js';
-import { historyOf } from '../../access/history/file.js';
-import { approvedUsers, openGrants } from '../../access/history/grants.js';
+import type { NewAccessEvent } from '../../access/history/events.js';
+import { openHistoryFile } from '../../access/history/file.js';
+import { activeGrants, approvedUsers } from '../../access/history/grants.js';
 import { reconcileRoles } from '../../access/reconcile.js';
 import { didYouMean } from '../../nearest.js';
 import { withGrants } from '../../plan/edit-text.js';
-import { type Plan, root, type User, usersOf } from '../../plan/plan.js';
-import { endOf } from '../../plan/until.js';
+import { type Plan, rootUserAndRole, type User, usersOf } from '../../plan/plan.js';
+import { parseExpiry } from '../../plan/until.js';
 import { synchronizeHistory } from '../../portal/records/synchronize.js';
-import { quoted } from '../../shown.js';
+import { quoteValue } from '../../shown.js';
 import { editPlan } from '../../workspace/plan-store.js';
-import { changeStore, roleOf } from '../roles.js';
-import { type AddOptions, refusedAnswer, refusedUser } from './add.js';
+import { changeStoreAsRoot, requireRole } from '../roles.js';
+import { invalidAnswerError, invalidUserError, type PlanEditOptions } from './add.js';
 import { updateGrants } from './grants.js';
 
 export interface RoleChange {
@@ -38,27 +38,27 @@ function changedUser(user: User, { role, kind, until }: RoleChange): User {
 }
 
 /** @throws WizardError `answer-refused` unless the user's request was approved */
-async function recordForRequested({ dir, now }: AddOptions, plan: Plan, change: RoleChange): Promise<void> {
+async function recordForRequested({ dir, now }: PlanEditOptions, plan: Plan, change: RoleChange): Promise<void> {
   const { user, role, kind } = change;
   const { history } = await synchronizeHistory(plan, dir);
-  const open = openGrants(history).filter((grant) => grant.user === user);
+  const open = activeGrants(history).filter((grant) => grant.user === user);
   if (!approvedUsers(history).has(user)) {
     if (open.some(({ source }) => source === 'sign-in'))
-      throw refusedAnswer(
+      throw invalidAnswerError(
         `the roles of ${user} follow their groups`,
         'change the groups at the provider, or portal.signIn in the plan',
       );
     const names = [...usersOf(plan).map(({ name }) => name), ...approvedUsers(history).keys()];
-    throw refusedAnswer(
-      `there is no user ${quoted(user)}`,
+    throw invalidAnswerError(
+      `there is no user ${quoteValue(user)}`,
       didYouMean(user, names) ?? 'quorate user list shows all users',
     );
   }
-  const until = change.until && new Date(endOf(change.until)).toISOString();
+  const until = change.until && new Date(parseExpiry(change.until)).toISOString();
   const present = open.find((grant) => grant.role === role);
   const isDone = kind === 'granted' ? present?.source === 'request' && present.until === until : present === undefined;
-  const event: NewEvent = { kind, user, role, until, by: operator(), source: 'request' };
-  if (!isDone) await historyOf(dir).record([event], now);
+  const event: NewAccessEvent = { kind, user, role, until, by: currentUsername(), source: 'request' };
+  if (!isDone) await openHistoryFile(dir).record([event], now);
 }
 
 /**
@@ -67,23 +67,23 @@ async function recordForRequested({ dir, now }: AddOptions, plan: Plan, change: 
  * @throws WizardError `answer-refused`, `not-running` · ClusterError
  */
 export async function changeUserRole(
-  options: AddOptions,
+  options: PlanEditOptions,
   before: Plan,
   change: RoleChange,
 ): Promise<readonly string[]> {
   const { dir, now, signal, match } = options;
   const { user: name, role, kind } = change;
-  if (name === root) throw refusedAnswer('root always has all permissions', 'choose another user');
-  const isKnown = (await historyOf(dir).read()).some((event) => event.user === name && event.role === role);
+  if (name === rootUserAndRole) throw invalidAnswerError('root always has all permissions', 'choose another user');
+  const isKnown = (await openHistoryFile(dir).read()).some((event) => event.user === name && event.role === role);
   // A role that was granted directly in the store need not be in the plan.
-  if (role !== root && (kind === 'granted' || !isKnown)) roleOf(before, role);
+  if (role !== rootUserAndRole && (kind === 'granted' || !isKnown)) requireRole(before, role);
   const planned = before.access.users.find((each) => each.name === name);
   const user = planned && changedUser(planned, change);
-  const plan = user === undefined ? before : await editPlan(dir, (text) => withGrants(text, user), refusedUser);
+  const plan = user === undefined ? before : await editPlan(dir, (text) => withGrants(text, user), invalidUserError);
   if (user === undefined) await recordForRequested(options, plan, change);
   else await match(plan, [name]);
-  return changeStore(plan, dir, (client) =>
-    within(timeoutMs, signal, async (late) => {
+  return changeStoreAsRoot(plan, dir, (client) =>
+    withTimeout(timeoutMs, signal, async (late) => {
       if (kind === 'revoked')
         await reconcileRoles(client.auth, name, (held) => held.filter((each) => each !== role), { signal: late });
       else await addUserAccess(client, plan, { name, password: false, ...user, roles: [role] }, dir, late);

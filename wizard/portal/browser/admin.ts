@@ -1,7 +1,7 @@
 // Exchanges the token of an administrator's link for a session.
 
-import { find, post, showProblem } from './page.js';
+import { post, requireElement, showError } from './page.js';
 
 const token = location.hash.slice(1);
 history.replaceState(null, '', location.pathname);
-post(location.pathname, { token }).then(() => location.replace(find('main').dataset.next ?? '/'), showProblem);
+post(location.pathname, { token }).then(() => location.replace(requireElement('main').dataset.next ?? '/'), showError);

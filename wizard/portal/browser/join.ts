@@ -1,7 +1,7 @@
 // The script of the pages for an invitation, a sign-in and an access request.
 
-import { createKeys, deviceName, type Keys, type Kit, presentKit } from './kit.js';
-import { fill, find, post, Refusal, showProblem } from './page.js';
+import { createKeys, deviceName, type KeyPair, type Kit, presentKit } from './kit.js';
+import { PortalRejectionError, post, requireElement, setElementText, showError } from './page.js';
 
 interface Offer {
   readonly ticket: string;
@@ -18,14 +18,14 @@ interface Offer {
 interface Progress {
   readonly id: string;
   readonly ticket: string;
-  readonly keys: Keys;
+  readonly keys: KeyPair;
 }
 
 const pollMs = 2_000;
 const maxClockDifferenceMs = 5 * 60_000;
 
-const { base = '' } = find('main').dataset;
-const form = find<HTMLFormElement>('form');
+const { base = '' } = requireElement('main').dataset;
+const form = requireElement<HTMLFormElement>('form');
 const storageKey = `quorate ${location.pathname}`;
 
 /** A browser may refuse to store anything. The page then works until it is reloaded. */
@@ -46,9 +46,9 @@ function show(id: string): void {
 
 /** Runs what a button does, and says what went wrong. */
 async function attempt(button: HTMLButtonElement, work: () => Promise<void>): Promise<void> {
-  fill('#problem', '');
+  setElementText('#problem', '');
   button.disabled = true;
-  await work().catch(showProblem);
+  await work().catch(showError);
   button.disabled = false;
 }
 
@@ -58,13 +58,13 @@ async function awaitKit({ id, ticket, keys }: Progress): Promise<Kit> {
     try {
       const body = { ticket, key: keys.publicKey, device: deviceName() };
       const joined = await post<Kit | { readonly waiting: string }>(`${base}/join/${id}/certificate`, body);
-      fill('#problem', '');
+      setElementText('#problem', '');
       if ('files' in joined) return joined;
-      fill('[data-fingerprint]', joined.waiting);
-      if (find('#waiting').hidden) show('waiting');
+      setElementText('[data-fingerprint]', joined.waiting);
+      if (requireElement('#waiting').hidden) show('waiting');
     } catch (error) {
-      if (error instanceof Refusal) throw error;
-      showProblem(error);
+      if (error instanceof PortalRejectionError) throw error;
+      showError(error);
     }
     await new Promise((resolve) => setTimeout(resolve, pollMs));
   }
@@ -95,25 +95,25 @@ function clockWarning({ at }: Offer): string {
 async function enterCode(): Promise<void> {
   // A user who has signed in is not at the address of an invitation.
   const id = form.dataset.id || (location.pathname.split('/').at(-1) ?? '');
-  const offer = await post<Offer>(`${base}/join/${id}/code`, { code: find<HTMLInputElement>('#code').value });
+  const offer = await post<Offer>(`${base}/join/${id}/code`, { code: requireElement<HTMLInputElement>('#code').value });
   if (offer.used) throw new Error('This invitation was used already. Ask the administrator for a new one.');
-  fill('[data-name]', offer.name);
-  fill('[data-days]', offer.days === 1 ? 'one day' : `${offer.days} days`);
-  find('[data-access]').replaceChildren(
+  setElementText('[data-name]', offer.name);
+  setElementText('[data-days]', offer.days === 1 ? 'one day' : `${offer.days} days`);
+  requireElement('[data-access]').replaceChildren(
     ...offer.access.map((line) => Object.assign(document.createElement('li'), { textContent: line })),
   );
-  find('[data-approve]').hidden = !offer.approve;
-  find('[data-once]').hidden = offer.renewable;
-  const get = find<HTMLButtonElement>('#get');
+  requireElement('[data-approve]').hidden = !offer.approve;
+  requireElement('[data-once]').hidden = offer.renewable;
+  const get = requireElement<HTMLButtonElement>('#get');
   get.onclick = () => void attempt(get, async () => complete({ id, ticket: offer.ticket, keys: await createKeys() }));
   show('offer');
-  fill('#problem', clockWarning(offer));
+  setElementText('#problem', clockWarning(offer));
 }
 
 async function sendRequest(): Promise<void> {
   const keys = await createKeys();
   const fields = Object.fromEntries(
-    ['name', 'role', 'reason'].map((name) => [name, find<HTMLInputElement>(`#${name}`).value]),
+    ['name', 'role', 'reason'].map((name) => [name, requireElement<HTMLInputElement>(`#${name}`).value]),
   );
   const { id, ticket } = await post<Progress>(`${base}/request`, {
     ...fields,
@@ -125,20 +125,20 @@ async function sendRequest(): Promise<void> {
 
 form.addEventListener('submit', (event) => {
   event.preventDefault();
-  void attempt(find('form button'), form.id === 'request' ? sendRequest : enterCode);
+  void attempt(requireElement('form button'), form.id === 'request' ? sendRequest : enterCode);
 });
 
 for (const button of document.querySelectorAll<HTMLButtonElement>('[data-copy]'))
   button.addEventListener('click', () => {
-    void navigator.clipboard.writeText(`${find(`[data-lines=${button.dataset.copy}]`).textContent}\n`);
+    void navigator.clipboard.writeText(`${requireElement(`[data-lines=${button.dataset.copy}]`).textContent}\n`);
     button.textContent = 'Copied';
   });
 
 const earlier = stored('localStorage') as Progress | null;
-const finished = stored('sessionStorage') as { readonly kit: Kit; readonly keys: Keys } | null;
+const finished = stored('sessionStorage') as { readonly kit: Kit; readonly keys: KeyPair } | null;
 // After a sign-in the page has the code already.
 if (form.dataset.id) form.requestSubmit();
-else if (earlier !== null) void attempt(find('form button'), () => complete(earlier));
+else if (earlier !== null) void attempt(requireElement('form button'), () => complete(earlier));
 else if (finished !== null) {
   presentKit(finished.kit, finished.keys);
   show('done');

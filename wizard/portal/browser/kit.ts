@@ -1,10 +1,10 @@
 // The key and the client kit. The private key is created here, and only put into the downloaded file.
 
 import { strToU8, zipSync } from 'fflate';
-import { find } from './page.js';
+import { requireElement } from './page.js';
 
 /** In PEM. */
-export interface Keys {
+export interface KeyPair {
   readonly publicKey: string;
   readonly privateKey: string;
 }
@@ -20,7 +20,7 @@ function pem(label: string, der: ArrayBuffer): string {
   return `-----BEGIN ${label}-----\n${text.replace(/.{64}(?=.)/g, '$&\n')}\n-----END ${label}-----\n`;
 }
 
-export async function createKeys(): Promise<Keys> {
+export async function createKeys(): Promise<KeyPair> {
   const pair = await crypto.subtle.generateKey({ name: 'ECDSA', namedCurve: 'P-256' }, true, ['sign', 'verify']);
   return {
     publicKey: pem('PUBLIC KEY', await crypto.subtle.exportKey('spki', pair.publicKey)),
@@ -38,12 +38,12 @@ export function deviceName(): string {
 }
 
 /** Offers the kit as a file, and shows the commands that install it. */
-export function presentKit({ name, files, example }: Kit, { privateKey }: Keys): HTMLAnchorElement {
+export function presentKit({ name, files, example }: Kit, { privateKey }: KeyPair): HTMLAnchorElement {
   const all = Object.entries({ ...files, [`${name}.key`]: privateKey });
   // Unix, with modes: only their user can read the files.
   const options = { os: 3, attrs: 0o100600 << 16 };
   const zipped = zipSync(Object.fromEntries(all.map(([file, text]) => [`${name}/${file}`, [strToU8(text), options]])));
-  const link = find<HTMLAnchorElement>('[data-file]');
+  const link = requireElement<HTMLAnchorElement>('[data-file]');
   link.download = `${name}.zip`;
   link.textContent = link.download;
   link.href = URL.createObjectURL(new Blob([zipped as Uint8Array<ArrayBuffer>], { type: 'application/zip' }));
@@ -56,7 +56,7 @@ export function presentKit({ name, files, example }: Kit, { privateKey }: Keys):
     ],
   };
   for (const [shell, first] of Object.entries(lines)) {
-    const block = find(`[data-lines=${shell}]`);
+    const block = requireElement(`[data-lines=${shell}]`);
     block.textContent = [...first, example, block.dataset.renewal].join('\n');
   }
   return link;

@@ -1,17 +1,17 @@
 // What the scripts of the portal's pages share.
 
-export function find<E extends HTMLElement>(selector: string): E {
+export function requireElement<E extends HTMLElement>(selector: string): E {
   const element = document.querySelector<E>(selector);
   if (element === null) throw new Error(`the page has no ${selector}`);
   return element;
 }
 
-export const fill = (selector: string, text: string): void => {
-  find(selector).textContent = text;
+export const setElementText = (selector: string, text: string): void => {
+  requireElement(selector).textContent = text;
 };
 
 /** The portal has answered, and would answer the same again. */
-export class Refusal extends Error {}
+export class PortalRejectionError extends Error {}
 
 export async function post<Result>(path: string, body: object): Promise<Result> {
   const response = await fetch(path, {
@@ -24,10 +24,13 @@ export async function post<Result>(path: string, body: object): Promise<Result> 
   const message = value.error ?? `the portal answered with ${response.status}`;
   throw response.status >= 500 || response.status === 429 || value.error === undefined
     ? new Error(message)
-    : new Refusal(message);
+    : new PortalRejectionError(message);
 }
 
-export function showProblem(error: unknown): void {
+export function showError(error: unknown): void {
   const message = error instanceof Error ? error.message : String(error);
-  fill('#problem', error instanceof TypeError ? 'The portal does not answer. Try again in a moment.' : message);
+  setElementText(
+    '#problem',
+    error instanceof TypeError ? 'The portal does not answer. Try again in a moment.' : message,
+  );
 }

@@ -5,7 +5,7 @@ import { type RequestOptions, request } from 'node:https';
 import type { TLSSocket } from 'node:tls';
 import { WizardError } from '../../errors.js';
 import { readAtMost } from '../../input.js';
-import { pinOf, type Target } from '../contact.js';
+import { type PortalAddress, publicKeyPin } from '../contact.js';
 import { proxyAgentFor } from '../proxy.js';
 
 const timeoutMs = 30_000;
@@ -19,16 +19,16 @@ interface Call extends Pick<RequestOptions, 'cert' | 'key' | 'signal'> {
   readonly isSigned?: boolean;
 }
 
-export interface Received {
+export interface RawResponse {
   readonly status: number;
   readonly body: string;
 }
 
 /** Sends a request once the portal has proven that it has the key of the link. */
-export function call(
-  { url, pin }: Target,
+export function sendPortalRequest(
+  { url, pin }: PortalAddress,
   { path, body = {}, isSigned = false, signal, ...tls }: Call,
-): Promise<Received> {
+): Promise<RawResponse> {
   return new Promise((resolve, reject) => {
     const timeout = AbortSignal.timeout(timeoutMs);
     const options = {
@@ -56,7 +56,7 @@ export function call(
     sent.on('socket', (socket) => {
       socket.once('secureConnect', () => {
         const { raw } = (socket as TLSSocket).getPeerCertificate();
-        if (pin === undefined || isSigned || (raw !== undefined && pinOf(new X509Certificate(raw)) === pin)) {
+        if (pin === undefined || isSigned || (raw !== undefined && publicKeyPin(new X509Certificate(raw)) === pin)) {
           sent.end(JSON.stringify(body));
           return;
         }
@@ -71,8 +71,8 @@ export function call(
 
 /** @throws WizardError `not-running` if it is not from a portal, such as from a proxy before it */
 export function parseResponse<Result>(
-  { url }: Target,
-  { status, body }: Received,
+  { url }: PortalAddress,
+  { status, body }: RawResponse,
 ): Result & { readonly error?: string } {
   try {
     return JSON.parse(body) as Result & { readonly error?: string };
@@ -85,8 +85,13 @@ export function parseResponse<Result>(
 }
 
 /** @throws WizardError `not-invited`, `busy` or `usage`, with the portal's message */
-export async function ask<Result>(target: Target, path: string, body: object, signal?: AbortSignal): Promise<Result> {
-  const received = await call(target, { path, body, signal });
+export async function requestPortalJson<Result>(
+  target: PortalAddress,
+  path: string,
+  body: object,
+  signal?: AbortSignal,
+): Promise<Result> {
+  const received = await sendPortalRequest(target, { path, body, signal });
   const { status } = received;
   const result = parseResponse<Result>(target, received);
   if (status === 200) return result;

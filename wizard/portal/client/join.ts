@@ -5,34 +5,34 @@ import { rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import {
+  ensureFolder,
   generateKey,
-  isTaken,
   keyToPem,
   listFolder,
-  makeFolder,
+  pathExists,
   privateMode,
   publicMode,
   readPrivateKey,
   replaceFile,
-  writeNew,
+  writeNewFile,
 } from '#pki';
 import { WizardError } from '../../errors.js';
 import { userNameRule } from '../../plan/rules.js';
-import type { Target } from '../contact.js';
-import type { Joined, JoinedKit, Offer } from '../enrolment/enrolment.js';
-import type { Proof } from '../enrolment/invitation.js';
-import { ask } from './http.js';
-import { portalOf } from './renew.js';
+import type { PortalAddress } from '../contact.js';
+import type { EnrolmentOffer, JoinedKit, JoinResult } from '../enrolment/enrolment.js';
+import type { InvitationProof } from '../enrolment/invitation.js';
+import { requestPortalJson } from './http.js';
+import { readKitPortal } from './renew.js';
 
 const pollMs = 2_000;
 
-export const enter = (target: Target, id: string, code: string): Promise<Offer> =>
-  ask(target, `/join/${id}/code`, { code });
+export const submitInvitationCode = (target: PortalAddress, id: string, code: string): Promise<EnrolmentOffer> =>
+  requestPortalJson(target, `/join/${id}/code`, { code });
 
 export interface JoinOptions {
-  readonly target: Target;
+  readonly target: PortalAddress;
   readonly id: string;
-  readonly proof: Proof;
+  readonly proof: InvitationProof;
   readonly name: string;
   readonly device: string;
   /** Absolute; created if it is missing. */
@@ -58,11 +58,11 @@ const kitFilesOf = (name: string): readonly string[] => [
 const publicPem = (key: KeyObject): string => createPublicKey(key).export({ type: 'spki', format: 'pem' }).toString();
 
 /** @throws WizardError `usage`, `files-refused` unless the folder has no kit, or one that this one may replace */
-async function checkFolder(folder: string, name: string, target: Target): Promise<void> {
+async function checkFolder(folder: string, name: string, target: PortalAddress): Promise<void> {
   if (userNameRule(name) !== undefined) throw new WizardError('usage', `the portal sent an invalid name: ${name}`);
   const present = await listFolder(folder);
   const isOwn =
-    (await portalOf(folder))?.url === target.url &&
+    (await readKitPortal(folder))?.url === target.url &&
     present.every((file) => !file.endsWith('.env') || file === `${name}.env`);
   if (isOwn || kitFilesOf(name).every((file) => !present.includes(file))) return;
   const hint = 'choose another folder with --out, or move this one away';
@@ -76,23 +76,28 @@ async function checkFolder(folder: string, name: string, target: Target): Promis
 /** The key for a kit that is not complete yet. One that the kit has stays in use until then. */
 async function pendingKeyPath(folder: string, name: string): Promise<string> {
   const [key, next] = [join(folder, `${name}.key`), join(folder, `${name}.key.new`)];
-  return (await isTaken(next)) || (await isTaken(join(folder, `${name}.crt`))) ? next : key;
+  return (await pathExists(next)) || (await pathExists(join(folder, `${name}.crt`))) ? next : key;
 }
 
 /** Whether an earlier attempt has left a key here. */
 export const hasPendingKey = async (folder: string, name: string): Promise<boolean> =>
-  userNameRule(name) === undefined && isTaken(await pendingKeyPath(folder, name));
+  userNameRule(name) === undefined && pathExists(await pendingKeyPath(folder, name));
 
 /** Creates a key, gets its certificate, and writes the client kit, also over an earlier one. Continues with the same key after an interruption. */
 export async function joinCluster(options: JoinOptions): Promise<JoinedKit> {
   const { name, folder, target, id, proof, device, signal } = options;
   await checkFolder(folder, name, target);
   const keyPath = await pendingKeyPath(folder, name);
-  await makeFolder(folder);
-  if (!(await isTaken(keyPath))) await writeNew(keyPath, keyToPem(await generateKey('ecdsa-p256')), privateMode);
+  await ensureFolder(folder);
+  if (!(await pathExists(keyPath))) await writeNewFile(keyPath, keyToPem(await generateKey('ecdsa-p256')), privateMode);
   const key = publicPem(await readPrivateKey(keyPath));
   for (let told = false; ; told = true) {
-    const joined: Joined = await ask(target, `/join/${id}/certificate`, { ...proof, key, device }, signal);
+    const joined: JoinResult = await requestPortalJson(
+      target,
+      `/join/${id}/certificate`,
+      { ...proof, key, device },
+      signal,
+    );
     if ('files' in joined) {
       await writeKit(folder, name, joined.files);
       await rename(keyPath, join(folder, `${name}.key`));
@@ -105,17 +110,17 @@ export async function joinCluster(options: JoinOptions): Promise<JoinedKit> {
 
 /** Exchanges a job's OIDC token for a kit. @param folderOf chooses its folder */
 export async function joinAsJob(
-  target: Target,
+  target: PortalAddress,
   token: string,
   folderOf: (name: string) => string,
   signal: AbortSignal,
 ): Promise<JoinedKit> {
   const key = await generateKey('ecdsa-p256');
-  const kit: JoinedKit = await ask(target, '/jobs/certificate', { token, key: publicPem(key) }, signal);
+  const kit: JoinedKit = await requestPortalJson(target, '/jobs/certificate', { token, key: publicPem(key) }, signal);
   const { name, files } = kit;
   const folder = folderOf(name);
   await checkFolder(folder, name, target);
-  await makeFolder(folder);
+  await ensureFolder(folder);
   await replaceFile(join(folder, `${name}.key`), keyToPem(key), privateMode);
   await writeKit(folder, name, files);
   return kit;

@@ -5,9 +5,9 @@ import { randomUUID, X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import {
-  isTaken,
   modeOf,
   parseCertificate,
+  pathExists,
   privateMode,
   publicMode,
   readCertificate,
@@ -18,28 +18,28 @@ import {
   renewalTime,
   replaceFile,
 } from '#pki';
-import { shellArgument } from '#templates';
+import { quoteShellIfNeeded } from '#templates';
 import { WizardError } from '../../errors.js';
 import { findKit, type KitFolder } from '../../operations/users/kit-folder.js';
-import { linkTo, type Target, targetOf } from '../contact.js';
+import { type PortalAddress, parsePortalAddress, portalLink } from '../contact.js';
 import { renewalScripts } from '../kit.js';
 import {
   type KitUpdate,
   noncePath,
-  requestText,
+  renewalRequestText,
   signedRenewalPath,
   signText,
   verifyResponse,
 } from '../signed-renewal.js';
-import { call, parseResponse, type Received } from './http.js';
+import { parseResponse, type RawResponse, sendPortalRequest } from './http.js';
 
 /** They are written into files that a shell runs. */
 const endpointsPattern = /^https:\/\/[\w.:[\]-]+(,https:\/\/[\w.:[\]-]+)*$/;
 const reloadTimeoutMs = 5 * 60_000;
 
 /** Where the kit in a folder is renewed; undefined if it is not from a portal. */
-export async function portalOf(folder: string): Promise<Target | undefined> {
-  return targetOf((await readTextIfPresent(join(folder, 'portal.url'))) ?? '');
+export async function readKitPortal(folder: string): Promise<PortalAddress | undefined> {
+  return parsePortalAddress((await readTextIfPresent(join(folder, 'portal.url'))) ?? '');
 }
 
 /** When the certificate in a kit should be renewed. */
@@ -50,9 +50,9 @@ export const renewalTimeOf = async (folder: string): Promise<Date> =>
  * Gets a new certificate for the key in a kit, with the current CA bundle, endpoints and address of the portal. @returns when it expires
  * @throws WizardError `not-invited` if the user or the device was removed or the certificate is too old, `signed-out`, `not-running`
  */
-export async function renewKit(folder: string, target: Target): Promise<Date> {
+export async function renewKit(folder: string, target: PortalAddress): Promise<Date> {
   const kit = await findKit(folder);
-  const nonce = await call(target, { path: noncePath, isSigned: true });
+  const nonce = await sendPortalRequest(target, { path: noncePath, isSigned: true });
   // A portal of the first release sends only the certificate.
   const files =
     nonce.status === 404
@@ -65,23 +65,33 @@ export async function renewKit(folder: string, target: Target): Promise<Date> {
   return notAfter;
 }
 
-async function fetchCertificate(kit: KitFolder, target: Target): Promise<ReadonlyMap<string, string>> {
+async function fetchCertificate(kit: KitFolder, target: PortalAddress): Promise<ReadonlyMap<string, string>> {
   const [cert, key] = await Promise.all([readText(kit.certificate), readText(kit.key)]);
-  return new Map([[kit.certificate, bodyOf(kit, target, await call(target, { path: '/renew', cert, key }))]]);
+  return new Map([
+    [kit.certificate, bodyOf(kit, target, await sendPortalRequest(target, { path: '/renew', cert, key }))],
+  ]);
 }
 
 async function fetchUpdate(
   kit: KitFolder,
-  target: Target,
-  first: Received,
+  target: PortalAddress,
+  first: RawResponse,
 ): Promise<KitUpdate & { readonly key: string }> {
   const [nonce, challenge] = [bodyOf(kit, target, first).replace(/[^\da-f.]/g, ''), randomUUID()];
-  const signature = signText(requestText(nonce, challenge), await readPrivateKey(kit.key));
+  const signature = signText(renewalRequestText(nonce, challenge), await readPrivateKey(kit.key));
   const body = { certificate: await readText(kit.certificate), nonce, challenge, signature };
-  const response = bodyOf(kit, target, await call(target, { path: signedRenewalPath, body, isSigned: true }));
+  const response = bodyOf(
+    kit,
+    target,
+    await sendPortalRequest(target, { path: signedRenewalPath, body, isSigned: true }),
+  );
   const [, authority] = await readCertificates(kit.certificate);
   const update = authority && verifyResponse(response, challenge, new X509Certificate(authority.pem).publicKey);
-  if (update !== undefined && endpointsPattern.test(update.endpoints) && targetOf(update.portal) !== undefined)
+  if (
+    update !== undefined &&
+    endpointsPattern.test(update.endpoints) &&
+    parsePortalAddress(update.portal) !== undefined
+  )
     return update;
   const what = `the response from ${target.url} is not signed by this kit's portal; nothing was changed`;
   throw new WizardError('not-running', what, { hint: "ask the administrator for the portal's address" });
@@ -112,17 +122,17 @@ async function filesAfter(
 }
 
 /** @throws WizardError with the portal's message, unless it has answered the request */
-function bodyOf({ name, folder }: KitFolder, target: Target, received: Received): string {
+function bodyOf({ name, folder }: KitFolder, target: PortalAddress, received: RawResponse): string {
   const { status, body } = received;
   if (status === 200) return body;
   const said = parseResponse(target, received).error ?? '';
-  const out = `--out ${shellArgument(folder)}`;
+  const out = `--out ${quoteShellIfNeeded(folder)}`;
   if (status === 401)
-    throw new WizardError('signed-out', said, { hint: `quorate join '${linkTo(target, '/')}' ${out}` });
+    throw new WizardError('signed-out', said, { hint: `quorate join '${portalLink(target, '/')}' ${out}` });
   if (status !== 403) throw new WizardError('not-running', `the portal did not renew it: ${said}`);
   const what =
     'the portal does not renew this certificate: it has expired, was revoked, or its user is not in the store';
-  const hint = `ask the administrator for a new invitation (quorate invite ${shellArgument(name)}), and join with ${out}`;
+  const hint = `ask the administrator for a new invitation (quorate invite ${quoteShellIfNeeded(name)}), and join with ${out}`;
   throw new WizardError('not-invited', what, { hint });
 }
 
@@ -133,9 +143,9 @@ export const saveReloadCommand = (folder: string, command: string): Promise<void
   replaceFile(reloadFileIn(folder), `${command}${isWindows ? '\r' : ''}\n`, privateMode);
 
 /** Runs the kit's reload command, if it has one. @throws WizardError `unverified` */
-export async function reload(folder: string): Promise<void> {
+export async function runReloadCommand(folder: string): Promise<void> {
   const file = reloadFileIn(folder);
-  if (!(await isTaken(file))) return;
+  if (!(await pathExists(file))) return;
   const [shell, ...args] = isWindows ? (['cmd.exe', '/d', '/c', '.\\on-renew.cmd'] as const) : (['sh', file] as const);
   const [code] = await once(
     spawn(shell, args, { cwd: folder, stdio: ['ignore', 'inherit', 'inherit'], timeout: reloadTimeoutMs }),

@@ -1,6 +1,6 @@
-import type { Target } from '../contact.js';
-import type { Entry } from '../enrolment/sign-in/flows.js';
-import { ask } from './http.js';
+import type { PortalAddress } from '../contact.js';
+import type { AdmissionCode } from '../enrolment/sign-in/flows.js';
+import { requestPortalJson } from './http.js';
 
 interface Shown {
   readonly address: string;
@@ -11,12 +11,26 @@ interface Shown {
  * Signs in from a terminal: the user types the code at the address, in any browser.
  * @throws WizardError `not-invited`, `not-running`
  */
-export async function signIn(target: Target, show: (shown: Shown) => void, signal: AbortSignal): Promise<Entry> {
-  const { ticket, ...shown } = await ask<Shown & { readonly ticket: string }>(target, '/sign-in/device', {}, signal);
+export async function signIn(
+  target: PortalAddress,
+  show: (shown: Shown) => void,
+  signal: AbortSignal,
+): Promise<AdmissionCode> {
+  const { ticket, ...shown } = await requestPortalJson<Shown & { readonly ticket: string }>(
+    target,
+    '/sign-in/device',
+    {},
+    signal,
+  );
   show(shown);
   for (;;) {
     // Answers within seconds, in any case.
-    const answer = await ask<Entry | { readonly waiting: true }>(target, '/sign-in/device/wait', { ticket }, signal);
+    const answer = await requestPortalJson<AdmissionCode | { readonly waiting: true }>(
+      target,
+      '/sign-in/device/wait',
+      { ticket },
+      signal,
+    );
     if ('id' in answer) return answer;
   }
 }

@@ -1,19 +1,19 @@
 import { createPublicKey, type KeyObject } from 'node:crypto';
-import { isKeyOf, PkiError, parseCertificate, spokenFingerprint } from '#pki';
+import { keyMatchesCertificate, PkiError, parseCertificate, shortFingerprint } from '#pki';
 import { hashTicket, newTicket } from '../codes.js';
 import type { PortalContext } from '../context.js';
-import { issueFrom, storeAccessOf } from '../issuing.js';
-import { accessWords, kitTexts } from '../kit.js';
+import { issueUserCertificate, readUserPermissions } from '../issuing.js';
+import { describePermissions, renderKitFiles } from '../kit.js';
 import { deviceIdOf } from '../records/devices.js';
 import type { Invitation, IssuedCertificate } from '../records/invitations.js';
-import { timeout } from '../records/sealed.js';
-import { invitationEnded, Refused } from '../refused.js';
-import { expected, InvitationMethod, type Proof, userRemoved } from './invitation.js';
+import { storeCallOptions } from '../records/sealed.js';
+import { EnrolmentError, invitationEndedError } from '../refused.js';
+import { InvitationMethod, type InvitationProof, requireInvitation, userRemovedError } from './invitation.js';
 import type { Admission } from './method.js';
-import { Turns } from './turns.js';
+import { SerialQueue } from './turns.js';
 
 /** What an invitation gives, for its holder. */
-export interface Offer {
+export interface EnrolmentOffer {
   readonly ticket: string;
   readonly name: string;
   readonly cluster: string;
@@ -38,7 +38,7 @@ export interface JoinedKit {
 }
 
 /** The kit, or the fingerprint of the key that waits for an administrator. */
-export type Joined = JoinedKit | { readonly waiting: string };
+export type JoinResult = JoinedKit | { readonly waiting: string };
 
 /** A device as it presents itself. */
 export interface NewDevice {
@@ -56,21 +56,22 @@ export function readPublicKey(pem: string): KeyObject {
   }
 }
 
-export const pemOf = (key: KeyObject): string => key.export({ type: 'spki', format: 'pem' }).toString();
+export const publicKeyPem = (key: KeyObject): string => key.export({ type: 'spki', format: 'pem' }).toString();
 
 /** One line without invisible characters. */
-export const plainText = (text: string, maxLength: number): string =>
+export const sanitizeText = (text: string, maxLength: number): string =>
   [...text.replace(/[\p{C}\p{Z}]+/gu, ' ').trim()].slice(0, maxLength).join('');
 
-export const deviceNameOf = ({ device = '' }: NewDevice): string | undefined => plainText(device, 64) || undefined;
+export const deviceNameOf = ({ device = '' }: NewDevice): string | undefined => sanitizeText(device, 64) || undefined;
 
-const alreadyUsed = (): Refused => invitationEnded('another key was used before', 'this invitation was used already');
+const alreadyUsed = (): EnrolmentError =>
+  invitationEndedError('another key was used before', 'this invitation was used already');
 
 /** Issues the first certificate of a device, for an admission of any method. */
 export class Enrolment {
   readonly #context: PortalContext;
   readonly #invitations: InvitationMethod;
-  readonly turns = new Turns();
+  readonly turns = new SerialQueue();
 
   constructor(context: PortalContext) {
     this.#context = context;
@@ -78,20 +79,22 @@ export class Enrolment {
   }
 
   /** Checks the code of an invitation. @throws WizardError `not-invited`, `busy` */
-  async enter(id: string, code: string): Promise<Offer> {
+  async enter(id: string, code: string): Promise<EnrolmentOffer> {
     const context = this.#context;
     const ticket = newTicket();
     const { store, records } = await context.connection();
     const { name, approve, state, renewable = true } = await this.#invitations.authorize({ id, code });
     const { rights } = await this.turns.take(async () => {
       await records.change(id, async (known) => ({
-        next: { ...expected(known), ticket: hashTicket(ticket), tries: 0 },
+        next: { ...requireInvitation(known), ticket: hashTicket(ticket), tries: 0 },
       }));
-      return storeAccessOf(context, name, userRemoved);
+      return readUserPermissions(context, name, userRemovedError);
     });
     const { cluster, days } = context.files.settings;
-    const { enabled } = await store.client.auth.status(timeout);
-    const access = enabled ? accessWords(rights) : ['read and write all keys, because the cluster has auth disabled'];
+    const { enabled } = await store.client.auth.status(storeCallOptions);
+    const access = enabled
+      ? describePermissions(rights)
+      : ['read and write all keys, because the cluster has auth disabled'];
     return {
       ticket,
       name,
@@ -106,7 +109,7 @@ export class Enrolment {
   }
 
   /** Like `certify`, for the holder of a link. */
-  async join(id: string, proof: Proof, device: NewDevice): Promise<Joined> {
+  async join(id: string, proof: InvitationProof, device: NewDevice): Promise<JoinResult> {
     readPublicKey(device.key);
     return this.certify(await this.#invitations.authorize({ ...proof, id }), device);
   }
@@ -115,16 +118,20 @@ export class Enrolment {
    * Issues a certificate for a public key, once. The same key gets the same certificate again, so that a lost response does no harm.
    * @throws WizardError `not-invited`, `busy` · PkiError `request-refused` for a key that is too weak
    */
-  async certify(admission: Admission, device: NewDevice): Promise<Joined> {
+  async certify(admission: Admission, device: NewDevice): Promise<JoinResult> {
     const context = this.#context;
     const key = readPublicKey(device.key);
     context.files.authority.checkKey(key);
     if (context.register.isRevokedDevice(deviceIdOf(key)))
-      throw new Refused(`${admission.name} sent a revoked key`, 'this key was revoked', 'try again with a new key');
+      throw new EnrolmentError(
+        `${admission.name} sent a revoked key`,
+        'this key was revoked',
+        'try again with a new key',
+      );
     const { name, certificate, minutes, deviceName, by } = await this.turns.take(() =>
       this.#advance(admission, key, deviceNameOf(device)),
     );
-    if (certificate === undefined) return { waiting: spokenFingerprint(key) };
+    if (certificate === undefined) return { waiting: shortFingerprint(key) };
     // Also enters it into the journal.
     await context.register.validRecord(name, parseCertificate(certificate, 'an invitation').serial);
     if (minutes === undefined) {
@@ -140,8 +147,8 @@ export class Enrolment {
       await context.history.record([event], new Date(Math.max(context.now().getTime(), Date.parse(admission.at))));
     }
     const { files } = context;
-    const access = await storeAccessOf(context, name, userRemoved);
-    const { texts, example } = kitTexts(files, { name, ...access, renews: minutes === undefined });
+    const access = await readUserPermissions(context, name, userRemovedError);
+    const { texts, example } = renderKitFiles(files, { name, ...access, renews: minutes === undefined });
     return { name, files: { [`${name}.crt`]: certificate, 'ca.crt': files.trust, ...texts }, example };
   }
 
@@ -152,20 +159,24 @@ export class Enrolment {
     deviceName: string | undefined,
   ): Promise<Invitation> {
     const context = this.#context;
-    const pem = pemOf(key);
+    const pem = publicKeyPem(key);
     const { records } = await context.connection();
     // A waiting page asks every few seconds, which must not write each time.
     if (decided.state === 'waiting' && decided.key === pem && decided.tries === 0) return { name, ...decided };
     let event: string | undefined;
     const invitation = await records.change(id, async (stored) => {
-      const known = expected(stored);
+      const known = requireInvitation(stored);
       const isSameKey = known.key === undefined || known.key === pem;
       const next = { ...known, key: pem, tries: 0, deviceName: deviceName ?? known.deviceName };
       event = undefined;
       if (!isSameKey && (known.state === 'joined' || known.request !== undefined)) throw alreadyUsed();
       if (known.state === 'joined') return { next };
       // A restore reopens an invitation that was used after the snapshot.
-      if (context.register.issued.some((each) => each.invitation === id && !isKeyOf(key, { pem: each.certificate })))
+      if (
+        context.register.issued.some(
+          (each) => each.invitation === id && !keyMatchesCertificate(key, { pem: each.certificate }),
+        )
+      )
         throw alreadyUsed();
       const isApproved =
         isSameKey && (known.state === 'approved' || (known.request !== undefined && decided.state === 'approved'));
@@ -174,7 +185,7 @@ export class Enrolment {
         if (known.state !== 'waiting' || !isSameKey) event = 'waiting for approval';
         return { next: { ...next, state: 'waiting' } };
       }
-      await storeAccessOf(context, name, userRemoved);
+      await readUserPermissions(context, name, userRemovedError);
       event = 'issued';
       const issued = await this.#issue(id, next, key);
       return {
@@ -182,13 +193,13 @@ export class Enrolment {
         issued,
       };
     });
-    if (event !== undefined) context.log(event, { name, key: spokenFingerprint(key) });
+    if (event !== undefined) context.log(event, { name, key: shortFingerprint(key) });
     return invitation;
   }
 
   async #issue(invitation: string, origin: Invitation, key: KeyObject): Promise<IssuedCertificate> {
     const { authority, trusts } = this.#context.files;
-    const issued = await issueFrom(this.#context, origin, key);
+    const issued = await issueUserCertificate(this.#context, origin, key);
     return { ...issued, invitation, chainedTo: authority.certificate.issuer, trusts: [...trusts], signsRequests: true };
   }
 }

@@ -1,102 +1,102 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { isCode, isTicket, noCode } from '../codes.js';
+import { codeMatches, dummyCodeHash, ticketMatches } from '../codes.js';
 import type { PortalContext } from '../context.js';
-import { asDecided } from '../records/decisions.js';
+import { applyDecisions } from '../records/decisions.js';
 import { type Invitation, invitationDigest, maxCodeTries, type PortalRecords } from '../records/invitations.js';
 import { predatesRemoval } from '../records/revocations.js';
-import { invitationEnded, Refused } from '../refused.js';
+import { EnrolmentError, invitationEndedError } from '../refused.js';
 import type { Admission, EnrolmentMethod } from './method.js';
-import type { Turns } from './turns.js';
+import type { SerialQueue } from './turns.js';
 
 /** How long wrong codes wait for their response. */
 const wrongCodeDelayMs = 1_000;
 
 /** What the holder of a link sends: the code, or the ticket that they got for it. */
-export interface Proof {
+export interface InvitationProof {
   readonly code?: string | undefined;
   readonly ticket?: string | undefined;
 }
 
 /** An invitation that was there a moment ago. */
-export function expected(invitation: Invitation | undefined): Invitation {
-  if (invitation === undefined) throw new Refused('the invitation was withdrawn');
+export function requireInvitation(invitation: Invitation | undefined): Invitation {
+  if (invitation === undefined) throw new EnrolmentError('the invitation was withdrawn');
   return invitation;
 }
 
 /** Counts a try, and checks the code of an invitation. @throws WizardError `not-invited` */
 async function checkCode(records: PortalRecords, id: string, code: string): Promise<Invitation> {
-  if (code.length > 64) throw new Refused('a wrong code');
+  if (code.length > 64) throw new EnrolmentError('a wrong code');
   // Counted before it is checked, so that several portals or a lost connection give no extra tries.
   const counted = await records.find(id).then((found) =>
     found === undefined
       ? undefined
       : records.change(id, async (known) => {
-          const invitation = expected(known);
-          if (invitation.tries >= maxCodeTries) throw new Refused(`${maxCodeTries} wrong codes`);
+          const invitation = requireInvitation(known);
+          if (invitation.tries >= maxCodeTries) throw new EnrolmentError(`${maxCodeTries} wrong codes`);
           return { next: { ...invitation, tries: invitation.tries + 1 } };
         }),
   );
-  const isRight = isCode(code, counted?.code ?? noCode);
-  if (counted === undefined) throw new Refused('an unknown link');
-  if (!isRight) throw new Refused(`wrong code number ${counted.tries} for ${counted.name}`);
+  const isRight = codeMatches(code, counted?.code ?? dummyCodeHash);
+  if (counted === undefined) throw new EnrolmentError('an unknown link');
+  if (!isRight) throw new EnrolmentError(`wrong code number ${counted.tries} for ${counted.name}`);
   return counted;
 }
 
 /** Admits the holder of a link and its code. Other methods continue here with their ticket. */
-export class InvitationMethod implements EnrolmentMethod<Proof & { readonly id: string }> {
+export class InvitationMethod implements EnrolmentMethod<InvitationProof & { readonly id: string }> {
   readonly #context: PortalContext;
-  readonly #turns: Turns;
+  readonly #turns: SerialQueue;
 
-  constructor(context: PortalContext, turns: Turns) {
+  constructor(context: PortalContext, turns: SerialQueue) {
     this.#context = context;
     this.#turns = turns;
   }
 
-  async authorize({ id, code, ticket }: Proof & { readonly id: string }): Promise<Admission> {
+  async authorize({ id, code, ticket }: InvitationProof & { readonly id: string }): Promise<Admission> {
     const { records } = await this.#context.connection();
     if (code === undefined) {
       const invitation = await records.find(id);
-      if (invitation === undefined) throw this.#rejection(id) ?? new Refused('an unknown link');
-      if (!isTicket(ticket ?? '', invitation.ticket)) throw new Refused('a wrong ticket');
+      if (invitation === undefined) throw this.#rejection(id) ?? new EnrolmentError('an unknown link');
+      if (!ticketMatches(ticket ?? '', invitation.ticket)) throw new EnrolmentError('a wrong ticket');
       return this.#current({ ...invitation, id });
     }
     try {
       return await this.#turns.take(async () => this.#current({ ...(await checkCode(records, id, code)), id }));
     } catch (error) {
-      if (error instanceof Refused) await delay(wrongCodeDelayMs);
+      if (error instanceof EnrolmentError) await delay(wrongCodeDelayMs);
       throw error;
     }
   }
 
   /** The id is secret enough for its holder to learn why. */
-  #rejection(id: string): Refused | undefined {
+  #rejection(id: string): EnrolmentError | undefined {
     const digest = invitationDigest(id);
     const event = this.#context.history.events.findLast(
       ({ kind, invitation }) => kind === 'rejected' && invitation === digest,
     );
     if (event === undefined) return undefined;
     const what = `an administrator has rejected your request${event.reason ? ` (${event.reason})` : ''}`;
-    return new Refused(`the request of ${event.user} was rejected`, what, 'ask them before you try again');
+    return new EnrolmentError(`the request of ${event.user} was rejected`, what, 'ask them before you try again');
   }
 
   async #current(stored: Admission): Promise<Admission> {
     const { history, register } = this.#context;
     const { id, name, ends } = stored;
-    const [admission] = asDecided([stored], history.events);
+    const [admission] = applyDecisions([stored], history.events);
     if (admission === undefined)
       throw (
         this.#rejection(id) ??
-        invitationEnded(`the invitation of ${name} was withdrawn`, 'this invitation was withdrawn')
+        invitationEndedError(`the invitation of ${name} was withdrawn`, 'this invitation was withdrawn')
       );
     if (Date.parse(ends) <= this.#context.now().getTime())
-      throw invitationEnded(
+      throw invitationEndedError(
         `the invitation of ${name} expired ${ends}`,
         `this ${stored.request ? 'request' : 'invitation'} has expired`,
       );
-    if (predatesRemoval(admission, await register.revocations())) throw userRemoved(`${name} was removed`);
+    if (predatesRemoval(admission, await register.revocations())) throw userRemovedError(`${name} was removed`);
     return admission;
   }
 }
 
-export const userRemoved = (reason: string): Refused =>
-  invitationEnded(reason, 'the user of this invitation was removed');
+export const userRemovedError = (reason: string): EnrolmentError =>
+  invitationEndedError(reason, 'the user of this invitation was removed');

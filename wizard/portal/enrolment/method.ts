@@ -1,6 +1,6 @@
-import { newId, noCode } from '../codes.js';
+import { dummyCodeHash, newId } from '../codes.js';
 import type { PortalContext } from '../context.js';
-import type { Invitation, KnownInvitation } from '../records/invitations.js';
+import type { Invitation, InvitationWithId } from '../records/invitations.js';
 import { timeAfterRemoval } from '../records/revocations.js';
 
 /**
@@ -13,7 +13,7 @@ export interface EnrolmentMethod<Proof, Result extends Admission = Admission> {
 }
 
 /** Stored as an invitation. */
-export type Admission = KnownInvitation;
+export type Admission = InvitationWithId;
 
 type Terms = Pick<Invitation, 'name' | 'by'> & Partial<Invitation> & { readonly lifeMs: number; readonly id?: string };
 
@@ -23,6 +23,6 @@ export async function admit(context: PortalContext, { lifeMs, id = newId(), ...t
   const { records } = await context.connection();
   const at = timeAfterRemoval(terms.name, await context.register.revocations(), now);
   const ends = new Date(now.getTime() + lifeMs).toISOString();
-  const fresh: Invitation = { code: noCode, approve: false, tries: 0, state: 'open', at, ends, ...terms };
+  const fresh: Invitation = { code: dummyCodeHash, approve: false, tries: 0, state: 'open', at, ends, ...terms };
   return { ...(await records.change(id, async (known) => ({ next: known ?? fresh }))), id };
 }

@@ -1,15 +1,15 @@
 import { dayMs, looksLikeHost } from '#pki';
 import { WizardError } from '../../errors.js';
 import { userNameRule } from '../../plan/rules.js';
-import { quoted } from '../../shown.js';
+import { quoteValue } from '../../shown.js';
 import { hashTicket, newTicket } from '../codes.js';
 import type { PortalContext } from '../context.js';
-import { asDecided, isWaiting } from '../records/decisions.js';
-import { checkNameIsFree, nameTaken } from '../records/names.js';
-import { Refused } from '../refused.js';
-import { deviceNameOf, type NewDevice, pemOf, plainText, readPublicKey } from './enrolment.js';
+import { applyDecisions, isAwaitingApproval } from '../records/decisions.js';
+import { checkNameIsFree, nameTakenError } from '../records/names.js';
+import { EnrolmentError } from '../refused.js';
+import { deviceNameOf, type NewDevice, publicKeyPem, readPublicKey, sanitizeText } from './enrolment.js';
 import { type Admission, admit, type EnrolmentMethod } from './method.js';
-import type { Turns } from './turns.js';
+import type { SerialQueue } from './turns.js';
 
 export const maxReasonLength = 500;
 const maxOpenRequests = 100;
@@ -23,26 +23,31 @@ export interface AccessRequest extends NewDevice {
   readonly from: string;
 }
 
-export const requestsDisabled = (): Refused =>
-  new Refused('requests are disabled', 'this portal takes no requests', 'ask the administrator for an invitation');
+export const requestsDisabledError = (): EnrolmentError =>
+  new EnrolmentError(
+    'requests are disabled',
+    'this portal takes no requests',
+    'ask the administrator for an invitation',
+  );
 
 /** Refuses a name that the portal may not give to a newcomer. @throws WizardError `not-invited` */
 function checkNewName(name: string, { files: { settings } }: PortalContext): void {
   const finding = userNameRule(name);
-  if (finding !== undefined) throw new Refused(finding.what, finding.what, finding.hint ?? 'choose another name');
+  if (finding !== undefined)
+    throw new EnrolmentError(finding.what, finding.what, finding.hint ?? 'choose another name');
   if (settings.nameConstraints === true && looksLikeHost(name)) {
-    const what = `${quoted(name)} looks like a host name, which pki.nameConstraints does not allow`;
-    throw new Refused(what, what, 'choose a name without dots');
+    const what = `${quoteValue(name)} looks like a host name, which pki.nameConstraints does not allow`;
+    throw new EnrolmentError(what, what, 'choose a name without dots');
   }
-  if (settings.jobs?.some(({ user }) => user === name)) throw nameTaken(name, `${name} is the user of a job`);
+  if (settings.jobs?.some(({ user }) => user === name)) throw nameTakenError(name, `${name} is the user of a job`);
 }
 
 /** Admits a newcomer once an administrator has approved their request. */
-export class RequestMethod implements EnrolmentMethod<AccessRequest> {
+export class AccessRequestMethod implements EnrolmentMethod<AccessRequest> {
   readonly #context: PortalContext;
-  readonly #turns: Turns;
+  readonly #turns: SerialQueue;
 
-  constructor(context: PortalContext, turns: Turns) {
+  constructor(context: PortalContext, turns: SerialQueue) {
     this.#context = context;
     this.#turns = turns;
   }
@@ -52,15 +57,15 @@ export class RequestMethod implements EnrolmentMethod<AccessRequest> {
     const context = this.#context;
     const { requests } = context.files.settings;
     const [name, { role, from }] = [request.name.trim(), request];
-    if (requests === undefined) throw requestsDisabled();
+    if (requests === undefined) throw requestsDisabledError();
     if (!requests.roles.includes(role))
-      throw new Refused(
-        `${quoted(name)} requested the role ${quoted(role)}, which is not offered`,
+      throw new EnrolmentError(
+        `${quoteValue(name)} requested the role ${quoteValue(role)}, which is not offered`,
         "this role can't be requested",
         `choose one of ${requests.roles.join(', ')}`,
       );
     checkNewName(name, context);
-    const reason = plainText(request.reason, maxReasonLength);
+    const reason = sanitizeText(request.reason, maxReasonLength);
     if (reason === '')
       throw new WizardError('usage', 'the reason is missing', { hint: 'say what you need the access for' });
     const key = readPublicKey(request.key);
@@ -76,7 +81,7 @@ export class RequestMethod implements EnrolmentMethod<AccessRequest> {
         state: 'waiting',
         lifeMs: requestLifeMs,
       } as const;
-      const device = { key: pemOf(key), deviceName: deviceNameOf(request), ticket: hashTicket(secret) };
+      const device = { key: publicKeyPem(key), deviceName: deviceNameOf(request), ticket: hashTicket(secret) };
       return admit(context, { ...terms, ...device, request: { role, reason, from } });
     });
     context.log('requested', { name, role, from });
@@ -89,14 +94,14 @@ export class RequestMethod implements EnrolmentMethod<AccessRequest> {
     await checkNameIsFree(store, name);
     // After a restore the store may have forgotten the user to whom they were issued.
     if ((await register.validOf(name)).length > 0)
-      throw nameTaken(name, `another user named ${name} has valid certificates`);
+      throw nameTakenError(name, `another user named ${name} has valid certificates`);
     const now = this.#context.now();
-    const open = asDecided(await records.invitations(), history.events).filter(
-      (each) => each.request && isWaiting(each, now),
+    const open = applyDecisions(await records.invitations(), history.events).filter(
+      (each) => each.request && isAwaitingApproval(each, now),
     );
     // With two requests for a name, an administrator could approve the wrong one.
     if (open.some((each) => each.name === name))
-      throw new Refused(
+      throw new EnrolmentError(
         `a second request for ${name}`,
         `a request for ${name} is already waiting`,
         "if you can't open its page, ask the administrator to reject it",

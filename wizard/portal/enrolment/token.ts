@@ -11,11 +11,11 @@ import {
 import * as z from 'zod';
 import { WizardError } from '../../errors.js';
 import type { JobSettings } from '../../plan/plan.js';
-import { quoted } from '../../shown.js';
+import { quoteValue } from '../../shown.js';
 import type { PortalContext } from '../context.js';
-import { storeAccessOf } from '../issuing.js';
-import { findPerson } from '../records/people.js';
-import { Refused } from '../refused.js';
+import { readUserPermissions } from '../issuing.js';
+import { findPortalUser } from '../records/people.js';
+import { EnrolmentError } from '../refused.js';
 import { claimAt, claimValues } from './claims.js';
 import { type Admission, admit, type EnrolmentMethod } from './method.js';
 import { providerFetch } from './provider-fetch.js';
@@ -27,8 +27,8 @@ const retryAfterMs = 10_000;
 
 const discoveryShape = z.object({ jwks_uri: z.url({ protocol: /^https$/ }) });
 
-const tokenRefused = (reason: string): Refused =>
-  new Refused(reason, 'this token is not accepted', 'the log of the portal has the reason');
+const tokenRefused = (reason: string): EnrolmentError =>
+  new EnrolmentError(reason, 'this token is not accepted', 'the log of the portal has the reason');
 
 /** Whether a value matches a pattern in which `*` stands for any text. */
 export function matchesPattern(value: string, pattern: string): boolean {
@@ -47,11 +47,11 @@ export function matchesPattern(value: string, pattern: string): boolean {
 
 /** Why a verified token is not for this job; undefined if it is. */
 function mismatchOf(job: JobSettings, payload: JWTPayload): string | undefined {
-  if (!claimValues(payload.aud).includes(job.audience)) return `its audience is ${quoted(payload.aud)}`;
+  if (!claimValues(payload.aud).includes(job.audience)) return `its audience is ${quoteValue(payload.aud)}`;
   const differs = ([path, pattern]: [string, string]): boolean =>
     !claimValues(claimAt(payload, path)).some((value) => matchesPattern(value, pattern));
   const [path] = Object.entries(job.claims).find(differs) ?? [];
-  return path === undefined ? undefined : `its claim ${path} is ${quoted(claimAt(payload, path))}`;
+  return path === undefined ? undefined : `its claim ${path} is ${quoteValue(claimAt(payload, path))}`;
 }
 
 /** Admits a CI job by the OIDC token that its platform has issued. */
@@ -69,9 +69,9 @@ export class TokenMethod implements EnrolmentMethod<string> {
     const context = this.#context;
     const { job, payload } = await this.#jobOf(token);
     const { user: name, minutes } = job;
-    if ((await findPerson((await context.connection()).store, name)) !== undefined)
+    if ((await findPortalUser((await context.connection()).store, name)) !== undefined)
       throw tokenRefused(`${name} is not a user of the plan`);
-    await storeAccessOf(context, name, tokenRefused);
+    await readUserPermissions(context, name, tokenRefused);
     // Each token certifies one key. Its signature is left out, because another one can be derived from it.
     const id = hash('sha256', token.slice(0, token.lastIndexOf('.')), 'base64url');
     const lifeMs = ((payload.exp ?? 0) + skewSeconds) * 1000 - context.now().getTime();
@@ -85,7 +85,7 @@ export class TokenMethod implements EnrolmentMethod<string> {
       const { iss } = decodeJwt(token);
       const jobs = this.#context.files.settings.jobs?.filter(({ issuer }) => issuer === iss) ?? [];
       const [first] = jobs;
-      if (first === undefined) throw tokenRefused(`no job has the issuer ${quoted(iss)}`);
+      if (first === undefined) throw tokenRefused(`no job has the issuer ${quoteValue(iss)}`);
       const checks = {
         issuer: first.issuer,
         requiredClaims: ['exp'],
@@ -96,7 +96,7 @@ export class TokenMethod implements EnrolmentMethod<string> {
       const job = jobs.find((each) => mismatchOf(each, payload) === undefined);
       if (job !== undefined) return { job, payload };
       const reasons = jobs.map((each) => `not ${each.user}: ${mismatchOf(each, payload)}`);
-      throw tokenRefused(`the token of ${quoted(payload.sub)} is ${reasons.join('; ')}`);
+      throw tokenRefused(`the token of ${quoteValue(payload.sub)} is ${reasons.join('; ')}`);
     } catch (error) {
       if (error instanceof WizardError) throw error;
       const isOutage =

@@ -4,7 +4,7 @@ import { WizardError } from '../../errors.js';
 const maxWaiting = 500;
 
 /** Runs work one at a time, with a bounded queue. */
-export class Turns {
+export class SerialQueue {
   readonly #limit = pLimit(1);
 
   /** @throws WizardError `busy` */

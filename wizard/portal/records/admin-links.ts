@@ -2,7 +2,7 @@
 
 import { hash, randomBytes } from 'node:crypto';
 import * as z from 'zod';
-import { type SealedClient, timeout } from './sealed.js';
+import { type EncryptedStore, storeCallOptions } from './sealed.js';
 
 export const adminLinkMinutes = 5;
 
@@ -12,17 +12,17 @@ const prefix = '/quorate/portal/admin-links/';
 const keyOf = (token: string): string => prefix + hash('sha256', token);
 
 /** @returns its token */
-export async function createAdminLink(store: SealedClient, by: string, now: Date): Promise<string> {
+export async function createAdminLink(store: EncryptedStore, by: string, now: Date): Promise<string> {
   for (const { key, value } of await store.list(prefix, linkShape))
-    if (Date.parse(value.ends) < now.getTime()) await store.client.delete(key, timeout);
+    if (Date.parse(value.ends) < now.getTime()) await store.client.delete(key, storeCallOptions);
   const token = randomBytes(32).toString('base64url');
   await store.put(keyOf(token), { by, ends: new Date(now.getTime() + adminLinkMinutes * 60_000).toISOString() });
   return token;
 }
 
 /** @returns who created the link; undefined if it is unknown, used or expired */
-export async function redeemAdminLink(store: SealedClient, token: string, now: Date): Promise<string | undefined> {
+export async function redeemAdminLink(store: EncryptedStore, token: string, now: Date): Promise<string | undefined> {
   const link = (await store.get(keyOf(token), linkShape))?.value;
-  if (link === undefined || (await store.client.delete(keyOf(token), timeout)).deleted === 0) return undefined;
+  if (link === undefined || (await store.client.delete(keyOf(token), storeCallOptions)).deleted === 0) return undefined;
   return Date.parse(link.ends) > now.getTime() ? link.by : undefined;
 }

@@ -1,26 +1,29 @@
 // What an administrator decides about invitations and requests, in the browser or with a command.
 
-import type { History, NewEvent } from '../../access/history/events.js';
+import type { AccessHistory, NewAccessEvent } from '../../access/history/events.js';
 import { WizardError } from '../../errors.js';
-import { root } from '../../plan/plan.js';
-import { reconcileRequested } from './enforce.js';
-import { invitationDigest, type KnownInvitation, maxCodeTries, PortalRecords } from './invitations.js';
+import { rootUserAndRole } from '../../plan/plan.js';
+import { reconcileRequestedUsers } from './enforce.js';
+import { type InvitationWithId, invitationDigest, maxCodeTries, PortalRecords } from './invitations.js';
 import { checkNameIsFree } from './names.js';
 import { type Revocations, timeAfterRemoval } from './revocations.js';
-import { type SealedClient, timeout } from './sealed.js';
+import { type EncryptedStore, storeCallOptions } from './sealed.js';
 
 /** Where decisions are recorded. */
-export interface Desk {
-  readonly store: SealedClient;
+export interface DecisionContext {
+  readonly store: EncryptedStore;
   readonly revocations: Revocations;
   readonly now: Date;
   readonly by: string;
   /** @returns the whole history */
-  record(events: readonly NewEvent[], at: Date): Promise<History>;
+  record(events: readonly NewAccessEvent[], at: Date): Promise<AccessHistory>;
 }
 
 /** The invitations as the history has decided them, which a restore may have undone in the store. */
-export function asDecided(invitations: readonly KnownInvitation[], history: History): readonly KnownInvitation[] {
+export function applyDecisions(
+  invitations: readonly InvitationWithId[],
+  history: AccessHistory,
+): readonly InvitationWithId[] {
   const decisions = new Map<string, string>();
   for (const { kind, invitation } of history)
     if (invitation !== undefined && ['withdrawn', 'rejected', 'approved'].includes(kind))
@@ -34,14 +37,17 @@ export function asDecided(invitations: readonly KnownInvitation[], history: Hist
   });
 }
 
-export const isPending = ({ state, ends, tries }: KnownInvitation, now: Date): boolean =>
+export const isPending = ({ state, ends, tries }: InvitationWithId, now: Date): boolean =>
   state !== 'joined' && (state !== 'open' || tries < maxCodeTries) && Date.parse(ends) > now.getTime();
 
-export const isWaiting = (invitation: KnownInvitation, now: Date): boolean =>
+export const isAwaitingApproval = (invitation: InvitationWithId, now: Date): boolean =>
   invitation.state === 'waiting' && isPending(invitation, now);
 
 /** A request enters the history when it is answered, so that strangers can't fill it. */
-const requestEvent = ({ id, name }: KnownInvitation, { role, reason }: { role: string; reason: string }): NewEvent => ({
+const requestEvent = (
+  { id, name }: InvitationWithId,
+  { role, reason }: { role: string; reason: string },
+): NewAccessEvent => ({
   id: `request-${invitationDigest(id)}`,
   kind: 'requested',
   user: name,
@@ -55,9 +61,9 @@ const requestEvent = ({ id, name }: KnownInvitation, { role, reason }: { role: s
  * @param terms of a request: the roles that may be requested now, another role than the requested one, and the end of the grant
  * @throws WizardError `answer-refused`
  */
-export async function approve(
-  desk: Desk,
-  invitation: KnownInvitation,
+export async function approveInvitation(
+  desk: DecisionContext,
+  invitation: InvitationWithId,
   terms: {
     readonly offered: readonly string[];
     readonly role?: string | undefined;
@@ -82,7 +88,7 @@ export async function approve(
     if (!(cause instanceof WizardError)) throw cause;
     throw new WizardError('answer-refused', String(cause.details.reason), { hint: 'reject this request', cause });
   });
-  if (role !== root && !(await store.client.auth.roleList(timeout)).includes(role))
+  if (role !== rootUserAndRole && !(await store.client.auth.roleList(storeCallOptions)).includes(role))
     throw new WizardError('answer-refused', `the store has no role ${role}`, {
       hint: 'quorate role list shows the roles',
     });
@@ -92,12 +98,16 @@ export async function approve(
     [requestEvent(invitation, request), { ...event, role }, granted],
     new Date(timeAfterRemoval(user, revocations, now)),
   );
-  await reconcileRequested(store, history, revocations, now);
+  await reconcileRequestedUsers(store, history, revocations, now);
   await records.approve(id, key);
 }
 
 /** Withdraws an invitation, or rejects what waits for approval. */
-export async function withdraw(desk: Desk, invitation: KnownInvitation, reason?: string): Promise<void> {
+export async function withdrawInvitation(
+  desk: DecisionContext,
+  invitation: InvitationWithId,
+  reason?: string,
+): Promise<void> {
   const { id, name: user, state, request } = invitation;
   const kind = state === 'waiting' ? 'rejected' : 'withdrawn';
   const asked = request === undefined ? [] : [requestEvent(invitation, request)];

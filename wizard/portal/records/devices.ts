@@ -1,16 +1,16 @@
 // A device is a key for which the portal issues certificates. Pure.
 
 import { type KeyObject, X509Certificate } from 'node:crypto';
-import { dayMs, spokenFingerprint } from '#pki';
-import type { History } from '../../access/history/events.js';
+import { dayMs, shortFingerprint } from '#pki';
+import type { AccessHistory } from '../../access/history/events.js';
 import type { PortalSettings } from '../../plan/plan.js';
 import type { IssuedCertificate } from './invitations.js';
 import { predatesRemoval, type Revocations } from './revocations.js';
 
 /** The fingerprint that users read out, without its spaces. */
-export const deviceIdOf = (key: KeyObject): string => spokenFingerprint(key).replaceAll(' ', '');
+export const deviceIdOf = (key: KeyObject): string => shortFingerprint(key).replaceAll(' ', '');
 
-export const deviceOf = ({ device, certificate }: IssuedCertificate): string =>
+export const certificateDeviceId = ({ device, certificate }: IssuedCertificate): string =>
   device ?? deviceIdOf(new X509Certificate(certificate).publicKey);
 
 type Grace = Pick<PortalSettings, 'graceDays'>;
@@ -23,10 +23,12 @@ export const renewableUntil = ({ ends }: Pick<IssuedCertificate, 'ends'>, { grac
 const listedDays = 30;
 
 /** The last certificate of each device. */
-export function latestOfDevices(issued: readonly IssuedCertificate[]): ReadonlyMap<string, IssuedCertificate> {
+export function latestCertificateByDevice(
+  issued: readonly IssuedCertificate[],
+): ReadonlyMap<string, IssuedCertificate> {
   const latest = new Map<string, IssuedCertificate>();
   for (const each of issued) {
-    const device = deviceOf(each);
+    const device = certificateDeviceId(each);
     if (each.at >= (latest.get(device)?.at ?? '')) latest.set(device, each);
   }
   return latest;
@@ -38,7 +40,7 @@ export function obsoleteRecords(
   grace: Grace,
   now: Date,
 ): readonly IssuedCertificate[] {
-  const latest = new Set(latestOfDevices(issued).values());
+  const latest = new Set(latestCertificateByDevice(issued).values());
   const keptUntil = (each: IssuedCertificate): number => {
     const ends = Date.parse(each.ends);
     if (each.ephemeral === true) return ends;
@@ -64,13 +66,13 @@ export interface Device {
 interface DeviceRecords {
   readonly issued: readonly IssuedCertificate[];
   readonly revocations: Revocations;
-  readonly history: History;
+  readonly history: AccessHistory;
 }
 
 /** The devices of present users, by user and age. @param sealId of the portal's present key */
 export function listDevices(records: DeviceRecords, grace: Grace, sealId: string, now: Date): readonly Device[] {
   const { issued, revocations, history } = records;
-  const latest = latestOfDevices(issued.filter(({ ephemeral }) => ephemeral !== true));
+  const latest = latestCertificateByDevice(issued.filter(({ ephemeral }) => ephemeral !== true));
   const additions = new Map(
     history.flatMap((each) => (each.kind === 'device-added' ? [[each.device ?? '', each]] : [])),
   );

@@ -4,15 +4,15 @@
 import { createHmac, hash, randomUUID } from 'node:crypto';
 import { request } from 'node:https';
 import * as z from 'zod';
-import { eventShape, type History } from '../../access/history/events.js';
+import { type AccessHistory, eventSchema } from '../../access/history/events.js';
 import { readAtMost } from '../../input.js';
 import { hostOfUrl, httpsPortOf, httpsUrl, isUnspecified } from '../../plan/address.js';
 import type { PortalSettings } from '../../plan/plan.js';
 import { listenAddressOf } from '../../plan/portal-listen.js';
 import { tunnelOption } from '../../store/transport.js';
-import { certificateShape } from './invitations.js';
-import { revocationsShape } from './revocations.js';
-import { openValue, sealValue } from './sealed.js';
+import { certificateSchema } from './invitations.js';
+import { revocationsSchema } from './revocations.js';
+import { decryptValue, encryptValue } from './sealed.js';
 
 export const exchangePath = '/records';
 export const maxExchangeBytes = 64 * 1024 * 1024;
@@ -21,24 +21,24 @@ const timeoutMs = 5_000;
 const offerShape = z.object({
   /** Binds the report to this request. */
   nonce: z.string(),
-  revocations: revocationsShape,
+  revocations: revocationsSchema,
   /** The serial numbers of the records that DIR has; absent if it needs none. */
   serials: z.array(z.string()).optional(),
-  events: z.array(eventShape).readonly(),
+  events: z.array(eventSchema).readonly(),
   historyDigest: z.string(),
 });
 
 const reportShape = z.object({
-  issued: z.array(certificateShape),
-  revocations: revocationsShape,
+  issued: z.array(certificateSchema),
+  revocations: revocationsSchema,
   /** Absent if it is the same as DIR's. */
-  history: z.array(eventShape).readonly().optional(),
+  history: z.array(eventSchema).readonly().optional(),
   /** The digest of the single sign-on settings that it uses. */
   signIn: z.string(),
 });
 
-export type DirOffer = z.infer<typeof offerShape>;
-export type PortalReport = z.infer<typeof reportShape>;
+export type ExchangeRequest = z.infer<typeof offerShape>;
+export type ExchangeResponse = z.infer<typeof reportShape>;
 
 /** Lets a request be larger than others. It grants nothing else. */
 export const exchangeToken = (seal: Uint8Array): string =>
@@ -47,7 +47,7 @@ export const exchangeToken = (seal: Uint8Array): string =>
 export const signInDigest = ({ signIn }: Pick<PortalSettings, 'signIn'>): string =>
   hash('sha256', JSON.stringify(signIn ?? null), 'base64url');
 
-export const historyDigest = (history: History): string =>
+export const historyDigest = (history: AccessHistory): string =>
   hash(
     'sha256',
     history
@@ -61,11 +61,14 @@ const offerContext = 'offer of DIR';
 const reportContext = (nonce: string): string => `report ${nonce}`;
 
 /** Undefined unless DIR has sealed it. */
-export const openOffer = (seal: Uint8Array, body: Uint8Array): DirOffer | undefined =>
-  offerShape.safeParse(openValue(seal, offerContext, body)).data;
+export const decryptExchangeRequest = (seal: Uint8Array, body: Uint8Array): ExchangeRequest | undefined =>
+  offerShape.safeParse(decryptValue(seal, offerContext, body)).data;
 
-export const sealReport = (seal: Uint8Array, { nonce }: DirOffer, report: PortalReport): Buffer =>
-  sealValue(seal, reportContext(nonce), report);
+export const encryptExchangeResponse = (
+  seal: Uint8Array,
+  { nonce }: ExchangeRequest,
+  report: ExchangeResponse,
+): Buffer => encryptValue(seal, reportContext(nonce), report);
 
 /** A reverse proxy comes last, because it may limit the size of requests. */
 function addressesOf(portal: PortalSettings): readonly string[] {
@@ -93,13 +96,13 @@ async function post(address: string, token: string, body: Uint8Array): Promise<U
 export async function exchangeRecords(
   seal: Uint8Array,
   portal: PortalSettings,
-  offer: Omit<DirOffer, 'nonce'>,
-): Promise<PortalReport | undefined> {
+  offer: Omit<ExchangeRequest, 'nonce'>,
+): Promise<ExchangeResponse | undefined> {
   const nonce = randomUUID();
-  const body = sealValue(seal, offerContext, { ...offer, nonce });
+  const body = encryptValue(seal, offerContext, { ...offer, nonce });
   for (const address of addressesOf(portal)) {
     const response = await post(address, exchangeToken(seal), body).catch(() => undefined);
-    const report = response && reportShape.safeParse(openValue(seal, reportContext(nonce), response)).data;
+    const report = response && reportShape.safeParse(decryptValue(seal, reportContext(nonce), response)).data;
     if (report !== undefined) return report;
   }
   return undefined;

@@ -3,8 +3,8 @@ import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import { keysWithPrefix } from '#cluster';
 import { WizardError } from '../../errors.js';
-import { mergeRevocations, noRevocations, type Revocations, revocationsShape } from './revocations.js';
-import { type SealedClient, timeout } from './sealed.js';
+import { mergeRevocations, noRevocations, type Revocations, revocationsSchema } from './revocations.js';
+import { type EncryptedStore, storeCallOptions } from './sealed.js';
 
 // Invitations and the certificates that the portal issued, as keys of the store: an administrator and any number of portals share
 // them. sealed.ts keeps them from others.
@@ -35,7 +35,7 @@ const invitationShape = z.object({
   key: z.string().optional(),
   /** The certificate in PEM, with its CA's. */
   certificate: z.string().optional(),
-  /** For a user who signed in: `accountOf`. */
+  /** For a user who signed in: `accountKey`. */
   account: z.string().optional(),
   // The following fields are missing in records of earlier releases.
   /** How it came about, unless an administrator invited. */
@@ -50,9 +50,9 @@ const invitationShape = z.object({
 });
 
 export type Invitation = z.infer<typeof invitationShape>;
-export type KnownInvitation = Invitation & { readonly id: string };
+export type InvitationWithId = Invitation & { readonly id: string };
 
-export const certificateShape = z.object({
+export const certificateSchema = z.object({
   name: z.string(),
   serial: z.string(),
   at: z.string(),
@@ -65,7 +65,7 @@ export const certificateShape = z.object({
   /** The time of the invitation from which it derives, through any number of renewals. */
   enrolledAt: z.string().optional(),
   account: z.string().optional(),
-  /** `sealIdOf` the key that signed it. */
+  /** `recordKeyId` the key that signed it. */
   sealId: z.string().optional(),
   /** The common name of the CA above the portal's, in the chain that its holder has fetched. */
   chainedTo: z.string().optional(),
@@ -80,7 +80,7 @@ export const certificateShape = z.object({
   ephemeral: z.boolean().optional(),
 });
 
-export type IssuedCertificate = z.infer<typeof certificateShape>;
+export type IssuedCertificate = z.infer<typeof certificateSchema>;
 type Named = Pick<IssuedCertificate, 'name' | 'serial'>;
 
 /** Codes typed for one invitation before it is blocked. */
@@ -93,9 +93,9 @@ export const invitationDigest = (id: string): string => hash('sha256', id).slice
 const triesMax = 10;
 
 export class PortalRecords {
-  readonly #store: SealedClient;
+  readonly #store: EncryptedStore;
 
-  constructor(store: SealedClient) {
+  constructor(store: EncryptedStore) {
     this.#store = store;
   }
 
@@ -126,7 +126,7 @@ export class PortalRecords {
           compare: [{ key: Buffer.from(key), result: 'equal', against }],
           success: [store.putting(key, next), ...(issued ? [store.putting(certificateKey(issued), issued)] : [])],
         },
-        timeout,
+        storeCallOptions,
       );
       if (succeeded) return next;
     }
@@ -147,7 +147,7 @@ export class PortalRecords {
   }
 
   /** All invitations, the last one first. */
-  async invitations(): Promise<readonly KnownInvitation[]> {
+  async invitations(): Promise<readonly InvitationWithId[]> {
     const prefix = invitationKey('');
     const all = await this.#store.list(prefix, invitationShape);
     return all
@@ -158,14 +158,14 @@ export class PortalRecords {
   /** What the portal issued, to everybody or to one user. */
   async certificates(name?: string): Promise<readonly IssuedCertificate[]> {
     const prefix = name === undefined ? certificatesFolder : certificateKey({ name, serial: '' });
-    return (await this.#store.list(prefix, certificateShape)).map(({ value }) => value);
+    return (await this.#store.list(prefix, certificateSchema)).map(({ value }) => value);
   }
 
   /** The last certificate of each user. */
   async latestCertificates(): Promise<readonly IssuedCertificate[]> {
     // Serial numbers increase with time, so the last key of each user remains.
     const latest = new Map((await this.#certificateKeys()).map((key) => [key.slice(0, key.lastIndexOf('/')), key]));
-    return (await this.#store.getAll([...latest.values()], certificateShape)).map(({ value }) => value);
+    return (await this.#store.getAll([...latest.values()], certificateSchema)).map(({ value }) => value);
   }
 
   /** The serial numbers of all recorded certificates, without reading them. */
@@ -174,21 +174,24 @@ export class PortalRecords {
   }
 
   async #certificateKeys(): Promise<readonly string[]> {
-    const { kvs } = await this.#store.client.range({ ...keysWithPrefix(certificatesFolder), keysOnly: true }, timeout);
+    const { kvs } = await this.#store.client.range(
+      { ...keysWithPrefix(certificatesFolder), keysOnly: true },
+      storeCallOptions,
+    );
     return kvs.map(({ key }) => Buffer.from(key).toString());
   }
 
   async findCertificate(named: Named): Promise<IssuedCertificate | undefined> {
-    return (await this.#store.get(certificateKey(named), certificateShape))?.value;
+    return (await this.#store.get(certificateKey(named), certificateSchema))?.value;
   }
 
   /** Deletes the records of expired or revoked certificates. */
   async forget(certificates: readonly Named[]): Promise<void> {
-    for (const each of certificates) await this.#store.client.delete(certificateKey(each), timeout);
+    for (const each of certificates) await this.#store.client.delete(certificateKey(each), storeCallOptions);
   }
 
   async revocations(): Promise<Revocations> {
-    return (await this.#store.get(revocationsKey, revocationsShape))?.value ?? noRevocations;
+    return (await this.#store.get(revocationsKey, revocationsSchema))?.value ?? noRevocations;
   }
 
   /** The serial numbers alone, which an earlier release may have written. */
@@ -200,7 +203,7 @@ export class PortalRecords {
   async addRevocations(added: Revocations, now: Date): Promise<Revocations> {
     const store = this.#store;
     for (let tries = 0; tries < triesMax; tries += 1) {
-      const found = await store.get(revocationsKey, revocationsShape);
+      const found = await store.get(revocationsKey, revocationsSchema);
       const known = found?.value ?? noRevocations;
       const merged = mergeRevocations([known, added], now);
       if (isDeepStrictEqual(known, merged)) return merged;
@@ -212,7 +215,7 @@ export class PortalRecords {
           compare: [{ key: Buffer.from(revocationsKey), result: 'equal', against: { target: 'mod', number } }],
           success: [store.putting(revocationsKey, merged), store.putting(revokedKey, serials)],
         },
-        timeout,
+        storeCallOptions,
       );
       if (succeeded) return merged;
     }
@@ -220,11 +223,11 @@ export class PortalRecords {
   }
 
   async #unreadableRevision(key: string): Promise<number> {
-    const raw = await this.#store.client.get(key, timeout);
+    const raw = await this.#store.client.get(key, storeCallOptions);
     return raw !== undefined && (await this.#store.get(key, z.unknown())) === undefined ? raw.modRevision : 0;
   }
 
   async withdraw(id: string): Promise<void> {
-    await this.#store.client.delete(invitationKey(id), timeout);
+    await this.#store.client.delete(invitationKey(id), storeCallOptions);
   }
 }

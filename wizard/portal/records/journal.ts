@@ -1,13 +1,13 @@
 import { rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { listFolder, makeFolder, privateMode, replaceFile } from '#pki';
+import { ensureFolder, listFolder, privateMode, replaceFile } from '#pki';
 import { HistoryFile } from '../../access/history/file.js';
 import { mapConcurrent } from '../../concurrent.js';
 import { portalFolder } from '../../workspace/layout.js';
-import { certificateShape, type IssuedCertificate } from './invitations.js';
+import { certificateSchema, type IssuedCertificate } from './invitations.js';
 import { readJsonFile } from './json-file.js';
-import { mergeRevocations, noRevocations, type Revocations, revocationsShape } from './revocations.js';
+import { mergeRevocations, noRevocations, type Revocations, revocationsSchema } from './revocations.js';
 
 /** Beside the portal's folder, which may be replaced by a new copy. */
 export const journalFolderFor = (folder: string): string => `${resolve(folder)}-state`;
@@ -32,7 +32,7 @@ export class Journal {
 
   /** @throws PkiError if the folder can't be created */
   async create(): Promise<void> {
-    await makeFolder(this.#issued);
+    await ensureFolder(this.#issued);
   }
 
   async record(issued: IssuedCertificate): Promise<void> {
@@ -41,7 +41,7 @@ export class Journal {
   }
 
   find(serial: string): Promise<IssuedCertificate | undefined> {
-    return readJsonFile(this.#pathOf(serial), certificateShape, remedy);
+    return readJsonFile(this.#pathOf(serial), certificateSchema, remedy);
   }
 
   async certificates(): Promise<readonly IssuedCertificate[]> {
@@ -54,7 +54,7 @@ export class Journal {
   }
 
   async revocations(): Promise<Revocations> {
-    return (await readJsonFile(this.#revocations, revocationsShape, remedy)) ?? noRevocations;
+    return (await readJsonFile(this.#revocations, revocationsSchema, remedy)) ?? noRevocations;
   }
 
   /** Adds revocations. @returns all of them, once they are on disk */

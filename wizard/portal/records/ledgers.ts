@@ -1,7 +1,7 @@
 import { type Ledger, recordIssued } from '#pki';
-import { withLedgerOf } from '../../workspace/authority.js';
+import { withDirLedger } from '../../workspace/authority.js';
 import { pkiFolder } from '../../workspace/layout.js';
-import { authorityFoldersOf } from '../../workspace/rotation-stage.js';
+import { listCaFolders } from '../../workspace/rotation-stage.js';
 import type { IssuedCertificate } from './invitations.js';
 import type { Revocations } from './revocations.js';
 
@@ -29,7 +29,7 @@ export async function updateLedgers(
 ): Promise<Revoked> {
   const certificates: Revocations['certificates'] = [];
   const lostDevices: LostDevice[] = [];
-  for (const folder of await authorityFoldersOf(dir)) {
+  for (const folder of await listCaFolders(dir)) {
     const update = async (ledger: Ledger): Promise<void> => {
       await recordIssued(ledger, folder === pkiFolder ? issued.filter(hasPresentKey) : issued, now);
       const revocations = ledger.revocations();
@@ -43,7 +43,7 @@ export async function updateLedgers(
           lostDevices.push({ issued: each, by: revocation.by });
       }
     };
-    await withLedgerOf({ dir }, update, folder);
+    await withDirLedger({ dir }, update, folder);
   }
   return { certificates, lostDevices };
 }

@@ -1,7 +1,7 @@
 import * as z from 'zod';
-import { peoplePrefix } from '../../access/signed-in.js';
+import { portalUsersPrefix } from '../../access/signed-in.js';
 import type { SignInSettings } from '../../plan/plan.js';
-import { type SealedClient, timeout } from './sealed.js';
+import { type EncryptedStore, storeCallOptions } from './sealed.js';
 
 // The users whom the portal manages, in keys of the store: those of single sign-on, and those whose request was approved. Their names
 // are the keys; the rest is sealed. The roles of all other users follow from the plan.
@@ -23,18 +23,19 @@ const personShape = z.object({
   refreshToken: z.string().optional(),
 });
 
-export type Person = z.infer<typeof personShape>;
+export type PortalUser = z.infer<typeof personShape>;
 
 /** The issuer of users whose request was approved. Their subject is the id of the approval. */
 export const requestIssuer = 'request';
 
-export const isRequested = ({ issuer }: Person): boolean => issuer === requestIssuer;
+export const isFromAccessRequest = ({ issuer }: PortalUser): boolean => issuer === requestIssuer;
 
 /** A slash at the end of an issuer's URL is a common difference between two spellings of one provider. */
 export const isSameIssuer = (a: string, b: string): boolean => a.replace(/\/$/, '') === b.replace(/\/$/, '');
 
 /** Identifies an account across providers. */
-export const accountOf = ({ issuer, subject }: Pick<Person, 'issuer' | 'subject'>): string => `${issuer} ${subject}`;
+export const accountKey = ({ issuer, subject }: Pick<PortalUser, 'issuer' | 'subject'>): string =>
+  `${issuer} ${subject}`;
 
 /** The roles that groups give a user. */
 export function rolesOfGroups(
@@ -47,18 +48,18 @@ export function rolesOfGroups(
   return [...new Set(groups.flatMap((group) => given.get(group) ?? []))].sort();
 }
 
-export const findPerson = async (store: SealedClient, name: string): Promise<Person | undefined> =>
-  (await store.get(`${peoplePrefix}${name}`, personShape))?.value;
+export const findPortalUser = async (store: EncryptedStore, name: string): Promise<PortalUser | undefined> =>
+  (await store.get(`${portalUsersPrefix}${name}`, personShape))?.value;
 
-export const allPeople = async (store: SealedClient): Promise<readonly Person[]> =>
-  (await store.list(peoplePrefix, personShape)).map(({ value }) => value);
+export const listPortalUsers = async (store: EncryptedStore): Promise<readonly PortalUser[]> =>
+  (await store.list(portalUsersPrefix, personShape)).map(({ value }) => value);
 
-export const recordPerson = (store: SealedClient, person: Person): Promise<void> =>
-  store.put(`${peoplePrefix}${person.name}`, person);
+export const savePortalUser = (store: EncryptedStore, person: PortalUser): Promise<void> =>
+  store.put(`${portalUsersPrefix}${person.name}`, person);
 
 /** Records other roles, unless the portal changes the record at the same time: its refresh token must not be overwritten. */
-export async function changeRoles(store: SealedClient, name: string, roles: readonly string[]): Promise<void> {
-  const key = `${peoplePrefix}${name}`;
+export async function changeRoles(store: EncryptedStore, name: string, roles: readonly string[]): Promise<void> {
+  const key = `${portalUsersPrefix}${name}`;
   const found = await store.get(key, personShape);
   if (found === undefined) return;
   await store.client.txn(
@@ -66,6 +67,6 @@ export async function changeRoles(store: SealedClient, name: string, roles: read
       compare: [{ key: Buffer.from(key), result: 'equal', against: { target: 'mod', number: found.modRevision } }],
       success: [store.putting(key, { ...found.value, roles })],
     },
-    timeout,
+    storeCallOptions,
   );
 }

@@ -2,7 +2,7 @@ import * as z from 'zod';
 
 // What the portal must refuse. Copies are only ever merged, so neither a restore nor an old copy of DIR undoes a revocation.
 
-export const revocationsShape = z.object({
+export const revocationsSchema = z.object({
   certificates: z.array(z.object({ serial: z.string(), ends: z.string() })),
   /** The last removal of each name. It invalidates all earlier enrolments, including those that DIR has never seen. */
   users: z.array(z.object({ name: z.string(), at: z.string() })),
@@ -10,7 +10,7 @@ export const revocationsShape = z.object({
   devices: z.array(z.string()).default([]),
 });
 
-export type Revocations = z.infer<typeof revocationsShape>;
+export type Revocations = z.infer<typeof revocationsSchema>;
 
 export const noRevocations: Revocations = { certificates: [], users: [], devices: [] };
 

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import * as z from 'zod';
-import { authorityState, isTaken, type Ledger, listFolder, stateOf } from '#pki';
-import { type Plan, root, usersOf } from '../../plan/plan.js';
-import { withLedgerOf } from '../../workspace/authority.js';
+import { authorityState, type Ledger, listFolder, pathExists, stateOf } from '#pki';
+import { type Plan, rootUserAndRole, usersOf } from '../../plan/plan.js';
+import { withDirLedger } from '../../workspace/authority.js';
 import { kitFiles, kitsFolder, pkiFolder } from '../../workspace/layout.js';
 import { StateSection } from '../../workspace/state.js';
 
@@ -22,21 +22,21 @@ const rosterShape = z.object({
   ),
 });
 
-export type Roster = z.infer<typeof rosterShape>;
-export type RemovedUser = Roster['removed'][number];
+export type UserRoster = z.infer<typeof rosterShape>;
+export type RemovedUser = UserRoster['removed'][number];
 
 const section = new StateSection('users', rosterShape);
 
-export const plannedUsers = (plan: Plan): Roster['users'] =>
+export const plannedUsers = (plan: Plan): UserRoster['users'] =>
   usersOf(plan)
-    .filter(({ name }) => name !== root)
+    .filter(({ name }) => name !== rootUserAndRole)
     .map(({ name, roles, password }) => ({ name, roles: [...roles], password }));
 
 /** @throws WizardError `files-refused` if the file is damaged */
-export const recordedRoster = (dir: string): Promise<Roster | undefined> => section.read(dir);
+export const recordedRoster = (dir: string): Promise<UserRoster | undefined> => section.read(dir);
 
 /** The recorded roster, or else what client kits and ledger reveal. @throws like `recordedRoster` */
-export async function readRoster(plan: Plan, dir: string, now: Date): Promise<Roster> {
+export async function readRoster(plan: Plan, dir: string, now: Date): Promise<UserRoster> {
   const recorded = await recordedRoster(dir);
   if (recorded !== undefined) return recorded;
   const users = plannedUsers(plan);
@@ -44,10 +44,10 @@ export async function readRoster(plan: Plan, dir: string, now: Date): Promise<Ro
   const planned = new Set(usersOf(plan).map(({ name }) => name));
   for (const name of await listFolder(join(dir, kitsFolder))) {
     const files = kitFiles(name);
-    if (!planned.has(name) && (await isTaken(join(dir, files.certificate))))
-      users.push({ name, roles: [], password: await isTaken(join(dir, files.password)) });
+    if (!planned.has(name) && (await pathExists(join(dir, files.certificate))))
+      users.push({ name, roles: [], password: await pathExists(join(dir, files.password)) });
   }
-  const removed = await withLedgerOf({ dir }, (ledger) => removedInLedger(ledger, now));
+  const removed = await withDirLedger({ dir }, (ledger) => removedInLedger(ledger, now));
   return { users, removed: removed.filter(({ name }) => !planned.has(name)) };
 }
 
@@ -63,4 +63,4 @@ function removedInLedger(ledger: Ledger, now: Date): RemovedUser[] {
 }
 
 /** Needs DIR's lock. */
-export const writeRoster = (dir: string, roster: Roster): Promise<void> => section.write(dir, roster);
+export const writeRoster = (dir: string, roster: UserRoster): Promise<void> => section.write(dir, roster);

@@ -10,10 +10,10 @@ import { portalFiles } from '../../workspace/layout.js';
 // themselves as root, and those who may read every key could take the tokens of others.
 
 /** For each request of the portal to the store. */
-export const timeout = { timeoutMs: 5_000 } as const;
+export const storeCallOptions = { timeoutMs: 5_000 } as const;
 
 /** Few enough for any `max-txn-ops` in practice. */
-export const maxOperations = 16;
+export const maxTxnOperations = 16;
 
 const algorithm = 'aes-256-gcm';
 const [ivLength, tagLength] = [12, 16];
@@ -26,7 +26,7 @@ export async function deriveRecordKey(folder: string): Promise<Uint8Array> {
 }
 
 /** Identifies a seal, and with it a key of the portal's CA, without revealing it. */
-export const sealIdOf = (seal: Uint8Array): string => hash('sha256', seal).slice(0, 16);
+export const recordKeyId = (seal: Uint8Array): string => hash('sha256', seal).slice(0, 16);
 
 interface Opened<Value> extends Pick<KeyValue, 'modRevision'> {
   readonly key: string;
@@ -34,7 +34,7 @@ interface Opened<Value> extends Pick<KeyValue, 'modRevision'> {
 }
 
 /** Reads and writes such values, in JSON. One that somebody else wrote is as if it was not there. */
-export class SealedClient {
+export class EncryptedStore {
   /** For everything else. */
   readonly client: EtcdClient;
   readonly #seal: Uint8Array;
@@ -45,27 +45,30 @@ export class SealedClient {
   }
 
   get sealId(): string {
-    return sealIdOf(this.#seal);
+    return recordKeyId(this.#seal);
   }
 
   async get<Value>(key: string, shape: z.ZodType<Value>): Promise<Opened<Value> | undefined> {
-    const found = await this.client.get(key, timeout);
+    const found = await this.client.get(key, storeCallOptions);
     return found && this.#opened(found, shape)[0];
   }
 
   async list<Value>(prefix: string, shape: z.ZodType<Value>): Promise<readonly Opened<Value>[]> {
-    const { kvs } = await this.client.range(keysWithPrefix(prefix), timeout);
+    const { kvs } = await this.client.range(keysWithPrefix(prefix), storeCallOptions);
     return kvs.flatMap((kv) => this.#opened(kv, shape));
   }
 
   async getAll<Value>(keys: readonly string[], shape: z.ZodType<Value>): Promise<readonly Opened<Value>[]> {
-    const starts = Array.from({ length: Math.ceil(keys.length / maxOperations) }, (_, index) => index * maxOperations);
+    const starts = Array.from(
+      { length: Math.ceil(keys.length / maxTxnOperations) },
+      (_, index) => index * maxTxnOperations,
+    );
     const responses = await mapConcurrent(starts, (start) =>
       this.client.txn(
         {
-          success: keys.slice(start, start + maxOperations).map((key) => rangeOperation({ key: Buffer.from(key) })),
+          success: keys.slice(start, start + maxTxnOperations).map((key) => rangeOperation({ key: Buffer.from(key) })),
         },
-        timeout,
+        storeCallOptions,
       ),
     );
     return responses
@@ -74,23 +77,23 @@ export class SealedClient {
   }
 
   async put(key: string, value: object): Promise<void> {
-    await this.client.txn({ success: [this.putting(key, value)] }, timeout);
+    await this.client.txn({ success: [this.putting(key, value)] }, storeCallOptions);
   }
 
   /** The same as a part of a transaction. */
   putting(key: string, value: object): Operation {
-    return putOperation(key, sealValue(this.#seal, key, value));
+    return putOperation(key, encryptValue(this.#seal, key, value));
   }
 
   #opened<Value>({ key, value, modRevision }: KeyValue, shape: z.ZodType<Value>): Opened<Value>[] {
-    const opened = openValue(this.#seal, key, value);
+    const opened = decryptValue(this.#seal, key, value);
     // Throws: a list of revoked certificates that is not understood must not count as empty.
     return opened === undefined ? [] : [{ key: Buffer.from(key).toString(), value: shape.parse(opened), modRevision }];
   }
 }
 
 /** Encrypts a value as JSON. @param context has to be the same to open it */
-export function sealValue(seal: Uint8Array, context: string, value: object): Buffer {
+export function encryptValue(seal: Uint8Array, context: string, value: object): Buffer {
   const iv = randomBytes(ivLength);
   const cipher = createCipheriv(algorithm, seal, iv).setAAD(Buffer.from(context));
   const text = Buffer.concat([cipher.update(JSON.stringify(value)), cipher.final()]);
@@ -98,7 +101,7 @@ export function sealValue(seal: Uint8Array, context: string, value: object): Buf
 }
 
 /** Undefined if it was sealed with another key or context, or not at all. */
-export function openValue(seal: Uint8Array, context: string | Uint8Array, bytes: Uint8Array): unknown {
+export function decryptValue(seal: Uint8Array, context: string | Uint8Array, bytes: Uint8Array): unknown {
   const [iv, tag] = [bytes.subarray(0, ivLength), bytes.subarray(ivLength, ivLength + tagLength)];
   if (tag.length < tagLength) return undefined;
   const decipher = createDecipheriv(algorithm, seal, iv).setAAD(Buffer.from(context)).setAuthTag(tag);

@@ -1,9 +1,9 @@
 import * as z from 'zod';
-import { peopleNames } from '../../access/signed-in.js';
+import { listPortalUserNames } from '../../access/signed-in.js';
 import { type Plan, usersOf } from '../../plan/plan.js';
 import { StateSection } from '../../workspace/state.js';
-import { allPeople, recordPerson } from './people.js';
-import { SealedClient } from './sealed.js';
+import { listPortalUsers, savePortalUser } from './people.js';
+import { EncryptedStore } from './sealed.js';
 
 // When the key of the portal's CA is replaced, the portal can't read its earlier records. Invitations and certificates are meant to
 // be lost, because a leaked key could have forged them. The accounts of signed-in users are kept, or they could not sign in again.
@@ -11,7 +11,7 @@ import { SealedClient } from './sealed.js';
 const section = new StateSection('portalKeys', z.array(z.base64()));
 
 /** Saves the present seal. @returns the earlier ones, which a restored snapshot may need at any time */
-export async function rememberSeal(dir: string, seal: Uint8Array): Promise<readonly Uint8Array[]> {
+export async function rememberRecordKey(dir: string, seal: Uint8Array): Promise<readonly Uint8Array[]> {
   const known = (await section.read(dir)) ?? [];
   const present = Buffer.from(seal).toString('base64');
   if (!known.includes(present)) await section.update(dir, (saved = []) => [...new Set([...saved, present])]);
@@ -19,13 +19,17 @@ export async function rememberSeal(dir: string, seal: Uint8Array): Promise<reado
 }
 
 /** Seals the accounts of signed-in users with the present key, without their refresh tokens. */
-export async function resealPeople(store: SealedClient, earlier: readonly Uint8Array[], plan: Plan): Promise<void> {
+export async function reencryptPortalUsers(
+  store: EncryptedStore,
+  earlier: readonly Uint8Array[],
+  plan: Plan,
+): Promise<void> {
   if (earlier.length === 0) return;
-  const unreadable = new Set(await peopleNames(store.client));
-  for (const { name } of [...(await allPeople(store)), ...usersOf(plan)]) unreadable.delete(name);
+  const unreadable = new Set(await listPortalUserNames(store.client));
+  for (const { name } of [...(await listPortalUsers(store)), ...usersOf(plan)]) unreadable.delete(name);
   for (const seal of earlier.toReversed()) {
     if (unreadable.size === 0) return;
-    for (const { refreshToken: _, ...person } of await allPeople(new SealedClient(store.client, seal)))
-      if (unreadable.delete(person.name)) await recordPerson(store, person);
+    for (const { refreshToken: _, ...person } of await listPortalUsers(new EncryptedStore(store.client, seal)))
+      if (unreadable.delete(person.name)) await savePortalUser(store, person);
   }
 }

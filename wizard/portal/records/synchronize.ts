@@ -1,24 +1,24 @@
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { ClusterError } from '#cluster';
-import { dayMs, isTaken } from '#pki';
-import { eventsMissingFrom, type History, type NewEvent } from '../../access/history/events.js';
-import { historyOf } from '../../access/history/file.js';
-import { type Plan, type PortalSettings, root, usersOf } from '../../plan/plan.js';
-import { asRoot } from '../../store/client.js';
+import { dayMs, pathExists } from '#pki';
+import { type AccessHistory, eventsMissingFrom, type NewAccessEvent } from '../../access/history/events.js';
+import { openHistoryFile } from '../../access/history/file.js';
+import { type Plan, type PortalSettings, rootUserAndRole, usersOf } from '../../plan/plan.js';
+import { withRootClient } from '../../store/client.js';
 import { portalFiles, portalFolder } from '../../workspace/layout.js';
-import { asDecided } from './decisions.js';
-import { type Device, deviceOf, listDevices, obsoleteRecords, renewableUntil } from './devices.js';
+import { applyDecisions } from './decisions.js';
+import { certificateDeviceId, type Device, listDevices, obsoleteRecords, renewableUntil } from './devices.js';
 import { exchangeRecords, historyDigest, signInDigest } from './exchange.js';
 import { exchangeEvents, storeEvents } from './history.js';
-import { type IssuedCertificate, type KnownInvitation, PortalRecords } from './invitations.js';
+import { type InvitationWithId, type IssuedCertificate, PortalRecords } from './invitations.js';
 import { Journal, journalFolderIn } from './journal.js';
 import { type LostDevice, updateLedgers } from './ledgers.js';
-import { allPeople, type Person } from './people.js';
+import { listPortalUsers, type PortalUser } from './people.js';
 import { mergeRevocations, noRevocations, predatesRemoval, type Revocations } from './revocations.js';
 import { readRoster } from './roster.js';
-import { deriveRecordKey, SealedClient, sealIdOf } from './sealed.js';
-import { rememberSeal, resealPeople } from './seals.js';
+import { deriveRecordKey, EncryptedStore, recordKeyId } from './sealed.js';
+import { reencryptPortalUsers, rememberRecordKey } from './seals.js';
 
 // Makes DIR, store and portal agree on what was issued, what was revoked, and on the history.
 
@@ -30,9 +30,11 @@ export interface PortalView {
   readonly renewable: readonly IssuedCertificate[];
   readonly devices: readonly Device[];
   readonly revocations: Revocations;
-  readonly history: History;
+  readonly history: AccessHistory;
   /** Undefined if the cluster does not answer. */
-  readonly store: { readonly invitations: readonly KnownInvitation[]; readonly people: readonly Person[] } | undefined;
+  readonly store:
+    | { readonly invitations: readonly InvitationWithId[]; readonly people: readonly PortalUser[] }
+    | undefined;
   /** Whether the portal's own journal was read. Otherwise certificates that a restore took from the store are unknown. */
   readonly journalRead: boolean;
   /** Whether the running portal has answered. */
@@ -57,19 +59,19 @@ const keptDays = 30;
 
 /** Whether the plan has a portal, and apply has created its files. */
 export const hasPortal = async ({ portal }: Plan, dir: string): Promise<boolean> =>
-  portal !== undefined && (await isTaken(join(dir, portalFolder(portal.member), portalFiles.authorityKey)));
+  portal !== undefined && (await pathExists(join(dir, portalFolder(portal.member), portalFiles.authorityKey)));
 
 const sealOf = ({ portal }: Plan, dir: string): Promise<Uint8Array> =>
   deriveRecordKey(join(dir, portalFolder(portal?.member)));
 
-export async function withRecords<Result>(
+export async function withPortalRecords<Result>(
   plan: Plan,
   dir: string,
-  work: (records: PortalRecords, store: SealedClient) => Promise<Result>,
+  work: (records: PortalRecords, store: EncryptedStore) => Promise<Result>,
 ): Promise<Result> {
   const seal = await sealOf(plan, dir);
-  return asRoot(plan, dir, (client) => {
-    const store = new SealedClient(client, seal);
+  return withRootClient(plan, dir, (client) => {
+    const store = new EncryptedStore(client, seal);
     return work(new PortalRecords(store), store);
   });
 }
@@ -87,8 +89,8 @@ export async function synchronizeHistory(
   plan: Plan,
   dir: string,
   { mayLag = false } = {},
-): Promise<{ history: History; isComplete: boolean }> {
-  const file = historyOf(dir);
+): Promise<{ history: AccessHistory; isComplete: boolean }> {
+  const file = openHistoryFile(dir);
   const { portal } = plan;
   if (portal === undefined || !(await hasPortal(plan, dir))) return { history: await file.read(), isComplete: true };
   const [seal, own] = [await sealOf(plan, dir), await file.read()];
@@ -97,7 +99,7 @@ export async function synchronizeHistory(
   const stored =
     mayLag && report !== undefined
       ? []
-      : await withRecords(plan, dir, (_records, store) => exchangeEvents(store, own)).catch(unlessStoreFails);
+      : await withPortalRecords(plan, dir, (_records, store) => exchangeEvents(store, own)).catch(unlessStoreFails);
   const local = report === undefined ? await new Journal(journalFolderIn(dir)).history.read() : [];
   const history = await file.merge([...(report?.history ?? []), ...(stored ?? []), ...local]);
   const events = report === undefined ? [] : eventsMissingFrom(report.history ?? own, history);
@@ -111,43 +113,44 @@ export type UsersView = Pick<PortalView, 'history' | 'store'> & { readonly lates
 
 /** Much faster than `synchronizePortal` with many users, because it leaves the ledger as it is. */
 export async function readPortalUsers(plan: Plan, dir: string): Promise<UsersView> {
-  if (!(await hasPortal(plan, dir))) return { ...withoutPortal, history: await historyOf(dir).read(), latest: [] };
-  const earlierSeals = await rememberSeal(dir, await sealOf(plan, dir));
+  if (!(await hasPortal(plan, dir)))
+    return { ...withoutPortal, history: await openHistoryFile(dir).read(), latest: [] };
+  const earlierSeals = await rememberRecordKey(dir, await sealOf(plan, dir));
   const [{ history }, stored] = await Promise.all([
     synchronizeHistory(plan, dir, { mayLag: true }),
-    withRecords(plan, dir, async (records, store) => {
-      await resealPeople(store, earlierSeals, plan);
-      return Promise.all([records.invitations(), allPeople(store), records.latestCertificates()]);
+    withPortalRecords(plan, dir, async (records, store) => {
+      await reencryptPortalUsers(store, earlierSeals, plan);
+      return Promise.all([records.invitations(), listPortalUsers(store), records.latestCertificates()]);
     }).catch(unlessStoreFails),
   ]);
   if (stored === undefined) return { history, store: undefined, latest: [] };
   const [invitations, people, latest] = stored;
-  return { history, store: { invitations: asDecided(invitations, history), people }, latest };
+  return { history, store: { invitations: applyDecisions(invitations, history), people }, latest };
 }
 
 /** Enters what the portal has issued into the ledger, and sends revocations and removed users to the store and the portal. */
 export async function synchronizePortal(plan: Plan, dir: string, now: Date): Promise<PortalView> {
   if (plan.portal === undefined || !(await hasPortal(plan, dir)))
-    return { ...withoutPortal, history: await historyOf(dir).read() };
+    return { ...withoutPortal, history: await openHistoryFile(dir).read() };
   return synchronize(plan, plan.portal, dir, now);
 }
 
-const revokedDevicesIn = (history: History): string[] =>
+const revokedDevicesIn = (history: AccessHistory): string[] =>
   history.flatMap(({ kind, device }) => (kind === 'device-revoked' && device !== undefined ? [device] : []));
 
 /** Reads the store and the portal's journal. */
 async function collect(plan: Plan, portal: PortalSettings, dir: string, seal: Uint8Array, now: Date) {
-  const earlierSeals = await rememberSeal(dir, seal);
-  const own = await historyOf(dir).read();
+  const earlierSeals = await rememberRecordKey(dir, seal);
+  const own = await openHistoryFile(dir).read();
   const { removed: users } = await readRoster(plan, dir, now);
   // Revocations are sent first: once the portal has them, it issues nothing that is missing from what is read here.
   const removals = mergeRevocations([{ certificates: [], users, devices: revokedDevicesIn(own) }], now);
-  const stored = await withRecords(plan, dir, async (records, store) => {
-    await resealPeople(store, earlierSeals, plan);
+  const stored = await withPortalRecords(plan, dir, async (records, store) => {
+    await reencryptPortalUsers(store, earlierSeals, plan);
     const revocations = await records.addRevocations(removals, now);
     const [issued, people, events] = await Promise.all([
       records.certificates(),
-      allPeople(store),
+      listPortalUsers(store),
       exchangeEvents(store, own),
     ]);
     return { revocations, issued, people, events };
@@ -166,7 +169,7 @@ async function collect(plan: Plan, portal: PortalSettings, dir: string, seal: Ui
       [removals, report?.revocations ?? noRevocations, stored?.revocations ?? noRevocations],
       now,
     ),
-    history: await historyOf(dir).merge([...(journaled.history ?? []), ...(stored?.events ?? [])]),
+    history: await openHistoryFile(dir).merge([...(journaled.history ?? []), ...(stored?.events ?? [])]),
   };
 }
 
@@ -175,13 +178,16 @@ async function synchronize(plan: Plan, portal: PortalSettings, dir: string, now:
   const collected = await collect(plan, portal, dir, seal, now);
   const { stored, report, known } = collected;
   const people = stored?.people ?? [];
-  const roots = usersOf(plan).filter(({ roles }) => roles.includes(root));
+  const roots = usersOf(plan).filter(({ roles }) => roles.includes(rootUserAndRole));
   const names = new Set([...roots, ...people, ...known].map(({ name }) => name));
-  const sealId = sealIdOf(seal);
+  const sealId = recordKeyId(seal);
   const hasPresentKey = (each: IssuedCertificate): boolean => (each.sealId ?? sealId) === sealId;
   const inLedgers = await updateLedgers(dir, known, hasPresentKey, names, now);
-  const history = await historyOf(dir).record(deviceRevocations(inLedgers.lostDevices, collected), now);
-  const devices = [...revokedDevicesIn(history), ...inLedgers.lostDevices.map(({ issued }) => deviceOf(issued))];
+  const history = await openHistoryFile(dir).record(deviceRevocations(inLedgers.lostDevices, collected), now);
+  const devices = [
+    ...revokedDevicesIn(history),
+    ...inLedgers.lostDevices.map(({ issued }) => certificateDeviceId(issued)),
+  ];
   const revocations = mergeRevocations(
     [collected.revocations, { certificates: inLedgers.certificates, users: [], devices }],
     now,
@@ -192,23 +198,26 @@ async function synchronize(plan: Plan, portal: PortalSettings, dir: string, now:
   const [revoked, lost] = [new Set(revocations.certificates.map(({ serial }) => serial)), new Set(revocations.devices)];
   const invitations =
     stored &&
-    (await withRecords(plan, dir, async (records, store) => {
+    (await withPortalRecords(plan, dir, async (records, store) => {
       await records.addRevocations(revocations, now);
       await storeEvents(store, eventsMissingFrom(collected.history, history));
       await records.forget([
         ...stored.issued.filter(({ serial }) => revoked.has(serial)),
         ...obsoleteRecords(stored.issued, portal, now),
       ]);
-      return asDecided(await withdrawObsolete(records, [...plan.access.users, ...people], revocations, now), history);
+      return applyDecisions(
+        await withdrawObsolete(records, [...plan.access.users, ...people], revocations, now),
+        history,
+      );
     }).catch(unlessStoreFails));
   const isRenewable = (each: IssuedCertificate): boolean =>
     each.ephemeral !== true &&
     renewableUntil(each, portal) >= now.getTime() &&
     !revoked.has(each.serial) &&
-    !lost.has(deviceOf(each)) &&
+    !lost.has(certificateDeviceId(each)) &&
     !predatesRemoval(each, revocations) &&
     hasPresentKey(each);
-  const runsFromDir = portal.member === undefined && (await isTaken(journalFolderIn(dir)));
+  const runsFromDir = portal.member === undefined && (await pathExists(journalFolderIn(dir)));
   return {
     issued: known.filter(({ ends }) => Date.parse(ends) >= now.getTime()),
     renewable: known.filter(isRenewable),
@@ -226,16 +235,16 @@ async function synchronize(plan: Plan, portal: PortalSettings, dir: string, now:
 function deviceRevocations(
   lost: readonly LostDevice[],
   { history, revocations }: Pick<PortalView, 'history' | 'revocations'>,
-): NewEvent[] {
+): NewAccessEvent[] {
   const recorded = new Set(revokedDevicesIn(history));
   const events = lost
-    .filter(({ issued }) => !recorded.has(deviceOf(issued)) && !predatesRemoval(issued, revocations))
+    .filter(({ issued }) => !recorded.has(certificateDeviceId(issued)) && !predatesRemoval(issued, revocations))
     .map(
-      ({ issued, by }): NewEvent => ({
+      ({ issued, by }): NewAccessEvent => ({
         kind: 'device-revoked',
         user: issued.name,
         by,
-        device: deviceOf(issued),
+        device: certificateDeviceId(issued),
         deviceName: issued.deviceName,
       }),
     );
@@ -248,11 +257,11 @@ async function withdrawObsolete(
   users: readonly { readonly name: string }[],
   revocations: Revocations,
   now: Date,
-): Promise<readonly KnownInvitation[]> {
+): Promise<readonly InvitationWithId[]> {
   const names = new Set(users.map(({ name }) => name));
-  const isRecent = ({ ends }: KnownInvitation, days: number): boolean =>
+  const isRecent = ({ ends }: InvitationWithId, days: number): boolean =>
     Date.parse(ends) + days * dayMs > now.getTime();
-  const isKept = (invitation: KnownInvitation): boolean =>
+  const isKept = (invitation: InvitationWithId): boolean =>
     !predatesRemoval(invitation, revocations) &&
     // A user who is signing in right now, or has only asked for access, is missing from `users`.
     ((names.has(invitation.name) && isRecent(invitation, keptDays)) ||

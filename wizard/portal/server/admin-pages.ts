@@ -1,20 +1,20 @@
 // The portal's pages for administrators. They need no script, except to open a link.
 
 import { createPublicKey } from 'node:crypto';
-import { spokenFingerprint } from '#pki';
-import type { AccessEvent, History } from '../../access/history/events.js';
-import { groupByUser, openGrants } from '../../access/history/grants.js';
+import { shortFingerprint } from '#pki';
+import type { AccessEvent, AccessHistory } from '../../access/history/events.js';
+import { activeGrants, groupByUser } from '../../access/history/grants.js';
 import { describeEvent } from '../../access/history/words.js';
-import { roleRights, type UsersAndRoles } from '../../access/users-and-roles.js';
+import { effectiveRolePermissions, type UsersAndRoles } from '../../access/users-and-roles.js';
 import { html, type Markup } from '../../pages/page.js';
-import { root } from '../../plan/plan.js';
-import { counted, shownTime } from '../../shown.js';
+import { rootUserAndRole } from '../../plan/plan.js';
+import { formatTimestamp, pluralize } from '../../shown.js';
 import { basePathOf } from '../contact.js';
 import type { PortalFiles } from '../files.js';
-import { accessWords } from '../kit.js';
+import { describePermissions } from '../kit.js';
 import type { Device } from '../records/devices.js';
-import type { KnownInvitation } from '../records/invitations.js';
-import { isRequested, type Person } from '../records/people.js';
+import type { InvitationWithId } from '../records/invitations.js';
+import { isFromAccessRequest, type PortalUser } from '../records/people.js';
 import { portalPage } from './pages.js';
 
 const rowsPerPage = 50;
@@ -24,8 +24,8 @@ export interface AdminView {
   readonly administrator: string;
   readonly hasSession: boolean;
   /** Invitations and requests that are neither used nor expired. */
-  readonly pending: readonly KnownInvitation[];
-  readonly history: History;
+  readonly pending: readonly InvitationWithId[];
+  readonly history: AccessHistory;
   readonly search: string;
   readonly pageNumber: number;
   readonly now: Date;
@@ -33,7 +33,7 @@ export interface AdminView {
 
 const pathOf = ({ files }: Pick<AdminView, 'files'>, path = ''): string => `${basePathOf(files.contact)}/people${path}`;
 
-const time = (at: string): Markup => html`<time datetime="${at}">${shownTime(at)}</time>`;
+const time = (at: string): Markup => html`<time datetime="${at}">${formatTimestamp(at)}</time>`;
 
 /** Whether each word of the search is in one of the texts. */
 function matches({ search }: AdminView, texts: readonly (string | undefined)[]): boolean {
@@ -93,7 +93,7 @@ ${rows.slice((number - 1) * rowsPerPage, number * rowsPerPage).map(rowOf)}</tbod
 ${last === 1 ? '' : html`<p class="pages">${link(number - 1, 'Previous')}<span>Page ${number} of ${last}</span>${link(number + 1, 'Next')}</p>`}`;
 }
 
-function waitingCard(view: AdminView, invitation: KnownInvitation, roles: readonly string[]): Markup {
+function waitingCard(view: AdminView, invitation: InvitationWithId, roles: readonly string[]): Markup {
   const { id, name, key = '', request, deviceName, at, by } = invitation;
   const what = request === undefined ? 'key' : 'request';
   const origin = request === undefined ? `invited by ${by}` : `from ${request.from}`;
@@ -102,7 +102,7 @@ function waitingCard(view: AdminView, invitation: KnownInvitation, roles: readon
 <h3>${name} ${request === undefined ? 'has' : 'asks for'} ${(request === undefined ? roles : [request.role]).map((role) => html`<span class="tag">${role}</span>`)}</h3>
 ${request === undefined ? '' : html`<blockquote>${request.reason}</blockquote>`}
 <p class="quiet">${time(at)}, ${origin}${deviceName === undefined ? '' : `, ${deviceName}`}</p>
-<p>Ask ${name} whether the fingerprint is<br><strong><code>${spokenFingerprint(createPublicKey(key))}</code></strong></p>
+<p>Ask ${name} whether the fingerprint is<br><strong><code>${shortFingerprint(createPublicKey(key))}</code></strong></p>
 <form method="post" action="${pathOf(view)}"><input type="hidden" name="id" value="${id}"><input type="hidden" name="key" value="${key}">
 ${request === undefined ? '' : html`<label>Last day of access (optional)<input type="date" name="until" min="${today}"></label>`}
 <div class="actions"><button name="action" value="approve" aria-label="Approve the ${what} of ${name}">Approve</button>
@@ -115,7 +115,7 @@ function deviceLine({ id, name, state, renewed }: Device): Markup {
   return html`<li>${name ?? 'unnamed'} <span class="${state}">${state}</span> <small><code>${id.slice(0, 8)}</code>${renewed === undefined ? '' : html`, renewed ${time(renewed)}`}</small></li>`;
 }
 
-const invitationLine = (view: AdminView, { id, name, state, ends }: KnownInvitation): Markup =>
+const invitationLine = (view: AdminView, { id, name, state, ends }: InvitationWithId): Markup =>
   state === 'waiting'
     ? html`<li class="expired">waits for approval</li>`
     : html`<li><form method="post" action="${pathOf(view)}">${state === 'open' ? 'invited' : state} <small>until ${time(ends)}</small>
@@ -123,18 +123,20 @@ const invitationLine = (view: AdminView, { id, name, state, ends }: KnownInvitat
 
 interface People {
   readonly access: UsersAndRoles;
-  readonly persons: readonly Person[];
+  readonly persons: readonly PortalUser[];
   readonly devices: readonly Device[];
   /** What the administrator has just done. */
   readonly last: AccessEvent | undefined;
 }
 
 export function peoplePage(view: AdminView, { access, persons, devices, last }: People): string {
-  const [devicesOf, grantsOf] = [groupByUser(devices), groupByUser(openGrants(view.history))];
+  const [devicesOf, grantsOf] = [groupByUser(devices), groupByUser(activeGrants(view.history))];
   const invitationsOf = groupByUser(
     view.pending.flatMap((each) => (each.request ? [] : [{ ...each, user: each.name }])),
   );
-  const origins = new Map(persons.map((person) => [person.name, isRequested(person) ? 'request' : 'single sign-on']));
+  const origins = new Map(
+    persons.map((person) => [person.name, isFromAccessRequest(person) ? 'request' : 'single sign-on']),
+  );
   const originOf = (name: string): string =>
     origins.get(name) ?? (grantsOf.get(name)?.every(({ source }) => source === 'store') ? 'etcd API' : 'plan');
   const waiting = view.pending
@@ -165,7 +167,7 @@ export function peoplePage(view: AdminView, { access, persons, devices, last }: 
     '',
     html`${last === undefined ? '' : html`<p role="status">${last.user}: ${describeEvent(last)}</p>`}
 ${waiting.length === 0 ? '' : html`<h2>Waiting for approval</h2><div class="cards">${waiting.map((each) => waitingCard(view, each, access.users.get(each.name) ?? []))}</div>`}
-<h2>${counted(users.length, 'user')}</h2>
+<h2>${pluralize(users.length, 'user')}</h2>
 ${table(view, ['User', 'Roles', 'Source', 'Devices'], users, cellsOf)}
 <p class="quiet">To end access: <code>quorate device revoke ID</code>, <code>quorate user revoke NAME ROLE</code> or <code>quorate user remove NAME</code>.</p>`,
   );
@@ -173,9 +175,9 @@ ${table(view, ['User', 'Roles', 'Source', 'Devices'], users, cellsOf)}
 
 export function rolesPage(view: AdminView, access: UsersAndRoles): string {
   const { requests, signIn } = view.files.settings;
-  const rows = [...new Set([root, ...access.roles.keys()])].map((name) => ({
+  const rows = [...new Set([rootUserAndRole, ...access.roles.keys()])].map((name) => ({
     name,
-    allows: accessWords(roleRights(access, name)),
+    allows: describePermissions(effectiveRolePermissions(access, name)),
     holders: [...access.users.values()].filter((roles) => roles.includes(name)).length,
     ways: [
       ...(requests?.roles.includes(name) ? ['on request'] : []),
@@ -188,10 +190,10 @@ export function rolesPage(view: AdminView, access: UsersAndRoles): string {
   const content = table(view, ['Role', 'Allows', 'Users', 'Offered'], shown, ({ name, allows, holders, ways }) => [
     name,
     html`<ul>${allows.map((line) => html`<li>${line}</li>`)}</ul>`,
-    html`<a href="${pathOf(view)}?q=${encodeURIComponent(name)}">${counted(holders, 'user')}</a>`,
+    html`<a href="${pathOf(view)}?q=${encodeURIComponent(name)}">${pluralize(holders, 'user')}</a>`,
     ways.join(', ') || 'by an administrator',
   ]);
-  return layout(view, '/roles', html`<h2>${counted(shown.length, 'role')}</h2>${content}`);
+  return layout(view, '/roles', html`<h2>${pluralize(shown.length, 'role')}</h2>${content}`);
 }
 
 export function historyPage(view: AdminView): string {
@@ -207,12 +209,12 @@ export function historyPage(view: AdminView): string {
   return layout(
     view,
     '/history',
-    html`<div class="top"><h2>${counted(events.length, 'event')}</h2><a href="${pathOf(view, '/history.csv')}">Download all grants as CSV</a></div>${content}`,
+    html`<div class="top"><h2>${pluralize(events.length, 'event')}</h2><a href="${pathOf(view, '/history.csv')}">Download all grants as CSV</a></div>${content}`,
   );
 }
 
 /** Its script sends the token, which is after the # so that no log has it. */
-export const linkPage = (files: PortalFiles): string =>
+export const adminLinkPage = (files: PortalFiles): string =>
   portalPage(
     files,
     `Access to ${files.settings.cluster}`,

@@ -1,29 +1,35 @@
 import type { TLSSocket } from 'node:tls';
 import * as z from 'zod';
 import { grantColumns, toCsv } from '../../access/history/csv.js';
-import { grantsIn } from '../../access/history/grants.js';
+import { grantsFromHistory } from '../../access/history/grants.js';
 import { readAccess } from '../../access/live.js';
 import { WizardError } from '../../errors.js';
-import { endOf } from '../../plan/until.js';
+import { parseExpiry } from '../../plan/until.js';
 import { basePathOf } from '../contact.js';
-import { plainText } from '../enrolment/enrolment.js';
+import { sanitizeText } from '../enrolment/enrolment.js';
 import { maxReasonLength } from '../enrolment/request.js';
-import { approve, asDecided, type Desk, isPending, withdraw } from '../records/decisions.js';
-import { listDevices } from '../records/devices.js';
-import type { KnownInvitation } from '../records/invitations.js';
-import { allPeople } from '../records/people.js';
-import { type AdminView, historyPage, linkPage, peoplePage, rolesPage } from './admin-pages.js';
-import { sessionLifeMs } from './administrators.js';
 import {
-  callerOf,
+  applyDecisions,
+  approveInvitation,
+  type DecisionContext,
+  isPending,
+  withdrawInvitation,
+} from '../records/decisions.js';
+import { listDevices } from '../records/devices.js';
+import type { InvitationWithId } from '../records/invitations.js';
+import { listPortalUsers } from '../records/people.js';
+import { type AdminView, adminLinkPage, historyPage, peoplePage, rolesPage } from './admin-pages.js';
+import { sessionLifetimeMs } from './administrators.js';
+import {
   cookieHeader,
-  cookieOf,
-  json,
+  htmlResponse,
+  jsonResponse,
+  type PortalRequest,
   type PortalResponse,
-  page,
-  type Request,
   type Routes,
+  readCookie,
   redirect,
+  requireCaller,
 } from './route.js';
 
 const cookie = 'administrator';
@@ -39,69 +45,69 @@ const decisionShape = z.object({
 });
 
 /** @returns the administrator's name @throws WizardError `not-invited` */
-async function administratorOf(request: Request): Promise<string> {
+async function administratorOf(request: PortalRequest): Promise<string> {
   const { administrators } = request.portal;
-  const ofSession = administrators.ofSession(cookieOf(request, cookie));
+  const ofSession = administrators.ofSession(readCookie(request, cookie));
   if (ofSession !== undefined) return ofSession;
   if (!(request.message.socket as TLSSocket).authorized)
     throw new WizardError('not-invited', 'this page is for administrators', {
       hint: 'quorate portal admin prints a link that opens it',
     });
-  const caller = callerOf(request);
+  const caller = requireCaller(request);
   await administrators.checkCertificate(caller);
   return caller.name;
 }
 
-async function pendingInvitations({ portal }: Request): Promise<readonly KnownInvitation[]> {
+async function pendingInvitations({ portal }: PortalRequest): Promise<readonly InvitationWithId[]> {
   const invitations = await (await portal.connection()).records.invitations();
-  return asDecided(invitations, await portal.history.synchronize()).filter(
+  return applyDecisions(invitations, await portal.history.synchronize()).filter(
     (each) => isPending(each, portal.now()) && (each.method === undefined || each.state === 'waiting'),
   );
 }
 
-async function viewOf(request: Request): Promise<AdminView> {
+async function viewOf(request: PortalRequest): Promise<AdminView> {
   const { portal, query } = request;
   const administrator = await administratorOf(request);
   const pending = await pendingInvitations(request);
   return {
     files: portal.files,
     administrator,
-    hasSession: cookieOf(request, cookie) !== '',
+    hasSession: readCookie(request, cookie) !== '',
     pending,
     history: portal.history.events,
-    search: plainText(query.get('q') ?? '', 100),
+    search: sanitizeText(query.get('q') ?? '', 100),
     pageNumber: Number.parseInt(query.get('page') ?? '', 10) || 1,
     now: portal.now(),
   };
 }
 
-const accessOf = async ({ portal }: Request) =>
+const accessOf = async ({ portal }: PortalRequest) =>
   readAccess((await portal.connection()).store.client, AbortSignal.timeout(readTimeoutMs));
 
-async function people(request: Request): Promise<PortalResponse> {
+async function people(request: PortalRequest): Promise<PortalResponse> {
   const { portal, query } = request;
   const view = await viewOf(request);
   const { store, records } = await portal.connection();
   const [access, persons, stored, revocations] = await Promise.all([
     accessOf(request),
-    allPeople(store),
+    listPortalUsers(store),
     records.certificates(),
     portal.register.revocations(),
   ]);
   const known = { issued: [...stored, ...portal.register.issued], revocations, history: view.history };
   const devices = listDevices(known, portal.files.settings, store.sealId, view.now);
   const last = view.history.find(({ id }) => id === query.get('done'));
-  return page(peoplePage(view, { access, persons, devices, last }));
+  return htmlResponse(peoplePage(view, { access, persons, devices, last }));
 }
 
 /** @throws WizardError `usage` */
 function parseUntil(text: string, now: Date): string | undefined {
   if (text === '') return undefined;
-  if (endOf(text) > now.getTime()) return new Date(endOf(text)).toISOString();
+  if (parseExpiry(text) > now.getTime()) return new Date(parseExpiry(text)).toISOString();
   throw new WizardError('usage', 'the last day of access has to be today or later', { hint: 'nothing was changed' });
 }
 
-async function decide(request: Request): Promise<PortalResponse> {
+async function decide(request: PortalRequest): Promise<PortalResponse> {
   const { portal } = request;
   const { id, key, action, until, reason } = decisionShape.parse(request.body);
   const by = await administratorOf(request);
@@ -117,16 +123,17 @@ async function decide(request: Request): Promise<PortalResponse> {
         hint: 'load the page again',
       });
     const { store } = await portal.connection();
-    const desk: Desk = {
+    const desk: DecisionContext = {
       store,
       by,
       now: portal.now(),
       revocations: await portal.register.revocations(),
       record: (events, at) => portal.history.record(events, at),
     };
-    if (action === 'reject') await withdraw(desk, invitation, plainText(reason, maxReasonLength) || undefined);
+    if (action === 'reject')
+      await withdrawInvitation(desk, invitation, sanitizeText(reason, maxReasonLength) || undefined);
     else
-      await approve(desk, invitation, {
+      await approveInvitation(desk, invitation, {
         offered: portal.files.settings.requests?.roles ?? [],
         until: parseUntil(until, desk.now),
       });
@@ -140,19 +147,19 @@ async function decide(request: Request): Promise<PortalResponse> {
 export const adminRoutes: Routes = {
   'GET /people': people,
   'POST /people': decide,
-  'GET /people/roles': async (request) => page(rolesPage(await viewOf(request), await accessOf(request))),
-  'GET /people/history': async (request) => page(historyPage(await viewOf(request))),
+  'GET /people/roles': async (request) => htmlResponse(rolesPage(await viewOf(request), await accessOf(request))),
+  'GET /people/history': async (request) => htmlResponse(historyPage(await viewOf(request))),
   'GET /people/history.csv': async (request) => ({
     type: 'text/csv; charset=utf-8',
-    body: toCsv(grantsIn((await viewOf(request)).history), grantColumns),
+    body: toCsv(grantsFromHistory((await viewOf(request)).history), grantColumns),
   }),
-  'GET /people/link': ({ portal }) => page(linkPage(portal.files)),
+  'GET /people/link': ({ portal }) => htmlResponse(adminLinkPage(portal.files)),
   'POST /people/link': async ({ portal, body }) => {
     const ticket = await portal.administrators.openSession(z.string().parse(body.token));
-    return { ...json({}), headers: { 'set-cookie': cookieHeader(cookie, ticket, sessionLifeMs / 1000) } };
+    return { ...jsonResponse({}), headers: { 'set-cookie': cookieHeader(cookie, ticket, sessionLifetimeMs / 1000) } };
   },
   'POST /people/sign-out': (request) => {
-    request.portal.administrators.closeSession(cookieOf(request, cookie));
+    request.portal.administrators.closeSession(readCookie(request, cookie));
     return redirect(`${basePathOf(request.portal.files.contact)}/`, { 'set-cookie': cookieHeader(cookie, '', 0) });
   },
 };

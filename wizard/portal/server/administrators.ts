@@ -1,20 +1,20 @@
 import { parseCertificate } from '#pki';
-import { root } from '../../plan/plan.js';
+import { rootUserAndRole } from '../../plan/plan.js';
 import type { PortalContext } from '../context.js';
-import { storeAccessOf } from '../issuing.js';
+import { readUserPermissions } from '../issuing.js';
 import { redeemAdminLink } from '../records/admin-links.js';
-import { sealIdOf } from '../records/sealed.js';
-import { certificateRefused, Refused } from '../refused.js';
-import { type Caller, isSignedBy } from '../renewal.js';
+import { recordKeyId } from '../records/sealed.js';
+import { certificateRejectedError, EnrolmentError } from '../refused.js';
+import { type Caller, isIssuedByPortal } from '../renewal.js';
 import { Sessions } from '../sessions.js';
 
-export const sessionLifeMs = 3_600_000;
+export const sessionLifetimeMs = 3_600_000;
 const maxSessions = 100;
 
 /** Who may use the administration pages: a user with the role root, or the holder of a link from DIR. */
-export class Administrators {
+export class AdminAuthenticator {
   readonly #context: PortalContext;
-  readonly #sessions = new Sessions<{ readonly by: string; readonly sealId: string }>(sessionLifeMs, maxSessions);
+  readonly #sessions = new Sessions<{ readonly by: string; readonly sealId: string }>(sessionLifetimeMs, maxSessions);
 
   constructor(context: PortalContext) {
     this.#context = context;
@@ -26,14 +26,15 @@ export class Administrators {
     const { records } = await this.#context.connection();
     await register.revocations();
     if (register.isRevoked(serial) || (await records.revoked()).includes(serial))
-      throw certificateRefused(`the certificate ${serial} of ${name} was revoked`);
+      throw certificateRejectedError(`the certificate ${serial} of ${name} was revoked`);
     if (parseCertificate(certificate.raw, 'the client').issuer === files.authority.certificate.commonName) {
-      if (!isSignedBy(files, certificate)) throw certificateRefused("an earlier key of the portal's CA signed it");
+      if (!isIssuedByPortal(files, certificate))
+        throw certificateRejectedError("an earlier key of the portal's CA signed it");
       await register.validRecord(name, serial);
     }
-    if (!(await storeAccessOf(this.#context, name, certificateRefused)).isRoot)
-      throw new Refused(
-        `${name} does not have the role ${root}`,
+    if (!(await readUserPermissions(this.#context, name, certificateRejectedError)).isRoot)
+      throw new EnrolmentError(
+        `${name} does not have the role ${rootUserAndRole}`,
         'only users with the role root may see this page',
         'ask the administrator',
       );
@@ -44,7 +45,7 @@ export class Administrators {
     const { store } = await this.#context.connection();
     const by = await redeemAdminLink(store, token, this.#context.now());
     if (by === undefined)
-      throw new Refused(
+      throw new EnrolmentError(
         'an invalid link for administrators',
         'this link was used, or has expired',
         'quorate portal admin prints another one',
@@ -56,7 +57,7 @@ export class Administrators {
   /** Sessions end when the portal gets new keys. @returns the administrator's name */
   ofSession(ticket: string): string | undefined {
     const session = this.#sessions.find(ticket, this.#context.now());
-    return session?.sealId === sealIdOf(this.#context.files.seal) ? session.by : undefined;
+    return session?.sealId === recordKeyId(this.#context.files.seal) ? session.by : undefined;
   }
 
   closeSession(ticket: string): void {

@@ -10,15 +10,15 @@ import { WizardError } from '../../errors.js';
 import { readAtMost } from '../../input.js';
 import { basePathOf } from '../contact.js';
 import { exchangeToken, maxExchangeBytes } from '../records/exchange.js';
-import { pagePolicy, problemPage } from './pages.js';
+import { contentSecurityPolicy, errorPage } from './pages.js';
 import type { Portal } from './portal.js';
-import { RateLimit, TooManyRequests } from './rate-limit.js';
-import { isJson, json, type PortalResponse, page, type Route, text } from './route.js';
+import { RateLimit, TooManyRequestsError } from './rate-limit.js';
+import { htmlResponse, isJson, jsonResponse, type PortalResponse, type Route, textResponse } from './route.js';
 import { routes } from './routes.js';
 
 const maxBodyBytes = 32 * 1024;
 const minuteMs = 60_000;
-const notFound = text('there is nothing here\n', 404);
+const notFound = textResponse('there is nothing here\n', 404);
 
 const isFromDir = ({ files }: Portal, { headers }: IncomingMessage): boolean =>
   timingSafeEqual(
@@ -46,7 +46,7 @@ function parseBody(message: IncomingMessage, bytes: Buffer): Record<string, unkn
 const statusOf = (error: unknown): number => {
   if (error instanceof z.ZodError || error instanceof SyntaxError || error instanceof PkiError) return 400;
   if (error instanceof ClusterError) return 503;
-  if (error instanceof TooManyRequests) return 429;
+  if (error instanceof TooManyRequestsError) return 429;
   if (!(error instanceof WizardError)) return 500;
   const { code } = error;
   if (code === 'signed-out') return 401;
@@ -83,7 +83,7 @@ function matchRoute(method: string | undefined, path: string): Match | undefined
   const route = routes[name];
   if (route === undefined) return undefined;
   const refusesHead = method === 'HEAD' && path.startsWith('/sign-in');
-  return { name, id, route: refusesHead ? () => ({ ...text('', 405), headers: { allow: 'GET' } }) : route };
+  return { name, id, route: refusesHead ? () => ({ ...textResponse('', 405), headers: { allow: 'GET' } }) : route };
 }
 
 /** A reverse proxy appends the address of its client. Without one, any client could send that header. */
@@ -114,7 +114,7 @@ export class RequestHandler {
     const { status = 200, type, body, headers } = await this.#respond(message);
     response.writeHead(status, {
       'content-type': type,
-      'content-security-policy': pagePolicy,
+      'content-security-policy': contentSecurityPolicy,
       'cache-control': 'no-store',
       'x-content-type-options': 'nosniff',
       'referrer-policy': 'same-origin',
@@ -150,7 +150,7 @@ export class RequestHandler {
     const limit = this.#limits[name];
     const takesSecret = /^POST \/(join|jobs|sign-in)/.test(name);
     if (limit?.isReached(from, now) || (takesSecret && this.#failures.isReached(from, now)))
-      throw new TooManyRequests();
+      throw new TooManyRequestsError();
     limit?.count(from, now);
   }
 
@@ -166,7 +166,7 @@ export class RequestHandler {
     const words = wordsOf(error, status);
     const isForBrowser =
       message.method === 'POST' ? message.headers.accept?.includes('text/html') : path !== '/healthz';
-    if (isForBrowser) return { ...page(problemPage(files, words, name === 'POST /people' ? path : '/')), status };
-    return isJson(message) ? json({ error: words }, status) : text(`${words}\n`, status);
+    if (isForBrowser) return { ...htmlResponse(errorPage(files, words, name === 'POST /people' ? path : '/')), status };
+    return isJson(message) ? jsonResponse({ error: words }, status) : textResponse(`${words}\n`, status);
   }
 }

@@ -1,18 +1,18 @@
 // The portal's pages for users. They load nothing from elsewhere; their script is browser/join.ts.
 
-import { dailyRenewal } from '#templates';
-import { rightsOfRoles } from '../../access/rights.js';
-import { html, type Markup, page } from '../../pages/page.js';
-import { basePathOf, linkTo } from '../contact.js';
+import { dailyRenewalCommands } from '#templates';
+import { readRolePermissions } from '../../access/rights.js';
+import { html, type Markup, renderPage } from '../../pages/page.js';
+import { basePathOf, portalLink } from '../contact.js';
 import type { PortalContext } from '../context.js';
-import { maxReasonLength, requestsDisabled } from '../enrolment/request.js';
-import type { Entry } from '../enrolment/sign-in/flows.js';
+import { maxReasonLength, requestsDisabledError } from '../enrolment/request.js';
+import type { AdmissionCode } from '../enrolment/sign-in/flows.js';
 import type { PortalFiles } from '../files.js';
-import { accessWords } from '../kit.js';
-import { timeout } from '../records/sealed.js';
+import { describePermissions } from '../kit.js';
+import { storeCallOptions } from '../records/sealed.js';
 
 /** Sent with every page: only the portal's own script runs, and no other site can show the page in a frame. */
-export const pagePolicy = [
+export const contentSecurityPolicy = [
   "default-src 'none'",
   "script-src 'self'",
   "connect-src 'self'",
@@ -30,7 +30,7 @@ export function portalPage(
 ): string {
   const base = basePathOf(contact);
   const loaded = script === undefined ? '' : html`<script src="${base}/${script}.js" defer></script>`;
-  return page(title, content, html`<link rel="stylesheet" href="${base}/portal.css">${loaded}`);
+  return renderPage(title, content, html`<link rel="stylesheet" href="${base}/portal.css">${loaded}`);
 }
 
 function userPage(files: PortalFiles, content: Markup, script?: 'join'): string {
@@ -61,10 +61,10 @@ ${contactLine(files)}
 <h2 tabindex="-1">You have access</h2>
 <p><a data-file></a> was downloaded. Anyone who has it can sign in as you. Copy these lines into a terminal: they unpack it in your home folder, test it with <code>etcdctl</code>, and set up automatic renewal.</p>
 <h3>Linux and macOS</h3>
-<pre data-lines="sh" data-renewal="${dailyRenewal.sh}"></pre>
+<pre data-lines="sh" data-renewal="${dailyRenewalCommands.sh}"></pre>
 <button type="button" class="plain small" data-copy="sh">Copy</button>
 <h3>Windows, in PowerShell</h3>
-<pre data-lines="powershell" data-renewal="${dailyRenewal.powershell}"></pre>
+<pre data-lines="powershell" data-renewal="${dailyRenewalCommands.powershell}"></pre>
 <button type="button" class="plain small" data-copy="powershell">Copy</button>
 </section>
 <p id="problem" role="alert"></p>
@@ -74,7 +74,7 @@ ${contactLine(files)}
  * The same page for every link, whether there is such an invitation or not.
  * @param entry of a user who has signed in
  */
-export const joinPage = (files: PortalFiles, entry?: Entry): string =>
+export const joinPage = (files: PortalFiles, entry?: AdmissionCode): string =>
   userPage(
     files,
     html`<form id="enter" class="card" method="post" data-id="${entry?.id ?? ''}">
@@ -99,12 +99,14 @@ ${files.contact.pin === undefined ? '' : html`<p class="quiet">To be sure that t
 export async function requestPage(context: PortalContext): Promise<string> {
   const { files } = context;
   const { requests } = files.settings;
-  if (requests === undefined) throw requestsDisabled();
+  if (requests === undefined) throw requestsDisabledError();
   const { client } = (await context.connection()).store;
   const option = async (role: string): Promise<Markup> => {
     // The store may lack the role so far.
-    const rights = await rightsOfRoles(client, [role], AbortSignal.timeout(timeout.timeoutMs)).catch(() => undefined);
-    return html`<option value="${role}">${role}${rights === undefined ? '' : `: ${accessWords(rights).join(', ')}`}</option>`;
+    const rights = await readRolePermissions(client, [role], AbortSignal.timeout(storeCallOptions.timeoutMs)).catch(
+      () => undefined,
+    );
+    return html`<option value="${role}">${role}${rights === undefined ? '' : `: ${describePermissions(rights).join(', ')}`}</option>`;
   };
   return userPage(
     files,
@@ -129,11 +131,11 @@ export function startPage(files: PortalFiles): string {
   const base = basePathOf(contact);
   const signIn = html`<section class="card"><h2>Single sign-on</h2>
 <p><a class="button" href="${base}/sign-in">Sign in</a></p>
-<p class="quiet">In a terminal: <code>quorate join '${linkTo(contact, '/')}'</code></p></section>`;
+<p class="quiet">In a terminal: <code>quorate join '${portalLink(contact, '/')}'</code></p></section>`;
   const request = html`<section class="card"><h2>Ask for a role</h2>
 <p>An administrator approves or rejects your request.</p>
 <p><a class="button" href="${base}/request">Request access</a></p>${contactLine(files)}</section>`;
-  const jobs = html`<p class="quiet">In a CI job: <code>quorate join '${linkTo(contact, '/')}' --token-env ID_TOKEN</code></p>`;
+  const jobs = html`<p class="quiet">In a CI job: <code>quorate join '${portalLink(contact, '/')}' --token-env ID_TOKEN</code></p>`;
   return userPage(
     files,
     html`${settings.signIn === undefined ? '' : signIn}${settings.requests === undefined ? '' : request}
@@ -144,7 +146,7 @@ ${settings.jobs === undefined ? '' : jobs}`,
 }
 
 /** @param next the provider's address, once the code is accepted */
-export const terminalPage = (files: PortalFiles, next?: string): string =>
+export const terminalSignInPage = (files: PortalFiles, next?: string): string =>
   userPage(
     files,
     next === undefined
@@ -161,5 +163,5 @@ export const messagePage = (files: PortalFiles, message: string): string =>
   userPage(files, html`<p role="status">${message}</p>`);
 
 /** Why a page can't be shown. @param back the path to return to */
-export const problemPage = (files: PortalFiles, message: string, back = '/'): string =>
+export const errorPage = (files: PortalFiles, message: string, back = '/'): string =>
   userPage(files, html`<p role="alert">${message}</p><p><a href="${basePathOf(files.contact)}${back}">Back</a></p>`);

@@ -4,18 +4,18 @@ import { PkiError } from '#pki';
 import { isOverdue } from '../../access/history/grants.js';
 import type { Log, PortalContext } from '../context.js';
 import { Enrolment } from '../enrolment/enrolment.js';
-import { RequestMethod } from '../enrolment/request.js';
-import type { SignIn } from '../enrolment/sign-in/sign-in.js';
+import { AccessRequestMethod } from '../enrolment/request.js';
+import type { SignInMethod } from '../enrolment/sign-in/sign-in.js';
 import type { TokenMethod } from '../enrolment/token.js';
-import { type PortalFiles, readPortalFiles, stampOfFiles } from '../files.js';
+import { type PortalFiles, portalFilesStamp, readPortalFiles } from '../files.js';
 import { PortalHistory } from '../history.js';
-import { expireGrants, reconcileRequested } from '../records/enforce.js';
+import { expireGrants, reconcileRequestedUsers } from '../records/enforce.js';
 import { Journal, journalFolderFor } from '../records/journal.js';
-import { sealIdOf } from '../records/sealed.js';
-import { Register } from '../register.js';
-import { Renewals } from '../renewal.js';
-import { type Connected, StoreConnection } from '../store-connection.js';
-import { Administrators } from './administrators.js';
+import { recordKeyId } from '../records/sealed.js';
+import { CertificateRegistry } from '../register.js';
+import { RenewalService } from '../renewal.js';
+import { type ConnectedStore, StoreConnection } from '../store-connection.js';
+import { AdminAuthenticator } from './administrators.js';
 
 interface PortalOptions {
   /** The portal's files. */
@@ -51,16 +51,16 @@ const providersPart = ({ settings, contact, signInSecret, providerCas }: PortalF
 
 /** A running portal: its files, its records, and the parts that issue and renew certificates. */
 export class Portal implements PortalContext {
-  readonly register: Register;
+  readonly register: CertificateRegistry;
   readonly history: PortalHistory;
   readonly enrolment: Enrolment;
-  readonly requests: RequestMethod;
-  readonly renewals: Renewals;
-  readonly administrators: Administrators;
+  readonly requests: AccessRequestMethod;
+  readonly renewals: RenewalService;
+  readonly administrators: AdminAuthenticator;
   readonly now: () => Date;
   readonly log: Log;
   /** These exist if the plan has them. */
-  signIn: SignIn | undefined;
+  signIn: SignInMethod | undefined;
   jobs: TokenMethod | undefined;
   readonly #folder: string;
   readonly #store = new StoreConnection();
@@ -73,19 +73,19 @@ export class Portal implements PortalContext {
     this.#files = files;
     this.now = now;
     this.log = log;
-    this.register = new Register({
+    this.register = new CertificateRegistry({
       journal,
       now,
       records: async () => (await this.connection()).records,
       settings: () => this.#files.settings,
-      sealId: () => sealIdOf(this.#files.seal),
+      sealId: () => recordKeyId(this.#files.seal),
       isListed: (serial) => this.#files.revoked.has(serial),
     });
     this.history = new PortalHistory(journal?.history, async () => (await this.connection()).store);
     this.enrolment = new Enrolment(this);
-    this.requests = new RequestMethod(this, this.enrolment.turns);
-    this.renewals = new Renewals(this, () => this.signIn);
-    this.administrators = new Administrators(this);
+    this.requests = new AccessRequestMethod(this, this.enrolment.turns);
+    this.renewals = new RenewalService(this, () => this.signIn);
+    this.administrators = new AdminAuthenticator(this);
   }
 
   /** @throws PkiError if a file is missing or unreadable · WizardError `files-refused` if the journal is damaged */
@@ -101,14 +101,14 @@ export class Portal implements PortalContext {
     return this.#files;
   }
 
-  connection(): Promise<Connected> {
+  connection(): Promise<ConnectedStore> {
     return this.#store.get(this.#files, this.now());
   }
 
   /** Reads its files again if any has changed. @throws like `readPortalFiles` */
   reload(): Promise<void> {
     return this.#reloading(async () => {
-      const stamp = await stampOfFiles(this.#folder, this.#files.settings);
+      const stamp = await portalFilesStamp(this.#folder, this.#files.settings);
       if (stamp === this.#stamp) return;
       const before = this.#files;
       this.#files = await readPortalFiles(this.#folder);
@@ -121,7 +121,7 @@ export class Portal implements PortalContext {
   async #openProviders(): Promise<void> {
     const { signIn, jobs } = this.#files.settings;
     this.signIn?.flows.close();
-    this.signIn = signIn && new (await import('../enrolment/sign-in/sign-in.js')).SignIn(this, signIn);
+    this.signIn = signIn && new (await import('../enrolment/sign-in/sign-in.js')).SignInMethod(this, signIn);
     this.jobs = jobs && new (await import('../enrolment/token.js')).TokenMethod(this);
   }
 
@@ -140,7 +140,7 @@ export class Portal implements PortalContext {
     const { store, records } = await this.connection();
     await this.register.maintain();
     const history = await this.history.synchronize();
-    for (const name of await reconcileRequested(store, history, await this.register.revocations(), this.now()))
+    for (const name of await reconcileRequestedUsers(store, history, await this.register.revocations(), this.now()))
       this.log('reconciled roles', { name });
     for (const { id, method, ends } of await records.invitations())
       if (method !== undefined && Date.parse(ends) < this.now().getTime()) await records.withdraw(id);

@@ -3,7 +3,7 @@ import { WizardError } from '../../errors.js';
 /** Further addresses share one count. */
 const maxAddresses = 10_000;
 
-export class TooManyRequests extends WizardError {
+export class TooManyRequestsError extends WizardError {
   constructor() {
     super('busy', 'too many requests from your address', { hint: 'try again in some minutes' });
   }

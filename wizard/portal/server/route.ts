@@ -3,10 +3,10 @@
 import type { IncomingMessage } from 'node:http';
 import type { PeerCertificate, TLSSocket } from 'node:tls';
 import { WizardError } from '../../errors.js';
-import { type Caller, callerWith } from '../renewal.js';
+import { type Caller, callerFromCertificate } from '../renewal.js';
 import type { Portal } from './portal.js';
 
-export interface Request {
+export interface PortalRequest {
   readonly portal: Portal;
   /** The id in the link. */
   readonly id: string;
@@ -26,18 +26,18 @@ export interface PortalResponse {
   readonly headers?: Readonly<Record<string, string | string[]>>;
 }
 
-export type Route = (request: Request) => PortalResponse | Promise<PortalResponse>;
+export type Route = (request: PortalRequest) => PortalResponse | Promise<PortalResponse>;
 
 /** By method and path; `*` is the id of an invitation. */
 export type Routes = Readonly<Record<string, Route>>;
 
-export const json = (value: unknown, status = 200): PortalResponse => ({
+export const jsonResponse = (value: unknown, status = 200): PortalResponse => ({
   status,
   type: 'application/json',
   body: JSON.stringify(value),
 });
-export const page = (body: string): PortalResponse => ({ type: 'text/html; charset=utf-8', body });
-export const text = (body: string, status = 200): PortalResponse => ({
+export const htmlResponse = (body: string): PortalResponse => ({ type: 'text/html; charset=utf-8', body });
+export const textResponse = (body: string, status = 200): PortalResponse => ({
   status,
   type: 'text/plain; charset=utf-8',
   body,
@@ -45,7 +45,7 @@ export const text = (body: string, status = 200): PortalResponse => ({
 
 /** Where a browser goes next. */
 export const redirect = (location: string, headers = {}): PortalResponse => ({
-  ...text('', 303),
+  ...textResponse('', 303),
   headers: { location, ...headers },
 });
 
@@ -56,7 +56,7 @@ export const isJson = ({ headers }: IncomingMessage): boolean =>
 export const cookieHeader = (name: string, value: string, seconds: number): string =>
   `__Host-${name}=${value}; Path=/; Max-Age=${seconds}; Secure; HttpOnly; SameSite=Lax`;
 
-export function cookieOf({ message }: Request, name: string): string {
+export function readCookie({ message }: PortalRequest, name: string): string {
   const start = `__Host-${name}=`;
   return (
     (message.headers.cookie ?? '')
@@ -66,13 +66,16 @@ export function cookieOf({ message }: Request, name: string): string {
   );
 }
 
-export const noCertificate = (hint: string): WizardError =>
+export const noCertificateError = (hint: string): WizardError =>
   new WizardError('not-invited', 'this needs a valid client certificate', { hint });
 
 /** Whose certificate the connection has. Its chain is not verified. @throws WizardError `not-invited` without one */
-export function callerOf({ message }: Request, hint = 'send the certificate and key of your client kit'): Caller {
+export function requireCaller(
+  { message }: PortalRequest,
+  hint = 'send the certificate and key of your client kit',
+): Caller {
   const { raw } = (message.socket as TLSSocket).getPeerCertificate() as Partial<PeerCertificate>;
-  const caller = raw && callerWith(raw);
-  if (caller === undefined || caller.name === '') throw noCertificate(hint);
+  const caller = raw && callerFromCertificate(raw);
+  if (caller === undefined || caller.name === '') throw noCertificateError(hint);
   return caller;
 }

@@ -1,17 +1,32 @@
 import { buffer } from 'node:stream/consumers';
 import * as z from 'zod';
-import { publicMode, spokenFingerprint } from '#pki';
+import { publicMode, shortFingerprint } from '#pki';
 import { templateFile } from '#templates';
 import { WizardError } from '../../errors.js';
-import { type Entry, tar } from '../../packaging/tar.js';
-import { type Joined, readPublicKey } from '../enrolment/enrolment.js';
-import { exchangePath, historyDigest, openOffer, sealReport, signInDigest } from '../records/exchange.js';
-import { Refused } from '../refused.js';
+import { streamTar, type TarEntry } from '../../packaging/tar.js';
+import { type JoinResult, readPublicKey } from '../enrolment/enrolment.js';
+import {
+  decryptExchangeRequest,
+  encryptExchangeResponse,
+  exchangePath,
+  historyDigest,
+  signInDigest,
+} from '../records/exchange.js';
+import { EnrolmentError } from '../refused.js';
 import { joinScript } from '../script.js';
 import { noncePath, signedRenewalPath } from '../signed-renewal.js';
 import { adminRoutes } from './admin-routes.js';
 import { joinPage, requestPage, startPage } from './pages.js';
-import { callerOf, isJson, json, type PortalResponse, page, type Request, type Routes, text } from './route.js';
+import {
+  htmlResponse,
+  isJson,
+  jsonResponse,
+  type PortalRequest,
+  type PortalResponse,
+  type Routes,
+  requireCaller,
+  textResponse,
+} from './route.js';
 import { signInRoutes } from './sign-in-routes.js';
 
 const deviceShape = z.object({ key: z.string(), device: z.string().optional() });
@@ -33,44 +48,44 @@ const script = (name: 'join' | 'admin'): PortalResponse => ({
 /** Files as a tar archive, for machines without a program that reads JSON. */
 async function archive(files: Readonly<Record<string, string>>, prefix = ''): Promise<PortalResponse> {
   const entries = Object.entries(files).map(
-    ([file, content]): Entry => ({ path: prefix + file, mode: publicMode, content }),
+    ([file, content]): TarEntry => ({ path: prefix + file, mode: publicMode, content }),
   );
-  return { type: 'application/x-tar', body: await buffer(tar(entries)) };
+  return { type: 'application/x-tar', body: await buffer(streamTar(entries)) };
 }
 
 /** The kit without its key. */
-async function joinedArchive(joined: Joined): Promise<PortalResponse> {
+async function joinedArchive(joined: JoinResult): Promise<PortalResponse> {
   if (!('waiting' in joined)) return archive(joined.files, `${joined.name}/`);
-  return text(`An administrator has to approve your key. Tell them its fingerprint: ${joined.waiting}\n`, 202);
+  return textResponse(`An administrator has to approve your key. Tell them its fingerprint: ${joined.waiting}\n`, 202);
 }
 
-const join = ({ portal, id, body }: Request): Promise<Joined> =>
+const join = ({ portal, id, body }: PortalRequest): Promise<JoinResult> =>
   portal.enrolment.join(id, proofShape.parse(body), deviceShape.parse(body));
 
-async function exchangeToken({ portal, body }: Request): Promise<Joined> {
+async function exchangeToken({ portal, body }: PortalRequest): Promise<JoinResult> {
   const device = deviceShape.parse(body);
   if (portal.jobs === undefined)
-    throw new Refused('the plan has no jobs', 'this portal accepts no tokens', 'add portal.jobs to the plan');
+    throw new EnrolmentError('the plan has no jobs', 'this portal accepts no tokens', 'add portal.jobs to the plan');
   return portal.enrolment.certify(await portal.jobs.authorize(tokenShape.parse(body).token), device);
 }
 
-async function askForAccess({ portal, body, from }: Request): Promise<PortalResponse> {
+async function askForAccess({ portal, body, from }: PortalRequest): Promise<PortalResponse> {
   const request = requestShape.parse(body);
   const { id, name, secret } = await portal.requests.authorize({ ...request, from });
-  return json({ id, name, ticket: secret, waiting: spokenFingerprint(readPublicKey(request.key)) });
+  return jsonResponse({ id, name, ticket: secret, waiting: shortFingerprint(readPublicKey(request.key)) });
 }
 
 /** For kits that prove their key in the TLS handshake. */
-async function renewKit(request: Request): Promise<PortalResponse> {
-  const { certificate, ca, endpoints } = await request.portal.renewals.renew(callerOf(request), 'kit');
+async function renewKit(request: PortalRequest): Promise<PortalResponse> {
+  const { certificate, ca, endpoints } = await request.portal.renewals.renew(requireCaller(request), 'kit');
   return isJson(request.message)
-    ? json({ certificate, ca, endpoints: endpoints.split(',') })
+    ? jsonResponse({ certificate, ca, endpoints: endpoints.split(',') })
     : archive({ certificate, ca, endpoints });
 }
 
-async function exchange({ portal, bytes }: Request): Promise<PortalResponse> {
+async function exchange({ portal, bytes }: PortalRequest): Promise<PortalResponse> {
   const { register, history, files } = portal;
-  const offer = openOffer(files.seal, bytes);
+  const offer = decryptExchangeRequest(files.seal, bytes);
   if (offer === undefined) throw new WizardError('not-invited', "this needs the key of the portal's CA");
   const revocations = await register.revoke(offer.revocations);
   await history.merge(offer.events);
@@ -82,40 +97,40 @@ async function exchange({ portal, bytes }: Request): Promise<PortalResponse> {
     history: historyDigest(history.events) === offer.historyDigest ? undefined : history.events,
     signIn: signInDigest(files.settings),
   };
-  return { type: 'application/octet-stream', body: sealReport(files.seal, offer, report) };
+  return { type: 'application/octet-stream', body: encryptExchangeResponse(files.seal, offer, report) };
 }
 
 export const routes: Routes = {
   ...signInRoutes,
   ...adminRoutes,
-  'GET /': ({ portal }) => page(startPage(portal.files)),
+  'GET /': ({ portal }) => htmlResponse(startPage(portal.files)),
   'GET /portal.css': () => ({ type: 'text/css; charset=utf-8', body: templateFile('web/portal.css') }),
   'GET /join.js': () => script('join'),
   'GET /admin.js': () => script('admin'),
-  'GET /join/*': ({ portal }) => page(joinPage(portal.files)),
-  'GET /join/*/script': ({ portal, id }) => text(joinScript(portal.files.contact, `/join/${id}/kit`, 'code')),
+  'GET /join/*': ({ portal }) => htmlResponse(joinPage(portal.files)),
+  'GET /join/*/script': ({ portal, id }) => textResponse(joinScript(portal.files.contact, `/join/${id}/kit`, 'code')),
   'POST /join/*/code': async ({ portal, id, body }) =>
-    json(await portal.enrolment.enter(id, z.string().parse(body.code))),
-  'POST /join/*/certificate': async (request) => json(await join(request)),
+    jsonResponse(await portal.enrolment.enter(id, z.string().parse(body.code))),
+  'POST /join/*/certificate': async (request) => jsonResponse(await join(request)),
   'POST /join/*/kit': async (request) => joinedArchive(await join(request)),
-  'GET /request': async ({ portal }) => page(await requestPage(portal)),
+  'GET /request': async ({ portal }) => htmlResponse(await requestPage(portal)),
   'POST /request': askForAccess,
-  'GET /jobs/script': ({ portal }) => text(joinScript(portal.files.contact, '/jobs/kit', 'token')),
-  'POST /jobs/certificate': async (request) => json(await exchangeToken(request)),
+  'GET /jobs/script': ({ portal }) => textResponse(joinScript(portal.files.contact, '/jobs/kit', 'token')),
+  'POST /jobs/certificate': async (request) => jsonResponse(await exchangeToken(request)),
   'POST /jobs/kit': async (request) => joinedArchive(await exchangeToken(request)),
   // Kits of the first release write this response over their certificate.
   'POST /renew': async (request) =>
-    text((await request.portal.renewals.renew(callerOf(request), 'certificate')).certificate),
+    textResponse((await request.portal.renewals.renew(requireCaller(request), 'certificate')).certificate),
   'POST /renew/kit': renewKit,
-  'GET /renew/script': () => text(templateFile('kit/renew.sh')),
-  'POST /renew/key': ({ portal }) => text(portal.files.signingKey.publicKey),
-  [`POST ${noncePath}`]: ({ portal }) => text(portal.renewals.newNonce()),
+  'GET /renew/script': () => textResponse(templateFile('kit/renew.sh')),
+  'POST /renew/key': ({ portal }) => textResponse(portal.files.signingKey.publicKey),
+  [`POST ${noncePath}`]: ({ portal }) => textResponse(portal.renewals.newNonce()),
   [`POST ${signedRenewalPath}`]: async ({ portal, body }) =>
-    text(await portal.renewals.renewSigned(renewalShape.parse(body))),
+    textResponse(await portal.renewals.renewSigned(renewalShape.parse(body))),
   [`POST ${exchangePath}`]: exchange,
   'GET /healthz': async ({ portal }) => {
     // Fails unless the store answers a linearizable read.
     await portal.register.revocations();
-    return text('ok\n');
+    return textResponse('ok\n');
   },
 };

@@ -3,50 +3,57 @@
 import * as z from 'zod';
 import { WizardError } from '../../errors.js';
 import { callbackPath, checkStatePrefix } from '../enrolment/sign-in/account.js';
-import { type SignInFlows, type Started, signInLifeMs, terminalPath } from '../enrolment/sign-in/flows.js';
-import { joinPage, messagePage, terminalPage } from './pages.js';
+import {
+  type BrowserSignIn,
+  type SignInFlows,
+  signInLifetimeMs,
+  terminalSignInPath,
+} from '../enrolment/sign-in/flows.js';
+import { joinPage, messagePage, terminalSignInPage } from './pages.js';
 import {
   cookieHeader,
-  cookieOf,
-  json,
+  htmlResponse,
+  jsonResponse,
+  type PortalRequest,
   type PortalResponse,
-  page,
-  type Request,
   type Routes,
+  readCookie,
   redirect,
 } from './route.js';
 
 /** One for each sign-in, since a user may start in several tabs. */
 const cookieFor = (state: string): string => `sign-in-${state.replace(/\W/g, '').slice(0, 12)}`;
 
-function flowsOf({ portal: { signIn } }: Request): SignInFlows {
+function flowsOf({ portal: { signIn } }: PortalRequest): SignInFlows {
   if (signIn !== undefined) return signIn.flows;
   throw new WizardError('not-invited', 'this portal has no single sign-on', {
     hint: 'ask the administrator for an invitation',
   });
 }
 
-const withCookie = ({ state, ticket }: Started): string => cookieHeader(cookieFor(state), ticket, signInLifeMs / 1000);
+const withCookie = ({ state, ticket }: BrowserSignIn): string =>
+  cookieHeader(cookieFor(state), ticket, signInLifetimeMs / 1000);
 
-const leadTo = (started: Started): PortalResponse => redirect(started.address, { 'set-cookie': withCookie(started) });
+const leadTo = (started: BrowserSignIn): PortalResponse =>
+  redirect(started.address, { 'set-cookie': withCookie(started) });
 
 /** The provider returns to the portal's own name, where the cookie has to be. A reverse proxy may hide the name that was used. */
-async function start(request: Request): Promise<PortalResponse> {
+async function start(request: PortalRequest): Promise<PortalResponse> {
   const { url } = request.portal.files.contact;
   if (request.message.headers.host !== new URL(url).host && !request.query.has('here'))
     return redirect(`${url}/sign-in?here`);
   return leadTo(await flowsOf(request).start());
 }
 
-async function finish(request: Request): Promise<PortalResponse> {
+async function finish(request: PortalRequest): Promise<PortalResponse> {
   const { portal, query, message } = request;
   const state = query.get('state') ?? '';
   if (state.startsWith(checkStatePrefix))
-    return page(
+    return htmlResponse(
       messagePage(portal.files, "Copy this page's address into the terminal where quorate portal check waits."),
     );
   const search = /\?.*/.exec(message.url ?? '')?.[0] ?? '';
-  const entry = await flowsOf(request).finish(cookieOf(request, cookieFor(state)), search);
+  const entry = await flowsOf(request).finish(readCookie(request, cookieFor(state)), search);
   const used = cookieHeader(cookieFor(state), '', 0);
   if (entry !== undefined && 'address' in entry)
     return redirect(entry.address, { 'set-cookie': [used, withCookie(entry)] });
@@ -54,22 +61,22 @@ async function finish(request: Request): Promise<PortalResponse> {
     entry === undefined
       ? messagePage(portal.files, 'You are signed in. Continue in your terminal.')
       : joinPage(portal.files, entry);
-  return { ...page(shown), headers: { 'set-cookie': used } };
+  return { ...htmlResponse(shown), headers: { 'set-cookie': used } };
 }
 
 export const signInRoutes: Routes = {
   'GET /sign-in': start,
   [`GET ${callbackPath}`]: finish,
-  [`GET ${terminalPath}`]: ({ portal }) => page(terminalPage(portal.files)),
+  [`GET ${terminalSignInPath}`]: ({ portal }) => htmlResponse(terminalSignInPage(portal.files)),
   // A link leads on, because the pages' policy keeps forms from redirecting to another site.
-  [`POST ${terminalPath}`]: async (request) => {
+  [`POST ${terminalSignInPath}`]: async (request) => {
     const started = await flowsOf(request).startForTerminal(z.string().parse(request.body.code));
     return {
-      ...page(terminalPage(request.portal.files, started.address)),
+      ...htmlResponse(terminalSignInPage(request.portal.files, started.address)),
       headers: { 'set-cookie': withCookie(started) },
     };
   },
-  'POST /sign-in/device': async (request) => json(await flowsOf(request).startTerminal()),
+  'POST /sign-in/device': async (request) => jsonResponse(await flowsOf(request).startTerminal()),
   'POST /sign-in/device/wait': async (request) =>
-    json((await flowsOf(request).finishTerminal(z.string().parse(request.body.ticket))) ?? { waiting: true }),
+    jsonResponse((await flowsOf(request).finishTerminal(z.string().parse(request.body.ticket))) ?? { waiting: true }),
 };

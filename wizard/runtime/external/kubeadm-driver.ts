@@ -1,14 +1,14 @@
 import assert from 'node:assert';
 import { once } from 'node:events';
 import { join } from 'node:path';
-import { isTaken } from '#pki';
+import { pathExists } from '#pki';
 import { hostScript } from '#templates';
 import { mapConcurrent } from '../../concurrent.js';
 import { privateEntries, streamCompressedTar } from '../../packaging/tar.js';
 import type { Member, Plan } from '../../plan/plan.js';
 import type { Session } from '../../session.js';
 import { restoredFolder } from '../../workspace/layout.js';
-import type { Driver, HostStep, MemberFacts, RolloutRequest } from '../driver.js';
+import type { HostStep, MemberFacts, RolloutDriver, RolloutRequest } from '../driver.js';
 import { openRootShell, type RootShell } from '../hosts/root-shell.js';
 import type { RunOptions } from '../hosts/ssh.js';
 import { deleteRestoredData } from '../hosts/steps.js';
@@ -17,7 +17,7 @@ const uploadTimeoutMs = 30 * 60_000;
 const actions: Partial<Record<HostStep['kind'], string>> = { stop: 'stop', 'replace-data': 'use_data', start: 'start' };
 
 /** Restores the etcd that kubeadm runs. It changes no file but the data, and stops a member by moving its manifest. */
-export class KubeadmDriver implements Driver {
+export class KubeadmDriver implements RolloutDriver {
   readonly #context: Session & { readonly plan: Plan };
   readonly #manifests: string;
   readonly #members: readonly Member[];
@@ -58,7 +58,7 @@ export class KubeadmDriver implements Driver {
         isMoved: false,
         isForeign: false,
       };
-      const hasRestoredData = await isTaken(join(dir, restoredFolder, member.name));
+      const hasRestoredData = await pathExists(join(dir, restoredFolder, member.name));
       facts.push({ member, present: member, host, hasRestoredData, destination: shell.destination });
     }
     return facts;

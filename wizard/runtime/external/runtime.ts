@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { authorityFiles } from '#pki';
 import type { Plan } from '../../plan/plan.js';
-import { usage } from '../../usage.js';
+import { usageError } from '../../usage.js';
 import { pkiFolder } from '../../workspace/layout.js';
 import type { Runtime, RuntimeTexts } from '../runtime.js';
 import { unmanagedRuntime } from '../unmanaged.js';
@@ -41,7 +41,7 @@ export function externalRuntime(plan: Plan): Runtime {
     files: () => [],
     crlPath: () => crl,
     requireOwnMembers(action) {
-      throw usage(
+      throw usageError(
         `Quorate can't ${action}: another tool runs the members (run: external)`,
         'use that tool, then adopt the cluster again',
       );

@@ -6,10 +6,10 @@ import type { Member } from '../../plan/plan.js';
 import { memberFiles, portalFiles } from '../../workspace/layout.js';
 import type { FileChange } from '../driver.js';
 import type { HostLayout } from './layout.js';
-import { type Files, sha256 } from './tree.js';
+import { type FileContents, sha256 } from './tree.js';
 
 /** Removes from a settings file, a manifest or portal.json what only lists the cluster's members. */
-export const withoutMemberList = (text: string): string =>
+export const stripInitialCluster = (text: string): string =>
   text
     .replace(/^ETCD_INITIAL_CLUSTER(_STATE)?=.*\n/gm, '')
     .replace(/^ *- name: ETCD_INITIAL_CLUSTER(_STATE)?\n.*\n/gm, '')
@@ -17,13 +17,13 @@ export const withoutMemberList = (text: string): string =>
 
 export const isCertificateFile = (path: string): boolean => /\.(crt|key|der)$/.test(path);
 
-export const isInitialAccess = (path: string): boolean => basename(path) === memberFiles.access;
+export const isInitialAccessFile = (path: string): boolean => basename(path) === memberFiles.access;
 
 interface Comparison {
   readonly layout: HostLayout;
   readonly engine: Pick<Engine, 'reloadsCa'>;
   readonly member: Member;
-  readonly wanted: Files;
+  readonly wanted: FileContents;
   /** Of the host: the SHA-256 of each file, and the content of those with settings. */
   readonly digests: ReadonlyMap<string, string>;
   readonly texts: ReadonlyMap<string, string>;
@@ -33,7 +33,8 @@ interface Comparison {
 function classify(path: string, content: Buffer, comparison: Comparison): Omit<FileChange, 'path'> {
   const { layout, engine, member, digests, texts, isMoved } = comparison;
   const present = texts.get(path);
-  const isMemberList = present !== undefined && withoutMemberList(present) === withoutMemberList(content.toString());
+  const isMemberList =
+    present !== undefined && stripInitialCluster(present) === stripInitialCluster(content.toString());
   if (layout.startFiles(member).includes(path))
     return isMemberList ? { scope: 'membership', effect: 'optional' } : { scope: 'settings', effect: 'turn' };
   if (path.startsWith(`${layout.etc}/portal/`)) {
@@ -43,7 +44,7 @@ function classify(path: string, content: Buffer, comparison: Comparison): Omit<F
     return { scope: isCertificateFile(path) ? 'certificates' : 'settings', effect: 'live' };
   }
   // It must not keep a removed user for a member that starts again without data.
-  if (isInitialAccess(path)) return { scope: 'certificates', effect: 'optional' };
+  if (isInitialAccessFile(path)) return { scope: 'certificates', effect: 'optional' };
   if (!isCertificateFile(path)) return { scope: 'settings', effect: 'live' };
   if (basename(path) === memberFiles.ca)
     return { scope: 'certificates', effect: engine.reloadsCa ? 'live' : 'restart' };

@@ -3,19 +3,19 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { shellArgument } from '#templates';
+import { quoteShellIfNeeded } from '#templates';
 import { mapConcurrent } from '../../concurrent.js';
 import { WizardError } from '../../errors.js';
 import type { Member, Plan } from '../../plan/plan.js';
-import { counted, visible } from '../../shown.js';
+import { escapeInvisible, pluralize } from '../../shown.js';
 import {
+  type CrlSummary,
   type KnownAuthority,
   knownAuthorities,
-  missingSerials,
-  type RevocationList,
-  readList,
+  readCrlSummary,
+  serialsNotRevokedInDir,
 } from '../../workspace/authority-history.js';
-import { nextPkiFolder, oldPkiFolder, pkiFolder, revocationFile } from '../../workspace/layout.js';
+import { crlFileName, nextPkiFolder, oldPkiFolder, pkiFolder } from '../../workspace/layout.js';
 import type { Installation } from './installation.js';
 import { currentLineage } from './lineage.js';
 
@@ -29,7 +29,7 @@ export interface Conflict {
   readonly what: string;
 }
 
-export type Judged<Host> = Host & { readonly conflict: Conflict | undefined };
+export type WithConflict<Host> = Host & { readonly conflict: Conflict | undefined };
 
 interface ConflictOptions {
   readonly plan: Plan;
@@ -41,12 +41,12 @@ interface ConflictOptions {
 }
 
 /** Undefined if the host has none, or a damaged one, which a deployment replaces. */
-export async function listOn({ crl }: Installation): Promise<RevocationList | undefined> {
+export async function readInstalledCrl({ crl }: Installation): Promise<CrlSummary | undefined> {
   if (crl === undefined) return undefined;
   const folder = await mkdtemp(join(tmpdir(), 'quorate-'));
   try {
-    await writeFile(join(folder, revocationFile), crl);
-    return await readList(join(folder, revocationFile)).catch(() => undefined);
+    await writeFile(join(folder, crlFileName), crl);
+    return await readCrlSummary(join(folder, crlFileName)).catch(() => undefined);
   } finally {
     await rm(folder, { recursive: true });
   }
@@ -88,19 +88,20 @@ async function newerState(
     hasFinishedRotation(found, known)
   )
     return 'it has a later stage of a CA rotation';
-  const list = await listOn(found);
+  const list = await readInstalledCrl(found);
   if (list === undefined) return undefined;
-  const missing = await missingSerials(dir, known, list);
-  if (missing.length > 0) return `it rejects ${counted(missing.length, 'certificate')} that this copy has not revoked`;
+  const missing = await serialsNotRevokedInDir(dir, known, list);
+  if (missing.length > 0)
+    return `it rejects ${pluralize(missing.length, 'certificate')} that this copy has not revoked`;
   const own = known.flatMap((each) => (each.list?.issuer === list.issuer ? [each.list.number] : []));
   return own.length > 0 && Math.max(...own) < list.number ? 'it has a newer revocation list' : undefined;
 }
 
 /** Inspect the hosts first: DIR is always changed before them, so a concurrent command in DIR can't make it look outdated. */
-export async function judgeHosts<Host extends InspectedHost>(
+export async function detectConflicts<Host extends InspectedHost>(
   hosts: readonly Host[],
   { plan, dir, isRemoval = false }: ConflictOptions,
-): Promise<readonly Judged<Host>[]> {
+): Promise<readonly WithConflict<Host>[]> {
   if (hosts.every(({ installation }) => installation === undefined))
     return hosts.map((host) => ({ ...host, conflict: undefined }));
   const [known, { generations }] = await Promise.all([knownAuthorities(dir), currentLineage(plan, dir)]);
@@ -116,11 +117,11 @@ export async function judgeHosts<Host extends InspectedHost>(
   return mapConcurrent(hosts, async (host) => ({ ...host, conflict: await conflictOn(host) }));
 }
 
-export const pullLine = (dir: string): string =>
-  `quorate pull --identity KEY --dir ${shellArgument(dir)} fetches the newest copy`;
+export const pullHint = (dir: string): string =>
+  `quorate pull --identity KEY --dir ${quoteShellIfNeeded(dir)} fetches the newest copy`;
 
 function explain(kind: Conflict['kind'], { plan, dir }: ConflictOptions): { what: string; hint: string } {
-  const deploy = (option: string): string => `quorate deploy ${option} --dir ${shellArgument(dir)}`;
+  const deploy = (option: string): string => `quorate deploy ${option} --dir ${quoteShellIfNeeded(dir)}`;
   switch (kind) {
     case 'other-member':
       return {
@@ -140,20 +141,20 @@ function explain(kind: Conflict['kind'], { plan, dir }: ConflictOptions): { what
     case 'stale':
       return {
         what: `${dir} is an outdated copy: the hosts were deployed from one with changes that it lacks`,
-        hint: `${plan.admins === undefined ? 'use the newest copy, or update this one from it' : pullLine(dir)}. If it is lost: ${deploy('--recover')}`,
+        hint: `${plan.admins === undefined ? 'use the newest copy, or update this one from it' : pullHint(dir)}. If it is lost: ${deploy('--recover')}`,
       };
   }
 }
 
 /** @throws WizardError `stale-dir`, `host-unfit` for the first of these kinds that a host has */
 export function throwConflicts(
-  hosts: readonly Judged<InspectedHost>[],
+  hosts: readonly WithConflict<InspectedHost>[],
   kinds: readonly Conflict['kind'][],
   options: ConflictOptions,
 ): void {
   for (const kind of kinds) {
     const lines = hosts.flatMap(({ member, conflict }) =>
-      conflict?.kind === kind ? [`  ${member.name}: ${visible(conflict.what)}`] : [],
+      conflict?.kind === kind ? [`  ${member.name}: ${escapeInvisible(conflict.what)}`] : [],
     );
     if (lines.length === 0) continue;
     const { what, hint } = explain(kind, options);
@@ -163,12 +164,12 @@ export function throwConflicts(
 }
 
 /** @throws WizardError `stale-dir`, `host-unfit` unless DIR may change all these hosts */
-export async function refuseConflicts(hosts: readonly InspectedHost[], options: ConflictOptions): Promise<void> {
+export async function rejectConflicts(hosts: readonly InspectedHost[], options: ConflictOptions): Promise<void> {
   const kinds = [
     'stale',
     'other-member',
     'other-engine',
     ...(options.replaceCa ? [] : (['other-ca'] as const)),
   ] as const;
-  throwConflicts(await judgeHosts(hosts, options), kinds, options);
+  throwConflicts(await detectConflicts(hosts, options), kinds, options);
 }

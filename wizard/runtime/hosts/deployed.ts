@@ -6,9 +6,9 @@ import type { Member } from '../../plan/plan.js';
 import { memberFiles, portalFiles } from '../../workspace/layout.js';
 import { StateSection } from '../../workspace/state.js';
 import type { PendingChange } from '../runtime.js';
-import { isCertificateFile, isInitialAccess, withoutMemberList } from './changes.js';
+import { isCertificateFile, isInitialAccessFile, stripInitialCluster } from './changes.js';
 import { readLineage, writeLineage } from './lineage.js';
-import { hostFiles, readTree, type Site, sha256 } from './tree.js';
+import { type DeploymentContext, hostFiles, readMemberTree, sha256 } from './tree.js';
 
 /** For each scope, a digest of DIR's files when the host had all of them; empty if it lacked some. */
 const recordSchema = z.object({
@@ -28,14 +28,14 @@ const section = new StateSection('hosts', z.record(z.string(), z.union([z.string
 
 const readRecords = async (dir: string) => new Map(Object.entries((await section.read(dir)) ?? {}));
 
-async function digestsOf(site: Site, member: Member): Promise<Digests> {
-  const files = [...(await hostFiles(site, member))].filter(([path]) => !isInitialAccess(path));
+async function digestsOf(site: DeploymentContext, member: Member): Promise<Digests> {
+  const files = [...(await hostFiles(site, member))].filter(([path]) => !isInitialAccessFile(path));
   const digest = (isCertificate: boolean): string => {
     const lines = files
       .filter(([path]) => isCertificateFile(path) === isCertificate)
       .map(([path, content]) => {
         const isExact = isCertificate || basename(path) === portalFiles.settings;
-        return `${path} ${sha256(isExact ? content : withoutMemberList(content.toString()))}\n`;
+        return `${path} ${sha256(isExact ? content : stripInitialCluster(content.toString()))}\n`;
       });
     return sha256(lines.join(''));
   };
@@ -44,8 +44,8 @@ async function digestsOf(site: Site, member: Member): Promise<Digests> {
 
 /** Earlier releases recorded one digest for all files. */
 async function legacyDigest(dir: string, { name }: Member): Promise<string> {
-  const parts = [...(await readTree(dir, name))].map(([path, content]) => {
-    if (isInitialAccess(path)) return '';
+  const parts = [...(await readMemberTree(dir, name))].map(([path, content]) => {
+    if (isInitialAccessFile(path)) return '';
     if (basename(path) === memberFiles.environment) return content.toString().replace(/^ETCD_INITIAL_.*\n/gm, '');
     return `${path} ${sha256(content)}\n`;
   });
@@ -60,7 +60,7 @@ export interface HostOutcome {
 }
 
 /** Needs DIR's lock. */
-export async function recordDeployed(site: Site, outcomes: readonly HostOutcome[]): Promise<void> {
+export async function recordDeployed(site: DeploymentContext, outcomes: readonly HostOutcome[]): Promise<void> {
   const records: Record<string, HostRecord> = {};
   for (const { member, pending, release } of outcomes) {
     const digests = await digestsOf(site, member);
@@ -71,13 +71,13 @@ export async function recordDeployed(site: Site, outcomes: readonly HostOutcome[
 }
 
 /** For hosts that a recovery has found. Needs DIR's lock. */
-export async function rememberDeployed(dir: string, names: readonly string[]): Promise<void> {
+export async function addDeployedMembers(dir: string, names: readonly string[]): Promise<void> {
   const lineage = await readLineage(dir);
   await writeLineage(dir, { ...lineage, members: [...new Set([...lineage.members, ...names])] });
 }
 
 /** After all members were removed from their hosts. */
-export async function forgetDeployed(dir: string): Promise<void> {
+export async function clearDeployedMembers(dir: string): Promise<void> {
   await section.write(dir, undefined);
   await writeLineage(dir, { ...(await readLineage(dir)), members: [] });
 }
@@ -89,7 +89,7 @@ export const deployedMembers = async (dir: string): Promise<ReadonlySet<string>>
 export const isDeployed = async (dir: string): Promise<boolean> => (await deployedMembers(dir)).size > 0;
 
 /** The suffix of the instance that was deployed; undefined if none was. */
-export async function deployedSuffix(dir: string): Promise<string | undefined> {
+export async function deployedInstanceSuffix(dir: string): Promise<string | undefined> {
   const [record] = (await readRecords(dir)).values();
   return typeof record === 'string' ? '' : record?.suffix;
 }
@@ -105,7 +105,7 @@ export async function deployedReleases(dir: string): Promise<ReadonlyMap<string,
 }
 
 /** None if the cluster was installed by other means. */
-export async function pendingOnHosts(site: Site): Promise<readonly PendingChange[]> {
+export async function pendingHostChanges(site: DeploymentContext): Promise<readonly PendingChange[]> {
   const { plan, dir } = site;
   const deployed = await deployedMembers(dir);
   if (deployed.size === 0) return [];

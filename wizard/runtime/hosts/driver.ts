@@ -3,17 +3,17 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { mapConcurrent } from '../../concurrent.js';
 import { engineFor } from '../../engine/engines.js';
 import { WizardError } from '../../errors.js';
-import { adoptedMembers, recordAdopted } from '../../workspace/adoption.js';
-import type { Driver, HostStep, MemberFacts, PreflightContext, RolloutRequest, Step } from '../driver.js';
-import { refuseConflicts } from './conflicts.js';
-import { deployedMembers, deployedSuffix, type HostOutcome, isDeployed, recordDeployed } from './deployed.js';
-import { type Probe, parseFacts } from './facts.js';
-import { type HostContext, hostFailure, unusableHosts } from './host.js';
+import { adoptedMembers, recordAdoptedMembers } from '../../workspace/adoption.js';
+import type { HostStep, MemberFacts, PreflightContext, RolloutDriver, RolloutRequest, RolloutStep } from '../driver.js';
+import { rejectConflicts } from './conflicts.js';
+import { deployedInstanceSuffix, deployedMembers, type HostOutcome, isDeployed, recordDeployed } from './deployed.js';
+import { type HostProbe, parseHostFacts } from './facts.js';
+import { asHostError, type HostContext, unusableHostsError } from './host.js';
 import { checkHost, hostWarnings } from './host-checks.js';
-import { inspectHosts, type Target } from './inspection.js';
+import { type DeployTarget, inspectHosts } from './inspection.js';
 import { advanceLineage } from './lineage.js';
-import { checkNetwork, lostData, probeHost, throwFindings } from './preflight.js';
-import { recordOn } from './record.js';
+import { checkNetwork, missingDataError, probeHost, throwFindings } from './preflight.js';
+import { writeHostRecord } from './record.js';
 import { currentSshPool } from './ssh-pool.js';
 import { performSteps } from './steps.js';
 import { checkTakeOver } from './take-over.js';
@@ -21,22 +21,22 @@ import { checkTakeOver } from './take-over.js';
 const maxCrashes = 3;
 const crashPollMs = 2000;
 
-const starts = ({ kind }: Step): boolean => kind === 'start' || kind === 'restart' || kind === 'take-over';
+const starts = ({ kind }: RolloutStep): boolean => kind === 'start' || kind === 'restart' || kind === 'take-over';
 
 /** Changes members on hosts, over SSH. */
-export class HostDriver implements Driver {
+export class HostDriver implements RolloutDriver {
   readonly #context: HostContext;
   readonly #request: RolloutRequest;
-  readonly #probes = new Map<string, Probe>();
+  readonly #probes = new Map<string, HostProbe>();
   readonly #started = new Set<string>();
-  #targets: readonly Target[] = [];
+  #targets: readonly DeployTarget[] = [];
 
   constructor(context: HostContext, request: RolloutRequest) {
     this.#context = context;
     this.#request = request;
   }
 
-  #target(name: string): Target {
+  #target(name: string): DeployTarget {
     const target = this.#targets.find(({ member }) => member.name === name);
     assert(target, `${name} was not inspected`);
     return target;
@@ -49,7 +49,7 @@ export class HostDriver implements Driver {
     this.#targets = targets;
     const { isDeployment, replaceCa, restore } = this.#request;
     const needsAll = replaceCa === true || restore === true || !(await isDeployed(dir)) || targets.length === 0;
-    if (isDeployment === true && needsAll && failures.size > 0) throw unusableHosts([...failures.values()]);
+    if (isDeployment === true && needsAll && failures.size > 0) throw unusableHostsError([...failures.values()]);
     currentSshPool()?.allowTunnels(
       { ...plan, members: [...plan.members, ...targets.map(({ present }) => present)] },
       dir,
@@ -84,7 +84,7 @@ export class HostDriver implements Driver {
 
   async #refuseOtherInstance(): Promise<void> {
     const { dir, layout } = this.#context;
-    const suffix = (await deployedSuffix(dir)) ?? layout.suffix;
+    const suffix = (await deployedInstanceSuffix(dir)) ?? layout.suffix;
     if (suffix === layout.suffix) return;
     const what = `the cluster was deployed ${suffix === '' ? 'without an instance' : `with instance: ${suffix.slice(1)}`}; nothing was changed`;
     const hint =
@@ -112,7 +112,7 @@ export class HostDriver implements Driver {
     ]);
     const installations = targets.map(({ member, facts }) => ({ member, installation: facts.installation }));
     // First: whose host it is explains its ports and its data.
-    await refuseConflicts(installations, { plan, dir, replaceCa: this.#request.replaceCa === true });
+    await rejectConflicts(installations, { plan, dir, replaceCa: this.#request.replaceCa === true });
     throwFindings([
       ...checks.flatMap((check) => checkHost(check).map((finding) => ({ ...finding, member: check.member.name }))),
       ...ofNetwork,
@@ -128,7 +128,7 @@ export class HostDriver implements Driver {
         !joining.includes(name),
     );
     if (lost.length > 0)
-      throw lostData(
+      throw missingDataError(
         plan,
         layout,
         lost.map(({ member }) => member),
@@ -145,7 +145,7 @@ export class HostDriver implements Driver {
         (state.isInstalled || this.#probes.has(member.name)) &&
         facts.installation?.record?.generation !== lineage.generations.at(-1),
     );
-    await mapConcurrent(behind, ({ host }) => recordOn(host, { plan, dir, lineage }));
+    await mapConcurrent(behind, ({ host }) => writeHostRecord(host, { plan, dir, lineage }));
   }
 
   perform(steps: readonly HostStep[]): Promise<void> {
@@ -162,7 +162,7 @@ export class HostDriver implements Driver {
     for (;;) {
       await delay(crashPollMs, undefined, { signal });
       // Whether the member is healthy does not depend on SSH.
-      const { crashes, hasFailed } = parseFacts(await host.run('process').catch(() => ''));
+      const { crashes, hasFailed } = parseHostFacts(await host.run('process').catch(() => ''));
       const hint = 'its log above shows why';
       if (hasFailed) throw new WizardError('unhealthy', `${name} has exited`, { hint });
       if (crashes - before >= maxCrashes)
@@ -196,13 +196,13 @@ export class HostDriver implements Driver {
         await mapConcurrent(this.#targets, async ({ host }) => ({ host, facts: await host.inspect() })),
         names,
       );
-    const findings = await inspectAgain().catch(hostFailure);
+    const findings = await inspectAgain().catch(asHostError);
     if (findings instanceof WizardError) return undefined;
     for (const { member, what } of findings) say(`${member}: ${what}`);
     return findings[0]?.hint;
   }
 
-  async finish(done: readonly Step[], remaining: readonly Step[]): Promise<void> {
+  async finish(done: readonly RolloutStep[], remaining: readonly RolloutStep[]): Promise<void> {
     const { dir } = this.#context;
     const outcomes = this.#targets.flatMap(({ member, state }): HostOutcome[] => {
       const [own, left] = [done, remaining].map((steps) => steps.filter((step) => step.member === member.name));
@@ -220,18 +220,18 @@ export class HostDriver implements Driver {
     });
     await recordDeployed(this.#context, outcomes);
     if (remaining.length > 0) return;
-    if (this.#request.isDeployment === true && (await adoptedMembers(dir))?.size) await recordAdopted(dir, []);
+    if (this.#request.isDeployment === true && (await adoptedMembers(dir))?.size) await recordAdoptedMembers(dir, []);
     await this.#reportRestarts(done);
   }
 
   /** systemd and the kubelet restart a member that crashes, after which it looks healthy. */
-  async #reportRestarts(done: readonly Step[]): Promise<void> {
+  async #reportRestarts(done: readonly RolloutStep[]): Promise<void> {
     const changed = new Set(done.map(({ member }) => member));
     const kept = this.#targets.filter(
       ({ member: { name }, state }) => state.isRunning && changed.has(name) && !this.#started.has(name),
     );
     await mapConcurrent(kept, async ({ member, host, facts }) => {
-      if (parseFacts(await host.run('process')).invocation === facts.invocation) return;
+      if (parseHostFacts(await host.run('process')).invocation === facts.invocation) return;
       const log = await host.run('log');
       this.#context.say(
         `warning: ${member.name} restarted unexpectedly during the deployment; its log ends with:\n${log}`.trimEnd(),

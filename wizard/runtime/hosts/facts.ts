@@ -1,7 +1,7 @@
 // Reads what templates/host/facts.sh reports.
 
 import type { ReleaseName } from '../../packaging/release.js';
-import type { Scope } from '../driver.js';
+import type { ChangeScope } from '../driver.js';
 import { type Installation, parseInstallation } from './installation.js';
 import { imageVersion } from './layout.js';
 
@@ -17,7 +17,7 @@ interface ForeignEtcd {
   readonly version: string | undefined;
 }
 
-export interface Facts {
+export interface HostFacts {
   /** Whose member is installed there, or has left its data. */
   readonly installation: Installation | undefined;
   /** Whether a member was started there before, so that it must have data. */
@@ -41,7 +41,7 @@ export interface Facts {
   /** What is in its data folder, besides what was moved aside there and what Debian's etcd created before. */
   readonly data: readonly string[];
   /** The scopes of the changes for which it has not been restarted yet. */
-  readonly pendingRestart: readonly Scope[];
+  readonly pendingRestart: readonly ChangeScope[];
   readonly ports: ReadonlySet<number>;
   /** The URLs at which it runs. They differ from its settings if it has not been restarted since these were uploaded. */
   readonly runsAt: { readonly client: string; readonly peer: string } | undefined;
@@ -61,7 +61,7 @@ export interface Facts {
 }
 
 /** What only preflight needs. */
-export interface Probe {
+export interface HostProbe {
   readonly missingTools: readonly string[];
   /** How far its clock is ahead of this machine's. */
   readonly aheadMs: number;
@@ -94,9 +94,9 @@ function splitAt(separator: string, line: string): readonly [string, string] {
   return [line.slice(0, at), line.slice(at + separator.length)];
 }
 
-const scopes: readonly Scope[] = ['certificates', 'settings', 'version', 'membership', 'data'];
+const scopes: readonly ChangeScope[] = ['certificates', 'settings', 'version', 'membership', 'data'];
 
-export function parseFacts(text: string): Facts {
+export function parseHostFacts(text: string): HostFacts {
   const { all, one, number } = reader(text);
   const urls = new Map(all('runs-at').map((line) => splitAt(' ', line)));
   const [client, peer, program, foreign] = [urls.get('CLIENT'), urls.get('PEER'), one('program'), one('foreign')];
@@ -145,7 +145,7 @@ export function parseFacts(text: string): Facts {
 }
 
 /** @param asked when it was asked and when it had answered, by this machine's clock */
-export function parseProbe(text: string, asked: { readonly from: number; readonly to: number }): Probe {
+export function parseHostProbe(text: string, asked: { readonly from: number; readonly to: number }): HostProbe {
   const { all, one, number } = reader(text);
   const [clock = asked.from, sync] = [number('clock'), number('sync')];
   const [, glibcMinor] = /^2\.(\d+)/.exec(one('libc') ?? '') ?? [];
@@ -165,4 +165,4 @@ export function parseProbe(text: string, asked: { readonly from: number; readonl
 }
 
 /** Whether an etcd runs there that Quorate did not install. */
-export const runsForeignEtcd = ({ runs, settings }: Facts): boolean => runs && !settings.has('ETCD_NAME');
+export const runsForeignEtcd = ({ runs, settings }: HostFacts): boolean => runs && !settings.has('ETCD_NAME');

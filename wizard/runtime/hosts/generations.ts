@@ -3,14 +3,14 @@
 import { mapConcurrent } from '../../concurrent.js';
 import { WizardError } from '../../errors.js';
 import type { GuardOptions } from '../runtime.js';
-import { type InspectedHost, type Judged, judgeHosts, throwConflicts } from './conflicts.js';
-import { connectAll, Host, type HostContext, hostFailure } from './host.js';
+import { detectConflicts, type InspectedHost, throwConflicts, type WithConflict } from './conflicts.js';
+import { asHostError, connectAll, Host, type HostContext } from './host.js';
 import { parseInstallation } from './installation.js';
 import { advanceLineage } from './lineage.js';
-import { recordOn } from './record.js';
-import type { Site } from './tree.js';
+import { writeHostRecord } from './record.js';
+import type { DeploymentContext } from './tree.js';
 
-export type IdentifiedHost = Judged<InspectedHost & { readonly host: Host }>;
+export type IdentifiedHost = WithConflict<InspectedHost & { readonly host: Host }>;
 
 interface Identification {
   readonly hosts: readonly IdentifiedHost[];
@@ -29,10 +29,10 @@ export async function identifyHosts(
     member: host.member,
     installation: parseInstallation(await host.run('identify')),
   });
-  const results = await mapConcurrent(all, async (host) => failures.get(host) ?? identify(host).catch(hostFailure));
+  const results = await mapConcurrent(all, async (host) => failures.get(host) ?? identify(host).catch(asHostError));
   const reached = results.flatMap((result) => (result instanceof WizardError ? [] : [result]));
   return {
-    hosts: await judgeHosts(reached, context),
+    hosts: await detectConflicts(reached, context),
     unreachable: results.filter((result) => result instanceof WizardError),
   };
 }
@@ -43,7 +43,7 @@ export async function identifyHosts(
  */
 export async function recordGeneration(
   hosts: readonly IdentifiedHost[],
-  { plan, dir }: Omit<Site, 'layout'>,
+  { plan, dir }: Omit<DeploymentContext, 'layout'>,
 ): Promise<readonly WizardError[]> {
   const installed = hosts.filter(
     ({ member, installation }) =>
@@ -55,13 +55,15 @@ export async function recordGeneration(
   const behind = installed.filter(
     ({ installation }) => installation?.record?.generation !== lineage.generations.at(-1),
   );
-  const failures = await mapConcurrent(behind, ({ host }) => recordOn(host, { plan, dir, lineage }).catch(hostFailure));
+  const failures = await mapConcurrent(behind, ({ host }) =>
+    writeHostRecord(host, { plan, dir, lineage }).catch(asHostError),
+  );
   return failures.filter((failure) => failure !== undefined);
 }
 
 /** Afterwards the hosts record what the command has changed in DIR, even if none of their files did, so that other copies are refused. */
 export async function withHostsChecked<Result>(
-  options: GuardOptions & Site,
+  options: GuardOptions & DeploymentContext,
   run: () => Promise<Result>,
 ): Promise<Result> {
   const { dir, signal, warn } = options;

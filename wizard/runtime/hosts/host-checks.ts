@@ -5,15 +5,15 @@ import type { Finding } from '../../finding.js';
 import type { Release } from '../../packaging/release.js';
 import { canonicalHost, isLoopback, isUnspecified } from '../../plan/address.js';
 import { listenAddress, type Member, metricsPort, type Plan } from '../../plan/plan.js';
-import { type Facts, type Probe, runsForeignEtcd } from './facts.js';
+import { type HostFacts, type HostProbe, runsForeignEtcd } from './facts.js';
 import type { HostLayout } from './layout.js';
 
-export interface HostCheck {
+export interface HostCheckInput {
   readonly plan: Plan;
   readonly layout: HostLayout;
   readonly member: Member;
-  readonly facts: Facts;
-  readonly probe: Probe;
+  readonly facts: HostFacts;
+  readonly probe: HostProbe;
   /** Undefined if the host keeps the release that it has. */
   readonly release: Release | undefined;
   /** Whether it still runs as it was set up by other means. */
@@ -30,7 +30,7 @@ const goodSyncMs = 10;
 const when = (condition: boolean, what: string, hint?: string): Finding[] => (condition ? [{ what, hint }] : []);
 
 /** What has to be fixed before anything is changed. */
-export function checkHost(check: HostCheck): readonly Finding[] {
+export function checkHost(check: HostCheckInput): readonly Finding[] {
   const { layout, facts, probe, isAdopted } = check;
   const { missingTools, aheadMs, freeBytes } = probe;
   return [
@@ -54,7 +54,7 @@ export function checkHost(check: HostCheck): readonly Finding[] {
   ];
 }
 
-function checkRelease({ facts, probe, release }: HostCheck): Finding[] {
+function checkRelease({ facts, probe, release }: HostCheckInput): Finding[] {
   if (release?.archive === undefined || release.id === facts.release?.id) return [];
   const { architecture, requirements = { libraries: [], glibcMinor: 0 } } = release;
   if (architecture !== facts.architecture) {
@@ -79,7 +79,7 @@ function checkRelease({ facts, probe, release }: HostCheck): Finding[] {
 }
 
 /** From the version that wrote the member's data; undefined if there is no data, or the release stays. */
-function versionChange({ facts, release, isAdopted, versions }: HostCheck) {
+function versionChange({ facts, release, isAdopted, versions }: HostCheckInput) {
   const foreign = isAdopted ? facts.foreign?.version : undefined;
   const present = foreign ?? (facts.data.length > 0 ? facts.release?.version : undefined);
   if (release === undefined || present === undefined || present === release.version) return undefined;
@@ -89,7 +89,7 @@ function versionChange({ facts, release, isAdopted, versions }: HostCheck) {
     : { from: present, to: release.version, running: versions };
 }
 
-function checkVersion(check: HostCheck): readonly Finding[] {
+function checkVersion(check: HostCheckInput): readonly Finding[] {
   const { plan, facts, release, isAdopted } = check;
   const engine = engineFor(plan);
   const version = (release ?? facts.release)?.version ?? (isAdopted ? facts.foreign?.version : undefined);
@@ -98,7 +98,7 @@ function checkVersion(check: HostCheck): readonly Finding[] {
   return [...engine.checkVersion(version), ...(change === undefined ? [] : engine.checkUpgrade(change))];
 }
 
-function checkAddress({ member, probe: { addresses } }: HostCheck): Finding[] {
+function checkAddress({ member, probe: { addresses } }: HostCheckInput): Finding[] {
   const address = listenAddress(member);
   const isUsable =
     addresses.length === 0 ||
@@ -111,7 +111,7 @@ function checkAddress({ member, probe: { addresses } }: HostCheck): Finding[] {
 }
 
 /** A member never takes over data that is not its own, and never leaves its data behind. */
-function checkData({ plan: { cluster }, layout, member, facts, probe: { dataLink } }: HostCheck): Finding[] {
+function checkData({ plan: { cluster }, layout, member, facts, probe: { dataLink } }: HostCheckInput): Finding[] {
   const { data, settings, runs } = facts;
   const folder = layout.dataFolder(member);
   if (dataLink !== undefined)
@@ -132,7 +132,7 @@ function checkData({ plan: { cluster }, layout, member, facts, probe: { dataLink
   );
 }
 
-function checkPorts({ member, facts: { runs, ports, settings } }: HostCheck): Finding[] {
+function checkPorts({ member, facts: { runs, ports, settings } }: HostCheckInput): Finding[] {
   if (runs && !settings.has('ETCD_NAME')) return [];
   const listeners = runs ? [...settings].filter(([name]) => name.startsWith('ETCD_LISTEN_')) : [];
   const isOwn = (port: number): boolean => listeners.some(([, urls]) => `${urls},`.includes(`:${port},`));
@@ -144,7 +144,7 @@ function checkPorts({ member, facts: { runs, ports, settings } }: HostCheck): Fi
     }));
 }
 
-function checkTakeOver({ layout, member, facts, release }: HostCheck): Finding[] {
+function checkTakeOver({ layout, member, facts, release }: HostCheckInput): Finding[] {
   if (facts.foreign === undefined) {
     const hint = `its unit has to be ${layout.service}.service, and start etcd itself; the plan can be used without quorate deploy as well`;
     return [{ what: 'no etcd runs there that could be taken over', hint }];
@@ -167,7 +167,7 @@ function checkTakeOver({ layout, member, facts, release }: HostCheck): Finding[]
 }
 
 /** What should be known before anything is changed. Those that don't name a member are the same for all. */
-export function hostWarnings(check: HostCheck): readonly string[] {
+export function hostWarnings(check: HostCheckInput): readonly string[] {
   const { plan, member, facts, probe, release, isAdopted } = check;
   const engine = engineFor(plan);
   const { syncMs = 0 } = probe;

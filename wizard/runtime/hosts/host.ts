@@ -4,17 +4,17 @@ import { hostScript } from '#templates';
 import { mapConcurrent } from '../../concurrent.js';
 import { engineFor } from '../../engine/engines.js';
 import { WizardError } from '../../errors.js';
-import { type Archive, archiveOf } from '../../packaging/release.js';
-import { tar } from '../../packaging/tar.js';
+import { type Archive, toArchive } from '../../packaging/release.js';
+import { streamTar } from '../../packaging/tar.js';
 import type { Member } from '../../plan/plan.js';
 import type { Session } from '../../session.js';
-import { type Facts, parseFacts } from './facts.js';
+import { type HostFacts, parseHostFacts } from './facts.js';
 import type { RunOptions, SshConnection } from './ssh.js';
 import { currentSshPool } from './ssh-pool.js';
-import type { Files, Site } from './tree.js';
+import type { DeploymentContext, FileContents } from './tree.js';
 
 /** What work on hosts needs. It has to run within `withSshPool`. */
-export interface HostContext extends Site, Pick<Session, 'signal' | 'say' | 'progress'> {}
+export interface HostContext extends DeploymentContext, Pick<Session, 'signal' | 'say' | 'progress'> {}
 
 /** What `run_action` in templates/host/common.sh accepts. */
 type ScriptAction =
@@ -97,25 +97,25 @@ export class Host {
     await this.run(action, [sha256, ...args], [bytes]);
   }
 
-  async inspect(): Promise<Facts> {
-    return parseFacts(await this.run('inspect'));
+  async inspect(): Promise<HostFacts> {
+    return parseHostFacts(await this.run('inspect'));
   }
 }
 
 const isSecret = (path: string): boolean => /\.(key|secret|json|yaml)$/.test(path);
 
 /** The modes do not come from DIR, which may have been copied with any umask. */
-export async function packFiles(files: Files): Promise<Archive> {
+export async function packFiles(files: FileContents): Promise<Archive> {
   const entries = [...files].map(([path, content]) => ({
     path: path.slice(1),
     mode: isSecret(path) ? 0o600 : 0o644,
     content,
   }));
-  return archiveOf(await buffer(tar(entries)));
+  return toArchive(await buffer(streamTar(entries)));
 }
 
 /** For `catch`: a host that can't be used is a result, and any other error is thrown again. */
-export function hostFailure(error: unknown): WizardError {
+export function asHostError(error: unknown): WizardError {
   if (error instanceof WizardError && error.code === 'host-failed') return error;
   throw error;
 }
@@ -129,20 +129,20 @@ export async function connectAll(
   signal: AbortSignal,
   mayAsk = true,
 ): Promise<Map<Host, WizardError>> {
-  const results = await mapConcurrent(hosts, (host) => host.connection.connect(signal).catch(hostFailure));
+  const results = await mapConcurrent(hosts, (host) => host.connection.connect(signal).catch(asHostError));
   const failures = new Map<Host, WizardError>();
   for (const [at, host] of hosts.entries()) {
     let failure = results[at];
     // One at a time, since they share the terminal.
     if (failure?.details.mayAsk === true && mayAsk && currentSshPool()?.options.isInteractive === true)
-      failure = await host.connection.connectAsking(signal, failure).catch(hostFailure);
+      failure = await host.connection.connectAsking(signal, failure).catch(asHostError);
     if (failure !== undefined) failures.set(host, failure);
   }
   return failures;
 }
 
 /** One error for several hosts, with the hint for the first. */
-export function unusableHosts(errors: readonly WizardError[]): WizardError {
+export function unusableHostsError(errors: readonly WizardError[]): WizardError {
   const [first] = errors;
   if (first !== undefined && errors.length === 1) return first;
   const lines = errors.map(({ message }) => `  ${message}`);
@@ -151,7 +151,7 @@ export function unusableHosts(errors: readonly WizardError[]): WizardError {
 }
 
 /** @throws WizardError `host-failed` naming all that can't be reached */
-export async function requireAll(hosts: readonly Host[], signal: AbortSignal): Promise<void> {
+export async function connectAllOrThrow(hosts: readonly Host[], signal: AbortSignal): Promise<void> {
   const failures = await connectAll(hosts, signal);
-  if (failures.size > 0) throw unusableHosts([...failures.values()]);
+  if (failures.size > 0) throw unusableHostsError([...failures.values()]);
 }

@@ -1,7 +1,7 @@
 // Finds the state of the requested hosts, and compares it with DIR.
 
 import { join } from 'node:path';
-import { isTaken } from '#pki';
+import { pathExists } from '#pki';
 import { mapConcurrent } from '../../concurrent.js';
 import { engineFor } from '../../engine/engines.js';
 import { WizardError } from '../../errors.js';
@@ -9,19 +9,19 @@ import type { Release, ReleaseOptions } from '../../packaging/release.js';
 import { hostOfUrl, httpsPortOf } from '../../plan/address.js';
 import { clientUrl, type Member, peerUrl } from '../../plan/plan.js';
 import { adoptedMembers } from '../../workspace/adoption.js';
-import { replacingMark, restoredFolder } from '../../workspace/layout.js';
+import { replacingDataMarker, restoredFolder } from '../../workspace/layout.js';
 import type { HostState, RolloutRequest } from '../driver.js';
 import { fileChanges } from './changes.js';
-import { judgeHosts, throwConflicts } from './conflicts.js';
-import { type Facts, runsForeignEtcd } from './facts.js';
-import { connectAll, Host, type HostContext, hostFailure } from './host.js';
-import type { ReachedHost } from './preflight.js';
-import { type Files, hostFiles } from './tree.js';
+import { detectConflicts, throwConflicts } from './conflicts.js';
+import { type HostFacts, runsForeignEtcd } from './facts.js';
+import { asHostError, connectAll, Host, type HostContext } from './host.js';
+import type { HostWithFacts } from './preflight.js';
+import { type FileContents, hostFiles } from './tree.js';
 
 /** A host that answers, with what it should have. */
-export interface Target extends ReachedHost {
+export interface DeployTarget extends HostWithFacts {
   readonly member: Member;
-  readonly files: Files;
+  readonly files: FileContents;
   /** Undefined if it keeps the one it has. */
   readonly release: Release | undefined;
   /** Set if the portal or upkeep needs another release of Quorate. */
@@ -32,13 +32,13 @@ export interface Target extends ReachedHost {
 }
 
 export interface Inspection {
-  readonly targets: readonly Target[];
+  readonly targets: readonly DeployTarget[];
   /** Why the other hosts can't be used. */
   readonly failures: ReadonlyMap<Host, WizardError>;
 }
 
 /** Builds one release for each processor, when a host first needs it. */
-export function releaseSource({ layout, signal, say, progress }: HostContext, options: ReleaseOptions = {}) {
+export function createReleaseResolver({ layout, signal, say, progress }: HostContext, options: ReleaseOptions = {}) {
   const built = new Map<string, Promise<Release | undefined>>();
   return (architecture: string): Promise<Release | undefined> => {
     const release = built.get(architecture) ?? layout.release({ ...options, architecture, signal, say, progress });
@@ -47,7 +47,7 @@ export function releaseSource({ layout, signal, say, progress }: HostContext, op
   };
 }
 
-function presentAddress(member: Member, { runs, runsAt, foreign }: Facts): Member {
+function presentAddress(member: Member, { runs, runsAt, foreign }: HostFacts): Member {
   if (!runs || foreign !== undefined || runsAt === undefined) return member;
   if (runsAt.client === clientUrl(member) && runsAt.peer === peerUrl(member)) return member;
   const [client, peer] = [new URL(runsAt.client), new URL(runsAt.peer)];
@@ -62,23 +62,23 @@ export async function inspectHosts(context: HostContext, request: RolloutRequest
   const hosts = request.members.map((member) => new Host(context, member));
   const failures = await connectAll(hosts, signal);
   const answers = await mapConcurrent(hosts, async (host) => {
-    const facts = failures.get(host) ?? (await host.inspect().catch(hostFailure));
+    const facts = failures.get(host) ?? (await host.inspect().catch(asHostError));
     if (!(facts instanceof WizardError))
       return [{ host, facts, member: host.member, installation: facts.installation }];
     failures.set(host, facts);
     return [];
   });
-  const judged = await judgeHosts(answers.flat(), context);
+  const judged = await detectConflicts(answers.flat(), context);
   throwConflicts(judged, ['stale'], context);
   // A deployment refuses them in preflight. Otherwise one host that was given to another cluster must not hold up the rest.
   for (const { host, conflict } of isDeployment === true ? [] : judged)
     if (conflict !== undefined)
       failures.set(host, new WizardError('host-unfit', `${host.member.name}: ${conflict.what}`));
 
-  const releaseFor = releaseSource(context, request.release);
+  const releaseFor = createReleaseResolver(context, request.release);
   const adopted = (await adoptedMembers(dir)) ?? new Set();
-  const usesRestored = restore === true || (await isTaken(join(dir, replacingMark)));
-  const compare = async ({ host, facts }: ReachedHost): Promise<Target> => {
+  const usesRestored = restore === true || (await pathExists(join(dir, replacingDataMarker)));
+  const compare = async ({ host, facts }: HostWithFacts): Promise<DeployTarget> => {
     const { member } = host;
     const files = await hostFiles(context, member);
     const present = presentAddress(member, facts);
@@ -121,7 +121,7 @@ export async function inspectHosts(context: HostContext, request: RolloutRequest
       isForeign,
     };
     const release = needsRelease ? await releaseFor(facts.architecture) : undefined;
-    const hasRestoredData = usesRestored && (await isTaken(join(dir, restoredFolder, member.name)));
+    const hasRestoredData = usesRestored && (await pathExists(join(dir, restoredFolder, member.name)));
     return { host, member, facts, files, release, toolsRelease, state, present, hasRestoredData };
   };
   return {

@@ -6,21 +6,21 @@ import { replaceFile } from '#pki';
 import { hostScript } from '#templates';
 import { engineFor } from '../../engine/engines.js';
 import type { Release } from '../../packaging/release.js';
-import { tar } from '../../packaging/tar.js';
+import { streamTar } from '../../packaging/tar.js';
 import { hasHostUpkeep, type Member } from '../../plan/plan.js';
 import { knownAuthorities, revokedSerials } from '../../workspace/authority-history.js';
 import { packFiles } from './host.js';
 import { hostCrlPath } from './layout.js';
-import type { Lineage } from './lineage.js';
-import { recordText } from './record.js';
-import { hostFiles, type Site } from './tree.js';
+import type { DirLineage } from './lineage.js';
+import { renderHostRecord } from './record.js';
+import { type DeploymentContext, hostFiles } from './tree.js';
 
-interface InstallerOptions extends Site {
+interface InstallerOptions extends DeploymentContext {
   readonly folder: string;
   readonly release: Release | undefined;
   /** For the portal and for upkeep, if this host needs it. */
   readonly tools: Release | undefined;
-  readonly lineage: Lineage;
+  readonly lineage: DirLineage;
 }
 
 /** The CAs that DIR has or had, and the serials that it has revoked, without leading zeros. */
@@ -61,14 +61,14 @@ export async function writeInstaller(member: Member, options: InstallerOptions):
   const contents = {
     values: valuesText(member, options),
     'host.sh': hostScript(layout.script),
-    record: await recordText(member, options),
+    record: await renderHostRecord(member, options),
     history: await historyText(dir),
     'tree.tar': (await packFiles(await hostFiles(options, member))).bytes,
     ...(release?.archive && { release: (await release.archive()).bytes }),
     ...(tools?.archive && { tools: (await tools.archive()).bytes }),
   };
   const archive = await buffer(
-    tar(Object.entries(contents).map(([path, content]) => ({ path, mode: 0o600, content }))),
+    streamTar(Object.entries(contents).map(([path, content]) => ({ path, mode: 0o600, content }))),
   );
   const path = join(folder, `install-${member.name}.sh`);
   await replaceFile(path, Buffer.concat([Buffer.from(hostScript('installer')), archive]), 0o700);

@@ -2,7 +2,7 @@ import type { HostScript, Variables } from '#templates';
 import type { Finding } from '../../finding.js';
 import type { Release, ReleaseRequest } from '../../packaging/release.js';
 import { type Member, type Plan, serviceName } from '../../plan/plan.js';
-import { revocationFile } from '../../workspace/layout.js';
+import { crlFileName } from '../../workspace/layout.js';
 import type { RuntimeFile } from '../runtime-file.js';
 
 /** Ports below need a capability: ip(7), ip_unprivileged_port_start. */
@@ -74,7 +74,7 @@ export function commonLayout({ cluster }: Plan): CommonLayout {
 }
 
 /** The path of the revocation list on a member's host. */
-export const hostCrlPath = (layout: HostLayout): string => layout.hostPath(`${layout.crlFolder}/${revocationFile}`);
+export const hostCrlPath = (layout: HostLayout): string => layout.hostPath(`${layout.crlFolder}/${crlFileName}`);
 
 /** `registry.k8s.io/etcd:3.5.33-0` -> `3.5.33`. Empty if the tag is no version. */
 export const imageVersion = (image: string): string => /:v?(\d+\.\d+\.\d+)[^/]*$/.exec(image)?.[1] ?? '';

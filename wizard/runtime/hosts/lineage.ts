@@ -10,7 +10,7 @@ import { type Plan, usersOf } from '../../plan/plan.js';
 import { kitFiles } from '../../workspace/layout.js';
 import { withLock } from '../../workspace/lock.js';
 import { StateSection } from '../../workspace/state.js';
-import { readTree, sha256 } from './tree.js';
+import { readMemberTree, sha256 } from './tree.js';
 
 export const generationPattern = /^[0-9a-f]{16}$/;
 
@@ -23,21 +23,21 @@ const shape = z.object({
   generations: z.array(z.string().regex(generationPattern)),
 });
 
-export type Lineage = z.infer<typeof shape>;
+export type DirLineage = z.infer<typeof shape>;
 
 const section = new StateSection('lineage', shape);
 
 /** @throws WizardError `files-refused` if the state is damaged */
-export const readLineage = async (dir: string): Promise<Lineage> =>
+export const readLineage = async (dir: string): Promise<DirLineage> =>
   (await section.read(dir)) ?? { members: [], digest: '', generations: [] };
 
 /** Needs DIR's lock. */
-export const writeLineage = (dir: string, lineage: Lineage): Promise<void> => section.write(dir, lineage);
+export const writeLineage = (dir: string, lineage: DirLineage): Promise<void> => section.write(dir, lineage);
 
 /** Covers the plan, the members' files and the users' certificates. Not where DIR is, nor how its owner logs in to the hosts. */
 async function digestOf(plan: Plan, dir: string): Promise<string> {
   const trees = await mapConcurrent(plan.members, async ({ name }) =>
-    [...(await readTree(dir, name))].map(([path, content]) => [path, sha256(content)]).sort(),
+    [...(await readMemberTree(dir, name))].map(([path, content]) => [path, sha256(content)]).sort(),
   );
   const kits = await mapConcurrent(usersOf(plan), ({ name }) =>
     readTextIfPresent(join(dir, kitFiles(name).certificate)),
@@ -49,7 +49,7 @@ async function digestOf(plan: Plan, dir: string): Promise<string> {
  * The lineage with the present contents of DIR as its last generation. The id follows from the previous one and the contents, so commands
  * that change nothing make no other copy outdated, and two copies that make the same change still agree.
  */
-export async function currentLineage(plan: Plan, dir: string): Promise<Lineage> {
+export async function currentLineage(plan: Plan, dir: string): Promise<DirLineage> {
   const [lineage, digest] = await Promise.all([readLineage(dir), digestOf(plan, dir)]);
   if (digest === lineage.digest) return lineage;
   const id = hash('sha256', `${lineage.generations.at(-1) ?? ''} ${digest}`).slice(0, 16);
@@ -57,7 +57,7 @@ export async function currentLineage(plan: Plan, dir: string): Promise<Lineage> 
 }
 
 /** Saves the current lineage. Call it before a host gets the generation. */
-export const advanceLineage = (plan: Plan, dir: string): Promise<Lineage> =>
+export const advanceLineage = (plan: Plan, dir: string): Promise<DirLineage> =>
   withLock(dir, {}, async () => {
     const lineage = await currentLineage(plan, dir);
     if (lineage.digest !== (await readLineage(dir)).digest) await writeLineage(dir, lineage);

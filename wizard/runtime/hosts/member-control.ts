@@ -1,20 +1,20 @@
 import { WizardError } from '../../errors.js';
 import { unpackStream } from '../../packaging/tar.js';
 import type { Member } from '../../plan/plan.js';
-import { fatalLine, lostDataError } from '../log-patterns.js';
+import { fatalLinePattern, lostDataPattern } from '../log-patterns.js';
 import type { DataFacts, MemberControl } from '../member-control.js';
-import { judgeHosts } from './conflicts.js';
-import { connectAll, Host, type HostContext, hostFailure, requireAll } from './host.js';
+import { detectConflicts } from './conflicts.js';
+import { asHostError, connectAll, connectAllOrThrow, Host, type HostContext } from './host.js';
 
 /** Enough for one start of etcd, with a stack trace. */
 const exitLines = 80;
 
 /** Has to run within `withSshPool`. */
-export function hostControl(context: HostContext): MemberControl {
+export function hostMemberControl(context: HostContext): MemberControl {
   const { signal, layout } = context;
   async function hostOf(member: Member): Promise<Host> {
     const host = new Host(context, member);
-    await requireAll([host], signal);
+    await connectAllOrThrow([host], signal);
     return host;
   }
   const act = (action: 'stop' | 'restart' | 'start_alone') => async (member: Member) => {
@@ -23,10 +23,10 @@ export function hostControl(context: HostContext): MemberControl {
 
   async function inspect(member: Member): Promise<DataFacts> {
     const host = new Host(context, member);
-    const facts = (await connectAll([host], signal, false)).get(host) ?? (await host.inspect().catch(hostFailure));
+    const facts = (await connectAll([host], signal, false)).get(host) ?? (await host.inspect().catch(asHostError));
     if (facts instanceof WizardError)
       return { state: 'unreachable', why: facts.message.replace(`${member.name}: `, '') };
-    const [judged] = await judgeHosts([{ member, installation: facts.installation }], context);
+    const [judged] = await detectConflicts([{ member, installation: facts.installation }], context);
     // Nothing may be done on a host that another cluster has now.
     if (judged?.conflict !== undefined) return { state: 'unreachable', why: judged.conflict.what };
     if (facts.data.length === 0) return { state: 'lost', why: `${layout.dataFolder(member)} is empty` };
@@ -34,7 +34,9 @@ export function hostControl(context: HostContext): MemberControl {
     const log = facts.crashes > 0 || facts.hasFailed ? await host.run('log', [String(exitLines)]) : '';
     const isLost = log
       .split('\n')
-      .some((line) => (fatalLine.test(line) && lostDataError.test(line)) || /^hint: .*member replace/.test(line));
+      .some(
+        (line) => (fatalLinePattern.test(line) && lostDataPattern.test(line)) || /^hint: .*member replace/.test(line),
+      );
     return isLost
       ? { state: 'lost', why: 'it keeps exiting, because its data is missing or damaged' }
       : { state: 'present' };

@@ -3,9 +3,9 @@
 import { mapConcurrent } from '../../concurrent.js';
 import { WizardError } from '../../errors.js';
 import type { Finding } from '../../finding.js';
-import { canonicalHost, isAddress } from '../../plan/address.js';
-import { listenAddress, type Member, majorityOf, type Plan, peerUrl } from '../../plan/plan.js';
-import { type Facts, type Probe, parseProbe } from './facts.js';
+import { canonicalHost, isIpAddress } from '../../plan/address.js';
+import { listenAddress, type Member, type Plan, peerUrl, quorumSize } from '../../plan/plan.js';
+import { type HostFacts, type HostProbe, parseHostProbe } from './facts.js';
 import type { Host } from './host.js';
 import type { HostLayout } from './layout.js';
 
@@ -13,15 +13,15 @@ export interface MemberFinding extends Finding {
   readonly member: string;
 }
 
-export interface ReachedHost {
+export interface HostWithFacts {
   readonly host: Host;
-  readonly facts: Facts;
+  readonly facts: HostFacts;
 }
 
-export async function probeHost(host: Host): Promise<Probe> {
+export async function probeHost(host: Host): Promise<HostProbe> {
   const from = Date.now();
   const text = await host.run('probe_host');
-  return parseProbe(text, { from, to: Date.now() });
+  return parseHostProbe(text, { from, to: Date.now() });
 }
 
 function blockedPort(from: Member, to: Member): MemberFinding {
@@ -37,7 +37,8 @@ function blockedPort(from: Member, to: Member): MemberFinding {
 /** Both engines compare the address from which a peer connects with its certificate. They resolve host names, which is not checked here. */
 function checkSource(from: Member, to: Member, source: string | undefined): MemberFinding[] {
   const certified = [from.host, listenAddress(from), ...from.addresses];
-  if (!source || !certified.every(isAddress) || certified.map(canonicalHost).includes(canonicalHost(source))) return [];
+  if (!source || !certified.every(isIpAddress) || certified.map(canonicalHost).includes(canonicalHost(source)))
+    return [];
   const hint = `add addresses: [${source}] to ${from.name} in the plan`;
   return [
     { member: from.name, what: `it connects to ${to.name} from ${source}, which its certificate does not have`, hint },
@@ -50,7 +51,7 @@ function checkSource(from: Member, to: Member, source: string | undefined): Memb
  * @param hosts those that answer over SSH, and so are not down @param involved only connections from or to these members are tried
  */
 export async function checkNetwork(
-  hosts: readonly ReachedHost[],
+  hosts: readonly HostWithFacts[],
   involved: readonly string[],
 ): Promise<readonly MemberFinding[]> {
   const found = await mapConcurrent(hosts, async ({ host }) => {
@@ -91,11 +92,11 @@ export function throwFindings(findings: readonly MemberFinding[]): void {
 }
 
 /** Without their data, members could begin another cluster that lacks what the others have. */
-export function lostData({ members }: Plan, layout: HostLayout, lost: readonly Member[]): WizardError {
+export function missingDataError({ members }: Plan, layout: HostLayout, lost: readonly Member[]): WizardError {
   const names = lost.map(({ name }) => name);
   const others = members.flatMap(({ name }) => (names.includes(name) ? [] : [name]));
   const hint =
-    others.length >= majorityOf(members.length)
+    others.length >= quorumSize(members.length)
       ? `quorate deploy ${others.join(' ')}; then quorate member replace ${names[0]}`
       : 'quorate recover continues from a survivor or a backup; for a new, empty cluster: quorate deploy --remove, then quorate deploy';
   const folders = [...new Set(lost.map(layout.dataFolder))].join(', ');

@@ -1,21 +1,24 @@
 import { hash } from 'node:crypto';
 import { hostname } from 'node:os';
-import { operator } from '#pki';
+import { currentUsername } from '#pki';
 import type { Member, Plan } from '../../plan/plan.js';
 import { knownAuthorities } from '../../workspace/authority-history.js';
 import type { Host } from './host.js';
-import type { Lineage } from './lineage.js';
+import type { DirLineage } from './lineage.js';
 
 interface RecordOptions {
   readonly plan: Plan;
   /** Absolute. */
   readonly dir: string;
   /** As it is saved in DIR. */
-  readonly lineage: Lineage;
+  readonly lineage: DirLineage;
 }
 
 /** The input of `record` in templates/host/owner.sh: what a host records of DIR, and the generations that it may have now. */
-export async function recordText(member: Member, { plan: { cluster }, dir, lineage }: RecordOptions): Promise<string> {
+export async function renderHostRecord(
+  member: Member,
+  { plan: { cluster }, dir, lineage }: RecordOptions,
+): Promise<string> {
   const [authority] = await knownAuthorities(dir);
   const lines = [
     `cluster ${cluster.name}`,
@@ -24,7 +27,7 @@ export async function recordText(member: Member, { plan: { cluster }, dir, linea
     `run ${cluster.run}`,
     `ca ${hash('sha256', Buffer.from(authority?.root ?? '', 'base64'))}`,
     `generation ${lineage.generations.at(-1)}`,
-    `by ${operator()}@${hostname()}`,
+    `by ${currentUsername()}@${hostname()}`,
     `at ${new Date().toISOString().replace(/\.\d+/, '')}`,
     ...lineage.generations.map((id) => `known ${id}`),
     'end',
@@ -33,6 +36,6 @@ export async function recordText(member: Member, { plan: { cluster }, dir, linea
 }
 
 /** @throws WizardError `host-failed`, also if another copy of DIR has changed the host since it was inspected */
-export async function recordOn(host: Host, options: RecordOptions): Promise<void> {
-  await host.run('record', [], [Buffer.from(await recordText(host.member, options))]);
+export async function writeHostRecord(host: Host, options: RecordOptions): Promise<void> {
+  await host.run('record', [], [Buffer.from(await renderHostRecord(host.member, options))]);
 }

@@ -1,12 +1,12 @@
 import { mapConcurrent } from '../../concurrent.js';
 import { WizardError } from '../../errors.js';
 import type { Member } from '../../plan/plan.js';
-import { recordAdopted } from '../../workspace/adoption.js';
-import { refuseConflicts } from './conflicts.js';
-import { forgetDeployed } from './deployed.js';
-import { Host, type HostContext, requireAll } from './host.js';
+import { recordAdoptedMembers } from '../../workspace/adoption.js';
+import { rejectConflicts } from './conflicts.js';
+import { clearDeployedMembers } from './deployed.js';
+import { connectAllOrThrow, Host, type HostContext } from './host.js';
 
-export interface RemoveConsent {
+export interface UninstallPrompts {
   /** Called once all hosts were reached. Rejects to stop. */
   readonly agree: () => Promise<void>;
   /** Called when all else is gone. */
@@ -21,13 +21,13 @@ export interface RemoveConsent {
 export async function uninstallMembers(
   context: HostContext,
   members: readonly Member[],
-  consent: RemoveConsent,
+  consent: UninstallPrompts,
 ): Promise<boolean> {
   const { plan, dir, layout, signal } = context;
   const hosts = members.map((member) => new Host(context, member));
-  await requireAll(hosts, signal);
+  await connectAllOrThrow(hosts, signal);
   const found = await mapConcurrent(hosts, async (host) => ({ member: host.member, ...(await host.inspect()) }));
-  await refuseConflicts(found, { plan, dir, isRemoval: true });
+  await rejectConflicts(found, { plan, dir, isRemoval: true });
   for (const { member, installation, data, settings } of found) {
     const [folder, used] = [layout.dataFolder(member), settings.get('ETCD_DATA_DIR')];
     if (installation?.state === 'installed' && used !== folder)
@@ -50,11 +50,11 @@ export async function uninstallMembers(
   await consent.agree();
   const isAll = members.length === plan.members.length;
   await mapConcurrent(hosts, (host) => host.run('remove'));
-  if (isAll) await forgetDeployed(dir);
+  if (isAll) await clearDeployedMembers(dir);
   if (!(await consent.agreeToLoseData())) return false;
   await mapConcurrent(hosts, (host) => host.run('remove_data'));
   // The next cluster there is set up by Quorate.
-  if (isAll) await recordAdopted(dir, undefined);
+  if (isAll) await recordAdoptedMembers(dir, undefined);
   return true;
 }
 

@@ -10,7 +10,7 @@ import { hostScript } from '#templates';
 import { WizardError } from '../../errors.js';
 import type { Plan } from '../../plan/plan.js';
 import type { Session } from '../../session.js';
-import { visible } from '../../shown.js';
+import { escapeInvisible } from '../../shown.js';
 import type { RunOptions, SshConnection, SshTarget } from './ssh.js';
 import { currentSshPool } from './ssh-pool.js';
 
@@ -26,7 +26,7 @@ function localShell(name: string): RootShell {
     void pipeline(input, child.stdin).catch(() => undefined);
     const [output, errors, [code]] = await Promise.all([text(child.stdout), text(child.stderr), once(child, 'close')]);
     if (code === 0) return output;
-    throw new WizardError('host-failed', `${name}: ${visible(errors.trim()) || `exited with ${code}`}`);
+    throw new WizardError('host-failed', `${name}: ${escapeInvisible(errors.trim()) || `exited with ${code}`}`);
   }
   return { destination: 'this machine', run };
 }

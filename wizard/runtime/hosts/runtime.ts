@@ -3,14 +3,14 @@
 import { rm } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
-import { shellArgument } from '#templates';
+import { quoteShellIfNeeded } from '#templates';
 import { WizardError } from '../../errors.js';
 import { urlHost } from '../../plan/address.js';
 import type { Plan } from '../../plan/plan.js';
 import { adoptedMembers } from '../../workspace/adoption.js';
-import { memberTree, restoredFolder, revocationFile } from '../../workspace/layout.js';
+import { crlFileName, memberTree, restoredFolder } from '../../workspace/layout.js';
 import type { Runtime, RuntimeTexts } from '../runtime.js';
-import { isDeployed, pendingOnHosts } from './deployed.js';
+import { isDeployed, pendingHostChanges } from './deployed.js';
 import { type HostLayout, hostCrlPath } from './layout.js';
 
 const textsOf = (layout: HostLayout): RuntimeTexts => ({
@@ -27,9 +27,9 @@ const textsOf = (layout: HostLayout): RuntimeTexts => ({
   adoption: () => [],
   installLine({ name, host }, dir) {
     // The folders of a member's tree do not have the name of the instance.
-    if (layout.suffix !== '') return `quorate deploy ${name} --script . --dir ${shellArgument(dir)}`;
+    if (layout.suffix !== '') return `quorate deploy ${name} --script . --dir ${quoteShellIfNeeded(dir)}`;
     const commands = ['tar -xC / --no-same-owner', ...layout.startLines].join(' && ');
-    return `tar -cC ${shellArgument(join(dir, memberTree(name)))} etc | ssh root@${urlHost(host)} '${commands}'`;
+    return `tar -cC ${quoteShellIfNeeded(join(dir, memberTree(name)))} etc | ssh root@${urlHost(host)} '${commands}'`;
   },
 });
 
@@ -38,7 +38,7 @@ export function hostRuntime(
   layout: HostLayout,
   { servesKubernetes }: Pick<Runtime, 'servesKubernetes'>,
 ): Runtime {
-  const crlPath = (member: string): string => join(memberTree(member), layout.crlFolder, revocationFile);
+  const crlPath = (member: string): string => join(memberTree(member), layout.crlFolder, crlFileName);
   return {
     restartsBlindly: true,
     servesKubernetes,
@@ -56,7 +56,7 @@ export function hostRuntime(
     requireLocal(dir) {
       const what = `the members run on their own hosts (run: ${plan.cluster.run}), not on this machine`;
       throw new WizardError('not-local', what, {
-        hint: `quorate deploy --dir ${shellArgument(dir)} installs and starts them`,
+        hint: `quorate deploy --dir ${quoteShellIfNeeded(dir)} installs and starts them`,
       });
     },
     requireOwnMembers() {},
@@ -67,7 +67,7 @@ export function hostRuntime(
       return usesSsh ? (await import('./generations.js')).withHostsChecked({ ...options, plan, layout }, run) : run();
     },
     isManaged: isDeployed,
-    pendingChanges: (dir) => pendingOnHosts({ plan, dir, layout }),
+    pendingChanges: (dir) => pendingHostChanges({ plan, dir, layout }),
     confirmChange: ({ confirm }, members) => confirm(`Update the hosts of ${members.join(', ')} over SSH now?`),
     async describeCrlCopies(dir, members) {
       if (await isDeployed(dir)) return [];
@@ -81,7 +81,7 @@ export function hostRuntime(
     openSharedHosts: async (session) => (await import('./shared-dir.js')).sharedHosts({ ...session, plan, layout }),
     async openControl(session) {
       if (!(await isDeployed(session.dir))) return undefined;
-      return (await import('./member-control.js')).hostControl({ ...session, plan, layout });
+      return (await import('./member-control.js')).hostMemberControl({ ...session, plan, layout });
     },
 
     stoppedMembers: async () => [],

@@ -4,12 +4,12 @@ import { randomUUID } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import { mapConcurrent } from '../../concurrent.js';
 import { WizardError } from '../../errors.js';
-import { archiveOf } from '../../packaging/release.js';
-import { visible } from '../../shown.js';
-import { type CopyHeader, parseHeader } from '../../workspace/dir-copy.js';
+import { toArchive } from '../../packaging/release.js';
+import { escapeInvisible } from '../../shown.js';
+import { type DirCopyHeader, parseDirCopyHeader } from '../../workspace/dir-copy.js';
 import type { SharedHosts } from '../runtime.js';
 import { identifyHosts } from './generations.js';
-import { connectAll, Host, type HostContext, hostFailure } from './host.js';
+import { asHostError, connectAll, Host, type HostContext } from './host.js';
 
 const leaseSeconds = 60;
 /** Longer than the lease of a machine that has died. */
@@ -33,7 +33,7 @@ export function sharedHosts(context: HostContext): SharedHosts {
     // Not with the command's signal: the lease also ends after an interruption.
     const hosts = await reachable(new AbortController().signal);
     const take = async (host: Host): Promise<string | undefined> => {
-      const answer = await host.run('lease', [id, String(leaseSeconds), who]).catch(hostFailure);
+      const answer = await host.run('lease', [id, String(leaseSeconds), who]).catch(asHostError);
       return typeof answer === 'string' ? /^held (.*)/.exec(answer)?.[1] : undefined;
     };
     const held: Host[] = [];
@@ -48,7 +48,7 @@ export function sharedHosts(context: HostContext): SharedHosts {
       const deadline = performance.now() + waitMs;
       for (const host of hosts) {
         for (let holder = await take(host); holder !== undefined; holder = await take(host)) {
-          const what = `${visible(holder)} is changing the cluster`;
+          const what = `${escapeInvisible(holder)} is changing the cluster`;
           if (performance.now() > deadline)
             throw new WizardError('busy', what, { hint: 'wait until that has ended, then run quorate pull' });
           progress(`waiting: ${what}`);
@@ -60,7 +60,7 @@ export function sharedHosts(context: HostContext): SharedHosts {
     } finally {
       clearInterval(timer);
       await renewing;
-      await mapConcurrent(held, (host) => host.run('end_lease', [id]).catch(hostFailure));
+      await mapConcurrent(held, (host) => host.run('end_lease', [id]).catch(asHostError));
     }
   }
 
@@ -68,8 +68,9 @@ export function sharedHosts(context: HostContext): SharedHosts {
     withLease,
     async readHeaders() {
       const answers = await mapConcurrent(await reachable(), async (host) => {
-        const text = await host.run('copy_header').catch(hostFailure);
-        const header: CopyHeader | undefined = typeof text === 'string' ? parseHeader(Buffer.from(text)) : undefined;
+        const text = await host.run('copy_header').catch(asHostError);
+        const header: DirCopyHeader | undefined =
+          typeof text === 'string' ? parseDirCopyHeader(Buffer.from(text)) : undefined;
         return [host.member.name, header] as const;
       });
       return new Map(answers);
@@ -81,7 +82,7 @@ export function sharedHosts(context: HostContext): SharedHosts {
           names.includes(member.name) && installation?.state === 'installed' && conflict === undefined,
       );
       const results = await mapConcurrent(own, ({ host }) =>
-        host.send('store_copy', archiveOf(copy)).catch(hostFailure),
+        host.send('store_copy', toArchive(copy)).catch(asHostError),
       );
       return results.filter((result) => result !== undefined);
     },

@@ -7,11 +7,11 @@ import { resolve } from 'node:path';
 import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import pRetry from 'p-retry';
-import { shellArgument, shellWord } from '#templates';
+import { quoteShell, quoteShellIfNeeded } from '#templates';
 import { WizardError } from '../../errors.js';
 import type { Finding } from '../../finding.js';
 import type { Member, Plan } from '../../plan/plan.js';
-import { visible } from '../../shown.js';
+import { escapeInvisible } from '../../shown.js';
 
 export type SshTarget = Pick<Member, 'name' | 'host' | 'ssh'>;
 
@@ -189,8 +189,8 @@ export class SshConnection {
       yield Buffer.from(`${password}${marker}${script.replaceAll('\\', '\\\\').replaceAll('\n', '\\n')}\n`);
       yield* options.input ?? [];
     }
-    const words = ['sh', '-c', loader, 'quorate', ...args].map(shellWord);
-    const shown = args.length === 0 ? script : ['SCRIPT', ...args.map(shellArgument)].join(' ');
+    const words = ['sh', '-c', loader, 'quorate', ...args].map(quoteShell);
+    const shown = args.length === 0 ? script : ['SCRIPT', ...args.map(quoteShellIfNeeded)].join(' ');
     const output = await this.#run(`${sudo}${words.join(' ')}`, { ...options, input: input() }, `${sudo}${shown}`);
     const start = output.indexOf(`${marker}\n`);
     return start === -1 ? output : output.slice(start + marker.length + 1);
@@ -232,7 +232,7 @@ export class SshConnection {
   #failed(said: string, code?: number | null): WizardError {
     // 255 is ssh's own failure; others are the command's.
     const problem = code === 255 ? sshProblem(said, this.destination) : undefined;
-    const what = problem?.what ?? (visible(said.trim()) || `exited with ${code}`);
+    const what = problem?.what ?? (escapeInvisible(said.trim()) || `exited with ${code}`);
     return new WizardError('host-failed', `${this.name}: ${what}`, {
       code,
       mayAsk: code === 255 && /Permission denied|Host key verification failed/.test(said),
@@ -281,7 +281,7 @@ async function collect(stream: Readable | null): Promise<string> {
 
 /** What ssh's own messages mean, and what helps. */
 function sshProblem(said: string, destination: string): Finding {
-  const typed = shellArgument(destination);
+  const typed = quoteShellIfNeeded(destination);
   if (said.includes('IDENTIFICATION HAS CHANGED'))
     return {
       what: `the host key of ${destination} has changed`,
@@ -302,5 +302,5 @@ function sshProblem(said: string, destination: string): Finding {
       .trim()
       .split(/\r?\n/)
       .findLast((line) => line.trim() !== '') ?? 'the connection was lost';
-  return { what: visible(last.replace(/^ssh: /, '')), hint: `does ssh ${typed} work?` };
+  return { what: escapeInvisible(last.replace(/^ssh: /, '')), hint: `does ssh ${typed} work?` };
 }

@@ -3,18 +3,18 @@
 import assert from 'node:assert';
 import { rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { makeFolder } from '#pki';
+import { ensureFolder } from '#pki';
 import { mapConcurrent } from '../../concurrent.js';
 import { WizardError } from '../../errors.js';
 import { privateEntries, streamCompressedTar } from '../../packaging/tar.js';
-import { replacingMark, restoredFolder, runFolder } from '../../workspace/layout.js';
+import { replacingDataMarker, restoredFolder, runFolder } from '../../workspace/layout.js';
 import type { HostStep } from '../driver.js';
 import { type HostContext, packFiles } from './host.js';
-import type { Target } from './inspection.js';
+import type { DeployTarget } from './inspection.js';
 
 interface Task {
   readonly step: HostStep;
-  readonly target: Target;
+  readonly target: DeployTarget;
 }
 
 /** Performs steps of one kind concurrently. @throws WizardError `host-failed`, `host-unfit` */
@@ -23,7 +23,7 @@ export async function performSteps(context: HostContext, tasks: readonly Task[])
   const kind = tasks[0]?.step.kind;
   if (kind === 'stage-release') return stageReleases(tasks.map(({ target }) => target));
   // Members with old data and members with restored data must never be started together.
-  if (kind === 'stop') await writeFile(join(dir, replacingMark), '');
+  if (kind === 'stop') await writeFile(join(dir, replacingDataMarker), '');
   await mapConcurrent(tasks, (task) => perform(context, task));
   if (kind === 'replace-data') await deleteRestoredData(dir);
 }
@@ -68,7 +68,7 @@ async function perform({ dir, layout }: HostContext, { step, target }: Task): Pr
 }
 
 /** Uploads releases, and runs each once on its host. No member uses it yet. */
-async function stageReleases(targets: readonly Target[]): Promise<void> {
+async function stageReleases(targets: readonly DeployTarget[]): Promise<void> {
   const failures = await mapConcurrent(targets, async ({ host, facts, release }) => {
     if (release?.archive === undefined) return [];
     if (!facts.storedReleases.includes(release.id))
@@ -92,7 +92,7 @@ async function stageReleases(targets: readonly Target[]): Promise<void> {
 /** In one step: a part of the data must not be taken for all of it. */
 export async function deleteRestoredData(dir: string): Promise<void> {
   const used = join(dir, runFolder, 'restored-data');
-  await makeFolder(join(dir, runFolder));
+  await ensureFolder(join(dir, runFolder));
   await rm(used, { recursive: true, force: true });
   await rename(join(dir, restoredFolder), used);
   await rm(used, { recursive: true });

@@ -1,15 +1,15 @@
 import { join } from 'node:path';
 import type { MemberInfo } from '#cluster';
-import { readCertificates, readText, signedBy } from '#pki';
+import { isSignedBy, readCertificates, readText } from '#pki';
 import { mapConcurrent } from '../../concurrent.js';
 import { WizardError } from '../../errors.js';
-import { clientUrl, type Member, peerUrl, root } from '../../plan/plan.js';
-import { asRoot } from '../../store/client.js';
-import { ask, type Credentials, tlsHandshake } from '../../store/handshake.js';
+import { clientUrl, type Member, peerUrl, rootUserAndRole } from '../../plan/plan.js';
+import { withRootClient } from '../../store/client.js';
+import { type Credentials, requestHealth, tlsHandshake } from '../../store/handshake.js';
 import { adoptedMembers } from '../../workspace/adoption.js';
 import { kitFiles } from '../../workspace/layout.js';
 import type { HostContext } from './host.js';
-import type { Target } from './inspection.js';
+import type { DeployTarget } from './inspection.js';
 
 // Takes over members that were set up by other means: the same data and addresses, with this plan's unit, settings and certificates.
 
@@ -17,7 +17,10 @@ import type { Target } from './inspection.js';
  * Checks that members with this plan's certificates and those that are not taken over yet accept each other.
  * @throws WizardError `host-unfit`
  */
-export async function checkTakeOver({ plan, dir, signal, say }: HostContext, all: readonly Target[]): Promise<void> {
+export async function checkTakeOver(
+  { plan, dir, signal, say }: HostContext,
+  all: readonly DeployTarget[],
+): Promise<void> {
   // One that does not run was interrupted in its take-over, after these checks.
   const foreign = all.filter(({ state }) => state.isForeign && state.isRunning);
   const adopted = (await adoptedMembers(dir)) ?? new Set();
@@ -30,7 +33,7 @@ export async function checkTakeOver({ plan, dir, signal, say }: HostContext, all
     throw new WizardError('usage', what, { hint });
   }
   if (foreign.length === 0) return;
-  const live = await asRoot(plan, dir, (client) => client.memberList({ signal }));
+  const live = await withRootClient(plan, dir, (client) => client.memberList({ signal }));
   const found = await mapConcurrent(foreign, async ({ member }) => {
     const finding = await peerFinding(live, member, dir, signal);
     return finding === undefined ? [] : [`  ${member.name}: ${finding}`];
@@ -48,7 +51,7 @@ export async function checkTakeOver({ plan, dir, signal, say }: HostContext, all
       say(
         `warning: ${member.name} will be reached at ${clientUrl(member)}, and maybe no longer at ${others.join(', ')}`,
       );
-    const { error } = await ask({ endpoint: { host: member.host, port: member.clientPort }, signal });
+    const { error } = await requestHealth({ endpoint: { host: member.host, port: member.clientPort }, signal });
     if (error === undefined)
       say(`warning: ${member.name} will reject clients without a certificate, which it accepts now`);
   }
@@ -66,16 +69,16 @@ async function peerFinding(
   if (url.startsWith('http:')) return `the other members connect to it without TLS, at ${url}`;
   if (url !== peerUrl(member)) return `the other members know it as ${url}, the plan as ${peerUrl(member)}`;
   const endpoint = { host: member.host, port: member.peerPort };
-  const files = kitFiles(root);
+  const files = kitFiles(rootUserAndRole);
   const cas = await readCertificates(join(dir, files.ca));
   const { chain } = await tlsHandshake({ endpoint, signal });
-  if (!chain.some((each) => cas.some((ca) => signedBy({ pem: each.toString() }, ca))))
+  if (!chain.some((each) => cas.some((ca) => isSignedBy({ pem: each.toString() }, ca))))
     return `its peer certificate is not of the CA in ${dir}`;
   // etcd accepts a member's certificate from that member's addresses only. This one has none.
   const credentials: Credentials = {
     cert: await readText(join(dir, files.certificate)),
     key: await readText(join(dir, files.key)),
   };
-  const { error } = await ask({ endpoint, credentials, signal });
+  const { error } = await requestHealth({ endpoint, credentials, signal });
   return error === undefined ? undefined : `it rejects certificates of the CA in ${dir}: ${error.message}`;
 }

@@ -3,12 +3,12 @@
 import { hash } from 'node:crypto';
 import { readdir, readFile } from 'node:fs/promises';
 import { join, relative } from 'node:path';
-import { isTaken } from '#pki';
+import { pathExists } from '#pki';
 import type { Member, Plan } from '../../plan/plan.js';
 import { memberTree } from '../../workspace/layout.js';
 import type { HostLayout } from './layout.js';
 
-export interface Site {
+export interface DeploymentContext {
   readonly plan: Plan;
   /** Absolute. */
   readonly dir: string;
@@ -16,14 +16,14 @@ export interface Site {
 }
 
 /** Contents by path. */
-export type Files = ReadonlyMap<string, Buffer>;
+export type FileContents = ReadonlyMap<string, Buffer>;
 
 export const sha256 = (content: string | Uint8Array): string => hash('sha256', content);
 
 /** With paths as they are below the tree: `/etc/quorate/ca.crt`. Empty if the plan has not been applied. */
-export async function readTree(dir: string, member: string): Promise<Files> {
+export async function readMemberTree(dir: string, member: string): Promise<FileContents> {
   const tree = join(dir, memberTree(member));
-  if (!(await isTaken(join(tree, 'etc')))) return new Map();
+  if (!(await pathExists(join(tree, 'etc')))) return new Map();
   const found = await readdir(join(tree, 'etc'), { recursive: true, withFileTypes: true });
   const paths = found.filter((entry) => entry.isFile()).map((entry) => join(entry.parentPath, entry.name));
   return new Map(
@@ -32,12 +32,12 @@ export async function readTree(dir: string, member: string): Promise<Files> {
 }
 
 /** With the paths on the host. Units of another engine or instance, which an earlier plan left, may be another cluster's there. */
-export async function hostFiles({ dir, layout }: Site, member: Member): Promise<Files> {
+export async function hostFiles({ dir, layout }: DeploymentContext, member: Member): Promise<FileContents> {
   const own = [
     layout.portalUnit,
     ...layout.files(member).map(({ path }) => `/${relative(memberTree(member.name), path)}`),
   ];
-  const files = [...(await readTree(dir, member.name))].filter(
+  const files = [...(await readMemberTree(dir, member.name))].filter(
     ([path]) => /^\/etc\/quorate(-crl)?\/(portal\/)?\w[\w.-]*$/.test(path) || own.includes(path),
   );
   return new Map(files.map(([path, content]) => [layout.hostPath(path.slice(1)), content]));

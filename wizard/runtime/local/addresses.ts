@@ -1,8 +1,8 @@
 import { WizardError } from '../../errors.js';
 import type { Member, Plan } from '../../plan/plan.js';
-import { majorityOf } from '../../plan/plan.js';
+import { quorumSize } from '../../plan/plan.js';
 import { knownAddress } from './known-members.js';
-import { pidOf } from './pid-files.js';
+import { readMemberPid } from './pid-files.js';
 import { probePort } from './ports.js';
 
 // Moves members whose address or ports were changed in the plan. A majority that can still be reached has to accept the change.
@@ -11,7 +11,7 @@ import { probePort } from './ports.js';
  * The plan with the addresses at which members run until they are moved: running ones keep theirs, and so do stopped ones if the
  * rest would be no majority. All others are started at their new address.
  */
-export async function presentPlan(plan: Plan, dir: string): Promise<Plan> {
+export async function planWithCurrentAddresses(plan: Plan, dir: string): Promise<Plan> {
   const { members } = plan;
   const looked = members.map(async (member) => {
     const known = await knownAddress(dir, member.name);
@@ -19,17 +19,17 @@ export async function presentPlan(plan: Plan, dir: string): Promise<Plan> {
     return {
       member,
       before,
-      isMoved: isElsewhere(member, before),
-      runs: (await pidOf(dir, member.name)) !== undefined,
+      isMoved: hasDifferentAddress(member, before),
+      runs: (await readMemberPid(dir, member.name)) !== undefined,
     };
   });
   const found = await Promise.all(looked);
   const away = found.filter(({ isMoved, runs }) => isMoved && !runs).length;
-  const needed = members.length > 1 && members.length - away < majorityOf(members.length);
+  const needed = members.length > 1 && members.length - away < quorumSize(members.length);
   return { ...plan, members: found.map(({ member, before, runs }) => (runs || needed ? before : member)) };
 }
 
-export const isElsewhere = (one: Member, other: Member): boolean =>
+export const hasDifferentAddress = (one: Member, other: Member): boolean =>
   one.host !== other.host || one.clientPort !== other.clientPort || one.peerPort !== other.peerPort;
 
 /** Skips the ports that the member already uses. @throws WizardError port-in-use */

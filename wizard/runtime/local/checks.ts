@@ -1,14 +1,14 @@
 // Finds what would make members fail, before they are started.
 
 import { join } from 'node:path';
-import { shellArgument } from '#templates';
+import { quoteShellIfNeeded } from '#templates';
 import { WizardError } from '../../errors.js';
-import { type Member, majorityOf, type Plan } from '../../plan/plan.js';
+import { type Member, type Plan, quorumSize } from '../../plan/plan.js';
 import type { Session } from '../../session.js';
 import { dataFolder } from '../../workspace/layout.js';
 import type { MemberFault } from '../runtime.js';
 import { type DataState, dataState } from './member-data.js';
-import { dataFault, tooFew } from './member-faults.js';
+import { dataFault, tooFewMembersError } from './member-faults.js';
 import { checkPorts, portFault } from './ports.js';
 
 export interface UpOptions extends Pick<Session, 'dir' | 'signal' | 'progress'> {
@@ -29,7 +29,7 @@ export interface UpOptions extends Pick<Session, 'dir' | 'signal' | 'progress'> 
  * Finds stopped members that must not be started, and why.
  * @throws WizardError `member-failed`, `port-in-use` when the others would be no majority
  */
-export async function startFaults(options: UpOptions, idle: readonly Member[]): Promise<readonly MemberFault[]> {
+export async function findStartupFaults(options: UpOptions, idle: readonly Member[]): Promise<readonly MemberFault[]> {
   const { plan, dir } = options;
   const { members } = plan;
   const leaving = idle.find(({ name }) => name === options.leaving);
@@ -38,12 +38,12 @@ export async function startFaults(options: UpOptions, idle: readonly Member[]): 
   if (options.newCluster === true) checkAllEmpty(options, states);
   const known = options.newCluster === true ? [] : await present(idle.map((each) => dataFault(plan, dir, each)));
   const ofData = leaving === undefined ? known : withLeaving(known, leaving, members.length);
-  if (ofData.length === members.length && states.every((state) => state === 'missing')) throw nothingLeft(options);
-  if (members.length - ofData.length < majorityOf(members.length)) throw tooFew(ofData, members.length);
+  if (ofData.length === members.length && states.every((state) => state === 'missing')) throw allDataLostError(options);
+  if (members.length - ofData.length < quorumSize(members.length)) throw tooFewMembersError(ofData, members.length);
   const rest = idle.filter(({ name }) => !ofData.some((fault) => fault.name === name));
   // A new cluster needs all of its members.
   const ofPorts = hasBegun ? await present(rest.map(portFault)) : [];
-  if (!hasBegun || members.length - ofData.length - ofPorts.length < majorityOf(members.length)) await checkPorts(rest);
+  if (!hasBegun || members.length - ofData.length - ofPorts.length < quorumSize(members.length)) await checkPorts(rest);
   return [...ofData, ...ofPorts];
 }
 
@@ -53,7 +53,7 @@ const present = async (found: readonly Promise<MemberFault | undefined>[]): Prom
 /** Starts the leaving member after all when the others are no majority. */
 function withLeaving(faults: readonly MemberFault[], { name }: Member, members: number): readonly MemberFault[] {
   const more = [...faults.filter((fault) => fault.name !== name), { name, why: 'it is being removed', next: '' }];
-  return members - more.length < majorityOf(members) ? faults : more;
+  return members - more.length < quorumSize(members) ? faults : more;
 }
 
 function checkAllEmpty({ plan, dir }: UpOptions, states: readonly DataState[]): void {
@@ -63,9 +63,9 @@ function checkAllEmpty({ plan, dir }: UpOptions, states: readonly DataState[]): 
   throw new WizardError('usage', `--new-cluster is for members without data, and there is data in ${folder}`, { hint });
 }
 
-export function nothingLeft({ plan, dir }: Pick<UpOptions, 'plan' | 'dir'>): WizardError {
+export function allDataLostError({ plan, dir }: Pick<UpOptions, 'plan' | 'dir'>): WizardError {
   const of = plan.members.length === 1 ? 'the only member' : `all ${plan.members.length} members`;
-  const flag = `--dir ${shellArgument(dir)}`;
+  const flag = `--dir ${quoteShellIfNeeded(dir)}`;
   const hint = `quorate snapshot restore FILE ${flag} restores a backup; quorate up --new-cluster ${flag} starts an empty cluster`;
   return new WizardError('member-failed', `the data of ${of} of ${plan.cluster.name} is missing`, { hint });
 }

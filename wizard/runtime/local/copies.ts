@@ -2,35 +2,35 @@
 
 import { readdir, realpath, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { isTaken, readTextIfPresent } from '#pki';
-import { shellArgument } from '#templates';
+import { pathExists, readTextIfPresent } from '#pki';
+import { quoteShellIfNeeded } from '#templates';
 import { WizardError } from '../../errors.js';
 import { httpsUrl } from '../../plan/address.js';
-import { type Plan, root } from '../../plan/plan.js';
-import { type KnownAuthority, knownAuthorities, missingSerials } from '../../workspace/authority-history.js';
+import { type Plan, rootUserAndRole } from '../../plan/plan.js';
+import { type KnownAuthority, knownAuthorities, serialsNotRevokedInDir } from '../../workspace/authority-history.js';
 import { dataFolder, kitFiles, planFile } from '../../workspace/layout.js';
-import { processesWith } from '../../workspace/process-identity.js';
-import { dirOfProcess, pidOf, recordedNames } from './pid-files.js';
+import { findProcessesByEnv } from '../../workspace/process-identity.js';
+import { dirOfProcess, membersWithPidFiles, readMemberPid } from './pid-files.js';
 
 /** The folders that members run from: those in the pid files of DIR, or else those at the plan's addresses. */
 async function runningFrom({ members }: Plan, dir: string): Promise<readonly string[]> {
-  const recorded = await Promise.all((await recordedNames(dir)).map((name) => pidOf(dir, name)));
+  const recorded = await Promise.all((await membersWithPidFiles(dir)).map((name) => readMemberPid(dir, name)));
   const folders = recorded.flatMap((pid) => (pid === undefined ? [] : (dirOfProcess(pid) ?? [])));
   if (folders.length > 0) return folders;
   const urls = members.map(({ host, clientPort }) => httpsUrl(host, clientPort));
-  return (await processesWith('ETCD_ADVERTISE_CLIENT_URLS', urls)).flatMap((pid) => dirOfProcess(pid) ?? []);
+  return (await findProcessesByEnv('ETCD_ADVERTISE_CLIENT_URLS', urls)).flatMap((pid) => dirOfProcess(pid) ?? []);
 }
 
 /** Where DIR was when root's kit was last written. */
 async function previousPath(dir: string): Promise<string | undefined> {
-  const { environment, ca } = kitFiles(root);
+  const { environment, ca } = kitFiles(rootUserAndRole);
   const text = (await readTextIfPresent(join(dir, environment))) ?? '';
   return text.split("export ETCDCTL_CACERT='")[1]?.split(`/${ca}'\n`)[0]?.replaceAll("'\\''", "'");
 }
 
 /** The CAs of `other` if it is another copy of DIR. A folder that was moved has left nothing at its old path. */
 async function authoritiesOfCopy(other: string, dir: string): Promise<readonly KnownAuthority[] | undefined> {
-  if (other === dir || !(await isTaken(join(other, planFile)).catch(() => false))) return undefined;
+  if (other === dir || !(await pathExists(join(other, planFile)).catch(() => false))) return undefined;
   if ((await realpath(other)) === (await realpath(dir))) return undefined;
   const [theirs, ours] = await Promise.all([knownAuthorities(other).catch(() => []), knownAuthorities(dir)]);
   return theirs.some((their) => ours.some((our) => our.root === their.root)) ? theirs : undefined;
@@ -60,22 +60,25 @@ async function isBehind(dir: string, original: string, theirs: readonly KnownAut
   const ours = await knownAuthorities(dir);
   for (const { root: certificate, list } of theirs) {
     if (!ours.some((our) => our.root === certificate)) return true;
-    if (list !== undefined && (await missingSerials(dir, ours, list)).length > 0) return true;
+    if (list !== undefined && (await serialsNotRevokedInDir(dir, ours, list)).length > 0) return true;
   }
   return false;
 }
 
 /** @throws WizardError `stale-dir` if the members run from another copy of DIR, or the original has changed since it was copied */
-export async function refuseLocalCopy(plan: Plan, dir: string): Promise<void> {
+export async function rejectIfCopyIsRunning(plan: Plan, dir: string): Promise<void> {
   for (const other of new Set(await runningFrom(plan, dir))) {
     if ((await authoritiesOfCopy(other, dir)) === undefined) continue;
     const what = `the members of ${plan.cluster.name} run from ${other}, and ${dir} is another copy of it; nothing was changed`;
-    throw new WizardError('stale-dir', what, { other, hint: `run the command with --dir ${shellArgument(other)}` });
+    throw new WizardError('stale-dir', what, {
+      other,
+      hint: `run the command with --dir ${quoteShellIfNeeded(other)}`,
+    });
   }
   const original = await previousPath(dir);
   const theirs = original === undefined ? undefined : await authoritiesOfCopy(original, dir);
   if (original === undefined || theirs === undefined || !(await isBehind(dir, original, theirs))) return;
   const what = `${dir} is an outdated copy of ${original}, which has newer data or certificates; nothing was changed`;
-  const hint = `run the command with --dir ${shellArgument(original)}; to give up its changes, rename or delete that folder`;
+  const hint = `run the command with --dir ${quoteShellIfNeeded(original)}; to give up its changes, rename or delete that folder`;
   throw new WizardError('stale-dir', what, { other: original, hint });
 }

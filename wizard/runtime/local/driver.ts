@@ -6,20 +6,20 @@ import { WizardError } from '../../errors.js';
 import type { Member, Plan } from '../../plan/plan.js';
 import type { Session } from '../../session.js';
 import { runFolder } from '../../workspace/layout.js';
-import type { Driver, HostStep, MemberFacts, PreflightContext, RolloutRequest, Scope } from '../driver.js';
-import { checkNewPorts, isElsewhere } from './addresses.js';
+import type { ChangeScope, HostStep, MemberFacts, PreflightContext, RolloutDriver, RolloutRequest } from '../driver.js';
+import { checkNewPorts, hasDifferentAddress } from './addresses.js';
 import { knownAddress, rememberMembers } from './known-members.js';
-import { launchOf } from './launch.js';
+import { buildLaunchCommand } from './launch.js';
 import { dataFault } from './member-faults.js';
 import { type StartedMember, startMember, stopMember } from './member-process.js';
-import { isLeftBehind, pidsToActOn } from './pid-files.js';
-import { unreadChanges } from './start-record.js';
+import { requireLocalPids, usesOldDirPath } from './pid-files.js';
+import { unloadedChangeScopes } from './start-record.js';
 
 /** Names the member that is being restarted, so that a command that is killed meanwhile does not leave it stopped. */
 const restartRecord = (dir: string): string => join(dir, runFolder, 'restarting');
 
 /** Changes members on this machine. They read their files in DIR, so they only ever need a start or a restart. */
-export class LocalDriver implements Driver {
+export class LocalDriver implements RolloutDriver {
   /** The processes that it has started, by name. */
   readonly started = new Map<string, StartedMember>();
   readonly #plan: Plan;
@@ -41,7 +41,7 @@ export class LocalDriver implements Driver {
 
   async inspect(): Promise<readonly MemberFacts[]> {
     const [plan, dir] = [this.#plan, this.#dir];
-    const pids = await pidsToActOn(
+    const pids = await requireLocalPids(
       dir,
       plan.members.map(({ name }) => name),
     );
@@ -54,9 +54,9 @@ export class LocalDriver implements Driver {
       const { name } = member;
       const pid = pids.get(name);
       const present = pid === undefined ? member : { ...member, ...(await knownAddress(dir, name)) };
-      const pendingRestart: Scope[] = name === interrupted ? ['certificates'] : [];
-      if (pid !== undefined) pendingRestart.push(...(await unreadChanges(plan, member, dir, pid)));
-      if (await isLeftBehind(dir, name)) pendingRestart.push('settings');
+      const pendingRestart: ChangeScope[] = name === interrupted ? ['certificates'] : [];
+      if (pid !== undefined) pendingRestart.push(...(await unloadedChangeScopes(plan, member, dir, pid)));
+      if (await usesOldDirPath(dir, name)) pendingRestart.push('settings');
       const host = {
         isInstalled: true,
         isRunning: pid !== undefined,
@@ -66,7 +66,7 @@ export class LocalDriver implements Driver {
         release: undefined,
         pendingRestart,
         isUpgrading: false,
-        isMoved: isElsewhere(member, present),
+        isMoved: hasDifferentAddress(member, present),
         isForeign: false,
       };
       return { member, present, host, destination: 'this machine' };
@@ -96,7 +96,7 @@ export class LocalDriver implements Driver {
     for (const { kind, member: name } of steps) {
       assert(kind === 'start' || kind === 'restart', `members on this machine need no ${kind}`);
       const { member } = this.#find(name);
-      const launch = await launchOf(this.#plan, member, dir);
+      const launch = await buildLaunchCommand(this.#plan, member, dir);
       if (kind === 'restart') {
         await replaceFile(restartRecord(dir), name, privateMode);
         await stopMember(dir, name);

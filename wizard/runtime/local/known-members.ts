@@ -1,7 +1,7 @@
 import { createReadStream } from 'node:fs';
 import { createInterface } from 'node:readline';
 import * as z from 'zod';
-import { isTaken } from '#pki';
+import { pathExists } from '#pki';
 import type { Member } from '../../plan/plan.js';
 import { StateSection } from '../../workspace/state.js';
 import { logPath } from './member-log.js';
@@ -39,7 +39,7 @@ const published = /\bpublished .*\bto cluster\b/;
 export async function wasMember(dir: string, name: string): Promise<boolean> {
   if ((await knownAddress(dir, name)) !== undefined) return true;
   const log = logPath(dir, name);
-  if (!(await isTaken(log))) return false;
+  if (!(await pathExists(log))) return false;
   for await (const line of createInterface({ input: createReadStream(log) })) if (published.test(line)) return true;
   return false;
 }

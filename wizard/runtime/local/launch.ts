@@ -2,11 +2,11 @@ import { join } from 'node:path';
 import type { Variables } from '#templates';
 import { engineFor } from '../../engine/engines.js';
 import type { Member, Plan } from '../../plan/plan.js';
-import { memberData, memberFolder } from '../../workspace/layout.js';
+import { memberDataFolder, memberFolder } from '../../workspace/layout.js';
 import { memberSettings } from '../member-settings.js';
 
 /** The program of a member. Its settings are in the environment, which holds no secrets. */
-export interface Launch {
+export interface LaunchCommand {
   readonly file: string;
   readonly args: readonly string[];
   readonly environment: Readonly<Record<string, string>>;
@@ -17,7 +17,8 @@ export const localDataFolder = (
   { cluster }: Plan,
   { name, dataDir }: Pick<Member, 'name' | 'dataDir'>,
   dir: string,
-): string => dataDir ?? (cluster.dataDir === undefined ? join(dir, memberData(name)) : join(cluster.dataDir, name));
+): string =>
+  dataDir ?? (cluster.dataDir === undefined ? join(dir, memberDataFolder(name)) : join(cluster.dataDir, name));
 
 export function localSettings(plan: Plan, member: Member, dir: string): Variables {
   const files = join(dir, memberFolder(member.name));
@@ -34,7 +35,7 @@ const inherited = (): Record<string, string> =>
   );
 
 /** @param dir absolute @throws WizardError engine-missing */
-export async function launchOf(plan: Plan, member: Member, dir: string): Promise<Launch> {
+export async function buildLaunchCommand(plan: Plan, member: Member, dir: string): Promise<LaunchCommand> {
   const { file, args } = await engineFor(plan).executable();
   return { file, args, environment: { ...inherited(), ...localSettings(plan, member, dir) } };
 }

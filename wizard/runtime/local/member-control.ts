@@ -2,24 +2,26 @@ import { cp } from 'node:fs/promises';
 import { basename } from 'node:path';
 import type { Member, Plan } from '../../plan/plan.js';
 import type { MemberControl } from '../member-control.js';
-import { launchOf, localDataFolder } from './launch.js';
-import { faultsOf, replaceLine } from './member-faults.js';
-import { lastLines } from './member-log.js';
+import { buildLaunchCommand, localDataFolder } from './launch.js';
+import { diagnoseMembers, memberReplaceCommand } from './member-faults.js';
+import { readLogTail } from './member-log.js';
 import { startMember, stopMember } from './member-process.js';
 
-export function localControl(plan: Plan, dir: string): MemberControl {
+export function localMemberControl(plan: Plan, dir: string): MemberControl {
   async function start(member: Member, more: Readonly<Record<string, string>> = {}): Promise<void> {
     await stopMember(dir, member.name);
-    const command = await launchOf(plan, member, dir);
+    const command = await buildLaunchCommand(plan, member, dir);
     await startMember(dir, member.name, { ...command, environment: { ...command.environment, ...more } });
   }
   return {
     restoresInPlace: true,
     async inspect(member) {
-      const [fault] = await faultsOf(plan, dir, [member]);
-      return fault?.next === replaceLine(member.name, dir) ? { state: 'lost', why: fault.why } : { state: 'present' };
+      const [fault] = await diagnoseMembers(plan, dir, [member]);
+      return fault?.next === memberReplaceCommand(member.name, dir)
+        ? { state: 'lost', why: fault.why }
+        : { state: 'present' };
     },
-    log: ({ name }, lines) => lastLines(dir, name, lines),
+    log: ({ name }, lines) => readLogTail(dir, name, lines),
     stop: async ({ name }) => void (await stopMember(dir, name)),
     restart: (member) => start(member),
     copyData: (member, folder) =>

@@ -1,7 +1,7 @@
 // Inspects the data of members on this machine, and changes nothing.
 
 import type { LastEntry } from '#cluster/snapshots';
-import { isFolder, isTaken } from '#pki';
+import { isFolder, pathExists } from '#pki';
 import { engineFor, enginesByName } from '../../engine/engines.js';
 import type { Member, Plan } from '../../plan/plan.js';
 import { localDataFolder } from './launch.js';
@@ -11,7 +11,8 @@ export type DataState = 'there' | 'missing' | "another engine's";
 
 /** Damaged data counts as there: the member itself reports best what is wrong. */
 export async function dataStateAt(plan: Plan, folder: string): Promise<DataState> {
-  if (((await isTaken(folder)) && !(await isFolder(folder))) || (await engineFor(plan).hasData(folder))) return 'there';
+  if (((await pathExists(folder)) && !(await isFolder(folder))) || (await engineFor(plan).hasData(folder)))
+    return 'there';
   const others = await Promise.all(Object.values(enginesByName).map((engine) => engine.hasData(folder)));
   return others.includes(true) ? "another engine's" : 'missing';
 }
@@ -20,13 +21,13 @@ export const dataState = (plan: Plan, dir: string, member: Member): Promise<Data
   dataStateAt(plan, localDataFolder(plan, member, dir));
 
 /** The id of the cluster that the data belongs to; undefined where it is unknown. */
-export const clusterOf = (plan: Plan, dir: string, member: Member): Promise<string | undefined> =>
+export const readClusterId = (plan: Plan, dir: string, member: Member): Promise<string | undefined> =>
   engineFor(plan)
     .clusterId(localDataFolder(plan, member, dir))
     .catch(() => undefined);
 
 /** How far the log of a stopped member goes; undefined where it can't be read. */
-export const lastEntryOf = (plan: Plan, dir: string, member: Member): Promise<LastEntry | undefined> =>
+export const readLastRaftEntry = (plan: Plan, dir: string, member: Member): Promise<LastEntry | undefined> =>
   engineFor(plan)
     .lastEntry(localDataFolder(plan, member, dir))
     .catch(() => undefined);

@@ -1,17 +1,17 @@
-import { shellArgument } from '#templates';
+import { quoteShellIfNeeded } from '#templates';
 import { WizardError } from '../../errors.js';
 import type { Member, Plan } from '../../plan/plan.js';
-import { majorityOf } from '../../plan/plan.js';
+import { quorumSize } from '../../plan/plan.js';
 import { startTimeOf } from '../../workspace/process-identity.js';
-import { lostDataError } from '../log-patterns.js';
+import { lostDataPattern } from '../log-patterns.js';
 import type { MemberFault } from '../runtime.js';
 import { wasMember } from './known-members.js';
-import { clusterOf, dataState } from './member-data.js';
-import { type ExitReason, lastError, loggedFaultOf, logPath } from './member-log.js';
-import { endOf, logStartOf, pidOf } from './pid-files.js';
+import { dataState, readClusterId } from './member-data.js';
+import { type ExitReason, logPath, readIsolationReason, readLastLoggedError } from './member-log.js';
+import { readLogStartOffset, readMemberPid, uncleanExitReason } from './pid-files.js';
 
-export const replaceLine = (name: string, dir: string): string =>
-  `quorate member replace ${name} --dir ${shellArgument(dir)}`;
+export const memberReplaceCommand = (name: string, dir: string): string =>
+  `quorate member replace ${name} --dir ${quoteShellIfNeeded(dir)}`;
 
 /** Checks the data of a member before it is started: without it, the member could vote a second time. */
 export async function dataFault(plan: Plan, dir: string, member: Member): Promise<MemberFault | undefined> {
@@ -27,21 +27,25 @@ export async function dataFault(plan: Plan, dir: string, member: Member): Promis
     };
   }
   if (!(await wasMember(dir, name))) return undefined;
-  return { name, why: 'its data is missing, although it was a member before', next: replaceLine(name, dir) };
+  return { name, why: 'its data is missing, although it was a member before', next: memberReplaceCommand(name, dir) };
 }
 
 /** Why unavailable members are so, as far as their data and logs tell. */
-export async function faultsOf(plan: Plan, dir: string, members: readonly Member[]): Promise<readonly MemberFault[]> {
+export async function diagnoseMembers(
+  plan: Plan,
+  dir: string,
+  members: readonly Member[],
+): Promise<readonly MemberFault[]> {
   if (members.length === 0) return [];
   const clusters = new Map(
-    await Promise.all(plan.members.map(async (each) => [each.name, await clusterOf(plan, dir, each)] as const)),
+    await Promise.all(plan.members.map(async (each) => [each.name, await readClusterId(plan, dir, each)] as const)),
   );
   const usual = mostFrequent([...clusters.values()]);
   const found = members.map(async (member): Promise<MemberFault | undefined> => {
     const { name } = member;
     const cluster = clusters.get(name);
     if (usual !== undefined && cluster !== undefined && cluster !== usual) return foreign(name, cluster, usual, dir);
-    const pid = await pidOf(dir, name);
+    const pid = await readMemberPid(dir, name);
     if (pid !== undefined) return loggedFault(dir, name);
     return (await dataFault(plan, dir, member)) ?? (await errorFault(dir, name));
   });
@@ -50,7 +54,7 @@ export async function faultsOf(plan: Plan, dir: string, members: readonly Member
 
 function foreign(name: string, cluster: string, usual: string, dir: string): MemberFault {
   const why = `its data belongs to cluster ${cluster}, that of the others to ${usual}: was it restored from a snapshot alone?`;
-  return { name, why, next: replaceLine(name, dir) };
+  return { name, why, next: memberReplaceCommand(name, dir) };
 }
 
 /** Undefined without a majority: then no member is the exception. */
@@ -61,12 +65,12 @@ function mostFrequent(ids: readonly (string | undefined)[]): string | undefined 
 
 /** For a member that runs, whose data may not be there yet. */
 async function loggedFault(dir: string, name: string): Promise<MemberFault | undefined> {
-  const why = await loggedFaultOf(dir, name, (await logStartOf(dir, name)) ?? 0);
-  return why === undefined ? undefined : { name, why, next: replaceLine(name, dir) };
+  const why = await readIsolationReason(dir, name, (await readLogStartOffset(dir, name)) ?? 0);
+  return why === undefined ? undefined : { name, why, next: memberReplaceCommand(name, dir) };
 }
 
 async function errorFault(dir: string, name: string): Promise<MemberFault | undefined> {
-  const error = await lastError(dir, name);
+  const error = await readLastLoggedError(dir, name);
   return error === undefined ? undefined : faultOfWords(dir, name, error);
 }
 
@@ -75,21 +79,21 @@ const startsWithinMs = 30_000;
 
 /** For a process that runs but does not respond while a majority does; undefined for one that was just started. */
 async function hungFault(dir: string, name: string): Promise<MemberFault | undefined> {
-  const pid = await pidOf(dir, name);
+  const pid = await readMemberPid(dir, name);
   const started = pid === undefined ? undefined : startTimeOf(pid);
   if (started === undefined || Date.now() - started.getTime() < startsWithinMs) return undefined;
-  const next = `kill -KILL ${pid}; quorate up --detach --dir ${shellArgument(dir)}`;
+  const next = `kill -KILL ${pid}; quorate up --detach --dir ${quoteShellIfNeeded(dir)}`;
   return { name, why: 'it is running but does not respond, while a majority does', next };
 }
 
 /** The same after members were asked, which shows those that hang. @param silent those that did not respond */
-export async function faultsOfSilent(
+export async function diagnoseUnresponsive(
   plan: Plan,
   dir: string,
   silent: readonly Member[],
 ): Promise<readonly MemberFault[]> {
-  const known = await faultsOf(plan, dir, silent);
-  if (plan.members.length - silent.length < majorityOf(plan.members.length)) return known;
+  const known = await diagnoseMembers(plan, dir, silent);
+  if (plan.members.length - silent.length < quorumSize(plan.members.length)) return known;
   const rest = silent.filter(({ name }) => !known.some((fault) => fault.name === name));
   const hung = await Promise.all(rest.map(({ name }) => hungFault(dir, name)));
   return [...known, ...hung.filter((fault) => fault !== undefined)];
@@ -97,26 +101,28 @@ export async function faultsOfSilent(
 
 /** A member does not know how it is started: after a full disk, say. */
 const withCommand = (hint: string | undefined, dir: string): string | undefined =>
-  hint?.includes('start the member again') === true ? `${hint}: ${upLine(dir)}` : hint;
+  hint?.includes('start the member again') === true ? `${hint}: ${upCommandLine(dir)}` : hint;
 
 function faultOfWords(dir: string, name: string, { text, hint }: ExitReason): MemberFault {
-  const isLost = lostDataError.test(text) || hint?.includes('member replace') === true;
-  const next = isLost ? replaceLine(name, dir) : (withCommand(hint, dir) ?? `look at its log: ${logPath(dir, name)}`);
+  const isLost = lostDataPattern.test(text) || hint?.includes('member replace') === true;
+  const next = isLost
+    ? memberReplaceCommand(name, dir)
+    : (withCommand(hint, dir) ?? `look at its log: ${logPath(dir, name)}`);
   return { name, why: text.replace(/\s*\n\s*/g, ' '), next };
 }
 
 /** For a member that ended, or could not be started. */
-export const faultOfError = (dir: string, name: string, { message, hint, details }: WizardError): MemberFault =>
+export const faultFromError = (dir: string, name: string, { message, hint, details }: WizardError): MemberFault =>
   faultOfWords(dir, name, {
     text: typeof details.text === 'string' ? details.text : message,
     ...(typeof details.memberHint === 'string' ? { hint: details.memberHint } : hint === undefined ? {} : { hint }),
   });
 
 /** @param members how many the plan has */
-export function tooFew(
+export function tooFewMembersError(
   faults: readonly MemberFault[],
   members: number,
-  needed: number = majorityOf(members),
+  needed: number = quorumSize(members),
 ): WizardError {
   const lines = faults.map(({ name, why }) => `\n  ${name}: ${why}`).join('');
   const what = `${members - faults.length} of ${members} members can run, but ${needed} are needed:${lines}`;
@@ -124,19 +130,19 @@ export function tooFew(
 }
 
 /** Why a member of this machine does not run, when neither its data nor its log has an error. */
-export type Ending = 'not-started' | 'stopped' | 'machine-restarted' | 'killed';
+export type StopReason = 'not-started' | 'stopped' | 'machine-restarted' | 'killed';
 
-export const endingTexts: Readonly<Record<Ending, string>> = {
+export const stopReasonTexts: Readonly<Record<StopReason, string>> = {
   'not-started': 'not started yet',
   stopped: 'stopped',
   'machine-restarted': 'ended when this machine was restarted',
   killed: 'its process was killed, and its log has no error',
 };
 
-export async function endingOf(dir: string, name: string): Promise<Ending> {
-  const end = await endOf(dir, name);
+export async function readStopReason(dir: string, name: string): Promise<StopReason> {
+  const end = await uncleanExitReason(dir, name);
   if (end !== undefined) return end;
   return (await wasMember(dir, name)) ? 'stopped' : 'not-started';
 }
 
-export const upLine = (dir: string): string => `quorate up --detach --dir ${shellArgument(dir)}`;
+export const upCommandLine = (dir: string): string => `quorate up --detach --dir ${quoteShellIfNeeded(dir)}`;

@@ -1,7 +1,7 @@
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { runFolder } from '../../workspace/layout.js';
-import { fatalLine } from '../log-patterns.js';
+import { fatalLinePattern } from '../log-patterns.js';
 
 // Reads from a member's log why it ended. The log has JSON lines, and at its end the error in plain text.
 
@@ -57,7 +57,7 @@ function finalError(lines: readonly string[]): ExitReason | undefined {
   const said = lines.slice(lines.findLastIndex((line) => ordinary.test(line)) + 1);
   const from = said.findIndex((line) => line.startsWith(errorStart));
   if (from === -1) {
-    const last = said.find((line) => fatalLine.test(line));
+    const last = said.find((line) => fatalLinePattern.test(line));
     return last === undefined ? undefined : { text: fatalText(last) };
   }
   const at = said.findIndex((line, position) => position > from && line.startsWith(hintStart));
@@ -87,7 +87,7 @@ async function linesSince(dir: string, name: string, from: number): Promise<read
 /** Enough for the longest lines that members usually write. */
 const lineBytes = 4096;
 
-export async function lastLines(dir: string, name: string, count: number): Promise<string> {
+export async function readLogTail(dir: string, name: string, count: number): Promise<string> {
   const text = await textSince(logPath(dir, name), 0, count * lineBytes).catch(() => '');
   return text.trimEnd().split('\n').slice(-count).join('\n');
 }
@@ -108,7 +108,7 @@ export async function readExitReason(dir: string, name: string, from: number): P
 }
 
 /** The error that its last run ended with; undefined when that was stopped, or killed, or the member runs. */
-export const lastError = async (dir: string, name: string): Promise<ExitReason | undefined> =>
+export const readLastLoggedError = async (dir: string, name: string): Promise<ExitReason | undefined> =>
   finalError(await linesSince(dir, name, 0));
 
 /** Why a running member is cut off, in the words of both engines and their releases. */
@@ -116,7 +116,7 @@ const cutOff =
   /cluster ID mismatch|belongs to another cluster|already been (started|bootstrapped)|quorate member replace/i;
 
 /** Why a running member is cut off from the cluster, by its log. @param from where its run begins in the log */
-export async function loggedFaultOf(dir: string, name: string, from: number): Promise<string | undefined> {
+export async function readIsolationReason(dir: string, name: string, from: number): Promise<string | undefined> {
   const line = (await linesSince(dir, name, from)).findLast((each) => cutOff.test(each));
   return line === undefined ? undefined : plainLine(line);
 }

@@ -2,14 +2,21 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { makeFolder, privateMode } from '#pki';
+import { ensureFolder, privateMode } from '#pki';
 import { WizardError } from '../../errors.js';
 import { runFolder } from '../../workspace/layout.js';
 import { chownTree, foreignOwner, type Owner } from '../../workspace/ownership.js';
-import { identityOf, mayBeAlive, type ProcessIdentity } from '../../workspace/process-identity.js';
-import type { Launch } from './launch.js';
+import { mayBeAlive, type ProcessIdentity, processIdentity } from '../../workspace/process-identity.js';
+import type { LaunchCommand } from './launch.js';
 import { logPath, readExitReason } from './member-log.js';
-import { forgetPid, pidsToActOn, pidToActOn, recordedNames, recordPid, recordStarting } from './pid-files.js';
+import {
+  membersWithPidFiles,
+  recordPid,
+  recordStarting,
+  removePidFiles,
+  requireLocalPid,
+  requireLocalPids,
+} from './pid-files.js';
 import { recordStart } from './start-record.js';
 
 /** A member's process that this one started, and which outlives it unless it is stopped. */
@@ -20,8 +27,8 @@ export interface StartedMember {
 }
 
 /** @throws WizardError `files-refused` when its log can't be written, `member-failed` when its program can't be run */
-export async function startMember(dir: string, name: string, command: Launch): Promise<StartedMember> {
-  await makeFolder(join(dir, runFolder));
+export async function startMember(dir: string, name: string, command: LaunchCommand): Promise<StartedMember> {
+  await ensureFolder(join(dir, runFolder));
   const owner = await foreignOwner(dir);
   const path = logPath(dir, name);
   const log = await open(path, 'a', privateMode).catch((cause: Error) => {
@@ -33,7 +40,7 @@ export async function startMember(dir: string, name: string, command: Launch): P
     if (owner !== undefined) await chownTree(owner);
     await recordStarting(dir, name);
     const child = await spawned(command, dir, log.fd, owner).catch(async (error: unknown) => {
-      await forgetPid(dir, name);
+      await removePidFiles(dir, name);
       throw error;
     });
     const ended = whenEnded(child, dir, name, logFrom);
@@ -52,7 +59,7 @@ export async function startMember(dir: string, name: string, command: Launch): P
 
 /** Detached: in a session of its own, which neither Ctrl-C nor the end of the terminal reaches. */
 async function spawned(
-  { file, args, environment }: Launch,
+  { file, args, environment }: LaunchCommand,
   dir: string,
   log: number,
   owner: Owner | undefined,
@@ -130,9 +137,9 @@ async function hasEnded(identity: ProcessIdentity, withinMs: number): Promise<bo
  * @throws WizardError `busy`, `member-failed`
  */
 export async function stopMember(dir: string, name: string): Promise<boolean> {
-  const pid = await pidToActOn(dir, name);
+  const pid = await requireLocalPid(dir, name);
   // A process without a pid file is found by its environment, which is gone before the process has ended.
-  const identity = pid === undefined ? undefined : identityOf(pid);
+  const identity = pid === undefined ? undefined : processIdentity(pid);
   if (
     pid !== undefined &&
     identity !== undefined &&
@@ -146,7 +153,7 @@ export async function stopMember(dir: string, name: string): Promise<boolean> {
         pid,
       });
   }
-  await forgetPid(dir, name);
+  await removePidFiles(dir, name);
   return pid !== undefined;
 }
 
@@ -154,7 +161,7 @@ export async function stopMember(dir: string, name: string): Promise<boolean> {
 export async function stopMembers(dir: string, names: readonly string[]): Promise<readonly string[]> {
   const outcomes = await Promise.allSettled(names.map((name) => stopMember(dir, name)));
   // Names all that run on another machine, not only the first.
-  await pidsToActOn(dir, names);
+  await requireLocalPids(dir, names);
   for (const outcome of outcomes) if (outcome.status === 'rejected') throw outcome.reason;
   return names.filter((_, position) => (outcomes[position] as PromiseFulfilledResult<boolean>).value);
 }
@@ -163,4 +170,5 @@ export async function stopMembers(dir: string, names: readonly string[]): Promis
  * Stops every member that was started from DIR, also those that its plan no longer names.
  * @returns the names of those that ran
  */
-export const down = async (dir: string): Promise<readonly string[]> => stopMembers(dir, await recordedNames(dir));
+export const stopAllMembers = async (dir: string): Promise<readonly string[]> =>
+  stopMembers(dir, await membersWithPidFiles(dir));

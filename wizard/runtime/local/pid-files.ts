@@ -2,19 +2,19 @@
 
 import { realpath, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { isTaken, listFolder, privateMode, readTextIfPresent, replaceFile } from '#pki';
-import { shellArgument } from '#templates';
+import { listFolder, pathExists, privateMode, readTextIfPresent, replaceFile } from '#pki';
+import { quoteShellIfNeeded } from '#templates';
 import { WizardError } from '../../errors.js';
 import { memberFiles, memberFolder, runFolder } from '../../workspace/layout.js';
 import { rethrowWithOwnerHint } from '../../workspace/ownership.js';
 import {
-  identityOf,
-  isHere,
-  isOfEarlierBoot,
+  findProcessesByEnv,
+  isFromEarlierBoot,
+  isOnThisMachine,
   mayBeAlive,
   type ProcessIdentity,
-  processesWith,
-  variableOf,
+  processIdentity,
+  readProcessEnv,
 } from '../../workspace/process-identity.js';
 
 const pidPath = (dir: string, name: string): string => join(dir, runFolder, `${name}.pid`);
@@ -27,7 +27,7 @@ const certificatePath = (dir: string, name: string): string =>
 
 /** The DIR from which a member's process was started; undefined for other processes. */
 export const dirOfProcess = (pid: number): string | undefined =>
-  /^(.*)\/members\/[^/]+\/etc\/quorate\/server\.crt$/.exec(variableOf(pid, 'ETCD_CERT_FILE') ?? '')?.[1];
+  /^(.*)\/members\/[^/]+\/etc\/quorate\/server\.crt$/.exec(readProcessEnv(pid, 'ETCD_CERT_FILE') ?? '')?.[1];
 
 /** The pid on a line of its own, for scripts; then what identifies the process, with the start of its log in between. */
 const pidText = ({ pid, host, started, machine = '' }: ProcessIdentity, logFrom: number): string =>
@@ -42,23 +42,23 @@ function parse(text: string): ProcessIdentity | undefined {
 /** Undefined when there is no pid file, or none that can be parsed. */
 async function recorded(dir: string, name: string): Promise<ProcessIdentity | undefined> {
   const text = await readTextIfPresent(pidPath(dir, name));
-  if (await isTaken(startingPath(dir, name))) {
-    const [pid] = await processesWith('ETCD_CERT_FILE', [certificatePath(dir, name)]);
-    if (pid !== undefined) return identityOf(pid);
+  if (await pathExists(startingPath(dir, name))) {
+    const [pid] = await findProcessesByEnv('ETCD_CERT_FILE', [certificatePath(dir, name)]);
+    if (pid !== undefined) return processIdentity(pid);
   }
   return text === undefined ? undefined : parse(text);
 }
 
 /** The pid of a member that was started on this machine and still runs. */
-export async function pidOf(dir: string, name: string): Promise<number | undefined> {
+export async function readMemberPid(dir: string, name: string): Promise<number | undefined> {
   const identity = await recorded(dir, name);
-  return identity !== undefined && mayBeAlive(identity) && isHere(identity) ? identity.pid : undefined;
+  return identity !== undefined && mayBeAlive(identity) && isOnThisMachine(identity) ? identity.pid : undefined;
 }
 
 /** Whether a running member still uses the path that DIR had before it was moved. */
-export async function isLeftBehind(dir: string, name: string): Promise<boolean> {
-  const pid = await pidOf(dir, name);
-  const used = pid === undefined ? undefined : variableOf(pid, 'ETCD_CERT_FILE');
+export async function usesOldDirPath(dir: string, name: string): Promise<boolean> {
+  const pid = await readMemberPid(dir, name);
+  const used = pid === undefined ? undefined : readProcessEnv(pid, 'ETCD_CERT_FILE');
   if (used === undefined) return false;
   const [now, before] = await Promise.all(
     [certificatePath(dir, name), used].map((path) => realpath(path).catch(() => '')),
@@ -67,23 +67,26 @@ export async function isLeftBehind(dir: string, name: string): Promise<boolean> 
 }
 
 /** How a member's process ended that nobody stopped: `quorate down` removes the pid file. */
-export async function endOf(dir: string, name: string): Promise<'machine-restarted' | 'killed' | undefined> {
+export async function uncleanExitReason(
+  dir: string,
+  name: string,
+): Promise<'machine-restarted' | 'killed' | undefined> {
   const identity = await recorded(dir, name);
   if (identity === undefined || mayBeAlive(identity)) return undefined;
-  return isOfEarlierBoot(identity) ? 'machine-restarted' : 'killed';
+  return isFromEarlierBoot(identity) ? 'machine-restarted' : 'killed';
 }
 
 /**
  * The pids of members that run, to start or stop them.
  * @throws WizardError `busy` naming all that were started on another machine, which a shared or copied DIR may record
  */
-export async function pidsToActOn(dir: string, names: readonly string[]): Promise<ReadonlyMap<string, number>> {
+export async function requireLocalPids(dir: string, names: readonly string[]): Promise<ReadonlyMap<string, number>> {
   const pids = new Map<string, number>();
   const elsewhere: (readonly [name: string, identity: ProcessIdentity])[] = [];
   for (const name of names) {
     const identity = await recorded(dir, name);
     if (identity === undefined || !mayBeAlive(identity)) continue;
-    if (isHere(identity)) pids.set(name, identity.pid);
+    if (isOnThisMachine(identity)) pids.set(name, identity.pid);
     else elsewhere.push([name, identity]);
   }
   if (elsewhere.length > 0) throw startedElsewhere(dir, elsewhere);
@@ -92,7 +95,7 @@ export async function pidsToActOn(dir: string, names: readonly string[]): Promis
 
 function startedElsewhere(dir: string, found: readonly (readonly [string, ProcessIdentity])[]): WizardError {
   const each = found.map(([name, { host, pid }]) => `member ${name} was started on ${host}, as process ${pid}`);
-  const paths = found.map(([name]) => shellArgument(pidPath(dir, name))).join(' ');
+  const paths = found.map(([name]) => quoteShellIfNeeded(pidPath(dir, name))).join(' ');
   const hint =
     found.length === 1
       ? `stop it there; if it no longer runs: rm ${paths}`
@@ -100,30 +103,30 @@ function startedElsewhere(dir: string, found: readonly (readonly [string, Proces
   return new WizardError('busy', each.join('; '), { members: found.map(([name]) => name), hint });
 }
 
-export const pidToActOn = async (dir: string, name: string): Promise<number | undefined> =>
-  (await pidsToActOn(dir, [name])).get(name);
+export const requireLocalPid = async (dir: string, name: string): Promise<number | undefined> =>
+  (await requireLocalPids(dir, [name])).get(name);
 
 export const recordStarting = (dir: string, name: string): Promise<void> =>
   replaceFile(startingPath(dir, name), '', privateMode);
 
 /** @param logFrom how long its log was before, in bytes */
 export async function recordPid(dir: string, name: string, pid: number, logFrom: number): Promise<void> {
-  await replaceFile(pidPath(dir, name), pidText(identityOf(pid), logFrom), privateMode);
+  await replaceFile(pidPath(dir, name), pidText(processIdentity(pid), logFrom), privateMode);
   await rm(startingPath(dir, name), { force: true });
 }
 
 /** Undefined for a member that an earlier version started. */
-export async function logStartOf(dir: string, name: string): Promise<number | undefined> {
+export async function readLogStartOffset(dir: string, name: string): Promise<number | undefined> {
   const line = (await readTextIfPresent(pidPath(dir, name)))?.split('\n')[3];
   return line === undefined || line === '' ? undefined : Number(line);
 }
 
-export async function forgetPid(dir: string, name: string): Promise<void> {
+export async function removePidFiles(dir: string, name: string): Promise<void> {
   for (const path of [pidPath(dir, name), startingPath(dir, name)]) await rm(path, { force: true });
 }
 
 /** The members that have a pid file, whatever the plan says by now. */
-export async function recordedNames(dir: string): Promise<readonly string[]> {
+export async function membersWithPidFiles(dir: string): Promise<readonly string[]> {
   const files = await listFolder(join(dir, runFolder)).catch((error) => rethrowWithOwnerHint(dir, error));
   return [...new Set(files.flatMap((file) => /^(.*)\.(?:pid|starting)$/.exec(file)?.[1] ?? []))].sort();
 }

@@ -1,10 +1,10 @@
 import { existsSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
-import { shellArgument } from '#templates';
+import { quoteShellIfNeeded } from '#templates';
 import { WizardError } from '../../errors.js';
 import type { Finding } from '../../finding.js';
-import { isAddress } from '../../plan/address.js';
+import { isIpAddress } from '../../plan/address.js';
 import { localPorts, type Member, type Plan } from '../../plan/plan.js';
 import { planFile } from '../../workspace/layout.js';
 import type { MemberFault } from '../runtime.js';
@@ -26,14 +26,14 @@ const explanations: Readonly<Record<string, readonly [what: string, hint: string
 };
 
 /** Loads the cluster wing only when there is a process to name. */
-const holderOf = async (port: number): Promise<string | undefined> => (await import('#cluster')).portHolder(port);
+const holderOf = async (port: number): Promise<string | undefined> => (await import('#cluster')).findPortOwner(port);
 
 /** What stops the process, if it is a member of another cluster on this machine. */
 function otherCluster(holder: string | undefined): string | undefined {
   const [, pid] = /\(pid (\d+)\)$/.exec(holder ?? '') ?? [];
   const dir = pid === undefined ? undefined : dirOfProcess(Number(pid));
   if (dir === undefined || !existsSync(join(dir, planFile))) return undefined;
-  return `choose another port, or stop the cluster that uses it: quorate down --dir ${shellArgument(dir)}`;
+  return `choose another port, or stop the cluster that uses it: quorate down --dir ${quoteShellIfNeeded(dir)}`;
 }
 
 export const probePort: PortProbe = (host, port) =>
@@ -49,13 +49,13 @@ export const probePort: PortProbe = (host, port) =>
       resolve({ what: `${host} port ${port} ${what}${by}`, hint: otherCluster(holder) ?? hint });
     });
     // A member that is reached by name listens on every address.
-    server.listen({ host: isAddress(host) || host === 'localhost' ? host : '0.0.0.0', port, exclusive: true }, () =>
+    server.listen({ host: isIpAddress(host) || host === 'localhost' ? host : '0.0.0.0', port, exclusive: true }, () =>
       server.close(() => resolve(undefined)),
     );
   });
 
 /** Why a member can't use its ports; undefined when it can. */
-export async function portFinding(
+export async function probeMemberPorts(
   member: Pick<Member, 'host' | 'listen' | 'clientPort' | 'peerPort'>,
   probe: PortProbe,
 ): Promise<Finding | undefined> {
@@ -67,7 +67,7 @@ const attemptsMax = 20;
 const stride = 10;
 
 /** The usual ports of the n-th local member, or the next pair that is free and not `taken`. */
-export async function freePorts(
+export async function findFreePorts(
   index: number,
   host: string,
   taken: ReadonlySet<number>,
@@ -77,7 +77,7 @@ export async function freePorts(
   for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
     const ports = { clientPort: usual.clientPort + attempt * stride, peerPort: usual.peerPort + attempt * stride };
     const own = taken.has(ports.clientPort) || taken.has(ports.peerPort);
-    if (!own && (await portFinding({ host, ...ports }, probe)) === undefined) return ports;
+    if (!own && (await probeMemberPorts({ host, ...ports }, probe)) === undefined) return ports;
   }
   return usual;
 }
@@ -90,8 +90,8 @@ export async function withFreePorts(plan: Plan, probe: PortProbe, say: (text: st
   const members: Member[] = [];
   for (const [index, member] of plan.members.entries()) {
     const taken = new Set(members.flatMap(({ clientPort, peerPort }) => [clientPort, peerPort]));
-    const finding = await portFinding(member, probe);
-    const ports = finding === undefined ? member : await freePorts(index, member.host, taken, probe);
+    const finding = await probeMemberPorts(member, probe);
+    const ports = finding === undefined ? member : await findFreePorts(index, member.host, taken, probe);
     if (finding !== undefined)
       say(`${finding.what}: ${member.name} gets ports ${ports.clientPort} and ${ports.peerPort}`);
     members.push({ ...member, clientPort: ports.clientPort, peerPort: ports.peerPort });
@@ -109,7 +109,7 @@ export async function checkPorts(members: readonly Member[]): Promise<void> {
 }
 
 export async function portFault(member: Member): Promise<MemberFault | undefined> {
-  const finding = await portFinding(member, probePort);
+  const finding = await probeMemberPorts(member, probePort);
   if (finding === undefined) return undefined;
   return { name: member.name, why: finding.what, next: finding.hint ?? 'choose another port' };
 }

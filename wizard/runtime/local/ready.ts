@@ -3,32 +3,32 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { ClusterError, type EtcdClient } from '#cluster';
 import { WizardError } from '../../errors.js';
 import type { Member } from '../../plan/plan.js';
-import { majorityOf } from '../../plan/plan.js';
-import { asRoot } from '../../store/client.js';
-import { attemptMs, checkHealth, healthyWithinMs } from '../../store/health.js';
+import { quorumSize } from '../../plan/plan.js';
+import { withRootClient } from '../../store/client.js';
+import { checkHealth, healthPollIntervalMs, healthTimeoutMs } from '../../store/health.js';
 import { updatePeerUrls } from '../../store/membership.js';
 import { runFolder } from '../../workspace/layout.js';
 import type { MemberFault } from '../runtime.js';
 import type { UpOptions } from './checks.js';
-import { faultOfError, faultsOf, tooFew, upLine } from './member-faults.js';
+import { diagnoseMembers, faultFromError, tooFewMembersError, upCommandLine } from './member-faults.js';
 import type { StartedMember } from './member-process.js';
-import { pidOf } from './pid-files.js';
+import { readMemberPid } from './pid-files.js';
 
 /**
  * Waits until started members respond, and applies users and roles where that is still to be done.
  * @param faults of members that were not started
  * @returns these, and those of members that turn out to be unavailable
  */
-export async function becomeReady(
+export async function waitUntilReady(
   options: UpOptions,
   started: readonly StartedMember[],
   faults: readonly MemberFault[],
   applyAccess: (client: EtcdClient) => Promise<void>,
 ): Promise<readonly MemberFault[]> {
   const { plan, dir, progress } = options;
-  return asRoot(plan, dir, async (client) => {
+  return withRootClient(plan, dir, async (client) => {
     progress('waiting for a leader');
-    const found = await new Settling(client, options, started, faults).done();
+    const found = await new StartupWaiter(client, options, started, faults).done();
     await applyAccess(client).catch(async (error: unknown) => {
       throw await explained(error, started, found);
     });
@@ -56,7 +56,7 @@ const restWithinMs = 20_000;
 const examineMs = 2_000;
 
 /** Waits for starting members: for all of them, or for a majority and the reasons of the others. */
-export class Settling {
+export class StartupWaiter {
   readonly #client: EtcdClient;
   readonly #options: UpOptions;
   readonly #faults: Map<string, MemberFault>;
@@ -84,7 +84,7 @@ export class Settling {
    */
   async done(): Promise<readonly MemberFault[]> {
     const { signal } = this.#options;
-    let deadline = performance.now() + healthyWithinMs;
+    let deadline = performance.now() + healthTimeoutMs;
     let examineAt = performance.now() + examineMs;
     for (let serves = false; ; ) {
       signal.throwIfAborted();
@@ -102,7 +102,7 @@ export class Settling {
         examineAt = performance.now() + examineMs;
       }
       if (performance.now() > deadline) await this.#giveUp(serves);
-      else await delay(attemptMs, undefined, { signal });
+      else await delay(healthPollIntervalMs, undefined, { signal });
     }
   }
 
@@ -113,7 +113,7 @@ export class Settling {
     this.#faults.set(
       name,
       error instanceof WizardError
-        ? faultOfError(this.#options.dir, name, error)
+        ? faultFromError(this.#options.dir, name, error)
         : { name, why: error.message, next: 'quorate doctor' },
     );
   }
@@ -135,7 +135,7 @@ export class Settling {
   #members = (): readonly Member[] => this.#options.plan.members.filter(({ name }) => this.#waiting.has(name));
   #needed(): number {
     const { plan, begins } = this.#options;
-    return begins === true ? plan.members.length : majorityOf(plan.members.length);
+    return begins === true ? plan.members.length : quorumSize(plan.members.length);
   }
 
   #serving = (): number => this.#options.plan.members.length - this.#waiting.size - this.#faults.size;
@@ -143,7 +143,7 @@ export class Settling {
   /** Stops waiting for members whose log or data tells why they are unavailable. */
   async #examine(): Promise<void> {
     const { plan, dir, progress } = this.#options;
-    for (const fault of await faultsOf(plan, dir, this.#members())) {
+    for (const fault of await diagnoseMembers(plan, dir, this.#members())) {
       this.#waiting.delete(fault.name);
       this.#faults.set(fault.name, fault);
     }
@@ -156,7 +156,7 @@ export class Settling {
     if (plan.members.length - this.#faults.size >= this.#needed()) return;
     const [error] = this.#errors;
     if (this.#faults.size === 1 && error !== undefined) throw error;
-    throw tooFew([...this.#faults.values()], plan.members.length, this.#needed());
+    throw tooFewMembersError([...this.#faults.values()], plan.members.length, this.#needed());
   }
 
   #obstacles = (): string => [...this.#waiting].map(([name, reason]) => `${name} (${reason})`).join(', ');
@@ -165,14 +165,14 @@ export class Settling {
     const { dir } = this.#options;
     if (!serves) {
       const logs = [...this.#waiting.keys()].map((name) => join(dir, runFolder, `${name}.log`)).join(' ');
-      const what = `not healthy after ${healthyWithinMs / 1000} s: ${this.#obstacles()}`;
+      const what = `not healthy after ${healthTimeoutMs / 1000} s: ${this.#obstacles()}`;
       throw new WizardError('unhealthy', what, { hint: `their logs are ${logs}` });
     }
     for (const [name, obstacle] of this.#waiting) {
-      const pid = await pidOf(dir, name);
+      const pid = await readMemberPid(dir, name);
       const restart = pid === undefined ? '' : `kill -KILL ${pid}; `;
       const why = `not ready ${restWithinMs / 1000} s after the others: ${obstacle}`;
-      this.#faults.set(name, { name, why, next: `${restart}${upLine(dir)}` });
+      this.#faults.set(name, { name, why, next: `${restart}${upCommandLine(dir)}` });
     }
     this.#waiting = new Map();
   }

@@ -1,28 +1,28 @@
 import { mkdir, rename, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { listFolder } from '#pki';
-import { shellArgument } from '#templates';
+import { quoteShellIfNeeded } from '#templates';
 import { WizardError } from '../../errors.js';
 import type { Plan } from '../../plan/plan.js';
-import { usage } from '../../usage.js';
+import { usageError } from '../../usage.js';
 import { isAdopted } from '../../workspace/adoption.js';
-import { dataFolder, memberData, memberFolder, retired, revocationFile } from '../../workspace/layout.js';
-import { setAside } from '../../workspace/set-aside.js';
+import { crlFileName, dataFolder, memberDataFolder, memberFolder, retiredPath } from '../../workspace/layout.js';
+import { moveToRetired } from '../../workspace/set-aside.js';
 import { settingsFile } from '../member-settings.js';
 import type { Runtime, RuntimeTexts } from '../runtime.js';
-import { refuseLocalCopy } from './copies.js';
+import { rejectIfCopyIsRunning } from './copies.js';
 import { forgetMember } from './known-members.js';
 import { localDataFolder, localSettings } from './launch.js';
-import { faultsOfSilent, upLine } from './member-faults.js';
+import { diagnoseUnresponsive, upCommandLine } from './member-faults.js';
 import { stopMember } from './member-process.js';
-import { pidOf, pidToActOn } from './pid-files.js';
+import { readMemberPid, requireLocalPid } from './pid-files.js';
 import { checkPorts } from './ports.js';
 
 const texts: RuntimeTexts = {
   start: 'quorate up',
   afterMove: 'quorate up --detach',
   startRestored: 'quorate up --detach',
-  restartMember: upLine,
+  restartMember: upCommandLine,
   reloadHint: 'check their logs in DIR/run, then run the same command again',
   addToStore: (flag) => `quorate up --detach${flag} && quorate bootstrap${flag}`,
   deliver: () => undefined,
@@ -31,7 +31,7 @@ const texts: RuntimeTexts = {
   adoption: (dir) => [
     `to run the members by quorate up from then on: stop them, and move the folder member of each from its data folder to ${join(dir, dataFolder, 'NAME')}`,
   ],
-  installLine: (_member, dir) => upLine(dir),
+  installLine: (_member, dir) => upCommandLine(dir),
 };
 
 /** Members as processes on this machine. */
@@ -39,7 +39,7 @@ export function localRuntime(plan: Plan): Runtime {
   const inDir = plan.members.filter((member) => (member.dataDir ?? plan.cluster.dataDir) === undefined);
 
   async function stoppedMembers(dir: string): Promise<readonly string[]> {
-    const pids = await Promise.all(plan.members.map(({ name }) => pidOf(dir, name)));
+    const pids = await Promise.all(plan.members.map(({ name }) => readMemberPid(dir, name)));
     return plan.members.filter((_, at) => pids[at] === undefined).map(({ name }) => name);
   }
 
@@ -54,16 +54,16 @@ export function localRuntime(plan: Plan): Runtime {
 
     settings: (member, dir) => localSettings(plan, member, dir),
     files: (member, dir) => [settingsFile(plan, member, localSettings(plan, member, dir))],
-    dataFolders: () => (inDir.length === 0 ? [] : [dataFolder, ...inDir.map(({ name }) => memberData(name))]),
-    crlPath: (member) => join(memberFolder(member), revocationFile),
+    dataFolders: () => (inDir.length === 0 ? [] : [dataFolder, ...inDir.map(({ name }) => memberDataFolder(name))]),
+    crlPath: (member) => join(memberFolder(member), crlFileName),
     hostLayout() {
-      throw usage(`the members of ${plan.cluster.name} run on this machine`, 'quorate up starts them');
+      throw usageError(`the members of ${plan.cluster.name} run on this machine`, 'quorate up starts them');
     },
     requireLocal() {},
     requireOwnMembers() {},
 
     async guard({ dir }, run) {
-      await refuseLocalCopy(plan, dir);
+      await rejectIfCopyIsRunning(plan, dir);
       return run();
     },
     isManaged: async () => true,
@@ -71,21 +71,21 @@ export function localRuntime(plan: Plan): Runtime {
     confirmChange: async () => true,
     describeCrlCopies: async () => ['members on this machine use the new list'],
     openDriver: async (session, request) => new (await import('./driver.js')).LocalDriver(session, plan, request),
-    openControl: async ({ dir }) => (await import('./member-control.js')).localControl(plan, dir),
+    openControl: async ({ dir }) => (await import('./member-control.js')).localMemberControl(plan, dir),
 
     stoppedMembers,
     foreignMembers: async (dir) => ((await isAdopted(dir)) ? stoppedMembers(dir) : []),
-    diagnose: (dir, silent) => faultsOfSilent(plan, dir, silent),
+    diagnose: (dir, silent) => diagnoseUnresponsive(plan, dir, silent),
 
     async prepareMember({ dir }, member) {
       // A member of that name may still use the ports.
-      if ((await pidToActOn(dir, member.name)) === undefined) await checkPorts([member]);
+      if ((await requireLocalPid(dir, member.name)) === undefined) await checkPorts([member]);
     },
     async stopRemoved({ dir, now }, name) {
       await stopMember(dir, name);
       const folder = localDataFolder(plan, plan.members.find((member) => member.name === name) ?? { name }, dir);
-      const moved = await (folder === join(dir, memberData(name))
-        ? setAside(dir, memberData(name), now())
+      const moved = await (folder === join(dir, memberDataFolder(name))
+        ? moveToRetired(dir, memberDataFolder(name), now())
         : archiveInPlace(folder, now()));
       await forgetMember(dir, name);
       return moved;
@@ -104,7 +104,7 @@ export function localRuntime(plan: Plan): Runtime {
 async function archiveInPlace(folder: string, now: Date): Promise<string | undefined> {
   const names = (await listFolder(folder)).filter((name) => name !== 'lost+found' && !name.startsWith('retired-'));
   if (names.length === 0) return undefined;
-  const archive = join(folder, basename(retired('retired', now)));
+  const archive = join(folder, basename(retiredPath('retired', now)));
   await mkdir(archive, { mode: 0o700 });
   for (const name of names) await rename(join(folder, name), join(archive, name));
   return archive;
@@ -116,6 +116,6 @@ async function refuseData(folder: string, isInDir: boolean, flag: string): Promi
   // A mount point can't be moved: its own hint follows.
   if ((await stat(folder)).dev !== (await stat(dirname(folder))).dev) return;
   const moved = isInDir ? dirname(folder) : folder;
-  const hint = `stop the members and move their data away: quorate down${flag}; mv ${shellArgument(moved)} ${shellArgument(`${moved}.before`)}`;
+  const hint = `stop the members and move their data away: quorate down${flag}; mv ${quoteShellIfNeeded(moved)} ${quoteShellIfNeeded(`${moved}.before`)}`;
   throw new WizardError('files-refused', `cannot restore into ${folder}: it is not empty`, { folder, hint });
 }

@@ -6,10 +6,10 @@ import { join } from 'node:path';
 import { privateMode, readTextIfPresent, replaceFile } from '#pki';
 import type { Variables } from '#templates';
 import { engineFor } from '../../engine/engines.js';
-import { type Member, type Plan, settingsOf } from '../../plan/plan.js';
+import { effectiveSettings, type Member, type Plan } from '../../plan/plan.js';
 import { runFolder } from '../../workspace/layout.js';
 import { startTimeOf } from '../../workspace/process-identity.js';
-import type { Scope } from '../driver.js';
+import type { ChangeScope } from '../driver.js';
 import { localSettings } from './launch.js';
 
 const recordPath = (dir: string, name: string): string => join(dir, runFolder, `${name}.started`);
@@ -27,19 +27,24 @@ export const recordStart = async (dir: string, name: string, pid: number, variab
   replaceFile(recordPath(dir, name), `${[pid, ...(await digestsOf(variables))].join(' ')}\n`, privateMode);
 
 /** The scopes of the changes that a running member has not read. */
-export async function unreadChanges(plan: Plan, member: Member, dir: string, pid: number): Promise<readonly Scope[]> {
+export async function unloadedChangeScopes(
+  plan: Plan,
+  member: Member,
+  dir: string,
+  pid: number,
+): Promise<readonly ChangeScope[]> {
   const variables = localSettings(plan, member, dir);
   const [recordedPid, ...recorded] = (await readTextIfPresent(recordPath(dir, member.name)))?.trim().split(' ') ?? [];
   const [settings, ca] = await digestsOf(variables);
   // An earlier release, which wrote no record, had none of these fields in its plan.
   const hasNewFields =
-    Object.keys(settingsOf(plan, member)).length > 0 ||
+    Object.keys(effectiveSettings(plan, member)).length > 0 ||
     (member.listen ?? member.dataDir ?? plan.cluster.dataDir) !== undefined;
   const changedAt = (await stat(variables.ETCD_TRUSTED_CA_FILE ?? '').catch(() => undefined))?.mtime;
   const [hasSettings, hasCa] =
     Number(recordedPid) === pid
       ? [recorded[0] === settings, recorded[1] === ca]
       : [!hasNewFields, changedAt === undefined || changedAt < (startTimeOf(pid) ?? new Date(0))];
-  const scopes: Scope[] = hasSettings ? [] : ['settings'];
+  const scopes: ChangeScope[] = hasSettings ? [] : ['settings'];
   return hasCa || engineFor(plan).reloadsCa ? scopes : [...scopes, 'certificates'];
 }

@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { pipeline } from 'node:stream';
 import type { Plan } from '../../plan/plan.js';
-import { visible } from '../../shown.js';
+import { escapeInvisible } from '../../shown.js';
 import { kubectlOptions } from './kubectl.js';
 
 interface Options {
@@ -90,7 +90,7 @@ export class PortForwards {
       socket.destroy();
       if (isForwarding || reason === '' || this.#hasWarned) return;
       this.#hasWarned = true;
-      this.#options.warn?.(`the pods can't be reached by kubectl port-forward: ${visible(reason)}`);
+      this.#options.warn?.(`the pods can't be reached by kubectl port-forward: ${escapeInvisible(reason)}`);
     });
     socket.on('error', () => undefined).on('close', () => child.kill());
   }

@@ -2,11 +2,11 @@ import assert from 'node:assert';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isFolder, privateMode, publicMode, readTextIfPresent, replaceFile } from '#pki';
-import { shellArgument, statefulSetManifests, statefulSetSecret, type Variables } from '#templates';
+import { quoteShellIfNeeded, statefulSetManifests, statefulSetSecret, type Variables } from '#templates';
 import { engineFor } from '../../engine/engines.js';
 import { defaultKubernetes } from '../../plan/kubernetes-shape.js';
 import { type Member, metricsPort, type Plan } from '../../plan/plan.js';
-import { manifestFolder, memberFiles, memberFolder, revocationFile } from '../../workspace/layout.js';
+import { crlFileName, manifestFolder, memberFiles, memberFolder } from '../../workspace/layout.js';
 import { memberSettings } from '../member-settings.js';
 import type { Runtime, RuntimeTexts } from '../runtime.js';
 import { unmanagedRuntime } from '../unmanaged.js';
@@ -70,7 +70,7 @@ function manifestsOf(plan: Plan): string {
 
 /** Leaves the Secret as it is while a member's files are incomplete. */
 async function updateSecret(plan: Plan, dir: string): Promise<void> {
-  const shared = [memberFiles.ca, revocationFile, ...(engineFor(plan).readsInitialAccess ? [memberFiles.access] : [])];
+  const shared = [memberFiles.ca, crlFileName, ...(engineFor(plan).readsInitialAccess ? [memberFiles.access] : [])];
   const sources = plan.members.flatMap(({ name }, at) => [
     ...(at === 0 ? shared : []).map((file) => [file, join(memberFolder(name), file)] as const),
     ...ownFiles.map((file) => [`${name}.${file}`, join(memberFolder(name), file)] as const),
@@ -87,7 +87,7 @@ async function updateSecret(plan: Plan, dir: string): Promise<void> {
 function textsOf(plan: Plan): RuntimeTexts {
   const kubectl = ['kubectl', ...kubectlOptions(plan)].join(' ');
   const apply = (folder: string): string =>
-    ['kubectl', ...contextOptions(plan), 'apply -f', shellArgument(join(folder, manifestFolder))].join(' ');
+    ['kubectl', ...contextOptions(plan), 'apply -f', quoteShellIfNeeded(join(folder, manifestFolder))].join(' ');
   const restart = engineFor(plan).reloadsCa ? '' : ` && ${kubectl} rollout restart statefulset/${plan.cluster.name}`;
   return {
     start: apply('DIR'),
@@ -132,7 +132,7 @@ export function statefulSetRuntime(plan: Plan): Runtime {
     ],
     settings: (member) => settingsOf(plan, member),
     files: () => [],
-    crlPath: (member) => join(memberFolder(member), revocationFile),
+    crlPath: (member) => join(memberFolder(member), crlFileName),
     requireOwnMembers() {},
     describeCrlCopies: async () => [],
     foreignMembers: async () => [],

@@ -1,12 +1,12 @@
 import type { UnreadResponses } from '../../../../cluster/api/flow/unread-responses.js';
-import { AllUnreadResponses, type UnreadLimits } from '../../../../cluster/api/flow/unread-responses.js';
+import { UnreadResponseBudget, type UnreadResponseLimits } from '../../../../cluster/api/flow/unread-responses.js';
 import { silentLogger } from '../../../../cluster/logger.js';
 
-const limits: UnreadLimits = { connectionBytes: 1024 ** 2, allBytes: 16 * 1024 ** 2, stallMs: 1000 };
+const limits: UnreadResponseLimits = { connectionBytes: 1024 ** 2, allBytes: 16 * 1024 ** 2, stallMs: 1000 };
 
 /** What is unread of all connections, with bounds that are not come up to unless told otherwise. */
-export const heldAnswers = (options: Partial<UnreadLimits> = {}): AllUnreadResponses =>
-  new AllUnreadResponses({ ...limits, ...options }, silentLogger);
+export const heldAnswers = (options: Partial<UnreadResponseLimits> = {}): UnreadResponseBudget =>
+  new UnreadResponseBudget({ ...limits, ...options }, silentLogger);
 
 export const readerOf = (remote: string, held = heldAnswers(), end = (): void => {}): UnreadResponses =>
   held.forConnection(remote, end);

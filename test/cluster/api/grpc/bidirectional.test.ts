@@ -5,11 +5,11 @@ import { Client, type ClientDuplexStream, credentials, status } from '@grpc/grpc
 import test, { type ExecutionContext } from 'ava';
 import type { BidirectionalHandler, CallContext } from '../../../../cluster/api/context.js';
 import { UnfinishedRequests } from '../../../../cluster/api/flow/unfinished-requests.js';
-import { Call } from '../../../../cluster/api/grpc/call.js';
+import { GrpcCall } from '../../../../cluster/api/grpc/call.js';
 import { Connection } from '../../../../cluster/api/grpc/connection.js';
 import { IncomingMessages } from '../../../../cluster/api/grpc/incoming-messages.js';
-import { bidirectional } from '../../../../cluster/api/grpc/method-kinds.js';
-import { etcdSlowLimits, SlowRequests } from '../../../../cluster/api/services/slow-requests.js';
+import { serveBidirectional } from '../../../../cluster/api/grpc/method-kinds.js';
+import { defaultSlowThresholds, SlowRequestLog } from '../../../../cluster/api/services/slow-requests.js';
 import { ClusterError } from '../../../../cluster/errors.js';
 import { Measures } from '../../../../cluster/measures.js';
 import type { RequestOf, ResponseOf } from '../../../../cluster/wire/method.js';
@@ -27,7 +27,7 @@ type Talk = ClientDuplexStream<Request | Buffer, { watchId?: unknown; cancelReas
 
 interface Served {
   /** What the handler of the latest call sees of it. */
-  call(): Call;
+  call(): GrpcCall;
   session(): ServerHttp2Session;
   readonly logger: ReturnType<typeof recordingLogger>;
   open(): Talk;
@@ -39,21 +39,21 @@ async function serve(t: ExecutionContext, handler: Handler): Promise<Served> {
   const telling: BidirectionalHandler<Request, Response> = async (requests, context, replies) => {
     for await (const response of handler(requests, context)) await replies.send(response);
   };
-  const served = bidirectional(method, telling, {
+  const served = serveBidirectional(method, telling, {
     runner: { checkLeader: () => {}, checkLearner: () => {} },
     requestBytesMax: bytesMax,
     logger,
     measures: new Measures(),
-    slow: new SlowRequests(logger, etcdSlowLimits),
+    slow: new SlowRequestLog(logger, defaultSlowThresholds),
     audit: undefined,
   });
   if (served.kind !== 'bidirectional') throw new Error('another kind');
-  let latest: { call: Call; session: ServerHttp2Session } | undefined;
+  let latest: { call: GrpcCall; session: ServerHttp2Session } | undefined;
   const server = createServer().listen(0, '127.0.0.1');
   server.on('stream', (stream, headers) => {
     stream.on('error', () => undefined);
     const session = stream.session as ServerHttp2Session;
-    const call = new Call(
+    const call = new GrpcCall(
       stream,
       headers,
       new Connection(session, session.socket, heldAnswers(), new UnfinishedRequests(1024 ** 2)),
@@ -73,7 +73,7 @@ async function serve(t: ExecutionContext, handler: Handler): Promise<Served> {
   const serialize = (request: Request | Buffer): Buffer =>
     Buffer.isBuffer(request) ? request : method.requestSerialize(request as never);
   return {
-    call: () => latest?.call as Call,
+    call: () => latest?.call as GrpcCall,
     session: () => latest?.session as ServerHttp2Session,
     logger,
     open: () => client.makeBidiStreamRequest(method.path, serialize, method.responseDeserialize),

@@ -3,13 +3,13 @@ import { type ClientHttp2Stream, connect, createServer } from 'node:http2';
 import type { AddressInfo } from 'node:net';
 import test, { type ExecutionContext } from 'ava';
 import { UnfinishedRequests } from '../../../../cluster/api/flow/unfinished-requests.js';
-import { Call } from '../../../../cluster/api/grpc/call.js';
+import { GrpcCall } from '../../../../cluster/api/grpc/call.js';
 import { Connection } from '../../../../cluster/api/grpc/connection.js';
 import { heldAnswers } from '../flow/readers.js';
 import { framed } from '../raw-calls.js';
 
 /** A call as its handler sees it, and its stream as the client has it. */
-async function openCall(t: ExecutionContext): Promise<{ call: Call; stream: ClientHttp2Stream }> {
+async function openCall(t: ExecutionContext): Promise<{ call: GrpcCall; stream: ClientHttp2Stream }> {
   const server = createServer().listen(0, '127.0.0.1');
   await once(server, 'listening');
   const session = connect(`http://127.0.0.1:${(server.address() as AddressInfo).port}`);
@@ -24,7 +24,7 @@ async function openCall(t: ExecutionContext): Promise<{ call: Call; stream: Clie
   const [incoming, headers] = await arrived;
   incoming.on('error', () => undefined).resume();
   return {
-    call: new Call(
+    call: new GrpcCall(
       incoming,
       headers,
       new Connection(incoming.session, incoming.session.socket, heldAnswers(), new UnfinishedRequests(1024 ** 2)),

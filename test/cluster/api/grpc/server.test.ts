@@ -7,7 +7,7 @@ import { compare } from 'bcrypt';
 import type { EtcdClient } from '../../../../cluster/client/client.js';
 import { ClusterError, type ClusterErrorCode } from '../../../../cluster/errors.js';
 import { noMember, revision } from '../../../../cluster/numbers.js';
-import { put, range } from '../../../../cluster/operations/kv.js';
+import { putOperation, rangeOperation } from '../../../../cluster/operations/kv.js';
 import type { Method } from '../../../../cluster/wire/method.js';
 import { healthMethods, kvMethods } from '../../../../cluster/wire/services.js';
 import { type TestAuthority, testAuthority } from '../../../certificates.js';
@@ -17,7 +17,7 @@ import { startMember, type TestMember } from '../member.js';
 
 const key = Buffer.from('k');
 const nothing = { kind: 'txn', compare: [], success: [], failure: [] } as const;
-const ownView = range({ key, serializable: true });
+const ownView = rangeOperation({ key, serializable: true });
 
 async function refused(t: ExecutionContext, code: ClusterErrorCode, call: Promise<unknown>): Promise<void> {
   const error = await t.throwsAsync(call, { instanceOf: ClusterError }, code);
@@ -134,8 +134,12 @@ test('with hasleader, a member without a leader refuses calls; otherwise it serv
 });
 
 const readOnly: readonly (readonly [what: string, txn: Parameters<EtcdClient['txn']>[0], linearized: number])[] = [
-  ['linearizable reads, also nested', { success: [range({ key }), { ...nothing, failure: [range({ key })] }] }, 1],
-  ['one linearizable read among serializable ones', { success: [ownView], failure: [range({ key })] }, 1],
+  [
+    'linearizable reads, also nested',
+    { success: [rangeOperation({ key }), { ...nothing, failure: [rangeOperation({ key })] }] },
+    1,
+  ],
+  ['one linearizable read among serializable ones', { success: [ownView], failure: [rangeOperation({ key })] }, 1],
   ['serializable reads, also nested', { success: [ownView], failure: [{ ...nothing, success: [ownView] }] }, 0],
   ['compares and nothing else', { compare: [{ key, result: 'equal', against: { target: 'version', number: 0 } }] }, 1],
 ];
@@ -150,10 +154,13 @@ for (const [what, txn, linearized] of readOnly) {
 
 test('a transaction with a write in either branch is written to the log', async (t) => {
   const { client, log } = await startMember(t);
-  const { results, header } = await client().txn({ success: [put('k', 'v'), range({ key })] });
+  const { results, header } = await client().txn({ success: [putOperation('k', 'v'), rangeOperation({ key })] });
   t.deepEqual([Number(log.applied), Number(header.revision)], [1, 2]);
   t.is(results[1]?.kind === 'range' ? results[1].count : 0, 1);
-  await client().txn({ success: [range({ key })], failure: [{ ...nothing, success: [put('k', 'w')] }] });
+  await client().txn({
+    success: [rangeOperation({ key })],
+    failure: [{ ...nothing, success: [putOperation('k', 'w')] }],
+  });
   t.is(Number(log.applied), 2);
 });
 

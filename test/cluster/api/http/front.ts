@@ -3,9 +3,9 @@ import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { parseAddress } from '../../../../cluster/address.js';
 import type { AuditSink } from '../../../../cluster/api/audit.js';
-import type { UnreadLimits } from '../../../../cluster/api/flow/unread-responses.js';
+import type { UnreadResponseLimits } from '../../../../cluster/api/flow/unread-responses.js';
 import { GrpcServer, type GrpcServerOptions } from '../../../../cluster/api/grpc/server.js';
-import { type OriginOptions, openAccess } from '../../../../cluster/api/http/origins.js';
+import { allowAllOrigins, type OriginOptions } from '../../../../cluster/api/http/origins.js';
 import { Listener } from '../../../../cluster/listener/listener.js';
 import { silentLogger } from '../../../../cluster/logger.js';
 import { TlsMaterial } from '../../../../cluster/tls/material.js';
@@ -24,7 +24,7 @@ export interface FrontOptions {
   readonly receivedBytesMax?: number;
   readonly bodyMs?: number;
   readonly keepalive?: NonNullable<GrpcServerOptions['keepalive']>;
-  readonly heldLimits?: Partial<UnreadLimits>;
+  readonly heldLimits?: Partial<UnreadResponseLimits>;
   /** Mutual TLS; in the clear without. */
   readonly authority?: TestAuthority;
   readonly audit?: AuditSink;
@@ -52,7 +52,7 @@ export async function startFront(t: ExecutionContext, options: FrontOptions = {}
   member.state.measures.methods.clear();
   const front = new GrpcServer({
     ...{ state: member.state, logger: silentLogger, requestBytesMax: 1024 ** 2, ...options },
-    access: { ...openAccess, clientCertAuth: options.authority !== undefined, ...options.access },
+    access: { ...allowAllOrigins, clientCertAuth: options.authority !== undefined, ...options.access },
   });
   const listener = await Listener.open({
     address: parseAddress(`${options.authority ? 'https' : 'http'}://127.0.0.1:0`),

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { inOrder } from '../../../../cluster/api/services/lease.js';
+import { mapConcurrentInOrder } from '../../../../cluster/api/services/lease.js';
 
 /** Answers that a test gives when it likes. */
 function runner() {
@@ -17,7 +17,7 @@ const settled = () => new Promise((resolve) => setImmediate(resolve));
 
 test('requests are sent without waiting for earlier responses, which arrive in order', async (t) => {
   const { open, answer } = runner();
-  const answers = inOrder(asking('a', 'b', 'c'), 10, answer);
+  const answers = mapConcurrentInOrder(asking('a', 'b', 'c'), 10, answer);
   const first = answers.next();
   await settled();
   t.deepEqual([...open.keys()], ['a', 'b', 'c']);
@@ -31,7 +31,7 @@ test('requests are sent without waiting for earlier responses, which arrive in o
 
 test('there is a limit for pending requests', async (t) => {
   const { open, answer } = runner();
-  const answers = inOrder(asking('a', 'b', 'c'), 2, answer);
+  const answers = mapConcurrentInOrder(asking('a', 'b', 'c'), 2, answer);
   const first = answers.next();
   await settled();
   t.deepEqual([...open.keys()], ['a', 'b']);
@@ -44,7 +44,7 @@ test('there is a limit for pending requests', async (t) => {
 
 test('the first error is thrown in its turn, and later ones are ignored', async (t) => {
   const { open, answer } = runner();
-  const answers = inOrder(asking('a', 'b', 'c'), 10, answer);
+  const answers = mapConcurrentInOrder(asking('a', 'b', 'c'), 10, answer);
   const first = answers.next();
   await settled();
   open.get('c')?.fail(new Error('third'));
@@ -61,7 +61,7 @@ test('an aborted stream of requests ends it, because nothing reads the responses
     throw new Error('gone');
   }
   const { open, answer } = runner();
-  const answers = inOrder(breaking(), 10, answer);
+  const answers = mapConcurrentInOrder(breaking(), 10, answer);
   const first = answers.next();
   await settled();
   open.get('a')?.give();

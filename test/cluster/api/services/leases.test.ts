@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import test, { type ExecutionContext } from 'ava';
 import { leaseId, noMember, revision } from '../../../../cluster/numbers.js';
-import { toCount, toId } from '../../../../cluster/wire/fields.js';
+import { int64ToBigInt, int64ToNumber } from '../../../../cluster/wire/fields.js';
 import type { etcdserverpb } from '../../../../cluster/wire/generated/messages.js';
 import { authMethods, kvMethods, leaseMethods } from '../../../../cluster/wire/services.js';
 import { startEtcd } from '../../../etcd.js';
@@ -22,7 +22,7 @@ type KeepAlive = etcdserverpb.LeaseKeepAliveResponse;
 async function kept(calls: GrpcJs, ids: readonly number[]): Promise<string> {
   const call = calls.open<KeepAlive>(leaseKeepAlive);
   const seen: string[] = [];
-  call.on('data', ({ ID, TTL }: KeepAlive) => seen.push(`${toId(ID)}=${toCount(TTL)}`));
+  call.on('data', ({ ID, TTL }: KeepAlive) => seen.push(`${int64ToBigInt(ID)}=${int64ToNumber(TTL)}`));
   const end = ended(call);
   for (const ID of ids) call.write({ ID });
   call.end();
@@ -32,18 +32,18 @@ async function kept(calls: GrpcJs, ids: readonly number[]): Promise<string> {
 
 const granted = async (calls: GrpcJs, request: object): Promise<string> => {
   const { ID, TTL, error } = await calls.ask(leaseGrant, request);
-  return `${toId(ID) > 0n ? 'positive' : toId(ID)} ${toCount(TTL)} ${error}`;
+  return `${int64ToBigInt(ID) > 0n ? 'positive' : int64ToBigInt(ID)} ${int64ToNumber(TTL)} ${error}`;
 };
 const left = async (calls: GrpcJs, ID: number): Promise<string> => {
   const { TTL, grantedTTL, keys, header } = await calls.ask(leaseTimeToLive, { ID, keys: true });
   const names = keys.map((key) => Buffer.from(key).toString());
   // A moment passes.
-  const rest = toCount(TTL) < 0 ? toCount(TTL) : Math.ceil(toCount(TTL) / 10) * 10;
-  return `${rest} of ${toCount(grantedTTL)} at ${toCount(header?.revision)}: ${names.sort().join(' ')}`;
+  const rest = int64ToNumber(TTL) < 0 ? int64ToNumber(TTL) : Math.ceil(int64ToNumber(TTL) / 10) * 10;
+  return `${rest} of ${int64ToNumber(grantedTTL)} at ${int64ToNumber(header?.revision)}: ${names.sort().join(' ')}`;
 };
 const put = (calls: GrpcJs, key: string, lease: number) => calls.ask(kvMethods.put, { key: bytes(key), lease });
 const list = async (calls: GrpcJs): Promise<string> =>
-  (await calls.ask(leaseLeases, {})).leases.map(({ ID }) => String(toId(ID))).join(' ');
+  (await calls.ask(leaseLeases, {})).leases.map(({ ID }) => String(int64ToBigInt(ID))).join(' ');
 
 /** Without those that may end meanwhile. */
 const longOnes = async (calls: GrpcJs): Promise<string> =>
@@ -125,7 +125,7 @@ test('a lease that is kept alive does not expire, and renewals do not change the
     member.leaseTime.skippedMs += 40_000;
     call.write({ ID: 7 });
     const [{ TTL, header }] = (await once(call, 'data')) as [KeepAlive];
-    t.deepEqual([toCount(TTL), toCount(header?.revision)], [60, 2]);
+    t.deepEqual([int64ToNumber(TTL), int64ToNumber(header?.revision)], [60, 2]);
   }
   call.end();
   t.is(await end, 'OK');
@@ -196,7 +196,7 @@ test('an open stream follows later changes of roles', async (t) => {
   const call = calls.open<KeepAlive>(leaseKeepAlive);
   const end = ended(call);
   call.write({ ID: 7 });
-  t.is(toCount(((await once(call, 'data')) as [KeepAlive])[0].TTL), 60);
+  t.is(int64ToNumber(((await once(call, 'data')) as [KeepAlive])[0].TTL), 60);
   await member.log.propose(op.revoke('ann', 'app'), { user: 'root', authRevision: member.state.auth.revision });
   call.write({ ID: 7 });
   t.is(await end, denied);

@@ -1,6 +1,6 @@
 import test, { type ExecutionContext } from 'ava';
 import Long from 'long';
-import { toCount, toId } from '../../../../cluster/wire/fields.js';
+import { int64ToBigInt, int64ToNumber } from '../../../../cluster/wire/fields.js';
 import type { v3electionpb } from '../../../../cluster/wire/generated/messages.js';
 import { electionMethods, kvMethods, leaseMethods, lockMethods } from '../../../../cluster/wire/services.js';
 import { startEtcd } from '../../../etcd.js';
@@ -19,10 +19,10 @@ const text = (field: Uint8Array | null | undefined): string => Buffer.from(field
 const lease = (calls: GrpcJs, ID: number) => calls.ask(leaseMethods.leaseGrant, { ID, TTL: 600 });
 const locked = async (calls: GrpcJs, name: string, id: number): Promise<string> => {
   const { key, header } = await calls.ask(lock, { name: bytes(name), lease: id });
-  return `${text(key)} at ${toCount(header?.revision)}`;
+  return `${text(key)} at ${int64ToNumber(header?.revision)}`;
 };
 const unlocked = async (calls: GrpcJs, key: string): Promise<string> =>
-  `gone at ${toCount((await calls.ask(unlock, { key: bytes(key) })).header?.revision)}`;
+  `gone at ${int64ToNumber((await calls.ask(unlock, { key: bytes(key) })).header?.revision)}`;
 const keys = async (calls: GrpcJs, prefix: string): Promise<string> => {
   const rangeEnd = bytes(`${prefix.slice(0, -1)}0`);
   const { kvs } = await calls.ask(kvMethods.range, { key: bytes(prefix), rangeEnd });
@@ -33,10 +33,10 @@ type LeaderKey = v3electionpb.LeaderKey.$Properties;
 
 const elected = async (calls: GrpcJs, name: string, id: number, value: string): Promise<string> => {
   const { header, leader: won } = await calls.ask(campaign, { name: bytes(name), lease: id, value: bytes(value) });
-  return `${shown(won)} at ${toCount(header?.revision)}`;
+  return `${shown(won)} at ${int64ToNumber(header?.revision)}`;
 };
 const shown = (key: LeaderKey | null | undefined): string =>
-  `${text(key?.name)} ${text(key?.key)} since ${toCount(key?.rev)} by ${toId(key?.lease)}`;
+  `${text(key?.name)} ${text(key?.key)} since ${int64ToNumber(key?.rev)} by ${int64ToBigInt(key?.lease)}`;
 const key = (name: string, id: number, rev: number): LeaderKey => ({
   name: bytes(name),
   key: bytes(`${name}/${id.toString(16)}`),
@@ -45,15 +45,15 @@ const key = (name: string, id: number, rev: number): LeaderKey => ({
 });
 const proclaimed = async (calls: GrpcJs, place: LeaderKey | undefined, value: string): Promise<string> => {
   const { header } = await calls.ask(proclaim, { ...(place && { leader: place }), value: bytes(value) });
-  return `said at ${toCount(header?.revision)}`;
+  return `said at ${int64ToNumber(header?.revision)}`;
 };
 const resigned = async (calls: GrpcJs, place?: LeaderKey): Promise<string> =>
-  `left at ${toCount((await calls.ask(resign, place ? { leader: place } : {})).header?.revision)}`;
+  `left at ${int64ToNumber((await calls.ask(resign, place ? { leader: place } : {})).header?.revision)}`;
 const leads = async (calls: GrpcJs, name: string): Promise<string> => {
   const { kv, header } = await calls.ask(leader, { name: bytes(name) });
   const { createRevision, modRevision, version } = kv ?? {};
-  const counts = [createRevision, modRevision, version, header?.revision].map(toCount).join(' ');
-  return `${text(kv?.key)}=${text(kv?.value)} ${counts} by ${toId(kv?.lease)}`;
+  const counts = [createRevision, modRevision, version, header?.revision].map(int64ToNumber).join(' ');
+  return `${text(kv?.key)}=${text(kv?.value)} ${counts} by ${int64ToBigInt(kv?.lease)}`;
 };
 
 /** The first answer waits until the second one has been given. */
@@ -103,7 +103,7 @@ const situations: readonly Situation[] = [
     (calls) =>
       calls
         .ask(leader, { name: bytes('e') })
-        .then(({ kv }) => proclaimed(calls, key('e', 10, toCount(kv?.createRevision)), 'three')),
+        .then(({ kv }) => proclaimed(calls, key('e', 10, int64ToNumber(kv?.createRevision)), 'three')),
   ],
   ['a word of who has not been elected', (calls) => proclaimed(calls, key('e', 10, 3), 'four')],
   ['a word of nobody', (calls) => proclaimed(calls, undefined, 'five')],
@@ -114,7 +114,7 @@ const situations: readonly Situation[] = [
     (calls) =>
       after(calls, elected(calls, 'e', 12, 'six'), 'e/', 2, async () => {
         const { kv } = await calls.ask(leader, { name: bytes('e') });
-        return resigned(calls, key('e', 10, toCount(kv?.createRevision)));
+        return resigned(calls, key('e', 10, int64ToNumber(kv?.createRevision)));
       }),
   ],
   ['giving up what one does not have', (calls) => resigned(calls, key('e', 10, 3))],
@@ -144,7 +144,7 @@ async function observed(calls: GrpcJs): Promise<readonly string[]> {
   const seen: string[] = [];
   let told = (): void => {};
   call.on('data', ({ kv, header }: v3electionpb.LeaderResponse) => {
-    const counts = [kv?.createRevision, kv?.modRevision, kv?.version, header?.revision].map(toCount);
+    const counts = [kv?.createRevision, kv?.modRevision, kv?.version, header?.revision].map(int64ToNumber);
     seen.push(`${text(kv?.key)}=${text(kv?.value)} ${counts.join(' ')}`);
     told();
   });
@@ -230,8 +230,8 @@ test('a lock without a lease gets one of a minute', async (t) => {
   const { key: own } = await calls.ask(lock, { name: bytes('q') });
   const ID = BigInt(`0x${text(own).slice(2)}`);
   const { TTL, grantedTTL } = await calls.ask(leaseMethods.leaseTimeToLive, { ID: Long.fromBigInt(ID) });
-  t.is(toCount(grantedTTL), 60);
-  t.true(toCount(TTL) > 50);
+  t.is(int64ToNumber(grantedTTL), 60);
+  t.true(int64ToNumber(TTL) > 50);
 });
 
 test('fifty callers get a lock one after the other, in the order of their requests', async (t) => {

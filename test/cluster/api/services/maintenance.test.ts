@@ -1,5 +1,5 @@
 import test, { type ExecutionContext } from 'ava';
-import { idText, memberId, noMember } from '../../../../cluster/numbers.js';
+import { formatHexId, memberId, noMember } from '../../../../cluster/numbers.js';
 import { kvMethods, maintenanceMethods } from '../../../../cluster/wire/services.js';
 import { addPasswordless, addRole, enable, grant } from '../../auth/operations.js';
 import { startMember, type TestMember } from '../member.js';
@@ -117,7 +117,7 @@ test('only the leader transfers leadership, and only to voting members', async (
   const bad = '9 etcdserver: bad leader transferee';
   t.is(await moveLeader(5n), bad);
   member.state.members.apply({ kind: 'member-attributes', id: self, name: 'm1', clientUrls: [] });
-  t.is(await moveLeader(self), 'OK', idText(self));
+  t.is(await moveLeader(self), 'OK', formatHexId(self));
   member.log.leader = memberId(5n);
   t.is(await moveLeader(self), '9 etcdserver: not leader');
 });

@@ -1,8 +1,8 @@
 import { Client, credentials, type ServiceError, status } from '@grpc/grpc-js';
 import test, { type ExecutionContext } from 'ava';
 import { noMember, revision } from '../../../../cluster/numbers.js';
-import { put } from '../../../../cluster/operations/kv.js';
-import { toCount } from '../../../../cluster/wire/fields.js';
+import { putOperation } from '../../../../cluster/operations/kv.js';
+import { int64ToNumber } from '../../../../cluster/wire/fields.js';
 import type { etcdserverpb } from '../../../../cluster/wire/generated/messages.js';
 import { kvMethods } from '../../../../cluster/wire/services.js';
 import { startMember, type TestMember } from '../member.js';
@@ -47,7 +47,7 @@ const key = (n: number): string => `k${String(n).padStart(4, '0')}`;
 async function filled(t: ExecutionContext, count: number, value = 'v'): Promise<TestMember> {
   const member = await startMember(t);
   for (let from = 0; from < count; from += 100) {
-    const success = Array.from({ length: Math.min(100, count - from) }, (_, n) => put(key(from + n), value));
+    const success = Array.from({ length: Math.min(100, count - from) }, (_, n) => putOperation(key(from + n), value));
     await member.client().txn({ success });
   }
   return member;
@@ -65,9 +65,12 @@ test('a range arrives in growing chunks, and the last one has the revision and t
     [10, 20, 40, 80, 160, 190],
   );
   for (const { header, count, more } of chunks.slice(0, -1))
-    t.deepEqual([header, toCount(count), more], [null, 0, false]);
+    t.deepEqual([header, int64ToNumber(count), more], [null, 0, false]);
   const last = chunks.at(-1);
-  t.deepEqual([toCount(last?.header?.revision), toCount(last?.header?.raftTerm), toCount(last?.count)], [6, 2, 500]);
+  t.deepEqual(
+    [int64ToNumber(last?.header?.revision), int64ToNumber(last?.header?.raftTerm), int64ToNumber(last?.count)],
+    [6, 2, 500],
+  );
 });
 
 test('later changes are not included', async (t) => {
@@ -83,7 +86,7 @@ test('later changes are not included', async (t) => {
   t.true(n > 3);
   t.is(keysOf(chunks).length, 300);
   t.true(chunks.every(({ kvs }) => kvs?.every(({ value }) => value?.length === 4000)));
-  t.deepEqual([toCount(chunks.at(-1)?.header?.revision), toCount(chunks.at(-1)?.count)], [4, 300]);
+  t.deepEqual([int64ToNumber(chunks.at(-1)?.header?.revision), int64ToNumber(chunks.at(-1)?.count)], [4, 300]);
 });
 
 test('a chunk has at most a few large values', async (t) => {
@@ -103,7 +106,7 @@ test('a limit is applied, with `more` and the total count', async (t) => {
     Array.from({ length: 25 }, (_, n) => key(n)),
   );
   t.like(chunks.at(-1), { more: true });
-  t.is(toCount(chunks.at(-1)?.count), 100);
+  t.is(int64ToNumber(chunks.at(-1)?.count), 100);
 });
 
 test('counts, keys only, old revisions, single keys and empty ranges are requested as in Range', async (t) => {
@@ -111,13 +114,16 @@ test('counts, keys only, old revisions, single keys and empty ranges are request
   await member.client().delete({ key: Buffer.of(0), end: Buffer.of(0) });
   const at = { ...everything, revision: 2 };
   const { chunks: counted } = await ranged(t, member, { ...at, countOnly: true });
-  t.deepEqual([counted.length, toCount(counted[0]?.count), toCount(counted[0]?.header?.revision)], [1, 20, 3]);
+  t.deepEqual(
+    [counted.length, int64ToNumber(counted[0]?.count), int64ToNumber(counted[0]?.header?.revision)],
+    [1, 20, 3],
+  );
   const { chunks: keys } = await ranged(t, member, { ...at, keysOnly: true });
   t.is(keysOf(keys).length, 20);
   t.true(keys.every(({ kvs }) => kvs?.every(({ value }) => value?.length === 0)));
   t.deepEqual(keysOf((await ranged(t, member, { key: Buffer.from(key(3)), revision: 2 })).chunks), [key(3)]);
   const { chunks: none } = await ranged(t, member, everything);
-  t.deepEqual([none.length, keysOf(none), toCount(none[0]?.header?.revision)], [1, [], 3]);
+  t.deepEqual([none.length, keysOf(none), int64ToNumber(none[0]?.header?.revision)], [1, [], 3]);
 });
 
 const refused: readonly (readonly [what: string, request: Request, end: string])[] = [

@@ -1,12 +1,12 @@
 import test from 'ava';
-import { SlowRequests } from '../../../../cluster/api/services/slow-requests.js';
+import { SlowRequestLog } from '../../../../cluster/api/services/slow-requests.js';
 import { recordingLogger } from '../../../eventually.js';
 
 const limits = { readMs: 100, requestMs: 300 };
 
 function noted(path: string, request: object, tookMs: number) {
   const logger = recordingLogger();
-  new SlowRequests(logger, limits).note(path, '10.0.0.9:1', request, tookMs, [10, 20]);
+  new SlowRequestLog(logger, limits).note(path, '10.0.0.9:1', request, tookMs, [10, 20]);
   return logger.lines.map(({ level, message, fields }) => ({ level, message, ...fields }));
 }
 

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import test, { type ExecutionContext } from 'ava';
 import { keysWithPrefix, revision } from '#cluster';
-import { engines } from '../../../../wizard/plan/values.js';
+import { engineNames } from '../../../../wizard/plan/values.js';
 import { judge } from '../../../judges.js';
 import { appliedCluster, eventually, rootClient, type TestCluster } from '../../run/cluster.js';
 import { main, quorate } from './quorate.js';
@@ -16,7 +16,11 @@ function settingsOf({ at }: TestCluster, user: string): NodeJS.ProcessEnv {
   return Object.fromEntries([...lines].map(([, name = '', value = '']) => [name, value]));
 }
 
-async function runningCluster(t: ExecutionContext, engine: (typeof engines)[number], count = 1): Promise<TestCluster> {
+async function runningCluster(
+  t: ExecutionContext,
+  engine: (typeof engineNames)[number],
+  count = 1,
+): Promise<TestCluster> {
   const cluster = await appliedCluster(t, { engine, count });
   const up = await cluster.run(['up', '--detach']);
   t.is(up.code, 0, up.stderr);
@@ -37,7 +41,7 @@ async function watched(command: string, args: readonly string[], env: NodeJS.Pro
   return { output, code };
 }
 
-for (const engine of engines) {
+for (const engine of engineNames) {
   judges.test(`quorate kv and etcdctl read, write and print the same keys of the engine ${engine}`, async (t) => {
     const cluster = await runningCluster(t, engine);
     const env = { ...process.env, ...settingsOf(cluster, 'app') };

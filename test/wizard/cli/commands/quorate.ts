@@ -3,8 +3,8 @@ import { once, setMaxListeners } from 'node:events';
 import { Writable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
-import { runProgram } from '../../../../wizard/cli/program.js';
-import { report } from '../../../../wizard/cli/report.js';
+import { runCli } from '../../../../wizard/cli/program.js';
+import { reportError } from '../../../../wizard/cli/report.js';
 import { Terminal } from '../../../../wizard/cli/terminal.js';
 
 /** The bin. */
@@ -70,7 +70,7 @@ export async function runHere(args: readonly string[], daysAhead = 0): Promise<E
   const { signal } = new AbortController();
   // As main.ts does: calls that are under way listen.
   setMaxListeners(0, signal);
-  const code = await runProgram({
+  const code = await runCli({
     ...{
       args,
       environment: withoutTerminal(),
@@ -78,6 +78,6 @@ export async function runHere(args: readonly string[], daysAhead = 0): Promise<E
       signal,
       now: () => new Date(Date.now() + daysAhead * 86_400_000),
     },
-  }).catch((error: unknown) => report(terminal, error));
+  }).catch((error: unknown) => reportError(terminal, error));
   return { code, stdout: stdout.text(), stderr: stderr.text() };
 }

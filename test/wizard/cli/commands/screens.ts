@@ -1,7 +1,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { ownAddress } from '../../../../wizard/cli/questions/observation.js';
+import { detectHostAddress } from '../../../../wizard/cli/questions/observation.js';
 import { version } from '../../../../wizard/version.js';
 import type { Pane } from './tmux.js';
 
@@ -39,7 +39,7 @@ export function film(
   also = (screen: string): string => screen,
 ): Film {
   const kept: string[] = [];
-  const address = ownAddress() ?? 'NONE';
+  const address = detectHostAddress() ?? 'NONE';
   const normal = (screen: string): string =>
     also(screen)
       .replaceAll(dir, 'DIR')

@@ -3,11 +3,11 @@ import { chosenPasswords, planFromAnswers } from '../../../../wizard/cli/questio
 import { nextQuestion } from '../../../../wizard/cli/questions/catalogue.js';
 import { Interview } from '../../../../wizard/cli/questions/interview.js';
 import { parseMemberLine, printMemberLine } from '../../../../wizard/cli/questions/member-line.js';
-import type { Observation } from '../../../../wizard/cli/questions/observation.js';
+import type { MachineFacts } from '../../../../wizard/cli/questions/observation.js';
 import {
   type Answer,
   type Answers,
-  back,
+  backAnswer,
   type Prompter,
   type Question,
 } from '../../../../wizard/cli/questions/question.js';
@@ -17,7 +17,7 @@ import { runModes } from '../../../../wizard/plan/values.js';
 import { type PortProbe, withFreePorts } from '../../../../wizard/runtime/local/ports.js';
 
 const allFree: PortProbe = async () => undefined;
-const observed: Observation = { address: undefined, hasSystemd: false, hasKubelet: false, hasEtcd: false };
+const observed: MachineFacts = { address: undefined, hasSystemd: false, hasKubelet: false, hasEtcd: false };
 
 /** Answers every question by its id, and with Enter where nothing is given. */
 async function answerAll(
@@ -50,7 +50,7 @@ test('the defaults are the default plan, and two of them are asked for', async (
 
 test('an assumed answer is asked for once it is to be changed, and those that follow from it change with it', async (t) => {
   const asked: string[] = [];
-  const given: Readonly<Record<string, Answer | typeof back>> = { user1Name: 'ada' };
+  const given: Readonly<Record<string, Answer | typeof backAnswer>> = { user1Name: 'ada' };
   const prompter: Prompter = {
     ask: async ({ id, default: proposal }) => {
       asked.push(id);
@@ -70,7 +70,7 @@ test('going back leads to the last question that was asked, past those whose ans
     ask: async ({ id, default: proposal }, mayGoBack) => {
       asked.push(id);
       t.is(mayGoBack, id !== 'run');
-      return id === 'count' && asked.length === 2 ? back : proposal;
+      return id === 'count' && asked.length === 2 ? backAnswer : proposal;
     },
   };
   await new Interview(prompter, { probe: allFree, observed }).finish();

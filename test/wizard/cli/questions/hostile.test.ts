@@ -1,9 +1,9 @@
 import test from 'ava';
 import { planFromAnswers } from '../../../../wizard/cli/questions/answers.js';
 import { nextQuestion } from '../../../../wizard/cli/questions/catalogue.js';
-import type { Observation } from '../../../../wizard/cli/questions/observation.js';
+import type { MachineFacts } from '../../../../wizard/cli/questions/observation.js';
 import type { Answer, TextQuestion } from '../../../../wizard/cli/questions/question.js';
-import { tasksOf } from '../../../../wizard/cli/questions/tasks.js';
+import { menuTasks } from '../../../../wizard/cli/questions/tasks.js';
 import { parsePlanText } from '../../../../wizard/plan/parse.js';
 import { defaultPlan } from '../../../../wizard/plan/plan.js';
 import { printPlan } from '../../../../wizard/plan/print.js';
@@ -11,7 +11,7 @@ import { runModes } from '../../../../wizard/plan/values.js';
 
 // Every prompt, with what a person would not type: refused there with a reason, or harmless in all that is made of it.
 
-const observed: Observation = { address: undefined, hasSystemd: false, hasKubelet: false, hasEtcd: false };
+const observed: MachineFacts = { address: undefined, hasSystemd: false, hasKubelet: false, hasEtcd: false };
 const surroundings = { probe: async () => undefined, observed };
 
 const hostile: readonly string[] = [
@@ -64,7 +64,7 @@ for (const run of runModes.filter((mode) => mode !== 'external'))
 
 test('a cluster that is there: every question of every task', async (t) => {
   let refused = 0;
-  for (const task of tasksOf({ plan: defaultPlan, stage: 'none' }))
+  for (const task of menuTasks({ plan: defaultPlan, stage: 'none' }))
     for (const question of task.questions) {
       if (question.kind !== 'text') continue;
       for (const answer of hostile) {

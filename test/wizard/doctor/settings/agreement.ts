@@ -5,8 +5,8 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
 import pLimit from 'p-limit';
-import { examineFiles } from '../../../../wizard/doctor/settings/findings.js';
-import { installedEtcd } from '../../../../wizard/engine/etcd.js';
+import { examineConfigFiles } from '../../../../wizard/doctor/settings/findings.js';
+import { installedEtcdVersion } from '../../../../wizard/engine/etcd.js';
 import { judge } from '../../../judges.js';
 import { authority, workshop } from '../../../pki/workshop.js';
 import { writeFiles } from './examine.js';
@@ -23,7 +23,7 @@ export async function compareWithEtcd(t: ExecutionContext, count: number, seed: 
   t.timeout(900_000);
   const { make, path } = await workshop(t);
   make('m', { issuer: make('ca', { extensions: authority }) });
-  const installed = await installedEtcd();
+  const installed = await installedEtcdVersion();
   const disagreements: string[] = [];
   const outcomes = await pLimit(4).map(
     generate(count, seed, path('.'), installed?.join('.') ?? ''),
@@ -37,7 +37,7 @@ export async function compareWithEtcd(t: ExecutionContext, count: number, seed: 
         cwd: folder,
       });
       const { starts, isOpen, log }: Observed = JSON.parse(stdout);
-      const { members, found } = await examineFiles([join(folder, Object.keys(files)[0] ?? '')], {
+      const { members, found } = await examineConfigFiles([join(folder, Object.keys(files)[0] ?? '')], {
         installed,
         now: new Date(),
       });

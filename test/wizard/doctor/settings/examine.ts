@@ -1,7 +1,11 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { examineFiles, type FileOptions, type FileReport } from '../../../../wizard/doctor/settings/findings.js';
+import {
+  type ConfigFilesReport,
+  type ExamineFilesOptions,
+  examineConfigFiles,
+} from '../../../../wizard/doctor/settings/findings.js';
 import { temporaryFolder } from '../../apply/folder.js';
 
 export type Files = Readonly<Record<string, string>>;
@@ -14,23 +18,27 @@ export function writeFiles(folder: string, files: Files): void {
   }
 }
 
-interface Options extends Partial<FileOptions> {
+interface Options extends Partial<ExamineFilesOptions> {
   /** The files on the command line; by default the first. */
   readonly given?: readonly string[];
 }
 
-export function examine(t: ExecutionContext, content: string | Files, options: Options = {}): Promise<FileReport> {
+export function examine(
+  t: ExecutionContext,
+  content: string | Files,
+  options: Options = {},
+): Promise<ConfigFilesReport> {
   const folder = temporaryFolder(t);
   const files = typeof content === 'string' ? { settings: content } : content;
   writeFiles(folder, files);
   const { given = Object.keys(files).slice(0, 1), now = new Date() } = options;
-  return examineFiles(
+  return examineConfigFiles(
     given.map((name) => join(folder, name)),
     { ...options, now },
   );
 }
 
 /** The codes of errors and warnings. */
-export const problemsOf = ({ found }: FileReport): string[] => [
+export const problemsOf = ({ found }: ConfigFilesReport): string[] => [
   ...new Set(found.filter(({ severity }) => severity !== 'info').map(({ code }) => code)),
 ];

@@ -3,7 +3,7 @@
 import { basename, dirname } from 'node:path';
 import fc from 'fast-check';
 import { stringify } from 'yaml';
-import { shellArgument } from '#templates';
+import { quoteShellIfNeeded } from '#templates';
 import type { Files } from './examine.js';
 
 type Values = Readonly<Record<string, string>>;
@@ -213,7 +213,9 @@ function formatsOf(
     }),
     'Compose file': (_, launch) => {
       const command =
-        launch.args.length % 2 === 0 ? ['etcd', ...launch.args] : ['etcd', ...launch.args].map(shellArgument).join(' ');
+        launch.args.length % 2 === 0
+          ? ['etcd', ...launch.args]
+          : ['etcd', ...launch.args].map(quoteShellIfNeeded).join(' ');
       const store = {
         image,
         command,

@@ -3,8 +3,8 @@ import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import type { DoctorCode } from '../../../../wizard/doctor/finding.js';
-import { whyOf } from '../../../../wizard/doctor/finding.js';
-import type { EtcdRelease } from '../../../../wizard/engine/etcd.js';
+import { explainFinding } from '../../../../wizard/doctor/finding.js';
+import type { EtcdVersion } from '../../../../wizard/engine/etcd.js';
 import { judge } from '../../../judges.js';
 import { temporaryFolder } from '../../apply/folder.js';
 import { examine } from './examine.js';
@@ -66,7 +66,7 @@ interface Row {
   readonly plant: (shop: Workshop) => string;
   readonly code: DoctorCode;
   readonly now?: number;
-  readonly here?: EtcdRelease;
+  readonly here?: EtcdVersion;
 }
 
 const plus = (flags: string) => (shop: Workshop) => `${shop.line} ${flags}`;
@@ -257,6 +257,6 @@ for (const [what, row] of Object.entries(rows))
     );
     for (const each of found) {
       t.truthy(each.hint, each.what);
-      t.truthy(whyOf(each));
+      t.truthy(explainFinding(each));
     }
   });

@@ -1,6 +1,6 @@
 import test from 'ava';
 import type { PortalFile } from '../../../../wizard/artifacts/portal.js';
-import { nameOf } from '../../../../wizard/portal/enrolment/sign-in/account.js';
+import { userNameFromClaims } from '../../../../wizard/portal/enrolment/sign-in/account.js';
 import { judge } from '../../../judges.js';
 import { runHere } from '../../cli/commands/quorate.js';
 import { eventually, rootClient } from '../../run/cluster.js';
@@ -70,7 +70,7 @@ test('an email address becomes a user name only if it is verified', (t) => {
     const portal: PortalFile = { cluster: 'demo', endpoints: [], host: 'localhost', port: 8443, days: 7, signIn };
     const claims = { email: 'ann@example.org', email_verified: verified };
     try {
-      return nameOf({ subject: '1', idToken: claims }, portal) === claims.email;
+      return userNameFromClaims({ subject: '1', idToken: claims }, portal) === claims.email;
     } catch {
       return false;
     }

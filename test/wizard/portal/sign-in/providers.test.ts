@@ -7,7 +7,7 @@ import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
 import type { ExecutionContext } from 'ava';
 import { dayMs } from '#pki';
-import { linkTo } from '../../../../wizard/portal/contact.js';
+import { portalLink } from '../../../../wizard/portal/contact.js';
 import { judge } from '../../../judges.js';
 import { freePort } from '../../../ports.js';
 import { shell } from '../../../shell.js';
@@ -71,7 +71,7 @@ test('settings adapt the sign-in to each kind of provider', async (t) => {
   const lenient = { ...ofGoogle, allowUnverifiedEmail: true, replace: { "'": '', '@example.org': '' } };
   await use(state.behaviour, lenient);
   const oneil = { name: 'oneil', folder: join(here.home, 'oneil') };
-  const joined = await runHere(['join', linkTo(here.portal.files.contact, '/'), '--out', oneil.folder]);
+  const joined = await runHere(['join', portalLink(here.portal.files.contact, '/'), '--out', oneil.folder]);
   t.regex(joined.stderr, /at https:\S+\/enter, with the code ABCD\n[\s\S]*your provider allows no renewal/);
   await use(state.behaviour, { ...lenient, parameters: { access_type: 'offline' } });
   t.true(await renews(await signedIn(t, here, 'oneil')));
@@ -170,7 +170,7 @@ test('a sign-in works in two tabs, under another name of the portal, for a termi
   t.true(tunnels.length > 0);
 
   // This provider has no sign-in for devices. Only the proxy knows the portal's name.
-  const address = linkTo(here.portal.files.contact, '/').replace('localhost', 'portal.invalid');
+  const address = portalLink(here.portal.files.contact, '/').replace('localhost', 'portal.invalid');
   const joining = spawn(process.execPath, [main, 'join', address, '--out', join(home, 'ann')], {
     env: { ...process.env, HTTPS_PROXY: proxyUrl },
   });

@@ -1,11 +1,13 @@
-import { type Catalogue, connectionOptions, jsonOption, type Texts } from '../command.js';
+import { type CommandCatalogue, connectionOptions, type HelpTexts, jsonOption } from '../command.js';
 
 // The commands of the group `access`, in the order of its --help.
 
-const fileOption: Texts = { '--file <file>': "a plan, or a file with its access: section only; by default DIR's plan" };
-const pruneOption: Texts = { '--prune': 'delete users and roles that the file does not contain; never root' };
+const fileOption: HelpTexts = {
+  '--file <file>': "a plan, or a file with its access: section only; by default DIR's plan",
+};
+const pruneOption: HelpTexts = { '--prune': 'delete users and roles that the file does not contain; never root' };
 
-export const accessCommands: Catalogue = {
+export const accessCommands: CommandCatalogue = {
   'access plan': {
     summary: 'show how users, roles and permissions of a cluster differ from the plan; exit code 2 if they do',
     options: { ...fileOption, ...pruneOption, ...connectionOptions, ...jsonOption },
@@ -14,7 +16,7 @@ export const accessCommands: Catalogue = {
       'quorate access plan --file access.yaml --endpoints https://db1:2379 --cacert ca.crt --cert root.crt --key root.key':
         'any etcd',
     },
-    load: async () => (await import('./plan.js')).plan,
+    load: async () => (await import('./plan.js')).accessPlanCommand,
   },
   'access apply': {
     summary: 'apply users, roles and permissions of the plan to a cluster',
@@ -30,7 +32,7 @@ export const accessCommands: Catalogue = {
       'quorate access apply --prune --passwords new.txt': 'also deletes users and roles that the plan does not contain',
     },
     changesCluster: ({ endpoints }) => endpoints === undefined,
-    load: async () => (await import('./plan.js')).apply,
+    load: async () => (await import('./plan.js')).accessApplyCommand,
   },
   'access export': {
     summary: 'print users, roles and permissions of a cluster as YAML, for access plan and apply',
@@ -45,19 +47,19 @@ export const accessCommands: Catalogue = {
     arguments: { '<who>': 'a user of the store', '<what>': 'a key, or a prefix with --prefix' },
     options: { '--prefix': 'check all keys with this prefix', ...connectionOptions, ...jsonOption },
     examples: { 'quorate access explain app /app/x': 'exit code 1 if the user can neither read nor write it' },
-    load: async () => (await import('./look.js')).explain,
+    load: async () => (await import('./look.js')).accessExplainCommand,
   },
   'access denied': {
     summary: 'show the requests that members have rejected lately, with user and keys; for the included store',
     options: { '--user <name>': 'only those of this user', ...jsonOption },
     examples: { 'quorate access denied': 'finds the prefix that an application lacks' },
-    load: async () => (await import('./denied.js')).denied,
+    load: async () => (await import('./denied.js')).accessDeniedCommand,
   },
   'access requests': {
     summary: 'list the access requests and keys that wait for approval',
     options: jsonOption,
     examples: { 'quorate access requests': 'then quorate user approve NAME, or quorate user reject NAME' },
-    load: async () => (await import('../portal/decisions.js')).requests,
+    load: async () => (await import('../portal/decisions.js')).listAccessRequests,
   },
   'access history': {
     summary: 'show who had which role when, and who granted it',
@@ -72,12 +74,12 @@ export const accessCommands: Catalogue = {
       'quorate access history --at 2030-01-31': 'who had access on that day',
       'quorate access history --csv > access.csv': 'for an audit',
     },
-    load: async () => (await import('./history.js')).history,
+    load: async () => (await import('./history.js')).accessHistoryCommand,
   },
   'access matrix': {
     summary: 'print which users can read and write which keys',
     options: { '--html <file>': 'write an HTML page without external resources', ...connectionOptions, ...jsonOption },
     examples: { 'quorate access matrix --html access.html': 'for a review' },
-    load: async () => (await import('./look.js')).matrix,
+    load: async () => (await import('./look.js')).accessMatrixCommand,
   },
 };

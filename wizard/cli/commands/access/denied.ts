@@ -1,23 +1,23 @@
-import { deniedRequests } from '../../../access/denied.js';
+import { fetchDeniedRequests } from '../../../access/denied.js';
 import { engineFor } from '../../../engine/engines.js';
 import { WizardError } from '../../../errors.js';
-import { printable, shownTime } from '../../../shown.js';
-import { usage } from '../../../usage.js';
+import { formatTimestamp, quoteIfNeeded } from '../../../shown.js';
+import { usageError } from '../../../usage.js';
 import type { Context } from '../command.js';
 import type { Options } from '../options.js';
 import { readPlan } from '../plan-file.js';
 
 /** `quorate access denied` */
-export async function denied(context: Context, given: Options): Promise<void> {
+export async function accessDeniedCommand(context: Context, given: Options): Promise<void> {
   const { terminal, dir, flag, signal } = context;
   const plan = await readPlan(context);
   const engine = engineFor(plan);
   if (!engine.recordsDenials)
-    throw usage(
+    throw usageError(
       `${engine.title} does not record rejected requests`,
       `quorate access explain USER KEY${flag} checks a key; members with the setting log-level: debug log each request`,
     );
-  const { requests: all, unread } = await deniedRequests(plan, dir, signal);
+  const { requests: all, unread } = await fetchDeniedRequests(plan, dir, signal);
   if (unread.length === plan.members.length)
     throw new WizardError('not-running', `no member could be asked: ${unread[0]?.reason}`, {
       hint: `quorate status${flag}`,
@@ -29,10 +29,10 @@ export async function denied(context: Context, given: Options): Promise<void> {
   terminal.table([
     ['LAST (UTC)', 'COUNT', 'USER', 'REQUEST', 'KEYS', 'REASON'],
     ...requests.map(({ time, count, user, method, keys, reason = '' }) => [
-      shownTime(time),
+      formatTimestamp(time),
       String(count),
-      user ? printable(user) : '-',
-      printable(method.replace(/^.*\//, '')),
+      user ? quoteIfNeeded(user) : '-',
+      quoteIfNeeded(method.replace(/^.*\//, '')),
       keys.join(', ') || '-',
       reason.replace(/^.*etcdserver: /, ''),
     ]),

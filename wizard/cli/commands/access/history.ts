@@ -1,12 +1,12 @@
 import { dayMs } from '#pki';
 import { eventColumns, grantColumns, toCsv } from '../../../access/history/csv.js';
-import type { History } from '../../../access/history/events.js';
-import { type Grant, grantsIn, wasHeld } from '../../../access/history/grants.js';
+import type { AccessHistory } from '../../../access/history/events.js';
+import { grantsFromHistory, type RoleGrant, wasHeldDuring } from '../../../access/history/grants.js';
 import { describeEvent } from '../../../access/history/words.js';
-import { endOf, untilRule } from '../../../plan/until.js';
+import { expiryRule, parseExpiry } from '../../../plan/until.js';
 import { synchronizeHistory } from '../../../portal/records/synchronize.js';
-import { printable, shownTime } from '../../../shown.js';
-import { usage } from '../../../usage.js';
+import { formatTimestamp, quoteIfNeeded } from '../../../shown.js';
+import { usageError } from '../../../usage.js';
 import type { Context } from '../command.js';
 import type { Options } from '../options.js';
 import { readPlan } from '../plan-file.js';
@@ -14,15 +14,15 @@ import { readPlan } from '../plan-file.js';
 /** The whole day in UTC, or one moment. @throws WizardError `usage` */
 function periodOf({ at }: Options): readonly [start: number, end: number] {
   if (at === undefined) return [Number.NEGATIVE_INFINITY, Number.POSITIVE_INFINITY];
-  const finding = untilRule(at);
-  if (finding !== undefined) throw usage(`--at: ${finding.what}`, finding.hint);
-  return at.includes('T') ? [endOf(at), endOf(at) + 1] : [endOf(at) - dayMs, endOf(at)];
+  const finding = expiryRule(at);
+  if (finding !== undefined) throw usageError(`--at: ${finding.what}`, finding.hint);
+  return at.includes('T') ? [parseExpiry(at), parseExpiry(at) + 1] : [parseExpiry(at) - dayMs, parseExpiry(at)];
 }
 
 /** `quorate access history` */
-export async function history(context: Context, given: Options): Promise<void> {
+export async function accessHistoryCommand(context: Context, given: Options): Promise<void> {
   const { terminal, dir, flag } = context;
-  if (given.csv === true && given.json === true) throw usage('--csv and --json exclude each other');
+  if (given.csv === true && given.json === true) throw usageError('--csv and --json exclude each other');
   const [start, end] = periodOf(given);
   const { history: all, isComplete } = await synchronizeHistory(await readPlan(context), dir);
   if (!isComplete)
@@ -40,21 +40,21 @@ export async function history(context: Context, given: Options): Promise<void> {
     showGrants(
       context,
       given,
-      grantsIn(own).filter((grant) => wasHeld(grant, start, end)),
+      grantsFromHistory(own).filter((grant) => wasHeldDuring(grant, start, end)),
     );
 }
 
-function showGrants({ terminal }: Context, given: Options, grants: readonly Grant[]): void {
+function showGrants({ terminal }: Context, given: Options, grants: readonly RoleGrant[]): void {
   if (given.json === true) terminal.json({ grants });
   else if (given.csv === true) terminal.bytes(toCsv(grants, grantColumns));
   else
     terminal.table([
       ['USER', 'ROLE', 'FROM (UTC)', 'TO (UTC)', 'GRANTED BY', 'ENDED BY', 'SOURCE'],
       ...grants.map(({ user, role, from, to, until, grantedBy, endedBy = '-', source }) => [
-        printable(user),
-        printable(role),
-        shownTime(from),
-        to === undefined ? (until === undefined ? '-' : `due ${shownTime(until)}`) : shownTime(to),
+        quoteIfNeeded(user),
+        quoteIfNeeded(role),
+        formatTimestamp(from),
+        to === undefined ? (until === undefined ? '-' : `due ${formatTimestamp(until)}`) : formatTimestamp(to),
         grantedBy,
         endedBy,
         source,
@@ -62,15 +62,15 @@ function showGrants({ terminal }: Context, given: Options, grants: readonly Gran
     ]);
 }
 
-function showEvents({ terminal }: Context, given: Options, events: History): void {
+function showEvents({ terminal }: Context, given: Options, events: AccessHistory): void {
   if (given.json === true) terminal.json({ events });
   else if (given.csv === true) terminal.bytes(toCsv(events, eventColumns));
   else
     terminal.table([
       ['TIME (UTC)', 'USER', 'BY', 'EVENT'],
       ...events.map((event) => [
-        shownTime(event.at),
-        printable(event.user),
+        formatTimestamp(event.at),
+        quoteIfNeeded(event.user),
         event.by,
         `${describeEvent(event)}${event.reason ? `: ${event.reason}` : ''}`,
       ]),

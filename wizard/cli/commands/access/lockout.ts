@@ -1,13 +1,13 @@
 import { join } from 'node:path';
 import type { EtcdClient } from '#cluster';
 import { readText } from '#pki';
-import { shellArgument } from '#templates';
+import { quoteShellIfNeeded } from '#templates';
 import { readAccess } from '../../../access/live.js';
-import { accessOf } from '../../../access/users-and-roles.js';
+import { toUsersAndRoles } from '../../../access/users-and-roles.js';
 import { WizardError } from '../../../errors.js';
-import { clientsAt, distinctClients, rolesOf } from '../../../operations/adopt/clients.js';
-import { clientUrl, type Plan, root } from '../../../plan/plan.js';
-import { printable } from '../../../shown.js';
+import { clientRoles, distinctClients, readClientCertificates } from '../../../operations/adopt/clients.js';
+import { clientUrl, type Plan, rootUserAndRole } from '../../../plan/plan.js';
+import { quoteIfNeeded } from '../../../shown.js';
 import { servesKubernetes } from '../../../store/client.js';
 import { adminFiles } from '../../../workspace/admin-files.js';
 import { recordClients, recordedClients } from '../../../workspace/adoption.js';
@@ -17,11 +17,11 @@ import type { Context } from '../command.js';
 import type { Options } from '../options.js';
 
 /** The command that disables auth again. */
-export function undoLine({ members }: Plan, dir: string): string {
-  const kit = kitFiles(root);
+export function disableAuthHint({ members }: Plan, dir: string): string {
+  const kit = kitFiles(rootUserAndRole);
   const files = { cacert: kit.ca, cert: kit.certificate, key: kit.key };
-  const flags = Object.entries(files).map(([flag, file]) => `--${flag} ${shellArgument(join(dir, file))}`);
-  return `to undo it: etcdctl --endpoints ${shellArgument(members.map(clientUrl).join(','))} ${flags.join(' ')} auth disable`;
+  const flags = Object.entries(files).map(([flag, file]) => `--${flag} ${quoteShellIfNeeded(join(dir, file))}`);
+  return `to undo it: etcdctl --endpoints ${quoteShellIfNeeded(members.map(clientUrl).join(','))} ${flags.join(' ')} auth disable`;
 }
 
 /**
@@ -31,14 +31,17 @@ export function undoLine({ members }: Plan, dir: string): string {
  */
 export async function confirmLockout(context: Context, plan: Plan, client: EtcdClient, given: Options): Promise<void> {
   const { terminal, dir, flag, signal } = context;
-  const named = await clientsAt(given.clients ?? [], await readText(join(dir, (await adminFiles(dir)).ca)));
+  const named = await readClientCertificates(
+    given.clients ?? [],
+    await readText(join(dir, (await adminFiles(dir)).ca)),
+  );
   const clients = distinctClients([...(await recordedClients(dir)), ...named]);
   if (named.length > 0) await recordClients(dir, clients);
-  const [live, declared] = [await readAccess(client, signal), accessOf(plan.access)];
+  const [live, declared] = [await readAccess(client, signal), toUsersAndRoles(plan.access)];
   terminal.say('with auth enabled, a client needs a user with the common name of its certificate, and a role');
   for (const each of clients) {
-    const roles = rolesOf(each, live, declared).map(printable);
-    const who = `${printable(each.name) || '(no common name)'} (${printable(each.file)})`;
+    const roles = clientRoles(each, live, declared).map(quoteIfNeeded);
+    const who = `${quoteIfNeeded(each.name) || '(no common name)'} (${quoteIfNeeded(each.file)})`;
     if (roles.length > 0) terminal.say(`keeps access: ${who}, as ${roles.join(', ')}`);
     else terminal.warn(`would be locked out: ${who}`);
   }

@@ -1,16 +1,16 @@
 import { intervalOf, keysWithPrefix } from '#cluster';
 import { publicMode } from '#pki';
-import { declarationOf, parseDeclared, printDeclaration } from '../../../access/export.js';
+import { parseAccessDeclaration, printDeclaration, toAccessDeclaration } from '../../../access/export.js';
 import { readAccess } from '../../../access/live.js';
-import { accessMatrix, explain as explainAccess } from '../../../access/matrix.js';
-import { rightsLines } from '../../../access/words.js';
+import { buildAccessMatrix, explainPermission as explainAccess } from '../../../access/matrix.js';
+import { formatPermissions } from '../../../access/words.js';
 import { type ExitCode, exitCodes, WizardError } from '../../../errors.js';
 import { didYouMean } from '../../../nearest.js';
 import { matrixPage } from '../../../pages/status-page.js';
-import { counted, printable, quoted } from '../../../shown.js';
-import { usage } from '../../../usage.js';
+import { pluralize, quoteIfNeeded, quoteValue } from '../../../shown.js';
+import { usageError } from '../../../usage.js';
 import { writeOutput } from '../../output.js';
-import { sayFinding } from '../../report.js';
+import { printPlanFinding } from '../../report.js';
 import type { Terminal } from '../../terminal.js';
 import type { Context } from '../command.js';
 import type { Options } from '../options.js';
@@ -20,13 +20,13 @@ import { withStore } from '../store-connection.js';
 export async function exportAccess(context: Context, given: Options): Promise<ExitCode> {
   const { terminal, signal } = context;
   const access = await withStore(context, given, ({ client }) => readAccess(client, signal));
-  const { declared, leftOut } = declarationOf(access);
+  const { declared, leftOut } = toAccessDeclaration(access);
   const text = printDeclaration(declared);
   if (given.json === true) terminal.json({ access: declared, leftOut });
   else terminal.result(text.trimEnd());
   for (const each of leftOut) terminal.say(`warning: ${each}`);
   const isRead = isReadAgain(terminal, text);
-  const counts = `${counted(declared.roles.length, 'role')}, ${counted(declared.users.length, 'user')}`;
+  const counts = `${pluralize(declared.roles.length, 'role')}, ${pluralize(declared.users.length, 'user')}`;
   terminal.say(`${counts}; passwords are not included, because the store does not reveal them`);
   return isRead && leftOut.length === 0 ? exitCodes.done : exitCodes.failed;
 }
@@ -34,18 +34,18 @@ export async function exportAccess(context: Context, given: Options): Promise<Ex
 /** Checks that `access plan` accepts the file: the store may have names that a plan does not allow. */
 function isReadAgain(terminal: Terminal, text: string): boolean {
   try {
-    parseDeclared(text, 'export');
+    parseAccessDeclaration(text, 'export');
     return true;
   } catch (error) {
     if (!(error instanceof WizardError)) throw error;
-    for (const finding of error.findings) sayFinding(terminal, finding);
+    for (const finding of error.findings) printPlanFinding(terminal, finding);
     terminal.say('access plan will refuse this file: rename these in the store, or remove them from the file');
     return false;
   }
 }
 
 /** `quorate access explain` */
-export async function explain(context: Context, given: Options): Promise<ExitCode> {
+export async function accessExplainCommand(context: Context, given: Options): Promise<ExitCode> {
   const { terminal, signal } = context;
   return withStore(context, given, async ({ client, authIsOn }) => {
     const access = await readAccess(client, signal);
@@ -59,10 +59,10 @@ export async function explain(context: Context, given: Options): Promise<ExitCod
     else
       for (const [kind, { allowed, by, missing, others }] of Object.entries({ read, write })) {
         terminal.result(`${kind}: ${allowed ? terminal.paint('green', 'allowed') : terminal.paint('red', 'denied')}`);
-        for (const { role, permission } of by) terminal.result(`  role ${printable(role)} grants ${permission}`);
-        for (const keys_ of missing) terminal.result(`  no role of ${printable(user)} grants ${keys_}`);
+        for (const { role, permission } of by) terminal.result(`  role ${quoteIfNeeded(role)} grants ${permission}`);
+        for (const keys_ of missing) terminal.result(`  no role of ${quoteIfNeeded(user)} grants ${keys_}`);
         if (!allowed && others.length > 0)
-          terminal.result(`  roles that grant it: ${others.map(printable).join(', ')}`);
+          terminal.result(`  roles that grant it: ${others.map(quoteIfNeeded).join(', ')}`);
       }
     if (!authIsOn) terminal.say('auth is disabled: every client has all permissions');
     return read.allowed || write.allowed ? exitCodes.done : exitCodes.failed;
@@ -70,24 +70,26 @@ export async function explain(context: Context, given: Options): Promise<ExitCod
 }
 
 function unknownUser(user: string, known: readonly string[]): WizardError {
-  const names = known.map(printable);
+  const names = known.map(quoteIfNeeded);
   const hint = didYouMean(user, names) ?? `users: ${names.slice(0, 20).join(', ')}`;
-  return usage(`the store has no user ${quoted(user)}`, hint);
+  return usageError(`the store has no user ${quoteValue(user)}`, hint);
 }
 
 /** `quorate access matrix` */
-export async function matrix(context: Context, given: Options): Promise<void> {
+export async function accessMatrixCommand(context: Context, given: Options): Promise<void> {
   const { terminal, signal, now } = context;
   await withStore(context, given, async ({ client, authIsOn }) => {
-    const found = accessMatrix(await readAccess(client, signal));
-    const users = found.rows.map(({ user, roles, rights }) => ({ user, roles, may: rightsLines(rights) }));
+    const found = buildAccessMatrix(await readAccess(client, signal));
+    const users = found.rows.map(({ user, roles, rights }) => ({ user, roles, may: formatPermissions(rights) }));
     if (typeof given.html === 'string') {
       const page = matrixPage(found, `Permissions on ${client.endpoints.join(', ')}`, now());
       await writeOutput(terminal, given.html, page, publicMode);
     } else if (given.json === true) terminal.json({ authIsOn, users });
     else
       for (const { user, roles, may } of users) {
-        terminal.result(`${terminal.paint('bold', printable(user))} (${roles.map(printable).join(', ') || 'no role'})`);
+        terminal.result(
+          `${terminal.paint('bold', quoteIfNeeded(user))} (${roles.map(quoteIfNeeded).join(', ') || 'no role'})`,
+        );
         for (const line of may.length === 0 ? ['no permissions'] : may) terminal.result(`  ${line}`);
       }
     if (!authIsOn) terminal.say('auth is disabled: every client has all permissions');

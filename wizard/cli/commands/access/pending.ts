@@ -1,7 +1,7 @@
-import { driftOf, liveAccess } from '../../../access/drift.js';
+import { computeDrift, readLiveAccess } from '../../../access/drift.js';
 import type { AccessChange } from '../../../access/plan-access.js';
 import type { Plan } from '../../../plan/plan.js';
-import { printable } from '../../../shown.js';
+import { quoteIfNeeded } from '../../../shown.js';
 import type { Context } from '../command.js';
 
 // Passwords are not compared here, because each takes the store 0.1 s.
@@ -11,14 +11,14 @@ const maxShown = 10;
 const isPending = ({ action }: AccessChange): boolean => action !== 'keep';
 
 /** What `quorate access apply` would change; nothing if the cluster does not respond. */
-export async function pendingAccess({ dir, signal }: Context, plan: Plan): Promise<readonly AccessChange[]> {
-  const drift = driftOf(plan, await liveAccess(plan, dir, signal));
+export async function readPendingAccessChanges({ dir, signal }: Context, plan: Plan): Promise<readonly AccessChange[]> {
+  const drift = computeDrift(plan, await readLiveAccess(plan, dir, signal));
   return 'unknown' in drift ? [] : drift.changes.filter(isPending);
 }
 
 /** Warns if users and roles of the running cluster differ from the plan, or are not enforced. */
-export async function sayPendingAccess({ terminal, dir, flag, signal }: Context, plan: Plan): Promise<void> {
-  const drift = driftOf(plan, await liveAccess(plan, dir, signal));
+export async function printPendingAccess({ terminal, dir, flag, signal }: Context, plan: Plan): Promise<void> {
+  const drift = computeDrift(plan, await readLiveAccess(plan, dir, signal));
   if ('unknown' in drift) return;
   if (!drift.authIsOn)
     terminal.warn(`auth is disabled, so permissions have no effect: quorate bootstrap${flag} enables it`);
@@ -26,6 +26,6 @@ export async function sayPendingAccess({ terminal, dir, flag, signal }: Context,
   if (pending.length === 0) return;
   terminal.warn(`access changes are pending: quorate access apply${flag} applies them`);
   for (const { kind, name, because, diff } of pending.slice(0, maxShown))
-    terminal.say(`  ${kind} ${printable(name)}: ${diff.join(', ') || because}`);
+    terminal.say(`  ${kind} ${quoteIfNeeded(name)}: ${diff.join(', ') || because}`);
   if (pending.length > maxShown) terminal.say(`  and ${pending.length - maxShown} more: quorate access plan${flag}`);
 }

@@ -1,6 +1,6 @@
-import { type Drift, isDrifted } from '../../../access/drift.js';
+import { type AccessDrift, isDrifted } from '../../../access/drift.js';
 import type { AccessChange } from '../../../access/plan-access.js';
-import { printable } from '../../../shown.js';
+import { quoteIfNeeded } from '../../../shown.js';
 import type { Terminal } from '../../terminal.js';
 
 const colors = { create: 'green', change: 'yellow', remove: 'red', keep: 'dim' } as const;
@@ -9,7 +9,7 @@ const colors = { create: 'green', change: 'yellow', remove: 'red', keep: 'dim' }
 export function showChanges(terminal: Terminal, changes: readonly AccessChange[]): void {
   for (const { action, kind, name, because, diff } of changes) {
     if (action === 'keep') continue;
-    terminal.result(`${terminal.paint(colors[action], action.padEnd(6))} ${kind} ${printable(name)}: ${because}`);
+    terminal.result(`${terminal.paint(colors[action], action.padEnd(6))} ${kind} ${quoteIfNeeded(name)}: ${because}`);
     for (const line of diff)
       terminal.result(`         ${terminal.paint(line.startsWith('+') ? 'green' : 'red', line)}`);
   }
@@ -18,7 +18,7 @@ export function showChanges(terminal: Terminal, changes: readonly AccessChange[]
 const pastWords = { create: 'created', change: 'changed', remove: 'removed' } as const;
 
 /** `2 to create, 1 to change, 12 unchanged`; once done `2 created, 1 changed, 12 unchanged` */
-export function changeCounts(changes: readonly AccessChange[], isDone = false): string {
+export function formatChangeCounts(changes: readonly AccessChange[], isDone = false): string {
   const count = (action: AccessChange['action']): number => changes.filter((change) => change.action === action).length;
   const parts = (['create', 'change', 'remove'] as const)
     .filter((action) => count(action) > 0)
@@ -27,7 +27,7 @@ export function changeCounts(changes: readonly AccessChange[], isDone = false): 
 }
 
 /** Prints how users and roles of the running cluster differ from the plan. */
-export function showDrift(terminal: Terminal, drift: Drift | undefined): void {
+export function showDrift(terminal: Terminal, drift: AccessDrift | undefined): void {
   if (drift === undefined) return;
   const where = 'in the running cluster';
   if ('unknown' in drift) {
@@ -37,6 +37,6 @@ export function showDrift(terminal: Terminal, drift: Drift | undefined): void {
   if (!isDrifted(drift)) return;
   showChanges(terminal, drift.changes);
   if (drift.authIsOn)
-    terminal.say(`users and roles ${where}: ${changeCounts(drift.changes)}; quorate access apply applies them`);
+    terminal.say(`users and roles ${where}: ${formatChangeCounts(drift.changes)}; quorate access apply applies them`);
   else terminal.say(`auth is disabled ${where}: quorate bootstrap enables it`);
 }

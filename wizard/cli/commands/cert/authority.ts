@@ -2,21 +2,21 @@
 
 import { join, resolve } from 'node:path';
 import { authorityFiles, type Certificate, isTokenUri, openAuthorityKey, readBytes, readCertificates } from '#pki';
-import { changeCaPassphrase, importCa, installCa, requestCa } from '../../../certificates/ca.js';
+import { changeCaPassphrase, createCaCsr, importCa, installCa } from '../../../certificates/ca.js';
 import { WizardError } from '../../../errors.js';
-import { usage } from '../../../usage.js';
-import { openAuthorityOf } from '../../../workspace/authority.js';
+import { usageError } from '../../../usage.js';
+import { openDirAuthority } from '../../../workspace/authority.js';
 import { pkiFolder } from '../../../workspace/layout.js';
 import { newPassphraseVariable } from '../../given-secrets.js';
-import { askNew, newPassphraseOf } from '../../passphrases.js';
+import { askNewPassphrase, readNewPassphrase } from '../../passphrases.js';
 import type { Context } from '../command.js';
-import { type Options, pathOf } from '../options.js';
-import { checkPlanIsThere, readPlan } from '../plan-file.js';
+import { type Options, resolveOptionalPath } from '../options.js';
+import { readPlan, requirePlanFile } from '../plan-file.js';
 
 const keySizeMax = 65_536;
 
 /** `quorate cert ca-import` */
-export async function caImport(context: Context, given: Options): Promise<void> {
+export async function caImportCommand(context: Context, given: Options): Promise<void> {
   const { terminal, dir } = context;
   const folder = join(dir, pkiFolder);
   const certificates = await givenChain(given);
@@ -32,9 +32,9 @@ export async function caImport(context: Context, given: Options): Promise<void> 
 }
 
 /** `quorate cert ca-request` */
-export async function caRequest(context: Context, { json }: Options): Promise<void> {
+export async function caRequestCommand(context: Context, { json }: Options): Promise<void> {
   const { terminal, dir } = context;
-  await requestCa(context, await readPlan(context));
+  await createCaCsr(context, await readPlan(context));
   const request = join(dir, pkiFolder, authorityFiles.request);
   if (json === true) terminal.json({ request });
   else terminal.result(request);
@@ -42,7 +42,7 @@ export async function caRequest(context: Context, { json }: Options): Promise<vo
 }
 
 /** `quorate cert ca-install` */
-export async function caInstall(context: Context, given: Options): Promise<void> {
+export async function caInstallCommand(context: Context, given: Options): Promise<void> {
   const { terminal, dir } = context;
   const folder = join(dir, pkiFolder);
   const certificates = await givenChain(given);
@@ -57,7 +57,7 @@ export async function caInstall(context: Context, given: Options): Promise<void>
 /** The CA certificate with its chain, from its own file and that of the root. */
 async function givenChain({ certificate, root }: Options): Promise<readonly [Certificate, ...Certificate[]]> {
   const chain = await readCertificates(resolve(String(certificate)));
-  const rest = pathOf(root);
+  const rest = resolveOptionalPath(root);
   return rest === undefined ? chain : [...chain, ...(await readCertificates(rest))];
 }
 
@@ -75,12 +75,12 @@ async function givenKey(text: string, { passphrases }: Context) {
 }
 
 /** `quorate cert passphrase` */
-export async function passphrase(context: Context, given: Options): Promise<void> {
+export async function certPassphraseCommand(context: Context, given: Options): Promise<void> {
   const { terminal, dir } = context;
-  await checkPlanIsThere(context);
+  await requirePlanFile(context);
   const folder = join(dir, pkiFolder);
   // Checks the old passphrase before asking for a new one.
-  await (await openAuthorityOf(context)).close();
+  await (await openDirAuthority(context)).close();
   const next = await nextOf(context, given);
   await changeCaPassphrase(context, next);
   const key = join(folder, authorityFiles.key);
@@ -94,16 +94,16 @@ async function nextOf(
   { terminal, environment }: Context,
   { remove, newPassphraseFd }: Options,
 ): Promise<string | undefined> {
-  const next = await newPassphraseOf(newPassphraseFd, environment);
+  const next = await readNewPassphrase(newPassphraseFd, environment);
   if (remove === true && next !== undefined)
-    throw usage('--remove and a new passphrase exclude each other', 'use only one of them');
+    throw usageError('--remove and a new passphrase exclude each other', 'use only one of them');
   if (remove === true || next !== undefined) return next;
   if (!terminal.interactive)
-    throw usage(
+    throw usageError(
       'no new passphrase given, and no terminal to ask on',
       `use --new-passphrase-fd N or ${newPassphraseVariable}`,
     );
-  const typed = await askNew('New passphrase for the CA key');
+  const typed = await askNewPassphrase('New passphrase for the CA key');
   if (typed !== '') return typed;
   throw new WizardError('cancelled', 'nothing was changed', { hint: '--remove removes the passphrase' });
 }

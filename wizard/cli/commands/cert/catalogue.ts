@@ -1,12 +1,12 @@
 import { newPassphraseVariable } from '../../given-secrets.js';
-import { type Catalogue, jsonOption } from '../command.js';
+import { type CommandCatalogue, jsonOption } from '../command.js';
 
 // The commands of the group `cert`, in the order of its --help.
 
 // The built-in ones; #pki has them too, and is not loaded for a description.
 const profiles = 'server, peer, client, healthcheck-client, apiserver-etcd-client, proxy-client, metrics-client';
 
-export const certCommands: Catalogue = {
+export const certCommands: CommandCatalogue = {
   'cert issue': {
     summary: 'issue a certificate, for a new key or for a certificate signing request',
     arguments: {
@@ -32,7 +32,7 @@ export const certCommands: Catalogue = {
       'quorate cert issue client app --csr app.csr --out .': 'for a key that stays where it was made',
     },
     changesLedger: true,
-    load: async () => (await import('./issue.js')).issue,
+    load: async () => (await import('./issue.js')).certIssueCommand,
   },
   'cert list': {
     summary: 'list issued certificates; by default those that expire first come first',
@@ -55,7 +55,7 @@ export const certCommands: Catalogue = {
       'quorate cert list --member m1 --state issued': 'valid certificates of m1',
       'quorate cert list --state revoked --json | jq .certificates': 'the same for programs',
     },
-    load: async () => (await import('./list.js')).list,
+    load: async () => (await import('./list.js')).certListCommand,
   },
   'cert show': {
     summary: 'show a certificate, or all certificates, keys and revocation lists in a folder',
@@ -68,7 +68,7 @@ export const certCommands: Catalogue = {
       'quorate cert show app': 'who issued it, when, and when it expires',
       'quorate cert show 41:BC:2F:12:2E:00:5E:EA:B4:C1:7F:86:03:00:4F:7D': 'a serial number as openssl prints it',
     },
-    load: async () => (await import('./show.js')).show,
+    load: async () => (await import('./show.js')).certShowCommand,
   },
   'cert revoke': {
     summary: 'revoke certificates and give members the new revocation list',
@@ -84,7 +84,7 @@ export const certCommands: Catalogue = {
       'quorate cert revoke 41:BC:2F:12:2E:00:5E:EA:B4:C1:7F:86:03:00:4F:7D --yes': 'in a script',
     },
     changesDir: true,
-    load: async () => (await import('./revoke.js')).revoke,
+    load: async () => (await import('./revoke.js')).certRevokeCommand,
   },
   'cert crl': {
     summary: 'show the revocation list (CRL) and whether members have it, or renew it',
@@ -98,7 +98,7 @@ export const certCommands: Catalogue = {
       'quorate cert crl --renew --days 30': 'from cron, for clients that need a recent list',
     },
     changesDir: ({ renew }) => renew === true,
-    load: async () => (await import('./revoke.js')).crl,
+    load: async () => (await import('./revoke.js')).certCrlCommand,
   },
   'cert renew': {
     summary: 'renew certificates: those named, or all that are due, 30 days before they expire',
@@ -120,7 +120,7 @@ export const certCommands: Catalogue = {
       'quorate cert renew --check --metrics-file /var/lib/prometheus/node-exporter/quorate.prom': 'for monitoring',
     },
     changesDir: ({ check, dryRun }) => check !== true && dryRun !== true,
-    load: async () => (await import('./renew.js')).renew,
+    load: async () => (await import('./renew.js')).certRenewCommand,
   },
   'cert rotate-ca': {
     summary: 'replace the CA and all certificates while the cluster runs',
@@ -186,7 +186,7 @@ export const certCommands: Catalogue = {
       'quorate cert passphrase --remove': 'anyone who can read DIR/pki/ca.key can sign certificates then',
     },
     changesDir: true,
-    load: async () => (await import('./authority.js')).passphrase,
+    load: async () => (await import('./authority.js')).certPassphraseCommand,
   },
   'cert ca-import': {
     summary: 'import an existing CA with its key',
@@ -202,7 +202,7 @@ export const certCommands: Catalogue = {
     },
     changesDir: true,
     hosts: () => 'none',
-    load: async () => (await import('./authority.js')).caImport,
+    load: async () => (await import('./authority.js')).caImportCommand,
   },
   'cert ca-request': {
     summary: 'create a CA key and the certificate signing request for a root CA that is kept elsewhere',
@@ -215,7 +215,7 @@ export const certCommands: Catalogue = {
     },
     changesDir: true,
     hosts: () => 'none',
-    load: async () => (await import('./authority.js')).caRequest,
+    load: async () => (await import('./authority.js')).caRequestCommand,
   },
   'cert ca-install': {
     summary: 'install the CA certificate that the root CA has signed, the first one or a renewed one',
@@ -227,7 +227,7 @@ export const certCommands: Catalogue = {
     },
     changesDir: true,
     hosts: () => 'none',
-    load: async () => (await import('./authority.js')).caInstall,
+    load: async () => (await import('./authority.js')).caInstallCommand,
   },
   'cert verify': {
     summary: 'check certificates, keys and chains; exit code 1 for errors',
@@ -249,7 +249,7 @@ export const certCommands: Catalogue = {
       'quorate cert verify --endpoint db.example.org:2379 --ca ca.crt': 'any TLS server',
       'quorate cert verify --strict --json | jq .errors': 'for programs',
     },
-    load: async () => (await import('./verify.js')).verify,
+    load: async () => (await import('./verify.js')).certVerifyCommand,
   },
   'cert lint': {
     summary: 'check certificates and revocation lists of any CA for compliance with RFC 5280',
@@ -259,6 +259,6 @@ export const certCommands: Catalogue = {
       'quorate cert lint server.crt ca.crl': 'prints each violation with its rule and section',
       'quorate cert lint --json /etc/kubernetes/pki/*.crt | jq .errors': 'for programs',
     },
-    load: async () => (await import('./lint.js')).lint,
+    load: async () => (await import('./lint.js')).certLintCommand,
   },
 };

@@ -8,17 +8,22 @@ import {
   exportFormats,
   fullchainFile,
   isFolderFormat,
+  type KubernetesSecretOptions,
+  kubernetesSecretFile,
   pemFiles,
   pkcs12File,
-  type SecretNames,
-  secretFile,
-  trustFile,
+  trustBundleFile,
   truststoreFile,
 } from '../../../certificates/export/formats.js';
-import { isPath, kubeadmExport, sourceAt, sourceOf } from '../../../certificates/export/source.js';
+import {
+  kubeadmExport,
+  looksLikePath,
+  resolveSourceByName,
+  resolveSourceByPath,
+} from '../../../certificates/export/source.js';
 import { writeExport } from '../../../certificates/export/write.js';
 import { clientUrl, kitUsersOf } from '../../../plan/plan.js';
-import { noSuch, usage, usageOf } from '../../../usage.js';
+import { unknownChoiceFinding, usageError, usageErrorFromFindings } from '../../../usage.js';
 import { kitFiles } from '../../../workspace/layout.js';
 import { readSecret } from '../../secret-input.js';
 import type { Terminal } from '../../terminal.js';
@@ -67,9 +72,9 @@ async function filesOf(
   const { terminal, dir, flag } = context;
   if (format === 'kubeadm') return kubeadmExport(what, await readPlan(context), dir, flag);
   const others = { key: given.key, ca: given.ca };
-  const { name, paths } = isPath(what)
-    ? await sourceAt(what, dir, others)
-    : await sourceOf(what, await readPlanOrStandalone(context), dir, others);
+  const { name, paths } = looksLikePath(what)
+    ? await resolveSourceByPath(what, dir, others)
+    : await resolveSourceByName(what, await readPlanOrStandalone(context), dir, others);
   // Checked before asking for a password.
   const names = format === 'k8s-secret' ? secretNames(name, given) : undefined;
   const bundle = await readBundle(paths);
@@ -77,13 +82,13 @@ async function filesOf(
   if (format === 'truststore') return [await truststoreFile(bundle, ask('ca'))];
   if (bundle.leaf.isAuthority && format !== 'fullchain') {
     terminal.say('exporting only the CA certificate, never its private key');
-    return [await trustFile(bundle, format, names, ask('ca'))];
+    return [await trustBundleFile(bundle, format, names, ask('ca'))];
   }
   if (format === 'pem') return pemFiles(bundle, name);
   if (format === 'combined') return [combinedFile(bundle, name)];
   if (format === 'fullchain') return [fullchainFile(bundle, name)];
   if (names !== undefined)
-    return [secretFile(bundle, name, names, isPath(what) ? {} : await connectionOf(context, what))];
+    return [kubernetesSecretFile(bundle, name, names, looksLikePath(what) ? {} : await connectionOf(context, what))];
   return [await pkcs12File(bundle, name, given.legacy === true, ask(name))];
 }
 
@@ -131,8 +136,9 @@ const flagOf = (option: string): string => `--${option.replace(/[A-Z]/g, (letter
 /** Checks the options against the format. @throws WizardError `usage` with all mistakes */
 function formatOf(given: Options, terminal: Terminal): ExportFormat {
   const format = exportFormats.find((each) => each === given.format);
-  if (given.format === undefined) throw usage('--format is missing', `one of ${exportFormats.join(', ')}`);
-  if (format === undefined) throw usageOf([noSuch('--format', given.format, exportFormats)]);
+  if (given.format === undefined) throw usageError('--format is missing', `one of ${exportFormats.join(', ')}`);
+  if (format === undefined)
+    throw usageErrorFromFindings([unknownChoiceFinding('--format', given.format, exportFormats)]);
   const toStdout = given.out === '-';
   const wrong = Object.entries(optionsOf)
     .filter(([option, formats]) => given[option as keyof Options] !== undefined && !formats.includes(format))
@@ -143,12 +149,12 @@ function formatOf(given: Options, terminal: Terminal): ExportFormat {
     wrong.push(`--format ${format} writes several files, which --out - can't hold`);
   if (toStdout && /^(pkcs12|truststore)$/.test(format) && terminal.stdoutIsTerminal)
     wrong.push('PKCS#12 is binary: it is not written to a terminal');
-  if (wrong.length > 0) throw usage(wrong.join('; '), 'quorate cert export --help has examples');
+  if (wrong.length > 0) throw usageError(wrong.join('; '), 'quorate cert export --help has examples');
   return format;
 }
 
 /** The name of a Secret: as given, or that of the certificate. @throws WizardError `usage` with all mistakes */
-function secretNames(certificate: string, given: Options): SecretNames {
+function secretNames(certificate: string, given: Options): KubernetesSecretOptions {
   const name =
     given.secretName ??
     certificate
@@ -163,5 +169,5 @@ function secretNames(certificate: string, given: Options): SecretNames {
       : [`${JSON.stringify(namespace)} is not a valid name for a namespace`]),
   ];
   if (wrong.length === 0) return { name, namespace, opaque: given.opaque === true };
-  throw usage(wrong.join('; '), 'use a-z, 0-9 and -, as in host names: --secret-name etcd-client');
+  throw usageError(wrong.join('; '), 'use a-z, 0-9 and -, as in host names: --secret-name etcd-client');
 }

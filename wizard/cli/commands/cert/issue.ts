@@ -2,29 +2,29 @@ import { join } from 'node:path';
 import {
   type CertificateRequest,
   checkName,
+  maxCsrBytes,
   parseCertificate,
   parseCertificateRequest,
   profileName,
-  profileOf,
   readBytes,
-  requestSizeMax,
+  resolveProfile,
   subjectValues,
 } from '#pki';
-import { shellArgument } from '#templates';
+import { quoteShellIfNeeded } from '#templates';
 import { requireCa } from '../../../artifacts/missing-ca.js';
 import { ensureCa } from '../../../certificates/ca.js';
-import { issueOne, type SingleRequest } from '../../../certificates/issue-one.js';
-import { parseSingleRequest } from '../../../certificates/single-request.js';
+import { type AdHocIssueRequest, issueAdHocCertificate } from '../../../certificates/issue-one.js';
+import { parseIssueArguments } from '../../../certificates/single-request.js';
 import { WizardError } from '../../../errors.js';
 import { hasCluster } from '../../../plan/plan.js';
-import { openAuthorityOf } from '../../../workspace/authority.js';
+import { openDirAuthority } from '../../../workspace/authority.js';
 import { issuedFolder } from '../../../workspace/layout.js';
-import { forOwner } from '../../../workspace/ownership.js';
-import { trustFileOf } from '../../../workspace/rotation-stage.js';
+import { withDirOwnership } from '../../../workspace/ownership.js';
+import { trustBundlePath } from '../../../workspace/rotation-stage.js';
 import { Passphrases } from '../../passphrases.js';
 import { confirmChange } from '../../questions/ask.js';
 import type { Context, Operands } from '../command.js';
-import { type Options, pathOf } from '../options.js';
+import { type Options, resolveOptionalPath } from '../options.js';
 import { readPlanOrStandalone } from '../plan-file.js';
 
 const normalized = (text: string): string | undefined => {
@@ -35,10 +35,10 @@ const normalized = (text: string): string | undefined => {
 /** Grants the further names of a CSR if the user confirms them. --yes does not: the CSR's author chooses them. */
 async function withNamesOf(
   csr: CertificateRequest,
-  request: SingleRequest,
+  request: AdHocIssueRequest,
   { terminal, flag }: Context,
   given: Options,
-): Promise<SingleRequest> {
+): Promise<AdHocIssueRequest> {
   const granted = new Set(request.names.map(normalized));
   const more = csr.names.flatMap(({ value }) => normalized(value) ?? []).filter((name) => !granted.has(name));
   if (more.length === 0 || request.names.length === 0) return request;
@@ -50,16 +50,16 @@ async function withNamesOf(
   const names = [request.commonName, ...(given.names ?? []), ...(given.san ?? []), ...more].filter(
     (name) => name !== '',
   );
-  const line = [profileName(request.profile), ...names, ...options].map(shellArgument).join(' ');
+  const line = [profileName(request.profile), ...names, ...options].map(quoteShellIfNeeded).join(' ');
   throw new WizardError('answer-refused', what, { hint: `to grant them: quorate cert issue ${line}${flag}` });
 }
 
 /** `quorate cert issue` */
-export async function issue(context: Context, given: Options, [wanted]: Operands): Promise<void> {
+export async function certIssueCommand(context: Context, given: Options, [wanted]: Operands): Promise<void> {
   const { terminal, dir, now, environment } = context;
   const plan = await readPlanOrStandalone(context, false);
-  const parse = (name: string | undefined): SingleRequest =>
-    parseSingleRequest(
+  const parse = (name: string | undefined): AdHocIssueRequest =>
+    parseIssueArguments(
       {
         ...given,
         profile: String(wanted),
@@ -74,9 +74,7 @@ export async function issue(context: Context, given: Options, [wanted]: Operands
   // Mistakes in the command line come before those in a file.
   const checked = takesNameOfCsr ? undefined : parse(given.name);
   const csr =
-    given.csr === undefined
-      ? undefined
-      : parseCertificateRequest(await readBytes(given.csr, requestSizeMax), given.csr);
+    given.csr === undefined ? undefined : parseCertificateRequest(await readBytes(given.csr, maxCsrBytes), given.csr);
   const typed = checked ?? parse(csr && subjectValues(csr, 'CN')[0]);
   const request = csr === undefined ? typed : await withNamesOf(csr, typed, context, given);
   // As for a cluster on this machine, no passphrase is asked for: `cert passphrase` sets one at any time.
@@ -85,13 +83,13 @@ export async function issue(context: Context, given: Options, [wanted]: Operands
     : new Passphrases({ terminal, environment, descriptor: given.caPassphraseFd, askForNew: false });
   if (hasCluster(plan)) await requireCa(plan, dir);
   const isNewCa = !hasCluster(plan) && (await ensureCa({ ...context, passphrases }, plan));
-  const authority = await openAuthorityOf({ dir, passphrases });
+  const authority = await openDirAuthority({ dir, passphrases });
   const profile = profileName(request.profile);
-  const folder = pathOf(given.out) ?? join(dir, issuedFolder(profile));
-  const { certified, certificatePath, keyPath } = await forOwner(dir, () =>
-    issueOne({ authority, request, csr, folder, now: now() }).finally(() => authority.close()),
+  const folder = resolveOptionalPath(given.out) ?? join(dir, issuedFolder(profile));
+  const { certified, certificatePath, keyPath } = await withDirOwnership(dir, () =>
+    issueAdHocCertificate({ authority, request, csr, folder, now: now() }).finally(() => authority.close()),
   );
-  const ca = await trustFileOf(dir);
+  const ca = await trustBundlePath(dir);
   if (isNewCa) terminal.say(`created a CA in ${dir}; keep its key, pki/ca.key, secret`);
   for (const note of [...request.notes, ...certified.notes]) terminal.say(`note: ${note}`);
   const { serial, fingerprint, notBefore, notAfter } = certified;
@@ -116,6 +114,6 @@ export async function issue(context: Context, given: Options, [wanted]: Operands
     `issued a ${profile} certificate for ${commonName || fileName}, serial ${serial}, valid until ${notAfter.toISOString()}`,
   );
   if (names.length > 0) terminal.say(`its names: ${names.join(', ')}`);
-  if (profileOf(request.profile).extendedUsages.includes('serverAuth'))
-    terminal.say(`clients trust it with --cacert ${shellArgument(ca)}`);
+  if (resolveProfile(request.profile).extendedUsages.includes('serverAuth'))
+    terminal.say(`clients trust it with --cacert ${quoteShellIfNeeded(ca)}`);
 }

@@ -1,7 +1,7 @@
 import { resolve } from 'node:path';
-import { Inventory, isFolder, type Linted, lintFile, PkiError } from '#pki';
+import { Inventory, isFolder, type LintResult, lintFile, PkiError } from '#pki';
 import { type ExitCode, exitCodes, WizardError } from '../../../errors.js';
-import { counted } from '../../../shown.js';
+import { pluralize } from '../../../shown.js';
 import type { Terminal } from '../../terminal.js';
 import type { Context } from '../command.js';
 import type { Options } from '../options.js';
@@ -11,7 +11,7 @@ interface LintedFile {
   /** Why the file can't be read. */
   readonly refused?: string;
   readonly hint?: string | undefined;
-  readonly linted: readonly Linted[];
+  readonly linted: readonly LintResult[];
 }
 
 async function lintOne(path: string): Promise<LintedFile> {
@@ -32,7 +32,7 @@ async function filesIn(path: string): Promise<readonly string[]> {
 }
 
 /** `quorate cert lint`: exit code 1 for violations and unreadable files. */
-export async function lint({ terminal }: Context, given: Options): Promise<ExitCode> {
+export async function certLintCommand({ terminal }: Context, given: Options): Promise<ExitCode> {
   const files: LintedFile[] = [];
   // One after the other, because a revocation list may have a million entries.
   for (const named of given.files ?? [])
@@ -44,11 +44,11 @@ export async function lint({ terminal }: Context, given: Options): Promise<ExitC
   const warnings = findings.length + refused - errors;
   if (given.json === true) terminal.json({ errors, warnings, files });
   else for (const file of files) sayFile(terminal, file);
-  return sayTotal(terminal, given, linted.length, errors, warnings);
+  return reportFindingTotals(terminal, given, linted.length, errors, warnings);
 }
 
 /** @returns 1 for errors, with --strict also for warnings */
-export function sayTotal(
+export function reportFindingTotals(
   terminal: Terminal,
   { strict }: Options,
   checked: number,
@@ -56,7 +56,7 @@ export function sayTotal(
   warnings: number,
 ): ExitCode {
   const style = errors > 0 ? 'red' : warnings > 0 ? 'yellow' : 'green';
-  const counts = `${counted(errors, 'error')}, ${counted(warnings, 'warning')}`;
+  const counts = `${pluralize(errors, 'error')}, ${pluralize(warnings, 'warning')}`;
   terminal.say(terminal.paint(style, `${checked} checked: ${counts}`));
   return errors > 0 || (strict === true && warnings > 0) ? exitCodes.failed : exitCodes.done;
 }

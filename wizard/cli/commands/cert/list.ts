@@ -4,31 +4,31 @@ import {
   daysLeft,
   type Ledger,
   type LedgerEntry,
-  type LedgerOrder,
   type LedgerQuery,
-  type Reservation,
+  type LedgerSortOrder,
+  type SerialReservation,
   stateOf,
 } from '#pki';
-import { nameOf, selectIn } from '../../../certificates/find.js';
+import { ledgerEntryName, selectFromLedgers } from '../../../certificates/find.js';
 import type { Finding } from '../../../finding.js';
-import { matchPortalOf } from '../../../portal/records/administration.js';
-import { counted } from '../../../shown.js';
-import { noSuch, usageOf } from '../../../usage.js';
-import { withLedgersOf } from '../../../workspace/authority.js';
-import type { Cell } from '../../terminal.js';
+import { syncPortalRecordsInDir } from '../../../portal/records/administration.js';
+import { pluralize } from '../../../shown.js';
+import { unknownChoiceFinding, usageErrorFromFindings } from '../../../usage.js';
+import { withDirLedgers } from '../../../workspace/authority.js';
+import type { TableCell } from '../../terminal.js';
 import type { Context } from '../command.js';
 import type { Options } from '../options.js';
 
 /** `quorate cert list` */
-export async function list(context: Context, given: Options): Promise<void> {
+export async function certListCommand(context: Context, given: Options): Promise<void> {
   const { terminal } = context;
   const now = context.now();
   const listing = parseListing(given, now);
-  await matchPortalOf(context.dir, now);
-  const { entries, reservations, more } = await withLedgersOf(context, (ledgers) => readPage(ledgers, listing));
+  await syncPortalRecordsInDir(context.dir, now);
+  const { entries, reservations, more } = await withDirLedgers(context, (ledgers) => readPage(ledgers, listing));
   if (given.json === true) {
     const reserved = reservations.map((reservation) => ({ ...reservation, state: 'reserved' }));
-    const certificates = [...entries.map((entry) => entryJson(entry, now)), ...reserved];
+    const certificates = [...entries.map((entry) => ledgerEntryJson(entry, now)), ...reserved];
     return terminal.json({ page: listing.page, more, certificates });
   }
   const rows = [...entries.map((entry) => entryRow(entry, now)), ...reservations.map(reservationRow)];
@@ -39,18 +39,18 @@ export async function list(context: Context, given: Options): Promise<void> {
 
 const headings = ['SERIAL', 'SUBJECT', 'PROFILE', 'STATE', 'LEFT', 'EXPIRES', 'ISSUED', 'BY'];
 
-const entryRow = (entry: LedgerEntry, now: Date): (string | Cell)[] => [
-  ...[entry.serial, nameOf(entry), entry.profile, stateCell(entry, now), leftCell(entry, now)],
+const entryRow = (entry: LedgerEntry, now: Date): (string | TableCell)[] => [
+  ...[entry.serial, ledgerEntryName(entry), entry.profile, certificateStateCell(entry, now), daysLeftCell(entry, now)],
   ...[entry.notAfter.slice(0, 10), entry.at.slice(0, 10), entry.by ?? '-'],
 ];
 
-const reservationRow = ({ serial, at, by }: Reservation): string[] => [
+const reservationRow = ({ serial, at, by }: SerialReservation): string[] => [
   ...[serial, '-', '-', 'reserved', '-', '-', at.slice(0, 10), by],
 ];
 
 interface Page {
   readonly entries: readonly LedgerEntry[];
-  readonly reservations: readonly Reservation[];
+  readonly reservations: readonly SerialReservation[];
   /** Whether there is another page. */
   readonly more: boolean;
 }
@@ -64,7 +64,7 @@ function readPage(ledgers: readonly Ledger[], { query, fits, reserved, limit, pa
   }
   const entries: LedgerEntry[] = [];
   let skip = (page - 1) * limit;
-  for (const entry of selectIn(ledgers, query)) {
+  for (const entry of selectFromLedgers(ledgers, query)) {
     if (!fits(entry)) continue;
     if (skip > 0) skip -= 1;
     else if (entries.length === limit) return { entries, reservations: [], more: true };
@@ -86,13 +86,13 @@ interface Listing {
 }
 
 const states = [...certificateStates, 'reserved'] as const;
-const orders: readonly LedgerOrder[] = ['expiry', 'issue', 'subject'];
+const orders: readonly LedgerSortOrder[] = ['expiry', 'issue', 'subject'];
 const memberProfiles: readonly string[] = ['server', 'peer'];
 
 /** @throws WizardError `usage` with all mistakes */
 function parseListing(given: Options, now: Date): Listing {
   const mistakes = mistakesIn(given);
-  if (mistakes.length > 0) throw usageOf(mistakes, 'quorate cert list --help has examples');
+  if (mistakes.length > 0) throw usageErrorFromFindings(mistakes, 'quorate cert list --help has examples');
   const asked = given.state === undefined ? undefined : (given.state ?? []);
   const inLedger = certificateStates.filter((state) => asked === undefined || asked.includes(state));
   const within = given.expiresWithin === undefined ? undefined : Number(given.expiresWithin);
@@ -132,7 +132,7 @@ function mistakesIn(given: Options): readonly Finding[] {
       .map(([flag, value, min]) => ({ what: `${flag} ${value}: must be a whole number, at least ${min}` })),
     ...chosen
       .filter(([, value, choices]) => !choices.some((known) => known === value))
-      .map(([flag, value, choices]) => noSuch(flag, value, choices)),
+      .map(([flag, value, choices]) => unknownChoiceFinding(flag, value, choices)),
     ...(names.length > 1
       ? [{ what: '--user, --member and --subject exclude each other', hint: 'use only one of them' }]
       : []),
@@ -142,22 +142,22 @@ function mistakesIn(given: Options): readonly Finding[] {
 /** Below these limits the remaining days are shown in yellow and in red. */
 const [yellowDays, redDays] = [30, 7];
 
-export const entryJson = (entry: LedgerEntry, now: Date): object => ({
+export const ledgerEntryJson = (entry: LedgerEntry, now: Date): object => ({
   ...entry,
   state: stateOf(entry, now),
   daysLeft: daysLeft({ notAfter: new Date(entry.notAfter) }, now),
 });
 
-export function stateCell(entry: LedgerEntry, now: Date): Cell {
+export function certificateStateCell(entry: LedgerEntry, now: Date): TableCell {
   const state = stateOf(entry, now);
   if (state === 'issued') return { text: state, style: 'green' };
   if (state === 'expired') return { text: state, style: 'dim' };
   return { text: `revoked ${entry.revocation?.at.slice(0, 10)}`, style: 'red' };
 }
 
-export function leftCell(entry: LedgerEntry, now: Date): Cell {
+export function daysLeftCell(entry: LedgerEntry, now: Date): TableCell {
   const days = daysLeft({ notAfter: new Date(entry.notAfter) }, now);
   if (stateOf(entry, now) === 'revoked') return { text: '-', style: 'dim' };
   if (days < 0) return { text: `${-days} days ago`, style: 'dim' };
-  return { text: counted(days, 'day'), style: days < redDays ? 'red' : days < yellowDays ? 'yellow' : 'green' };
+  return { text: pluralize(days, 'day'), style: days < redDays ? 'red' : days < yellowDays ? 'yellow' : 'green' };
 }

@@ -1,39 +1,43 @@
 import { daysLeft, renewalTime, replaceFile } from '#pki';
-import { requireCa, waitsForCa } from '../../../artifacts/missing-ca.js';
-import { type CertificateInUse, certificatesInUse, isDue } from '../../../certificates/in-use.js';
+import { needsCaImport, requireCa } from '../../../artifacts/missing-ca.js';
+import { type CertificateInUse, certificatesInUse, isDueForRenewal } from '../../../certificates/in-use.js';
 import {
-  choose,
-  dueOf,
+  filterDueForRenewal,
   listCertificates,
   type ManagedCertificate,
   type RenewalState,
   readCertificates,
   renewalStateOf,
+  selectCertificatesByName,
 } from '../../../certificates/renew/held.js';
-import { renew as renewAll } from '../../../certificates/renew/renew.js';
+import { renewManagedCertificates as renewAll } from '../../../certificates/renew/renew.js';
 import { type ExitCode, exitCodes } from '../../../errors.js';
-import type { RenewedOnHost } from '../../../operations/kubeadm-certificates.js';
+import type { RenewedHostCertificate } from '../../../operations/kubeadm-certificates.js';
 import type { Member, Plan } from '../../../plan/plan.js';
 import { certificateDaysRule } from '../../../plan/rules.js';
 import { runtimeFor } from '../../../runtime/runtimes.js';
-import { counted } from '../../../shown.js';
-import { usage } from '../../../usage.js';
+import { pluralize } from '../../../shown.js';
+import { usageError } from '../../../usage.js';
 import { membersFolder } from '../../../workspace/layout.js';
 import { openWorkspace } from '../../../workspace/workspace.js';
 import type { Context } from '../command.js';
-import { type Options, pathOf } from '../options.js';
+import { type Options, resolveOptionalPath } from '../options.js';
 import { readPlanOrStandalone } from '../plan-file.js';
 
 /** `quorate cert renew` */
-export async function renew(context: Context, given: Options): Promise<ExitCode> {
+export async function certRenewCommand(context: Context, given: Options): Promise<ExitCode> {
   const { terminal, dir, now, passphrases, signal } = context;
   const plan = await readPlanOrStandalone(context);
   const asked = given.names ?? [];
   const inUse = await certificatesInUse(plan, dir, signal);
   const onHosts = chooseHosts(plan, inUse, given, now());
   const names = asked.filter((name) => !onHosts.some((member) => member.name === name.split('/')[0]));
-  const listed = (await waitsForCa(plan, dir)) ? [] : await listCertificates(plan, dir);
-  const held = await readCertificates(asked.length === 0 ? listed : choose(listed, names), dir, now());
+  const listed = (await needsCaImport(plan, dir)) ? [] : await listCertificates(plan, dir);
+  const held = await readCertificates(
+    asked.length === 0 ? listed : selectCertificatesByName(listed, names),
+    dir,
+    now(),
+  );
   if (given.check === true)
     return check(
       context,
@@ -42,12 +46,14 @@ export async function renew(context: Context, given: Options): Promise<ExitCode>
       held,
       inUse.filter((each) => asked.length === 0 || onHosts.some((member) => member === each.member)),
     );
-  if (given.metricsFile !== undefined) throw usage('--metrics-file needs --check');
-  if (asked.length > 0 && given.all === true) throw usage('--all and names exclude each other', 'use only one of them');
+  if (given.metricsFile !== undefined) throw usageError('--metrics-file needs --check');
+  if (asked.length > 0 && given.all === true)
+    throw usageError('--all and names exclude each other', 'use only one of them');
   await requireCa(plan, dir);
   if (onHosts.length > 0 && given.newKey === true)
-    throw usage("the keys of kubeadm's etcd stay on its hosts", 'omit --new-key, or name only users');
-  const chosen = asked.length > 0 ? held : given.all === true ? withoutRevoked(context, held) : dueOf(held);
+    throw usageError("the keys of kubeadm's etcd stay on its hosts", 'omit --new-key, or name only users');
+  const chosen =
+    asked.length > 0 ? held : given.all === true ? withoutRevoked(context, held) : filterDueForRenewal(held);
   const dryRun = given.dryRun === true;
   if (!dryRun) {
     const options = { dir, held: chosen, days: daysOf(given), newKey: given.newKey === true };
@@ -64,7 +70,7 @@ export async function renew(context: Context, given: Options): Promise<ExitCode>
     for (const { name, notAfter } of remote ?? []) terminal.result(`${name}  ${expiryText(notAfter)}`);
   }
   const elsewhere = inUse.filter(
-    (each) => each.kind === 'served' && isDue(each, now()) && runtimeFor(plan).kubeadmPki === undefined,
+    (each) => each.kind === 'served' && isDueForRenewal(each, now()) && runtimeFor(plan).kubeadmPki === undefined,
   );
   for (const { name, hint } of elsewhere) terminal.warn(`${name} is due, and is not in DIR: ${hint}`);
   if (chosen.length > 0 || onHosts.length + elsewhere.length === 0)
@@ -83,7 +89,7 @@ function chooseHosts(
   if (names.length > 0)
     return plan.members.filter((member) => names.some((name) => name.split('/')[0] === member.name));
   return plan.members.filter(
-    (member) => all === true || inUse.some((each) => each.member === member && isDue(each, now)),
+    (member) => all === true || inUse.some((each) => each.member === member && isDueForRenewal(each, now)),
   );
 }
 
@@ -93,7 +99,7 @@ async function renewOnHosts(
   plan: Plan,
   members: readonly Member[],
   given: Options,
-): Promise<readonly RenewedOnHost[] | undefined> {
+): Promise<readonly RenewedHostCertificate[] | undefined> {
   const { terminal } = context;
   const what = `kubeadm's certificates on ${members.map(({ name }) => name).join(', ')}`;
   if (members.length === 0) return [];
@@ -105,10 +111,12 @@ async function renewOnHosts(
     terminal.warn(`${what} were not renewed: add --yes`);
     return undefined;
   }
-  const { renewOnHost } = await import('../../../operations/kubeadm-certificates.js');
-  const renewed: RenewedOnHost[] = [];
+  const { renewKubeadmCertificates } = await import('../../../operations/kubeadm-certificates.js');
+  const renewed: RenewedHostCertificate[] = [];
   for (const member of members) {
-    renewed.push(...(await renewOnHost(openWorkspace(context, plan), member, daysOf(given) ?? plan.pki.certDays)));
+    renewed.push(
+      ...(await renewKubeadmCertificates(openWorkspace(context, plan), member, daysOf(given) ?? plan.pki.certDays)),
+    );
     terminal.say(`renewed the certificates on the host of ${member.name}; nothing has to be restarted`);
   }
   return renewed;
@@ -124,7 +132,7 @@ function withoutRevoked({ terminal }: Context, held: readonly ManagedCertificate
 const expiryText = (end: Date | undefined): string => (end === undefined ? '' : `expires ${end.toISOString()}`);
 
 function summary(chosen: readonly ManagedCertificate[], plan: Plan, dryRun: boolean, onlyDue: boolean): string {
-  const what = counted(chosen.length, 'certificate');
+  const what = pluralize(chosen.length, 'certificate');
   if (chosen.length === 0)
     return onlyDue ? 'no certificate is due for renewal; --all renews all' : 'there are no certificates';
   if (dryRun) return `${what} would be renewed`;
@@ -137,7 +145,7 @@ function daysOf({ days }: Options): number | undefined {
   if (days === undefined) return undefined;
   const finding = certificateDaysRule(Number(days));
   if (finding === undefined) return Number(days);
-  throw usage(`--days: ${finding.what}`, finding.hint);
+  throw usageError(`--days: ${finding.what}`, finding.hint);
 }
 
 /** For monitoring: prints the state of each certificate, and writes metrics for Prometheus. */
@@ -149,7 +157,7 @@ async function check(
   inUse: readonly CertificateInUse[],
 ): Promise<ExitCode> {
   const at = now();
-  const metricsFile = pathOf(given.metricsFile);
+  const metricsFile = resolveOptionalPath(given.metricsFile);
   if (metricsFile !== undefined) {
     const { certificateMetrics, upkeepMetrics } = await import('../../../operations/upkeep/metrics.js');
     const metrics = [await certificateMetrics(held, dir, at), await upkeepMetrics(plan, dir, at)];
@@ -176,7 +184,7 @@ async function check(
 }
 
 const daysText = (certificate: Row['certificate'], now: Date): string =>
-  certificate === undefined ? '' : `${counted(daysLeft(certificate, now), 'day')} left`;
+  certificate === undefined ? '' : `${pluralize(daysLeft(certificate, now), 'day')} left`;
 
 interface Row extends Pick<CertificateInUse, 'name' | 'certificate'> {
   readonly standing: RenewalState;

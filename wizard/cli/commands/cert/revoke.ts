@@ -1,45 +1,46 @@
 import { join } from 'node:path';
 import {
+  type CrlState,
   type Ledger,
   type LedgerEntry,
-  type ListState,
   leafDaysMax,
   type RevocationReason,
   readCertificates,
   revocationReasons,
   stateOf,
 } from '#pki';
-import { nameOf, selectIn } from '../../../certificates/find.js';
-import type { Revoked } from '../../../certificates/revoking.js';
+import { ledgerEntryName, selectFromLedgers } from '../../../certificates/find.js';
+import type { RevocationResult } from '../../../certificates/revoking.js';
 import {
-  chooseEntries,
-  counterpartsOf,
-  inspectCopies,
-  type RevocationCopy,
+  findSameKeyCertificates,
+  inspectCrlCopies,
+  type MemberCrlCopy,
+  selectLedgerEntries,
   updateCrl,
 } from '../../../certificates/revoking.js';
 import { type Plan, usersOf } from '../../../plan/plan.js';
 import { syncPortalRecords } from '../../../portal/records/administration.js';
-import { deviceOf } from '../../../portal/records/devices.js';
+import { certificateDeviceId } from '../../../portal/records/devices.js';
 import type { IssuedCertificate } from '../../../portal/records/invitations.js';
 import { synchronizePortal } from '../../../portal/records/synchronize.js';
 import { runtimeFor } from '../../../runtime/runtimes.js';
-import { counted } from '../../../shown.js';
-import { noSuch, numberFinding, usage, usageOf } from '../../../usage.js';
-import { withLedgersOf } from '../../../workspace/authority.js';
+import { pluralize } from '../../../shown.js';
+import { unknownChoiceFinding, usageError, usageErrorFromFindings, validateNumberFlag } from '../../../usage.js';
+import { withDirLedgers } from '../../../workspace/authority.js';
 import { kitFiles, memberFiles, memberFolder } from '../../../workspace/layout.js';
 import type { Context } from '../command.js';
-import { confirmed } from '../confirm.js';
+import { requireConfirmation } from '../confirm.js';
 import type { Options } from '../options.js';
 import { readPlanOrStandalone } from '../plan-file.js';
 
-const title = (entry: LedgerEntry): string => `${entry.serial}, ${entry.profile} certificate of ${nameOf(entry)}`;
+const title = (entry: LedgerEntry): string =>
+  `${entry.serial}, ${entry.profile} certificate of ${ledgerEntryName(entry)}`;
 
 /** @throws WizardError `usage` */
 function parseReason({ reason = 'unspecified' }: Options): RevocationReason {
   const known = revocationReasons.find((each) => each === reason);
   if (known !== undefined) return known;
-  throw usageOf([noSuch('--reason', reason, revocationReasons)]);
+  throw usageErrorFromFindings([unknownChoiceFinding('--reason', reason, revocationReasons)]);
 }
 
 /** Those that users and members sign in with. They may have had others, which nobody misses. */
@@ -82,8 +83,8 @@ function consequences(entries: readonly LedgerEntry[], plan: Plan): string[] {
  * @returns also the counterparts that stay valid
  */
 function choose(ledgers: readonly Ledger[], wanted: readonly string[], reason: RevocationReason, now: Date) {
-  const named = chooseEntries(ledgers, wanted, now);
-  const found = named.flatMap((entry) => counterpartsOf(ledgers, entry, now));
+  const named = selectLedgerEntries(ledgers, wanted, now);
+  const found = named.flatMap((entry) => findSameKeyCertificates(ledgers, entry, now));
   const counterparts = new Map(found.map((entry) => [entry.serial, entry]));
   for (const { serial } of named) counterparts.delete(serial);
   const isIncluded = ({ profile }: LedgerEntry): boolean => reason === 'key-compromise' || profile === 'intermediate';
@@ -103,23 +104,25 @@ function ofSameDevices(
 ): string[] {
   const serials = new Set(chosen.map(({ serial }) => serial));
   const devices = new Set(
-    issued.filter(({ serial, name }) => serials.has(serial) || names.includes(name)).map(deviceOf),
+    issued.filter(({ serial, name }) => serials.has(serial) || names.includes(name)).map(certificateDeviceId),
   );
   return [
     ...new Set(
-      issued.filter((each) => !serials.has(each.serial) && devices.has(deviceOf(each))).map(({ serial }) => serial),
+      issued
+        .filter((each) => !serials.has(each.serial) && devices.has(certificateDeviceId(each)))
+        .map(({ serial }) => serial),
     ),
   ];
 }
 
 /** `quorate cert revoke` */
-export async function revoke(context: Context, given: Options): Promise<void> {
+export async function certRevokeCommand(context: Context, given: Options): Promise<void> {
   const { terminal, dir, passphrases } = context;
   const now = context.now();
   const reason = parseReason(given);
   const plan = await readPlanOrStandalone(context);
   const { issued, renewable } = await synchronizePortal(plan, dir, now);
-  const { chosen, spared } = await withLedgersOf(context, (ledgers) => {
+  const { chosen, spared } = await withDirLedgers(context, (ledgers) => {
     const found = choose(ledgers, given.names ?? [], reason, now);
     const others =
       reason === 'superseded' ? [] : ofSameDevices([...issued, ...renewable], found.chosen, given.names ?? []);
@@ -139,7 +142,8 @@ export async function revoke(context: Context, given: Options): Promise<void> {
     else terminal.say(`${title(entry)}, expires ${entry.notAfter}`);
   }
   const what = valid.length === 1 ? 'this certificate' : `these ${valid.length} certificates`;
-  if (valid.length > 0) await confirmed(context, given, `Revoke ${what}? This can't be undone.`, 'nothing was revoked');
+  if (valid.length > 0)
+    await requireConfirmation(context, given, `Revoke ${what}? This can't be undone.`, 'nothing was revoked');
   const serials = valid.map(({ serial }) => serial);
   const { result, listed, delivered } = await updateCrl(
     { dir, passphrases, plan, now },
@@ -151,7 +155,7 @@ export async function revoke(context: Context, given: Options): Promise<void> {
     return terminal.json({ reason, revoked: result, listed, delivered: delivered.map(({ path }) => path) });
   for (const serial of result) terminal.result(serial);
   if (result.length === 0 && listed === undefined && delivered.length === 0) terminal.say('nothing to do');
-  for (const line of await deliveryLines(plan, dir, { listed, delivered })) terminal.say(line);
+  for (const line of await describeCrlDistribution(plan, dir, { listed, delivered })) terminal.say(line);
   for (const line of consequences(await entriesInUse(valid, dir), plan)) terminal.say(`note: ${line}`);
   for (const entry of spared)
     terminal.say(`note: ${title(entry)}, is for the same key and stays valid: quorate cert revoke ${entry.serial}`);
@@ -160,16 +164,16 @@ export async function revoke(context: Context, given: Options): Promise<void> {
 /** @throws WizardError `usage` */
 function parseDays({ days, renew }: Options): number | undefined {
   const hint = 'quorate cert crl --renew --days 30';
-  if (days !== undefined && renew !== true) throw usage('--days needs --renew', hint);
-  const finding = numberFinding('--days', days, 1, leafDaysMax);
-  if (finding !== undefined) throw usage(finding.what, hint);
+  if (days !== undefined && renew !== true) throw usageError('--days needs --renew', hint);
+  const finding = validateNumberFlag('--days', days, 1, leafDaysMax);
+  if (finding !== undefined) throw usageError(finding.what, hint);
   return days === undefined ? undefined : Number(days);
 }
 
 interface Shown {
-  readonly list: ListState;
+  readonly list: CrlState;
   readonly revoked: number;
-  readonly copies: readonly RevocationCopy[];
+  readonly copies: readonly MemberCrlCopy[];
 }
 
 function rowsOf({ list, revoked, copies }: Shown, now: Date): string[][] {
@@ -185,31 +189,31 @@ function rowsOf({ list, revoked, copies }: Shown, now: Date): string[][] {
 }
 
 /** `quorate cert crl` */
-export async function crl(context: Context, given: Options): Promise<void> {
+export async function certCrlCommand(context: Context, given: Options): Promise<void> {
   const { terminal, dir } = context;
   const days = parseDays(given);
   const plan = await readPlanOrStandalone(context);
   if (given.renew === true) {
     const job = { ...context, plan, now: context.now(), days };
     const { listed, delivered } = await updateCrl(job, async () => undefined, true);
-    for (const line of await deliveryLines(plan, dir, { listed, delivered })) terminal.say(line);
+    for (const line of await describeCrlDistribution(plan, dir, { listed, delivered })) terminal.say(line);
   }
-  const shown = await withLedgersOf(context, async (ledgers) => ({
+  const shown = await withDirLedgers(context, async (ledgers) => ({
     list: ledgers[0].listState(),
-    revoked: [...selectIn(ledgers, { now: context.now(), states: ['revoked'] })].length,
-    copies: await inspectCopies(plan, dir),
+    revoked: [...selectFromLedgers(ledgers, { now: context.now(), states: ['revoked'] })].length,
+    copies: await inspectCrlCopies(plan, dir),
   }));
   if (given.json === true) terminal.json(shown);
   else terminal.table(rowsOf(shown, context.now()));
 }
 
 /** Says what was done with the revocation list, and what to copy to other hosts. */
-export async function deliveryLines(
+export async function describeCrlDistribution(
   plan: Plan,
   dir: string,
-  { listed, delivered }: Pick<Revoked, 'listed' | 'delivered'>,
+  { listed, delivered }: Pick<RevocationResult, 'listed' | 'delivered'>,
 ): Promise<readonly string[]> {
-  const made = listed === undefined ? [] : [`the revocation list has ${counted(listed, 'entry', 'entries')}`];
+  const made = listed === undefined ? [] : [`the revocation list has ${pluralize(listed, 'entry', 'entries')}`];
   if (delivered.length === 0) return made;
   return [
     ...made,

@@ -1,18 +1,29 @@
 import { type ExitCode, exitCodes, WizardError } from '../../../errors.js';
-import { rotate } from '../../../operations/rotation/rotate.js';
+import { runCaRotation } from '../../../operations/rotation/rotate.js';
 import type { Plan } from '../../../plan/plan.js';
 import { syncPortalRecords } from '../../../portal/records/administration.js';
 import { pkiFolder } from '../../../workspace/layout.js';
-import { replacesKeys, type Stage, serverAuthorityOf, stageOf } from '../../../workspace/rotation-stage.js';
+import {
+  type RotationStage,
+  readRotationStage,
+  rotationReplacesKeys,
+  serverCaFolder,
+} from '../../../workspace/rotation-stage.js';
 import { openWorkspace } from '../../../workspace/workspace.js';
 import { confirmChange } from '../../questions/ask.js';
 import type { Context } from '../command.js';
 import type { Options } from '../options.js';
 import { readPlan } from '../plan-file.js';
 import { revokeDeletedUsers } from '../user/reconcile.js';
-import { afterLeakLines, clientSteps, type Lockouts, lockoutLines, lockoutsOf } from './rotation-notes.js';
+import {
+  afterLeakLines,
+  clientRotationInstructions,
+  findLockouts,
+  type Lockouts,
+  lockoutLines,
+} from './rotation-notes.js';
 
-const words: Readonly<Record<Stage, string>> = {
+const words: Readonly<Record<RotationStage, string>> = {
   none: 'the CA is not being replaced',
   'both-trusted': 'the new CA exists, and members and client kits are being changed to trust both',
   'leaves-replaced': 'the new CA has signed the client kits, and the old one is still trusted: --finish removes it',
@@ -26,9 +37,9 @@ export async function rotateCa(context: Context, given: Options): Promise<ExitCo
   if (given.status === true) return showStatus(context, given, plan);
   // The rotation would otherwise move their kits away, and leave their certificates valid.
   await revokeDeletedUsers(context, plan);
-  const hadNewKeys = await replacesKeys(dir);
+  const hadNewKeys = await rotationReplacesKeys(dir);
   let lockedOut: Lockouts['clients'] | undefined;
-  const over = await rotate({
+  const over = await runCaRotation({
     ...openWorkspace(context, plan),
     finish: given.finish === true,
     newKeys: given.newKeys === true,
@@ -39,7 +50,7 @@ export async function rotateCa(context: Context, given: Options): Promise<ExitCo
   });
   if (given.json === true) terminal.json({ ...(await stateJson(dir)), over, ...(lockedOut && { lockedOut }) });
   if (!over) {
-    for (const line of await clientSteps(plan, context)) terminal.say(line);
+    for (const line of await clientRotationInstructions(plan, context)) terminal.say(line);
     return exitCodes.pending;
   }
   if (hadNewKeys) for (const line of afterLeakLines(context)) terminal.say(line);
@@ -47,15 +58,15 @@ export async function rotateCa(context: Context, given: Options): Promise<ExitCo
 }
 
 const stateJson = async (dir: string) => ({
-  stage: await stageOf(dir),
-  ...((await replacesKeys(dir)) && { newKeys: true }),
+  stage: await readRotationStage(dir),
+  ...((await rotationReplacesKeys(dir)) && { newKeys: true }),
 });
 
 async function showStatus(context: Context, given: Options, plan: Plan): Promise<ExitCode> {
   const { terminal, dir, flag } = context;
   const state = await stateJson(dir);
   const { stage, newKeys = false } = state;
-  const lockouts = stage === 'leaves-replaced' ? await lockoutsOf(plan, context) : undefined;
+  const lockouts = stage === 'leaves-replaced' ? await findLockouts(plan, context) : undefined;
   if (given.json === true) {
     terminal.json({ ...state, over: stage === 'none' && !newKeys, ...(lockouts && { lockedOut: lockouts.clients }) });
     return exitCodes.done;
@@ -70,12 +81,12 @@ async function showStatus(context: Context, given: Options, plan: Plan): Promise
 /** Names the clients that will be locked out, and asks at a terminal. @throws WizardError `cancelled` */
 async function confirmFinish(context: Context, given: Options, plan: Plan): Promise<Lockouts['clients']> {
   const { terminal, dir } = context;
-  const lockouts = await lockoutsOf(plan, context);
+  const lockouts = await findLockouts(plan, context);
   terminal.endProgress();
   for (const line of lockoutLines(lockouts)) terminal.say(line);
   if (given.yes === true || !terminal.interactive) return lockouts.clients;
   if (await confirmChange('Stop trusting the old CA? Clients with an old kit can no longer connect.'))
     return lockouts.clients;
-  const works = (await serverAuthorityOf(dir)) === pkiFolder ? '' : ', and old kits still work';
+  const works = (await serverCaFolder(dir)) === pkiFolder ? '' : ', and old kits still work';
   throw new WizardError('cancelled', `cancelled: both CAs are still trusted${works}`);
 }

@@ -1,19 +1,24 @@
 import { join } from 'node:path';
 import { isFolder } from '#pki';
-import { shellArgument } from '#templates';
-import { nameOf } from '../../../certificates/find.js';
-import { heldCertificates, type ManagedCertificate } from '../../../certificates/renew/held.js';
+import { quoteShellIfNeeded } from '#templates';
+import { ledgerEntryName } from '../../../certificates/find.js';
+import { type ManagedCertificate, readManagedCertificates } from '../../../certificates/renew/held.js';
 import { usersWithPasswords } from '../../../operations/rotation/new-keys.js';
-import { withoutSuccessor } from '../../../operations/rotation/old-certificates.js';
+import { findUnreplacedCertificates } from '../../../operations/rotation/old-certificates.js';
 import { kitUsersOf, type Plan, usersOf } from '../../../plan/plan.js';
-import { type Lockout, newPortalKeysLines, portalLockouts } from '../../../portal/lockouts.js';
-import { printable } from '../../../shown.js';
-import { apiServer, byHand, outdatedHosts, recordCopy } from '../../../workspace/control-plane.js';
+import { describeNewPortalKeys, type Lockout, portalLockouts } from '../../../portal/lockouts.js';
+import { quoteIfNeeded } from '../../../shown.js';
+import {
+  apiServerUser,
+  manualCopyHost,
+  outdatedControlPlaneHosts,
+  recordControlPlaneCopy,
+} from '../../../workspace/control-plane.js';
 import { issuedFolder, kubeadmFolder, pkiFolder } from '../../../workspace/layout.js';
-import { replacesKeys, serverAuthorityOf } from '../../../workspace/rotation-stage.js';
+import { rotationReplacesKeys, serverCaFolder } from '../../../workspace/rotation-stage.js';
 import type { Context } from '../command.js';
-import { copyLine, restartLine } from '../control-plane.js';
-import { lineFor, namesOf, renewalLines, sendKitsLine } from '../kit-notes.js';
+import { copyToControlPlaneHint, restartApiServerHint } from '../control-plane.js';
+import { kitRenewalHints, labelledNamesLine, namesOf, sendKitsHint } from '../kit-notes.js';
 
 // What `cert rotate-ca` tells the operator about clients.
 
@@ -26,30 +31,30 @@ const abridged = (items: readonly string[]): string =>
   items.slice(0, shownMax).join(', ') + (items.length > shownMax ? ` and ${items.length - shownMax} more` : '');
 
 /** What clients have to do before `--finish`. */
-export async function clientSteps(plan: Plan, place: Place): Promise<string[]> {
+export async function clientRotationInstructions(plan: Plan, place: Place): Promise<string[]> {
   const { dir, flag, now } = place;
-  const newKeys = await replacesKeys(dir);
-  const held = await heldCertificates(plan, dir, now());
+  const newKeys = await rotationReplacesKeys(dir);
+  const held = await readManagedCertificates(plan, dir, now());
   const revoked = new Set(namesOf(held.filter(({ standing }) => standing === 'revoked')));
   const users = kitUsersOf(plan).filter(({ name }) => !revoked.has(name));
-  const others = (await withoutSuccessor(plan, dir, now())).map(
-    (entry) => `${entry.profile} ${printable(nameOf(entry))}`,
+  const others = (await findUnreplacedCertificates(plan, dir, now())).map(
+    (entry) => `${entry.profile} ${quoteIfNeeded(ledgerEntryName(entry))}`,
   );
   const reissue = 'issue these certificates again (quorate cert renew does it for those in issued/)';
   const oldKits =
-    (await serverAuthorityOf(dir)) === pkiFolder
+    (await serverCaFolder(dir)) === pkiFolder
       ? 'the members already use the new CA: clients cannot connect until they have the new ca.crt'
       : 'old and new client kits both work until --finish';
   return [
     oldKits,
-    ...sendKitsLine(users),
+    ...sendKitsHint(users),
     'each client replaces all files of its kit, including ca.crt, and restarts if it reads them only at startup; repeat exports from a kit',
-    ...lineFor(
+    ...labelledNamesLine(
       'users who keep their own key need only NAME.crt and ca.crt',
       namesOf(users.filter(({ key }) => key === 'elsewhere')),
     ),
-    ...lineFor('these certificates are revoked, and were not replaced', [...revoked]),
-    ...(newKeys ? newKeyLines(plan, held) : await renewalLines(plan, dir, 'the new CA')),
+    ...labelledNamesLine('these certificates are revoked, and were not replaced', [...revoked]),
+    ...(newKeys ? newKeyLines(plan, held) : await kitRenewalHints(plan, dir, 'the new CA')),
     ...(await kubernetesSteps(plan, dir)),
     ...(others.length === 0 ? [] : [`${reissue}: ${abridged(others)}`]),
     `then run quorate cert rotate-ca --finish${flag}, after which certificates of the old CA are rejected`,
@@ -59,28 +64,34 @@ export async function clientSteps(plan: Plan, place: Place): Promise<string[]> {
 function newKeyLines(plan: Plan, held: readonly ManagedCertificate[]): string[] {
   const issued = held.filter(({ name, standing }) => name.startsWith(issuedFolder('')) && standing !== 'revoked');
   return [
-    ...lineFor('these users have new passwords, and the old ones no longer work', namesOf(usersWithPasswords(plan))),
-    ...lineFor('copy these certificates, their new keys and users/root/ca.crt to where they are used', namesOf(issued)),
-    ...newPortalKeysLines(plan),
+    ...labelledNamesLine(
+      'these users have new passwords, and the old ones no longer work',
+      namesOf(usersWithPasswords(plan)),
+    ),
+    ...labelledNamesLine(
+      'copy these certificates, their new keys and users/root/ca.crt to where they are used',
+      namesOf(issued),
+    ),
+    ...describeNewPortalKeys(plan),
     'the leaked keys work until --finish: run it as soon as possible',
   ];
 }
 
-const hasApiServer = (plan: Plan): boolean => usersOf(plan).some(({ name }) => name === apiServer);
+const hasApiServer = (plan: Plan): boolean => usersOf(plan).some(({ name }) => name === apiServerUser);
 
 async function kubernetesSteps(plan: Plan, dir: string): Promise<string[]> {
   if (!hasApiServer(plan)) return [];
   const folder = join(dir, kubeadmFolder);
   const restart = 'restart its API server, which reads the CA only at startup';
   if (!(await isFolder(folder)))
-    return [`Kubernetes: copy the kit of ${apiServer} to each control plane host, and ${restart}`];
+    return [`Kubernetes: copy the kit of ${apiServerUser} to each control plane host, and ${restart}`];
   // Hosts of the plan get the files when this command ends.
   if (plan.controlPlane !== undefined) return [];
-  await recordCopy(dir, byHand);
+  await recordControlPlaneCopy(dir, manualCopyHost);
   return [
     `Kubernetes: copy the new files to each control plane host, one at a time, and ${restart}:`,
-    `  ${copyLine(plan, dir)}`,
-    `  ${restartLine}`,
+    `  ${copyToControlPlaneHint(plan, dir)}`,
+    `  ${restartApiServerHint}`,
   ];
 }
 
@@ -91,17 +102,17 @@ export interface Lockouts {
   readonly unknown: readonly string[];
 }
 
-export async function lockoutsOf(plan: Plan, { dir, flag, now }: Place): Promise<Lockouts> {
-  const held = await heldCertificates(plan, dir, now());
-  const certificates = (await withoutSuccessor(plan, dir, now())).map((entry) => {
+export async function findLockouts(plan: Plan, { dir, flag, now }: Place): Promise<Lockouts> {
+  const held = await readManagedCertificates(plan, dir, now());
+  const certificates = (await findUnreplacedCertificates(plan, dir, now())).map((entry) => {
     const file = held.find(({ certificate }) => certificate?.serial === entry.serial);
     return {
-      name: nameOf(entry),
+      name: ledgerEntryName(entry),
       reason: `${entry.profile} certificate ${entry.serial} of the old CA`,
-      remedy: file === undefined ? 'issue it again' : `quorate cert renew ${shellArgument(file.name)}${flag}`,
+      remedy: file === undefined ? 'issue it again' : `quorate cert renew ${quoteShellIfNeeded(file.name)}${flag}`,
     };
   });
-  const apiServers = (await outdatedHosts(plan, dir)).map((name) => ({
+  const apiServers = (await outdatedControlPlaneHosts(plan, dir)).map((name) => ({
     name,
     reason: 'its API server lacks the new files',
     remedy: `quorate kubeadm --yes${flag}`,
@@ -122,7 +133,7 @@ export async function lockoutsOf(plan: Plan, { dir, flag, now }: Place): Promise
 export function lockoutLines({ clients, unknown }: Lockouts): string[] {
   return [
     '--finish locks out:',
-    ...clients.map(({ name, reason, remedy }) => `  ${printable(name)}: ${reason}; ${remedy}`),
+    ...clients.map(({ name, reason, remedy }) => `  ${quoteIfNeeded(name)}: ${reason}; ${remedy}`),
     ...unknown.map((text) => `  ${text}`),
   ];
 }

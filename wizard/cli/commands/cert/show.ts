@@ -4,27 +4,27 @@ import {
   daysLeft,
   Inventory,
   type InventoryFile,
-  isTaken,
   type LedgerEntry,
   PkiError,
+  pathExists,
   pemOf,
   stateOf,
 } from '#pki';
-import { isPath } from '../../../certificates/export/source.js';
-import { certificateIn, findEntries, nameOf } from '../../../certificates/find.js';
+import { looksLikePath } from '../../../certificates/export/source.js';
+import { findCertificatePem, findLedgerEntries, ledgerEntryName } from '../../../certificates/find.js';
 import { WizardError } from '../../../errors.js';
-import { counted, printable } from '../../../shown.js';
-import { withLedgersOf } from '../../../workspace/authority.js';
+import { pluralize, quoteIfNeeded } from '../../../shown.js';
+import { withDirLedgers } from '../../../workspace/authority.js';
 import { pkiFolder } from '../../../workspace/layout.js';
 import type { Terminal } from '../../terminal.js';
 import type { Context } from '../command.js';
 import type { Options } from '../options.js';
-import { entryJson, leftCell, stateCell } from './list.js';
+import { certificateStateCell, daysLeftCell, ledgerEntryJson } from './list.js';
 
 /** `quorate cert show`. A word that is both a name in the ledger and a file means the name. */
-export async function show(context: Context, given: Options): Promise<void> {
+export async function certShowCommand(context: Context, given: Options): Promise<void> {
   const wanted = String(given.certificate);
-  if (isPath(wanted)) return showFiles(context, wanted, given);
+  if (looksLikePath(wanted)) return showFiles(context, wanted, given);
   try {
     await showIssued(context, given);
   } catch (error) {
@@ -32,7 +32,7 @@ export async function show(context: Context, given: Options): Promise<void> {
       (error instanceof WizardError || error instanceof PkiError) &&
       ['no-such-certificate', 'authority-absent'].includes(error.code);
     const path = wanted === 'ca' ? join(context.dir, pkiFolder, authorityFiles.certificate) : wanted;
-    if (!isUnknown || !(await isTaken(path))) throw error;
+    if (!isUnknown || !(await pathExists(path))) throw error;
     await showFiles(context, path, given);
   }
 }
@@ -40,14 +40,14 @@ export async function show(context: Context, given: Options): Promise<void> {
 async function showIssued(context: Context, given: Options): Promise<void> {
   const { terminal } = context;
   const now = context.now();
-  const found = await withLedgersOf(context, (ledgers) =>
-    findEntries(ledgers, String(given.certificate), now).map((entry) => ({
+  const found = await withDirLedgers(context, (ledgers) =>
+    findLedgerEntries(ledgers, String(given.certificate), now).map((entry) => ({
       entry,
-      pem: certificateIn(ledgers, entry.serial),
+      pem: findCertificatePem(ledgers, entry.serial),
     })),
   );
   if (given.json === true)
-    return terminal.json({ certificates: found.map(({ entry, pem }) => ({ ...entryJson(entry, now), pem })) });
+    return terminal.json({ certificates: found.map(({ entry, pem }) => ({ ...ledgerEntryJson(entry, now), pem })) });
   if (given.pem === true) {
     for (const { entry, pem } of found) {
       if (pem !== undefined) terminal.result(pem.trimEnd());
@@ -67,11 +67,11 @@ function sayEntry(terminal: Terminal, entry: LedgerEntry, now: Date): void {
   const { serial, profile, organization, names, by, at, notBefore, notAfter, fingerprint, revocation } = entry;
   terminal.table([
     ['serial', serial],
-    ['subject', organization === undefined ? nameOf(entry) : `${nameOf(entry)} (${organization})`],
+    ['subject', organization === undefined ? ledgerEntryName(entry) : `${ledgerEntryName(entry)} (${organization})`],
     ['profile', profile],
-    ['state', stateCell(entry, now)],
+    ['state', certificateStateCell(entry, now)],
     ...(revocation === undefined ? [] : [['revoked', `${revocation.at} by ${revocation.by}: ${revocation.reason}`]]),
-    ['left', leftCell(entry, now)],
+    ['left', daysLeftCell(entry, now)],
     ['valid', `${notBefore} to ${notAfter}`],
     ['issued', `${at}${by === undefined ? '' : ` by ${by}`}`],
     ...(names.length === 0 ? [] : [['names', names.join(', ')]]),
@@ -103,7 +103,7 @@ function fileRows(file: ReturnType<typeof describeFile>, now: Date): string[][] 
       ['  usages', each.extendedUsages.join(', ')],
       ['  issuer', each.issuer],
       ['  valid', `${each.notBefore.toISOString()} to ${each.notAfter.toISOString()}`],
-      ['  left', each.notAfter > now ? counted(daysLeft(each, now), 'day') : 'expired'],
+      ['  left', each.notAfter > now ? pluralize(daysLeft(each, now), 'day') : 'expired'],
       ['  serial', each.serial],
       ['  sha-256', each.fingerprint],
     ]),
@@ -111,7 +111,7 @@ function fileRows(file: ReturnType<typeof describeFile>, now: Date): string[][] 
     ['key of', certificate ?? ''],
     ['CA', ca === path ? '' : (ca ?? '')],
   ];
-  return rows.filter(([, value]) => value !== '').map((row) => row.map(printable));
+  return rows.filter(([, value]) => value !== '').map((row) => row.map(quoteIfNeeded));
 }
 
 async function showFiles({ terminal, now }: Context, path: string, given: Options): Promise<void> {

@@ -1,41 +1,45 @@
 import { resolve } from 'node:path';
-import { findingReasons, type Register, readText } from '#pki';
-import { parseEndpoints, planEndpoints, verifyServed } from '../../../certificates/verify/endpoints.js';
+import { findingImpacts, type LedgerLookup, readText } from '#pki';
+import {
+  memberTlsEndpoints,
+  parseEndpoints,
+  verifyServedCertificates,
+} from '../../../certificates/verify/endpoints.js';
 import {
   authorityPaths,
-  collect,
-  issuedSubjects,
-  planSubjects,
-  type Subject,
+  collectVerifyTargets,
+  issuedVerifyTargets,
+  plannedVerifyTargets,
+  type VerifyTarget,
 } from '../../../certificates/verify/subject.js';
 import {
-  type Verified,
+  type VerificationResult,
   type VerifyOptions,
   verifyAuthority,
-  verifyLists,
-  verifySubjects,
+  verifyCertificates,
+  verifyCrls,
 } from '../../../certificates/verify/verify.js';
-import { verifyDir, withRegister } from '../../../certificates/verify/whole.js';
+import { verifyDir, withOptionalLedger } from '../../../certificates/verify/whole.js';
 import { mapConcurrent } from '../../../concurrent.js';
 import { type ExitCode, WizardError } from '../../../errors.js';
 import type { Plan } from '../../../plan/plan.js';
-import { usage } from '../../../usage.js';
+import { usageError } from '../../../usage.js';
 import type { Terminal } from '../../terminal.js';
 import type { Context } from '../command.js';
-import { type Options, pathOf } from '../options.js';
-import { checkPlanIsThere, findPlan, readPlanOrStandalone } from '../plan-file.js';
-import { sayTotal } from './lint.js';
+import { type Options, resolveOptionalPath } from '../options.js';
+import { findPlan, readPlanOrStandalone, requirePlanFile } from '../plan-file.js';
+import { reportFindingTotals } from './lint.js';
 
 /** `quorate cert verify`: exit code 1 for errors. */
-export async function verify(context: Context, given: Options): Promise<ExitCode> {
+export async function certVerifyCommand(context: Context, given: Options): Promise<ExitCode> {
   const { terminal, dir, flag, now } = context;
   const options = { dir, flag, now: now() };
   const paths = given.paths ?? [];
   const live = given.live === true || given.endpoint !== undefined;
-  if (given.live === true && paths.length === 0) await checkPlanIsThere(context);
+  if (given.live === true && paths.length === 0) await requirePlanFile(context);
   const plan =
     paths.length > 0 || given.endpoint !== undefined ? await findPlan(context) : await readPlanOrStandalone(context);
-  const verified = await withRegister(dir, terminal.say, async (register) => [
+  const verified = await withOptionalLedger(dir, terminal.say, async (register) => [
     ...(paths.length > 0 ? await verifyPaths(paths, plan, register, options, given) : []),
     ...(live ? await verifyEndpoints(context, plan, register, given) : []),
     ...(paths.length === 0 && !live && plan !== undefined ? await verifyDir(plan, register, options) : []),
@@ -46,28 +50,29 @@ export async function verify(context: Context, given: Options): Promise<ExitCode
 async function verifyPaths(
   paths: readonly string[],
   plan: Plan | undefined,
-  register: Register | undefined,
+  register: LedgerLookup | undefined,
   options: VerifyOptions,
   given: Options,
-): Promise<Verified[]> {
+): Promise<VerificationResult[]> {
   const { dir } = options;
-  const known: Subject[] = plan === undefined ? [] : [...planSubjects(plan, dir), ...(await issuedSubjects(dir))];
-  const { subjects, authorities, lists } = await collect(paths, known, dir, {
+  const known: VerifyTarget[] =
+    plan === undefined ? [] : [...plannedVerifyTargets(plan, dir), ...(await issuedVerifyTargets(dir))];
+  const { subjects, authorities, lists } = await collectVerifyTargets(paths, known, dir, {
     key: given.key,
     ca: given.ca,
   });
   const authority = authorityPaths(dir);
-  const [ca, asked] = [pathOf(given.ca), pathOf(given.crl)];
+  const [ca, asked] = [resolveOptionalPath(given.ca), resolveOptionalPath(given.crl)];
   const checked = await mapConcurrent(
     asked === undefined ? lists : [{ path: asked, ca: subjects[0]?.ca }, ...lists],
     async (list) => ({
       ca: ca ?? list.ca,
-      ...(await verifyLists([list.path], ca ?? list.ca ?? authority.certificate, options)),
+      ...(await verifyCrls([list.path], ca ?? list.ca ?? authority.certificate, options)),
     }),
   );
-  const own = (await verifyLists(authority.lists, authority.certificate, options)).list;
+  const own = (await verifyCrls(authority.lists, authority.certificate, options)).list;
   // Serial numbers are only unique within a CA.
-  const listOf = (subject: Subject) =>
+  const listOf = (subject: VerifyTarget) =>
     checked.find((each) => each.list !== undefined && (each.ca ?? subject.ca) === subject.ca)?.list ?? own;
   if (authorities.length + checked.length + subjects.length === 0)
     throw new WizardError('no-such-certificate', `${paths.join(', ')} contains no certificates or revocation lists`);
@@ -76,7 +81,7 @@ async function verifyPaths(
     ...checked.flatMap(({ verified }) => verified),
     ...(
       await mapConcurrent(subjects, (subject) =>
-        verifySubjects([subject], { list: listOf(subject), register }, options),
+        verifyCertificates([subject], { list: listOf(subject), register }, options),
       )
     ).flat(),
   ];
@@ -86,14 +91,18 @@ async function verifyPaths(
 async function verifyEndpoints(
   context: Context,
   plan: Plan | undefined,
-  register: Register | undefined,
+  register: LedgerLookup | undefined,
   given: Options,
-): Promise<Verified[]> {
+): Promise<VerificationResult[]> {
   const asked = typeof given.endpoint === 'string' ? parseEndpoints(given.endpoint) : [];
-  const endpoints = [...asked, ...(given.live === true && plan !== undefined ? planEndpoints(plan) : [])];
-  return verifyServed(endpoints, {
+  const endpoints = [...asked, ...(given.live === true && plan !== undefined ? memberTlsEndpoints(plan) : [])];
+  return verifyServedCertificates(endpoints, {
     ...{ ...context, plan, register },
-    ...{ ca: pathOf(given.ca), crl: pathOf(given.crl), credentials: await givenCredentials(given) },
+    ...{
+      ca: resolveOptionalPath(given.ca),
+      crl: resolveOptionalPath(given.crl),
+      credentials: await givenCredentials(given),
+    },
   });
 }
 
@@ -101,7 +110,7 @@ async function verifyEndpoints(
 async function givenCredentials({ cert, key }: Options): Promise<{ cert: string; key: string } | undefined> {
   if (cert === undefined) return undefined;
   if (typeof cert !== 'string' || typeof key !== 'string')
-    throw usage('--cert needs --key', '--cert app.crt --key app.key');
+    throw usageError('--cert needs --key', '--cert app.crt --key app.key');
   const [certificate, secret] = await Promise.all([readText(resolve(cert)), readText(resolve(key))]);
   return { cert: certificate, key: secret };
 }
@@ -109,27 +118,27 @@ async function givenCredentials({ cert, key }: Options): Promise<{ cert: string;
 const colors = { error: 'red', warning: 'yellow', info: 'green' } as const;
 
 /** Prints all findings. */
-function conclude(terminal: Terminal, verified: readonly Verified[], given: Options): ExitCode {
+function conclude(terminal: Terminal, verified: readonly VerificationResult[], given: Options): ExitCode {
   const count = (severity: string): number =>
     verified.flatMap(({ findings }) => findings).filter((finding) => finding.severity === severity).length;
   const [errors, warnings] = [count('error'), count('warning')];
   if (given.json === true) terminal.json({ errors, warnings, verified: verified.map(plain) });
   else for (const each of verified) sayVerified(terminal, each);
-  return sayTotal(terminal, given, verified.length, errors, warnings);
+  return reportFindingTotals(terminal, given, verified.length, errors, warnings);
 }
 
-const plain = ({ title, where, findings }: Verified) => ({
+const plain = ({ title, where, findings }: VerificationResult) => ({
   title,
   where,
-  findings: findings.map(({ hint: _, ...finding }) => ({ ...finding, why: findingReasons[finding.code] })),
+  findings: findings.map(({ hint: _, ...finding }) => ({ ...finding, why: findingImpacts[finding.code] })),
 });
 
-function sayVerified(terminal: Terminal, { title, where, findings }: Verified): void {
+function sayVerified(terminal: Terminal, { title, where, findings }: VerificationResult): void {
   if (findings.length === 0) terminal.result(`${terminal.paint('green', 'ok')} ${where}: ${title}`);
   for (const { code, severity, message, path, next } of findings) {
     const label = code === 'valid' ? 'ok' : severity;
     terminal.result(`${terminal.paint(colors[severity], label)} ${path}: ${title}: ${message}`);
-    const why = findingReasons[code];
+    const why = findingImpacts[code];
     if (why !== '') terminal.result(`    why:  ${why}`);
     if (next !== undefined) terminal.result(`    next: ${next}`);
   }

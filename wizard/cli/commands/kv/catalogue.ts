@@ -1,20 +1,20 @@
-import { type Catalogue, connectionOptions, jsonOption, type Texts } from '../command.js';
+import { type CommandCatalogue, connectionOptions, type HelpTexts, jsonOption } from '../command.js';
 
 // The commands of the group `kv`, in the order of its --help. Names and output are etcdctl's.
 
-const asOption: Texts = {
+const asOption: HelpTexts = {
   '--as <user>': 'user of the plan to connect as; by default the first one that may write, or root',
 };
-const rangeOptions: Texts = {
+const rangeOptions: HelpTexts = {
   '--prefix': 'all keys that begin with <key>',
   '--from-key': '<key> and all keys after it',
 };
-const range: Texts = {
+const range: HelpTexts = {
   '<key>': 'a key, or the first one of a range',
   '[end]': 'end of the range, which does not belong to it',
 };
 
-export const kvCommands: Catalogue = {
+export const kvCommands: CommandCatalogue = {
   'kv get': {
     summary: 'print keys and their values',
     arguments: range,
@@ -33,7 +33,7 @@ export const kvCommands: Catalogue = {
       'quorate kv get --prefix /app/ --keys-only': 'lists keys',
       'quorate kv get /app/hello --print-value-only > hello.txt': 'in a script',
     },
-    load: async () => (await import('./keys.js')).get,
+    load: async () => (await import('./keys.js')).kvGetCommand,
   },
   'kv put': {
     summary: 'write the value of a key',
@@ -43,14 +43,14 @@ export const kvCommands: Catalogue = {
       'quorate kv put /app/hello world': 'prints OK',
       'quorate kv put /app/config < config.json': 'the content of a file',
     },
-    load: async () => (await import('./keys.js')).put,
+    load: async () => (await import('./keys.js')).kvPutCommand,
   },
   'kv del': {
     summary: 'delete keys, and print how many there were',
     arguments: range,
     options: { ...rangeOptions, ...asOption, ...connectionOptions, ...jsonOption },
     examples: { 'quorate kv del --prefix /app/old/': 'deletes all keys that begin with /app/old/' },
-    load: async () => (await import('./keys.js')).del,
+    load: async () => (await import('./keys.js')).kvDelCommand,
   },
   'kv watch': {
     summary: 'print changes of keys as they are made, until Ctrl-C',
@@ -63,6 +63,6 @@ export const kvCommands: Catalogue = {
       '--json': 'print each change as a line of JSON',
     },
     examples: { 'quorate kv watch --prefix /app/': 'PUT or DELETE, the key and its value on a line each' },
-    load: async () => (await import('./keys.js')).watch,
+    load: async () => (await import('./keys.js')).kvWatchCommand,
   },
 };

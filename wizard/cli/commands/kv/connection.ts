@@ -1,16 +1,16 @@
 import { ClusterError, type EtcdClient } from '#cluster';
-import { shellArgument } from '#templates';
-import { waitsForCa } from '../../../artifacts/missing-ca.js';
+import { quoteShellIfNeeded } from '#templates';
+import { needsCaImport } from '../../../artifacts/missing-ca.js';
 import { WizardError } from '../../../errors.js';
-import { type Plan, root, usersOf } from '../../../plan/plan.js';
+import { type Plan, rootUserAndRole, usersOf } from '../../../plan/plan.js';
 import { connectAs } from '../../../store/client.js';
-import { usage } from '../../../usage.js';
+import { usageError } from '../../../usage.js';
 import { passwordVariable } from '../../given-secrets.js';
 import type { Context } from '../command.js';
-import { trialUser } from '../next-lines.js';
+import { exampleUser } from '../next-lines.js';
 import type { Options } from '../options.js';
 import { readPlan } from '../plan-file.js';
-import { endpointsOf, openStore } from '../store-connection.js';
+import { openStore, parseEndpointsOption } from '../store-connection.js';
 
 interface Connection {
   readonly client: EtcdClient;
@@ -19,7 +19,7 @@ interface Connection {
 }
 
 /** Does something with the store that the options, etcdctl's variables or DIR name, in this order. */
-export async function withStore<Result>(
+export async function withKvClient<Result>(
   context: Context,
   given: Options,
   work: (client: EtcdClient) => Promise<Result>,
@@ -40,11 +40,11 @@ async function connect(context: Context, given: Options): Promise<Connection> {
   const { as, endpoints } = given;
   if (typeof as === 'string' && endpoints !== undefined) {
     const hint = '--as is for a user of the plan in DIR; --cert and --key, or --user, are for other clusters';
-    throw usage('--as and --endpoints exclude each other', hint);
+    throw usageError('--as and --endpoints exclude each other', hint);
   }
   const isOfDir = as !== undefined || context.flag !== '';
   const { settings, environment } = isOfDir ? { settings: given, ...context } : withVariables(context, given);
-  if (endpointsOf(settings).length === 0) return connectToPlan(context, await readPlan(context), as);
+  if (parseEndpointsOption(settings).length === 0) return connectToPlan(context, await readPlan(context), as);
   const { client } = await openStore({ ...context, environment }, settings);
   return { client };
 }
@@ -69,14 +69,14 @@ function withVariables(
 }
 
 async function connectToPlan(context: Context, plan: Plan, as: string | undefined): Promise<Connection> {
-  const user = as ?? ((await waitsForCa(plan, context.dir)) ? root : trialUser(plan).name);
+  const user = as ?? ((await needsCaImport(plan, context.dir)) ? rootUserAndRole : exampleUser(plan).name);
   const names = usersOf(plan).map(({ name }) => name);
   if (!names.includes(user)) {
     const hint = `its users are ${names.join(', ')}`;
     throw new WizardError('no-such-user', `the plan has no user ${JSON.stringify(user)}`, { hint });
   }
   const client = await connectAs(user, plan, context.dir).catch((cause: Error) => {
-    const hint = `quorate apply --dir ${shellArgument(context.dir)} creates missing certificates; --as NAME connects as another user`;
+    const hint = `quorate apply --dir ${quoteShellIfNeeded(context.dir)} creates missing certificates; --as NAME connects as another user`;
     const what = `the client kit of ${user} cannot be used: ${cause.message}`;
     throw new WizardError('files-refused', what, { cause, hint });
   });

@@ -1,7 +1,7 @@
 import { isUtf8 } from 'node:buffer';
 import {
   everything,
-  idText,
+  formatHexId,
   type KeyRange,
   type KeyValue,
   keysWithPrefix,
@@ -11,15 +11,15 @@ import {
 } from '#cluster';
 import { type ExitCode, exitCodes } from '../../../errors.js';
 import { readAtMost } from '../../../input.js';
-import { visibleJson } from '../../../shown.js';
-import { usage } from '../../../usage.js';
+import { escapeInvisibleInJson } from '../../../shown.js';
+import { usageError } from '../../../usage.js';
 import type { Terminal } from '../../terminal.js';
 import type { Context, Operands } from '../command.js';
 import type { Options } from '../options.js';
-import { withStore } from './connection.js';
+import { withKvClient } from './connection.js';
 
 /** `quorate kv get`: a key that does not exist is no failure, as in etcdctl. */
-export async function get(context: Context, given: Options, operands: Operands): Promise<void> {
+export async function kvGetCommand(context: Context, given: Options, operands: Operands): Promise<void> {
   const { terminal, signal } = context;
   const { keysOnly, printValueOnly, json } = given;
   const asOf = revisionOf(given);
@@ -29,7 +29,7 @@ export async function get(context: Context, given: Options, operands: Operands):
     keysOnly: keysOnly === true,
     ...(asOf === undefined ? {} : { revision: asOf }),
   };
-  const { kvs, count, more, header } = await withStore(context, given, (client) => client.range(range, { signal }));
+  const { kvs, count, more, header } = await withKvClient(context, given, (client) => client.range(range, { signal }));
   if (json === true) return terminal.json({ revision: header.revision, count, more, keys: kvs.map(keyValueJson) });
   const lines = kvs.flatMap(({ key, value }) => [
     ...(printValueOnly === true ? [] : [key]),
@@ -39,30 +39,30 @@ export async function get(context: Context, given: Options, operands: Operands):
 }
 
 /** `quorate kv put` */
-export async function put(context: Context, given: Options, [key = '', value]: Operands): Promise<void> {
+export async function kvPutCommand(context: Context, given: Options, [key = '', value]: Operands): Promise<void> {
   const { terminal, signal } = context;
   const bytes = value ?? (await readValue(context));
-  const { header } = await withStore(context, given, (client) => client.put(key, bytes, { signal }));
+  const { header } = await withKvClient(context, given, (client) => client.put(key, bytes, { signal }));
   if (given.json === true) terminal.json({ revision: header.revision });
   else terminal.result('OK');
 }
 
 /** `quorate kv del` */
-export async function del(context: Context, given: Options, operands: Operands): Promise<void> {
+export async function kvDelCommand(context: Context, given: Options, operands: Operands): Promise<void> {
   const { terminal, signal } = context;
   const range = rangeOf(operands, given);
-  const { deleted, header } = await withStore(context, given, (client) => client.delete(range, { signal }));
+  const { deleted, header } = await withKvClient(context, given, (client) => client.delete(range, { signal }));
   if (given.json === true) terminal.json({ revision: header.revision, deleted });
   else terminal.result(String(deleted));
 }
 
 /** `quorate kv watch`: until Ctrl-C. */
-export async function watch(context: Context, given: Options, operands: Operands): Promise<ExitCode> {
+export async function kvWatchCommand(context: Context, given: Options, operands: Operands): Promise<ExitCode> {
   const { terminal, signal } = context;
   const from = revisionOf(given);
   const range = { ...rangeOf(operands, given), ...(from === undefined ? {} : { from }) };
   try {
-    await withStore(context, given, async (client) => {
+    await withKvClient(context, given, async (client) => {
       for await (const events of client.watch(range, { signal })) printEvents(terminal, events, given.json === true);
     });
   } catch (error) {
@@ -75,7 +75,7 @@ export async function watch(context: Context, given: Options, operands: Operands
 function rangeOf([key = '', end]: Operands, { prefix, fromKey }: Options): KeyRange {
   const ways = [prefix === true && '--prefix', fromKey === true && '--from-key', end !== undefined && '[end]'];
   const given = ways.filter((way) => way !== false);
-  if (given.length > 1) throw usage(`${given.join(' and ')} exclude each other`);
+  if (given.length > 1) throw usageError(`${given.join(' and ')} exclude each other`);
   if (prefix === true) return keysWithPrefix(key);
   const first = key === '' && given.length > 0 ? everything.key : Buffer.from(key);
   if (fromKey === true) return { key: first, end: Buffer.of(0) };
@@ -87,7 +87,7 @@ function numberOf(flag: string, text: string | undefined): number | undefined {
   if (typeof text !== 'string') return undefined;
   const number = Number(text);
   if (/^\d+$/.test(text) && Number.isSafeInteger(number)) return number;
-  throw usage(`${flag} ${text}: it has to be a whole number`);
+  throw usageError(`${flag} ${text}: it has to be a whole number`);
 }
 
 function revisionOf({ rev }: Options): Revision | undefined {
@@ -101,7 +101,7 @@ const valueBytesMax = 64 * 1024 * 1024;
 async function readValue({ terminal }: Context): Promise<Buffer> {
   if (terminal.interactive) terminal.say('type the value; Ctrl-D on a line of its own ends it');
   return readAtMost(process.stdin, valueBytesMax, () =>
-    usage(`the value on stdin is larger than ${valueBytesMax} bytes`),
+    usageError(`the value on stdin is larger than ${valueBytesMax} bytes`),
   );
 }
 
@@ -120,7 +120,7 @@ const typeOf = ({ kind }: WatchEvent): string => (kind === 'put' ? 'PUT' : 'DELE
 function printEvents(terminal: Terminal, events: readonly WatchEvent[], json: boolean): void {
   if (json)
     for (const event of events)
-      terminal.bytes(`${visibleJson(JSON.stringify({ type: typeOf(event), ...keyValueJson(event.kv) }))}\n`);
+      terminal.bytes(`${escapeInvisibleInJson(JSON.stringify({ type: typeOf(event), ...keyValueJson(event.kv) }))}\n`);
   else
     printLines(
       terminal,
@@ -138,5 +138,5 @@ const keyValueJson = ({ key, value, createRevision, modRevision, version, lease 
   ...field('key', key),
   ...field('value', value),
   ...{ createRevision, modRevision, version },
-  lease: lease === 0n ? undefined : idText(lease),
+  lease: lease === 0n ? undefined : formatHexId(lease),
 });

@@ -1,13 +1,13 @@
-import { type Catalogue, connectionOptions, jsonOption, releaseOptions } from '../command.js';
+import { type CommandCatalogue, connectionOptions, jsonOption, releaseOptions } from '../command.js';
 
 // The commands of the group `member`, in the order of its --help.
 
-export const memberCommands: Catalogue = {
+export const memberCommands: CommandCatalogue = {
   'member list': {
     summary: 'list the members of the cluster, and whether they are voters or learners',
     options: { ...connectionOptions, ...jsonOption },
     examples: { 'quorate member list': 'asks the cluster, not the plan' },
-    load: async () => (await import('./members.js')).list,
+    load: async () => (await import('./members.js')).listMembersCommand,
   },
   'member add': {
     summary: 'add a member to a running cluster: as a learner, then as a voter once it is up to date',
@@ -18,7 +18,7 @@ export const memberCommands: Catalogue = {
       'quorate member add m4 10.0.0.4': 'also installs it on its host, if the cluster was deployed by quorate deploy',
     },
     changesDir: true,
-    load: async () => (await import('./members.js')).add,
+    load: async () => (await import('./members.js')).addMemberCommand,
   },
   'member remove': {
     summary: 'remove a member without losing quorum, and revoke its certificates',
@@ -26,7 +26,7 @@ export const memberCommands: Catalogue = {
     options: { '-y, --yes': 'do not ask', ...jsonOption },
     examples: { 'quorate member remove m4': 'safe to repeat if it was interrupted' },
     changesDir: true,
-    load: async () => (await import('./members.js')).remove,
+    load: async () => (await import('./members.js')).removeMemberCommand,
   },
   'member replace': {
     summary: 'replace a broken member by an empty one with new keys, at the same or another address',
@@ -43,6 +43,6 @@ export const memberCommands: Catalogue = {
       'quorate member replace m3': 'the new member copies its data from the others',
       'quorate member replace m3 --yes --force-new-cluster': 'even if the data of a majority is lost',
     },
-    load: async () => (await import('./members.js')).replace,
+    load: async () => (await import('./members.js')).replaceMemberCommand,
   },
 };

@@ -1,20 +1,22 @@
-import { operator } from '#pki';
+import { currentUsername } from '#pki';
 import { portalUrl } from '../../../portal/contact.js';
 import { adminLinkMinutes, createAdminLink } from '../../../portal/records/admin-links.js';
-import { hasPortal, synchronizeHistory, withRecords } from '../../../portal/records/synchronize.js';
-import { usage } from '../../../usage.js';
+import { hasPortal, synchronizeHistory, withPortalRecords } from '../../../portal/records/synchronize.js';
+import { usageError } from '../../../usage.js';
 import type { Context } from '../command.js';
 import type { Options } from '../options.js';
 import { readPlan } from '../plan-file.js';
 
 /** `quorate portal admin` */
-export async function admin(context: Context, given: Options): Promise<void> {
+export async function portalAdminCommand(context: Context, given: Options): Promise<void> {
   const { terminal, dir, flag } = context;
   const plan = await readPlan(context);
   if (plan.portal === undefined || !(await hasPortal(plan, dir)))
-    throw usage('the cluster has no portal yet', `quorate portal${flag} starts one`);
+    throw usageError('the cluster has no portal yet', `quorate portal${flag} starts one`);
   await synchronizeHistory(plan, dir);
-  const token = await withRecords(plan, dir, (_records, store) => createAdminLink(store, operator(), context.now()));
+  const token = await withPortalRecords(plan, dir, (_records, store) =>
+    createAdminLink(store, currentUsername(), context.now()),
+  );
   const link = `${portalUrl(plan.portal)}/people/link#${token}`;
   if (given.json === true) return terminal.json({ link });
   terminal.result(link);

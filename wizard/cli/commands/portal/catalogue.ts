@@ -1,14 +1,14 @@
-import { type Catalogue, jsonOption, untilOptions } from '../command.js';
+import { type CommandCatalogue, expiryOptions, jsonOption } from '../command.js';
 
 // The commands with which people get access themselves, in the order of --help.
 
-export const portalCommands: Catalogue = {
+export const portalCommands: CommandCatalogue = {
   invite: {
     summary: 'invite a user, who creates a key and gets the certificate by a link',
     arguments: { '[name]': 'user name' },
     options: {
       '--role <roles...>': 'roles of the user, from the plan; root may do everything',
-      ...untilOptions,
+      ...expiryOptions,
       '--for <time>': 'how long the link can be used, such as 2h or 3d; by default 24h',
       '--approve': 'you approve the key first: quorate user approve NAME',
       '--from <file>':
@@ -23,7 +23,7 @@ export const portalCommands: Catalogue = {
     },
     changesDir: true,
     changesCluster: true,
-    load: async () => (await import('./invite.js')).invite,
+    load: async () => (await import('./invite.js')).inviteCommand,
   },
   portal: {
     summary: 'run the web page where users get and renew their certificates',
@@ -33,14 +33,14 @@ export const portalCommands: Catalogue = {
       '--folder <folder>': "run from a copy of DIR's folder portal, on another machine",
     },
     examples: { 'quorate portal': 'runs until Ctrl-C; its port is 8443, or the one in the plan' },
-    load: async () => (await import('./portal.js')).portal,
+    load: async () => (await import('./portal.js')).runPortalCommand,
   },
   'portal admin': {
     summary: 'print a link to the page with users, requests, devices, roles and history',
     options: jsonOption,
     examples: { 'quorate portal admin': 'the link signs in one browser, for an hour' },
     changesCluster: true,
-    load: async () => (await import('./admin.js')).admin,
+    load: async () => (await import('./admin.js')).portalAdminCommand,
   },
   'portal check': {
     summary: 'test the single sign-on (SSO) settings: sign in, and print the claims and the resulting roles',
@@ -48,7 +48,7 @@ export const portalCommands: Catalogue = {
     examples: {
       'quorate portal check': 'changes nothing, and needs no running portal; exit code 1 if you would get no role',
     },
-    load: async () => (await import('./check.js')).check,
+    load: async () => (await import('./check.js')).checkSsoCommand,
   },
   join: {
     summary: 'get access on your own machine: by an invitation, single sign-on, or the token of a CI job',
@@ -67,13 +67,13 @@ export const portalCommands: Catalogue = {
       "quorate join 'https://db1:8443/#9fQ…'": "single sign-on; the portal's page shows the address",
       "quorate join 'https://db1:8443/#9fQ…' --token-env ID_TOKEN": 'in a job that portal.jobs in the plan describes',
     },
-    load: async () => (await import('./join.js')).join,
+    load: async () => (await import('./join.js')).joinCommand,
   },
   'device list': {
     summary: 'list the devices that have a certificate from the portal, and when each has renewed',
     options: { '--user <name>': 'only those of this user', ...jsonOption },
     examples: { 'quorate device list --user ann': 'to find a lost laptop' },
-    load: async () => (await import('./devices.js')).list,
+    load: async () => (await import('./devices.js')).deviceListCommand,
   },
   'device revoke': {
     summary: "revoke every certificate of one device; the user's other devices keep working",
@@ -86,6 +86,6 @@ export const portalCommands: Catalogue = {
     },
     examples: { "quorate device revoke 272104de --reason 'left on a train'": 'its key never gets a certificate again' },
     changesDir: true,
-    load: async () => (await import('./devices.js')).revoke,
+    load: async () => (await import('./devices.js')).deviceRevokeCommand,
   },
 };

@@ -1,17 +1,17 @@
 import { readPortalFile } from '../../../artifacts/portal.js';
-import { presentPortalFolder } from '../../../operations/portal-changes.js';
+import { findExistingPortalFolder } from '../../../operations/portal-changes.js';
 import type { Plan } from '../../../plan/plan.js';
-import { contactOf, linkTo, type Target } from '../../../portal/contact.js';
+import { type PortalAddress, portalLink, readPortalEndpoint } from '../../../portal/contact.js';
 import { synchronizePortal } from '../../../portal/records/synchronize.js';
-import { upgradeLine } from '../../../portal/script.js';
+import { scriptUpgradeCommand } from '../../../portal/script.js';
 import type { Context } from '../command.js';
 
 /** How kits find the portal, according to its files; undefined if it has none, or they are incomplete. */
-export async function portalContactIn(plan: Plan, dir: string): Promise<Target | undefined> {
-  const folder = plan.portal && (await presentPortalFolder(plan, dir));
+export async function readPortalTarget(plan: Plan, dir: string): Promise<PortalAddress | undefined> {
+  const folder = plan.portal && (await findExistingPortalFolder(plan, dir));
   if (folder === undefined) return undefined;
   return readPortalFile(folder)
-    .then((settings) => contactOf(folder, settings))
+    .then((settings) => readPortalEndpoint(folder, settings))
     .catch(() => undefined);
 }
 
@@ -19,9 +19,9 @@ export async function portalContactIn(plan: Plan, dir: string): Promise<Target |
 export async function warnOfStrandedKits(
   { terminal, dir, now }: Context,
   plan: Plan,
-  before: Target | undefined,
+  before: PortalAddress | undefined,
 ): Promise<void> {
-  const after = before && (await portalContactIn(plan, dir));
+  const after = before && (await readPortalTarget(plan, dir));
   if (before === undefined || after === undefined || (before.url === after.url && before.pin === after.pin)) return;
   const devices = (await synchronizePortal(plan, dir, now())).devices.filter(
     ({ state }) => state === 'valid' || state === 'expired',
@@ -30,12 +30,12 @@ export async function warnOfStrandedKits(
     [...new Set(devices.filter((each) => each.hasOldScript === hasOldScript).map(({ user }) => user))].join(', ');
   if (namesOf(true) !== '') {
     terminal.warn(`these users have an old renew.sh, which does not accept the changed portal: ${namesOf(true)}`);
-    terminal.hint(`they run in the kit's folder: ${upgradeLine(after)}`);
+    terminal.hint(`they run in the kit's folder: ${scriptUpgradeCommand(after)}`);
   }
   if (before.url !== after.url && namesOf(false) !== '') {
     terminal.warn(
       `the portal has a new address; these users' kits learn it only if ${before.url} still leads to it: ${namesOf(false)}`,
     );
-    terminal.hint(`otherwise they run in the kit's folder: sh renew.sh --portal '${linkTo(after, '/')}'`);
+    terminal.hint(`otherwise they run in the kit's folder: sh renew.sh --portal '${portalLink(after, '/')}'`);
   }
 }

@@ -5,19 +5,19 @@ import { WizardError } from '../../../errors.js';
 import type { Plan, SignInSettings } from '../../../plan/plan.js';
 import { portalUrl } from '../../../portal/contact.js';
 import {
-  type Account,
   callbackPath,
   checkStatePrefix,
   claimsOf,
-  groupsOf,
-  nameOf,
-  noAccess,
-  withoutRoles,
+  explainMissingRoles,
+  groupsFromClaims,
+  noAccessError,
+  type OidcAccount,
+  userNameFromClaims,
 } from '../../../portal/enrolment/sign-in/account.js';
-import { Provider } from '../../../portal/enrolment/sign-in/provider.js';
+import { OidcProvider } from '../../../portal/enrolment/sign-in/provider.js';
 import { rolesOfGroups } from '../../../portal/records/people.js';
-import { printable } from '../../../shown.js';
-import { usage } from '../../../usage.js';
+import { quoteIfNeeded } from '../../../shown.js';
+import { usageError } from '../../../usage.js';
 import { portalFiles, portalFolder, providerCaFile } from '../../../workspace/layout.js';
 import type { Context } from '../command.js';
 import type { Options } from '../options.js';
@@ -26,11 +26,11 @@ import { readPlan } from '../plan-file.js';
 const waitMs = 10 * 60_000;
 
 /** `quorate portal check`: signs in with the plan's settings, whether or not they are applied. It changes nothing. */
-export async function check(context: Context, given: Options): Promise<void> {
+export async function checkSsoCommand(context: Context, given: Options): Promise<void> {
   const plan = await readPlan(context);
   const settings = plan.portal?.signIn;
   if (plan.portal === undefined || settings === undefined)
-    throw usage('the plan has no portal.signIn', 'docs/single-sign-on.md has recipes for the usual providers');
+    throw usageError('the plan has no portal.signIn', 'docs/single-sign-on.md has recipes for the usual providers');
   const callback = portalUrl(plan.portal) + callbackPath;
   // The originals may have been deleted after they were copied.
   const read = async (path: string | undefined, copy: string): Promise<string | undefined> => {
@@ -46,7 +46,7 @@ export async function check(context: Context, given: Options): Promise<void> {
     ).trim();
   };
   const secret = await read(settings.secretFile, portalFiles.signInSecret);
-  const provider = new Provider({
+  const provider = new OidcProvider({
     settings,
     secret,
     ca: await read(settings.caFile, providerCaFile(settings.caFile ?? '')),
@@ -84,10 +84,10 @@ export async function check(context: Context, given: Options): Promise<void> {
 
 async function signIn(
   { terminal, signal }: Context,
-  provider: Provider,
+  provider: OidcProvider,
   lines: AsyncIterator<string>,
   consent: boolean,
-): Promise<Account> {
+): Promise<OidcAccount> {
   const { address, checks } = await provider.start(consent, checkStatePrefix);
   if (consent) terminal.say('the provider gave no refresh token; the portal would now ask once more, for consent');
   terminal.say(
@@ -96,7 +96,7 @@ async function signIn(
   const pasted = String((await lines.next()).value ?? '').trim();
   signal.throwIfAborted();
   if (!URL.canParse(pasted))
-    throw usage('no address was pasted', 'run the command again, and copy it from the address bar');
+    throw usageError('no address was pasted', 'run the command again, and copy it from the address bar');
   return provider.finish(new URL(pasted).search, checks);
 }
 
@@ -105,26 +105,29 @@ async function report(
   given: Options,
   plan: Plan,
   settings: SignInSettings,
-  provider: Provider,
-  account: Account,
+  provider: OidcProvider,
+  account: OidcAccount,
 ): Promise<void> {
   const claims = claimsOf(account);
   if (given.json !== true)
     for (const [name, value] of Object.entries(claims))
-      terminal.result(`claim ${printable(name)}: ${JSON.stringify(value)}`);
-  const user = nameOf(account, { signIn: settings, ...(plan.pki.nameConstraints && { nameConstraints: true }) });
-  const told = groupsOf(account, settings);
-  if ('unknown' in told) throw noAccess(`the groups of ${user} are unknown: ${told.unknown}`);
+      terminal.result(`claim ${quoteIfNeeded(name)}: ${JSON.stringify(value)}`);
+  const user = userNameFromClaims(account, {
+    signIn: settings,
+    ...(plan.pki.nameConstraints && { nameConstraints: true }),
+  });
+  const told = groupsFromClaims(account, settings);
+  if ('unknown' in told) throw noAccessError(`the groups of ${user} are unknown: ${told.unknown}`);
   const roles = rolesOfGroups(user, told.groups, settings);
   const { subject, refreshToken } = account;
   const refreshed =
     refreshToken === undefined ? undefined : await provider.refresh(subject, refreshToken, async () => {});
-  const again = refreshed && groupsOf(refreshed, settings, told.from);
+  const again = refreshed && groupsFromClaims(refreshed, settings, told.from);
   if (given.json === true) terminal.json({ claims, user, groups: told.groups, roles, renews: refreshed !== undefined });
   else {
     terminal.result(`user: ${user}`);
-    terminal.result(`groups: ${told.groups.map(printable).join(', ') || '(none)'}`);
-    terminal.result(`roles: ${roles.map(printable).join(', ') || '(none)'}`);
+    terminal.result(`groups: ${told.groups.map(quoteIfNeeded).join(', ') || '(none)'}`);
+    terminal.result(`roles: ${roles.map(quoteIfNeeded).join(', ') || '(none)'}`);
     terminal.result(`renewal: ${refreshed === undefined ? 'not possible' : 'works'}`);
   }
   if (refreshed === undefined)
@@ -133,5 +136,5 @@ async function report(
     );
   if (again !== undefined && 'unknown' in again)
     terminal.warn(`changes of groups count only from the next sign-in (${again.unknown}); set portal.signIn.maxDays`);
-  if (roles.length === 0) throw noAccess(withoutRoles(user, told.groups, settings));
+  if (roles.length === 0) throw noAccessError(explainMissingRoles(user, told.groups, settings));
 }

@@ -2,27 +2,27 @@ import { join } from 'node:path';
 import { engineFor } from '../../../engine/engines.js';
 import { WizardError } from '../../../errors.js';
 import { revokeDevice } from '../../../operations/users/revoke.js';
-import { contactOf } from '../../../portal/contact.js';
+import { readPortalEndpoint } from '../../../portal/contact.js';
 import type { Device } from '../../../portal/records/devices.js';
 import { synchronizePortal } from '../../../portal/records/synchronize.js';
-import { upgradeLine } from '../../../portal/script.js';
-import { counted, printable, quoted, shownTime } from '../../../shown.js';
-import { usage } from '../../../usage.js';
+import { scriptUpgradeCommand } from '../../../portal/script.js';
+import { formatTimestamp, pluralize, quoteIfNeeded, quoteValue } from '../../../shown.js';
+import { usageError } from '../../../usage.js';
 import { portalFolder } from '../../../workspace/layout.js';
-import { jobOf } from '../apply.js';
-import { deliveryLines } from '../cert/revoke.js';
+import { createPlanEditOptions } from '../apply.js';
+import { describeCrlDistribution } from '../cert/revoke.js';
 import type { Context } from '../command.js';
-import { confirmed } from '../confirm.js';
+import { requireConfirmation } from '../confirm.js';
 import type { Options } from '../options.js';
 import { readPlan } from '../plan-file.js';
-import { portalNotAsked } from '../user/reconcile.js';
+import { portalUnreachableWarning } from '../user/reconcile.js';
 
 const shortId = ({ id }: Device): string => id.slice(0, 8);
 const title = (device: Device): string =>
-  `${printable(device.name ?? 'unnamed')} (${shortId(device)}) of ${device.user}`;
+  `${quoteIfNeeded(device.name ?? 'unnamed')} (${shortId(device)}) of ${device.user}`;
 
 /** `quorate device list` */
-export async function list(context: Context, given: Options): Promise<void> {
+export async function deviceListCommand(context: Context, given: Options): Promise<void> {
   const { terminal, dir } = context;
   const plan = await readPlan(context);
   const view = await synchronizePortal(plan, dir, context.now());
@@ -32,7 +32,7 @@ export async function list(context: Context, given: Options): Promise<void> {
   if (given.json === true) return terminal.json({ devices });
   if (devices.length === 0 || plan.portal === undefined)
     return terminal.say('no device has a certificate from the portal');
-  const time = (at: string | undefined): string => (at === undefined ? '-' : shownTime(at));
+  const time = (at: string | undefined): string => (at === undefined ? '-' : formatTimestamp(at));
   terminal.table([
     ['USER', 'ID', 'NAME', 'STATE', 'ADDED (UTC)', 'RENEWED (UTC)'],
     ...devices.map((each) => [
@@ -46,9 +46,9 @@ export async function list(context: Context, given: Options): Promise<void> {
   ]);
   const old = devices.filter(({ hasOldScript, state }) => hasOldScript && ['valid', 'expired'].includes(state));
   if (old.length === 0) return;
-  const contact = await contactOf(join(dir, portalFolder(plan.portal.member)), plan.portal);
+  const contact = await readPortalEndpoint(join(dir, portalFolder(plan.portal.member)), plan.portal);
   terminal.say(`these users have an old renew.sh: ${[...new Set(old.map(({ user }) => user))].join(', ')}`);
-  terminal.say(`to upgrade it, they run in the kit's folder:\n${upgradeLine(contact)}`);
+  terminal.say(`to upgrade it, they run in the kit's folder:\n${scriptUpgradeCommand(contact)}`);
 }
 
 /** @throws WizardError `no-such-certificate`, `usage` unless exactly one matches */
@@ -61,25 +61,33 @@ function chooseDevice(devices: readonly Device[], { device: wanted = '', user }:
   const active = matching.filter(({ state }) => state !== 'revoked');
   const [found, ...more] = active.length > 0 ? active : matching.slice(0, 1);
   if (found === undefined)
-    throw new WizardError('no-such-certificate', `there is no device ${quoted(wanted)}`, {
+    throw new WizardError('no-such-certificate', `there is no device ${quoteValue(wanted)}`, {
       hint: `quorate device list${flag} shows them`,
     });
   if (more.length > 0)
-    throw usage(`${quoted(wanted)} matches ${active.slice(0, 10).map(title).join(', ')}`, 'name one by its id');
+    throw usageError(
+      `${quoteValue(wanted)} matches ${active.slice(0, 10).map(title).join(', ')}`,
+      'name one by its id',
+    );
   return found;
 }
 
 /** `quorate device revoke` */
-export async function revoke(context: Context, given: Options): Promise<void> {
+export async function deviceRevokeCommand(context: Context, given: Options): Promise<void> {
   const { terminal, dir, flag } = context;
   const plan = await readPlan(context);
   const device = chooseDevice((await synchronizePortal(plan, dir, context.now())).devices, given, flag);
-  await confirmed(context, given, `Revoke the device ${title(device)}? This can't be undone.`, 'nothing was revoked');
-  const revoked = await revokeDevice({ ...jobOf(context), plan }, device, given.reason);
-  if (!revoked.complete) terminal.warn(portalNotAsked(flag));
+  await requireConfirmation(
+    context,
+    given,
+    `Revoke the device ${title(device)}? This can't be undone.`,
+    'nothing was revoked',
+  );
+  const revoked = await revokeDevice({ ...createPlanEditOptions(context), plan }, device, given.reason);
+  if (!revoked.complete) terminal.warn(portalUnreachableWarning(flag));
   if (given.json === true) return terminal.json({ user: device.user, device: device.id, revoked: revoked.result });
-  terminal.say(`revoked the device ${title(device)}, with ${counted(revoked.result.length, 'valid certificate')}`);
-  for (const line of await deliveryLines(plan, dir, revoked)) terminal.say(line);
+  terminal.say(`revoked the device ${title(device)}, with ${pluralize(revoked.result.length, 'valid certificate')}`);
+  for (const line of await describeCrlDistribution(plan, dir, revoked)) terminal.say(line);
   if (!engineFor(plan).closesRevokedConnections)
     terminal.say('connections that are open stay so until the members restart');
 }

@@ -1,14 +1,14 @@
 import { hostname } from 'node:os';
 import { join as joinPath, resolve } from 'node:path';
-import { dailyRenewal, powerShellWord, shellArgument } from '#templates';
+import { dailyRenewalCommands, quotePowerShell, quoteShellIfNeeded } from '#templates';
 import { WizardError } from '../../../errors.js';
-import { findKit, settleKit } from '../../../operations/users/kit-folder.js';
-import { enter, hasPendingKey, joinAsJob, joinCluster } from '../../../portal/client/join.js';
+import { findKit, installKitKey } from '../../../operations/users/kit-folder.js';
+import { hasPendingKey, joinAsJob, joinCluster, submitInvitationCode } from '../../../portal/client/join.js';
 import { signIn } from '../../../portal/client/sign-in.js';
-import { partsOfLink, type Target, targetOf } from '../../../portal/contact.js';
+import { type PortalAddress, parseInvitationLink, parsePortalAddress } from '../../../portal/contact.js';
 import type { JoinedKit } from '../../../portal/enrolment/enrolment.js';
-import { counted, printable, quoted } from '../../../shown.js';
-import { usage } from '../../../usage.js';
+import { pluralize, quoteIfNeeded, quoteValue } from '../../../shown.js';
+import { usageError } from '../../../usage.js';
 import { readSecret } from '../../secret-input.js';
 import type { Context } from '../command.js';
 import type { Options } from '../options.js';
@@ -19,18 +19,18 @@ const maxClockMinutes = 5;
 const isWindows = process.platform === 'win32';
 
 /** `quorate join` */
-export async function join(context: Context, given: Options): Promise<void> {
+export async function joinCommand(context: Context, given: Options): Promise<void> {
   const { terminal, signal } = context;
   const link = String(given.link);
-  const target = partsOfLink(link) ?? targetOf(link);
+  const target = parseInvitationLink(link) ?? parsePortalAddress(link);
   if (target === undefined)
-    throw usage(
-      `${quoted(link)} is not the link of an invitation`,
+    throw usageError(
+      `${quoteValue(link)} is not the link of an invitation`,
       'put it in quotes, and copy it whole, with what follows the #',
     );
   if ((given.tokenEnv ?? given.tokenFd) !== undefined) return joinWithToken(context, given, target);
   const { id, code } = await invitationOf(context, given, target);
-  const { name, cluster, access, days, ticket, at, used, renewable } = await enter(target, id, code);
+  const { name, cluster, access, days, ticket, at, used, renewable } = await submitInvitationCode(target, id, code);
   const folder = resolve(given.out ?? name);
   if (used === true && !(await hasPendingKey(folder, name)))
     throw new WizardError('not-invited', 'this invitation was used already', {
@@ -58,22 +58,24 @@ export async function join(context: Context, given: Options): Promise<void> {
   await settle(folder);
   if (given.json === true) terminal.json({ name, cluster, folder, access });
   else terminal.result(folder);
-  terminal.say(`valid for ${counted(days, 'day')}; next:\n${firstCommands(kit, folder)}`);
+  terminal.say(`valid for ${pluralize(days, 'day')}; next:\n${firstCommands(kit, folder)}`);
   if (renewable === false)
     return terminal.warn('your provider allows no renewal: sign in again when the certificate has expired');
-  const daily = isWindows ? dailyRenewal.powershell : `sh ${shellArgument(joinPath(folder, 'renew.sh'))} --daily`;
+  const daily = isWindows
+    ? dailyRenewalCommands.powershell
+    : `sh ${quoteShellIfNeeded(joinPath(folder, 'renew.sh'))} --daily`;
   terminal.say(`to renew it automatically, run this once:\n${daily}`);
 }
 
 /** PowerShell's settings are relative to the folder, and no shell there reads the others. */
 async function settle(folder: string): Promise<void> {
-  if (!isWindows) await settleKit(await findKit(folder), undefined);
+  if (!isWindows) await installKitKey(await findKit(folder), undefined);
 }
 
 function firstCommands({ name, example }: JoinedKit, folder: string): string {
   const settings = isWindows
-    ? `cd ${powerShellWord(folder)}; Get-Content ${name}.ps1 -Raw | Invoke-Expression`
-    : `. ${shellArgument(joinPath(folder, `${name}.env`))}`;
+    ? `cd ${quotePowerShell(folder)}; Get-Content ${name}.ps1 -Raw | Invoke-Expression`
+    : `. ${quoteShellIfNeeded(joinPath(folder, `${name}.env`))}`;
   return `${settings}\n${example}`;
 }
 
@@ -87,8 +89,8 @@ const secretInput = (what: string, flag: string, descriptor: string | undefined,
   check: (text: string) => (text.trim() === '' ? { what: `the ${what} is empty` } : undefined),
 });
 
-async function joinWithToken({ terminal, signal }: Context, given: Options, target: Target): Promise<void> {
-  if ('id' in target) throw usage("a token goes with the portal's address, not with an invitation");
+async function joinWithToken({ terminal, signal }: Context, given: Options, target: PortalAddress): Promise<void> {
+  if ('id' in target) throw usageError("a token goes with the portal's address, not with an invitation");
   const token = await readSecret(secretInput('OIDC token', '--token', given.tokenFd, given.tokenEnv), terminal);
   const folderOf = (name: string): string => resolve(given.out ?? name);
   const kit = await joinAsJob(target, token, folderOf, signal);
@@ -103,7 +105,7 @@ async function joinWithToken({ terminal, signal }: Context, given: Options, targ
 async function invitationOf(
   { terminal, signal }: Context,
   given: Options,
-  target: Target & { readonly id?: string },
+  target: PortalAddress & { readonly id?: string },
 ): Promise<{ id: string; code: string }> {
   const { id } = target;
   if (id !== undefined)
@@ -112,6 +114,6 @@ async function invitationOf(
       code: await readSecret(secretInput('code of the invitation', '--code', given.codeFd, given.codeEnv), terminal),
     };
   const show = ({ address, code }: { readonly address: string; readonly code: string }): void =>
-    terminal.say(`sign in with your account at ${printable(address)}, with the code ${printable(code)}`);
+    terminal.say(`sign in with your account at ${quoteIfNeeded(address)}, with the code ${quoteIfNeeded(code)}`);
   return signIn(target, show, signal);
 }

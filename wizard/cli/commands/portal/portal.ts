@@ -4,15 +4,15 @@ import { Portal } from '../../../portal/server/portal.js';
 import { servePortal } from '../../../portal/server/server.js';
 import { portalFolder } from '../../../workspace/layout.js';
 import type { Context } from '../command.js';
-import { endSignal, untilAborted } from '../end-signal.js';
-import { type Options, pathOf } from '../options.js';
+import { abortOnSignals, untilAborted } from '../end-signal.js';
+import { type Options, resolveOptionalPath } from '../options.js';
 
 /** `quorate portal`: runs until a signal ends it. */
-export async function portal(context: Context, given: Options): Promise<void> {
+export async function runPortalCommand(context: Context, given: Options): Promise<void> {
   const { terminal, flag, now } = context;
   if (given.prepare === true) return terminal.result(await prepare(context, given));
-  const folder = pathOf(given.folder) ?? (await prepare(context, given));
-  const signal = endSignal('SIGTERM', 'SIGINT');
+  const folder = resolveOptionalPath(given.folder) ?? (await prepare(context, given));
+  const signal = abortOnSignals('SIGTERM', 'SIGINT');
   // A line of JSON for each event, for the journal.
   const log = (event: string, details: Readonly<Record<string, unknown>>): void =>
     terminal.result(JSON.stringify({ at: now().toISOString(), event, ...details }));
@@ -31,10 +31,10 @@ export async function portal(context: Context, given: Options): Promise<void> {
 
 /** Creates the portal's files. @returns their folder */
 async function prepare(context: Context, given: Options): Promise<string> {
-  const { checkPlanIsThere } = await import('../plan-file.js');
-  await checkPlanIsThere(context);
+  const { requirePlanFile } = await import('../plan-file.js');
+  await requirePlanFile(context);
   const { addPortal } = await import('../../../portal/invite.js');
-  const { jobOf } = await import('../apply.js');
-  const plan = await addPortal(jobOf(context), given.host);
+  const { createPlanEditOptions } = await import('../apply.js');
+  const plan = await addPortal(createPlanEditOptions(context), given.host);
   return join(context.dir, portalFolder(plan.portal?.member));
 }

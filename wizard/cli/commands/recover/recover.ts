@@ -1,26 +1,26 @@
 import { ClusterError } from '#cluster';
 import { type ExitCode, exitCodes, WizardError } from '../../../errors.js';
-import { unfinishedRebuild } from '../../../operations/members/rebuild.js';
-import { removeDecrypted } from '../../../operations/recovery/backup.js';
-import { diagnose, type Problem } from '../../../operations/recovery/diagnose.js';
+import { rebuildStateSection } from '../../../operations/members/rebuild.js';
+import { removeDecryptedBackup } from '../../../operations/recovery/backup.js';
+import { type ClusterProblem, diagnoseCluster } from '../../../operations/recovery/diagnose.js';
 import { clientUrl, type Plan } from '../../../plan/plan.js';
 import { verifyWrites } from '../../../store/verify-writes.js';
-import { usage } from '../../../usage.js';
+import { usageError } from '../../../usage.js';
 import { openWorkspace } from '../../../workspace/workspace.js';
 import { applyPlanFiles } from '../apply.js';
-import { type Context, releaseOf } from '../command.js';
-import { confirmed } from '../confirm.js';
-import { sayNewEndpoints } from '../member/members.js';
+import { type Context, parseReleaseOptions } from '../command.js';
+import { requireConfirmation } from '../confirm.js';
+import { printNewEndpoints } from '../member/members.js';
 import type { Options } from '../options.js';
 import { readPlan } from '../plan-file.js';
-import { describeProblem, type Recovery, repairFor } from './repairs.js';
-import { parseReplacements, type Replacements } from './replacements.js';
+import { describeProblem, planRepair, type RecoveryContext } from './repairs.js';
+import { type MemberReplacements, parseReplacements } from './replacements.js';
 
 /** `quorate recover`: exit code 2 if a dry run finds a problem. */
-export async function recover(context: Context, given: Options): Promise<ExitCode> {
+export async function recoverCommand(context: Context, given: Options): Promise<ExitCode> {
   const { terminal, dir, signal, progress } = context;
   const before = await readPlan(context);
-  const repaired = await repairAll(context, given, before).finally(() => removeDecrypted(dir));
+  const repaired = await repairAll(context, given, before).finally(() => removeDecryptedBackup(dir));
   if (given.json === true) terminal.json({ problems: repaired, isRepaired: given.dryRun !== true });
   if (given.dryRun === true && repaired.length > 0) return exitCodes.pending;
   const plan = await readPlan(context);
@@ -29,7 +29,7 @@ export async function recover(context: Context, given: Options): Promise<ExitCod
     `${plan.cluster.name} ${repaired.length === 0 ? 'needs no recovery' : 'is healthy, and accepts writes'}`,
   );
   const endpoints = ({ members }: Plan): string => members.map(clientUrl).sort().join();
-  if (endpoints(plan) !== endpoints(before)) await sayNewEndpoints(context, plan);
+  if (endpoints(plan) !== endpoints(before)) await printNewEndpoints(context, plan);
   if (plan.portal?.member !== before.portal?.member)
     terminal.warn(
       `the portal has moved to ${plan.portal?.member}: check portal.host in the plan, then run quorate deploy${context.flag}`,
@@ -45,28 +45,29 @@ function explainQuota(error: unknown): never {
 }
 
 /** The problems whose repair uses up --replace, --drop and --backup. */
-const losses: readonly Problem['kind'][] = ['interrupted', 'all-lost', 'majority-lost', 'minority-lost'];
+const losses: readonly ClusterProblem['kind'][] = ['interrupted', 'all-lost', 'majority-lost', 'minority-lost'];
 
 /** One problem may hide the next: without a quorum, a full store is not noticed. @returns their kinds */
-async function repairAll(context: Context, given: Options, before: Plan): Promise<readonly Problem['kind'][]> {
+async function repairAll(context: Context, given: Options, before: Plan): Promise<readonly ClusterProblem['kind'][]> {
   const { terminal } = context;
   const agreed = { ...context, confirm: async () => true };
-  const options = { applyPlan: (plan: Plan) => applyPlanFiles(context, plan), release: releaseOf(given) };
-  const found: Problem['kind'][] = [];
+  const options = { applyPlan: (plan: Plan) => applyPlanFiles(context, plan), release: parseReleaseOptions(given) };
+  const found: ClusterProblem['kind'][] = [];
   for (;;) {
     const workspace = openWorkspace(agreed, found.length === 0 ? before : await readPlan(context));
     const { plan, runtime, dir } = workspace;
     const control = await runtime.openControl(workspace);
-    const isSettled = found.some((kind) => losses.includes(kind)) || (await unfinishedRebuild.read(dir)) !== undefined;
-    const replacements: Replacements = isSettled ? new Map() : parseReplacements(plan, given);
+    const isSettled =
+      found.some((kind) => losses.includes(kind)) || (await rebuildStateSection.read(dir)) !== undefined;
+    const replacements: MemberReplacements = isSettled ? new Map() : parseReplacements(plan, given);
     const usesBackup = !isSettled && given.backup !== undefined;
     if (control === undefined && (usesBackup || replacements.size > 0))
-      throw usage(
+      throw usageError(
         'Quorate has not started these members, so it can only repair a full store',
         'quorate snapshot restore FILE creates their data',
       );
     const givenUp = usesBackup ? plan.members.map(({ name }) => name) : [...replacements.keys()];
-    const problem = await diagnose(workspace, { control, givenUp });
+    const problem = await diagnoseCluster(workspace, { control, givenUp });
     if (problem === undefined) return found;
     const [summary, ...details] = describeProblem(problem);
     if (found.includes(problem.kind))
@@ -75,12 +76,12 @@ async function repairAll(context: Context, given: Options, before: Plan): Promis
       });
     found.push(problem.kind);
     for (const line of [`problem: ${summary}`, ...details]) terminal.say(line);
-    const recovery: Recovery = { context: agreed, given, workspace, control, replacements, options };
-    const { steps, loss, run } = await repairFor(problem, recovery);
+    const recovery: RecoveryContext = { context: agreed, given, workspace, control, replacements, options };
+    const { steps, loss, run } = await planRepair(problem, recovery);
     for (const [at, step] of steps.entries()) terminal.say(`${at + 1}. ${step}`);
     terminal.say(`what may be lost: ${loss}`);
     if (given.dryRun === true) return found;
-    await confirmed(context, given, 'Take these steps?');
+    await requireConfirmation(context, given, 'Take these steps?');
     await run();
   }
 }

@@ -3,43 +3,43 @@
 import assert from 'node:assert';
 import { resolve } from 'node:path';
 import { WizardError } from '../../../errors.js';
-import { addMember, deliverMembership, type MembershipOptions } from '../../../operations/members/add.js';
-import { continueRebuild, rebuild } from '../../../operations/members/rebuild.js';
+import { addMember, deployMembershipChange, type MembershipOptions } from '../../../operations/members/add.js';
+import { continueRebuild, rebuildFromSurvivor } from '../../../operations/members/rebuild.js';
 import { removeMember } from '../../../operations/members/remove.js';
 import { replaceMember } from '../../../operations/members/replace.js';
 import { chooseBackup } from '../../../operations/recovery/backup.js';
-import type { Casualty, Problem } from '../../../operations/recovery/diagnose.js';
+import type { ClusterProblem, LostMember } from '../../../operations/recovery/diagnose.js';
 import {
+  abandonLostMembers,
   clearAlarms,
-  freeSpace,
-  mostRecent,
-  renewExpired,
-  restartSilent,
-  saveCopy,
-  stopAndCopy,
-  writeOff,
+  findMostUpToDateMember,
+  reclaimDatabaseSpace,
+  renewExpiredCertificates,
+  restartUnresponsiveMembers,
+  saveSafetySnapshot,
+  stopMembersAndCopyData,
 } from '../../../operations/recovery/repair.js';
-import { restorePlan } from '../../../operations/restore.js';
+import { restoreAllMembers } from '../../../operations/restore.js';
 import { readIdentity } from '../../../packaging/age.js';
 import type { Member } from '../../../plan/plan.js';
 import type { MemberControl } from '../../../runtime/member-control.js';
-import { counted } from '../../../shown.js';
+import { pluralize } from '../../../shown.js';
 import { backupFolder } from '../../../store/backup-files.js';
 import { openWorkspace, type Workspace } from '../../../workspace/workspace.js';
 import type { Context } from '../command.js';
-import { deploy } from '../deploy.js';
+import { deployCommand } from '../deploy.js';
 import type { Options } from '../options.js';
 import { readPlan } from '../plan-file.js';
-import { start } from '../up.js';
-import { type Replacements, replacementsFor } from './replacements.js';
+import { startLocalCluster } from '../up.js';
+import { type MemberReplacements, replacementsFor } from './replacements.js';
 
-export interface Recovery {
+export interface RecoveryContext {
   /** Its questions are answered with yes: a repair is confirmed as a whole. */
   readonly context: Context;
   readonly given: Options;
   readonly workspace: Workspace;
   readonly control: MemberControl | undefined;
-  readonly replacements: Replacements;
+  readonly replacements: MemberReplacements;
   readonly options: MembershipOptions;
 }
 
@@ -52,7 +52,7 @@ export interface Repair {
 
 const namesOf = (members: readonly Pick<Member, 'name'>[]): string => members.map(({ name }) => name).join(', ');
 
-export function describeProblem(problem: Problem): readonly string[] {
+export function describeProblem(problem: ClusterProblem): readonly string[] {
   const reasons = 'lost' in problem ? problem.lost.map(({ member, why }) => `  ${member.name}: ${why}`) : [];
   switch (problem.kind) {
     case 'interrupted':
@@ -78,7 +78,7 @@ export function describeProblem(problem: Problem): readonly string[] {
   }
 }
 
-const replacementSteps = (replacements: Replacements): readonly string[] =>
+const replacementSteps = (replacements: MemberReplacements): readonly string[] =>
   [...replacements].map(([name, member]) =>
     member === undefined
       ? `remove ${name} from the plan`
@@ -86,14 +86,14 @@ const replacementSteps = (replacements: Replacements): readonly string[] =>
   );
 
 /** Checks the new hosts before anything is changed. */
-async function checkNewHosts({ workspace, options }: Recovery, replacements: Replacements): Promise<void> {
+async function checkNewHosts({ workspace, options }: RecoveryContext, replacements: MemberReplacements): Promise<void> {
   const { plan, runtime } = workspace;
   for (const member of replacements.values())
     if (member !== undefined && !plan.members.some(({ host }) => host === member.host))
       await runtime.prepareMember(workspace, { addresses: [], ...member }, options.release ?? {});
 }
 
-async function replaceAll({ context, options }: Recovery, replacements: Replacements): Promise<void> {
+async function replaceAll({ context, options }: RecoveryContext, replacements: MemberReplacements): Promise<void> {
   const current = async (): Promise<Workspace> => openWorkspace(context, await readPlan(context));
   const agree = () =>
     Promise.reject(new WizardError('unhealthy', 'the cluster has lost its quorum', { hint: 'quorate recover' }));
@@ -104,23 +104,23 @@ async function replaceAll({ context, options }: Recovery, replacements: Replacem
   const [name, member] = last;
   if (member === undefined) {
     await removeMember(await current(), name, options);
-    return deliverMembership(await current(), options);
+    return deployMembershipChange(await current(), options);
   }
   await replaceMember(await current(), member, { ...options, agree });
   for (const [, other] of others) if (other !== undefined) await addMember(await current(), other, options);
 }
 
 /** Those whose data is still there, and which may run. */
-async function withData(control: MemberControl, lost: readonly Casualty[]): Promise<readonly Member[]> {
+async function withData(control: MemberControl, lost: readonly LostMember[]): Promise<readonly Member[]> {
   const reachable = lost.filter(({ state }) => state === 'lost').map(({ member }) => member);
   const facts = await Promise.all(reachable.map((member) => control.inspect(member)));
   return reachable.filter((_, at) => facts[at]?.state === 'present');
 }
 
 function fromSurvivor(
-  recovery: Recovery,
+  recovery: RecoveryContext,
   control: MemberControl,
-  lost: readonly Casualty[],
+  lost: readonly LostMember[],
   survivors: readonly Member[],
 ): Repair {
   const { workspace, options } = recovery;
@@ -141,11 +141,14 @@ function fromSurvivor(
     async run() {
       await checkNewHosts(recovery, replacements);
       for (const member of await withData(control, lost)) await control.stop(member);
-      const survivor = await mostRecent(workspace, await stopAndCopy(workspace, control, survivors));
+      const survivor = await findMostUpToDateMember(
+        workspace,
+        await stopMembersAndCopyData(workspace, control, survivors),
+      );
       const joining = [...survivors.filter((each) => each !== survivor), ...replacements.values()].filter(
         (each) => each !== undefined,
       );
-      await rebuild(workspace, { survivor, joining, unreachable }, options);
+      await rebuildFromSurvivor(workspace, { survivor, joining, unreachable }, options);
       if (unreachable.length > 0)
         workspace.say(
           `if the old hosts of ${unreachable.join(', ')} come back, their members learn of their removal from ${survivor.name}, and exit. Their peer certificates stay valid for that: revoke them once the hosts are wiped, or if they were stolen (quorate cert list)`,
@@ -154,7 +157,11 @@ function fromSurvivor(
   };
 }
 
-async function fromBackup(recovery: Recovery, control: MemberControl, lost: readonly Casualty[]): Promise<Repair> {
+async function fromBackup(
+  recovery: RecoveryContext,
+  control: MemberControl,
+  lost: readonly LostMember[],
+): Promise<Repair> {
   const { context, given, workspace, options } = recovery;
   const { plan, dir, runtime, signal } = workspace;
   const replacements = replacementsFor(lost, recovery.replacements);
@@ -163,26 +170,32 @@ async function fromBackup(recovery: Recovery, control: MemberControl, lost: read
   return {
     steps: [
       ...replacementSteps(replacements),
-      `restore ${backup.path} (revision ${backup.revision}, ${counted(backup.keys, 'key')}; verified); data that is still there is moved aside`,
+      `restore ${backup.path} (revision ${backup.revision}, ${pluralize(backup.keys, 'key')}; verified); data that is still there is moved aside`,
       "start the members, and apply the plan's users and roles",
     ],
     loss: 'all writes since that backup',
     async run() {
       await checkNewHosts(recovery, replacements);
       for (const { name } of plan.members) await runtime.stopRemoved(workspace, name);
-      const next = await writeOff(workspace, replacements);
+      const next = await abandonLostMembers(workspace, replacements);
       await options.applyPlan(next);
       const order = { file: backup.snapshot, skipHashCheck: false, bump: undefined, progress: () => {} };
-      await restorePlan(next, { ...order, dir, signal, flag: context.flag });
-      if (control.restoresInPlace) await start(next, context);
+      await restoreAllMembers(next, { ...order, dir, signal, flag: context.flag });
+      if (control.restoresInPlace) await startLocalCluster(next, context);
       else
-        await deploy(context, { restore: true, yes: true, etcd: given.etcd, program: given.program, node: given.node });
+        await deployCommand(context, {
+          restore: true,
+          yes: true,
+          etcd: given.etcd,
+          program: given.program,
+          node: given.node,
+        });
     },
   };
 }
 
 /** Changes nothing yet. @throws WizardError `usage` if a decision or a backup is missing, `files-refused` */
-export async function repairFor(problem: Problem, recovery: Recovery): Promise<Repair> {
+export async function planRepair(problem: ClusterProblem, recovery: RecoveryContext): Promise<Repair> {
   const { workspace, control, options } = recovery;
   if (problem.kind === 'full')
     return {
@@ -191,7 +204,7 @@ export async function repairFor(problem: Problem, recovery: Recovery): Promise<R
         'compact the store, defragment one member at a time, and clear the alarm',
       ],
       loss: 'the history of keys, but no current value',
-      run: () => saveCopy(workspace).then(() => freeSpace(workspace)),
+      run: () => saveSafetySnapshot(workspace).then(() => reclaimDatabaseSpace(workspace)),
     };
   assert(control, 'only a full store is found without it');
   switch (problem.kind) {
@@ -201,13 +214,13 @@ export async function repairFor(problem: Problem, recovery: Recovery): Promise<R
       return {
         steps: ['renew the certificates that are due, and give them to the members'],
         loss: 'nothing',
-        run: () => renewExpired(workspace),
+        run: () => renewExpiredCertificates(workspace),
       };
     case 'stopped':
       return {
         steps: ['restart them'],
         loss: 'nothing',
-        run: () => restartSilent(workspace, control, problem.members),
+        run: () => restartUnresponsiveMembers(workspace, control, problem.members),
       };
     case 'all-lost':
       return fromBackup(recovery, control, problem.lost);
@@ -231,7 +244,7 @@ export async function repairFor(problem: Problem, recovery: Recovery): Promise<R
         ],
         loss: 'nothing that a majority has; replaced data is moved aside',
         async run() {
-          await saveCopy(workspace, problem.members);
+          await saveSafetySnapshot(workspace, problem.members);
           if (replacements.size > 0) await replaceAll(recovery, replacements);
           await clearAlarms(workspace, 'CORRUPT');
         },

@@ -1,25 +1,26 @@
 // What the command line says about lost members: `--replace NAME[=ADDRESS]` and `--drop NAME`.
 
-import { chosenMembers } from '../../../operations/deploy/deploy.js';
-import type { Casualty } from '../../../operations/recovery/diagnose.js';
+import { selectMembersByName } from '../../../operations/deploy/deploy.js';
+import type { LostMember } from '../../../operations/recovery/diagnose.js';
 import type { NewMember, Plan } from '../../../plan/plan.js';
-import { usage } from '../../../usage.js';
-import { replacementOf } from '../member/members.js';
+import { usageError } from '../../../usage.js';
+import { parseReplacementMember } from '../member/members.js';
 import type { Options } from '../options.js';
 
 /** By name: the member that takes its place, or undefined if none does. */
-export type Replacements = ReadonlyMap<string, NewMember | undefined>;
+export type MemberReplacements = ReadonlyMap<string, NewMember | undefined>;
 
 /** @throws WizardError `usage` */
-export function parseReplacements(plan: Plan, { replace = [], drop = [] }: Options): Replacements {
+export function parseReplacements(plan: Plan, { replace = [], drop = [] }: Options): MemberReplacements {
   const replaced = replace.map((text) => text.split(/=(.*)/, 2) as [string, string?]);
   const names = [...replaced.map(([name]) => name), ...drop];
   const twice = names.find((name, at) => names.indexOf(name) !== at);
-  if (twice !== undefined) throw usage(`${twice} is named twice`);
-  if (names.length > 0) chosenMembers(plan, names);
-  if (drop.length === plan.members.length) throw usage('--drop would leave no member', 'use --replace NAME=ADDRESS');
+  if (twice !== undefined) throw usageError(`${twice} is named twice`);
+  if (names.length > 0) selectMembersByName(plan, names);
+  if (drop.length === plan.members.length)
+    throw usageError('--drop would leave no member', 'use --replace NAME=ADDRESS');
   return new Map([
-    ...replaced.map(([name, address]) => [name, replacementOf(plan, name, address)] as const),
+    ...replaced.map(([name, address]) => [name, parseReplacementMember(plan, name, address)] as const),
     ...drop.map((name) => [name, undefined] as const),
   ]);
 }
@@ -28,14 +29,14 @@ export function parseReplacements(plan: Plan, { replace = [], drop = [] }: Optio
  * What takes the place of each lost member: by default an empty one on the same host.
  * @throws WizardError `usage` for a host that does not answer: it may only be cut off, so giving it up needs a decision
  */
-export function replacementsFor(lost: readonly Casualty[], given: Replacements): Replacements {
+export function replacementsFor(lost: readonly LostMember[], given: MemberReplacements): MemberReplacements {
   const undecided = lost.filter(
     ({ member, state }) =>
       state === 'unreachable' && (!given.has(member.name) || given.get(member.name)?.host === member.host),
   );
   const names = undecided.map(({ member }) => member.name);
   if (names.length > 0)
-    throw usage(
+    throw usageError(
       `the hosts of ${names.join(', ')} can't be used; nothing was changed`,
       `bring them back. If they are permanently lost: quorate recover --replace ${names.map((name) => `${name}=ADDRESS`).join(' ')}, or --drop ${names.join(' ')}`,
     );

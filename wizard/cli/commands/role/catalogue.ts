@@ -1,20 +1,20 @@
-import { presets } from '../../../plan/presets.js';
-import { type Catalogue, jsonOption } from '../command.js';
-import type { OptionTexts } from '../options.js';
+import { rolePresets } from '../../../plan/presets.js';
+import { type CommandCatalogue, jsonOption } from '../command.js';
+import type { OptionDescriptions } from '../options.js';
 
 // The commands of the group `role`, in the order of its --help.
 
-const permissionOptions: OptionTexts = {
+const permissionOptions: OptionDescriptions = {
   '--read <prefixes...>': "reading the keys with these prefixes; '' is every key",
   '--write <prefixes...>': 'writing them',
   '--readwrite <prefixes...>': 'reading and writing them',
-  '--preset <app>': `what an application needs: ${Object.keys(presets).join(', ')}`,
+  '--preset <app>': `what an application needs: ${Object.keys(rolePresets).join(', ')}`,
   ...jsonOption,
 };
 
 const roleName = { '<name>': 'role name' };
 
-export const roleCommands: Catalogue = {
+export const roleCommands: CommandCatalogue = {
   'role add': {
     summary: 'create a role in the plan and the store',
     arguments: roleName,
@@ -25,13 +25,13 @@ export const roleCommands: Catalogue = {
       'quorate role add dns --preset coredns': 'for the default keys of CoreDNS',
     },
     changesDir: true,
-    load: async () => (await import('./roles.js')).add,
+    load: async () => (await import('./roles.js')).roleAddCommand,
   },
   'role list': {
     summary: 'list the roles with their permissions and users',
     options: jsonOption,
     examples: { 'quorate role list': 'also shows where the store differs from the plan' },
-    load: async () => (await import('./roles.js')).list,
+    load: async () => (await import('./roles.js')).roleListCommand,
   },
   'role grant': {
     summary: 'add permissions to a role',
@@ -39,7 +39,7 @@ export const roleCommands: Catalogue = {
     options: permissionOptions,
     examples: { 'quorate role grant shop --read /prices/': 'in force at once, for every user with the role' },
     changesDir: true,
-    load: async () => (await import('./roles.js')).grant,
+    load: async () => (await import('./roles.js')).roleGrantCommand,
   },
   'role revoke': {
     summary: 'take permissions from a role',
@@ -47,13 +47,13 @@ export const roleCommands: Catalogue = {
     options: permissionOptions,
     examples: { 'quorate role revoke shop --write /shop/': 'the role can still read these keys' },
     changesDir: true,
-    load: async () => (await import('./roles.js')).revoke,
+    load: async () => (await import('./roles.js')).roleRevokeCommand,
   },
   'role remove': {
     summary: 'remove a role that no user has from the plan and the store',
     arguments: roleName,
     examples: { 'quorate role remove shop': 'after quorate user revoke NAME shop' },
     changesDir: true,
-    load: async () => (await import('./roles.js')).remove,
+    load: async () => (await import('./roles.js')).roleRemoveCommand,
   },
 };

@@ -1,93 +1,96 @@
-import { shellArgument } from '#templates';
-import { liveAccess } from '../../../access/drift.js';
-import { type Rights, sameRights } from '../../../access/rights.js';
-import { accessOf, roleRights } from '../../../access/users-and-roles.js';
-import { rightsLines } from '../../../access/words.js';
+import { quoteShellIfNeeded } from '#templates';
+import { readLiveAccess } from '../../../access/drift.js';
+import { arePermissionsEqual, type EffectivePermissions } from '../../../access/rights.js';
+import { effectiveRolePermissions, toUsersAndRoles } from '../../../access/users-and-roles.js';
+import { formatPermissions } from '../../../access/words.js';
 import { addRole, grantPermissions, removeRole, revokePermissions } from '../../../operations/roles.js';
 import type { PlanPermission } from '../../../plan/permissions.js';
-import { type Role, root } from '../../../plan/plan.js';
-import { presets } from '../../../plan/presets.js';
-import { accesses } from '../../../plan/values.js';
-import { printable, quoted } from '../../../shown.js';
-import { noSuch, usage, usageOf } from '../../../usage.js';
-import { jobOf } from '../apply.js';
+import { type Role, rootUserAndRole } from '../../../plan/plan.js';
+import { rolePresets } from '../../../plan/presets.js';
+import { accessTypes } from '../../../plan/values.js';
+import { quoteIfNeeded, quoteValue } from '../../../shown.js';
+import { unknownChoiceFinding, usageError, usageErrorFromFindings } from '../../../usage.js';
+import { createPlanEditOptions } from '../apply.js';
 import type { Context } from '../command.js';
 import type { Options } from '../options.js';
-import { checkPlanIsThere, readPlan } from '../plan-file.js';
-import { sayOpenWatches } from '../user/grant.js';
+import { readPlan, requirePlanFile } from '../plan-file.js';
+import { warnOfOpenWatches } from '../user/grant.js';
 
 /** @throws WizardError `usage` */
 function roleFrom(given: Options): Role {
   const { name = '', preset } = given;
-  if (preset !== undefined && !Object.hasOwn(presets, preset))
-    throw usageOf([noSuch('--preset', preset, Object.keys(presets))]);
-  const typed = accesses.flatMap((access) => (given[access] ?? []).map((prefix) => ({ access, prefix })));
+  if (preset !== undefined && !Object.hasOwn(rolePresets, preset))
+    throw usageErrorFromFindings([unknownChoiceFinding('--preset', preset, Object.keys(rolePresets))]);
+  const typed = accessTypes.flatMap((access) => (given[access] ?? []).map((prefix) => ({ access, prefix })));
   const starred = typed.find(({ prefix }) => prefix.includes('*'));
   if (starred !== undefined)
-    throw usage(
-      `${quoted(starred.prefix)}: etcd has no wildcards`,
-      `a prefix covers all keys that begin with it: --${starred.access} ${shellArgument(starred.prefix.split('*')[0] ?? '')}`,
+    throw usageError(
+      `${quoteValue(starred.prefix)}: etcd has no wildcards`,
+      `a prefix covers all keys that begin with it: --${starred.access} ${quoteShellIfNeeded(starred.prefix.split('*')[0] ?? '')}`,
     );
-  const permissions: PlanPermission[] = [...(presets[preset ?? '']?.permissions ?? []), ...typed];
+  const permissions: PlanPermission[] = [...(rolePresets[preset ?? '']?.permissions ?? []), ...typed];
   if (permissions.length === 0)
-    throw usage('no permission is given', 'add --read PREFIX, --write PREFIX, --readwrite PREFIX or --preset APP');
+    throw usageError('no permission is given', 'add --read PREFIX, --write PREFIX, --readwrite PREFIX or --preset APP');
   return { name, permissions };
 }
 
 async function change(context: Context, given: Options, operation: typeof addRole): Promise<void> {
   const role = roleFrom(given);
-  await checkPlanIsThere(context);
-  const permissions = rightsLines(await operation(jobOf(context), role));
+  await requirePlanFile(context);
+  const permissions = formatPermissions(await operation(createPlanEditOptions(context), role));
   if (given.json === true) context.terminal.json({ name: role.name, permissions });
-  else context.terminal.say(`role ${printable(role.name)}: ${permissions.join(', ') || 'no permissions'}`);
+  else context.terminal.say(`role ${quoteIfNeeded(role.name)}: ${permissions.join(', ') || 'no permissions'}`);
 }
 
 /** `quorate role add` */
-export async function add(context: Context, given: Options): Promise<void> {
+export async function roleAddCommand(context: Context, given: Options): Promise<void> {
   await change(context, given, addRole);
-  const [role, { flag }] = [shellArgument(String(given.name)), context];
+  const [role, { flag }] = [quoteShellIfNeeded(String(given.name)), context];
   context.terminal.say(
     `to give it to a new user: quorate user add NAME --role ${role}${flag}\nto an existing one: quorate user grant NAME ${role}${flag}`,
   );
 }
 
 /** `quorate role grant` */
-export const grant = (context: Context, given: Options): Promise<void> => change(context, given, grantPermissions);
+export const roleGrantCommand = (context: Context, given: Options): Promise<void> =>
+  change(context, given, grantPermissions);
 
 /** `quorate role revoke` */
-export async function revoke(context: Context, given: Options): Promise<void> {
+export async function roleRevokeCommand(context: Context, given: Options): Promise<void> {
   await change(context, given, revokePermissions);
-  sayOpenWatches(context, await readPlan(context));
+  warnOfOpenWatches(context, await readPlan(context));
 }
 
 /** `quorate role remove` */
-export async function remove(context: Context, { name = '' }: Options): Promise<void> {
-  await removeRole(jobOf(context), await readPlan(context), name);
-  context.terminal.say(`removed the role ${printable(name)}`);
+export async function roleRemoveCommand(context: Context, { name = '' }: Options): Promise<void> {
+  await removeRole(createPlanEditOptions(context), await readPlan(context), name);
+  context.terminal.say(`removed the role ${quoteIfNeeded(name)}`);
 }
 
-function storeState(planned: Rights | undefined, stored: Rights | undefined): string {
+function storeState(planned: EffectivePermissions | undefined, stored: EffectivePermissions | undefined): string {
   if (planned === undefined) return 'not in the plan';
   if (stored === undefined) return 'missing';
-  return sameRights(planned, stored) ? 'up to date' : 'differs';
+  return arePermissionsEqual(planned, stored) ? 'up to date' : 'differs';
 }
 
 const maxUsersShown = 5;
 
 /** `quorate role list` */
-export async function list(context: Context, given: Options): Promise<void> {
+export async function roleListCommand(context: Context, given: Options): Promise<void> {
   const { terminal, dir, flag, signal } = context;
   const plan = await readPlan(context);
-  const declared = accessOf(plan.access, context.now());
-  const live = await liveAccess(plan, dir, signal);
+  const declared = toUsersAndRoles(plan.access, context.now());
+  const live = await readLiveAccess(plan, dir, signal);
   const stored = 'unknown' in live ? undefined : live.access;
   const roles = [...new Set([...declared.roles.keys(), ...(stored?.roles.keys() ?? [])])].map((name) => {
     const [planned, actual] = [declared, stored].map((each) =>
-      each !== undefined && (name === root || each.roles.has(name)) ? roleRights(each, name) : undefined,
+      each !== undefined && (name === rootUserAndRole || each.roles.has(name))
+        ? effectiveRolePermissions(each, name)
+        : undefined,
     );
     return {
       name,
-      permissions: rightsLines(planned ?? actual ?? { read: [], write: [] }),
+      permissions: formatPermissions(planned ?? actual ?? { read: [], write: [] }),
       users: [...(stored ?? declared).users].flatMap(([user, held]) => (held.includes(name) ? [user] : [])),
       store: stored === undefined ? 'unknown' : storeState(planned, actual),
     };
@@ -95,11 +98,11 @@ export async function list(context: Context, given: Options): Promise<void> {
   if ('unknown' in live) terminal.say(`the store was not checked: ${live.unknown}`);
   if (given.json === true) return terminal.json({ roles });
   const usersText = (users: readonly string[]): string =>
-    users.length > maxUsersShown ? `${users.length} users` : users.map(printable).join(', ') || '-';
+    users.length > maxUsersShown ? `${users.length} users` : users.map(quoteIfNeeded).join(', ') || '-';
   terminal.table([
     ['ROLE', 'STORE', 'USERS', 'PERMISSIONS'],
     ...roles.map(({ name, store, users, permissions }) => [
-      printable(name),
+      quoteIfNeeded(name),
       store,
       usersText(users),
       permissions.join(', ') || '-',

@@ -1,8 +1,8 @@
-import { type Catalogue, connectionOptions, jsonOption } from '../command.js';
+import { type CommandCatalogue, connectionOptions, jsonOption } from '../command.js';
 
 // The commands of the group `snapshot`, in the order of its --help.
 
-export const snapshotCommands: Catalogue = {
+export const snapshotCommands: CommandCatalogue = {
   'snapshot save': {
     summary: "save keys, leases, users and roles to a file that etcd's tools can read",
     arguments: { '[file]': 'file to write; by default CLUSTER-TIME.db in this folder' },
@@ -16,7 +16,7 @@ export const snapshotCommands: Catalogue = {
       'quorate snapshot save': 'prints the name of the file',
       'quorate snapshot save /backup/demo.db --force': 'from cron, overwriting the last one',
     },
-    load: async () => (await import('./save.js')).snapshotSave,
+    load: async () => (await import('./save.js')).snapshotSaveCommand,
   },
   'snapshot status': {
     summary: 'verify a snapshot of either engine and show what it contains',
@@ -26,7 +26,7 @@ export const snapshotCommands: Catalogue = {
       'quorate snapshot status demo.db': 'exit code 1 if it is damaged',
       'quorate snapshot status demo.db --json | jq .revision': 'the same for programs',
     },
-    load: async () => (await import('./save.js')).snapshotStatus,
+    load: async () => (await import('./save.js')).snapshotStatusCommand,
   },
   'snapshot restore': {
     summary: 'create the data of a new cluster from a snapshot of either engine',
@@ -56,6 +56,6 @@ export const snapshotCommands: Catalogue = {
         'on the host of a member; use the same file on each host',
     },
     changesDir: ({ dataDir }) => dataDir === undefined,
-    load: async () => (await import('./restore.js')).snapshotRestore,
+    load: async () => (await import('./restore.js')).snapshotRestoreCommand,
   },
 };

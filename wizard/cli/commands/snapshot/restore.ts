@@ -1,21 +1,26 @@
 import { resolve } from 'node:path';
-import { idText } from '#cluster';
-import { type Restored, readMemberDataConfig } from '#cluster/snapshots';
+import { formatHexId } from '#cluster';
+import { readMemberDataConfig, type SnapshotRestoreResult } from '#cluster/snapshots';
 import { type ExitCode, exitCodes } from '../../../errors.js';
-import { type RestoreLayout, type RestoreResult, restoreMember, restorePlan } from '../../../operations/restore.js';
+import {
+  type RestoreLayout,
+  type RestoreResult,
+  restoreAllMembers,
+  restoreMember,
+} from '../../../operations/restore.js';
 import type { EngineName } from '../../../plan/plan.js';
-import { engines } from '../../../plan/values.js';
+import { engineNames } from '../../../plan/values.js';
 import { isDeployed } from '../../../runtime/hosts/deployed.js';
 import { runtimeFor } from '../../../runtime/runtimes.js';
-import { counted } from '../../../shown.js';
-import { usage } from '../../../usage.js';
+import { pluralize } from '../../../shown.js';
+import { usageError } from '../../../usage.js';
 import type { Terminal } from '../../terminal.js';
 import type { Context } from '../command.js';
 import type { Options } from '../options.js';
 import { findPlan, readPlan } from '../plan-file.js';
 
 /** `quorate snapshot restore` */
-export async function snapshotRestore(context: Context, given: Options): Promise<ExitCode> {
+export async function snapshotRestoreCommand(context: Context, given: Options): Promise<ExitCode> {
   const { terminal, dir, flag, signal } = context;
   const options = {
     file: resolve(String(given.file)),
@@ -37,11 +42,11 @@ export async function snapshotRestore(context: Context, given: Options): Promise
   }
   const plan = await readPlan(context);
   if ((engineOf(given) ?? plan.cluster.engine) !== plan.cluster.engine)
-    throw usage(`the plan says engine: ${plan.cluster.engine}`, 'omit --engine, or change the engine in the plan');
-  sayRestored(terminal, given, await restorePlan(plan, { ...options, dir, flag }));
+    throw usageError(`the plan says engine: ${plan.cluster.engine}`, 'omit --engine, or change the engine in the plan');
+  sayRestored(terminal, given, await restoreAllMembers(plan, { ...options, dir, flag }));
   const hasHosts = runtimeFor(plan).kubeadmPki !== undefined || (await isDeployed(dir));
   if ((given.yes === true || terminal.interactive) && hasHosts)
-    await (await import('../deploy.js')).deploy(context, { restore: true, yes: given.yes });
+    await (await import('../deploy.js')).deployCommand(context, { restore: true, yes: given.yes });
   else terminal.say(`next: ${runtimeFor(plan).texts.startRestored}${flag}`);
   return exitCodes.done;
 }
@@ -52,9 +57,9 @@ const formatNotes: Readonly<Record<EngineName, string>> = {
 };
 
 function engineOf({ engine }: Options): EngineName | undefined {
-  const known = engines.find((each) => each === engine);
+  const known = engineNames.find((each) => each === engine);
   if (engine === undefined || known !== undefined) return known;
-  throw usage(`--engine ${String(engine)}: unknown engine`, `use ${engines.join(' or ')}`);
+  throw usageError(`--engine ${String(engine)}: unknown engine`, `use ${engineNames.join(' or ')}`);
 }
 
 function sayRestored(terminal: Terminal, { json }: Options, result: RestoreResult): void {
@@ -67,7 +72,10 @@ function sayRestored(terminal: Terminal, { json }: Options, result: RestoreResul
     terminal.say(`restored by ${restored}`);
   } else {
     const { clusterId, members, ...state } = restored;
-    const ids = { clusterId: idText(clusterId), members: members.map(({ id, name }) => ({ id: idText(id), name })) };
+    const ids = {
+      clusterId: formatHexId(clusterId),
+      members: members.map(({ id, name }) => ({ id: formatHexId(id), name })),
+    };
     if (json === true) terminal.json({ ...common, ...state, ...ids });
     terminal.say(summary(restored));
     if (!restored.authEnabled)
@@ -86,10 +94,10 @@ function sayRevision(terminal: Terminal, { revision, bump, isKubernetes }: Resto
     terminal.warn(`${reason}restart every API server, controller and kubelet, or they use stale caches`);
 }
 
-const summary = ({ revision, changes, leases, users, roles, authEnabled }: Restored): string =>
+const summary = ({ revision, changes, leases, users, roles, authEnabled }: SnapshotRestoreResult): string =>
   [
-    ...[`revision ${revision}`, counted(changes, 'key change'), counted(leases, 'lease')],
-    ...[counted(users, 'user'), counted(roles, 'role'), `auth ${authEnabled ? 'enabled' : 'disabled'}`],
+    ...[`revision ${revision}`, pluralize(changes, 'key change'), pluralize(leases, 'lease')],
+    ...[pluralize(users, 'user'), pluralize(roles, 'role'), `auth ${authEnabled ? 'enabled' : 'disabled'}`],
   ].join(', ');
 
 const memberFlags = {
@@ -121,13 +129,13 @@ function memberLayout(given: Options): RestoreLayout {
 function bumpOf({ bumpRevision, markCompacted, keepRevision }: Options): number | undefined {
   if (bumpRevision === undefined && markCompacted !== true) return keepRevision === true ? 0 : undefined;
   if (keepRevision === true)
-    throw usage('--keep-revision excludes --bump-revision and --mark-compacted', 'omit one or the other');
+    throw usageError('--keep-revision excludes --bump-revision and --mark-compacted', 'omit one or the other');
   if (bumpRevision === undefined || markCompacted !== true)
-    throw usage(
+    throw usageError(
       '--bump-revision and --mark-compacted need each other',
       'use both or none: otherwise watching clients could miss changes',
     );
   const bump = Number(bumpRevision);
   if (/^\d{1,15}$/.test(String(bumpRevision)) && bump > 0) return bump;
-  throw usage(`--bump-revision ${String(bumpRevision)}: must be a whole number above 0`);
+  throw usageError(`--bump-revision ${String(bumpRevision)}: must be a whole number above 0`);
 }

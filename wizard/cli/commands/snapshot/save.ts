@@ -1,25 +1,25 @@
 import { resolve } from 'node:path';
 import type { EtcdClient } from '#cluster';
 import { type SnapshotStatus, snapshotStatus as statusOf } from '#cluster/snapshots';
-import type { Installation } from '../../../operations/on-host/installation.js';
-import { saveFromData } from '../../../operations/on-host/snapshot.js';
+import type { HostInstallation } from '../../../operations/on-host/installation.js';
+import { saveSnapshotFromDataDir } from '../../../operations/on-host/snapshot.js';
 import { hostOfUrl, httpsPortOf } from '../../../plan/address.js';
-import { counted, inMegabytes } from '../../../shown.js';
-import { answerMs } from '../../../store/health.js';
+import { formatMegabytes, pluralize } from '../../../shown.js';
+import { responseTimeoutMs } from '../../../store/health.js';
 import { respondingMembers } from '../../../store/maintenance.js';
-import { saveSnapshot, snapshotName, snapshotSource } from '../../../store/snapshot-save.js';
+import { chooseSnapshotSource, saveSnapshot, snapshotName } from '../../../store/snapshot-save.js';
 import { tryConnect } from '../../../store/transport.js';
-import { usage } from '../../../usage.js';
+import { usageError } from '../../../usage.js';
 import type { Context } from '../command.js';
-import { connectionTo, installationFor } from '../on-host.js';
+import { findHostInstallation, hostConnectionOptions } from '../on-host.js';
 import type { Options } from '../options.js';
 import { readPlan } from '../plan-file.js';
 import { openStore, withClient } from '../store-connection.js';
 
 /** `quorate snapshot save` */
-export async function snapshotSave(context: Context, given: Options): Promise<void> {
+export async function snapshotSaveCommand(context: Context, given: Options): Promise<void> {
   const { terminal, signal, now } = context;
-  const installation = await installationFor(context, given);
+  const installation = await findHostInstallation(context, given);
   const cluster =
     installation?.cluster ?? (given.endpoints === undefined ? (await readPlan(context)).cluster.name : 'etcd');
   const target = { path: resolve(given.file ?? snapshotName(cluster, now())), force: given.force === true, signal };
@@ -30,21 +30,21 @@ export async function snapshotSave(context: Context, given: Options): Promise<vo
   if (given.json === true) terminal.json({ file: target.path, endpoint, ...statusJson(status) });
   else terminal.result(target.path);
   const { revision, keys, size } = status;
-  terminal.say(`revision ${revision}, ${counted(keys, 'key')}, ${inMegabytes(size)}, from ${endpoint}; verified`);
+  terminal.say(`revision ${revision}, ${pluralize(keys, 'key')}, ${formatMegabytes(size)}, from ${endpoint}; verified`);
 }
 
-type Target = Parameters<typeof saveFromData>[1];
+type Target = Parameters<typeof saveSnapshotFromDataDir>[1];
 
-async function serves(context: Context, installation: Installation): Promise<boolean> {
+async function serves(context: Context, installation: HostInstallation): Promise<boolean> {
   const url = new URL(installation.endpoint);
-  if ((await tryConnect({ host: hostOfUrl(url), port: httpsPortOf(url) }, answerMs)) !== 'open') return false;
+  if ((await tryConnect({ host: hostOfUrl(url), port: httpsPortOf(url) }, responseTimeoutMs)) !== 'open') return false;
   // etcd accepts connections while it waits for a quorum, and answers none.
-  const { client } = await openStore(context, connectionTo(installation));
+  const { client } = await openStore(context, hostConnectionOptions(installation));
   return (await respondingMembers(client, context.signal).finally(() => client.close())).length > 0;
 }
 
-async function saveStopped({ terminal }: Context, installation: Installation, target: Target) {
-  const status = await saveFromData(installation, target);
+async function saveStopped({ terminal }: Context, installation: HostInstallation, target: Target) {
+  const status = await saveSnapshotFromDataDir(installation, target);
   terminal.warn(`${installation.member} is stopped, so the latest writes may be missing`);
   return { endpoint: installation.dataFolder, status };
 }
@@ -61,20 +61,20 @@ async function saveRunning(
     await client.status(asked, { signal });
   }
   const { endpoint, hasLeader } =
-    asked === undefined ? await snapshotSource(client, signal) : { endpoint: asked, hasLeader: true };
+    asked === undefined ? await chooseSnapshotSource(client, signal) : { endpoint: asked, hasLeader: true };
   if (!hasLeader) terminal.warn('the cluster has no leader, so the latest writes may be missing');
   const progress = (done: number, whole: number | undefined): void =>
     terminal.progress(
       whole === undefined
         ? `waiting for ${endpoint} to create the snapshot`
-        : `${inMegabytes(done)} of ${inMegabytes(whole)} from ${endpoint}`,
+        : `${formatMegabytes(done)} of ${formatMegabytes(whole)} from ${endpoint}`,
     );
   return { endpoint, status: await saveSnapshot({ ...target, client, endpoint, progress }) };
 }
 
 function checkEndpoint(endpoint: string, known: readonly string[]): void {
   if (known.includes(endpoint)) return;
-  throw usage(`the plan has no member at --endpoint ${endpoint}`, `endpoints of the plan: ${known.join(', ')}`);
+  throw usageError(`the plan has no member at --endpoint ${endpoint}`, `endpoints of the plan: ${known.join(', ')}`);
 }
 
 /** Uses the field names of etcdutl. */
@@ -84,10 +84,10 @@ const statusJson = ({ hash, revision, keys, rows, size, version, hasDigest }: Sn
 });
 
 /** `quorate snapshot status` */
-export async function snapshotStatus({ terminal, signal }: Context, { file, json }: Options): Promise<void> {
+export async function snapshotStatusCommand({ terminal, signal }: Context, { file, json }: Options): Promise<void> {
   const path = resolve(String(file));
   const progress = (done: number, whole: number): void =>
-    terminal.progress(`checking ${inMegabytes(done)} of ${inMegabytes(whole)}`);
+    terminal.progress(`checking ${formatMegabytes(done)} of ${formatMegabytes(whole)}`);
   const status = await statusOf(path, { signal, progress });
   if (json === true) terminal.json(statusJson(status));
   else for (const line of lines(status)) terminal.result(line);
@@ -98,7 +98,7 @@ function lines({ hash, revision, keys, rows, size, version, hasDigest }: Snapsho
     `hash       ${hash.toString(16).padStart(8, '0')}`,
     `revision   ${revision}`,
     `keys       ${keys}, ${rows} rows in all buckets`,
-    `size       ${inMegabytes(size)}`,
+    `size       ${formatMegabytes(size)}`,
     `version    ${version === '' ? 'unknown, before etcd 3.6' : version}`,
     `checksum   ${hasDigest ? 'SHA-256 verified' : 'none, as in a db file from a data folder'}`,
   ];

@@ -1,49 +1,49 @@
 import { basename, join, resolve } from 'node:path';
-import { isTaken, PkiError } from '#pki';
-import { shellArgument } from '#templates';
-import { type AddedUser, addUsers, allPermissions, toStore } from '../../../operations/users/add.js';
-import { approve as approveRequest, readRequest, requestWords } from '../../../operations/users/approve.js';
-import { otherLines } from '../../../operations/users/certificates.js';
+import { PkiError, pathExists } from '#pki';
+import { quoteShellIfNeeded } from '#templates';
+import { type AddedUser, addUsers, authDisabledWarning, notInStoreHint } from '../../../operations/users/add.js';
+import { approveCsr as approveRequest, describeCsr, readCsrFile } from '../../../operations/users/approve.js';
+import { describeCertificatesOutsideKit } from '../../../operations/users/certificates.js';
 import type { RevokedUsers } from '../../../operations/users/revoke.js';
 import type { Plan, User } from '../../../plan/plan.js';
-import { usage } from '../../../usage.js';
+import { usageError } from '../../../usage.js';
 import { kitFolder } from '../../../workspace/layout.js';
-import { jobOf } from '../apply.js';
+import { createPlanEditOptions } from '../apply.js';
 import type { Context } from '../command.js';
 import type { Options } from '../options.js';
-import { checkPlanIsThere, readPlan } from '../plan-file.js';
-import { approveWaiting } from '../portal/decisions.js';
-import { sayWhoEndsIt, untilOption } from '../until.js';
-import { agreeTo } from './agree.js';
-import { sayRevoked } from './reconcile.js';
+import { readPlan, requirePlanFile } from '../plan-file.js';
+import { approvePendingRequest } from '../portal/decisions.js';
+import { explainGrantExpiry, parseUntilOption } from '../until.js';
+import { confirmKeyFingerprint } from './agree.js';
+import { printRevokedUsers } from './reconcile.js';
 
 /** What adding a user takes from the command that does it. */
-export const addingJob = (context: Context) => ({
-  ...jobOf(context),
+export const createAddUserOptions = (context: Context) => ({
+  ...createPlanEditOptions(context),
   onFormerHolders: (plan: Plan, revoked: RevokedUsers) =>
-    sayRevoked(context, plan, revoked, 'earlier users with the same name'),
+    printRevokedUsers(context, plan, revoked, 'earlier users with the same name'),
 });
 
 function warnOfAuth({ terminal, flag }: Context, { user, store }: AddedUser): void {
-  if (store.reached && !store.authIsOn) terminal.warn(allPermissions(user.name, flag));
+  if (store.reached && !store.authIsOn) terminal.warn(authDisabledWarning(user.name, flag));
 }
 
 /** `quorate user add` */
-export async function add(context: Context, given: Options): Promise<void> {
+export async function userAddCommand(context: Context, given: Options): Promise<void> {
   const { terminal, dir, flag } = context;
   const roles = rolesOf(given);
   const names = [...new Set(given.names ?? [])];
-  const until = untilOption(given, context.now());
+  const until = parseUntilOption(given, context.now());
   const ends = until === undefined ? {} : { until: Object.fromEntries(roles.map((role) => [role, until])) };
   const [first, ...more] = names.map((name): User => ({ name, roles, ...ends, password: given.password === true }));
-  if (first === undefined) throw usage('the name of the user is missing');
-  await checkPlanIsThere(context);
+  if (first === undefined) throw usageError('the name of the user is missing');
+  await requirePlanFile(context);
   const packs = packsOf(names, given);
   // Checked before anything is changed.
-  for (const file of packs.values()) if (await isTaken(file)) throw taken(file);
-  const added = await addUsers(addingJob(context), [first, ...more]);
+  for (const file of packs.values()) if (await pathExists(file)) throw taken(file);
+  const added = await addUsers(createAddUserOptions(context), [first, ...more]);
   for (const each of added) warnOfAuth(context, each);
-  if (until !== undefined) await sayWhoEndsIt(context, added[0].plan);
+  if (until !== undefined) await explainGrantExpiry(context, added[0].plan);
   const passphrases =
     packs.size === 0
       ? []
@@ -61,9 +61,9 @@ export async function add(context: Context, given: Options): Promise<void> {
   if (packs.size > 0) terminal.say('it is shown only once and not stored: send it separately from the file');
   if (given.json === true) return;
   for (const [name, file] of packs)
-    terminal.say(`${isAlone ? 'the user' : name} then runs: quorate user kit ${shellArgument(basename(file))}`);
+    terminal.say(`${isAlone ? 'the user' : name} then runs: quorate user kit ${quoteShellIfNeeded(basename(file))}`);
   if (packs.size > 0) return;
-  terminal.say(`to test it: quorate user kit ${shellArgument(first.name)}${flag}`);
+  terminal.say(`to test it: quorate user kit ${quoteShellIfNeeded(first.name)}${flag}`);
   terminal.say('the client kit contains the private key: send it over a secure channel only');
   terminal.say('to avoid sending a key, let users create it themselves: quorate user request');
 }
@@ -78,7 +78,7 @@ function packsOf(names: readonly string[], { pack }: Options): ReadonlyMap<strin
 function rolesOf({ role }: Options): readonly string[] {
   const roles = role ?? [];
   if (roles.length > 0) return roles;
-  throw usage('the user needs a role', 'add --role ROLE, with a role of the plan');
+  throw usageError('the user needs a role', 'add --role ROLE, with a role of the plan');
 }
 
 const addedJson = ({ dir }: Context, { user, store, others }: AddedUser) => ({
@@ -92,26 +92,26 @@ const addedJson = ({ dir }: Context, { user, store, others }: AddedUser) => ({
 
 function sayAdded({ terminal, dir, flag }: Context, { user, plan, store, others }: AddedUser): void {
   terminal.result(join(dir, kitFolder(user.name)));
-  const done = store.reached ? store.done : [toStore(user.name, plan, flag, store.reason)];
-  for (const line of [...done, ...otherLines(user.name, others)]) terminal.say(line);
+  const done = store.reached ? store.done : [notInStoreHint(user.name, plan, flag, store.reason)];
+  for (const line of [...done, ...describeCertificatesOutsideKit(user.name, others)]) terminal.say(line);
 }
 
 const taken = (path: string): PkiError =>
   new PkiError('file-exists', `${path} already exists`, { path, hint: 'use another file name with --pack' });
 
 /** `quorate user approve` */
-export async function approve(context: Context, given: Options): Promise<void> {
+export async function userApproveCommand(context: Context, given: Options): Promise<void> {
   const { terminal, dir } = context;
   const plan = await readPlan(context);
   const file = String(given.file);
-  if (plan.portal !== undefined && !(await isTaken(file))) return approveWaiting(context, plan, given);
+  if (plan.portal !== undefined && !(await pathExists(file))) return approvePendingRequest(context, plan, given);
   if (given.until !== undefined)
-    throw usage('--until is for access requests', 'after the approval: quorate user grant NAME ROLE --until DATE');
+    throw usageError('--until is for access requests', 'after the approval: quorate user grant NAME ROLE --until DATE');
   const roles = rolesOf(given);
-  const csr = await readRequest(file);
-  for (const line of requestWords(csr)) terminal.say(line);
-  await agreeTo(context, given, csr, roles);
-  const approved = await approveRequest({ ...addingJob(context), csr, roles });
+  const csr = await readCsrFile(file);
+  for (const line of describeCsr(csr)) terminal.say(line);
+  await confirmKeyFingerprint(context, given, csr, roles);
+  const approved = await approveRequest({ ...createAddUserOptions(context), csr, roles });
   warnOfAuth(context, approved);
   const { user, fingerprint, spoken } = approved;
   if (given.json === true) return terminal.json({ ...addedJson(context, approved), fingerprint, spoken });

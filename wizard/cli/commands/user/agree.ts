@@ -5,7 +5,7 @@ import type { Context } from '../command.js';
 import type { Options } from '../options.js';
 
 /** Compares the key with `--fingerprint`, or asks. @throws WizardError `answer-refused`, `cancelled` */
-export async function agreeTo(
+export async function confirmKeyFingerprint(
   { terminal }: Context,
   { fingerprint, yes }: Options,
   key: Parameters<typeof checkFingerprint>[0],

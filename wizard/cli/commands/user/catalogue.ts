@@ -1,14 +1,14 @@
-import { type Catalogue, jsonOption, untilOptions } from '../command.js';
+import { type CommandCatalogue, expiryOptions, jsonOption } from '../command.js';
 
 // The commands of the group `user`, in the order of its --help.
 
-export const userCommands: Catalogue = {
+export const userCommands: CommandCatalogue = {
   'user add': {
     summary: 'add users with roles, and create a key, a certificate and a client kit for each',
     arguments: { '<names...>': 'user names' },
     options: {
       '--role <roles...>': 'roles of the user, from the plan; root may do everything',
-      ...untilOptions,
+      ...expiryOptions,
       '--password': 'allow password login as well; the password is generated into the client kit',
       '--pack <file>':
         'also write the client kit as one encrypted file, or those of several users into this folder; each passphrase is shown once',
@@ -20,18 +20,18 @@ export const userCommands: Catalogue = {
         'writes kits/ann.kit, kits/bob.kit and kits/eve.kit',
     },
     changesDir: true,
-    load: async () => (await import('./add.js')).add,
+    load: async () => (await import('./add.js')).userAddCommand,
   },
   'user grant': {
     summary: 'give a user roles, in the plan and the store',
     arguments: { '<name>': 'user name', '<roles...>': 'roles of the plan, or root' },
-    options: { ...untilOptions, ...jsonOption },
+    options: { ...expiryOptions, ...jsonOption },
     examples: {
       'quorate user grant ann app-writer': 'without an end date, also if the role had one',
       'quorate user grant ann root --until 2h': 'the portal or quorate upkeep revokes it afterwards',
     },
     changesDir: true,
-    load: async () => (await import('./grant.js')).grant,
+    load: async () => (await import('./grant.js')).userGrantCommand,
   },
   'user revoke': {
     summary: 'take roles from a user, who keeps their certificates',
@@ -39,7 +39,7 @@ export const userCommands: Catalogue = {
     options: jsonOption,
     examples: { 'quorate user revoke ann app-writer': 'in force at once' },
     changesDir: true,
-    load: async () => (await import('./grant.js')).revoke,
+    load: async () => (await import('./grant.js')).userRevokeCommand,
   },
   'user remove': {
     summary: 'remove a user from plan and store, and revoke the certificates',
@@ -47,7 +47,7 @@ export const userCommands: Catalogue = {
     options: { '-y, --yes': 'do not ask', ...jsonOption },
     examples: { 'quorate user remove ann': 'safe to repeat if it was interrupted or the cluster was down' },
     changesDir: true,
-    load: async () => (await import('./remove.js')).remove,
+    load: async () => (await import('./remove.js')).userRemoveCommand,
   },
   'user list': {
     summary: 'list the users with their roles, and when their certificates expire',
@@ -56,14 +56,14 @@ export const userCommands: Catalogue = {
       ...jsonOption,
     },
     examples: { 'quorate user list --json | jq .users': 'for programs' },
-    load: async () => (await import('./list.js')).list,
+    load: async () => (await import('./list.js')).userListCommand,
   },
   'user show': {
     summary: 'show roles, permissions and certificates of a user, and whether the store matches the plan',
     arguments: { '<name>': 'user name' },
     options: jsonOption,
     examples: { 'quorate user show ann': 'roles, permissions and certificates of ann' },
-    load: async () => (await import('./list.js')).show,
+    load: async () => (await import('./list.js')).userShowCommand,
   },
   'user renew': {
     summary: 'renew the certificate of a user, for the same key',
@@ -81,7 +81,7 @@ export const userCommands: Catalogue = {
       'quorate user renew ann --request ann.csr': 'after the user ran quorate user request ann --key ann.key',
     },
     changesDir: true,
-    load: async () => (await import('./renew.js')).renew,
+    load: async () => (await import('./renew.js')).userRenewCommand,
   },
   'user request': {
     summary: 'create a key and a certificate signing request, on the machine of the user',
@@ -97,14 +97,14 @@ export const userCommands: Catalogue = {
       'quorate user request ann --key ann.key':
         'before the certificate expires; the administrator runs quorate user renew',
     },
-    load: async () => (await import('./kit.js')).request,
+    load: async () => (await import('./kit.js')).userRequestCommand,
   },
   'user approve': {
     summary: 'approve an access request or key that waits at the portal, or a certificate signing request',
     arguments: { '<file>': 'the name of the user who waits, or the certificate signing request, NAME.csr' },
     options: {
       '--role <roles...>': 'roles of the user, from the plan; for an access request, by default the requested one',
-      ...untilOptions,
+      ...expiryOptions,
       '--fingerprint <words>': 'approve only the key with this fingerprint, without asking',
       '-y, --yes': 'do not ask',
       ...jsonOption,
@@ -115,7 +115,7 @@ export const userCommands: Catalogue = {
       "quorate user approve ann.csr --role app-writer --fingerprint '2721 04de 7eb3 5fb4 68ad'": 'in a script',
     },
     changesDir: true,
-    load: async () => (await import('./add.js')).approve,
+    load: async () => (await import('./add.js')).userApproveCommand,
   },
   'user reject': {
     summary: 'reject an access request or key that waits at the portal',
@@ -123,7 +123,7 @@ export const userCommands: Catalogue = {
     options: { '--reason <text>': 'shown to the user, and kept in the history' },
     examples: { "quorate user reject ann --reason 'ask for app-reader'": 'ann can ask again' },
     changesDir: true,
-    load: async () => (await import('../portal/decisions.js')).reject,
+    load: async () => (await import('../portal/decisions.js')).rejectAccessRequest,
   },
   'user kit': {
     summary: 'set up a client kit on the machine of the user, and test the connection and its permissions',
@@ -139,6 +139,6 @@ export const userCommands: Catalogue = {
       'quorate user kit ann --key ann.key': 'exit code 1 if a test fails',
       'quorate user kit ann.kit': 'asks for the passphrase',
     },
-    load: async () => (await import('./kit.js')).kit,
+    load: async () => (await import('./kit.js')).userKitCommand,
   },
 };

@@ -1,15 +1,15 @@
 import { engineFor } from '../../../engine/engines.js';
 import { changeUserRole, type RoleChange } from '../../../operations/users/user-roles.js';
 import type { Plan } from '../../../plan/plan.js';
-import { printable } from '../../../shown.js';
-import { jobOf } from '../apply.js';
+import { quoteIfNeeded } from '../../../shown.js';
+import { createPlanEditOptions } from '../apply.js';
 import type { Context } from '../command.js';
 import type { Options } from '../options.js';
 import { readPlan } from '../plan-file.js';
-import { sayWhoEndsIt, untilOption, untilWords } from '../until.js';
+import { explainGrantExpiry, formatGrantExpiry, parseUntilOption } from '../until.js';
 
 /** etcd checks permissions only when a watch starts. */
-export function sayOpenWatches({ terminal }: Context, plan: Plan): void {
+export function warnOfOpenWatches({ terminal }: Context, plan: Plan): void {
   if (!engineFor(plan).closesRevokedConnections)
     terminal.say('watches that are open continue until their connection closes');
 }
@@ -17,28 +17,28 @@ export function sayOpenWatches({ terminal }: Context, plan: Plan): void {
 async function change(context: Context, given: Options, kind: RoleChange['kind']): Promise<Plan> {
   const { terminal } = context;
   const { name: user = '', roles = [] } = given;
-  const until = untilOption(given, context.now());
+  const until = parseUntilOption(given, context.now());
   let held: readonly string[] = [];
   for (const role of roles) {
-    held = await changeUserRole(jobOf(context), await readPlan(context), { user, role, kind, until });
+    held = await changeUserRole(createPlanEditOptions(context), await readPlan(context), { user, role, kind, until });
     const what =
       kind === 'granted'
-        ? `granted user ${user} role ${printable(role)}`
-        : `revoked role ${printable(role)} from user ${user}`;
-    terminal.say(until === undefined ? what : `${what} ${untilWords(until)}`);
+        ? `granted user ${user} role ${quoteIfNeeded(role)}`
+        : `revoked role ${quoteIfNeeded(role)} from user ${user}`;
+    terminal.say(until === undefined ? what : `${what} ${formatGrantExpiry(until)}`);
   }
   if (given.json === true) terminal.json({ name: user, roles: held, until });
-  else terminal.say(`roles of ${user}: ${held.map(printable).join(', ') || '(none)'}`);
+  else terminal.say(`roles of ${user}: ${held.map(quoteIfNeeded).join(', ') || '(none)'}`);
   return readPlan(context);
 }
 
 /** `quorate user grant` */
-export async function grant(context: Context, given: Options): Promise<void> {
+export async function userGrantCommand(context: Context, given: Options): Promise<void> {
   const plan = await change(context, given, 'granted');
-  if (given.until !== undefined) await sayWhoEndsIt(context, plan);
+  if (given.until !== undefined) await explainGrantExpiry(context, plan);
 }
 
 /** `quorate user revoke` */
-export async function revoke(context: Context, given: Options): Promise<void> {
-  sayOpenWatches(context, await change(context, given, 'revoked'));
+export async function userRevokeCommand(context: Context, given: Options): Promise<void> {
+  warnOfOpenWatches(context, await change(context, given, 'revoked'));
 }

@@ -1,16 +1,16 @@
 import { basename, join, resolve } from 'node:path';
-import { isFolder, isTaken, keyTypes, makeFolder, privateMode, publicMode, readBytes, writeNew } from '#pki';
-import { shellArgument } from '#templates';
-import { tryKit } from '../../../access/try-kit.js';
+import { ensureFolder, isFolder, keyTypes, pathExists, privateMode, publicMode, readBytes, writeNewFile } from '#pki';
+import { quoteShellIfNeeded } from '#templates';
+import { testKit } from '../../../access/try-kit.js';
 import { type ExitCode, exitCodes } from '../../../errors.js';
-import { findKit, settleKit } from '../../../operations/users/kit-folder.js';
+import { findKit, installKitKey } from '../../../operations/users/kit-folder.js';
 import { requestAccess } from '../../../operations/users/request.js';
-import { quoted } from '../../../shown.js';
-import { usage } from '../../../usage.js';
+import { quoteValue } from '../../../shown.js';
+import { usageError } from '../../../usage.js';
 import { kitFolder } from '../../../workspace/layout.js';
 import { readSecret } from '../../secret-input.js';
 import type { Context } from '../command.js';
-import { type Options, pathOf } from '../options.js';
+import { type Options, resolveOptionalPath } from '../options.js';
 import { openStore } from '../store-connection.js';
 
 const archiveBytesMax = 1024 * 1024;
@@ -19,27 +19,29 @@ const colors = { ok: 'green', failed: 'red', 'left-out': 'dim' } as const;
 const labels = { ok: 'ok', failed: 'failed', 'left-out': 'not tested' } as const;
 
 /** `quorate user kit`: exit code 1 if a test fails. */
-export async function kit(context: Context, given: Options): Promise<ExitCode> {
+export async function userKitCommand(context: Context, given: Options): Promise<ExitCode> {
   const { terminal, signal } = context;
   const givenPath = await kitPathOf(context, given.kit ?? '.');
   const found = await findKit((await isFolder(givenPath)) ? givenPath : await unpacked(context, givenPath, given));
-  await settleKit(found, pathOf(given.key));
+  await installKitKey(found, resolveOptionalPath(given.key));
   const { name, folder, endpoints, ca, certificate, key } = found;
   const { client } = await openStore(context, { endpoints, cacert: ca, cert: certificate, key });
-  const trials = await tryKit(client, name, signal).finally(() => client.close());
+  const trials = await testKit(client, name, signal).finally(() => client.close());
   if (given.json === true) terminal.json({ name, folder, trials });
   else
     for (const { what, outcome, said } of trials)
       terminal.finding(`${terminal.paint(colors[outcome], labels[outcome])} ${what}: ${said}`);
   if (trials.some(({ outcome }) => outcome === 'failed')) return exitCodes.failed;
-  terminal.say(`next: . ${shellArgument(join(folder, `${name}.env`))}`);
+  terminal.say(`next: . ${quoteShellIfNeeded(join(folder, `${name}.env`))}`);
   return exitCodes.done;
 }
 
 /** A name that is no file or folder here can be that of a user in DIR. */
 async function kitPathOf({ dir }: Context, named: string): Promise<string> {
   const own = join(dir, kitFolder(basename(named)));
-  return !(await isTaken(resolve(named))) && basename(named) === named && (await isFolder(own)) ? own : resolve(named);
+  return !(await pathExists(resolve(named))) && basename(named) === named && (await isFolder(own))
+    ? own
+    : resolve(named);
 }
 
 async function unpacked({ terminal }: Context, file: string, given: Options): Promise<string> {
@@ -55,32 +57,32 @@ async function unpacked({ terminal }: Context, file: string, given: Options): Pr
   );
   const { unpackKit } = await import('../../../operations/users/kit-archive.js');
   const { name, files } = await unpackKit(bytes, passphrase, file);
-  const folder = pathOf(given.out) ?? resolve(name);
-  await makeFolder(folder);
+  const folder = resolveOptionalPath(given.out) ?? resolve(name);
+  await ensureFolder(folder);
   for (const [file, text] of Object.entries(files))
-    await writeNew(join(folder, file), text, file.endsWith('.crt') ? publicMode : privateMode);
+    await writeNewFile(join(folder, file), text, file.endsWith('.crt') ? publicMode : privateMode);
   terminal.result(folder);
   return folder;
 }
 
 /** `quorate user request` */
-export async function request({ terminal }: Context, given: Options): Promise<void> {
+export async function userRequestCommand({ terminal }: Context, given: Options): Promise<void> {
   const keyType = keyTypes.find((type) => type === (given.keyType ?? 'ecdsa-p256'));
   if (keyType === undefined)
-    throw usage(`unknown --key-type ${quoted(given.keyType)}`, `one of ${keyTypes.join(', ')}`);
+    throw usageError(`unknown --key-type ${quoteValue(given.keyType)}`, `one of ${keyTypes.join(', ')}`);
   const folder = resolve(given.out ?? '.');
   const name = String(given.name);
-  const keyFile = pathOf(given.key);
+  const keyFile = resolveOptionalPath(given.key);
   if (keyFile !== undefined && given.keyType !== undefined)
-    throw usage('--key and --key-type exclude each other: an existing key has a type');
+    throw usageError('--key and --key-type exclude each other: an existing key has a type');
   const { keyPath, csrPath, fingerprint, spoken } = await requestAccess({ name, folder, keyType, keyFile });
   if (given.json === true) return terminal.json({ name, key: keyPath, csr: csrPath, fingerprint, spoken });
   terminal.result(csrPath);
-  const file = shellArgument(`${name}.csr`);
+  const file = quoteShellIfNeeded(`${name}.csr`);
   const typed =
     keyFile === undefined
       ? `quorate user approve ${file} --role ROLE`
-      : `quorate user renew ${shellArgument(name)} --request ${file}`;
+      : `quorate user renew ${quoteShellIfNeeded(name)} --request ${file}`;
   terminal.say(`send it to the administrator of the cluster, who runs: ${typed}`);
   terminal.say(`tell them the fingerprint of your key by phone: ${spoken} (complete: ${fingerprint})`);
   terminal.say(`${keyPath} is your private key: keep it, and never send it`);

@@ -1,19 +1,19 @@
 import { dayMs, daysLeft, type Ledger, type LedgerEntry, stateOf } from '#pki';
-import { shellArgument } from '#templates';
-import { liveAccess } from '../../../access/drift.js';
-import { groupByUser, openGrants } from '../../../access/history/grants.js';
-import { accessOf, userRights } from '../../../access/users-and-roles.js';
-import { rightsLines } from '../../../access/words.js';
-import { refusedAnswer, userOf } from '../../../operations/users/add.js';
+import { quoteShellIfNeeded } from '#templates';
+import { readLiveAccess } from '../../../access/drift.js';
+import { activeGrants, groupByUser } from '../../../access/history/grants.js';
+import { effectiveUserPermissions, toUsersAndRoles } from '../../../access/users-and-roles.js';
+import { formatPermissions } from '../../../access/words.js';
+import { invalidAnswerError, requireUser } from '../../../operations/users/add.js';
 import { type Plan, usersOf } from '../../../plan/plan.js';
-import { activeRoles, endOf, untilOf } from '../../../plan/until.js';
-import { isPending, isWaiting } from '../../../portal/records/decisions.js';
-import type { IssuedCertificate, KnownInvitation } from '../../../portal/records/invitations.js';
-import { isRequested } from '../../../portal/records/people.js';
+import { activeRoles, grantExpiry, parseExpiry } from '../../../plan/until.js';
+import { isAwaitingApproval, isPending } from '../../../portal/records/decisions.js';
+import type { InvitationWithId, IssuedCertificate } from '../../../portal/records/invitations.js';
+import { isFromAccessRequest } from '../../../portal/records/people.js';
 import { type PortalView, readPortalUsers, synchronizePortal } from '../../../portal/records/synchronize.js';
-import { counted, printable, shownTime } from '../../../shown.js';
-import { usage } from '../../../usage.js';
-import { withLedgerOf } from '../../../workspace/authority.js';
+import { formatTimestamp, pluralize, quoteIfNeeded } from '../../../shown.js';
+import { usageError } from '../../../usage.js';
+import { withDirLedger } from '../../../workspace/authority.js';
 import type { Context } from '../command.js';
 import type { Options } from '../options.js';
 import { readPlan } from '../plan-file.js';
@@ -22,7 +22,7 @@ const expiringDays = 30;
 const daysMax = 36_500;
 
 /** `quorate user list` */
-export async function list(context: Context, given: Options): Promise<void> {
+export async function userListCommand(context: Context, given: Options): Promise<void> {
   const { terminal } = context;
   const now = context.now();
   const plan = await readPlan(context);
@@ -37,7 +37,7 @@ export async function list(context: Context, given: Options): Promise<void> {
       .map((each) => [each.name, each]),
   );
   const latest = new Map(view.latest.map((each) => [each.name, each]));
-  const users = await withLedgerOf(context, (ledger) =>
+  const users = await withDirLedger(context, (ledger) =>
     listedUsers(plan, view, now).map((user) => ({
       ...user,
       validUntil: validUntilOf(ledger, user, latest.get(user.name), now),
@@ -55,10 +55,12 @@ export async function list(context: Context, given: Options): Promise<void> {
     certificateWords(user.validUntil, user.invitation, now),
   ]);
   terminal.table([['USER', 'ROLES', 'KEY', 'PASSWORD', 'CERTIFICATE'], ...rows]);
-  const waiting = (view.store?.invitations ?? []).filter((each) => each.request !== undefined && isWaiting(each, now));
+  const waiting = (view.store?.invitations ?? []).filter(
+    (each) => each.request !== undefined && isAwaitingApproval(each, now),
+  );
   if (waiting.length > 0)
     terminal.say(
-      `${counted(waiting.length, 'request waits', 'requests wait')} for approval: quorate access requests${context.flag}`,
+      `${pluralize(waiting.length, 'request waits', 'requests wait')} for approval: quorate access requests${context.flag}`,
     );
 }
 
@@ -82,16 +84,16 @@ function listedUsers(
     const roles = activeRoles(user, now);
     const ends = Object.entries(until)
       .filter(([role]) => roles.includes(role))
-      .map(([role, date]) => [role, new Date(endOf(date)).toISOString()]);
+      .map(([role, date]) => [role, new Date(parseExpiry(date)).toISOString()]);
     return { name, roles, until: Object.fromEntries(ends), key, password };
   });
-  const [names, grants] = [new Set(planned.map(({ name }) => name)), groupByUser(openGrants(history))];
+  const [names, grants] = [new Set(planned.map(({ name }) => name)), groupByUser(activeGrants(history))];
   const others = (store?.people ?? [])
     .filter(({ name }) => !names.has(name))
     .map((person): ListedUser => {
       const own = grants.get(person.name) ?? [];
       const ends = own.flatMap(({ role, until }) => (until === undefined ? [] : [[role, until]]));
-      const [roles, key] = isRequested(person)
+      const [roles, key] = isFromAccessRequest(person)
         ? ([own.map(({ role }) => role), 'request'] as const)
         : ([person.roles, 'sign-in'] as const);
       return { name: person.name, roles, until: Object.fromEntries(ends), key, password: false };
@@ -102,8 +104,8 @@ function listedUsers(
 const rolesText = (user: ListedUser): string =>
   user.roles
     .map((role) => {
-      const until = untilOf(user, role);
-      return until === undefined ? printable(role) : `${printable(role)} (until ${shownTime(until)})`;
+      const until = grantExpiry(user, role);
+      return until === undefined ? quoteIfNeeded(role) : `${quoteIfNeeded(role)} (until ${formatTimestamp(until)})`;
     })
     .join(', ');
 
@@ -143,7 +145,7 @@ interface Invitation {
   readonly ends: string;
 }
 
-function invitationOf(found: KnownInvitation | undefined, now: Date): Invitation | undefined {
+function invitationOf(found: InvitationWithId | undefined, now: Date): Invitation | undefined {
   if (found === undefined || found.state === 'joined') return undefined;
   const { state, ends } = found;
   return { state: isPending(found, now) ? state : 'ended', ends };
@@ -155,19 +157,19 @@ function certificateWords(validUntil: string | undefined, invitation: Invitation
   return validUntil === undefined ? 'none' : daysWords(left);
 }
 
-const daysWords = (left: number): string => (left < 0 ? 'expired' : `${counted(left, 'day')} left`);
+const daysWords = (left: number): string => (left < 0 ? 'expired' : `${pluralize(left, 'day')} left`);
 
 /** The latest expiry time to list; undefined without `--expiring`. @throws WizardError `usage` */
 function expiringOf({ expiring }: Options, now: Date): string | undefined {
   if (expiring === undefined) return undefined;
   const days = expiring === true ? expiringDays : Number(expiring);
   if (!Number.isInteger(days) || days < 0 || days > daysMax)
-    throw usage(`--expiring ${String(expiring)}: must be a whole number from 0 to ${daysMax}`);
+    throw usageError(`--expiring ${String(expiring)}: must be a whole number from 0 to ${daysMax}`);
   return new Date(now.getTime() + days * dayMs).toISOString();
 }
 
 /** `quorate user show` */
-export async function show(context: Context, given: Options): Promise<void> {
+export async function userShowCommand(context: Context, given: Options): Promise<void> {
   const { terminal, dir, signal } = context;
   const now = context.now();
   const plan = await readPlan(context);
@@ -177,25 +179,27 @@ export async function show(context: Context, given: Options): Promise<void> {
     refuseUnknown(plan, view, String(given.name), context.flag);
   const { name, roles, until, key, password } = user;
   const devices = view.devices.filter((each) => each.user === name);
-  const certificates = await withLedgerOf({ dir }, (ledger) =>
+  const certificates = await withDirLedger({ dir }, (ledger) =>
     [...ledger.select({ now, subject: name, profiles: ['client'] })].map((entry) => ({
       serial: entry.serial,
       state: stateOf(entry, now),
       validUntil: entry.notAfter,
     })),
   );
-  const may = rightsLines(userRights({ ...accessOf(plan.access), users: new Map([[name, roles]]) }, name));
-  const live = await liveAccess(plan, dir, signal);
+  const may = formatPermissions(
+    effectiveUserPermissions({ ...toUsersAndRoles(plan.access), users: new Map([[name, roles]]) }, name),
+  );
+  const live = await readLiveAccess(plan, dir, signal);
   const store = 'unknown' in live ? { unknown: live.unknown } : (live.access.users.get(name) ?? 'not there');
   if (given.json === true)
     return terminal.json({ name, roles, until, key, password, may, certificates, devices, store });
-  terminal.result(`${terminal.paint('bold', printable(name))}: ${rolesText(user) || 'no role'}`);
+  terminal.result(`${terminal.paint('bold', quoteIfNeeded(name))}: ${rolesText(user) || 'no role'}`);
   for (const line of may.length === 0 ? ['no permissions'] : may) terminal.result(`  ${line}`);
   terminal.result(`  private key: ${key === 'here' ? 'in the client kit' : 'kept by the user'}`);
   if (password) terminal.result('  can also sign in with a password');
   for (const { id, name: device = 'unnamed', state, renewed } of devices)
     terminal.result(
-      `  device ${printable(device)} (${id.slice(0, 8)}): ${state}${renewed === undefined ? '' : `, renewed ${renewed}`}`,
+      `  device ${quoteIfNeeded(device)} (${id.slice(0, 8)}): ${state}${renewed === undefined ? '' : `, renewed ${renewed}`}`,
     );
   // A device has a certificate for each renewal.
   for (const { serial, state, validUntil } of certificates.filter(
@@ -207,10 +211,10 @@ export async function show(context: Context, given: Options): Promise<void> {
 
 /** @throws WizardError `answer-refused` */
 function refuseUnknown(plan: Plan, { history }: PortalView, name: string, flag: string): never {
-  if (!history.some(({ user }) => user === name)) userOf(plan, name);
-  throw refusedAnswer(
-    `${printable(name)} is not a user any more`,
-    `quorate access history --events --user ${shellArgument(name)}${flag}`,
+  if (!history.some(({ user }) => user === name)) requireUser(plan, name);
+  throw invalidAnswerError(
+    `${quoteIfNeeded(name)} is not a user any more`,
+    `quorate access history --events --user ${quoteShellIfNeeded(name)}${flag}`,
   );
 }
 
@@ -221,5 +225,5 @@ function storeWords(
   if (store === 'not there') return 'store: missing, quorate access apply adds the user';
   if ('unknown' in store) return `store: not checked, ${store.unknown}`;
   if ([...store].sort().join() === [...roles].sort().join()) return 'store: up to date';
-  return `store: other roles (${store.map(printable).join(', ') || 'none'}), quorate access apply corrects them`;
+  return `store: other roles (${store.map(quoteIfNeeded).join(', ') || 'none'}), quorate access apply corrects them`;
 }

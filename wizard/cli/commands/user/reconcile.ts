@@ -1,8 +1,13 @@
-import { type Reconciled, reconcileUsers } from '../../../operations/users/reconcile.js';
-import { type RevokedUsers, readmitUsers, revokeDeleted, revokeUsers } from '../../../operations/users/revoke.js';
+import { reconcileUsers, type UserReconcileResult } from '../../../operations/users/reconcile.js';
+import {
+  type RevokedUsers,
+  readmitUsers,
+  revokeUsers,
+  revokeUsersDeletedFromPlan,
+} from '../../../operations/users/revoke.js';
 import { type Plan, usersOf } from '../../../plan/plan.js';
-import { counted, printable } from '../../../shown.js';
-import { deliveryLines } from '../cert/revoke.js';
+import { pluralize, quoteIfNeeded } from '../../../shown.js';
+import { describeCrlDistribution } from '../cert/revoke.js';
 import type { Context } from '../command.js';
 import { uploadCertificates } from '../hosts.js';
 
@@ -20,11 +25,11 @@ const maxShown = 20;
 
 function listed(names: readonly string[]): string {
   const more = names.length > maxShown ? ` and ${names.length - maxShown} more` : '';
-  return names.slice(0, maxShown).map(printable).join(', ') + more;
+  return names.slice(0, maxShown).map(quoteIfNeeded).join(', ') + more;
 }
 
 /** Undoes what a restore did to removed users, applies changed roles of groups, and names the users who lack access. */
-export async function reconcileUsersOf(context: Context, plan: Plan): Promise<Reconciled> {
+export async function reconcileUsersAndReport(context: Context, plan: Plan): Promise<UserReconcileResult> {
   const { terminal, flag } = context;
   const result = await reconcileUsers(userJob(context, plan));
   const { groupRoles, list } = result;
@@ -36,7 +41,7 @@ export async function reconcileUsersOf(context: Context, plan: Plan): Promise<Re
   say(result.cameBack, (names) => `removed users were back in the store, and were deleted again: ${names}`);
   say(result.inherited, (names) => `took away the roles of removed users with the same names from: ${names}`);
   say(result.revoked, (serials) => `revoked certificates that the portal had issued to removed users: ${serials}`);
-  for (const line of await deliveryLines(plan, context.dir, list)) terminal.say(line);
+  for (const line of await describeCrlDistribution(plan, context.dir, list)) terminal.say(line);
   say(
     result.missing,
     (names) => `users of the plan are missing in the store: ${names}; to add them: quorate access apply${flag}`,
@@ -47,10 +52,10 @@ export async function reconcileUsersOf(context: Context, plan: Plan): Promise<Re
   );
   say(result.grants.reconciled, (names) => `restored the approved roles of: ${names}`);
   for (const { user, role = '' } of result.grants.expired)
-    terminal.say(`revoked role ${printable(role)} from user ${printable(user)}: its end date has passed`);
+    terminal.say(`revoked role ${quoteIfNeeded(role)} from user ${quoteIfNeeded(user)}: its end date has passed`);
   say(result.signedOut, (names) => `signed-in users are missing in the store, and have to sign in again: ${names}`);
   for (const { name, roles } of groupRoles.changed)
-    terminal.say(`the groups of ${printable(name)} now give the roles ${roles.join(', ') || '(none)'}`);
+    terminal.say(`the groups of ${quoteIfNeeded(name)} now give the roles ${roles.join(', ') || '(none)'}`);
   say(
     groupRoles.uncertain,
     (names) => `portal.signIn.roles applies fully to these users only from their next renewal: ${names}`,
@@ -69,9 +74,9 @@ export async function reconcileUsersOf(context: Context, plan: Plan): Promise<Re
 
 /** Revokes the certificates of users whose lines were deleted from the plan. Call before the plan is applied. */
 export async function revokeDeletedUsers(context: Context, plan: Plan): Promise<void> {
-  const revoked = await revokeDeleted(userJob(context, plan));
+  const revoked = await revokeUsersDeletedFromPlan(userJob(context, plan));
   if (revoked === undefined) return;
-  await sayRevoked(context, plan, revoked, 'not in the plan any more');
+  await printRevokedUsers(context, plan, revoked, 'not in the plan any more');
   context.terminal.say(`to delete them from the store too: quorate access apply --prune${context.flag}`);
 }
 
@@ -90,20 +95,21 @@ export async function revokePrunedUsers(
   const names = pruned.filter((name) => !planned.has(name));
   if (names.length === 0) return;
   const revoked = await revokeUsers(userJob(context, plan), names, true);
-  if (revoked.result.length > 0 || !revoked.complete) await sayRevoked(context, plan, revoked, 'not in the plan');
+  if (revoked.result.length > 0 || !revoked.complete)
+    await printRevokedUsers(context, plan, revoked, 'not in the plan');
   if (revoked.delivered.length > 0) await uploadCertificates(context, plan);
 }
 
-export async function sayRevoked(
+export async function printRevokedUsers(
   { terminal, dir, flag }: Context,
   plan: Plan,
   revoked: RevokedUsers,
   reason: string,
 ): Promise<void> {
-  terminal.say(`${reason}: ${listed(revoked.names)}; revoked ${counted(revoked.result.length, 'certificate')}`);
-  for (const line of await deliveryLines(plan, dir, revoked)) terminal.say(line);
-  if (!revoked.complete) terminal.warn(portalNotAsked(flag));
+  terminal.say(`${reason}: ${listed(revoked.names)}; revoked ${pluralize(revoked.result.length, 'certificate')}`);
+  for (const line of await describeCrlDistribution(plan, dir, revoked)) terminal.say(line);
+  if (!revoked.complete) terminal.warn(portalUnreachableWarning(flag));
 }
 
-export const portalNotAsked = (flag: string): string =>
+export const portalUnreachableWarning = (flag: string): string =>
   `the portal did not answer, so certificates that only it knows are not revoked yet; once it runs: quorate apply${flag}`;

@@ -1,52 +1,58 @@
-import { keyText, type LeaseInfo } from '#cluster';
-import { keyWords } from '../../../access/words.js';
-import { waitsForCa } from '../../../artifacts/missing-ca.js';
+import { keyToLatin1, type LeaseInfo } from '#cluster';
+import { formatKey } from '../../../access/words.js';
+import { needsCaImport } from '../../../artifacts/missing-ca.js';
 import { WizardError } from '../../../errors.js';
-import { issuedTo, validOf } from '../../../operations/users/certificates.js';
-import { leaseText, leaseWords } from '../../../operations/users/leases.js';
-import { type Removal, removeUser } from '../../../operations/users/remove.js';
-import { root, usersOf } from '../../../plan/plan.js';
+import { certificatesIssuedTo, validUserCertificates } from '../../../operations/users/certificates.js';
+import { describeLease, formatLeaseId } from '../../../operations/users/leases.js';
+import { removeUser, type UserRemoval } from '../../../operations/users/remove.js';
+import { rootUserAndRole, usersOf } from '../../../plan/plan.js';
 import { userNameRule } from '../../../plan/rules.js';
 import { synchronizePortal } from '../../../portal/records/synchronize.js';
 import { runtimeFor } from '../../../runtime/runtimes.js';
-import { counted } from '../../../shown.js';
-import { usage } from '../../../usage.js';
-import { withLedgerOf } from '../../../workspace/authority.js';
+import { pluralize } from '../../../shown.js';
+import { usageError } from '../../../usage.js';
+import { withDirLedger } from '../../../workspace/authority.js';
 import { openWorkspace } from '../../../workspace/workspace.js';
-import { jobOf } from '../apply.js';
-import { deliveryLines } from '../cert/revoke.js';
+import { createPlanEditOptions } from '../apply.js';
+import { describeCrlDistribution } from '../cert/revoke.js';
 import type { Context } from '../command.js';
-import { confirmed } from '../confirm.js';
+import { requireConfirmation } from '../confirm.js';
 import type { Options } from '../options.js';
 import { readPlan } from '../plan-file.js';
-import { portalNotAsked } from './reconcile.js';
+import { portalUnreachableWarning } from './reconcile.js';
 
 /** `quorate user remove` */
-export async function remove(context: Context, given: Options): Promise<void> {
+export async function userRemoveCommand(context: Context, given: Options): Promise<void> {
   const { terminal, dir } = context;
   const now = context.now();
   const name = String(given.name);
   const plan = await readPlan(context);
-  if (name === root)
-    throw usage(
+  if (name === rootUserAndRole)
+    throw usageError(
       "can't remove root: quorate signs in as this user",
       'to revoke a certificate of root, use quorate cert revoke',
     );
   // The name is part of a path that is moved.
   const finding = userNameRule(name);
-  if (finding !== undefined) throw usage(finding.what);
+  if (finding !== undefined) throw usageError(finding.what);
   const user = { name, plan };
   const { store: records } = await synchronizePortal(plan, dir, now);
-  const hasLedger = !(await waitsForCa(plan, dir));
-  const { length: certificates } = hasLedger ? await withLedgerOf({ dir }, (ledger) => validOf(ledger, user, now)) : [];
+  const hasLedger = !(await needsCaImport(plan, dir));
+  const { length: certificates } = hasLedger
+    ? await withDirLedger({ dir }, (ledger) => validUserCertificates(ledger, user, now))
+    : [];
   const isDeclared = usersOf(plan).some((user) => user.name === name);
   if (!isDeclared && certificates === 0 && !records?.people.some((each) => each.name === name))
     terminal.say(`${name} is not in the plan and has no valid certificate; checking the store`);
   const revoking =
     certificates === 0 ? '' : ` and revoke ${certificates === 1 ? 'the certificate' : `${certificates} certificates`}`;
-  await confirmed(context, given, `Remove ${name}${revoking}? This can't be undone.`);
-  const removal = await removeUser({ ...jobOf(context), name, workspace: openWorkspace(context, plan) }, plan);
-  const wasIssued = async () => hasLedger && withLedgerOf({ dir }, (ledger) => issuedTo(ledger, user, now).length > 0);
+  await requireConfirmation(context, given, `Remove ${name}${revoking}? This can't be undone.`);
+  const removal = await removeUser(
+    { ...createPlanEditOptions(context), name, workspace: openWorkspace(context, plan) },
+    plan,
+  );
+  const wasIssued = async () =>
+    hasLedger && withDirLedger({ dir }, (ledger) => certificatesIssuedTo(ledger, user, now).length > 0);
   if (removal.store === 'not-there' && !isDeclared && !(await wasIssued())) {
     const what = `there is no user ${name} in the plan, the ledger or the store`;
     throw new WizardError('no-such-user', what, { hint: 'quorate user list shows all users' });
@@ -56,7 +62,7 @@ export async function remove(context: Context, given: Options): Promise<void> {
   const { admittedBy, complete } = removal;
   if (given.json === true) terminal.json({ ...result, leases: leases.map(leaseJson), leasesUnseen, admittedBy });
   else for (const line of await lines(name, dir, removal)) terminal.say(line);
-  if (!complete) terminal.warn(portalNotAsked(context.flag));
+  if (!complete) terminal.warn(portalUnreachableWarning(context.flag));
   if (admittedBy.length > 0) {
     const where = `auth is disabled, and the revocation list is not in force on ${admittedBy.join(', ')}`;
     terminal.warn(`the access of ${name} has not ended: ${where}`);
@@ -78,8 +84,8 @@ const removedWords = (name: string, watchesEnded: boolean, hasHosts: boolean): s
     : `removed ${name} from the store; tokens are invalid, but open watches continue until their connection closes: to close them, restart the members one at a time${hasHosts ? ': quorate deploy --restart' : ''}`;
 
 const leaseJson = ({ id, ttlSeconds, keys }: LeaseInfo) => ({
-  ...{ id: leaseText(id), ttlSeconds },
-  keys: keys.map((key) => keyWords(keyText(key))),
+  ...{ id: formatLeaseId(id), ttlSeconds },
+  keys: keys.map((key) => formatKey(keyToLatin1(key))),
 });
 
 /** Limits the output. */
@@ -88,11 +94,11 @@ const leasesShown = 20;
 async function lines(
   name: string,
   dir: string,
-  { revoked, listed, delivered, store, signedIn, watchesEnded, kit, leases, leasesUnseen, plan }: Removal,
+  { revoked, listed, delivered, store, signedIn, watchesEnded, kit, leases, leasesUnseen, plan }: UserRemoval,
 ): Promise<string[]> {
   return [
     revoked.length === 0 ? 'no valid certificate to revoke' : `revoked ${revoked.join(', ')}`,
-    ...(await deliveryLines(plan, dir, { listed, delivered })),
+    ...(await describeCrlDistribution(plan, dir, { listed, delivered })),
     store === 'removed' ? removedWords(name, watchesEnded, await runtimeFor(plan).isManaged(dir)) : '',
     signedIn
       ? `${name} can sign in again while they are in a group of portal.signIn.roles; portal.signIn.blocked in the plan prevents that`
@@ -102,10 +108,10 @@ async function lines(
       ? []
       : [
           `leases on keys that ${name} could write, whoever created them; etcdctl lease revoke ID deletes one:`,
-          ...leases.slice(0, leasesShown).map((lease) => `  ${leaseWords(lease)}`),
+          ...leases.slice(0, leasesShown).map((lease) => `  ${describeLease(lease)}`),
           leases.length > leasesShown ? `  and ${leases.length - leasesShown} more: --json shows all` : '',
         ]),
-    leasesUnseen === 0 ? '' : `${counted(leasesUnseen, 'lease')} not checked: etcdctl lease list`,
+    leasesUnseen === 0 ? '' : `${pluralize(leasesUnseen, 'lease')} not checked: etcdctl lease list`,
     kit === undefined ? '' : `moved the client kit to ${kit}; you can delete it`,
   ].filter((line) => line !== '');
 }

@@ -1,45 +1,54 @@
 import { join, resolve } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { type ExitCode, exitCodes, WizardError } from '../../../errors.js';
-import { userOf } from '../../../operations/users/add.js';
-import { proveKey } from '../../../operations/users/approve.js';
-import { portalOf, reload, renewalTimeOf, renewKit, saveReloadCommand } from '../../../portal/client/renew.js';
-import { type Target, targetOf } from '../../../portal/contact.js';
+import { requireUser } from '../../../operations/users/add.js';
+import { verifyKeyPossession } from '../../../operations/users/approve.js';
+import {
+  readKitPortal,
+  renewalTimeOf,
+  renewKit,
+  runReloadCommand,
+  saveReloadCommand,
+} from '../../../portal/client/renew.js';
+import { type PortalAddress, parsePortalAddress } from '../../../portal/contact.js';
 import { synchronizePortal } from '../../../portal/records/synchronize.js';
-import { usage } from '../../../usage.js';
+import { usageError } from '../../../usage.js';
 import { kitFiles } from '../../../workspace/layout.js';
 import { runGuarded } from '../../guard.js';
-import { renew as renewCertificates } from '../cert/renew.js';
+import { certRenewCommand as renewCertificates } from '../cert/renew.js';
 import type { Context } from '../command.js';
-import { type Options, pathOf } from '../options.js';
+import { type Options, resolveOptionalPath } from '../options.js';
 import { readPlan } from '../plan-file.js';
 
 /** `quorate user renew`: of a user in DIR, or of the kit in a folder that came from a portal. */
-export async function renew(context: Context, given: Options): Promise<ExitCode> {
+export async function userRenewCommand(context: Context, given: Options): Promise<ExitCode> {
   const { terminal, dir } = context;
   const folder = resolve(String(given.name));
-  const portal = await portalOf(folder);
+  const portal = await readKitPortal(folder);
   if (portal !== undefined) {
-    const target = given.portal === undefined ? portal : targetOf(given.portal);
-    if (target === undefined) throw usage('--portal is not the address of a portal', 'it begins with https://');
+    const target = given.portal === undefined ? portal : parsePortalAddress(given.portal);
+    if (target === undefined) throw usageError('--portal is not the address of a portal', 'it begins with https://');
     if (given.reload !== undefined) await saveReloadCommand(folder, given.reload);
     return renewHere(context, folder, target, given.watch === true);
   }
   if ((given.watch ?? given.reload ?? given.portal) !== undefined)
-    throw usage(`${folder} is not a client kit from a portal`, 'use the folder that quorate join or the portal made');
+    throw usageError(
+      `${folder} is not a client kit from a portal`,
+      'use the folder that quorate join or the portal made',
+    );
   const plan = await readPlan(context);
   const isOfPortal = plan.access.users.some(({ name, key }) => name === given.name && key === 'portal');
   if (
     isOfPortal ||
     (await synchronizePortal(plan, dir, context.now())).store?.people.some(({ name }) => name === given.name)
   )
-    throw usage(
+    throw usageError(
       `${given.name} gets certificates from the portal, and renews them with sh renew.sh in the kit's folder`,
       `quorate device list${context.flag} shows the last renewal; a lapsed kit needs a new invitation or sign-in`,
     );
-  const { name } = userOf(plan, String(given.name));
-  const request = pathOf(given.request);
-  if (request !== undefined) await proveKey(dir, name, request);
+  const { name } = requireUser(plan, String(given.name));
+  const request = resolveOptionalPath(given.request);
+  if (request !== undefined) await verifyKeyPossession(dir, name, request);
   // Only this form of the command changes DIR.
   const code = await runGuarded({ name: 'user renew', changesDir: true }, context, given, () =>
     renewCertificates(context, { names: [name], days: given.days }),
@@ -52,13 +61,13 @@ export async function renew(context: Context, given: Options): Promise<ExitCode>
 const hourMs = 3_600_000;
 
 /** @param watch renews whenever it is due, until a signal ends it */
-async function renewHere(context: Context, folder: string, portal: Target, watch: boolean): Promise<ExitCode> {
+async function renewHere(context: Context, folder: string, portal: PortalAddress, watch: boolean): Promise<ExitCode> {
   const { terminal, signal, now } = context;
   for (;;) {
     if (!watch || (await renewalTimeOf(folder)) <= now()) {
       try {
         terminal.say(`${folder} is valid until ${(await renewKit(folder, portal)).toISOString()}`);
-        await reload(folder);
+        await runReloadCommand(folder);
       } catch (error) {
         // The portal may be down for a while. A user who was removed is told at once.
         if (!watch || !(error instanceof WizardError) || error.code !== 'not-running') throw error;

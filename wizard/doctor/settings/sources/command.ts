@@ -1,11 +1,18 @@
 // Finds etcd in a command line, behind shells, `env`, `docker run` and the like.
 
 import { basename } from 'node:path';
-import { isKnown, unknown } from '../values.js';
+import { isResolved, unresolvedMarker } from '../values.js';
 import { enterContainer, parseDockerRun, parseMount } from './container.js';
 import type { SourceFile, SourceFiles } from './files.js';
-import { type Launch, type LaunchContext, type Program, parseAssignment, withGap, withVariables } from './launch.js';
-import { Shell } from './shell.js';
+import {
+  type LaunchContext,
+  type LaunchedProgram,
+  type ProcessLaunch,
+  parseAssignment,
+  withUnresolvedInput,
+  withVariables,
+} from './launch.js';
+import { ShellInterpreter } from './shell.js';
 
 const maxDepth = 8;
 
@@ -38,18 +45,18 @@ const isEtcd = (word: string): boolean =>
 const isCommand = (word: string): boolean =>
   isEtcd(word) || [...shells, ...runtimes, 'quorate', 'kube-apiserver', 'kubeadm'].includes(basename(word));
 
-function programOf([command = '', first = '']: readonly string[]): Program | undefined {
+function programOf([command = '', first = '']: readonly string[]): LaunchedProgram | undefined {
   if (isEtcd(command)) return first === 'grpc-proxy' || first === 'gateway' ? `etcd ${first}` : 'etcd';
   const name = basename(command);
   if (name === 'quorate' && first === 'serve') return 'quorate serve';
   return name === 'kube-apiserver' || name === 'kubeadm' ? name : undefined;
 }
 
-export async function launchesOfCommand(
+export async function findLaunchesInCommand(
   words: readonly string[],
   outer: LaunchContext,
   files: SourceFiles,
-): Promise<Launch[]> {
+): Promise<ProcessLaunch[]> {
   const [command = '', ...args] = words;
   const [name, program] = [basename(command), programOf(words)];
   const context = { ...outer, depth: outer.depth + 1 };
@@ -61,27 +68,27 @@ export async function launchesOfCommand(
       .slice(0, start)
       .map(parseAssignment)
       .filter((pair) => pair !== undefined);
-    return start < 0 ? [] : launchesOfCommand(args.slice(start), withVariables(context, variables), files);
+    return start < 0 ? [] : findLaunchesInCommand(args.slice(start), withVariables(context, variables), files);
   }
   if (runtimes.includes(name) && args.includes('run'))
     return launchesOfRun(args.slice(args.indexOf('run') + 1), context, files);
   const inline = shells.includes(name) ? args.findIndex((word) => /^-[a-z]*c[a-z]*$/.test(word)) : -1;
-  if (inline >= 0) return launchesOfScript(args[inline + 1] ?? '', context, files);
+  if (inline >= 0) return findLaunchesInScript(args[inline + 1] ?? '', context, files);
   const path = shells.includes(name) ? args.find((word) => !word.startsWith('-')) : command;
-  if (path === undefined || !isKnown(path) || !(path.endsWith('.sh') || /etcd/.test(basename(path)))) return [];
+  if (path === undefined || !isResolved(path) || !(path.endsWith('.sh') || /etcd/.test(basename(path)))) return [];
   const script = path.includes('/') || path.endsWith('.sh') ? await files.follow(path, 'script', context) : undefined;
   return script !== undefined && 'text' in script
-    ? launchesOfScript(script.text, context, files, words.slice(words.indexOf(path) + 1))
+    ? findLaunchesInScript(script.text, context, files, words.slice(words.indexOf(path) + 1))
     : [];
 }
 
-export const launchesOfScript = (
+export const findLaunchesInScript = (
   text: string,
   context: LaunchContext,
   files: SourceFiles,
   args: readonly string[] = [],
-): Promise<Launch[]> =>
-  new Shell(context, files, (words, inner) => launchesOfCommand(words, inner, files), args).run(text);
+): Promise<ProcessLaunch[]> =>
+  new ShellInterpreter(context, files, (words, inner) => findLaunchesInCommand(words, inner, files), args).run(text);
 
 /** As `docker run --env-file` reads it: quotes are part of the values. */
 const dockerVariables = ({ text }: SourceFile): [string, string][] =>
@@ -90,7 +97,11 @@ const dockerVariables = ({ text }: SourceFile): [string, string][] =>
     .map((line) => parseAssignment(line.trimStart()))
     .filter((pair) => pair !== undefined);
 
-async function launchesOfRun(args: readonly string[], outer: LaunchContext, files: SourceFiles): Promise<Launch[]> {
+async function launchesOfRun(
+  args: readonly string[],
+  outer: LaunchContext,
+  files: SourceFiles,
+): Promise<ProcessLaunch[]> {
   const { options, image, command } = parseDockerRun(args);
   const values = (...names: string[]): string[] =>
     options.filter(([name]) => names.includes(name)).map(([, value]) => value);
@@ -98,15 +109,17 @@ async function launchesOfRun(args: readonly string[], outer: LaunchContext, file
   for (const path of values('--env-file')) {
     const file = await files.follow(path, 'environment', outer);
     context =
-      'text' in file ? withVariables(context, dockerVariables(file)) : withGap(context, `${path} ${file.reason}`);
+      'text' in file
+        ? withVariables(context, dockerVariables(file))
+        : withUnresolvedInput(context, `${path} ${file.reason}`);
   }
   const variables = values('-e', '--env').map(
-    (word) => parseAssignment(word) ?? ([word, outer.environment.get(word) ?? unknown(word)] as const),
+    (word) => parseAssignment(word) ?? ([word, outer.environment.get(word) ?? unresolvedMarker(word)] as const),
   );
   const container = {
     image,
     command: [...values('--entrypoint'), ...command],
     mounts: values('-v', '--volume').map((text) => parseMount(text, '.')),
   };
-  return launchesOfCommand(...enterContainer(container, withVariables(context, variables)), files);
+  return findLaunchesInCommand(...enterContainer(container, withVariables(context, variables)), files);
 }

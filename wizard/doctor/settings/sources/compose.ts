@@ -2,22 +2,22 @@
 
 import { dirname, isAbsolute, join } from 'node:path';
 import { parseEnv } from 'node:util';
-import { fieldsOf } from '../../../input.js';
-import { limited, unknown } from '../values.js';
-import { launchesOfCommand } from './command.js';
+import { asRecord } from '../../../input.js';
+import { limitValueLength, unresolvedMarker } from '../values.js';
+import { findLaunchesInCommand } from './command.js';
 import { enterContainer, type Mount, parseMount } from './container.js';
 import type { SourceFile, SourceFiles } from './files.js';
 import {
   type Environment,
-  type Fields,
-  type Launch,
   type LaunchContext,
+  type ProcessLaunch,
   parseAssignment,
-  withGap,
+  withUnresolvedInput,
   withVariables,
+  type YamlMapping,
 } from './launch.js';
 import { splitCommand } from './shell-words.js';
-import { readDocuments, textsOf } from './yaml.js';
+import { asStringList, readYamlDocuments } from './yaml.js';
 
 const variablesOf = (text: string): Environment =>
   new Map(Object.entries(parseEnv(text)).map(([name, value]) => [name, String(value)]));
@@ -27,51 +27,51 @@ const interpolate = (text: string, variables: Environment): string =>
   text.replace(
     /\$(?:(\$)|(\w+)|\{(\w+)(?::?-([^${}]*)|[^${}]*)\})/g,
     (_, dollar?: string, bare?: string, braced = '', fallback?: string) =>
-      dollar ?? limited(variables.get(bare ?? braced) || (fallback ?? unknown(bare ?? braced))),
+      dollar ?? limitValueLength(variables.get(bare ?? braced) || (fallback ?? unresolvedMarker(bare ?? braced))),
   );
 
 function mountOf(volume: unknown, fill: (text: string) => string): Mount {
-  const { source = '', target } = fieldsOf(volume);
+  const { source = '', target } = asRecord(volume);
   return parseMount(fill(typeof volume === 'string' ? volume : `${source}:${target}`), '.');
 }
 
 async function launchesOfService(
-  service: Fields,
+  service: YamlMapping,
   dotenv: Environment,
   outer: LaunchContext,
   files: SourceFiles,
-): Promise<Launch[]> {
+): Promise<ProcessLaunch[]> {
   const fill = (text: string): string => interpolate(text, dotenv);
   const words = (value: unknown): string[] =>
-    typeof value === 'string' ? splitCommand(fill(value)) : textsOf(value).map(fill);
-  let context = service.extends === undefined ? outer : withGap(outer, 'it extends another service');
+    typeof value === 'string' ? splitCommand(fill(value)) : asStringList(value).map(fill);
+  let context = service.extends === undefined ? outer : withUnresolvedInput(outer, 'it extends another service');
   for (const entry of [service.env_file ?? []].flat()) {
-    const path = fill(String(fieldsOf(entry).path ?? entry));
+    const path = fill(String(asRecord(entry).path ?? entry));
     const file = await files.follow(path, 'environment', outer);
     context =
       'text' in file
         ? withVariables(context, variablesOf(fill(file.text)))
-        : withGap(context, `${path} ${file.reason}`);
+        : withUnresolvedInput(context, `${path} ${file.reason}`);
   }
   const pairs = Array.isArray(service.environment)
-    ? textsOf(service.environment).map((entry) => parseAssignment(entry) ?? ([entry, null] as const))
-    : Object.entries(fieldsOf(service.environment));
+    ? asStringList(service.environment).map((entry) => parseAssignment(entry) ?? ([entry, null] as const))
+    : Object.entries(asRecord(service.environment));
   const variables = pairs.map(([name, value]) => [name, fill(String(value ?? `$${name}`))] as const);
   const container = {
     image: fill(String(service.image ?? '')),
     command: [...words(service.entrypoint), ...words(service.command)],
     mounts: [service.volumes ?? []].flat().map((volume) => mountOf(volume, fill)),
   };
-  return launchesOfCommand(...enterContainer(container, withVariables(context, variables)), files);
+  return findLaunchesInCommand(...enterContainer(container, withVariables(context, variables)), files);
 }
 
-export async function launchesOfCompose(file: SourceFile, files: SourceFiles): Promise<Launch[]> {
-  const [document = {}] = readDocuments(file, files, 'yaml-invalid') ?? [];
+export async function findLaunchesInCompose(file: SourceFile, files: SourceFiles): Promise<ProcessLaunch[]> {
+  const [document = {}] = readYamlDocuments(file, files, 'yaml-invalid') ?? [];
   const folder = dirname(file.path);
   const dotenv = variablesOf((await files.at(join(folder, '.env')))?.text ?? '');
-  const launches: Launch[] = [];
+  const launches: ProcessLaunch[] = [];
   // The first version of the format has its services at the top.
-  for (const [name, service] of Object.entries(fieldsOf(document.services ?? document))) {
+  for (const [name, service] of Object.entries(asRecord(document.services ?? document))) {
     const context: LaunchContext = {
       where: `${file.name} (service ${name})`,
       environment: new Map(),
@@ -80,7 +80,7 @@ export async function launchesOfCompose(file: SourceFile, files: SourceFiles): P
       isInstalled: false,
       depth: 0,
     };
-    launches.push(...(await launchesOfService(fieldsOf(service), dotenv, context, files)));
+    launches.push(...(await launchesOfService(asRecord(service), dotenv, context, files)));
   }
   return launches;
 }

@@ -1,9 +1,9 @@
 // What images of etcd do, and the options of `docker run`.
 
 import { isAbsolute, join, posix } from 'node:path';
-import type { EtcdRelease } from '../../../engine/etcd.js';
-import { isKnown } from '../values.js';
-import { type LaunchContext, withGap } from './launch.js';
+import type { EtcdVersion } from '../../../engine/etcd.js';
+import { isResolved } from '../values.js';
+import { type LaunchContext, withUnresolvedInput } from './launch.js';
 
 export interface Mount {
   /** In the container. */
@@ -13,7 +13,10 @@ export interface Mount {
 }
 
 /** The innermost mount that contains a path. */
-export const mountOf = <Each extends Pick<Mount, 'target'>>(path: string, mounts: readonly Each[]): Each | undefined =>
+export const findContainingMount = <Each extends Pick<Mount, 'target'>>(
+  path: string,
+  mounts: readonly Each[],
+): Each | undefined =>
   mounts
     .filter(({ target }) => `${posix.normalize(path)}/`.startsWith(`${posix.normalize(target).replace(/\/$/, '')}/`))
     .sort((a, b) => b.target.length - a.target.length)[0];
@@ -25,7 +28,7 @@ export function parseMount(text: string, folder: string): Mount {
   return { target, source: isAbsolute(source) ? source : join(folder, source) };
 }
 
-function releaseOf(image: string): EtcdRelease | undefined {
+function releaseOf(image: string): EtcdVersion | undefined {
   const [, major, minor, patch] = /etcd[\w.-]{0,40}:v?(\d{1,3})\.(\d{1,3})(?:\.(\d{1,3}))?/.exec(image) ?? [];
   if (major === undefined) return undefined;
   return patch === undefined ? [Number(major), Number(minor)] : [Number(major), Number(minor), Number(patch)];
@@ -54,7 +57,7 @@ export interface Container {
 /** The command that a container runs, and its context. The variables of `outer` are those of the container. */
 export function enterContainer({ image, command, mounts }: Container, outer: LaunchContext): [string[], LaunchContext] {
   const locate = (path: string): string | undefined => {
-    const { source, target = '' } = mountOf(path, mounts) ?? {};
+    const { source, target = '' } = findContainingMount(path, mounts) ?? {};
     return source === undefined ? undefined : outer.locate(join(source, posix.relative(target, path)));
   };
   const context: LaunchContext = { ...outer, locate, image: { release: releaseOf(image) } };
@@ -63,8 +66,8 @@ export function enterContainer({ image, command, mounts }: Container, outer: Lau
   if (!usesEntryPoint || !(isEtcd(image) || hasSettings)) return [[...command], context];
   const etcd = ['etcd', ...command];
   if (isBitnami(image)) return [etcd, { ...context, defaults: bitnamiDefaults }];
-  const name = isKnown(image) && image !== '' ? `the image ${image}` : 'the image';
-  return [etcd, isOfficial(image) ? context : withGap(context, `the entry point of ${name} is unknown`)];
+  const name = isResolved(image) && image !== '' ? `the image ${image}` : 'the image';
+  return [etcd, isOfficial(image) ? context : withUnresolvedInput(context, `the entry point of ${name} is unknown`)];
 }
 
 /** The options of `docker run` and `podman run` that take no value. */

@@ -2,12 +2,12 @@
 
 import { stat } from 'node:fs/promises';
 import { basename, resolve } from 'node:path';
-import { decodeText, isMarkedUtf16, PkiError, readBytes } from '#pki';
-import { shellArgument } from '#templates';
+import { decodeText, hasUtf16Bom, PkiError, readBytes } from '#pki';
+import { quoteShellIfNeeded } from '#templates';
 import { WizardError } from '../../../errors.js';
 import type { DoctorFinding } from '../../finding.js';
-import { markOpenValues } from '../values.js';
-import { type Format, formatOf, formats } from './format.js';
+import { markTemplateValues } from '../values.js';
+import { detectSourceFormat, type SourceFormat, sourceFormats } from './format.js';
 import type { LaunchContext } from './launch.js';
 
 export interface SourceFile {
@@ -16,7 +16,7 @@ export interface SourceFile {
   /** Absolute. Of an embedded file: where it is written to. */
   readonly path: string;
   readonly text: string;
-  readonly format: Format;
+  readonly format: SourceFormat;
   /** Why the text may lack settings. */
   readonly gaps: readonly string[];
   /** The file that it is embedded in. */
@@ -27,9 +27,9 @@ const maxFileBytes = 1024 * 1024;
 const maxFiles = 500;
 
 function sourceOf(name: string, path: string, content: string): SourceFile {
-  const { text, hasTemplateLogic } = markOpenValues(content.replaceAll('\r\n', '\n'));
+  const { text, hasTemplateLogic } = markTemplateValues(content.replaceAll('\r\n', '\n'));
   const gaps = hasTemplateLogic ? [`${name} is a template with conditions or loops`] : [];
-  return { name, path: resolve(path), text, format: formatOf(path, text), gaps };
+  return { name, path: resolve(path), text, format: detectSourceFormat(path, text), gaps };
 }
 
 async function readSource(path: string): Promise<SourceFile> {
@@ -37,10 +37,10 @@ async function readSource(path: string): Promise<SourceFile> {
   const refused = (what: string, hint?: string): WizardError =>
     new WizardError('files-refused', `${path} is ${what}`, { hint });
   if (bytes.length > maxFileBytes) throw refused('too large for a systemd unit, manifest or configuration file');
-  if (isMarkedUtf16(bytes) && !/\.ya?ml$/.test(path))
+  if (hasUtf16Bom(bytes) && !/\.ya?ml$/.test(path))
     throw refused(
       'encoded in UTF-16, which etcd reads in YAML files only',
-      `save it as UTF-8: iconv -f UTF-16 -t UTF-8 ${shellArgument(path)}`,
+      `save it as UTF-8: iconv -f UTF-16 -t UTF-8 ${quoteShellIfNeeded(path)}`,
     );
   return sourceOf(path, path, decodeText(bytes, path));
 }
@@ -74,7 +74,8 @@ export class SourceFiles {
   /** The next given file that no other one has named. */
   next(): SourceFile | undefined {
     // Drop-ins come after the units that they belong to.
-    const rank = ({ format, path }: SourceFile): number => 2 * formats.indexOf(format) + Number(path.endsWith('.conf'));
+    const rank = ({ format, path }: SourceFile): number =>
+      2 * sourceFormats.indexOf(format) + Number(path.endsWith('.conf'));
     const [file] = this.#unused().sort((a, b) => rank(a) - rank(b));
     if (file !== undefined) this.#used.add(file);
     return file;
@@ -104,7 +105,11 @@ export class SourceFiles {
    * Finds a file that a setting names. Given files come first, because they may be copies from another machine.
    * @returns the file, or why it can't be read
    */
-  async follow(path: string, format: Format, { locate }: Pick<LaunchContext, 'locate'>): Promise<SourceFile | Unread> {
+  async follow(
+    path: string,
+    format: SourceFormat,
+    { locate }: Pick<LaunchContext, 'locate'>,
+  ): Promise<SourceFile | ReadFailure> {
     const local = locate(path);
     const alike = this.#given.filter((file) => file.format === format);
     const named =
@@ -119,7 +124,7 @@ export class SourceFiles {
     return given;
   }
 
-  async #readLocal(path: string): Promise<SourceFile | Unread> {
+  async #readLocal(path: string): Promise<SourceFile | ReadFailure> {
     if (this.#read.size >= maxFiles) return { isMissing: false, reason: `is not read after ${maxFiles} other files` };
     try {
       if (!(await stat(path)).isFile()) return { isMissing: false, reason: 'is not a regular file' };
@@ -139,10 +144,10 @@ export class SourceFiles {
   }
 }
 
-export interface Unread {
+export interface ReadFailure {
   readonly isMissing: boolean;
   /** Follows the path in a sentence. */
   readonly reason: string;
 }
 
-const missing: Unread = { isMissing: true, reason: 'was not found' };
+const missing: ReadFailure = { isMissing: true, reason: 'was not found' };

@@ -1,12 +1,20 @@
 // Recognises the kind of a file by its content, since copies are rarely named like the original.
 
 import { basename } from 'node:path';
-import { isFileKey } from '../etcd-flags.js';
+import { isConfigFileKey } from '../etcd-flags.js';
 
 /** In the order in which files are read: each may name those that follow. */
-export const formats = ['script', 'unit', 'compose', 'manifest', 'environment', 'configuration', 'unknown'] as const;
+export const sourceFormats = [
+  'script',
+  'unit',
+  'compose',
+  'manifest',
+  'environment',
+  'configuration',
+  'unknown',
+] as const;
 
-export type Format = (typeof formats)[number];
+export type SourceFormat = (typeof sourceFormats)[number];
 
 /** Keys of etcd's configuration file that many other programs have too. */
 const commonKeys = ['name', 'metrics', 'cors', 'logger', 'debug', 'proxy', 'discovery', 'log-level', 'log-format'];
@@ -14,7 +22,7 @@ const commonKeys = ['name', 'metrics', 'cors', 'logger', 'debug', 'proxy', 'disc
 function isConfiguration(text: string, name: string): boolean {
   const keys = [...text.matchAll(/(?:^|[{,])[ \t]{0,8}["']?([a-z][a-z0-9-]{0,80})["']?[ \t]{0,8}:(?!\/)/gm)];
   return keys.some(
-    ([, key = '']) => isFileKey(key) && (!commonKeys.includes(key) || /^etcd.*\.(ya?ml|conf)$/.test(name)),
+    ([, key = '']) => isConfigFileKey(key) && (!commonKeys.includes(key) || /^etcd.*\.(ya?ml|conf)$/.test(name)),
   );
 }
 
@@ -31,7 +39,7 @@ function isEnvironment(text: string): boolean {
   return statements.length > 0 && statements.every(isAssignment);
 }
 
-export function formatOf(path: string, text: string): Format {
+export function detectSourceFormat(path: string, text: string): SourceFormat {
   const name = basename(path);
   if (/\.(md|rst|adoc|html)$/.test(name)) return 'unknown';
   if (/^#!.*\b(ba|da|z|a|k)?sh\b/.test(text) || name.endsWith('.sh')) return 'script';

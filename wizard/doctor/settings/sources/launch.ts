@@ -1,16 +1,16 @@
-import type { EtcdRelease } from '../../../engine/etcd.js';
-import type { fieldsOf } from '../../../input.js';
+import type { EtcdVersion } from '../../../engine/etcd.js';
+import type { asRecord } from '../../../input.js';
 
-export type Fields = ReturnType<typeof fieldsOf>;
+export type YamlMapping = ReturnType<typeof asRecord>;
 
 export type Environment = ReadonlyMap<string, string>;
 
 /** A container of a Kubernetes manifest. */
 export interface PodContainer {
-  readonly spec: Fields;
-  readonly container: Fields;
+  readonly spec: YamlMapping;
+  readonly container: YamlMapping;
   /** With the volume claims of a StatefulSet. */
-  readonly volumes: readonly Fields[];
+  readonly volumes: readonly YamlMapping[];
   /** Whether the kubelet runs it without an API server. */
   readonly isStatic: boolean;
 }
@@ -27,7 +27,7 @@ export interface LaunchContext {
   /** Whether the file is in use on this machine, so that the files it names have to exist here. */
   readonly isInstalled: boolean;
   /** Present in containers. `release` is undefined if the image has no version. */
-  readonly image?: { readonly release: EtcdRelease | undefined };
+  readonly image?: { readonly release: EtcdVersion | undefined };
   readonly pod?: PodContainer;
   /** Values that the entry point of an image gives to flags that are not set. */
   readonly defaults?: Readonly<Record<string, string>>;
@@ -35,11 +35,17 @@ export interface LaunchContext {
   readonly depth: number;
 }
 
-export type Program = 'etcd' | 'quorate serve' | 'etcd grpc-proxy' | 'etcd gateway' | 'kube-apiserver' | 'kubeadm';
+export type LaunchedProgram =
+  | 'etcd'
+  | 'quorate serve'
+  | 'etcd grpc-proxy'
+  | 'etcd gateway'
+  | 'kube-apiserver'
+  | 'kubeadm';
 
 /** A process that a file starts. */
-export interface Launch extends LaunchContext {
-  readonly program: Program;
+export interface ProcessLaunch extends LaunchContext {
+  readonly program: LaunchedProgram;
   readonly args: readonly string[];
 }
 
@@ -51,7 +57,7 @@ export const withVariables = (
   environment: new Map([...context.environment, ...variables]),
 });
 
-export const withGap = (context: LaunchContext, gap: string): LaunchContext => ({
+export const withUnresolvedInput = (context: LaunchContext, gap: string): LaunchContext => ({
   ...context,
   gaps: [...context.gaps, gap],
 });

@@ -1,51 +1,58 @@
 // Reads the containers of Kubernetes manifests: pods, and workloads with a pod template.
 
-import { fieldsOf, valueAt } from '../../../input.js';
-import { limited, unknown } from '../values.js';
-import { launchesOfCommand } from './command.js';
+import { asRecord, valueAt } from '../../../input.js';
+import { limitValueLength, unresolvedMarker } from '../values.js';
+import { findLaunchesInCommand } from './command.js';
 import { enterContainer } from './container.js';
 import type { SourceFile, SourceFiles } from './files.js';
 import {
   type Environment,
-  type Fields,
-  type Launch,
   type LaunchContext,
   type PodContainer,
-  withGap,
+  type ProcessLaunch,
+  withUnresolvedInput,
   withVariables,
+  type YamlMapping,
 } from './launch.js';
-import { listOf, readDocuments, textsOf } from './yaml.js';
+import { asMappingList, asStringList, readYamlDocuments } from './yaml.js';
 
 /** `$(NAME)` stays as it is if the variable is not set, unless a source of variables could not be read. */
 const expand = (text: string, { environment, gaps }: Pick<LaunchContext, 'environment' | 'gaps'>): string =>
-  limited(
+  limitValueLength(
     text.replace(/\$\$|\$\((\w+)\)/g, (whole, name?: string) =>
       name === undefined
         ? '$'
-        : (environment.get(name) ?? (gaps.length > 0 && name === name.toUpperCase() ? unknown(name) : whole)),
+        : (environment.get(name) ?? (gaps.length > 0 && name === name.toUpperCase() ? unresolvedMarker(name) : whole)),
     ),
   );
 
-function configMapOf(name: unknown, objects: readonly Fields[]): Environment | undefined {
+function configMapOf(name: unknown, objects: readonly YamlMapping[]): Environment | undefined {
   const found = objects.find((each) => each.kind === 'ConfigMap' && valueAt(each, 'metadata', 'name') === name);
-  return found && new Map(Object.entries(fieldsOf(found.data)).map(([key, value]) => [key, String(value)]));
+  return found && new Map(Object.entries(asRecord(found.data)).map(([key, value]) => [key, String(value)]));
 }
 
-function withContainerVariables(outer: LaunchContext, container: Fields, objects: readonly Fields[]): LaunchContext {
+function withContainerVariables(
+  outer: LaunchContext,
+  container: YamlMapping,
+  objects: readonly YamlMapping[],
+): LaunchContext {
   let context = outer;
-  for (const { configMapRef, secretRef, prefix = '' } of listOf(container.envFrom)) {
-    const data = configMapRef === undefined ? undefined : configMapOf(fieldsOf(configMapRef).name, objects);
+  for (const { configMapRef, secretRef, prefix = '' } of asMappingList(container.envFrom)) {
+    const data = configMapRef === undefined ? undefined : configMapOf(asRecord(configMapRef).name, objects);
     context = data
       ? withVariables(
           context,
           [...data].map(([name, value]) => [`${prefix}${name}`, value]),
         )
-      : withGap(context, `the variables of ${fieldsOf(configMapRef ?? secretRef).name} are not in the file`);
+      : withUnresolvedInput(
+          context,
+          `the variables of ${asRecord(configMapRef ?? secretRef).name} are not in the file`,
+        );
   }
   const environment = new Map(context.environment);
-  for (const { name, value = '', valueFrom } of listOf(container.env)) {
-    const { name: map, key } = fieldsOf(fieldsOf(valueFrom).configMapKeyRef);
-    const referred = (): string => configMapOf(map, objects)?.get(String(key)) ?? unknown(String(name));
+  for (const { name, value = '', valueFrom } of asMappingList(container.env)) {
+    const { name: map, key } = asRecord(asRecord(valueFrom).configMapKeyRef);
+    const referred = (): string => configMapOf(map, objects)?.get(String(key)) ?? unresolvedMarker(String(name));
     environment.set(
       String(name),
       valueFrom === undefined ? expand(String(value), { ...context, environment }) : referred(),
@@ -55,17 +62,19 @@ function withContainerVariables(outer: LaunchContext, container: Fields, objects
 }
 
 /** Nothing in a manifest says so. Static pods are in the kubelet's folder, or need the network or priority of the node. */
-const isStaticPod = ({ kind, spec }: Fields, path: string): boolean =>
+const isStaticPod = ({ kind, spec }: YamlMapping, path: string): boolean =>
   kind === 'Pod' &&
   (path.includes('/kubernetes/manifests/') ||
     valueAt(spec, 'hostNetwork') === true ||
     valueAt(spec, 'priorityClassName') === 'system-node-critical');
 
-function containersOf(object: Fields, path: string): PodContainer[] {
-  const spec = fieldsOf(object.kind === 'Pod' ? object.spec : valueAt(object, 'spec', 'template', 'spec'));
-  const claims = listOf(valueAt(object, 'spec', 'volumeClaimTemplates')).map(({ metadata }) => fieldsOf(metadata));
-  const volumes = [...claims, ...listOf(spec.volumes)];
-  return listOf(spec.containers).map((container) => ({
+function containersOf(object: YamlMapping, path: string): PodContainer[] {
+  const spec = asRecord(object.kind === 'Pod' ? object.spec : valueAt(object, 'spec', 'template', 'spec'));
+  const claims = asMappingList(valueAt(object, 'spec', 'volumeClaimTemplates')).map(({ metadata }) =>
+    asRecord(metadata),
+  );
+  const volumes = [...claims, ...asMappingList(spec.volumes)];
+  return asMappingList(spec.containers).map((container) => ({
     spec,
     container,
     volumes,
@@ -73,21 +82,21 @@ function containersOf(object: Fields, path: string): PodContainer[] {
   }));
 }
 
-export const mountsOf = ({ container, volumes }: PodContainer): { target: string; volume: Fields | undefined }[] =>
-  listOf(container.volumeMounts).map(({ mountPath, name }) => ({
+export const mountsOf = ({ container, volumes }: PodContainer): { target: string; volume: YamlMapping | undefined }[] =>
+  asMappingList(container.volumeMounts).map(({ mountPath, name }) => ({
     target: String(mountPath),
     volume: volumes.find((volume) => volume.name === name),
   }));
 
-export async function launchesOfManifest(file: SourceFile, files: SourceFiles): Promise<Launch[]> {
+export async function findLaunchesInManifest(file: SourceFile, files: SourceFiles): Promise<ProcessLaunch[]> {
   const code = /^kind:[ \t"']*Pod\b/m.test(file.text) ? 'pod-unreadable' : 'yaml-invalid';
-  const objects = (readDocuments(file, files, code) ?? []).flatMap((each) =>
-    each.kind === 'List' ? listOf(each.items) : [each],
+  const objects = (readYamlDocuments(file, files, code) ?? []).flatMap((each) =>
+    each.kind === 'List' ? asMappingList(each.items) : [each],
   );
   for (const { data } of objects.filter(({ kind }) => kind === 'ConfigMap'))
-    for (const [name, text] of Object.entries(fieldsOf(data))) files.embed(file.name, name, String(text), 'named');
+    for (const [name, text] of Object.entries(asRecord(data))) files.embed(file.name, name, String(text), 'named');
   const root = /^(.*)\/etc\/kubernetes\/manifests\//.exec(file.path)?.[1];
-  const launches: Launch[] = [];
+  const launches: ProcessLaunch[] = [];
   for (const object of objects)
     for (const pod of containersOf(object, file.path)) {
       const outer: LaunchContext = {
@@ -104,13 +113,13 @@ export async function launchesOfManifest(file: SourceFile, files: SourceFiles): 
       const { image = '', command, args } = pod.container;
       const container = {
         image: String(image),
-        command: [...textsOf(command), ...textsOf(args)].map((word) => expand(word, context)),
+        command: [...asStringList(command), ...asStringList(args)].map((word) => expand(word, context)),
         mounts: mountsOf(pod).map(({ target, volume }) => {
           const source = valueAt(volume, 'hostPath', 'path');
           return { target, source: typeof source === 'string' ? source : undefined };
         }),
       };
-      launches.push(...(await launchesOfCommand(...enterContainer(container, context), files)));
+      launches.push(...(await findLaunchesInCommand(...enterContainer(container, context), files)));
     }
   return launches;
 }

@@ -1,14 +1,14 @@
 import { dirname, isAbsolute, join } from 'node:path';
-import { variableOf } from '#cluster/settings';
-import { ownFlags } from '../etcd-flags.js';
-import { launchesOfScript } from './command.js';
-import { launchesOfCompose } from './compose.js';
+import { flagToEnvName } from '#cluster/settings';
+import { quorateOnlyFlags } from '../etcd-flags.js';
+import { findLaunchesInScript } from './command.js';
+import { findLaunchesInCompose } from './compose.js';
 import type { SourceFile, SourceFiles } from './files.js';
-import type { Format } from './format.js';
-import { type Launch, type LaunchContext, withGap, withVariables } from './launch.js';
-import { launchesOfManifest } from './manifest.js';
+import type { SourceFormat } from './format.js';
+import { type LaunchContext, type ProcessLaunch, withUnresolvedInput, withVariables } from './launch.js';
+import { findLaunchesInManifest } from './manifest.js';
 import { parseEnvironmentFile } from './systemd-syntax.js';
-import { launchesOfUnit, readEnvironmentFile } from './unit.js';
+import { findLaunchesInUnit, readEnvironmentFile } from './unit.js';
 
 const contextOf = ({ name, path, gaps }: SourceFile): LaunchContext => ({
   where: name,
@@ -20,36 +20,38 @@ const contextOf = ({ name, path, gaps }: SourceFile): LaunchContext => ({
 });
 
 /** An environment file without its unit is taken for all settings of a member, unless it obviously lacks some. */
-async function launchesOfEnvironment(file: SourceFile, files: SourceFiles): Promise<Launch[]> {
+async function launchesOfEnvironment(file: SourceFile, files: SourceFiles): Promise<ProcessLaunch[]> {
   readEnvironmentFile(file, files);
   const { variables } = parseEnvironmentFile(file.text.replace(/^[ \t]*export[ \t]/gm, ''));
   if (![...variables.keys()].some((name) => name.startsWith('ETCD_'))) return [];
   const context = withVariables(contextOf(file), variables);
-  const program = ownFlags.some((flag) => variables.has(variableOf(flag))) ? 'quorate serve' : 'etcd';
+  const program = quorateOnlyFlags.some((flag) => variables.has(flagToEnvName(flag))) ? 'quorate serve' : 'etcd';
   const lacksTls =
     /https:/.test([...variables.values()].join()) && !/_(CERT_FILE|AUTO_TLS)/.test([...variables.keys()].join());
   const hasArguments = [...variables.values()].some((value) => /^\s*--?[a-z]/.test(value));
   return [
     {
-      ...(lacksTls || hasArguments ? withGap(context, 'the unit that reads it has more settings') : context),
+      ...(lacksTls || hasArguments
+        ? withUnresolvedInput(context, 'the unit that reads it has more settings')
+        : context),
       program,
       args: [],
     },
   ];
 }
 
-const readers: Readonly<Record<Format, (file: SourceFile, files: SourceFiles) => Promise<Launch[]>>> = {
-  script: (file, files) => launchesOfScript(file.text, contextOf(file), files),
-  unit: launchesOfUnit,
-  compose: launchesOfCompose,
-  manifest: launchesOfManifest,
+const readers: Readonly<Record<SourceFormat, (file: SourceFile, files: SourceFiles) => Promise<ProcessLaunch[]>>> = {
+  script: (file, files) => findLaunchesInScript(file.text, contextOf(file), files),
+  unit: findLaunchesInUnit,
+  compose: findLaunchesInCompose,
+  manifest: findLaunchesInManifest,
   environment: launchesOfEnvironment,
   configuration: async (file) => [{ ...contextOf(file), program: 'etcd', args: [`--config-file=${file.path}`] }],
   unknown: async () => [],
 };
 
 /** The processes that a file starts. */
-export async function launchesOf(file: SourceFile, files: SourceFiles): Promise<Launch[]> {
+export async function findLaunchesInFile(file: SourceFile, files: SourceFiles): Promise<ProcessLaunch[]> {
   try {
     return await readers[file.format](file, files);
   } catch (cause) {

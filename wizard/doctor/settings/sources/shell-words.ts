@@ -1,27 +1,27 @@
 // Expands the words of a shell script, without running anything.
 
 import { parse, type Word, type WordPart } from 'unbash';
-import { limited, unknown } from '../values.js';
+import { limitValueLength, unresolvedMarker } from '../values.js';
 
 /** The value of a variable; undefined if the script does not set it. */
-export type Lookup = (name: string) => string | undefined;
+export type VariableLookup = (name: string) => string | undefined;
 
 /** Separates the words that one word expands to. Files with this character are refused as binary. */
 export const wordBreak = '\0';
 
-function expandParameter(part: Extract<WordPart, { type: 'ParameterExpansion' }>, lookup: Lookup): string {
+function expandParameter(part: Extract<WordPart, { type: 'ParameterExpansion' }>, lookup: VariableLookup): string {
   const { parameter, operation, prefix } = part;
   const value = lookup(parameter);
-  if (prefix !== undefined) return unknown(parameter);
-  if (operation === undefined) return value ?? unknown(parameter);
-  if (operation.type !== 'Default') return unknown(parameter);
+  if (prefix !== undefined) return unresolvedMarker(parameter);
+  if (operation === undefined) return value ?? unresolvedMarker(parameter);
+  if (operation.type !== 'Default') return unresolvedMarker(parameter);
   const isSet = value !== undefined && !(value === '' && operation.operator.startsWith(':'));
   if (operation.operator.endsWith('+')) return isSet ? expandText(operation.operand, lookup) : '';
   if (isSet) return value;
-  return operation.operator.endsWith('?') ? unknown(parameter) : expandText(operation.operand, lookup);
+  return operation.operator.endsWith('?') ? unresolvedMarker(parameter) : expandText(operation.operand, lookup);
 }
 
-function expandPart(part: WordPart, lookup: Lookup, splits: boolean): string {
+function expandPart(part: WordPart, lookup: VariableLookup, splits: boolean): string {
   const split = (value: string): string => (splits ? value.replace(/\s+/g, wordBreak) : value);
   switch (part.type) {
     case 'Literal':
@@ -33,23 +33,23 @@ function expandPart(part: WordPart, lookup: Lookup, splits: boolean): string {
     case 'LocaleString':
       return expandParts(part.parts, lookup, false);
     case 'SimpleExpansion':
-      return split(lookup(part.text.slice(1)) ?? unknown(part.text));
+      return split(lookup(part.text.slice(1)) ?? unresolvedMarker(part.text));
     case 'ParameterExpansion':
       return split(expandParameter(part, lookup));
     default:
-      return unknown(part.text);
+      return unresolvedMarker(part.text);
   }
 }
 
-export const expandParts = (parts: readonly WordPart[], lookup: Lookup, splits: boolean): string =>
-  parts.reduce((text, part) => limited(text + expandPart(part, lookup, splits)), '');
+export const expandParts = (parts: readonly WordPart[], lookup: VariableLookup, splits: boolean): string =>
+  parts.reduce((text, part) => limitValueLength(text + expandPart(part, lookup, splits)), '');
 
 /** As in an assignment: one text. */
-export const expandText = ({ parts, value }: Word, lookup: Lookup): string =>
+export const expandText = ({ parts, value }: Word, lookup: VariableLookup): string =>
   parts === undefined ? value : expandParts(parts, lookup, false);
 
 /** As in a command: any number of words. */
-export function expandWord({ parts, value, text }: Word, lookup: Lookup): string[] {
+export function expandWord({ parts, value, text }: Word, lookup: VariableLookup): string[] {
   if (parts === undefined) return [value];
   const expanded = expandParts(parts, lookup, true);
   const isQuoted = /["']/.test(text) && !text.includes('@');

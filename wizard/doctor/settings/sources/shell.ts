@@ -2,12 +2,12 @@
 
 import { basename } from 'node:path';
 import { type Assignment, type Command, parse, type SyntaxNode } from 'unbash';
-import { limited, unknown } from '../values.js';
+import { limitValueLength, unresolvedMarker } from '../values.js';
 import type { SourceFiles } from './files.js';
-import { type Launch, type LaunchContext, parseAssignment } from './launch.js';
-import { expandParts, expandText, expandWord, type Lookup, wordBreak } from './shell-words.js';
+import { type LaunchContext, type ProcessLaunch, parseAssignment } from './launch.js';
+import { expandParts, expandText, expandWord, type VariableLookup, wordBreak } from './shell-words.js';
 
-type RunCommand = (words: readonly string[], context: LaunchContext) => Promise<Launch[]>;
+type RunCommand = (words: readonly string[], context: LaunchContext) => Promise<ProcessLaunch[]>;
 
 const maxSourcedFiles = 16;
 const maxLaunches = 100;
@@ -43,11 +43,11 @@ function childrenOf(node: SyntaxNode): { always?: readonly SyntaxNode[]; maybe?:
   }
 }
 
-export class Shell {
+export class ShellInterpreter {
   readonly #context: LaunchContext;
   readonly #files: SourceFiles;
   readonly #runCommand: RunCommand;
-  readonly #launches: Launch[] = [];
+  readonly #launches: ProcessLaunch[] = [];
   readonly #exported: Set<string>;
   readonly #gaps: string[];
   #variables: Map<string, string>;
@@ -63,9 +63,9 @@ export class Shell {
     this.#gaps = [...context.gaps];
   }
 
-  readonly #lookup: Lookup = (name) => this.#variables.get(name);
+  readonly #lookup: VariableLookup = (name) => this.#variables.get(name);
 
-  async run(text: string): Promise<Launch[]> {
+  async run(text: string): Promise<ProcessLaunch[]> {
     const script = parse(text);
     const [mistake] = script.errors ?? [];
     if (mistake !== undefined) this.#gaps.push(`its shell syntax is not valid: ${mistake.message}`);
@@ -86,7 +86,7 @@ export class Shell {
       for (const [name, value] of this.#variables) if (before.get(name) !== value) changed.add(name);
       this.#variables = before;
     }
-    for (const name of changed) this.#variables.set(name, unknown(name));
+    for (const name of changed) this.#variables.set(name, unresolvedMarker(name));
   }
 
   #valueOf({ name, value, append }: Assignment): string {
@@ -94,7 +94,7 @@ export class Shell {
     const text = isArray
       ? value.elements.flatMap((word) => expandWord(word, this.#lookup)).join(wordBreak)
       : expandText(value, this.#lookup);
-    return limited(append ? (this.#lookup(name) ?? '') + (isArray ? wordBreak : '') + text : text);
+    return limitValueLength(append ? (this.#lookup(name) ?? '') + (isArray ? wordBreak : '') + text : text);
   }
 
   #assign(assignment: Assignment): void {

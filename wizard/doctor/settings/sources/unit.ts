@@ -2,11 +2,17 @@
 
 import { readdir } from 'node:fs/promises';
 import { basename, dirname, isAbsolute, join } from 'node:path';
-import { error, warning } from '../../finding.js';
-import { placeholder, unknown } from '../values.js';
-import { launchesOfCommand } from './command.js';
+import { doctorErrorFinding, doctorWarningFinding } from '../../finding.js';
+import { placeholderMarker, unresolvedMarker } from '../values.js';
+import { findLaunchesInCommand } from './command.js';
 import type { SourceFile, SourceFiles } from './files.js';
-import { type Launch, type LaunchContext, parseAssignment, withGap, withVariables } from './launch.js';
+import {
+  type LaunchContext,
+  type ProcessLaunch,
+  parseAssignment,
+  withUnresolvedInput,
+  withVariables,
+} from './launch.js';
 import { parseEnvironmentFile, splitWords, unitLines } from './systemd-syntax.js';
 
 /** Where systemd looks for units, the lowest priority first. */
@@ -43,7 +49,7 @@ async function partsOf(file: SourceFile, files: SourceFiles): Promise<{ name: st
 function directivesOf({ name, text }: SourceFile, files: SourceFiles): Directive[] {
   return unitLines(text).flatMap(({ number, section, text: line }) => {
     const report = (what: string, hint: string): Directive[] => {
-      files.findings.push(error('unit-syntax', name, `line ${number}: ${what}`, hint));
+      files.findings.push(doctorErrorFinding('unit-syntax', name, `line ${number}: ${what}`, hint));
       return [];
     };
     if (section !== 'Service') return [];
@@ -81,7 +87,7 @@ function specifiersOf(unit: string): (text: string) => string {
     S: '/var/lib',
     E: '/etc',
   };
-  return (text) => text.replace(/%([A-Za-z%])/g, (whole, letter: string) => values[letter] ?? unknown(whole));
+  return (text) => text.replace(/%([A-Za-z%])/g, (whole, letter: string) => values[letter] ?? unresolvedMarker(whole));
 }
 
 /** Reports the lines that systemd skips. */
@@ -89,7 +95,12 @@ export function readEnvironmentFile(file: SourceFile, files: SourceFiles): Reado
   const { variables, ignored } = parseEnvironmentFile(file.text);
   if (ignored.some((name) => /^export\s/.test(name)))
     files.findings.push(
-      warning('settings-ignored', file.name, 'systemd skips the lines that begin with export', 'remove export'),
+      doctorWarningFinding(
+        'settings-ignored',
+        file.name,
+        'systemd skips the lines that begin with export',
+        'remove export',
+      ),
     );
   return variables;
 }
@@ -99,9 +110,11 @@ async function withEnvironmentFile(context: LaunchContext, value: string, files:
   const file = await files.follow(path, 'environment', context);
   if ('text' in file)
     return { ...withVariables(context, readEnvironmentFile(file, files)), gaps: [...context.gaps, ...file.gaps] };
-  if (!(file.isMissing && context.isInstalled)) return withGap(context, `${path} ${file.reason}`);
+  if (!(file.isMissing && context.isInstalled)) return withUnresolvedInput(context, `${path} ${file.reason}`);
   if (!value.startsWith('-'))
-    files.findings.push(error('unit-refused', context.where, `EnvironmentFile=${path} does not exist`, 'create it'));
+    files.findings.push(
+      doctorErrorFinding('unit-refused', context.where, `EnvironmentFile=${path} does not exist`, 'create it'),
+    );
   return context;
 }
 
@@ -109,12 +122,13 @@ async function withEnvironmentFile(context: LaunchContext, value: string, files:
 function expand(words: readonly string[], { environment, gaps }: LaunchContext): string[] {
   return words.flatMap((word) => {
     const [, whole] = /^\$(\w+)$/.exec(word) ?? [];
-    if (whole !== undefined) return splitWords(environment.get(whole) ?? (gaps.length > 0 ? unknown(whole) : '')) ?? [];
+    if (whole !== undefined)
+      return splitWords(environment.get(whole) ?? (gaps.length > 0 ? unresolvedMarker(whole) : '')) ?? [];
     return word.replace(/\$\$|\$\{(\w+)\}/g, (_, name?: string) => {
       if (name === undefined) return '$';
       // systemd puts in nothing. In an address that is never meant: the file was written for envsubst.
-      const unset = word.includes('://') ? placeholder(name) : '';
-      return environment.get(name) ?? (gaps.length > 0 ? unknown(name) : unset);
+      const unset = word.includes('://') ? placeholderMarker(name) : '';
+      return environment.get(name) ?? (gaps.length > 0 ? unresolvedMarker(name) : unset);
     });
   });
 }
@@ -128,7 +142,7 @@ function commandOf(line: string, context: LaunchContext): string[] {
   return prefixes.includes(':') ? command : expand(command, context);
 }
 
-export async function launchesOfUnit(file: SourceFile, files: SourceFiles): Promise<Launch[]> {
+export async function findLaunchesInUnit(file: SourceFile, files: SourceFiles): Promise<ProcessLaunch[]> {
   const { name, parts } = await partsOf(file, files);
   const directives = parts.flatMap((part) => directivesOf(part, files));
   const values = (key: string): string[] => valuesOf(directives, key).map(specifiersOf(name));
@@ -147,10 +161,10 @@ export async function launchesOfUnit(file: SourceFile, files: SourceFiles): Prom
   const commands = values('ExecStart');
   if (commands.length > 1 && values('Type').at(-1) !== 'oneshot') {
     const hint = 'to replace the command in a drop-in, put an empty ExecStart= before it';
-    files.findings.push(error('unit-refused', context.where, 'ExecStart= is set more than once', hint));
+    files.findings.push(doctorErrorFinding('unit-refused', context.where, 'ExecStart= is set more than once', hint));
   }
   const command = commands.at(-1);
-  if (command !== undefined) return launchesOfCommand(commandOf(command, context), context, files);
+  if (command !== undefined) return findLaunchesInCommand(commandOf(command, context), context, files);
   if (![...context.environment.keys()].some((variable) => variable.startsWith('ETCD_'))) return [];
-  return [{ ...withGap(context, 'it has no ExecStart='), program: 'etcd', args: [] }];
+  return [{ ...withUnresolvedInput(context, 'it has no ExecStart='), program: 'etcd', args: [] }];
 }

@@ -4,7 +4,7 @@ import { WizardError } from '../../../errors.js';
 import { valueAt } from '../../../input.js';
 import type { SignInSettings } from '../../../plan/plan.js';
 import { userNameRule } from '../../../plan/rules.js';
-import { quoted } from '../../../shown.js';
+import { quoteValue } from '../../../shown.js';
 import { type Claims, claimAt, claimValues } from '../claims.js';
 
 /** Where the provider sends browsers back to: a part of the portal's address that is registered there. */
@@ -14,7 +14,7 @@ export const callbackPath = '/sign-in/callback';
 export const checkStatePrefix = 'check-';
 
 /** What the provider says about a user who has signed in. */
-export interface Account {
+export interface OidcAccount {
   readonly subject: string;
   /** Absent after a refresh with some providers (OpenID Connect Core 12.2). */
   readonly idToken?: Claims | undefined;
@@ -26,37 +26,37 @@ export interface Account {
   readonly needsConsent?: boolean;
 }
 
-export const claimsOf = ({ idToken, userInfo }: Account): Claims => ({ ...idToken, ...userInfo });
+export const claimsOf = ({ idToken, userInfo }: OidcAccount): Claims => ({ ...idToken, ...userInfo });
 
 /** Why an account gets no access. @param reason for the log; the user is told `what` only */
-export const noAccess = (
+export const noAccessError = (
   reason: string,
   what = "your account can't get access here",
   hint = 'ask the administrator of the cluster, who finds the reason in the log of the portal',
 ): WizardError => new WizardError('not-invited', what, { reason, hint });
 
 /** Why a certificate is not renewed. @param reason for the log */
-export const signedOut = (reason: string): WizardError =>
+export const signedOutError = (reason: string): WizardError =>
   new WizardError('signed-out', 'your account gives no access any more, or you have to sign in again', { reason });
 
 /** The user name of an account. @throws WizardError `not-invited` */
-export function nameOf(
-  account: Account,
+export function userNameFromClaims(
+  account: OidcAccount,
   { signIn, nameConstraints }: Pick<PortalFile, 'signIn' | 'nameConstraints'>,
 ): string {
   const { user = '', replace = {} } = signIn ?? {};
   const claims = claimsOf(account);
   const claim = claimAt(claims, user);
   if (typeof claim !== 'string')
-    throw noAccess(`the account has no claim ${user}; it has ${Object.keys(claims).join(', ')}`);
+    throw noAccessError(`the account has no claim ${user}; it has ${Object.keys(claims).join(', ')}`);
   // A user could enter the address of a colleague, where the provider does not check it.
   if (user === 'email' && signIn?.allowUnverifiedEmail !== true)
     checkVerified(claim, claims.email_verified, signIn?.assumeEmailVerified === true);
   const name = Object.entries(replace).reduce((text, [from, to]) => text.split(from).join(to), claim);
   const finding = userNameRule(name);
-  if (finding !== undefined) throw noAccess(`claim ${user}: ${finding.what}; portal.signIn.replace can change it`);
+  if (finding !== undefined) throw noAccessError(`claim ${user}: ${finding.what}; portal.signIn.replace can change it`);
   if (nameConstraints === true && looksLikeHost(name))
-    throw noAccess(`${quoted(name)} looks like a host name, which pki.nameConstraints does not allow`);
+    throw noAccessError(`${quoteValue(name)} looks like a host name, which pki.nameConstraints does not allow`);
   return name;
 }
 
@@ -64,14 +64,15 @@ export function nameOf(
 function checkVerified(address: string, claim: unknown, isAssumed: boolean): void {
   if (claim === true || claim === 'true') return;
   if (claim !== undefined)
-    throw noAccess(
-      `${quoted(address)} is not verified; if users can't edit their addresses, set portal.signIn.allowUnverifiedEmail: true`,
+    throw noAccessError(
+      `${quoteValue(address)} is not verified; if users can't edit their addresses, set portal.signIn.allowUnverifiedEmail: true`,
     );
   const remedy = 'if it verifies all addresses, set portal.signIn.assumeEmailVerified: true';
-  if (!isAssumed) throw noAccess(`the provider sent no claim email_verified for ${quoted(address)}; ${remedy}`);
+  if (!isAssumed)
+    throw noAccessError(`the provider sent no claim email_verified for ${quoteValue(address)}; ${remedy}`);
 }
 
-export interface Groups {
+export interface GroupsClaim {
   readonly groups: readonly string[];
   /** `idToken` or `userInfo`; undefined if neither has the claim. */
   readonly from: string | undefined;
@@ -86,11 +87,11 @@ const hasOverage = (claims: Claims, path: string): boolean =>
  * @param lastFrom where the groups were the last time
  * @returns the groups, or why they are unknown
  */
-export function groupsOf(
-  account: Account,
+export function groupsFromClaims(
+  account: OidcAccount,
   settings: SignInSettings,
   lastFrom?: string,
-): Groups | { readonly unknown: string } {
+): GroupsClaim | { readonly unknown: string } {
   const { idToken, userInfo = {}, userInfoFailure } = account;
   const claims = claimsOf(account);
   const paths = [settings.groups].flat();
@@ -113,12 +114,12 @@ export function groupsOf(
 const maxGroupsShown = 20;
 
 /** For the log: `no roles for the groups of ann: "staff"` */
-export function withoutRoles(name: string, groups: readonly string[], settings: SignInSettings): string {
+export function explainMissingRoles(name: string, groups: readonly string[], settings: SignInSettings): string {
   if (settings.blocked?.includes(name)) return `${name} is in portal.signIn.blocked`;
   if (groups.length === 0)
     return `the claim ${settings.groups} of ${name} has no groups; it may need a scope in portal.signIn.scopes`;
   return `no roles for the groups of ${name}: ${groups
     .slice(0, maxGroupsShown)
-    .map((group) => quoted(group))
+    .map((group) => quoteValue(group))
     .join(', ')}`;
 }

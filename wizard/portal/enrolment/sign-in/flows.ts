@@ -2,60 +2,60 @@
 
 import { setTimeout as delay } from 'node:timers/promises';
 import { WizardError } from '../../../errors.js';
-import { newCode, plainCode } from '../../codes.js';
+import { generateInvitationCode, normalizeCode } from '../../codes.js';
 import type { PortalContext } from '../../context.js';
 import { Sessions } from '../../sessions.js';
-import { type Account, noAccess } from './account.js';
-import type { Checks, Provider } from './provider.js';
+import { noAccessError, type OidcAccount } from './account.js';
+import type { AuthorizationChecks, OidcProvider } from './provider.js';
 
 /** How long a user may take to sign in, and then to create the key. */
-export const signInLifeMs = 10 * 60_000;
+export const signInLifetimeMs = 10 * 60_000;
 const maxBrowsers = 10_000;
 /** The portal asks the provider every few seconds for each. */
 const maxTerminals = 100;
 /** How long a terminal waits for one response. */
 const waitMs = 15_000;
 
-export const terminalPath = '/sign-in/terminal';
+export const terminalSignInPath = '/sign-in/terminal';
 
 /** The admission of a user who has signed in. With its code they continue like an invited user. */
-export interface Entry {
+export interface AdmissionCode {
   readonly id: string;
   readonly code: string;
 }
 
 /** The address at which a browser signs in, and the ticket with which it comes back. */
-export interface Started {
+export interface BrowserSignIn {
   readonly address: string;
   readonly state: string;
   readonly ticket: string;
 }
 
 interface Browser {
-  readonly checks: Checks;
+  readonly checks: AuthorizationChecks;
   readonly consent: boolean;
   /** Set if it signs in for a terminal. */
   readonly terminal: Handover | undefined;
 }
 
-type Handover = (entry: Promise<Entry>) => void;
+type Handover = (entry: Promise<AdmissionCode>) => void;
 
 interface Terminal {
-  readonly entry: Promise<Entry>;
+  readonly entry: Promise<AdmissionCode>;
   readonly stop: AbortController;
 }
 
 export class SignInFlows {
   readonly #context: PortalContext;
-  readonly #provider: Provider;
-  readonly #admit: (account: Account) => Promise<Entry>;
-  readonly #browsers = new Sessions<Browser>(signInLifeMs, maxBrowsers);
-  readonly #terminals = new Sessions<Terminal>(signInLifeMs, maxTerminals, ({ stop }) => stop.abort());
+  readonly #provider: OidcProvider;
+  readonly #admit: (account: OidcAccount) => Promise<AdmissionCode>;
+  readonly #browsers = new Sessions<Browser>(signInLifetimeMs, maxBrowsers);
+  readonly #terminals = new Sessions<Terminal>(signInLifetimeMs, maxTerminals, ({ stop }) => stop.abort());
   /** By the code that the terminal shows. */
-  readonly #handovers = new Sessions<Handover>(signInLifeMs, maxTerminals);
+  readonly #handovers = new Sessions<Handover>(signInLifetimeMs, maxTerminals);
   readonly #closing = new AbortController();
 
-  constructor(context: PortalContext, provider: Provider, admit: (account: Account) => Promise<Entry>) {
+  constructor(context: PortalContext, provider: OidcProvider, admit: (account: OidcAccount) => Promise<AdmissionCode>) {
     this.#context = context;
     this.#provider = provider;
     this.#admit = admit;
@@ -65,7 +65,7 @@ export class SignInFlows {
     this.#closing.abort();
   }
 
-  async start(consent = false, terminal?: Handover): Promise<Started> {
+  async start(consent = false, terminal?: Handover): Promise<BrowserSignIn> {
     const { address, checks } = await this.#provider.start(consent);
     return {
       address,
@@ -75,10 +75,10 @@ export class SignInFlows {
   }
 
   /** Starts a browser's sign-in for the terminal that shows this code. @throws WizardError `not-invited` */
-  startForTerminal(code: string): Promise<Started> {
-    const terminal = this.#handovers.take(plainCode(code), this.#context.now());
+  startForTerminal(code: string): Promise<BrowserSignIn> {
+    const terminal = this.#handovers.take(normalizeCode(code), this.#context.now());
     if (terminal === undefined)
-      throw noAccess(
+      throw noAccessError(
         'an unknown code of a terminal',
         'no terminal waits with this code',
         'check it, or run the command again',
@@ -90,10 +90,10 @@ export class SignInFlows {
    * @returns where the browser has to go once more, if the provider needs a consent; undefined if a terminal continues
    * @throws WizardError `not-invited`, `not-running`
    */
-  async finish(ticket: string, search: string): Promise<Entry | Started | undefined> {
+  async finish(ticket: string, search: string): Promise<AdmissionCode | BrowserSignIn | undefined> {
     const started = this.#browsers.take(ticket, this.#context.now());
     if (started === undefined)
-      throw noAccess('a callback with an unknown state', 'you are not signed in', 'sign in again');
+      throw noAccessError('a callback with an unknown state', 'you are not signed in', 'sign in again');
     const { checks, consent, terminal } = started;
     const account = await this.#provider.finish(search, checks);
     if (account.needsConsent === true && !consent) return this.start(true, terminal);
@@ -113,20 +113,20 @@ export class SignInFlows {
   }
 
   /** @returns undefined while the user has not signed in */
-  async finishTerminal(ticket: string): Promise<Entry | undefined> {
+  async finishTerminal(ticket: string): Promise<AdmissionCode | undefined> {
     const terminal = this.#terminals.find(ticket, this.#context.now());
     if (terminal === undefined)
-      throw noAccess('an unknown terminal', 'this sign-in has expired', 'run the command again');
+      throw noAccessError('an unknown terminal', 'this sign-in has expired', 'run the command again');
     const found = await Promise.race([terminal.entry, delay(waitMs, undefined, { ref: false })]);
     if (found !== undefined) this.#terminals.take(ticket, this.#context.now());
     return found;
   }
 
   /** RFC 8628. A client may not be allowed to use it, although the provider has it. */
-  async #atProvider(stop: AbortSignal): Promise<{ address: string; code: string; entry: Promise<Entry> }> {
+  async #atProvider(stop: AbortSignal): Promise<{ address: string; code: string; entry: Promise<AdmissionCode> }> {
     try {
       const { account, ...shown } = await this.#provider.startDevice(
-        AbortSignal.any([this.#closing.signal, stop, AbortSignal.timeout(signInLifeMs)]),
+        AbortSignal.any([this.#closing.signal, stop, AbortSignal.timeout(signInLifetimeMs)]),
       );
       return { ...shown, entry: account.then(this.#admit) };
     } catch (error) {
@@ -137,9 +137,11 @@ export class SignInFlows {
   }
 
   /** The same steps with a page of the portal, which leads to the sign-in for browsers. */
-  #atPortal(): { address: string; code: string; entry: Promise<Entry> } {
-    const code = newCode();
-    const entry = new Promise<Entry>((resolve) => this.#handovers.add(resolve, this.#context.now(), plainCode(code)));
-    return { address: this.#context.files.contact.url + terminalPath, code, entry };
+  #atPortal(): { address: string; code: string; entry: Promise<AdmissionCode> } {
+    const code = generateInvitationCode();
+    const entry = new Promise<AdmissionCode>((resolve) =>
+      this.#handovers.add(resolve, this.#context.now(), normalizeCode(code)),
+    );
+    return { address: this.#context.files.contact.url + terminalSignInPath, code, entry };
   }
 }

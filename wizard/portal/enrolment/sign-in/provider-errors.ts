@@ -3,7 +3,7 @@
 import * as oidc from 'openid-client';
 import { WizardError } from '../../../errors.js';
 import { valueAt } from '../../../input.js';
-import { noAccess } from './account.js';
+import { noAccessError } from './account.js';
 
 const maxReasonLength = 300;
 
@@ -30,7 +30,7 @@ const remedies: Readonly<Record<string, string>> = {
   invalid_scope: 'list the scopes that it accepts in portal.signIn.scopes',
 };
 
-export async function reasonOf(error: unknown): Promise<string> {
+export async function describeProviderError(error: unknown): Promise<string> {
   const oauth = await oauthErrorOf(error);
   if (oauth !== undefined) {
     const remedy = Object.hasOwn(remedies, oauth.code) ? `; ${remedies[oauth.code]}` : '';
@@ -66,9 +66,9 @@ export async function isTokenRejected(error: unknown): Promise<boolean> {
   return response?.status === 400 && response.body === null;
 }
 
-export const providerFailed = async (error: unknown): Promise<WizardError> =>
+export const providerFailedError = async (error: unknown): Promise<WizardError> =>
   new WizardError('not-running', 'the sign-in provider does not answer as it should', {
-    reason: await reasonOf(error),
+    reason: await describeProviderError(error),
     hint: 'try again in a moment',
   });
 
@@ -94,9 +94,9 @@ export async function withUserErrors<Result>(work: () => Promise<Result>): Promi
     if (error instanceof WizardError) throw error;
     const oauth = await oauthErrorOf(error);
     if (misconfigurations.includes(oauth?.code ?? ''))
-      throw noAccess(await reasonOf(error), 'single sign-on is not set up correctly');
+      throw noAccessError(await describeProviderError(error), 'single sign-on is not set up correctly');
     if (oauth !== undefined || isRefusal(error))
-      throw noAccess(await reasonOf(error), 'you are not signed in', 'sign in again');
-    throw await providerFailed(error);
+      throw noAccessError(await describeProviderError(error), 'you are not signed in', 'sign in again');
+    throw await providerFailedError(error);
   }
 }

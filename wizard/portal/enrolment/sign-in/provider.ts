@@ -1,18 +1,18 @@
 // An OpenID Connect provider. Only a portal whose plan has `signIn` loads this file, with its library.
 
 import * as oidc from 'openid-client';
-import { fieldsOf } from '../../../input.js';
+import { asRecord } from '../../../input.js';
 import type { SignInSettings } from '../../../plan/plan.js';
 import { type ProviderFetch, providerFetch } from '../provider-fetch.js';
-import { type Account, noAccess } from './account.js';
-import { isTokenRejected, providerFailed, reasonOf, withUserErrors } from './provider-errors.js';
+import { noAccessError, type OidcAccount } from './account.js';
+import { describeProviderError, isTokenRejected, providerFailedError, withUserErrors } from './provider-errors.js';
 
 const timeoutSeconds = 10;
 /** How much the clocks of portal and provider may differ. */
 const skewSeconds = 30;
 
 /** What the provider's response is compared with. */
-export interface Checks {
+export interface AuthorizationChecks {
   readonly pkceCodeVerifier: string;
   readonly expectedState: string;
   readonly expectedNonce: string;
@@ -22,7 +22,7 @@ export interface Checks {
 export interface DeviceSignIn {
   readonly address: string;
   readonly code: string;
-  readonly account: Promise<Account>;
+  readonly account: Promise<OidcAccount>;
 }
 
 interface ProviderOptions {
@@ -47,7 +47,7 @@ const withVerificationUri =
   (fetch: ProviderFetch): ProviderFetch =>
   async (url, init) => {
     const response = await fetch(url, init);
-    const body = fieldsOf(
+    const body = asRecord(
       await response
         .clone()
         .json()
@@ -67,7 +67,7 @@ async function pkce() {
 }
 
 /** Methods throw WizardError `not-invited` if the provider refuses, and `not-running` if it fails. */
-export class Provider {
+export class OidcProvider {
   readonly #options: ProviderOptions;
   #configuration: Promise<oidc.Configuration> | undefined;
 
@@ -86,7 +86,10 @@ export class Provider {
    * @param consent whether the user is asked, once more, to allow renewals
    * @returns the address at which the browser signs in
    */
-  async start(consent: boolean, statePrefix = ''): Promise<{ readonly address: string; readonly checks: Checks }> {
+  async start(
+    consent: boolean,
+    statePrefix = '',
+  ): Promise<{ readonly address: string; readonly checks: AuthorizationChecks }> {
     const configuration = await this.#configured();
     const { verifier, challenge } = await pkce();
     const checks = {
@@ -107,7 +110,7 @@ export class Provider {
   }
 
   /** @param search of the address to which the provider has sent the browser */
-  async finish(search: string, checks: Checks): Promise<Account> {
+  async finish(search: string, checks: AuthorizationChecks): Promise<OidcAccount> {
     const configuration = await this.#configured();
     const address = new URL(search, this.#options.callback);
     return withUserErrors(async () =>
@@ -143,11 +146,11 @@ export class Provider {
     subject: string,
     refreshToken: string,
     keep: (next: string) => Promise<void>,
-  ): Promise<Account | undefined> {
+  ): Promise<OidcAccount | undefined> {
     const configuration = await this.#configured();
     const tokens = await oidc.refreshTokenGrant(configuration, refreshToken).catch(async (error: unknown) => {
       if (await isTokenRejected(error)) return undefined;
-      throw await providerFailed(error);
+      throw await providerFailedError(error);
     });
     if (tokens === undefined) return undefined;
     const next = tokens.refresh_token ?? refreshToken;
@@ -170,7 +173,7 @@ export class Provider {
       )
       .catch(async (error: unknown) => {
         this.#configuration = undefined;
-        throw await providerFailed(error);
+        throw await providerFailedError(error);
       });
     return this.#configuration;
   }
@@ -190,18 +193,18 @@ export class Provider {
     configuration: oidc.Configuration,
     tokens: oidc.TokenEndpointResponse & oidc.TokenEndpointResponseHelpers,
     known?: string,
-  ): Promise<Account> {
+  ): Promise<OidcAccount> {
     const idToken = tokens.claims();
     const subject = known ?? idToken?.sub;
     if (subject === undefined || (idToken?.sub ?? subject) !== subject)
-      throw noAccess('the provider did not say who signed in');
+      throw noAccessError('the provider did not say who signed in');
     const { refresh_token: refreshToken } = tokens;
     const needsConsent = refreshToken === undefined && this.#scopeOf(configuration).includes('offline_access');
     const account = { subject, idToken, refreshToken, needsConsent };
     if (configuration.serverMetadata().userinfo_endpoint === undefined) return account;
     return oidc.fetchUserInfo(configuration, tokens.access_token, subject).then(
       (userInfo) => ({ ...account, userInfo }),
-      async (error: unknown) => ({ ...account, userInfoFailure: await reasonOf(error) }),
+      async (error: unknown) => ({ ...account, userInfoFailure: await describeProviderError(error) }),
     );
   }
 }

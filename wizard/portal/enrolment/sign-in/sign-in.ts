@@ -2,32 +2,39 @@ import { dayMs } from '#pki';
 import { WizardError } from '../../../errors.js';
 import type { SignInSettings } from '../../../plan/plan.js';
 import { defaultCheckMinutes } from '../../../plan/values.js';
-import { hashCode, newCode } from '../../codes.js';
+import { generateInvitationCode, hashCode } from '../../codes.js';
 import type { PortalContext } from '../../context.js';
 import {
-  accountOf,
-  allPeople,
-  findPerson,
-  isRequested,
+  accountKey,
+  findPortalUser,
+  isFromAccessRequest,
   isSameIssuer,
-  type Person,
-  recordPerson,
+  listPortalUsers,
+  type PortalUser,
   rolesOfGroups,
+  savePortalUser,
 } from '../../records/people.js';
 import { timeAfterRemoval } from '../../records/revocations.js';
 import { type Admission, admit, type EnrolmentMethod } from '../method.js';
-import { type Account, callbackPath, groupsOf, noAccess, signedOut, withoutRoles } from './account.js';
-import { SignInFlows, signInLifeMs } from './flows.js';
-import { Provider } from './provider.js';
-import { applyRoles, userOfAccount } from './users.js';
+import {
+  callbackPath,
+  explainMissingRoles,
+  groupsFromClaims,
+  noAccessError,
+  type OidcAccount,
+  signedOutError,
+} from './account.js';
+import { SignInFlows, signInLifetimeMs } from './flows.js';
+import { OidcProvider } from './provider.js';
+import { applyRoles, resolveAccountUser } from './users.js';
 
 /** Spreads the checks after a start over some minutes. */
 const maxChecksPerRound = 200;
 
 /** Admits users of an OIDC provider with the roles that their groups give, and keeps these up to date. */
-export class SignIn implements EnrolmentMethod<Account> {
+export class SignInMethod implements EnrolmentMethod<OidcAccount> {
   readonly flows: SignInFlows;
-  readonly provider: Provider;
+  readonly provider: OidcProvider;
   readonly #context: PortalContext;
   readonly #settings: SignInSettings;
   /** The last refresh of each user that is under way. */
@@ -39,7 +46,7 @@ export class SignIn implements EnrolmentMethod<Account> {
     const { contact, signInSecret: secret, providerCas } = context.files;
     this.#context = context;
     this.#settings = settings;
-    this.provider = new Provider({
+    this.provider = new OidcProvider({
       settings,
       secret,
       ca: providerCas.get(settings.caFile ?? ''),
@@ -52,13 +59,13 @@ export class SignIn implements EnrolmentMethod<Account> {
   }
 
   /** @returns the admission, and its code */
-  async authorize(account: Account): Promise<Admission & { readonly secret: string }> {
+  async authorize(account: OidcAccount): Promise<Admission & { readonly secret: string }> {
     const [context, settings] = [this.#context, this.#settings];
     const { subject, refreshToken } = account;
-    const name = await userOfAccount(context, settings, account);
-    const known = await findPerson((await context.connection()).store, name);
-    const told = groupsOf(account, settings, known?.groupsFrom);
-    if ('unknown' in told) throw noAccess(`the groups of ${name} are unknown: ${told.unknown}`);
+    const name = await resolveAccountUser(context, settings, account);
+    const known = await findPortalUser((await context.connection()).store, name);
+    const told = groupsFromClaims(account, settings, known?.groupsFrom);
+    if ('unknown' in told) throw noAccessError(`the groups of ${name} are unknown: ${told.unknown}`);
     const { groups, from: groupsFrom } = told;
     const roles = rolesOfGroups(name, groups, settings);
     const at = timeAfterRemoval(name, await context.register.revocations(), context.now());
@@ -67,20 +74,24 @@ export class SignIn implements EnrolmentMethod<Account> {
     if (roles.length > 0 || known !== undefined) await applyRoles(context, person);
     if (roles.length === 0) {
       const what = `none of your groups has access to ${context.files.settings.cluster}`;
-      throw noAccess(withoutRoles(name, groups, settings), what, 'ask the administrator which group you need');
+      throw noAccessError(
+        explainMissingRoles(name, groups, settings),
+        what,
+        'ask the administrator which group you need',
+      );
     }
-    const secret = newCode();
+    const secret = generateInvitationCode();
     const renewable = refreshToken !== undefined;
     const terms = {
       name,
-      account: accountOf(person),
+      account: accountKey(person),
       by: 'sign-in',
       method: 'sign-in',
       code: hashCode(secret),
       renewable,
     };
     context.log('signed in', { name, roles, ...(!renewable && { warning: 'no refresh token, so no renewal' }) });
-    return { ...(await admit(context, { ...terms, lifeMs: signInLifeMs })), secret };
+    return { ...(await admit(context, { ...terms, lifeMs: signInLifetimeMs })), secret };
   }
 
   /**
@@ -100,9 +111,9 @@ export class SignIn implements EnrolmentMethod<Account> {
   async checkUsers(): Promise<void> {
     const now = this.#context.now().getTime();
     const intervalMs = (this.#settings.checkMinutes ?? defaultCheckMinutes) * 60_000;
-    const lastOf = ({ name, at }: Person): number => Math.max(Date.parse(at), this.#checkedAt.get(name) ?? 0);
-    const due = (await allPeople((await this.#context.connection()).store))
-      .filter((person) => !isRequested(person) && person.roles.length > 0 && lastOf(person) + intervalMs <= now)
+    const lastOf = ({ name, at }: PortalUser): number => Math.max(Date.parse(at), this.#checkedAt.get(name) ?? 0);
+    const due = (await listPortalUsers((await this.#context.connection()).store))
+      .filter((person) => !isFromAccessRequest(person) && person.roles.length > 0 && lastOf(person) + intervalMs <= now)
       .sort((a, b) => lastOf(a) - lastOf(b));
     for (const { name } of due.slice(0, maxChecksPerRound)) {
       // Also after a failure, so that one account can't hold up the others.
@@ -116,25 +127,25 @@ export class SignIn implements EnrolmentMethod<Account> {
   async #refresh(name: string): Promise<void> {
     const [context, settings] = [this.#context, this.#settings];
     const { store } = await context.connection();
-    const person = await findPerson(store, name);
-    if (person === undefined) throw signedOut(`${name} was removed`);
+    const person = await findPortalUser(store, name);
+    if (person === undefined) throw signedOutError(`${name} was removed`);
     const { maxDays = Number.POSITIVE_INFINITY } = settings;
     if (Date.parse(person.at) + maxDays * dayMs < context.now().getTime())
       return this.#end(person, `${name} has not signed in for ${maxDays} days`);
-    if (person.refreshToken === undefined) throw signedOut(`there is no refresh token of ${name}`);
-    if (!isSameIssuer(person.issuer, settings.issuer)) throw signedOut(`${name} signed in at ${person.issuer}`);
+    if (person.refreshToken === undefined) throw signedOutError(`there is no refresh token of ${name}`);
+    if (!isSameIssuer(person.issuer, settings.issuer)) throw signedOutError(`${name} signed in at ${person.issuer}`);
     // The user may be removed, or sign in again, while the provider is asked.
     let current = person;
     const isUnchanged = async (): Promise<boolean> =>
-      (await findPerson(store, name))?.refreshToken === current.refreshToken;
+      (await findPortalUser(store, name))?.refreshToken === current.refreshToken;
     const account = await this.provider.refresh(person.subject, person.refreshToken, async (refreshToken) => {
       if (!(await isUnchanged())) return;
       current = { ...person, refreshToken };
-      await recordPerson(store, current);
+      await savePortalUser(store, current);
     });
     if (!(await isUnchanged())) return this.#refresh(name);
     if (account === undefined) return this.#end(current, `${name} was disabled or signed out`);
-    const told = groupsOf(account, settings, person.groupsFrom);
+    const told = groupsFromClaims(account, settings, person.groupsFrom);
     if ('unknown' in told) {
       const reason = `the groups of ${name} are unknown: ${told.unknown}`;
       if (account.userInfoFailure !== undefined && person.groupsFrom !== 'idToken')
@@ -142,19 +153,19 @@ export class SignIn implements EnrolmentMethod<Account> {
           reason,
           hint: 'try again in a moment',
         });
-      if (person.roles.length === 0) throw signedOut(reason);
+      if (person.roles.length === 0) throw signedOutError(reason);
       return context.log('kept roles', { name, reason });
     }
     const roles = rolesOfGroups(name, told.groups, settings);
     const next = { ...current, groups: [...told.groups], groupsFrom: told.from ?? person.groupsFrom };
-    if (roles.length === 0) return this.#end(next, withoutRoles(name, told.groups, settings), next.groups);
+    if (roles.length === 0) return this.#end(next, explainMissingRoles(name, told.groups, settings), next.groups);
     await applyRoles(context, { ...next, roles });
   }
 
   /** The refresh token is kept, so that the next attempt ends the same way, and completes an interrupted one. */
-  async #end(person: Person, reason: string, groups: string[] = []): Promise<never> {
+  async #end(person: PortalUser, reason: string, groups: string[] = []): Promise<never> {
     await applyRoles(this.#context, { ...person, roles: [], groups }, reason);
     if (person.roles.length > 0) this.#context.log('lost access', { name: person.name, had: person.roles, reason });
-    throw signedOut(reason);
+    throw signedOutError(reason);
   }
 }
