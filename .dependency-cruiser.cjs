@@ -34,7 +34,7 @@ const houses = {
       'process-limits',
       'given-files',
       'logger',
-      'measures',
+      'metrics',
     ],
   ],
   'cluster/api': [

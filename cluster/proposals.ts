@@ -1,6 +1,6 @@
 import type { ProposalId } from './apply/command.js';
 import { ClusterError } from './errors.js';
-import { Measures } from './measures.js';
+import { Metrics } from './metrics.js';
 import type { MemberId } from './numbers.js';
 import type { ActionOutcome } from './operations/action.js';
 
@@ -15,14 +15,14 @@ export class PendingProposals {
   readonly #proposer: MemberId;
   // In order of deadline: the first one expires next.
   readonly #waiters = new Map<number, Waiter>();
-  readonly #measures: Measures;
+  readonly #metrics: Metrics;
   #sequence: number;
 
   /** `firstSequence` must be random at each start, so that entries proposed before a restart match no caller. */
-  constructor(proposer: MemberId, firstSequence: number, measures = new Measures()) {
+  constructor(proposer: MemberId, firstSequence: number, metrics = new Metrics()) {
     this.#proposer = proposer;
     this.#sequence = firstSequence;
-    this.#measures = measures;
+    this.#metrics = metrics;
   }
 
   get size(): number {
@@ -81,7 +81,7 @@ export class PendingProposals {
     const waiter = this.#waiters.get(sequence);
     if (waiter === undefined) return;
     this.#waiters.delete(sequence);
-    this.#measures.proposalsFailed += 1;
+    this.#metrics.proposalsFailed += 1;
     waiter.reject(error);
   }
 }

@@ -6,9 +6,9 @@ import type { PasswordHasher } from '../auth/passwords.js';
 import type { Consensus } from '../consensus.js';
 import type { LeaseKeeper, Leases } from '../lease/index.js';
 import type { Maintenance } from '../maintenance/index.js';
-import type { Measures } from '../measures.js';
 import type { DowngradeState } from '../members/downgrade.js';
 import type { Members } from '../members/members.js';
+import type { Metrics } from '../metrics.js';
 import type { MemberId } from '../numbers.js';
 import type { Kv } from '../store/index.js';
 import type { WatchHub } from '../watch/index.js';
@@ -79,7 +79,7 @@ export interface ApiState {
   readonly txnOpsMax: number;
   /** --feature-gates */
   readonly features: readonly Feature[];
-  readonly measures: Measures;
+  readonly metrics: Metrics;
   /** --audit-log; undefined without an audit log. */
   readonly audit: AuditSink | undefined;
   readonly denied: DeniedRequests;

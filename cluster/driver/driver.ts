@@ -99,12 +99,12 @@ export class Driver {
 
   /** A leader whose event loop was blocked sends its heartbeats late and may lose its followers. */
   #noticeLateTick(): void {
-    const { clock, measures, raft } = this.#parts;
+    const { clock, metrics, raft } = this.#parts;
     const now = clock.now();
     const sinceLastMs = now - this.#lastTickAt;
     this.#lastTickAt = now;
     if (sinceLastMs <= 2 * this.#options.tickMs || this.#leadership.role !== 'leader') return;
-    measures.lateHeartbeats += 1;
+    metrics.lateHeartbeats += 1;
     const { tickMs } = this.#options;
     const fields = {
       'local-member-id': raft.id,

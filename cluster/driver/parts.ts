@@ -3,7 +3,7 @@ import type { Clock } from '../clock.js';
 import type { ClusterError } from '../errors.js';
 import type { Log } from '../log/log.js';
 import type { Logger } from '../logger.js';
-import type { Measures } from '../measures.js';
+import type { Metrics } from '../metrics.js';
 import type { MemberId, Term } from '../numbers.js';
 import type { PeerNetwork } from '../peers/network.js';
 import type { Raft } from '../raft/raft.js';
@@ -32,7 +32,7 @@ export interface DriverDependencies {
   readonly reads: LinearizableReads;
   readonly clock: Clock;
   readonly logger: Logger;
-  readonly measures: Measures;
+  readonly metrics: Metrics;
   awaited(id: ProposalId): boolean;
   /** Called for a proposal that raft will never accept; it was not appended anywhere. */
   refuse(id: ProposalId, reason: 'full'): void;

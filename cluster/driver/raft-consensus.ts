@@ -2,8 +2,8 @@ import { encodeCommand } from '../apply/command.js';
 import type { Clock } from '../clock.js';
 import type { Consensus, ConsensusStatus } from '../consensus.js';
 import { ClusterError } from '../errors.js';
-import { Measures } from '../measures.js';
 import { majorityOf } from '../members/reconfiguration.js';
+import { Metrics } from '../metrics.js';
 import { type ClusterId, formatHexId, type MemberId, noMember } from '../numbers.js';
 import { type Action, type ActionOutcome, type Caller, entryKindOf } from '../operations/action.js';
 import type { PendingProposals } from '../proposals.js';
@@ -31,7 +31,7 @@ interface ConsensusParts {
   readonly clusterId: ClusterId;
   readonly memberId: MemberId;
   readonly connections: PeerConnections;
-  readonly measures?: Measures;
+  readonly metrics?: Metrics;
 }
 
 const transferPollMs = 20;
@@ -40,7 +40,7 @@ const transferPollMs = 20;
 export class RaftConsensus implements Consensus {
   readonly #parts: ConsensusParts;
   readonly #limits: ConsensusLimits;
-  readonly #measures: Measures;
+  readonly #metrics: Metrics;
   readonly #stopSweeping: () => void;
   #refusal: ClusterError | undefined;
   #isRemoved = false;
@@ -50,7 +50,7 @@ export class RaftConsensus implements Consensus {
   constructor(parts: ConsensusParts, limits: ConsensusLimits) {
     this.#parts = parts;
     this.#limits = limits;
-    this.#measures = parts.measures ?? new Measures();
+    this.#metrics = parts.metrics ?? new Metrics();
     this.#stopSweeping = parts.clock.every(limits.sweepMs, () => this.#sweep());
   }
 
@@ -100,7 +100,7 @@ export class RaftConsensus implements Consensus {
   leaderIs(leader: MemberId): void {
     if (leader !== noMember && leader !== this.#leader) {
       this.#electedAt = this.#parts.clock.now();
-      this.#measures.leaderChanges += 1;
+      this.#metrics.leaderChanges += 1;
     }
     this.#leader = leader;
   }

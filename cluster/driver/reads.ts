@@ -1,5 +1,5 @@
 import { ClusterError } from '../errors.js';
-import { Measures } from '../measures.js';
+import { Metrics } from '../metrics.js';
 import type { Index } from '../numbers.js';
 import type { ReadState } from '../raft/types.js';
 
@@ -26,16 +26,16 @@ interface Grant {
 export class LinearizableReads {
   readonly #asked = new Map<number, Round>();
   readonly #retryMs: number;
-  readonly #measures: Measures;
+  readonly #metrics: Metrics;
   #waiting: Waiter[] = [];
   #granted: Grant[] = [];
   #context: number;
 
   /** `firstContext` must differ between runs, so that a reply from before a restart matches no read. */
-  constructor(firstContext: number, retryMs: number, measures = new Measures()) {
+  constructor(firstContext: number, retryMs: number, metrics = new Metrics()) {
     this.#context = firstContext;
     this.#retryMs = retryMs;
-    this.#measures = measures;
+    this.#metrics = metrics;
   }
 
   get size(): number {
@@ -91,13 +91,13 @@ export class LinearizableReads {
   sweep(now: number, refusal: () => ClusterError): void {
     for (const [context, round] of this.#asked) {
       if (now - round.askedAt < this.#retryMs) continue;
-      this.#measures.slowReadIndexes += 1;
+      this.#metrics.slowReadIndexes += 1;
       this.#askAgain(context);
     }
     const expire = (waiters: readonly Waiter[]): Waiter[] => {
       for (const waiter of waiters) {
         if (waiter.deadline > now) continue;
-        this.#measures.failedReadIndexes += 1;
+        this.#metrics.failedReadIndexes += 1;
         waiter.reject(refusal());
       }
       return waiters.filter(({ deadline }) => deadline > now);

@@ -13,11 +13,11 @@ import {
   handleLeaseRequests,
   type LeaseHandlerDependencies,
   type LeaseRequest,
-} from './questions.js';
+} from './requests.js';
 
 interface KeeperParts extends Omit<LeaseHandlerDependencies, 'leadership'> {
   readonly consensus: Pick<Consensus, 'linearize' | 'status'>;
-  readonly ask: (leader: MemberId, questions: Uint8Array) => Promise<Uint8Array>;
+  readonly ask: (leader: MemberId, requests: Uint8Array) => Promise<Uint8Array>;
   readonly clock: Clock;
   /** etcd uses 5 s plus twice the election timeout. */
   readonly timeoutMs: number;
@@ -26,7 +26,7 @@ interface KeeperParts extends Omit<LeaseHandlerDependencies, 'leadership'> {
 }
 
 interface Waiter {
-  readonly question: LeaseRequest;
+  readonly request: LeaseRequest;
   readonly deadline: number;
   resolve(seconds: number | undefined): void;
   reject(error: unknown): void;
@@ -90,8 +90,8 @@ export class LeaseKeeper {
   }
 
   /** Answers requests from another member that considers this one the leader. @throws ClusterError not-leader */
-  async answer(questions: Uint8Array): Promise<Uint8Array> {
-    return encodeLeaseResponses(await this.#asLeader(decodeLeaseRequests(questions)));
+  async answer(requests: Uint8Array): Promise<Uint8Array> {
+    return encodeLeaseResponses(await this.#asLeader(decodeLeaseRequests(requests)));
   }
 
   /** Rejects all new requests at once, and waiting ones when they are next processed. */
@@ -99,7 +99,7 @@ export class LeaseKeeper {
     this.#refusal = reason;
   }
 
-  async #ask(question: LeaseRequest): Promise<number | undefined> {
+  async #ask(request: LeaseRequest): Promise<number | undefined> {
     if (this.#refusal !== undefined) throw this.#refusal;
     if (this.#waiting >= waitingMax)
       throw new ClusterError('too-many-requests', `${this.#waiting} lease requests are waiting`);
@@ -107,7 +107,7 @@ export class LeaseKeeper {
     this.#waiting += 1;
     try {
       return await new Promise<number | undefined>((resolve, reject) => {
-        this.#enqueue([{ question, deadline, resolve, reject }]);
+        this.#enqueue([{ request, deadline, resolve, reject }]);
       });
     } finally {
       this.#waiting -= 1;
@@ -154,7 +154,7 @@ export class LeaseKeeper {
 
   async #settle(batch: readonly Waiter[]): Promise<void> {
     try {
-      const answers = await this.#answersTo(batch.map(({ question }) => question));
+      const answers = await this.#answersTo(batch.map(({ request }) => request));
       const ending: Waiter[] = [];
       for (const [at, waiter] of batch.entries()) {
         const answer = answers[at];
@@ -169,12 +169,12 @@ export class LeaseKeeper {
     }
   }
 
-  async #answersTo(questions: readonly LeaseRequest[]) {
+  async #answersTo(requests: readonly LeaseRequest[]) {
     const { consensus, ask } = this.#parts;
     const { leader, memberId } = consensus.status();
     if (leader === noMember) throw new ClusterError('no-leader', 'there is no leader');
-    if (leader === memberId) return this.#asLeader(questions);
-    const answers = decodeLeaseResponses(await ask(leader, encodeLeaseRequests(questions)));
+    if (leader === memberId) return this.#asLeader(requests);
+    const answers = decodeLeaseResponses(await ask(leader, encodeLeaseRequests(requests)));
     // The caller must be identified again here, so this member first applies the user and role changes that the leader
     // has applied.
     const isStale = answers.some((answer) => answer.kind === 'refused' && answer.error.code === 'auth-old-revision');
@@ -182,8 +182,8 @@ export class LeaseKeeper {
     return answers;
   }
 
-  #asLeader(questions: readonly LeaseRequest[]) {
-    return handleLeaseRequests({ leadership: this.#leadership, ...this.#parts }, questions);
+  #asLeader(requests: readonly LeaseRequest[]) {
+    return handleLeaseRequests({ leadership: this.#leadership, ...this.#parts }, requests);
   }
 
   #again(waiters: readonly Waiter[], error: ClusterError): void {

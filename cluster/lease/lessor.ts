@@ -1,7 +1,7 @@
 import type { Cancel, Clock } from '../clock.js';
 import { ClusterError } from '../errors.js';
 import type { Logger } from '../logger.js';
-import type { LeaseMeasures } from '../measures.js';
+import type { LeaseMetrics } from '../metrics.js';
 import type { LeaseId, Term } from '../numbers.js';
 import type { LeaseAction } from '../operations/action.js';
 import type { LeaseDeadlines } from './deadlines.js';
@@ -19,7 +19,7 @@ interface LessorParts {
   readonly logger: Logger;
   /** Time by which a new leader extends every lease. */
   readonly extendMs: number;
-  readonly measures?: LeaseMeasures;
+  readonly metrics?: LeaseMetrics;
 }
 
 /** How often expired leases are searched. */
@@ -129,8 +129,8 @@ export class Lessor {
   }
 
   #expired({ length }: readonly LeaseId[]): void {
-    const { measures } = this.#parts;
-    if (measures !== undefined) measures.expired += length;
+    const { metrics } = this.#parts;
+    if (metrics !== undefined) metrics.expired += length;
   }
 
   /** Returns whether the proposal was applied. */

@@ -4,7 +4,7 @@ import { dirname, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import type { Disk, DiskFile } from '../disk.js';
 import { syncPath } from '../disk.js';
-import type { Measures } from '../measures.js';
+import type { Metrics } from '../metrics.js';
 
 // Uses file descriptors and callbacks, because a FileHandle's promises cost more than the write itself.
 const openFile = promisify(open);
@@ -115,27 +115,27 @@ const slowMs = 1000;
 
 class MeasuredFile implements DiskFile {
   readonly #file: DiskFile;
-  readonly #measures: Measures;
+  readonly #metrics: Metrics;
   readonly #onSlowSync: OnSlowSync;
 
-  constructor(file: DiskFile, measures: Measures, onSlowSync: OnSlowSync) {
+  constructor(file: DiskFile, metrics: Metrics, onSlowSync: OnSlowSync) {
     this.#file = file;
-    this.#measures = measures;
+    this.#metrics = metrics;
     this.#onSlowSync = onSlowSync;
   }
 
   async write(bytes: Uint8Array, offset: number): Promise<void> {
     const began = performance.now();
     await this.#file.write(bytes, offset);
-    this.#measures.logWriteSeconds.observe((performance.now() - began) / 1000);
-    this.#measures.logWrittenBytes += bytes.length;
+    this.#metrics.logWriteSeconds.observe((performance.now() - began) / 1000);
+    this.#metrics.logWrittenBytes += bytes.length;
   }
 
   async sync(): Promise<void> {
     const began = performance.now();
     await this.#file.sync();
     const tookMs = performance.now() - began;
-    this.#measures.logSyncSeconds.observe(tookMs / 1000);
+    this.#metrics.logSyncSeconds.observe(tookMs / 1000);
     if (tookMs > slowMs) this.#onSlowSync(tookMs);
   }
 
@@ -156,8 +156,8 @@ class MeasuredFile implements DiskFile {
   }
 }
 
-/** Wraps a disk and measures how long its writes and syncs take. */
-export const instrumentDisk = (disk: Disk, measures: Measures, onSlowSync: OnSlowSync): Disk => ({
+/** Wraps a disk and metrics how long its writes and syncs take. */
+export const instrumentDisk = (disk: Disk, metrics: Metrics, onSlowSync: OnSlowSync): Disk => ({
   ...disk,
-  open: async (path, options) => new MeasuredFile(await disk.open(path, options), measures, onSlowSync),
+  open: async (path, options) => new MeasuredFile(await disk.open(path, options), metrics, onSlowSync),
 });

@@ -134,7 +134,7 @@ function grouped(all: readonly PeerHash[]): ReadonlyMap<number, readonly MemberI
 
 // Requests and answers between members about their hashes, as etcd's HashKV messages.
 
-type AskPeer = (to: MemberId, question: Uint8Array) => Promise<Uint8Array>;
+type AskPeer = (to: MemberId, request: Uint8Array) => Promise<Uint8Array>;
 
 /**
  * Answers peers. Computes one hash at a time; a peer that repeats its request after a timeout gets the hash that is
@@ -149,8 +149,8 @@ export class HashKvResponder {
   }
 
   /** @throws ClusterError compacted, future-revision, stopped */
-  async answer(question: Uint8Array): Promise<Uint8Array> {
-    const at = revision(int64ToNumber(etcdserverpb.HashKVRequest.decode(question).revision));
+  async answer(request: Uint8Array): Promise<Uint8Array> {
+    const at = revision(int64ToNumber(etcdserverpb.HashKVRequest.decode(request).revision));
     const { hash, compacted = -1, latest, revision: upTo } = await this.#hashOf(at);
     const header = { revision: latest };
     return etcdserverpb.HashKVResponse.encode({
@@ -169,21 +169,21 @@ export class HashKvResponder {
     try {
       return await hash;
     } finally {
-      // The result is not kept, because later questions are about a later state.
+      // The result is not kept, because later requests are about a later state.
       if (this.#latest?.hash === hash) this.#latest = undefined;
     }
   }
 }
 
-/** How often a peer is asked for the same hash, because a million keys take longer than a single question may. */
+/** How often a peer is asked for the same hash, because a million keys take longer than a single request may. */
 const asksMax = 12;
 
 /** @throws ClusterError the peer's own error, connection-failed, timeout */
 async function askForHash(ask: AskPeer, peer: MemberId, at: Revision): Promise<KvHash> {
-  const question = etcdserverpb.HashKVRequest.encode({ revision: at }).finish();
+  const request = etcdserverpb.HashKVRequest.encode({ revision: at }).finish();
   for (let asked = 1; ; asked++) {
     try {
-      return hashOf(await ask(peer, question));
+      return hashOf(await ask(peer, request));
     } catch (error) {
       if (asked === asksMax || !hasCode(error, 'timeout')) throw error;
     }

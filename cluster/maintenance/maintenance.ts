@@ -5,7 +5,7 @@ import { setTimeout } from 'node:timers/promises';
 import { crc32c } from '@node-rs/crc32';
 import { BoltWriter } from '../bolt/index.js';
 import { ClusterError, hasCode, isDiskFull } from '../errors.js';
-import { type Histogram, Measures } from '../measures.js';
+import { type Histogram, Metrics } from '../metrics.js';
 import { type Revision, type Term, term } from '../numbers.js';
 import { type Bucket, metaKeys, toEtcdBuckets } from './buckets.js';
 import { hashKeys, type KvHash } from './hash-kv.js';
@@ -17,7 +17,7 @@ interface MaintenanceOptions {
   readonly term: () => Term;
   /** Folder for snapshots while they are being sent. */
   readonly folder: string;
-  readonly measures?: Measures;
+  readonly metrics?: Metrics;
   /** Called when the state on disk is damaged; the member must then stop. */
   readonly onDamage?: (error: ClusterError) => void;
 }
@@ -30,22 +30,22 @@ const verifyPauseMs = 5;
 /** Creates copies and checksums of the whole state, while it continues to change. */
 export class Maintenance {
   readonly #options: MaintenanceOptions;
-  readonly #measures: Measures;
+  readonly #metrics: Metrics;
   #snapshots = 0;
 
   constructor(options: MaintenanceOptions) {
     this.#options = options;
-    this.#measures = options.measures ?? new Measures();
+    this.#metrics = options.metrics ?? new Metrics();
   }
 
   /** @throws ClusterError compacted, future-revision, cancelled, stopped */
   hashKeys(at: Revision, signal?: AbortSignal): Promise<KvHash> {
-    return this.#timed(this.#measures.hashKeysSeconds, (view) => hashKeys(view, at, signal));
+    return this.#timed(this.#metrics.hashKeysSeconds, (view) => hashKeys(view, at, signal));
   }
 
   /** @throws ClusterError cancelled, stopped */
   hash(signal?: AbortSignal): Promise<number> {
-    return this.#timed(this.#measures.hashSeconds, (view) => hashState(view, signal));
+    return this.#timed(this.#metrics.hashSeconds, (view) => hashState(view, signal));
   }
 
   /** Slowly reads the whole data file and checks it for damage. @throws ClusterError store-damaged, stopped */

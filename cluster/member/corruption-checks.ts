@@ -9,7 +9,7 @@ import type { Replica } from './replica.js';
 
 interface CorruptionCheckParts {
   readonly replica: Replica;
-  readonly network: Pick<PeerNetwork, 'ask' | 'onQuestion'>;
+  readonly network: Pick<PeerNetwork, 'ask' | 'onRequest'>;
   readonly self: MemberId;
   readonly config: Pick<MemberConfig, 'corruptCheckMs' | 'compactHashCheckMs' | 'featureGates'>;
   readonly clock: Clock;
@@ -35,7 +35,7 @@ export class CorruptionMonitor {
       self,
       peers: () => state.members.list().flatMap(({ id }) => (id === self ? [] : [id])),
       hashKeys: (at) => maintenance.hashKeys(at),
-      ask: (to, question) => network.ask(to, topic, question),
+      ask: (to, request) => network.ask(to, topic, request),
       linearize: () => consensus.linearize(),
       raise: (member) => {
         const alarm = { kind: 'alarm', change: 'raise', member, alarm: 'corrupt' } as const;
@@ -44,7 +44,7 @@ export class CorruptionMonitor {
       logger,
     });
     const answers = new HashKvResponder((at) => maintenance.hashKeys(at));
-    network.onQuestion(topic, (_, question) => answers.answer(question));
+    network.onRequest(topic, (_, request) => answers.answer(request));
     // Unlike etcd's, our hash does not depend on how far a compaction has progressed, so both flags use the same
     // comparison.
     const periods = [

@@ -21,7 +21,7 @@ interface DataIdCheckOptions {
   readonly state: MembersState;
   readonly knownMembers: Pick<KnownMembers, 'findMembers' | 'membersOf'>;
   readonly lookUpAnyCluster?: MemberLookup | undefined;
-  readonly network: Pick<PeerNetwork, 'ask' | 'onQuestion'>;
+  readonly network: Pick<PeerNetwork, 'ask' | 'onRequest'>;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -56,7 +56,7 @@ export class DataIdCheck {
 
   constructor(options: DataIdCheckOptions) {
     this.#options = options;
-    options.network.onQuestion(topic, (from, question) => this.#answer(from, question));
+    options.network.onRequest(topic, (from, request) => this.#answer(from, request));
   }
 
   /** Resolves when this member may take part. @throws ClusterError data-dir-refused when it has lost its data */
@@ -162,9 +162,9 @@ export class DataIdCheck {
    * `hasBegun` in the answer: true when all others accepted this member, so that it knows who began the cluster; false when
    * it takes no part yet; missing when its data is of an early version, which did not ask the others.
    */
-  async #answer(from: MemberId, question: Uint8Array): Promise<Uint8Array> {
+  async #answer(from: MemberId, request: Uint8Array): Promise<Uint8Array> {
     const { dataIds, data: own, self, state, logger } = this.#options;
-    const { data } = parse(question);
+    const { data } = parse(request);
     if (typeof data !== 'string' || data.length > 64) throw new ClusterError('invalid-argument', 'invalid data id');
     const isBeginning = this.#isBeginning;
     // Only a member that knows the cluster can tell whether a joining one has lost its data. It asks again.

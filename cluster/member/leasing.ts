@@ -1,7 +1,7 @@
 import { PermissionChecker } from '../apply/permissions.js';
 import type { Consensus } from '../consensus.js';
 import { type LeaseDeadlines, LeaseKeeper, Lessor } from '../lease/index.js';
-import type { LeaseMeasures } from '../measures.js';
+import type { LeaseMetrics } from '../metrics.js';
 import type { ReplicaOptions } from './replica-options.js';
 import type { MemberState } from './state.js';
 
@@ -10,14 +10,14 @@ interface LeasingParts extends Pick<ReplicaOptions, 'network' | 'clock' | 'logge
   readonly deadlines: LeaseDeadlines;
   readonly consensus: Consensus;
   readonly timeoutMs: number;
-  readonly measures: LeaseMeasures;
+  readonly metrics: LeaseMetrics;
 }
 
 const topic = 'leases';
 
-/** Creates the lessor and the keeper, and answers other members' lease questions. */
+/** Creates the lessor and the keeper, and answers other members' lease requests. */
 export function createLeaseServices(parts: LeasingParts): { readonly lessor: Lessor; readonly keeper: LeaseKeeper } {
-  const { state, deadlines, consensus, network, clock, logger, electionMs, timeoutMs, measures } = parts;
+  const { state, deadlines, consensus, network, clock, logger, electionMs, timeoutMs, metrics } = parts;
   const { leases, keys, auth } = state;
   const lessor = new Lessor({
     leases,
@@ -28,7 +28,7 @@ export function createLeaseServices(parts: LeasingParts): { readonly lessor: Les
     clock,
     logger,
     extendMs: electionMs,
-    measures,
+    metrics,
   });
   const permissions = new PermissionChecker(auth, keys);
   const keeper = new LeaseKeeper({
@@ -36,12 +36,12 @@ export function createLeaseServices(parts: LeasingParts): { readonly lessor: Les
     deadlines,
     consensus,
     check: (caller, lease) => permissions.checkKeepAlive(caller, lease),
-    ask: (leader, questions) => network.ask(leader, topic, questions),
+    ask: (leader, requests) => network.ask(leader, topic, requests),
     clock,
     timeoutMs,
     certainMs: electionMs / 10,
-    measures,
+    metrics,
   });
-  network.onQuestion(topic, (_, questions) => keeper.answer(questions));
+  network.onRequest(topic, (_, requests) => keeper.answer(requests));
   return { lessor, keeper };
 }

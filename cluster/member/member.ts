@@ -15,7 +15,7 @@ import type { ListenerOptions } from '../listener/listener.js';
 import { instrumentDisk, nodeDisk } from '../log/node-disk.js';
 import type { Logger } from '../logger.js';
 import { AutoCompactor } from '../maintenance/index.js';
-import { Measures } from '../measures.js';
+import { Metrics } from '../metrics.js';
 import type { AccessDeclaration } from '../operations/action.js';
 import { type PeerNetworkOptions, TcpPeerNetwork } from '../peers/peer-network.js';
 import { TlsMaterial } from '../tls/material.js';
@@ -48,7 +48,7 @@ export class Member implements AsyncDisposable {
   readonly failed: Promise<ClusterError>;
   readonly #options: MemberOptions;
   readonly #closing = new CleanupStack();
-  readonly #measures: Measures;
+  readonly #metrics: Metrics;
   #fail: (error: ClusterError) => void = () => {};
   #failure: ClusterError | undefined;
 
@@ -72,7 +72,7 @@ export class Member implements AsyncDisposable {
 
   private constructor(options: MemberOptions) {
     this.#options = options;
-    this.#measures = new Measures(options.config.metrics === 'extensive');
+    this.#metrics = new Metrics(options.config.metrics === 'extensive');
     this.failed = new Promise((resolve) => {
       this.#fail = (error) => {
         this.#failure ??= error;
@@ -101,7 +101,7 @@ export class Member implements AsyncDisposable {
 
     const peerTls = this.#peerTls();
     const peerMaterial = peerTls.dialMaterial ?? peerTls.material;
-    const disk = instrumentDisk(nodeDisk, this.#measures, (tookMs) => this.#warnOfSlowSync(tookMs));
+    const disk = instrumentDisk(nodeDisk, this.#metrics, (tookMs) => this.#warnOfSlowSync(tookMs));
     const { identity, members, isJoining } = await resolveMemberIdentity(
       config,
       dir,
@@ -119,7 +119,7 @@ export class Member implements AsyncDisposable {
       ...peerTls,
       snapshotFolder: dir.snapshots,
       logger,
-      measures: this.#measures,
+      metrics: this.#metrics,
       serveHttp1: peerHandler(() => replica && pagesOf(replica, identity)),
     });
     this.#closing.add(() => network.close());
@@ -147,7 +147,7 @@ export class Member implements AsyncDisposable {
       random: Math.random,
       tokens,
       logger,
-      measures: this.#measures,
+      metrics: this.#metrics,
       slowApplyMs: config.slowApplyMs,
       onFailure: (error) => this.#fail(withReplaceHint(error, config)),
     });
@@ -303,7 +303,7 @@ export class Member implements AsyncDisposable {
         openReads: () => state.openReads,
       },
       watches: state.watches,
-      measures: this.#measures,
+      metrics: this.#metrics,
       audit: this.#auditLog(),
       denied: new DeniedRequests(),
       pendingProposals: () => replica.pendingProposals,

@@ -6,7 +6,7 @@ import type { ConsensusLimits } from '../driver/raft-consensus.js';
 import type { ClusterError } from '../errors.js';
 import type { Log } from '../log/log.js';
 import type { Logger } from '../logger.js';
-import type { Measures } from '../measures.js';
+import type { Metrics } from '../metrics.js';
 import type { AccessDeclaration, Member } from '../operations/action.js';
 import type { PeerNetwork } from '../peers/network.js';
 import { Raft } from '../raft/raft.js';
@@ -52,7 +52,7 @@ export interface ReplicaOptions {
   readonly random: () => number;
   readonly tokens: SimpleTokenStore;
   readonly logger: Logger;
-  readonly measures?: Measures;
+  readonly metrics?: Metrics;
   /** --warning-apply-duration */
   readonly slowApplyMs?: number;
   /** See BackendOptions.inline. */

@@ -10,7 +10,7 @@ import { ClusterError } from '../errors.js';
 import { LeaseDeadlines, type LeaseKeeper, type Lessor } from '../lease/index.js';
 import { Log } from '../log/log.js';
 import { Maintenance } from '../maintenance/index.js';
-import { Measures } from '../measures.js';
+import { Metrics } from '../metrics.js';
 import { formatHexId, type MemberId, noMember } from '../numbers.js';
 import { PendingProposals } from '../proposals.js';
 import { decodeIdentity } from './data/folder.js';
@@ -78,8 +78,8 @@ export class Replica {
 
   /** @throws ClusterError data-dir-refused, log-damaged, store-damaged, disk-full */
   static async open(options: ReplicaOptions): Promise<Replica> {
-    const { dir, identity, initialMembers, tokens, disk, measures = new Measures() } = options;
-    const proposals = new PendingProposals(identity.memberId, randomCounterStart(options.random), measures);
+    const { dir, identity, initialMembers, tokens, disk, metrics = new Metrics() } = options;
+    const proposals = new PendingProposals(identity.memberId, randomCounterStart(options.random), metrics);
     let replica: Replica | undefined;
     const onApplied = ({ proposal, outcome }: ApplyResult) => {
       proposals.settle(proposal, outcome);
@@ -96,7 +96,7 @@ export class Replica {
       onApplied,
       onReplaced,
       onMembers,
-      measures,
+      metrics,
       inline,
       immediate,
     });
@@ -120,7 +120,7 @@ export class Replica {
         });
       }
       const dataIds = await DataIdStore.open(disk, dir.log);
-      replica = new Replica(options, { state, deadlines, log, isNew, dataIds, snapshots, proposals, measures });
+      replica = new Replica(options, { state, deadlines, log, isNew, dataIds, snapshots, proposals, metrics });
       return replica;
     } catch (error) {
       await state.close();
@@ -138,17 +138,17 @@ export class Replica {
       dataIds: DataIdStore;
       snapshots: SnapshotFiles;
       proposals: PendingProposals;
-      measures: Measures;
+      metrics: Metrics;
     },
   ) {
     const { identity, clock, random, logger, network, electionMs } = options;
-    const { state, deadlines, log, isNew, dataIds, snapshots, proposals, measures } = parts;
+    const { state, deadlines, log, isNew, dataIds, snapshots, proposals, metrics } = parts;
     this.#options = options;
     this.state = state;
     this.#log = log;
     this.#isNew = isNew;
     this.#proposals = proposals;
-    const reads = new LinearizableReads(randomCounterStart(random), 500, measures);
+    const reads = new LinearizableReads(randomCounterStart(random), 500, metrics);
     this.#driver = new Driver(
       {
         raft: createRaft(options, log, state),
@@ -159,8 +159,8 @@ export class Replica {
         reads,
         clock,
         logger,
-        measures,
-        onSlowApply: createSlowApplyLogger(logger, measures, options.slowApplyMs ?? 100),
+        metrics,
+        onSlowApply: createSlowApplyLogger(logger, metrics, options.slowApplyMs ?? 100),
         awaited: (id) => proposals.has(id),
         refuse: (id) => proposals.settle(id, new ClusterError('too-many-requests', 'too many uncommitted proposals')),
         abandon: (last) => proposals.abandon(last),
@@ -173,14 +173,14 @@ export class Replica {
     const voters = (): MemberId[] => state.members.list().flatMap(({ id, isLearner }) => (isLearner ? [] : [id]));
     const connections = { connectedMs: (id: MemberId) => network.connectedMs(id), voters };
     this.consensus = new RaftConsensus(
-      { driver: this.#driver, machine: state, proposals, reads, clock, clusterId, memberId, connections, measures },
+      { driver: this.#driver, machine: state, proposals, reads, clock, clusterId, memberId, connections, metrics },
       consensusLimits(electionMs),
     );
     this.maintenance = new Maintenance({
       view: () => state.view(),
       term: () => this.leadership.term,
       folder: join(options.dir.snapshots, 'outgoing'),
-      measures,
+      metrics,
       onDamage: (error) => this.#driver.fail(error),
     });
     const { lessor, keeper } = createLeaseServices({
@@ -192,7 +192,7 @@ export class Replica {
       logger,
       electionMs,
       timeoutMs: consensusLimits(electionMs).requestTimeoutMs,
-      measures: measures.leases,
+      metrics: metrics.leases,
     });
     this.#lessor = lessor;
     this.leaseKeeper = keeper;
@@ -281,7 +281,7 @@ export class Replica {
   }
 
   #introduce(): void {
-    // Answers questions, but drops raft's messages, as if they were lost.
+    // Answers requests, but drops raft's messages, as if they were lost.
     this.#options.network.onMessages(() => {});
     this.membersChanged();
     this.#dataIdCheck.admitted().then(

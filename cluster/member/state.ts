@@ -8,9 +8,9 @@ import type { SimpleTokenStore } from '../auth/tokens.js';
 import type { StateMachine } from '../driver/machine.js';
 import { ClusterError } from '../errors.js';
 import { type LeaseObserver, Leases } from '../lease/index.js';
-import { type LeaseMeasures, Measures } from '../measures.js';
 import { DowngradeState } from '../members/downgrade.js';
 import { Members } from '../members/members.js';
+import { type LeaseMetrics, Metrics } from '../metrics.js';
 import type { Index } from '../numbers.js';
 import type { Member } from '../operations/action.js';
 import type { Entry, Membership, SnapshotMetadata } from '../raft/types.js';
@@ -22,7 +22,7 @@ import { KvProxy } from './keys.js';
 interface StateOptions {
   readonly tokens: SimpleTokenStore;
   readonly leaseFollower: LeaseObserver;
-  readonly measures?: Measures;
+  readonly metrics?: Metrics;
   /** Called for every entry with a command, right after it was applied. */
   readonly onApplied: (applied: ApplyResult) => void;
   /** Called when an installed snapshot has replaced the whole state. */
@@ -50,7 +50,7 @@ export class MemberState implements StateMachine {
   readonly applier: Applier;
   readonly #backendOptions: BackendOptions;
   readonly #options: StateOptions;
-  readonly #measures: Measures;
+  readonly #metrics: Metrics;
   #backend: Backend;
   /** The last operation on the whole file. Such operations run one after another. */
   #fileWork: Promise<unknown> = Promise.resolve();
@@ -63,16 +63,16 @@ export class MemberState implements StateMachine {
   }
 
   private constructor(backend: Backend, backendOptions: BackendOptions, options: StateOptions) {
-    const { tokens, leaseFollower, immediate, measures = new Measures() } = options;
+    const { tokens, leaseFollower, immediate, metrics = new Metrics() } = options;
     this.#backend = backend;
     this.#backendOptions = backendOptions;
     this.#options = options;
-    this.#measures = measures;
-    this.leases = new Leases(backend.table, counting(leaseFollower, measures.leases));
+    this.#metrics = metrics;
+    this.leases = new Leases(backend.table, counting(leaseFollower, metrics.leases));
     this.keys = new KvProxy(backend.table, {
       leaseExists: (id) => this.leases.has(id),
       onChange: (at, change) => this.watches.note(at, change),
-      measures: measures.keys,
+      metrics: metrics.keys,
     });
     this.auth = new Auth(backend.table, tokens);
     this.watches = new WatchHub({ history: this.keys, grants: createWatchAuthorizer(this.auth), immediate });
@@ -155,7 +155,7 @@ export class MemberState implements StateMachine {
   async commit(): Promise<void> {
     const began = performance.now();
     await this.#backend.commit();
-    this.#measures.commitSeconds.observe((performance.now() - began) / 1000);
+    this.#metrics.commitSeconds.observe((performance.now() - began) / 1000);
   }
 
   /** Everything applied so far, readable while more entries are applied. The caller must close it. */
@@ -166,7 +166,7 @@ export class MemberState implements StateMachine {
   async copyTo(file: string): Promise<Index> {
     const began = performance.now();
     const { index } = await this.#backend.writeSnapshot(file);
-    this.#measures.copySeconds.observe((performance.now() - began) / 1000);
+    this.#metrics.copySeconds.observe((performance.now() - began) / 1000);
     return index;
   }
 
@@ -177,12 +177,12 @@ export class MemberState implements StateMachine {
 
   async #defragment(): Promise<void> {
     const began = performance.now();
-    this.#measures.defragmenting = 1;
+    this.#metrics.defragmenting = 1;
     try {
       await this.#backend.defragment();
-      this.#measures.defragmentSeconds.observe((performance.now() - began) / 1000);
+      this.#metrics.defragmentSeconds.observe((performance.now() - began) / 1000);
     } finally {
-      this.#measures.defragmenting = 0;
+      this.#metrics.defragmenting = 0;
     }
   }
 
@@ -213,7 +213,7 @@ export class MemberState implements StateMachine {
     const name = operationNames[action];
     // As in etcd, compacting an already compacted revision does not count as a failure.
     const succeeded = !(outcome instanceof ClusterError) || outcome.code === 'compacted';
-    if (name !== undefined) this.#measures.applied(name, succeeded, seconds);
+    if (name !== undefined) this.#metrics.applied(name, succeeded, seconds);
   }
 
   #noticeMembers(): void {
@@ -233,7 +233,7 @@ export class MemberState implements StateMachine {
   }
 }
 
-const counting = (follower: LeaseObserver, counted: LeaseMeasures): LeaseObserver => ({
+const counting = (follower: LeaseObserver, counted: LeaseMetrics): LeaseObserver => ({
   granted(lease) {
     counted.granted += 1;
     counted.grantedSeconds.observe(lease.seconds);

@@ -5,7 +5,7 @@ import type { TLSSocket } from 'node:tls';
 import { type Address, parseAddress } from '../address.js';
 import { Deadline } from '../deadline.js';
 import { ClusterError } from '../errors.js';
-import type { Measures } from '../measures.js';
+import type { Metrics } from '../metrics.js';
 import type { MemberId } from '../numbers.js';
 import type { TlsAdmissionControl } from '../tls/admission.js';
 import { peerCertificateOf } from '../tls/certificate-id.js';
@@ -25,7 +25,7 @@ export interface DialOptions {
   /** Checks the certificates that peers present; set together with `material`. */
   readonly admission?: TlsAdmissionControl;
   readonly limits: PeerLimits;
-  readonly measures?: Measures;
+  readonly metrics?: Metrics;
 }
 
 /**
@@ -45,8 +45,8 @@ export async function dial(
   try {
     const socket = await connect(dialing, peer, address, deadline.signal);
     await requestUpgrade(socket, address, path, helloHeaders(dialing.identity, peer.id), deadline.signal);
-    const measures = dialing.measures?.peer(peer.id);
-    const onRoundTrip = (ms: number): void => measures?.roundTripSeconds.observe(ms / 1000);
+    const metrics = dialing.metrics?.peer(peer.id);
+    const onRoundTrip = (ms: number): void => metrics?.roundTripSeconds.observe(ms / 1000);
     return new PeerStream(addAbortSignal(stop, socket), 'dialled', dialing.limits, onRoundTrip);
   } catch (error) {
     throw error instanceof ClusterError ? error : failed(peer, address, error);

@@ -9,7 +9,7 @@ export interface Peer {
   readonly urls: readonly string[];
 }
 
-export type RpcHandler = (from: MemberId, question: Uint8Array) => Promise<Uint8Array>;
+export type RpcHandler = (from: MemberId, request: Uint8Array) => Promise<Uint8Array>;
 /** Whether `now` only adds the name that the member announced at its first start. */
 export const isSamePeerNowNamed = (before: Peer, now: Peer): boolean =>
   before.id === now.id && before.name === '' && before.urls.join() === now.urls.join();
@@ -51,13 +51,13 @@ export interface PeerNetwork {
    */
   onSnapshot(callback: (from: MemberId, mark: SnapshotMetadata, file: string) => Promise<void>): void;
   /**
-   * Sends a question, which is a request outside of raft, to a peer. The peer may have received it even if this
+   * Sends a request, which is a request outside of raft, to a peer. The peer may have received it even if this
    * rejects, with ClusterError: connection-failed, timeout, too-many-requests, cancelled, or the error thrown by the
    * peer's callback.
    */
-  ask(to: MemberId, topic: string, question: Uint8Array): Promise<Uint8Array>;
-  /** Answers peers' questions on a topic; `from` is verified. One callback per topic. */
-  onQuestion(topic: string, answer: RpcHandler): void;
+  ask(to: MemberId, topic: string, request: Uint8Array): Promise<Uint8Array>;
+  /** Answers peers' requests on a topic; `from` is verified. One callback per topic. */
+  onRequest(topic: string, answer: RpcHandler): void;
   /**
    * Replaces the list of the other members: connects to new ones, disconnects removed ones, and keeps unchanged ones.
    * Members in `removed` are told of their removal when they connect.

@@ -1,6 +1,6 @@
 import { ClusterError, type ClusterErrorCode, hasCode } from '../errors.js';
 import { type Logger, RateLimitedLog } from '../logger.js';
-import { PeerMeasures } from '../measures.js';
+import { PeerMetrics } from '../metrics.js';
 import { formatHexId } from '../numbers.js';
 import type { Message } from '../raft/types.js';
 import { encodeBatch } from './codec.js';
@@ -36,7 +36,7 @@ export class PeerLink {
   readonly #logger: Logger;
   readonly #log: RateLimitedLog;
   readonly #events: PeerEvents;
-  readonly #measures: PeerMeasures;
+  readonly #metrics: PeerMetrics;
   readonly #queue = new SendQueue();
   readonly #stop: AbortSignal;
   /** Later connections require a certificate for its name, which it may announce when it starts. */
@@ -58,7 +58,7 @@ export class PeerLink {
     this.#logger = logger;
     this.#log = new RateLimitedLog(logger, 30_000);
     this.#events = events;
-    this.#measures = dialing.measures?.peer(peer.id) ?? new PeerMeasures();
+    this.#metrics = dialing.metrics?.peer(peer.id) ?? new PeerMetrics();
     this.#retryMs = dialing.limits.retryMinMs;
     void this.#run();
   }
@@ -72,7 +72,7 @@ export class PeerLink {
     const { queue, queueDisconnected } = this.#dialing.limits;
     const dropped = this.#queue.push(messages, this.#stream === undefined ? queueDisconnected : queue);
     if (dropped > 0) {
-      this.#measures.sendFailures += dropped;
+      this.#metrics.sendFailures += dropped;
       this.#unreachable();
     }
     this.#flush();
@@ -112,19 +112,19 @@ export class PeerLink {
       stream.destroy();
       this.#stream = undefined;
       this.#connectedSince = undefined;
-      this.#measures.connected = false;
+      this.#metrics.connected = false;
       this.#disconnectedSince = performance.now();
     }
     if (this.#stop.aborted) return 0;
-    this.#measures.disconnections += 1;
-    this.#measures.sendFailures += 1;
+    this.#metrics.disconnections += 1;
+    this.#metrics.sendFailures += 1;
     this.#logger.warn('lost connection to peer', { 'remote-peer-id': this.peer.id, name: this.peer.name, url });
     this.#unreachable();
     return performance.now() - began;
   }
 
   #connected(stream: PeerStream, url: string): void {
-    this.#measures.connected = true;
+    this.#metrics.connected = true;
     this.#connectedSince = performance.now();
     this.#stream = stream;
     this.#wasConnected = true;
@@ -143,7 +143,7 @@ export class PeerLink {
     if (!stream?.isOpen) return;
     while (this.#queue.length > 0 && stream.waitingBytes < streamBytesMax) {
       const batch = encodeBatch(this.#queue.take(batchBytes));
-      this.#measures.sentBytes += batch.length;
+      this.#metrics.sentBytes += batch.length;
       stream.write(batch);
     }
     if (this.#queue.length === 0) this.#toldUnreachable = false;

@@ -4,7 +4,7 @@ import type { Address } from '../address.js';
 import { ClusterError } from '../errors.js';
 import { Listener } from '../listener/listener.js';
 import type { Logger } from '../logger.js';
-import { Measures } from '../measures.js';
+import { Metrics } from '../metrics.js';
 import type { MemberId } from '../numbers.js';
 import type { Message, SnapshotMetadata } from '../raft/types.js';
 import { TlsAdmissionControl } from '../tls/admission.js';
@@ -17,7 +17,7 @@ import { defaultLimits, type PeerLimits } from './limits.js';
 import { isSamePeerNowNamed, type Peer, type PeerNetwork, type RpcHandler } from './network.js';
 import { messagesPath, PeerLink } from './peer-link.js';
 import type { PeerStream } from './peer-stream.js';
-import { encodeRpcError, encodeRpcResponse, RpcClient, rpcPath, serveRpc } from './questions.js';
+import { encodeRpcError, encodeRpcResponse, RpcClient, rpcPath, serveRpc } from './rpc.js';
 import { receiveSnapshot, removeStaleSnapshots, sendSnapshot, snapshotPath } from './snapshots.js';
 
 export interface PeerNetworkOptions extends PeerIdentity {
@@ -32,7 +32,7 @@ export interface PeerNetworkOptions extends PeerIdentity {
   /** Handles other HTTP/1.1 requests on the peer port. Default: 404. */
   readonly serveHttp1?: RequestListener;
   readonly limits?: Partial<PeerLimits>;
-  readonly measures?: Measures;
+  readonly metrics?: Metrics;
 }
 
 /**
@@ -45,7 +45,7 @@ const portLimits = { connectionsMax: 128, pendingMax: 64 };
 /** This member's connections to a peer. */
 interface Connections {
   readonly link: PeerLink;
-  readonly questions: RpcClient;
+  readonly requests: RpcClient;
   /** Ends them all, and snapshots being sent. */
   readonly stop: AbortController;
 }
@@ -62,7 +62,7 @@ export class TcpPeerNetwork implements PeerNetwork {
   readonly #dialing: DialOptions;
   readonly #admission: TlsAdmissionControl | undefined;
   readonly #inbound: InboundStreams;
-  readonly #measures: Measures;
+  readonly #metrics: Metrics;
   readonly #connections = new Map<MemberId, Connections>();
   readonly #topics = new Map<string, RpcHandler>();
   readonly #receiving = new Map<MemberId, PeerStream>();
@@ -94,8 +94,8 @@ export class TcpPeerNetwork implements PeerNetwork {
   private constructor(options: PeerNetworkOptions) {
     this.#options = options;
     const limits = { ...defaultLimits, ...options.limits };
-    const measures = options.measures ?? new Measures();
-    this.#measures = measures;
+    const metrics = options.metrics ?? new Metrics();
+    this.#metrics = metrics;
     // Undefined until this member is ready for messages.
     const peers = () => (this.#onMessages === undefined ? undefined : this.#peers);
     this.#admission = admissionOf(options);
@@ -105,7 +105,7 @@ export class TcpPeerNetwork implements PeerNetwork {
       material: options.dialMaterial ?? options.material,
       ...(this.#admission === undefined ? {} : { admission: this.#admission }),
       limits,
-      measures,
+      metrics,
     };
     this.#inbound = new InboundStreams({
       identity: options,
@@ -168,23 +168,23 @@ export class TcpPeerNetwork implements PeerNetwork {
   }
 
   async #measured(to: MemberId, send: () => Promise<void>): Promise<void> {
-    const measures = this.#measures.peer(to);
+    const metrics = this.#metrics.peer(to);
     const began = performance.now();
-    measures.snapshotsBeingSent += 1;
+    metrics.snapshotsBeingSent += 1;
     try {
       await send();
-      measures.snapshotsSent += 1;
-      measures.snapshotSendSeconds.observe((performance.now() - began) / 1000);
+      metrics.snapshotsSent += 1;
+      metrics.snapshotSendSeconds.observe((performance.now() - began) / 1000);
     } catch (error) {
-      measures.snapshotSendFailures += 1;
+      metrics.snapshotSendFailures += 1;
       throw error;
     } finally {
-      measures.snapshotsBeingSent -= 1;
+      metrics.snapshotsBeingSent -= 1;
     }
   }
 
-  async ask(to: MemberId, topic: string, question: Uint8Array): Promise<Uint8Array> {
-    return this.#connectionsTo(to).questions.ask(topic, question);
+  async ask(to: MemberId, topic: string, request: Uint8Array): Promise<Uint8Array> {
+    return this.#connectionsTo(to).requests.ask(topic, request);
   }
 
   #connectionsTo(to: MemberId): Connections {
@@ -193,7 +193,7 @@ export class TcpPeerNetwork implements PeerNetwork {
     throw new ClusterError('cancelled', `member ${to} is not a peer`, { member: to });
   }
 
-  onQuestion(topic: string, answer: RpcHandler): void {
+  onRequest(topic: string, answer: RpcHandler): void {
     this.#topics.set(topic, answer);
   }
 
@@ -250,14 +250,14 @@ export class TcpPeerNetwork implements PeerNetwork {
     const stop = new AbortController();
     this.#connections.set(peer.id, {
       link: new PeerLink(peer, this.#dialing, this.#options.logger, events, stop.signal),
-      questions: new RpcClient(peer, this.#dialing, stop.signal),
+      requests: new RpcClient(peer, this.#dialing, stop.signal),
       stop,
     });
   }
 
   #rename(peer: Peer): void {
     const connections = this.#connections.get(peer.id);
-    if (connections !== undefined) [connections.link.peer, connections.questions.peer] = [peer, peer];
+    if (connections !== undefined) [connections.link.peer, connections.requests.peer] = [peer, peer];
   }
 
   #forget(peer: Peer, reason: ClusterError): void {
@@ -267,14 +267,14 @@ export class TcpPeerNetwork implements PeerNetwork {
 
   #receive(stream: PeerStream, peer: Peer): void {
     const { self, logger } = this.#options;
-    const measures = this.#measures.peer(peer.id);
+    const metrics = this.#metrics.peer(peer.id);
     const onMessage = (message: Buffer): void => {
-      measures.receivedBytes += message.length;
+      metrics.receivedBytes += message.length;
       const messages = decodeBatch(message, peer.id, self.id);
       if (!this.#closed) this.#onMessages?.(messages);
     };
     const onFailure = (error: ClusterError): void => {
-      measures.receiveFailures += 1;
+      metrics.receiveFailures += 1;
       logger.warn('cannot decode a message of a peer', { 'remote-peer-id': peer.id, error });
     };
     stream.read(onMessage, { onFailure });
@@ -284,22 +284,22 @@ export class TcpPeerNetwork implements PeerNetwork {
     // A new snapshot from the same peer replaces an unfinished one.
     this.#receiving.get(peer.id)?.destroy();
     this.#receiving.set(peer.id, stream);
-    const measures = this.#measures.peer(peer.id);
+    const metrics = this.#metrics.peer(peer.id);
     const began = performance.now();
-    measures.snapshotsBeingReceived += 1;
+    metrics.snapshotsBeingReceived += 1;
     try {
       const { mark, file } = await receiveSnapshot(stream, peer, this.#options.snapshotFolder);
       await this.#handOver(peer, mark, file);
-      measures.snapshotsReceived += 1;
-      measures.snapshotReceiveSeconds.observe((performance.now() - began) / 1000);
+      metrics.snapshotsReceived += 1;
+      metrics.snapshotReceiveSeconds.observe((performance.now() - began) / 1000);
       stream.write(encodeRpcResponse(snapshotId));
     } catch (error) {
-      measures.snapshotReceiveFailures += 1;
+      metrics.snapshotReceiveFailures += 1;
       this.#options.logger.warn('failed to receive a snapshot', { 'remote-peer-id': peer.id, name: peer.name, error });
       stream.write(encodeRpcError(snapshotId, error));
     } finally {
       stream.end();
-      measures.snapshotsBeingReceived -= 1;
+      metrics.snapshotsBeingReceived -= 1;
       if (this.#receiving.get(peer.id) === stream) this.#receiving.delete(peer.id);
     }
   }

@@ -11,7 +11,7 @@ import { snapshotMetadataFromProto, snapshotMetadataToProto } from './codec.js';
 import { type DialOptions, dialAny } from './dial.js';
 import type { Peer } from './network.js';
 import type { PeerStream } from './peer-stream.js';
-import { decodeRpcResponse } from './questions.js';
+import { decodeRpcResponse } from './rpc.js';
 
 export const snapshotPath = '/quorate.Peer/Snapshot';
 

@@ -110,8 +110,8 @@ export class SimulatedNetwork {
         receiver.snapshot = callback;
       },
       sendSnapshot: (to, mark, file) => this.#transfer(place, to, mark, file, isAlive),
-      ask: (to, topic, question) => this.#ask(place, to, topic, question),
-      onQuestion: (topic, answer) => {
+      ask: (to, topic, request) => this.#ask(place, to, topic, request),
+      onRequest: (topic, answer) => {
         receiver.topics.set(topic, answer);
       },
       setPeers: (peers: readonly Peer[], removed = new Set()) => {
@@ -196,14 +196,14 @@ export class SimulatedNetwork {
   }
 
   /** Both ways a message; one that is lost breaks the connection. */
-  #ask(from: Place, to: MemberId, topic: string, question: Uint8Array): Promise<Uint8Array> {
+  #ask(from: Place, to: MemberId, topic: string, request: Uint8Array): Promise<Uint8Array> {
     return new Promise((resolve, reject) => {
       const lost = () => reject(new ClusterError('connection-failed', `member ${to} is not reached`));
       this.#schedule.at(from.owner, answerMs, lost);
       this.#carry(from, to, lost, (target) => {
         const answer = target.receiver.topics.get(topic);
         if (answer === undefined) return lost();
-        answer(from.id, question).then(
+        answer(from.id, request).then(
           (bytes) => this.#carry(target.place, from.id, lost, () => resolve(bytes)),
           (error: unknown) => this.#carry(target.place, from.id, lost, () => reject(error)),
         );

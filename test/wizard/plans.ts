@@ -1,4 +1,4 @@
-import { podMember } from '../../wizard/plan/kubernetes-shape.js';
+import { podMember } from '../../wizard/plan/kubernetes-schema.js';
 import { parsePlan } from '../../wizard/plan/parse.js';
 import type { EngineName, Plan, RunMode } from '../../wizard/plan/plan.js';
 import { localPorts } from '../../wizard/plan/plan.js';

@@ -11,21 +11,21 @@ import { formatKeyInterval } from './words.js';
 
 const timeoutMs = 5_000;
 
-const rangeShape = z.object({ key: z.string(), end: z.string().optional() });
+const rangeSchema = z.object({ key: z.string(), end: z.string().optional() });
 
-const pageShape = z.array(
+const pageSchema = z.array(
   z.object({
     time: z.string(),
     user: z.string().optional(),
     remote: z.string(),
     method: z.string(),
-    ranges: z.array(rangeShape),
+    ranges: z.array(rangeSchema),
     reason: z.string().optional(),
     count: z.number(),
   }),
 );
 
-export type DeniedRequest = Omit<z.infer<typeof pageShape>[number], 'ranges'> & {
+export type DeniedRequest = Omit<z.infer<typeof pageSchema>[number], 'ranges'> & {
   readonly member: string;
   /** `prefix /app/`, `key /one` */
   readonly keys: readonly string[];
@@ -38,7 +38,7 @@ interface Denied {
 }
 
 /** Members quote keys as in JSON, unless they are binary or truncated. */
-function rangeWords({ key, end }: z.infer<typeof rangeShape>): string {
+function rangeWords({ key, end }: z.infer<typeof rangeSchema>): string {
   const [from, to] = [key, end].map((text) => parseJson(z.string(), text));
   if (from === undefined || (end !== undefined && to === undefined))
     return end === undefined ? `key ${key}` : `${key} up to ${end}`;
@@ -56,7 +56,7 @@ export async function fetchDeniedRequests(plan: Plan, dir: string, signal: Abort
     try {
       const url = `${clientUrl(member)}/quorate/denied`;
       const { status, body } = await withTimeout(timeoutMs, signal, (late) => fetchPage(url, tls, late));
-      const found = parseJson(pageShape, body);
+      const found = parseJson(pageSchema, body);
       if (found === undefined) throw new Error(status === 404 ? 'its release does not record them' : body.trim());
       for (const { ranges, ...each } of found)
         requests.push({ ...each, member: member.name, keys: ranges.map(rangeWords) });

@@ -9,7 +9,7 @@ import { extractPlanParts, parseValidItems } from '../plan/parts.js';
 import { type PlanPermission, prefixEnd } from '../plan/permissions.js';
 import { rootUserAndRole } from '../plan/plan.js';
 import { stringifyYaml } from '../plan/print.js';
-import { accessFileSchema, storeUserSchema } from '../plan/shape.js';
+import { accessFileSchema, storeUserSchema } from '../plan/schema.js';
 import { readPlanSource, validateSource } from '../plan/source.js';
 import type { Permission } from './rights.js';
 import type { DeclaredAccess, UsersAndRoles } from './users-and-roles.js';

@@ -1,6 +1,6 @@
 import { errorFinding, type PlanFinding, warningFinding } from '../finding.js';
 import { quoteValue } from '../shown.js';
-import { podMember } from './kubernetes-shape.js';
+import { podMember } from './kubernetes-schema.js';
 import type { PlanCheck, PlanParts } from './parts.js';
 
 /** The name of a Service. Kubernetes appends a hash of 10 characters to it in a label, which has at most 63. */

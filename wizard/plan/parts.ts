@@ -3,10 +3,10 @@
 import type * as z from 'zod';
 import type { PlanFinding, PlanPath } from '../finding.js';
 import { asRecord, valueAt } from '../input.js';
-import { defaultKubernetes, kubernetesSchema } from './kubernetes-shape.js';
-import { upkeepSchema } from './operation-shape.js';
+import { defaultKubernetes, kubernetesSchema } from './kubernetes-schema.js';
+import { upkeepSchema } from './operation-schema.js';
 import type { CipherSuite, EngineName, Member, Plan, Role, RunMode, User } from './plan.js';
-import { roleListSchema } from './portal-shape.js';
+import { roleListSchema } from './portal-schema.js';
 import {
   clusterSchema,
   memberSchema,
@@ -15,7 +15,7 @@ import {
   profileSchema,
   roleSchema,
   userSchema,
-} from './shape.js';
+} from './schema.js';
 
 /** A value with its position in the plan. */
 interface AtPath<T> {

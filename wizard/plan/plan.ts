@@ -2,7 +2,7 @@
 
 import type * as z from 'zod';
 import { httpsUrl, isIpAddress } from './address.js';
-import type { DeepReadonly, planSchema } from './shape.js';
+import type { DeepReadonly, planSchema } from './schema.js';
 import { defaultPki, planVersion } from './values.js';
 
 export type Plan = DeepReadonly<z.output<typeof planSchema>>;

@@ -3,8 +3,8 @@ import type { z } from 'zod';
 import { WizardError } from '../errors.js';
 import type { PlanFinding, PlanPath } from '../finding.js';
 import { pluralize } from '../shown.js';
-import { planSchema } from './shape.js';
-import { schemaFindings } from './shape-findings.js';
+import { planSchema } from './schema.js';
+import { schemaFindings } from './schema-findings.js';
 import { type ParsedYaml, readYaml, readYamlHead, readYamlValue } from './yaml-text.js';
 
 /** Parsed YAML, not yet checked: its value, syntax errors, and the positions of values. */

@@ -19,7 +19,7 @@ export type UpkeepTaskName = (typeof upkeepTaskNames)[number];
 
 const time = z.iso.datetime();
 
-const resultShape = z.object({
+const resultSchema = z.object({
   ranAt: time,
   errors: z.array(z.string()),
   /** Since when every run has failed. */
@@ -28,10 +28,10 @@ const resultShape = z.object({
   last: z.object({ at: time, did: z.array(z.string()) }).exactOptional(),
 });
 
-export type UpkeepResult = z.infer<typeof resultShape>;
+export type UpkeepResult = z.infer<typeof resultSchema>;
 export type UpkeepResults = Readonly<Partial<Record<UpkeepTaskName, UpkeepResult>>>;
 
-const section = new StateSection<UpkeepResults>('upkeep', z.partialRecord(z.enum(upkeepTaskNames), resultShape));
+const section = new StateSection<UpkeepResults>('upkeep', z.partialRecord(z.enum(upkeepTaskNames), resultSchema));
 
 /** Empty before the first run. */
 export const readUpkeepResults = async (dir: string): Promise<UpkeepResults> => (await section.read(dir)) ?? {};

@@ -1,6 +1,6 @@
 import { ClusterError, grpcCodes, toGrpcStatus } from '../../errors.js';
 import type { Logger } from '../../logger.js';
-import type { Measures, MethodMeasures } from '../../measures.js';
+import type { MethodMetrics, Metrics } from '../../metrics.js';
 import { EncodedChunks, type Method } from '../../wire/method.js';
 import { type Audit, AuditedStream } from '../audit.js';
 import type {
@@ -22,7 +22,7 @@ interface KindOptions {
   /** --max-request-bytes */
   readonly requestBytesMax: number;
   readonly logger: Logger;
-  readonly measures: Measures;
+  readonly metrics: Metrics;
   readonly slow: SlowRequestLog;
   readonly audit: Audit | undefined;
 }
@@ -62,11 +62,11 @@ export const serveServerStream = <Request extends object, Response>(
 function single<Request extends object, Response>(
   kind: 'unary' | 'stream',
   method: ServerMethod<Request, Response>,
-  { runner, requestBytesMax, logger, measures, slow, audit }: KindOptions,
-  respond: (request: Request, call: ServerCall, counted: MethodMeasures) => Promise<number | undefined>,
+  { runner, requestBytesMax, logger, metrics, slow, audit }: KindOptions,
+  respond: (request: Request, call: ServerCall, counted: MethodMetrics) => Promise<number | undefined>,
 ): ServedMethod {
-  const counted = measures.method(method.path, kind === 'unary' ? 'unary' : 'server_stream');
-  const versions = kind === 'unary' ? measures.unaryRequests : measures.streamRequests;
+  const counted = metrics.method(method.path, kind === 'unary' ? 'unary' : 'server_stream');
+  const versions = kind === 'unary' ? metrics.unaryRequests : metrics.streamRequests;
   return {
     kind,
     async serve(message, call) {
@@ -98,9 +98,9 @@ function single<Request extends object, Response>(
 export const serveBidirectional = <Request extends object, Response>(
   method: ServerMethod<Request, Response>,
   handler: BidirectionalHandler<Request, Response>,
-  { runner, logger, measures, audit }: KindOptions,
+  { runner, logger, metrics, audit }: KindOptions,
 ): ServedMethod => {
-  const counted = measures.method(method.path, 'bidi_stream');
+  const counted = metrics.method(method.path, 'bidi_stream');
   return {
     kind: 'bidirectional',
     noteUnreadable: () => {
@@ -112,7 +112,7 @@ export const serveBidirectional = <Request extends object, Response>(
       const noted = audit && new AuditedStream(audit, call);
       try {
         runner.checkLearner(false);
-        measures.streamRequests.requested(call.clientVersion);
+        metrics.streamRequests.requested(call.clientVersion);
         runner.checkLeader(call);
         const replies = new CountedReplies(method, call, counted, noted);
         await handler(requests(method, messages, call, counted, noted), call, replies);
@@ -143,10 +143,10 @@ type Framing<Response> = Pick<ServerMethod<never, Response>, 'responseFrame'>;
 class CountedReplies<Response> implements ResponseWriter<Response> {
   readonly #method: Framing<Response>;
   readonly #call: ServerCall;
-  readonly #counted: MethodMeasures;
+  readonly #counted: MethodMetrics;
   readonly #noted: AuditedStream | undefined;
 
-  constructor(method: Framing<Response>, call: ServerCall, counted: MethodMeasures, noted?: AuditedStream) {
+  constructor(method: Framing<Response>, call: ServerCall, counted: MethodMetrics, noted?: AuditedStream) {
     this.#method = method;
     this.#call = call;
     this.#counted = counted;
@@ -169,7 +169,7 @@ async function* requests<Request extends object, Response>(
   method: ServerMethod<Request, Response>,
   messages: AsyncIterable<Buffer>,
   call: ServerCall,
-  counted: MethodMeasures,
+  counted: MethodMetrics,
   noted: AuditedStream | undefined,
 ): AsyncGenerator<Request> {
   for await (const message of messages) {
@@ -190,7 +190,7 @@ function decoded<Request, Response>(
   method: ServerMethod<Request, Response>,
   message: Buffer,
   call: ServerCall,
-  counted: MethodMeasures,
+  counted: MethodMetrics,
 ): Request {
   try {
     return method.requestDeserialize(message);

@@ -48,7 +48,7 @@ export function servedMethods(options: MethodsOptions): ReadonlyMap<string, Serv
   const { state, logger, slowLimits } = options;
   const slow = new SlowRequestLog(logger, slowLimits);
   const audit = new Audit(state);
-  const kinds = { ...options, runner, slow, audit, measures: state.measures };
+  const kinds = { ...options, runner, slow, audit, metrics: state.metrics };
   const served = new Map<string, ServedMethod>();
   const add = (methods: Readonly<Record<string, AnyMethod>>, handlers: Readonly<Record<string, AnyHandler>>): void => {
     for (const [name, handler] of Object.entries(handlers)) {

@@ -61,11 +61,11 @@ async function runChecks(state: ApiState, type: string, names: readonly string[]
   for (const name of names) {
     try {
       await of[name]?.(state);
-      state.measures.checked(`${type}/${name}`, true);
+      state.metrics.checked(`${type}/${name}`, true);
       lines.push(`[+]${name} ok\n`);
     } catch (error) {
       failed = true;
-      state.measures.checked(`${type}/${name}`, false);
+      state.metrics.checked(`${type}/${name}`, false);
       lines.push(`[-]${name} failed: ${reasonOf(error)}\n`);
     }
   }
@@ -97,8 +97,8 @@ const unhealthy = (reason: string): HttpResponse => plainError(503, JSON.stringi
  */
 const health: HttpRoute = async (state, url) => {
   const answer = await healthOf(state, url);
-  if (answer.status === 200) state.measures.healthSuccesses += 1;
-  else state.measures.healthFailures += 1;
+  if (answer.status === 200) state.metrics.healthSuccesses += 1;
+  else state.metrics.healthFailures += 1;
   return answer;
 };
 

@@ -1,20 +1,20 @@
-import type { MethodMeasures, PeerMeasures } from '../../measures.js';
+import type { MethodMetrics, PeerMetrics } from '../../metrics.js';
 import { formatHexId } from '../../numbers.js';
 import type { ApiState } from '../state.js';
 import { counter, gauge, histogram, type LabelledValue, type Series } from './series.js';
 
 /** etcd_network_*: traffic with clients and other members. */
 export function networkSeries(state: ApiState): readonly Series[] {
-  const { measures, members } = state;
+  const { metrics, members } = state;
   const local = formatHexId(state.consensus.status().memberId);
   const sum = (key: 'receivedBytes' | 'sentBytes') => () =>
-    [...measures.methods.values()].reduce((total, method) => total + method[key], 0);
+    [...metrics.methods.values()].reduce((total, method) => total + method[key], 0);
   const peers =
-    <Key extends keyof PeerMeasures>(label: 'To' | 'From', key: Key) =>
+    <Key extends keyof PeerMetrics>(label: 'To' | 'From', key: Key) =>
     () =>
-      [...measures.peers].map(([id, peer]): LabelledValue<PeerMeasures[Key]> => [{ [label]: id }, peer[key]]);
+      [...metrics.peers].map(([id, peer]): LabelledValue<PeerMetrics[Key]> => [{ [label]: id }, peer[key]]);
   const pairs = (key: 'connected' | 'disconnections') => () =>
-    [...measures.peers].map(([id, peer]): LabelledValue<number> => [{ Local: local, Remote: id }, Number(peer[key])]);
+    [...metrics.peers].map(([id, peer]): LabelledValue<number> => [{ Local: local, Remote: id }, Number(peer[key])]);
   return [
     counter('etcd_network_client_grpc_received_bytes_total', sum('receivedBytes')),
     counter('etcd_network_client_grpc_sent_bytes_total', sum('sentBytes')),
@@ -47,7 +47,7 @@ const codes = [
   ...['Internal', 'Unavailable', 'DataLoss', 'Unauthenticated'],
 ];
 
-function labelsOf(path: string, { type }: Pick<MethodMeasures, 'type'>) {
+function labelsOf(path: string, { type }: Pick<MethodMetrics, 'type'>) {
   const [, service = '', method = ''] = path.split('/');
   return { grpc_type: type, grpc_service: service, grpc_method: method };
 }
@@ -55,11 +55,11 @@ function labelsOf(path: string, { type }: Pick<MethodMeasures, 'type'>) {
 /**
  * grpc_server_*: calls by method, as counted by grpc-prometheus. Statuses that never occurred are omitted, except OK.
  */
-export function callSeries({ measures }: ApiState): readonly Series[] {
+export function callSeries({ metrics }: ApiState): readonly Series[] {
   const each = (key: 'started' | 'received' | 'sent') => () =>
-    [...measures.methods].map(([path, method]): LabelledValue<number> => [labelsOf(path, method), method[key]]);
+    [...metrics.methods].map(([path, method]): LabelledValue<number> => [labelsOf(path, method), method[key]]);
   const handled = (): readonly LabelledValue<number>[] =>
-    [...measures.methods].flatMap(([path, method]) =>
+    [...metrics.methods].flatMap(([path, method]) =>
       method.handled.flatMap((count, code): readonly LabelledValue<number>[] =>
         count > 0 || code === 0 ? [[{ ...labelsOf(path, method), grpc_code: codes[code] ?? 'Unknown' }, count]] : [],
       ),
@@ -71,9 +71,9 @@ export function callSeries({ measures }: ApiState): readonly Series[] {
     counter('grpc_server_msg_sent_total', each('sent')),
   ];
   const handlingSeconds = histogram('grpc_server_handling_seconds', () =>
-    [...measures.methods].flatMap(([path, { type, seconds }]) =>
+    [...metrics.methods].flatMap(([path, { type, seconds }]) =>
       seconds === undefined ? [] : [[labelsOf(path, { type }), seconds] as const],
     ),
   );
-  return measures.extensive ? [...calls, handlingSeconds] : calls;
+  return metrics.extensive ? [...calls, handlingSeconds] : calls;
 }

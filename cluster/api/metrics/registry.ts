@@ -1,5 +1,5 @@
 import { type Metric, Registry } from 'prom-client';
-import type { Histogram } from '../../measures.js';
+import type { Histogram } from '../../metrics.js';
 import type { ApiState } from '../state.js';
 import { callSeries, networkSeries } from './network-series.js';
 import { processSeries } from './process-series.js';

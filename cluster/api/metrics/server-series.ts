@@ -1,5 +1,5 @@
 import { alarmText } from '../../alarms/alarms.js';
-import type { Histogram, RequestDurations, VersionMeasures } from '../../measures.js';
+import type { Histogram, RequestDurations, VersionMetrics } from '../../metrics.js';
 import { formatHexId, noMember } from '../../numbers.js';
 import { minimalRead } from '../../operations/kv.js';
 import type { ApiState } from '../state.js';
@@ -8,7 +8,7 @@ import { boolToNumber, counter, gauge, histogram, type LabelledValue, type Label
 
 /** etcd_server_* and etcd_cluster_*: raft and requests. Names and help texts are etcd's. */
 export function serverSeries(state: ApiState): readonly Series[] {
-  const { consensus, members, measures, pendingProposals } = state;
+  const { consensus, members, metrics, pendingProposals } = state;
   const status = () => consensus.status();
   const { memberId } = status();
   const one = (label: string, value: string) => (): readonly LabelledValue<number>[] => [[{ [label]: value }, 1]];
@@ -16,23 +16,23 @@ export function serverSeries(state: ApiState): readonly Series[] {
     gauge('etcd_server_has_leader', () => boolToNumber(status().leader !== noMember)),
     gauge('etcd_server_is_leader', () => boolToNumber(status().leader === memberId)),
     gauge('etcd_server_is_learner', () => boolToNumber(members.member(memberId)?.isLearner ?? false)),
-    counter('etcd_server_leader_changes_seen_total', () => measures.leaderChanges),
-    counter('etcd_server_heartbeat_send_failures_total', () => measures.lateHeartbeats),
+    counter('etcd_server_leader_changes_seen_total', () => metrics.leaderChanges),
+    counter('etcd_server_heartbeat_send_failures_total', () => metrics.lateHeartbeats),
     gauge('etcd_server_proposals_committed_total', () => status().commitIndex),
     gauge('etcd_server_proposals_applied_total', () => status().appliedIndex),
     gauge('etcd_server_proposals_pending', pendingProposals),
-    counter('etcd_server_proposals_failed_total', () => measures.proposalsFailed),
-    counter('etcd_server_slow_apply_total', () => measures.slowApplies),
-    counter('etcd_server_slow_read_indexes_total', () => measures.slowReadIndexes),
-    counter('etcd_server_read_indexes_failed_total', () => measures.failedReadIndexes),
-    gauge('etcd_server_snapshot_apply_in_progress_total', () => measures.snapshotBeingInstalled),
-    counter('etcd_server_health_success', () => measures.healthSuccesses),
-    counter('etcd_server_health_failures', () => measures.healthFailures),
+    counter('etcd_server_proposals_failed_total', () => metrics.proposalsFailed),
+    counter('etcd_server_slow_apply_total', () => metrics.slowApplies),
+    counter('etcd_server_slow_read_indexes_total', () => metrics.slowReadIndexes),
+    counter('etcd_server_read_indexes_failed_total', () => metrics.failedReadIndexes),
+    gauge('etcd_server_snapshot_apply_in_progress_total', () => metrics.snapshotBeingInstalled),
+    counter('etcd_server_health_success', () => metrics.healthSuccesses),
+    counter('etcd_server_health_failures', () => metrics.healthFailures),
     gauge('etcd_server_quota_backend_bytes', () => state.storage.quota ?? 0),
     gauge('etcd_server_version', one('server_version', etcdVersion)),
     gauge('etcd_cluster_version', one('cluster_version', etcdVersion.replace(/\.\d+$/, ''))),
     gauge('etcd_server_id', one('server_id', formatHexId(memberId))),
-    counter('etcd_server_learner_promote_successes', () => measures.promotions),
+    counter('etcd_server_learner_promote_successes', () => metrics.promotions),
     gauge('etcd_server_feature_enabled', () =>
       state.features.map(({ name, stage, enabled }) => [{ name, stage }, boolToNumber(enabled)]),
     ),
@@ -54,15 +54,15 @@ const keyCount = ({ kv }: ApiState): number =>
 
 /** etcd_disk_*, etcd_mvcc_*, etcd_debugging_*: disks, keys and their maintenance. */
 export function storeSeries(state: ApiState): readonly Series[] {
-  const { measures, watches } = state;
-  const { keys, leases } = measures;
+  const { metrics, watches } = state;
+  const { keys, leases } = metrics;
   const { compaction } = keys;
   return [
-    histogram('etcd_disk_wal_fsync_duration_seconds', () => measures.logSyncSeconds),
-    histogram('etcd_disk_wal_write_duration_seconds', () => measures.logWriteSeconds),
-    gauge('etcd_disk_wal_write_bytes_total', () => measures.logWrittenBytes),
-    histogram('etcd_disk_backend_commit_duration_seconds', () => measures.commitSeconds),
-    histogram('etcd_disk_backend_snapshot_duration_seconds', () => measures.copySeconds),
+    histogram('etcd_disk_wal_fsync_duration_seconds', () => metrics.logSyncSeconds),
+    histogram('etcd_disk_wal_write_duration_seconds', () => metrics.logWriteSeconds),
+    gauge('etcd_disk_wal_write_bytes_total', () => metrics.logWrittenBytes),
+    histogram('etcd_disk_backend_commit_duration_seconds', () => metrics.commitSeconds),
+    histogram('etcd_disk_backend_snapshot_duration_seconds', () => metrics.copySeconds),
     gauge('etcd_mvcc_db_total_size_in_bytes', () => state.storage.size()),
     gauge('etcd_mvcc_db_total_size_in_use_in_bytes', () => state.storage.sizeInUse()),
     counter('etcd_mvcc_range_total', () => keys.ranges),
@@ -70,8 +70,8 @@ export function storeSeries(state: ApiState): readonly Series[] {
     counter('etcd_mvcc_delete_total', () => keys.deletes),
     counter('etcd_mvcc_txn_total', () => keys.txns),
     gauge('etcd_debugging_mvcc_total_put_size_in_bytes', () => keys.putBytes),
-    histogram('etcd_disk_backend_defrag_duration_seconds', () => measures.defragmentSeconds),
-    gauge('etcd_disk_defrag_inflight', () => measures.defragmenting),
+    histogram('etcd_disk_backend_defrag_duration_seconds', () => metrics.defragmentSeconds),
+    gauge('etcd_disk_defrag_inflight', () => metrics.defragmenting),
     counter('etcd_debugging_lease_granted_total', () => leases.granted),
     counter('etcd_debugging_lease_revoked_total', () => leases.revoked),
     histogram('etcd_debugging_lease_ttl_total', () => leases.grantedSeconds),
@@ -85,8 +85,8 @@ export function storeSeries(state: ApiState): readonly Series[] {
     histogram('etcd_debugging_mvcc_db_compaction_total_duration_milliseconds', () => compaction.totalMs),
     gauge('etcd_debugging_mvcc_db_compaction_last', () => compaction.lastSeconds),
     counter('etcd_debugging_mvcc_db_compaction_keys_total', () => compaction.removed),
-    histogram('etcd_mvcc_hash_duration_seconds', () => measures.hashSeconds),
-    histogram('etcd_mvcc_hash_rev_duration_seconds', () => measures.hashKeysSeconds),
+    histogram('etcd_mvcc_hash_duration_seconds', () => metrics.hashSeconds),
+    histogram('etcd_mvcc_hash_rev_duration_seconds', () => metrics.hashKeysSeconds),
     gauge('etcd_mvcc_db_open_read_transactions', () => state.storage.openReads()),
     gauge('etcd_debugging_mvcc_pending_events_total', () => watches.pendingEvents),
     counter('etcd_debugging_lease_renewed_total', () => leases.renewed),
@@ -95,8 +95,8 @@ export function storeSeries(state: ApiState): readonly Series[] {
 }
 
 /** Requests of clients and health checks. Names and help texts are etcd's. */
-export function requestSeries({ measures }: ApiState): readonly Series[] {
-  const { unaryRequests, streamRequests } = measures;
+export function requestSeries({ metrics }: ApiState): readonly Series[] {
+  const { unaryRequests, streamRequests } = metrics;
   return [
     counter('etcd_server_client_requests_total', () => [
       ...byVersion('unary', unaryRequests),
@@ -105,25 +105,25 @@ export function requestSeries({ measures }: ApiState): readonly Series[] {
     counter('etcd_network_server_stream_failures_total', () =>
       Object.entries(streams).map(([path, API]) => [
         { Type: 'receive', API },
-        measures.methods.get(path)?.unreadable ?? 0,
+        metrics.methods.get(path)?.unreadable ?? 0,
       ]),
     ),
     histogram('etcd_server_apply_duration_seconds', () =>
-      [...measures.applies].flatMap(([op, durations]) => bySuccess({ version: 'v3', op }, durations)),
+      [...metrics.applies].flatMap(([op, durations]) => bySuccess({ version: 'v3', op }, durations)),
     ),
-    histogram('etcd_server_range_duration_seconds', () => bySuccess({}, measures.ranges)),
-    ...checkSeries(measures),
+    histogram('etcd_server_range_duration_seconds', () => bySuccess({}, metrics.ranges)),
+    ...checkSeries(metrics),
     counter('etcd_server_learner_promote_failures', () =>
-      [...measures.promotionFailures].map(([Reason, count]) => [{ Reason }, count]),
+      [...metrics.promotionFailures].map(([Reason, count]) => [{ Reason }, count]),
     ),
-    counter('etcd_debugging_mvcc_events_total', () => measures.events),
+    counter('etcd_debugging_mvcc_events_total', () => metrics.events),
   ];
 }
 
 /** Counts receive failures only. Sending fails only when the client has disconnected, which etcd does not count. */
 const streams = { '/etcdserverpb.Watch/Watch': 'watch', '/etcdserverpb.Lease/LeaseKeepAlive': 'lease-keepalive' };
 
-const byVersion = (type: string, { counts }: VersionMeasures): readonly LabelledValue<number>[] =>
+const byVersion = (type: string, { counts }: VersionMetrics): readonly LabelledValue<number>[] =>
   [...counts].map(([version, count]) => [{ type, client_api_version: version }, count]);
 
 const bySuccess = (labels: Labels, { succeeded, failed }: RequestDurations): readonly LabelledValue<Histogram>[] =>
@@ -131,7 +131,7 @@ const bySuccess = (labels: Labels, { succeeded, failed }: RequestDurations): rea
     ([, { count }]) => count > 0,
   );
 
-function checkSeries({ checks }: ApiState['measures']): readonly Series[] {
+function checkSeries({ checks }: ApiState['metrics']): readonly Series[] {
   const all = () =>
     [...checks].map(([check, counted]) => {
       const [type = '', name = ''] = check.split('/');

@@ -83,10 +83,10 @@ export function clusterHandlers(runner: RequestRunner): Handlers<typeof clusterM
     async memberPromote({ ID }, context) {
       try {
         const all = await promote(toMemberId(ID), context);
-        runner.state.measures.promotions += 1;
+        runner.state.metrics.promotions += 1;
         return answer(all);
       } catch (error) {
-        runner.state.measures.promotionFailed(promotionReason(error));
+        runner.state.metrics.promotionFailed(promotionReason(error));
         throw error;
       }
     },

@@ -89,23 +89,23 @@ export function keepAliveHandler(
   };
 }
 
-type Event<Question> =
-  | { readonly asked: IteratorResult<Question> }
+type Event<Request> =
+  | { readonly asked: IteratorResult<Request> }
   | { readonly asked?: undefined; readonly answered: true };
 
 /**
- * Answers questions in order, up to `openMax` at a time: a slow one delays the following answers, but not their
- * processing. Ends after the last question; throws the first error.
+ * Answers requests in order, up to `openMax` at a time: a slow one delays the following answers, but not their
+ * processing. Ends after the last request; throws the first error.
  */
-export async function* mapConcurrentInOrder<Question, Answer>(
-  questions: AsyncIterable<Question>,
+export async function* mapConcurrentInOrder<Request, Answer>(
+  requests: AsyncIterable<Request>,
   openMax: number,
-  answer: (question: Question) => Promise<Answer>,
+  answer: (request: Request) => Promise<Answer>,
 ): AsyncGenerator<Answer> {
-  const iterator = questions[Symbol.asyncIterator]();
-  const next = (): Promise<Event<Question>> => handled(iterator.next().then((asked) => ({ asked })));
+  const iterator = requests[Symbol.asyncIterator]();
+  const next = (): Promise<Event<Request>> => handled(iterator.next().then((asked) => ({ asked })));
   const open: Promise<Answer>[] = [];
-  let coming: Promise<Event<Question>> | undefined = next();
+  let coming: Promise<Event<Request>> | undefined = next();
   for (;;) {
     const first = open[0];
     if (first === undefined && coming === undefined) return;
@@ -121,18 +121,18 @@ export async function* mapConcurrentInOrder<Question, Answer>(
   }
 }
 
-function firstOf<Question>(
-  coming: Promise<Event<Question>> | undefined,
+function firstOf<Request>(
+  coming: Promise<Event<Request>> | undefined,
   first: Promise<unknown> | undefined,
-): Promise<Event<Question>> {
-  const answered = first?.then((): Event<Question> => ({ answered: true }));
+): Promise<Event<Request>> {
+  const answered = first?.then((): Event<Request> => ({ answered: true }));
   if (coming !== undefined && answered !== undefined) return Promise.race([answered, coming]);
   const only = answered ?? coming;
   if (only !== undefined) return only;
   throw new Error('nothing to wait for');
 }
 
-/** Prevents an unhandled rejection after the client has disconnected or an earlier question has failed. */
+/** Prevents an unhandled rejection after the client has disconnected or an earlier request has failed. */
 function handled<Value>(promise: Promise<Value>): Promise<Value> {
   promise.catch(() => {});
   return promise;

@@ -99,11 +99,11 @@ function read(runner: RequestRunner, range: Range, context: CallContext, hasBegu
 }
 
 /** Counts failed reads. Successful ranges are counted after their last page. */
-function timed({ state: { kv, measures } }: RequestRunner, range: Range, began: number): RangeResult {
+function timed({ state: { kv, metrics } }: RequestRunner, range: Range, began: number): RangeResult {
   try {
     return kv.range(range);
   } catch (error) {
-    measures.ranges.failed.observe((performance.now() - began) / 1000);
+    metrics.ranges.failed.observe((performance.now() - began) / 1000);
     throw error;
   }
 }
@@ -111,7 +111,7 @@ function timed({ state: { kv, measures } }: RequestRunner, range: Range, began: 
 const encodedKeys = ({ kvs }: RangeResult): Uint8Array => encoded({ kvs: kvs.map(keyValueMessage) });
 
 const noteRead = ({ state }: RequestRunner, tookMs: number): void =>
-  state.measures.ranges.succeeded.observe(tookMs / 1000);
+  state.metrics.ranges.succeeded.observe(tookMs / 1000);
 
 async function whole(runner: RequestRunner, range: Range, context: CallContext): Promise<Response> {
   const { result, header, tookMs } = await read(runner, range, context);

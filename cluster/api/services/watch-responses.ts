@@ -70,7 +70,7 @@ export class WatchResponseEncoder {
 
   #tellEvents(answer: Events, replies: ResponseWriter<Message>): Promise<unknown> | undefined {
     const { watcher, events, revision: at } = answer;
-    this.#runner.state.measures.events += events.length;
+    this.#runner.state.metrics.events += events.length;
     if (!watcher.fragments && this.#last !== undefined && areAlike(answer, this.#last))
       return replies.sendFrame(this.#last.frame);
     const head = { header: this.#runner.header(at), watchId: idOf(watcher.id) };

@@ -1,6 +1,6 @@
 import { decodeCommand } from '../../apply/command.js';
 import { type Logger, RateLimitedLog } from '../../logger.js';
-import type { Measures } from '../../measures.js';
+import type { Metrics } from '../../metrics.js';
 import { describeAction } from '../../operations/describe.js';
 import type { Entry } from '../../raft/types.js';
 
@@ -8,10 +8,10 @@ import type { Entry } from '../../raft/types.js';
  * Warns of entries that took long to apply, because everything else waits for them. Uses etcd's message, without
  * values.
  */
-export function createSlowApplyLogger(logger: Logger, measures: Measures, slowMs: number) {
+export function createSlowApplyLogger(logger: Logger, metrics: Metrics, slowMs: number) {
   const log = new RateLimitedLog(logger, 1000);
   return (entry: Entry, tookMs: number): void => {
-    measures.slowApplies += 1;
+    metrics.slowApplies += 1;
     if (entry.kind !== 'command') return;
     const fields = {
       took: `${tookMs.toFixed(3)}ms`,

@@ -1,6 +1,6 @@
 import { readUint64, writeUint64 } from '../../bytes.js';
 import { ClusterError } from '../../errors.js';
-import { CompactionMeasures } from '../../measures.js';
+import { CompactionMetrics } from '../../metrics.js';
 import { type Revision, revision } from '../../numbers.js';
 import type { Table } from '../../tables.js';
 import type { History } from './history.js';
@@ -30,7 +30,7 @@ export class Compaction {
   readonly #meta: Table;
   readonly #keys: KeyTree;
   readonly #history: History;
-  readonly #measures: CompactionMeasures;
+  readonly #metrics: CompactionMetrics;
   /** When the first slice of the current walk started. */
   #began: number | undefined;
   #compacted: Revision;
@@ -38,11 +38,11 @@ export class Compaction {
   /** The revision whose changes are visited a second time, because its tombstones had to be kept. */
   #again = revision(0);
 
-  constructor(meta: Table, keys: KeyTree, history: History, measures = new CompactionMeasures()) {
+  constructor(meta: Table, keys: KeyTree, history: History, metrics = new CompactionMetrics()) {
     this.#meta = meta;
     this.#keys = keys;
     this.#history = history;
-    this.#measures = measures;
+    this.#metrics = metrics;
     const compacted = meta.get(compactedKey);
     const swept = meta.get(sweptKey);
     this.#compacted = revision(compacted === undefined ? never : readUint64(Buffer.from(compacted), 0));
@@ -110,10 +110,10 @@ export class Compaction {
   #note(began: number, finished: boolean): void {
     const ended = performance.now();
     this.#began ??= began;
-    this.#measures.sliceMs.observe(ended - began);
+    this.#metrics.sliceMs.observe(ended - began);
     if (!finished) return;
-    this.#measures.totalMs.observe(ended - this.#began);
-    this.#measures.lastSeconds = Math.floor(Date.now() / 1000);
+    this.#metrics.totalMs.observe(ended - this.#began);
+    this.#metrics.lastSeconds = Math.floor(Date.now() / 1000);
     this.#began = undefined;
   }
 
@@ -126,10 +126,10 @@ export class Compaction {
     // A key that was created again follows a tombstone, which is removed when the walk reaches it.
     const isMadeAnew = !record.tombstone && record.create === changeId.main;
     const hadOneBefore = this.#history.removeBefore(record);
-    if (hadOneBefore && !isMadeAnew && changeId.main !== this.#again) this.#measures.removed += 1;
+    if (hadOneBefore && !isMadeAnew && changeId.main !== this.#again) this.#metrics.removed += 1;
     if (!record.tombstone || changeId.main === this.#compacted) return;
     this.#history.remove(changeId, { depth: record.depth, root: record.root ?? changeId });
-    this.#measures.removed += 1;
+    this.#metrics.removed += 1;
     const row = this.#keys.get(record.key);
     const head = row && decodeKeyHead(row);
     if (head !== undefined && head.mod.main === changeId.main && head.mod.sub === changeId.sub)

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { ClusterError } from '../../errors.js';
-import { KeyMeasures } from '../../measures.js';
+import { KeyMetrics } from '../../metrics.js';
 import { type LeaseId, noLease, type Revision, revision } from '../../numbers.js';
 import type {
   Change,
@@ -33,7 +33,7 @@ import { checkRevision, KvReader } from './view.js';
 export interface KvOptions {
   /** Whether the lease exists and may be attached to keys. Default: no lease does. */
   readonly leaseExists?: (lease: LeaseId) => boolean;
-  readonly measures?: KeyMeasures;
+  readonly metrics?: KeyMetrics;
   /** Called for every change as it is made, in order. */
   readonly onChange?: (at: Revision, change: Change) => void;
 }
@@ -52,7 +52,7 @@ export class Kv {
   readonly #compaction: Compaction;
   readonly #leased: LeasedKeys;
   readonly #leaseExists: (lease: LeaseId) => boolean;
-  readonly #measures: KeyMeasures;
+  readonly #metrics: KeyMetrics;
   readonly #onChange: KvOptions['onChange'];
   #revision: Revision;
   /** Number of changes made by the current operation. */
@@ -63,8 +63,8 @@ export class Kv {
     this.#history = new History(tables);
     this.#keys = new KeyTree(tables, meta);
     this.#view = new KvReader(this.#keys, this.#history);
-    this.#measures = options.measures ?? new KeyMeasures();
-    this.#compaction = new Compaction(meta, this.#keys, this.#history, this.#measures.compaction);
+    this.#metrics = options.metrics ?? new KeyMetrics();
+    this.#compaction = new Compaction(meta, this.#keys, this.#history, this.#metrics.compaction);
     this.#leased = new LeasedKeys(tables);
     this.#leaseExists = options.leaseExists ?? (() => false);
     this.#revision = latestRevision(this.#history, this.#compaction);
@@ -84,7 +84,7 @@ export class Kv {
   /** Throws ClusterError compacted, future-revision. */
   range(op: Range): RangeResult {
     checkRevision(op.revision, this.#revision, this.compactedRevision);
-    this.#measures.ranges += 1;
+    this.#metrics.ranges += 1;
     return this.#view.range(op, this.#revision);
   }
 
@@ -106,7 +106,7 @@ export class Kv {
   apply(op: Put | DeleteRange | Txn): PutResult | DeleteRangeResult | TxnResult;
   apply(op: Put | DeleteRange | Txn): PutResult | DeleteRangeResult | TxnResult {
     if (op.kind === 'txn') {
-      this.#measures.txns += 1;
+      this.#metrics.txns += 1;
       const plan = this.#plan(op);
       return this.#atOneRevision(() => this.#run(plan));
     }
@@ -209,7 +209,7 @@ export class Kv {
     if ('steps' in step) return this.#run(step);
     switch (step.kind) {
       case 'range':
-        this.#measures.ranges += 1;
+        this.#metrics.ranges += 1;
         return this.#view.range(step, this.#latest, this.#changes === 0);
       case 'put':
         return this.#put(step);
@@ -219,8 +219,8 @@ export class Kv {
   }
 
   #put(op: Put): PutResult {
-    this.#measures.puts += 1;
-    this.#measures.putBytes += op.key.length + op.value.length;
+    this.#metrics.puts += 1;
+    this.#metrics.putBytes += op.key.length + op.value.length;
     const old = this.#head(op.key);
     const live = old?.live === true;
     const changeId = this.#nextChangeId();
@@ -254,7 +254,7 @@ export class Kv {
     const old = this.#head(key);
     assert(old !== undefined);
     this.#leased.detach(old);
-    this.#measures.deletes += 1;
+    this.#metrics.deletes += 1;
     const changeId = this.#nextChangeId();
     const link = this.#link(old, changeId);
     const dead: KeyHead = { live: false, mod: changeId, create: revision(0), version: 0, lease: noLease, ...link };

@@ -21,9 +21,9 @@ import { ClusterError } from '../../../cluster/errors.js';
 import { LeaseDeadlines, LeaseKeeper, Leases, Lessor } from '../../../cluster/lease/index.js';
 import { silentLogger } from '../../../cluster/logger.js';
 import { Maintenance } from '../../../cluster/maintenance/index.js';
-import { Measures } from '../../../cluster/measures.js';
 import { DowngradeState } from '../../../cluster/members/downgrade.js';
 import { Members } from '../../../cluster/members/members.js';
+import { Metrics } from '../../../cluster/metrics.js';
 import { clusterId, type Index, index, type MemberId, memberId, noMember, term } from '../../../cluster/numbers.js';
 import { entryKindOf } from '../../../cluster/operations/action.js';
 import { Kv } from '../../../cluster/store/index.js';
@@ -106,9 +106,9 @@ function buildState(t: ExecutionContext, clientCertAuth: boolean) {
   const leaseTime = { skippedMs: 0 };
   const deadlines = new LeaseDeadlines(() => systemClock.now() + leaseTime.skippedMs);
   const leases = new Leases(tables, deadlines);
-  const measures = new Measures();
+  const metrics = new Metrics();
   const kv = new Kv(tables, {
-    measures: measures.keys,
+    metrics: metrics.keys,
     leaseExists: (id) => leases.has(id),
     onChange: (at, change) => watches.note(at, change),
   });
@@ -133,7 +133,7 @@ function buildState(t: ExecutionContext, clientCertAuth: boolean) {
     clock: systemClock,
     logger: silentLogger,
     extendMs: 0,
-    measures: measures.leases,
+    metrics: metrics.leases,
   });
   lessor.leadsIn(term(2));
   t.teardown(() => lessor.stop());
@@ -147,7 +147,7 @@ function buildState(t: ExecutionContext, clientCertAuth: boolean) {
     clock: systemClock,
     timeoutMs: 500,
     certainMs: 100,
-    measures: measures.leases,
+    metrics: metrics.leases,
   });
   const passwords = new PasswordHasher(4);
   const authenticator = new Authenticator({
@@ -186,7 +186,7 @@ function buildState(t: ExecutionContext, clientCertAuth: boolean) {
       view: async () => ({ index: log.applied, table: tables, verify: async () => {}, close: () => {} }),
       term: () => term(2),
       folder: tmpdir(),
-      measures,
+      metrics,
     }),
     storage: {
       size: () => 20480,
@@ -199,7 +199,7 @@ function buildState(t: ExecutionContext, clientCertAuth: boolean) {
     features: [{ name: 'InitialCorruptCheck', stage: 'ALPHA', enabled: false }],
     watches,
     watchProgressMs: 600_000,
-    measures,
+    metrics,
     audit: undefined,
     denied: new DeniedRequests(),
     pendingProposals: () => 0,

@@ -10,9 +10,9 @@ import type { ClusterError } from '../../../cluster/errors.js';
 import { LeaseDeadlines } from '../../../cluster/lease/index.js';
 import { Log } from '../../../cluster/log/log.js';
 import { silentLogger } from '../../../cluster/logger.js';
-import { Measures } from '../../../cluster/measures.js';
 import { dataDir } from '../../../cluster/member/data/folder.js';
 import { MemberState } from '../../../cluster/member/state.js';
+import { Metrics } from '../../../cluster/metrics.js';
 import { clusterId, index, type MemberId, memberId, term } from '../../../cluster/numbers.js';
 import type { PeerNetwork } from '../../../cluster/peers/network.js';
 import { PendingProposals } from '../../../cluster/proposals.js';
@@ -81,7 +81,7 @@ export async function buildRig(
     onSnapshot() {},
     sendSnapshot: () => new Promise(() => {}),
     ask: () => new Promise(() => {}),
-    onQuestion() {},
+    onRequest() {},
     setPeers() {},
     onRemoved() {},
     onStranger() {},
@@ -121,7 +121,7 @@ export async function buildRig(
       reads,
       clock,
       logger: silentLogger,
-      measures: new Measures(),
+      metrics: new Metrics(),
       onSlowApply: () => {},
       awaited: (id) => proposals.has(id),
       refuse: () => t.fail('nothing is refused here'),

@@ -2,7 +2,7 @@ import test from 'ava';
 import { systemClock } from '../../../cluster/clock.js';
 import type { ConsensusStatus } from '../../../cluster/consensus.js';
 import { ClusterError } from '../../../cluster/errors.js';
-import { ConfirmedLeadership } from '../../../cluster/lease/questions.js';
+import { ConfirmedLeadership } from '../../../cluster/lease/requests.js';
 import { clusterId, index, memberId, term } from '../../../cluster/numbers.js';
 
 /** With a clock, a read index and a log that a test moves. */

@@ -62,10 +62,10 @@ function checkOf(self: TestMember, all: readonly TestMember[], silent: readonly 
     self: self.id,
     peers: () => all.filter((member) => member !== self).map(({ id }) => id),
     hashKeys: (at) => self.maintenance.hashKeys(at),
-    ask: async (to, question) => {
+    ask: async (to, request) => {
       const peer = all.find(({ id }) => id === to);
       if (peer === undefined || silent.includes(peer)) throw new Error('not reached');
-      return peer.answers.answer(question);
+      return peer.answers.answer(request);
     },
     linearize: async () => {},
     raise: (member) => alarms.push(member),
@@ -156,11 +156,11 @@ test('concurrent requests for the same hash share its computation', async (t) =>
     await slow;
     return { hash: 7, revision: at, compacted: undefined, latest: at };
   });
-  const question = Buffer.of(0x08, 5);
-  const [first, again] = [answers.answer(question), answers.answer(question)];
+  const request = Buffer.of(0x08, 5);
+  const [first, again] = [answers.answer(request), answers.answer(request)];
   finish();
   t.deepEqual(await first, await again);
   t.is(made, 1);
-  await answers.answer(question);
-  t.is(made, 2, 'a later question is about a later state');
+  await answers.answer(request);
+  t.is(made, 2, 'a later request is about a later state');
 });

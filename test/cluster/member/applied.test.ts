@@ -1,8 +1,8 @@
 import test from 'ava';
 import { SimpleTokenStore } from '../../../cluster/auth/tokens.js';
 import { LeaseDeadlines } from '../../../cluster/lease/index.js';
-import { Measures } from '../../../cluster/measures.js';
 import { MemberState } from '../../../cluster/member/state.js';
+import { Metrics } from '../../../cluster/metrics.js';
 import { leaseId, revision } from '../../../cluster/numbers.js';
 import type { Action } from '../../../cluster/operations/action.js';
 import { temporaryFolder } from '../../certificates.js';
@@ -21,18 +21,18 @@ const actions: readonly Action[] = [
 
 test("applied entries are timed by etcd's operation names and by success, including failed compactions", async (t) => {
   const store = await temporaryFolder(t);
-  const measures = new Measures();
+  const metrics = new Metrics();
   const state = await MemberState.open(
     { root: store, log: store, store, snapshots: store },
     {
-      ...{ tokens: new SimpleTokenStore({ now: () => 0 }), leaseFollower: new LeaseDeadlines(() => 0), measures },
+      ...{ tokens: new SimpleTokenStore({ now: () => 0 }), leaseFollower: new LeaseDeadlines(() => 0), metrics },
       ...{ onApplied() {}, onReplaced() {}, inline: true, immediate: setImmediate },
     },
   );
   t.teardown(() => state.close());
   for (const [at, action] of actions.entries()) state.apply(commandEntry(at + 1, action));
   state.apply(entry(actions.length + 1, 'empty'));
-  const counts = [...measures.applies].map(([name, { succeeded, failed }]) => [name, succeeded.count, failed.count]);
+  const counts = [...metrics.applies].map(([name, { succeeded, failed }]) => [name, succeeded.count, failed.count]);
   t.deepEqual(counts, [
     ['Put', 1, 1],
     ['Compaction', 2, 0],

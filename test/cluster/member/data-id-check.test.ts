@@ -45,12 +45,12 @@ class NewCluster {
       knownMembers: { findMembers: async () => [], membersOf: async () => [] },
       logger: { debug() {}, info() {}, warn() {}, error() {} },
       network: {
-        ask: async (to, _, question) => {
+        ask: async (to, _, request) => {
           const answer = this.#answers.get(to);
           if (answer === undefined || this.#down.has(to)) throw new ClusterError('connection-failed', 'it is down');
-          return answer(id, question);
+          return answer(id, request);
         },
-        onQuestion: (_, answer) => void this.#answers.set(id, answer),
+        onRequest: (_, answer) => void this.#answers.set(id, answer),
       },
     });
     let outcome = 'waits';

@@ -1,8 +1,8 @@
 import test from 'ava';
 import { encodeCommand } from '../../../cluster/apply/command.js';
 import { type LogFields, silentLogger } from '../../../cluster/logger.js';
-import { Measures } from '../../../cluster/measures.js';
 import { createSlowApplyLogger } from '../../../cluster/member/logs/slow-applies.js';
+import { Metrics } from '../../../cluster/metrics.js';
 import { index, leaseId, memberId, term } from '../../../cluster/numbers.js';
 import type { Action } from '../../../cluster/operations/action.js';
 import { describeAction } from '../../../cluster/operations/describe.js';
@@ -15,11 +15,11 @@ const put: Put = {
 
 test('an entry that took too long is counted, and logged without its value', (t) => {
   const said: [string, LogFields | undefined][] = [];
-  const measures = new Measures();
-  const note = createSlowApplyLogger({ ...silentLogger, warn: (...line) => said.push(line as never) }, measures, 100);
+  const metrics = new Metrics();
+  const note = createSlowApplyLogger({ ...silentLogger, warn: (...line) => said.push(line as never) }, metrics, 100);
   const data = encodeCommand({ proposal: { proposer: memberId(1n), sequence: 1 }, caller: undefined, action: put });
   for (const at of [1, 2]) note({ index: index(at), term: term(1), kind: 'command', data }, 123.4567);
-  t.is(measures.slowApplies, 2);
+  t.is(metrics.slowApplies, 2);
   // Once a second: whoever is slow is so for many.
   t.is(said.length, 1);
   t.deepEqual(said[0], [

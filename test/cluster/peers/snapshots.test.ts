@@ -7,7 +7,7 @@ import { ClusterError } from '../../../cluster/errors.js';
 import { snapshotMetadataToProto } from '../../../cluster/peers/codec.js';
 import { dial } from '../../../cluster/peers/dial.js';
 import { defaultLimits } from '../../../cluster/peers/limits.js';
-import { decodeRpcResponse } from '../../../cluster/peers/questions.js';
+import { decodeRpcResponse } from '../../../cluster/peers/rpc.js';
 import { snapshotPath } from '../../../cluster/peers/snapshots.js';
 import type { SnapshotMetadata } from '../../../cluster/raft/types.js';
 import { quorate } from '../../../cluster/wire/generated/messages.js';

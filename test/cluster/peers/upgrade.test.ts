@@ -105,11 +105,11 @@ test('a peer that does not answer pings is disconnected', async (t) => {
 test('a peer that does not read is disconnected, and its waiting messages are dropped', async (t) => {
   const [one, two] = await pair(t, { pingMs: 50, pingsMissedMax: 3 });
   const answerBytes = 32 * 1024 ** 2;
-  two.network.onQuestion('large', async () => new Uint8Array(answerBytes));
+  two.network.onRequest('large', async () => new Uint8Array(answerBytes));
   const { status, socket } = await ask(t, one, two, '/quorate.Peer/Questions');
   t.is(status, 101);
   socket.pause();
-  // PeerQuestion: id 1, topic "large".
+  // PeerRequest: id 1, topic "large".
   socket.write(framed(Buffer.from([0x08, 1, 0x12, 5, ...Buffer.from('large')])));
   await new Promise((resolve) => setTimeout(resolve, 600));
   // What the system's buffers held still arrives.
@@ -183,5 +183,5 @@ const garbage = test.macro({
 test(garbage, 'what is no batch', messagesPath, framed(Buffer.from('not protobuf')));
 test(garbage, 'a frame that is compressed', messagesPath, Buffer.from([1, 0, 0, 0, 1, 0]));
 test(garbage, 'a frame longer than may be', messagesPath, Buffer.from([0, 0xff, 0xff, 0xff, 0xff]));
-test(garbage, 'what is no question', '/quorate.Peer/Questions', framed(Buffer.from('not protobuf')));
+test(garbage, 'what is no request', '/quorate.Peer/Questions', framed(Buffer.from('not protobuf')));
 test(garbage, 'a part of a snapshot longer than may be', snapshotPath, Buffer.from([0, 0, 0x50, 0, 0]));

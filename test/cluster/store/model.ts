@@ -12,7 +12,7 @@ import type {
 } from '../../../cluster/operations/kv.js';
 
 // The key-value store as its documentation puts it, in the plainest way: a list of all changes, read from the start
-// for every question. Nothing is shared with the store but the types.
+// for every request. Nothing is shared with the store but the types.
 
 interface Change {
   readonly main: number;

@@ -11,7 +11,7 @@ import { mapConcurrent } from '../../concurrent.js';
 import { parseJson } from '../../input.js';
 import { hashPassword, passwordMatches, readPassword } from '../../passwords.js';
 import { type Plan, usersOf } from '../../plan/plan.js';
-import type { DeepReadonly } from '../../plan/shape.js';
+import type { DeepReadonly } from '../../plan/schema.js';
 import { grantExpiry } from '../../plan/until.js';
 import { accessTypes } from '../../plan/values.js';
 import { type ArtifactKind, artifactPhases } from '../artifact.js';
@@ -74,7 +74,7 @@ export const accessKind: ArtifactKind<AccessArtifact, Seen> = {
   },
 };
 
-const keyShape = z.union([z.string(), z.strictObject({ base64: z.string() })]);
+const keySchema = z.union([z.string(), z.strictObject({ base64: z.string() })]);
 
 const shape = z.strictObject({
   roles: z.array(
@@ -82,7 +82,7 @@ const shape = z.strictObject({
       name: z.string(),
       /** Without `end` for one key; with "\0" for all keys from `key` on. */
       permissions: z.array(
-        z.strictObject({ access: z.enum(accessTypes), key: keyShape, end: keyShape.exactOptional() }),
+        z.strictObject({ access: z.enum(accessTypes), key: keySchema, end: keySchema.exactOptional() }),
       ),
     }),
   ),
@@ -152,7 +152,7 @@ async function hashFile(path: string): Promise<string> {
 // prefixes, are in base64.
 
 export type InitialAccess = DeepReadonly<z.output<typeof shape>>;
-type KeyText = z.output<typeof keyShape>;
+type KeyText = z.output<typeof keySchema>;
 
 export const encodeKeyForJson = (key: Uint8Array): KeyText =>
   isUtf8(key) ? Buffer.from(key).toString() : { base64: Buffer.from(key).toString('base64') };

@@ -7,7 +7,7 @@ import {
   installDirCopy,
 } from '../../operations/sharing/pull.js';
 import { readIdentity } from '../../packaging/age.js';
-import { sshArgumentSchema } from '../../plan/operation-shape.js';
+import { sshArgumentSchema } from '../../plan/operation-schema.js';
 import { standalonePlan } from '../../plan/plan.js';
 import { escapeInvisible } from '../../shown.js';
 import { usageError } from '../../usage.js';

@@ -1,6 +1,6 @@
 import { WizardError } from '../../errors.js';
 import type { Finding } from '../../finding.js';
-import { defaultKubernetes, podMember } from '../../plan/kubernetes-shape.js';
+import { defaultKubernetes, podMember } from '../../plan/kubernetes-schema.js';
 import { type ParsedPlan, parsePlan } from '../../plan/parse.js';
 import { defaultPki, planVersion } from '../../plan/values.js';
 import { parseMemberLine } from './member-line.js';

@@ -1,6 +1,6 @@
 import type { Finding } from '../../finding.js';
 import { validatePassword } from '../../passwords.js';
-import { defaultKubernetes } from '../../plan/kubernetes-shape.js';
+import { defaultKubernetes } from '../../plan/kubernetes-schema.js';
 import { defaultPlan, rootUserAndRole } from '../../plan/plan.js';
 import { findFreePorts, probeMemberPorts } from '../../runtime/local/ports.js';
 import { quoteValue } from '../../shown.js';

@@ -1,6 +1,6 @@
 import type { Finding } from '../../finding.js';
 import { withMember } from '../../plan/edit-text.js';
-import { podMember } from '../../plan/kubernetes-shape.js';
+import { podMember } from '../../plan/kubernetes-schema.js';
 import { localPorts, type Plan } from '../../plan/plan.js';
 import { namespaceOf } from '../../runtime/statefulset/kubectl.js';
 import type { RotationStage } from '../../workspace/rotation-stage.js';

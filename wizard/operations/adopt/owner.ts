@@ -2,7 +2,7 @@
 
 import { dirname, join, resolve } from 'node:path';
 import { pathExists } from '#pki';
-import { kubeadmSchema } from '../../plan/kubernetes-shape.js';
+import { kubeadmSchema } from '../../plan/kubernetes-schema.js';
 import type { RunningCluster } from './adopted-plan.js';
 
 /** @param caFile as it was given to `adopt` @returns undefined if the members were set up by hand */

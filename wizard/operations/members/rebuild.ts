@@ -4,7 +4,7 @@ import assert from 'node:assert';
 import * as z from 'zod';
 import { withPortalMember } from '../../plan/edit-text.js';
 import type { Member, NewMember } from '../../plan/plan.js';
-import { memberSchema } from '../../plan/shape.js';
+import { memberSchema } from '../../plan/schema.js';
 import { withRootClient } from '../../store/client.js';
 import { waitUntilHealthy } from '../../store/health.js';
 import { editPlan, previewPlanEdit } from '../../workspace/plan-store.js';

@@ -10,12 +10,12 @@ import { compactTo, currentRevision } from '../../store/maintenance.js';
 import { StateSection } from '../../workspace/state.js';
 import type { UpkeepJob, UpkeepTask } from './task.js';
 
-const markShape = z.object({ at: z.iso.datetime(), revision: z.int() });
+const markSchema = z.object({ at: z.iso.datetime(), revision: z.int() });
 
 /** A revision, and when it was the latest. */
-type Mark = z.infer<typeof markShape>;
+type Mark = z.infer<typeof markSchema>;
 
-const lastMark = new StateSection('compaction', markShape);
+const lastMark = new StateSection('compaction', markSchema);
 
 /** Deletes the history that is older than a day: before the revision that an earlier run noted in `dir`. */
 export async function compactOldHistory(

@@ -25,7 +25,7 @@ const skewSeconds = 30;
 /** An unreachable provider is not asked again for each token. */
 const retryAfterMs = 10_000;
 
-const discoveryShape = z.object({ jwks_uri: z.url({ protocol: /^https$/ }) });
+const discoverySchema = z.object({ jwks_uri: z.url({ protocol: /^https$/ }) });
 
 const tokenRefused = (reason: string): EnrolmentError =>
   new EnrolmentError(reason, 'this token is not accepted', 'the log of the portal has the reason');
@@ -116,7 +116,7 @@ export class TokenMethod implements EnrolmentMethod<string> {
     const discover = async (): Promise<JWTVerifyGetKey> => {
       const url = `${issuer.replace(/\/$/, '')}/.well-known/openid-configuration`;
       const response = await fetch(url, { method: 'GET', headers: {}, signal: AbortSignal.timeout(timeoutMs) });
-      const { jwks_uri: keys } = discoveryShape.parse(await response.json());
+      const { jwks_uri: keys } = discoverySchema.parse(await response.json());
       return createRemoteJWKSet(new URL(keys), { [customFetch]: fetch, timeoutDuration: timeoutMs });
     };
     const keySet = discover();

@@ -6,14 +6,14 @@ import { type EncryptedStore, storeCallOptions } from './sealed.js';
 
 export const adminLinkMinutes = 5;
 
-const linkShape = z.object({ by: z.string(), ends: z.iso.datetime() });
+const linkSchema = z.object({ by: z.string(), ends: z.iso.datetime() });
 
 const prefix = '/quorate/portal/admin-links/';
 const keyOf = (token: string): string => prefix + hash('sha256', token);
 
 /** @returns its token */
 export async function createAdminLink(store: EncryptedStore, by: string, now: Date): Promise<string> {
-  for (const { key, value } of await store.list(prefix, linkShape))
+  for (const { key, value } of await store.list(prefix, linkSchema))
     if (Date.parse(value.ends) < now.getTime()) await store.client.delete(key, storeCallOptions);
   const token = randomBytes(32).toString('base64url');
   await store.put(keyOf(token), { by, ends: new Date(now.getTime() + adminLinkMinutes * 60_000).toISOString() });
@@ -22,7 +22,7 @@ export async function createAdminLink(store: EncryptedStore, by: string, now: Da
 
 /** @returns who created the link; undefined if it is unknown, used or expired */
 export async function redeemAdminLink(store: EncryptedStore, token: string, now: Date): Promise<string | undefined> {
-  const link = (await store.get(keyOf(token), linkShape))?.value;
+  const link = (await store.get(keyOf(token), linkSchema))?.value;
   if (link === undefined || (await store.client.delete(keyOf(token), storeCallOptions)).deleted === 0) return undefined;
   return Date.parse(link.ends) > now.getTime() ? link.by : undefined;
 }

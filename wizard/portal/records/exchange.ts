@@ -18,7 +18,7 @@ export const exchangePath = '/records';
 export const maxExchangeBytes = 64 * 1024 * 1024;
 const timeoutMs = 5_000;
 
-const offerShape = z.object({
+const offerSchema = z.object({
   /** Binds the report to this request. */
   nonce: z.string(),
   revocations: revocationsSchema,
@@ -28,7 +28,7 @@ const offerShape = z.object({
   historyDigest: z.string(),
 });
 
-const reportShape = z.object({
+const reportSchema = z.object({
   issued: z.array(certificateSchema),
   revocations: revocationsSchema,
   /** Absent if it is the same as DIR's. */
@@ -37,8 +37,8 @@ const reportShape = z.object({
   signIn: z.string(),
 });
 
-export type ExchangeRequest = z.infer<typeof offerShape>;
-export type ExchangeResponse = z.infer<typeof reportShape>;
+export type ExchangeRequest = z.infer<typeof offerSchema>;
+export type ExchangeResponse = z.infer<typeof reportSchema>;
 
 /** Lets a request be larger than others. It grants nothing else. */
 export const exchangeToken = (seal: Uint8Array): string =>
@@ -62,7 +62,7 @@ const reportContext = (nonce: string): string => `report ${nonce}`;
 
 /** Undefined unless DIR has sealed it. */
 export const decryptExchangeRequest = (seal: Uint8Array, body: Uint8Array): ExchangeRequest | undefined =>
-  offerShape.safeParse(decryptValue(seal, offerContext, body)).data;
+  offerSchema.safeParse(decryptValue(seal, offerContext, body)).data;
 
 export const encryptExchangeResponse = (
   seal: Uint8Array,
@@ -102,7 +102,7 @@ export async function exchangeRecords(
   const body = encryptValue(seal, offerContext, { ...offer, nonce });
   for (const address of addressesOf(portal)) {
     const response = await post(address, exchangeToken(seal), body).catch(() => undefined);
-    const report = response && reportShape.safeParse(decryptValue(seal, reportContext(nonce), response)).data;
+    const report = response && reportSchema.safeParse(decryptValue(seal, reportContext(nonce), response)).data;
     if (report !== undefined) return report;
   }
   return undefined;

@@ -17,7 +17,7 @@ const revocationsKey = `${folder}revocations`;
 /** Only the serial numbers, which portals of earlier releases read. */
 const revokedKey = `${folder}revoked`;
 
-const invitationShape = z.object({
+const invitationSchema = z.object({
   name: z.string(),
   /** A hash. */
   code: z.string(),
@@ -49,7 +49,7 @@ const invitationShape = z.object({
   minutes: z.number().optional(),
 });
 
-export type Invitation = z.infer<typeof invitationShape>;
+export type Invitation = z.infer<typeof invitationSchema>;
 export type InvitationWithId = Invitation & { readonly id: string };
 
 export const certificateSchema = z.object({
@@ -104,7 +104,7 @@ export class PortalRecords {
   }
 
   async find(id: string): Promise<Invitation | undefined> {
-    return (await this.#store.get(invitationKey(id), invitationShape))?.value;
+    return (await this.#store.get(invitationKey(id), invitationSchema))?.value;
   }
 
   /**
@@ -118,7 +118,7 @@ export class PortalRecords {
     const store = this.#store;
     const key = invitationKey(id);
     for (let tries = 0; tries < triesMax; tries += 1) {
-      const found = await store.get(key, invitationShape);
+      const found = await store.get(key, invitationSchema);
       const { next, issued } = await change(found?.value);
       const against = { target: 'mod', number: found?.modRevision ?? 0 } as const;
       const { succeeded } = await store.client.txn(
@@ -149,7 +149,7 @@ export class PortalRecords {
   /** All invitations, the last one first. */
   async invitations(): Promise<readonly InvitationWithId[]> {
     const prefix = invitationKey('');
-    const all = await this.#store.list(prefix, invitationShape);
+    const all = await this.#store.list(prefix, invitationSchema);
     return all
       .map(({ key, value }) => ({ ...value, id: key.slice(prefix.length) }))
       .sort((a, b) => b.at.localeCompare(a.at));

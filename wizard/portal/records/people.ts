@@ -6,7 +6,7 @@ import { type EncryptedStore, storeCallOptions } from './sealed.js';
 // The users whom the portal manages, in keys of the store: those of single sign-on, and those whose request was approved. Their names
 // are the keys; the rest is sealed. The roles of all other users follow from the plan.
 
-const personShape = z.object({
+const personSchema = z.object({
   name: z.string(),
   /** The provider and its id of the account, which stays when its owner is renamed. */
   issuer: z.string(),
@@ -23,7 +23,7 @@ const personShape = z.object({
   refreshToken: z.string().optional(),
 });
 
-export type PortalUser = z.infer<typeof personShape>;
+export type PortalUser = z.infer<typeof personSchema>;
 
 /** The issuer of users whose request was approved. Their subject is the id of the approval. */
 export const requestIssuer = 'request';
@@ -49,10 +49,10 @@ export function rolesOfGroups(
 }
 
 export const findPortalUser = async (store: EncryptedStore, name: string): Promise<PortalUser | undefined> =>
-  (await store.get(`${portalUsersPrefix}${name}`, personShape))?.value;
+  (await store.get(`${portalUsersPrefix}${name}`, personSchema))?.value;
 
 export const listPortalUsers = async (store: EncryptedStore): Promise<readonly PortalUser[]> =>
-  (await store.list(portalUsersPrefix, personShape)).map(({ value }) => value);
+  (await store.list(portalUsersPrefix, personSchema)).map(({ value }) => value);
 
 export const savePortalUser = (store: EncryptedStore, person: PortalUser): Promise<void> =>
   store.put(`${portalUsersPrefix}${person.name}`, person);
@@ -60,7 +60,7 @@ export const savePortalUser = (store: EncryptedStore, person: PortalUser): Promi
 /** Records other roles, unless the portal changes the record at the same time: its refresh token must not be overwritten. */
 export async function changeRoles(store: EncryptedStore, name: string, roles: readonly string[]): Promise<void> {
   const key = `${portalUsersPrefix}${name}`;
-  const found = await store.get(key, personShape);
+  const found = await store.get(key, personSchema);
   if (found === undefined) return;
   await store.client.txn(
     {

@@ -8,13 +8,13 @@ import { StateSection } from '../../workspace/state.js';
 
 // Which users DIR has had. The plan alone can't tell a user who was removed from one whom it never knew.
 
-const userShape = z.object({ name: z.string(), roles: z.array(z.string()), password: z.boolean() });
+const userSchema = z.object({ name: z.string(), roles: z.array(z.string()), password: z.boolean() });
 
-const rosterShape = z.object({
+const rosterSchema = z.object({
   /** The users of the plan when it was last applied. */
-  users: z.array(userShape),
+  users: z.array(userSchema),
   removed: z.array(
-    userShape.extend({
+    userSchema.extend({
       at: z.string(),
       /** False while only the line in the plan is gone: the store keeps the user until it is pruned. */
       fromStore: z.boolean(),
@@ -22,10 +22,10 @@ const rosterShape = z.object({
   ),
 });
 
-export type UserRoster = z.infer<typeof rosterShape>;
+export type UserRoster = z.infer<typeof rosterSchema>;
 export type RemovedUser = UserRoster['removed'][number];
 
-const section = new StateSection('users', rosterShape);
+const section = new StateSection('users', rosterSchema);
 
 export const plannedUsers = (plan: Plan): UserRoster['users'] =>
   usersOf(plan)

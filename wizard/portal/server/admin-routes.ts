@@ -35,7 +35,7 @@ import {
 const cookie = 'administrator';
 const readTimeoutMs = 20_000;
 
-const decisionShape = z.object({
+const decisionSchema = z.object({
   id: z.string(),
   /** The one that was shown. */
   key: z.string().default(''),
@@ -109,7 +109,7 @@ function parseUntil(text: string, now: Date): string | undefined {
 
 async function decide(request: PortalRequest): Promise<PortalResponse> {
   const { portal } = request;
-  const { id, key, action, until, reason } = decisionShape.parse(request.body);
+  const { id, key, action, until, reason } = decisionSchema.parse(request.body);
   const by = await administratorOf(request);
   // One at a time: two administrators may answer the same request.
   const { name } = await portal.enrolment.turns.take(async () => {

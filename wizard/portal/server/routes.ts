@@ -29,11 +29,11 @@ import {
 } from './route.js';
 import { signInRoutes } from './sign-in-routes.js';
 
-const deviceShape = z.object({ key: z.string(), device: z.string().optional() });
-const proofShape = z.object({ code: z.string().optional(), ticket: z.string().optional() });
-const requestShape = deviceShape.extend({ name: z.string(), role: z.string(), reason: z.string() });
-const tokenShape = z.object({ token: z.string().trim() });
-const renewalShape = z.object({
+const deviceSchema = z.object({ key: z.string(), device: z.string().optional() });
+const proofSchema = z.object({ code: z.string().optional(), ticket: z.string().optional() });
+const requestSchema = deviceSchema.extend({ name: z.string(), role: z.string(), reason: z.string() });
+const tokenSchema = z.object({ token: z.string().trim() });
+const renewalSchema = z.object({
   certificate: z.string(),
   nonce: z.string().max(200),
   challenge: z.string().regex(/^[\w-]{16,128}$/),
@@ -60,17 +60,17 @@ async function joinedArchive(joined: JoinResult): Promise<PortalResponse> {
 }
 
 const join = ({ portal, id, body }: PortalRequest): Promise<JoinResult> =>
-  portal.enrolment.join(id, proofShape.parse(body), deviceShape.parse(body));
+  portal.enrolment.join(id, proofSchema.parse(body), deviceSchema.parse(body));
 
 async function exchangeToken({ portal, body }: PortalRequest): Promise<JoinResult> {
-  const device = deviceShape.parse(body);
+  const device = deviceSchema.parse(body);
   if (portal.jobs === undefined)
     throw new EnrolmentError('the plan has no jobs', 'this portal accepts no tokens', 'add portal.jobs to the plan');
-  return portal.enrolment.certify(await portal.jobs.authorize(tokenShape.parse(body).token), device);
+  return portal.enrolment.certify(await portal.jobs.authorize(tokenSchema.parse(body).token), device);
 }
 
 async function askForAccess({ portal, body, from }: PortalRequest): Promise<PortalResponse> {
-  const request = requestShape.parse(body);
+  const request = requestSchema.parse(body);
   const { id, name, secret } = await portal.requests.authorize({ ...request, from });
   return jsonResponse({ id, name, ticket: secret, waiting: shortFingerprint(readPublicKey(request.key)) });
 }
@@ -126,7 +126,7 @@ export const routes: Routes = {
   'POST /renew/key': ({ portal }) => textResponse(portal.files.signingKey.publicKey),
   [`POST ${noncePath}`]: ({ portal }) => textResponse(portal.renewals.newNonce()),
   [`POST ${signedRenewalPath}`]: async ({ portal, body }) =>
-    textResponse(await portal.renewals.renewSigned(renewalShape.parse(body))),
+    textResponse(await portal.renewals.renewSigned(renewalSchema.parse(body))),
   [`POST ${exchangePath}`]: exchange,
   'GET /healthz': async ({ portal }) => {
     // Fails unless the store answers a linearizable read.

@@ -1,4 +1,4 @@
-import { defaultKubernetes } from '../../plan/kubernetes-shape.js';
+import { defaultKubernetes } from '../../plan/kubernetes-schema.js';
 import type { Plan } from '../../plan/plan.js';
 
 export const namespaceOf = ({ cluster }: Plan): string => cluster.kubernetes?.namespace ?? defaultKubernetes.namespace;

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { isFolder, privateMode, publicMode, readTextIfPresent, replaceFile } from '#pki';
 import { quoteShellIfNeeded, statefulSetManifests, statefulSetSecret, type Variables } from '#templates';
 import { engineFor } from '../../engine/engines.js';
-import { defaultKubernetes } from '../../plan/kubernetes-shape.js';
+import { defaultKubernetes } from '../../plan/kubernetes-schema.js';
 import { type Member, metricsPort, type Plan } from '../../plan/plan.js';
 import { crlFileName, manifestFolder, memberFiles, memberFolder } from '../../workspace/layout.js';
 import { memberSettings } from '../member-settings.js';

@@ -46,7 +46,7 @@ async function startLarge(t: ExecutionContext, options: Parameters<typeof startF
   return front;
 }
 
-const reads = ({ state }: TestFront): number => state.measures.keys.ranges;
+const reads = ({ state }: TestFront): number => state.metrics.keys.ranges;
 const sessionOf = (t: ExecutionContext, front: TestFront): ClientHttp2Session =>
   openSession(t, { ...front, endpoint: front.url });
 

@@ -11,7 +11,7 @@ import { IncomingMessages } from '../../../../cluster/api/grpc/incoming-messages
 import { serveBidirectional } from '../../../../cluster/api/grpc/method-kinds.js';
 import { defaultSlowThresholds, SlowRequestLog } from '../../../../cluster/api/services/slow-requests.js';
 import { ClusterError } from '../../../../cluster/errors.js';
-import { Measures } from '../../../../cluster/measures.js';
+import { Metrics } from '../../../../cluster/metrics.js';
 import type { RequestOf, ResponseOf } from '../../../../cluster/wire/method.js';
 import { watchMethods } from '../../../../cluster/wire/services.js';
 import { eventually, recordingLogger } from '../../../eventually.js';
@@ -43,7 +43,7 @@ async function serve(t: ExecutionContext, handler: Handler): Promise<Served> {
     runner: { checkLeader: () => {}, checkLearner: () => {} },
     requestBytesMax: bytesMax,
     logger,
-    measures: new Measures(),
+    metrics: new Metrics(),
     slow: new SlowRequestLog(logger, defaultSlowThresholds),
     audit: undefined,
   });

@@ -47,9 +47,9 @@ async function tlsOf(t: ExecutionContext, authority: TestAuthority | undefined) 
 export async function startFront(t: ExecutionContext, options: FrontOptions = {}): Promise<TestFront> {
   const member = await startMember(t, options.authority);
   member.state.audit = options.audit;
-  Object.defineProperty(member.state.measures, 'extensive', { value: options.extensive ?? false });
+  Object.defineProperty(member.state.metrics, 'extensive', { value: options.extensive ?? false });
   // The member's own front has counted itself among them.
-  member.state.measures.methods.clear();
+  member.state.metrics.methods.clear();
   const front = new GrpcServer({
     ...{ state: member.state, logger: silentLogger, requestBytesMax: 1024 ** 2, ...options },
     access: { ...allowAllOrigins, clientCertAuth: options.authority !== undefined, ...options.access },

@@ -131,7 +131,7 @@ test('histograms of calls only exist with extensive metrics', async (t) => {
 
 test('traffic between members is counted by member id', async (t) => {
   const { url, state } = await startFront(t);
-  const peer = state.measures.peer(memberId(0xabcn));
+  const peer = state.metrics.peer(memberId(0xabcn));
   peer.sentBytes = 5;
   peer.roundTripSeconds.observe(0.0003);
   const families = await scrape(url);
@@ -212,7 +212,7 @@ test('lease renewals and expirations, events and hashes are counted', async (t) 
   await post(`${url}/v3/maintenance/hash`, {});
   for (const at of [0, 1, 99]) await post(`${url}/v3/maintenance/hashkv`, { revision: at });
   leaseTime.skippedMs = 61_000;
-  await eventually('its end', () => state.measures.leases.expired === 1 && state.measures.events === 2);
+  await eventually('its end', () => state.metrics.leases.expired === 1 && state.metrics.events === 2);
   const families = await scrape(url);
   const one = (name: string) => families.get(name)?.samples.at(-1)?.value;
   await answers;

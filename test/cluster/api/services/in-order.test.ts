@@ -4,13 +4,13 @@ import { mapConcurrentInOrder } from '../../../../cluster/api/services/lease.js'
 /** Answers that a test gives when it likes. */
 function runner() {
   const open = new Map<string, { give(): void; fail(error: Error): void }>();
-  const answer = (question: string): Promise<string> =>
-    new Promise((resolve, reject) => open.set(question, { give: () => resolve(`${question}!`), fail: reject }));
+  const answer = (request: string): Promise<string> =>
+    new Promise((resolve, reject) => open.set(request, { give: () => resolve(`${request}!`), fail: reject }));
   return { open, answer };
 }
 
-async function* asking(...questions: readonly string[]): AsyncGenerator<string> {
-  for (const question of questions) yield question;
+async function* asking(...requests: readonly string[]): AsyncGenerator<string> {
+  for (const request of requests) yield request;
 }
 
 const settled = () => new Promise((resolve) => setImmediate(resolve));

@@ -3,7 +3,7 @@
 import * as z from 'zod';
 import { quoteValue } from '../shown.js';
 import { hostOfUrl } from './address.js';
-import { numberWithRule, pathSchema, stringWithRule } from './operation-shape.js';
+import { numberWithRule, pathSchema, stringWithRule } from './operation-schema.js';
 import { listenRule } from './portal-listen.js';
 import { hostRule, patternRule, portRule, positiveIntegerRule, userNameRule, type ValidationRule } from './rules.js';
 import { defaultJobMinutes, defaultPortal, defaultSignIn } from './values.js';
@@ -45,7 +45,7 @@ export const roleListSchema = z.array(z.string()).min(1);
 const reservedParameters =
   /^(client_id|code_challenge(_method)?|nonce|redirect_uri|request(_uri)?|response_(mode|type)|scope|state)$/;
 
-const parametersShape = z.record(z.string(), z.string()).superRefine((parameters, context) => {
+const parametersSchema = z.record(z.string(), z.string()).superRefine((parameters, context) => {
   for (const name of Object.keys(parameters).filter((each) => reservedParameters.test(each)))
     context.addIssue({ code: 'custom', path: [name], message: 'the portal sets this parameter itself' });
 });
@@ -59,7 +59,7 @@ const connectionFields = {
 };
 
 /** Single sign-on with OpenID Connect. */
-const signInShape = z.strictObject({
+const signInSchema = z.strictObject({
   /** The URL of the provider, below which its `/.well-known/openid-configuration` is. */
   issuer,
   /** Users of these providers keep their names when they sign in at the present one. */
@@ -75,7 +75,7 @@ const signInShape = z.strictObject({
     .array(stringWithRule(patternRule(/^[!#-[\]-~]+$/, 'is not a scope', 'list each scope by itself')))
     .exactOptional(),
   /** Further parameters of the authorization request. */
-  parameters: parametersShape.exactOptional(),
+  parameters: parametersSchema.exactOptional(),
   /** The claim that becomes the user name. */
   user: claim.default(defaultSignIn.user),
   /** Texts to replace in it, in this order. */
@@ -97,7 +97,7 @@ const signInShape = z.strictObject({
 });
 
 /** Public providers issue tokens for any audience to anyone, so the issuer alone identifies nobody. */
-const jobClaimsShape = z.record(z.string(), z.string()).superRefine((claims, context) => {
+const jobClaimsSchema = z.record(z.string(), z.string()).superRefine((claims, context) => {
   const identifies = ([name, value]: [string, string]): boolean => !['iss', 'aud'].includes(name) && /[^*]/.test(value);
   if (Object.entries(claims).some(identifies)) return;
   const hint = 'example: { repository: example/shop, ref: refs/heads/main }';
@@ -105,14 +105,14 @@ const jobClaimsShape = z.record(z.string(), z.string()).superRefine((claims, con
 });
 
 /** CI jobs that exchange their OIDC token for a certificate. */
-const jobShape = z.strictObject({
+const jobSchema = z.strictObject({
   /** A user of the plan. */
   user: stringWithRule(userNameRule),
   issuer,
   ...connectionFields,
   audience: word('an audience'),
   /** All have to match; `*` stands for any text. */
-  claims: jobClaimsShape,
+  claims: jobClaimsSchema,
   minutes: numberWithRule(positiveIntegerRule('number of minutes', 720)).default(defaultJobMinutes),
 });
 
@@ -140,8 +140,8 @@ const givenPortal = z.strictObject({
   member: z.string().exactOptional(),
   /** Lets anyone who reaches the portal ask for one of these roles. */
   requests: z.strictObject({ roles: roleListSchema, contact: word('a line of text').exactOptional() }).exactOptional(),
-  signIn: signInShape.exactOptional(),
-  jobs: z.array(jobShape).exactOptional(),
+  signIn: signInSchema.exactOptional(),
+  jobs: z.array(jobSchema).exactOptional(),
 });
 
 export const portalSchema = givenPortal.transform(({ host, ...portal }, context) => {

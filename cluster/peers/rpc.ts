@@ -8,7 +8,7 @@ import type { PeerStream } from './peer-stream.js';
 
 export const rpcPath = '/quorate.Peer/Questions';
 
-/** Limit for unanswered questions, in each direction. */
+/** Limit for unanswered requests, in each direction. */
 const openMax = 1024;
 
 interface Waiter {
@@ -18,8 +18,8 @@ interface Waiter {
 }
 
 /**
- * Sends questions to one peer, over a stream that is opened with the first question and reopened after it breaks.
- * Answers may arrive in any order. A question without an answer may still have been received.
+ * Sends requests to one peer, over a stream that is opened with the first request and reopened after it breaks.
+ * Answers may arrive in any order. A request without an answer may still have been received.
  */
 export class RpcClient {
   readonly #dialing: DialOptions;
@@ -30,7 +30,7 @@ export class RpcClient {
   #stream: Promise<PeerStream> | undefined;
   #id = 0;
 
-  /** @param stop fails all questions with its reason */
+  /** @param stop fails all requests with its reason */
   constructor(peer: Peer, dialing: DialOptions, stop: AbortSignal) {
     this.peer = peer;
     this.#dialing = dialing;
@@ -39,13 +39,13 @@ export class RpcClient {
   }
 
   /** @throws ClusterError connection-failed, timeout, too-many-requests, cancelled, and the peer's own errors */
-  async ask(topic: string, question: Uint8Array): Promise<Uint8Array> {
+  async ask(topic: string, request: Uint8Array): Promise<Uint8Array> {
     if (this.#open.size >= openMax)
-      throw new ClusterError('too-many-requests', `${openMax} questions to ${this.peer.name} are unanswered`);
+      throw new ClusterError('too-many-requests', `${openMax} requests to ${this.peer.name} are unanswered`);
     this.#id += 1;
     const id = this.#id;
     const answer = this.#answerTo(id);
-    const frame = quorate.PeerQuestion.encode({ id, topic, question }).finish();
+    const frame = quorate.PeerRequest.encode({ id, topic, request }).finish();
     this.#connected().then(
       (stream) => void stream.write(frame),
       (error: unknown) => this.#fail(id, failureOf(error, this.peer)),
@@ -106,20 +106,20 @@ export class RpcClient {
   }
 }
 
-/** Answers a peer's questions on a stream, each as soon as its answer is ready. */
+/** Answers a peer's requests on a stream, each as soon as its answer is ready. */
 export function serveRpc(stream: PeerStream, peer: Peer, topics: ReadonlyMap<string, RpcHandler>): void {
   let open = 0;
-  const answer = async ({ topic, question }: quorate.PeerQuestion): Promise<Uint8Array> => {
+  const answer = async ({ topic, request }: quorate.PeerRequest): Promise<Uint8Array> => {
     const known = topics.get(topic);
     if (known === undefined) throw new ClusterError('unimplemented', `unknown topic ${topic}`);
-    if (open > openMax) throw new ClusterError('too-many-requests', `${openMax} questions are unanswered`);
-    return known(peer.id, question);
+    if (open > openMax) throw new ClusterError('too-many-requests', `${openMax} requests are unanswered`);
+    return known(peer.id, request);
   };
   stream.read((message) => {
-    const question = decodeOrThrow('a question', () => quorate.PeerQuestion.decode(message));
-    const id = int64ToNumber(question.id);
+    const request = decodeOrThrow('a request', () => quorate.PeerRequest.decode(message));
+    const id = int64ToNumber(request.id);
     open += 1;
-    void answer(question)
+    void answer(request)
       .then(
         (bytes) => encodeRpcResponse(id, bytes),
         (error: unknown) => encodeRpcError(id, error),
@@ -136,7 +136,7 @@ const failureOf = (error: unknown, peer: Peer): ClusterError =>
     ? error
     : new ClusterError('connection-failed', `cannot connect to ${peer.name}: ${messageOf(error)}`, { cause: error });
 
-/** A member's answer to the question with this id; ids start at 1. */
+/** A member's answer to the request with this id; ids start at 1. */
 interface PeerAnswer {
   readonly id: number;
   readonly answer: Uint8Array;

@@ -1,7 +1,7 @@
 // The schema of the parts of a plan that concern Kubernetes: a StatefulSet of its own, kubeadm's etcd, and the hosts of a control plane.
 
 import * as z from 'zod';
-import { sshArgumentSchema, stringWithRule } from './operation-shape.js';
+import { sshArgumentSchema, stringWithRule } from './operation-schema.js';
 import { patternRule } from './rules.js';
 
 const label = /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/;

@@ -42,7 +42,7 @@ export class RequestDurations {
   readonly failed = new Histogram(requestSeconds);
 }
 
-export class PeerMeasures {
+export class PeerMetrics {
   sentBytes = 0;
   receivedBytes = 0;
   /** Dropped messages and broken connections. */
@@ -63,7 +63,7 @@ export class PeerMeasures {
 
 type MethodType = 'unary' | 'server_stream' | 'bidi_stream';
 
-export class MethodMeasures {
+export class MethodMetrics {
   readonly type: MethodType;
   started = 0;
   /** Finished calls by gRPC status. */
@@ -109,7 +109,7 @@ const versionsMax = 100;
 const versionLengthMax = 64;
 
 /** Requests by the API version that the client reports. */
-export class VersionMeasures {
+export class VersionMetrics {
   readonly counts = new Map<string, number>();
 
   requested(version = 'unknown'): void {
@@ -121,14 +121,14 @@ export class VersionMeasures {
 }
 
 /** Results of one check of /livez or /readyz. */
-interface CheckMeasures {
+interface CheckMetrics {
   successes: number;
   failures: number;
   /** The latest result. */
   holds: boolean;
 }
 
-export class CompactionMeasures {
+export class CompactionMetrics {
   /** Duration of each slice. Other work waits during a slice. */
   readonly sliceMs = new Histogram(exponential(1, 2, 13));
   /** Including the pauses between slices. */
@@ -138,17 +138,17 @@ export class CompactionMeasures {
   lastSeconds = 0;
 }
 
-export class KeyMeasures {
+export class KeyMetrics {
   ranges = 0;
   puts = 0;
   deletes = 0;
   txns = 0;
   putBytes = 0;
-  readonly compaction = new CompactionMeasures();
+  readonly compaction = new CompactionMetrics();
 }
 
 /** Lease changes applied by this member, including those replayed from the log at the start. */
-export class LeaseMeasures {
+export class LeaseMetrics {
   granted = 0;
   revoked = 0;
   /** Counted on the leader only, which renews and expires leases. */
@@ -157,7 +157,7 @@ export class LeaseMeasures {
   readonly grantedSeconds = new Histogram(exponential(1, 2, 24));
 }
 
-export class Measures {
+export class Metrics {
   readonly logSyncSeconds = new Histogram(diskSeconds);
   readonly logWriteSeconds = new Histogram(diskSeconds);
   logWrittenBytes = 0;
@@ -177,10 +177,10 @@ export class Measures {
   promotions = 0;
   /** By etcd's name for the reason. */
   readonly promotionFailures = new Map<string, number>();
-  readonly unaryRequests = new VersionMeasures();
-  readonly streamRequests = new VersionMeasures();
+  readonly unaryRequests = new VersionMetrics();
+  readonly streamRequests = new VersionMetrics();
   /** By type and name, as in `readyz/data_corruption`. */
-  readonly checks = new Map<string, CheckMeasures>();
+  readonly checks = new Map<string, CheckMetrics>();
   /** Applied entries, by etcd's name for the operation. */
   readonly applies = new Map<string, RequestDurations>();
   /** Range requests; reads in a txn count towards the txn. */
@@ -188,22 +188,22 @@ export class Measures {
   readonly hashSeconds = new Histogram(hashSeconds);
   readonly hashKeysSeconds = new Histogram(hashSeconds);
   events = 0;
-  readonly keys = new KeyMeasures();
-  readonly leases = new LeaseMeasures();
+  readonly keys = new KeyMetrics();
+  readonly leases = new LeaseMetrics();
   /** By the member's id in hexadecimal. */
-  readonly peers = new Map<string, PeerMeasures>();
+  readonly peers = new Map<string, PeerMetrics>();
   /** By gRPC path. */
-  readonly methods = new Map<string, MethodMeasures>();
+  readonly methods = new Map<string, MethodMetrics>();
   readonly extensive: boolean;
 
   constructor(extensive = false) {
     this.extensive = extensive;
   }
 
-  peer(id: MemberId): PeerMeasures {
+  peer(id: MemberId): PeerMetrics {
     const known = this.peers.get(formatHexId(id));
     if (known !== undefined) return known;
-    const made = new PeerMeasures();
+    const made = new PeerMetrics();
     this.peers.set(formatHexId(id), made);
     return made;
   }
@@ -226,10 +226,10 @@ export class Measures {
     durations[succeeded ? 'succeeded' : 'failed'].observe(seconds);
   }
 
-  method(path: string, type: MethodType): MethodMeasures {
+  method(path: string, type: MethodType): MethodMetrics {
     const known = this.methods.get(path);
     if (known !== undefined) return known;
-    const made = new MethodMeasures(type, this.extensive);
+    const made = new MethodMetrics(type, this.extensive);
     this.methods.set(path, made);
     return made;
   }

@@ -2,7 +2,7 @@
 
 import * as z from 'zod';
 import { type CustomProfile, profileProblems } from '#pki';
-import { controlPlaneSchema, kubeadmSchema, kubernetesSchema } from './kubernetes-shape.js';
+import { controlPlaneSchema, kubeadmSchema, kubernetesSchema } from './kubernetes-schema.js';
 import {
   adminsSchema,
   numberWithRule,
@@ -10,9 +10,9 @@ import {
   sshSchema,
   stringWithRule,
   upkeepSchema,
-} from './operation-shape.js';
+} from './operation-schema.js';
 import { type PlanPermission, validateKeyRange } from './permissions.js';
-import { portalSchema } from './portal-shape.js';
+import { portalSchema } from './portal-schema.js';
 import {
   certificateDaysRule,
   clusterNameRule,
@@ -74,7 +74,7 @@ export const memberSchema = z.strictObject({
   joins: z.literal(true).exactOptional(),
 });
 
-const permissionShape = z
+const permissionSchema = z
   .strictObject({
     access: z.enum(accessTypes),
     prefix: z.string().optional(),
@@ -99,7 +99,7 @@ const permissionShape = z
 
 export const roleSchema = z.strictObject({
   name: stringWithRule(roleNameRule),
-  permissions: z.array(permissionShape).default([]),
+  permissions: z.array(permissionSchema).default([]),
 });
 
 export const userSchema = z.strictObject({

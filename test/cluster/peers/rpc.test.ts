@@ -4,8 +4,8 @@ import { eventually } from '../../eventually.js';
 import { certified, introduce, type Member, openMember } from './peers.js';
 
 const bytes = (text: string): Uint8Array => Buffer.from(text);
-const asked = async (from: Member, to: Member, question: string, topic = 'weather'): Promise<string> =>
-  Buffer.from(await from.network.ask(to.peer.id, topic, bytes(question))).toString();
+const asked = async (from: Member, to: Member, request: string, topic = 'weather'): Promise<string> =>
+  Buffer.from(await from.network.ask(to.peer.id, topic, bytes(request))).toString();
 
 async function openPair(t: ExecutionContext): Promise<readonly [Member, Member]> {
   const [one, two] = [await openMember(t, { id: 1n }), await openMember(t, { id: 2n })];
@@ -19,7 +19,7 @@ test('a request is answered with the member of its certificate, over mutual TLS'
   if (first === undefined || second === undefined) throw new Error('there are no certificates');
   const [one, two] = [await openMember(t, { id: 1n, files: first }), await openMember(t, { id: 2n, files: second })];
   introduce(one, two);
-  two.network.onQuestion('weather', async (from, question) => bytes(`${Buffer.from(question)} to ${from}`));
+  two.network.onRequest('weather', async (from, request) => bytes(`${Buffer.from(request)} to ${from}`));
   t.is(await asked(one, two, 'sun'), 'sun to 1');
   t.is(await asked(one, two, ''), ' to 1');
   const large = 'x'.repeat(3_000_000);
@@ -35,26 +35,26 @@ test('a request with the certificate of another member is not answered', async (
   const impostor = await openMember(t, { id: 2n, name: 'm2', files: third });
   honest.network.setPeers([two.peer]);
   impostor.network.setPeers([honest.peer]);
-  honest.network.onQuestion('weather', async () => bytes('secret'));
+  honest.network.onRequest('weather', async () => bytes('secret'));
   await t.throwsAsync(asked(impostor, honest, 'sun'), { code: 'certificate-refused' });
 });
 
 test('responses may arrive in any order', async (t) => {
   const [one, two] = await openPair(t);
   const open = new Map<string, () => void>();
-  two.network.onQuestion('weather', (_, question) => {
-    const text = Buffer.from(question).toString();
+  two.network.onRequest('weather', (_, request) => {
+    const text = Buffer.from(request).toString();
     return new Promise((resolve) => open.set(text, () => resolve(bytes(`${text}!`))));
   });
   const answers = ['a', 'b', 'c'].map((text) => asked(one, two, text));
-  await eventually('three questions', () => open.size === 3);
+  await eventually('three requests', () => open.size === 3);
   for (const text of ['c', 'a', 'b']) open.get(text)?.();
   t.deepEqual(await Promise.all(answers), ['a!', 'b!', 'c!']);
 });
 
 test('an error of the other side arrives with its code, and an unknown topic is refused', async (t) => {
   const [one, two] = await openPair(t);
-  two.network.onQuestion('weather', async () => {
+  two.network.onRequest('weather', async () => {
     throw new ClusterError('not-leader', 'ask m3');
   });
   await t.throwsAsync(asked(one, two, 'sun'), { code: 'not-leader', message: 'ask m3' });
@@ -64,25 +64,25 @@ test('an error of the other side arrives with its code, and an unknown topic is 
 test('a request to an unreachable member fails immediately, and works again once it is back', async (t) => {
   const [one, two] = await openPair(t);
   let isAsked = false;
-  two.network.onQuestion('weather', () => {
+  two.network.onRequest('weather', () => {
     isAsked = true;
     return new Promise(() => {});
   });
   const unanswered = asked(one, two, 'sun');
   const broken = t.throwsAsync(unanswered, { code: 'connection-failed' });
-  await eventually('the question', () => isAsked);
+  await eventually('the request', () => isAsked);
   await two.close();
   await broken;
   await t.throwsAsync(asked(one, two, 'sun'), { code: 'connection-failed' });
   const again = await openMember(t, { id: 2n, port: two.port });
   introduce(one, again);
-  again.network.onQuestion('weather', async () => bytes('rain'));
+  again.network.onRequest('weather', async () => bytes('rain'));
   t.is(await asked(one, again, 'sun'), 'rain');
 });
 
 test('a request to an unknown or removed peer is cancelled', async (t) => {
   const [one, two] = await openPair(t);
-  two.network.onQuestion('weather', () => new Promise(() => {}));
+  two.network.onRequest('weather', () => new Promise(() => {}));
   const open = t.throwsAsync(asked(one, two, 'sun'), { code: 'cancelled' });
   one.network.setPeers([]);
   await open;
@@ -92,7 +92,7 @@ test('a request to an unknown or removed peer is cancelled', async (t) => {
 test('a request without a response ends with a timeout, and requests above the limit are refused', async (t) => {
   const [one, two] = [await openMember(t, { id: 1n, limits: { answerMs: 100 } }), await openMember(t, { id: 2n })];
   introduce(one, two);
-  two.network.onQuestion('weather', () => new Promise(() => {}));
+  two.network.onRequest('weather', () => new Promise(() => {}));
   const open = Array.from({ length: 1024 }, () => asked(one, two, 'sun'));
   const ended = Promise.allSettled(open);
   await t.throwsAsync(asked(one, two, 'sun'), { code: 'too-many-requests' });

@@ -1,7 +1,7 @@
 import type { Clock } from '../clock.js';
 import type { Consensus } from '../consensus.js';
 import { ClusterError, parseErrorCode } from '../errors.js';
-import type { LeaseMeasures } from '../measures.js';
+import type { LeaseMetrics } from '../metrics.js';
 import { authRevision, type LeaseId, leaseId, type Term } from '../numbers.js';
 import type { Caller } from '../operations/action.js';
 import { bigIntToLong, int64ToBigInt, int64ToNumber } from '../wire/fields.js';
@@ -26,9 +26,9 @@ type LeaseResponse =
 
 const none = -1;
 
-export const encodeLeaseRequests = (questions: readonly LeaseRequest[]): Uint8Array =>
-  quorate.LeaseQuestions.encode({
-    questions: questions.map(({ kind, id, caller }) => ({
+export const encodeLeaseRequests = (requests: readonly LeaseRequest[]): Uint8Array =>
+  quorate.LeaseRequests.encode({
+    requests: requests.map(({ kind, id, caller }) => ({
       id: bigIntToLong(id),
       renew: kind === 'renew',
       ...(caller && { user: caller.user, authRevision: caller.authRevision }),
@@ -37,7 +37,7 @@ export const encodeLeaseRequests = (questions: readonly LeaseRequest[]): Uint8Ar
 
 /** @throws ClusterError invalid-argument */
 export const decodeLeaseRequests = (bytes: Uint8Array): readonly LeaseRequest[] =>
-  readable(() => quorate.LeaseQuestions.decode(bytes)).questions.map(({ id, renew, user, authRevision: at }) => ({
+  readable(() => quorate.LeaseRequests.decode(bytes)).requests.map(({ id, renew, user, authRevision: at }) => ({
     kind: renew ? 'renew' : 'remaining',
     id: leaseId(int64ToBigInt(id)),
     caller: int64ToNumber(at) === 0 ? undefined : { user: user ?? '', authRevision: authRevision(int64ToNumber(at)) },
@@ -80,7 +80,7 @@ export interface LeaseHandlerDependencies {
   readonly lessor: Lessor;
   readonly deadlines: LeaseDeadlines;
   readonly leadership: ConfirmedLeadership;
-  readonly measures?: LeaseMeasures | undefined;
+  readonly metrics?: LeaseMetrics | undefined;
   /** @throws ClusterError when the caller may not keep the lease alive */
   readonly check: (caller: Caller | undefined, lease: LeaseId) => void;
 }
@@ -91,27 +91,27 @@ export interface LeaseHandlerDependencies {
  * @throws ClusterError not-leader, and what `linearize` throws
  */
 export async function handleLeaseRequests(
-  { lessor, deadlines, leadership, check, measures }: LeaseHandlerDependencies,
-  questions: readonly LeaseRequest[],
+  { lessor, deadlines, leadership, check, metrics }: LeaseHandlerDependencies,
+  requests: readonly LeaseRequest[],
 ): Promise<readonly LeaseResponse[]> {
   const term = lessor.leading();
-  const onlyRenewals = questions.every(({ kind }) => kind === 'renew');
+  const onlyRenewals = requests.every(({ kind }) => kind === 'renew');
   if (!onlyRenewals || !leadership.isValid(term)) await leadership.renew(term);
-  const refusals = questions.map((question) => (question.kind === 'renew' ? refusalOf(check, question) : undefined));
-  const permitted = questions.filter(({ kind }, at) => kind === 'renew' && refusals[at] === undefined);
+  const refusals = requests.map((request) => (request.kind === 'renew' ? refusalOf(check, request) : undefined));
+  const permitted = requests.filter(({ kind }, at) => kind === 'renew' && refusals[at] === undefined);
   await lessor.clearCheckpoints(
     permitted.map(({ id }) => id),
     term,
   );
   lessor.assertLeads(term);
-  return questions.map(({ kind, id }, at): LeaseResponse => {
+  return requests.map(({ kind, id }, at): LeaseResponse => {
     const error = refusals[at];
     if (error !== undefined) return { kind: 'refused', error };
     const leftMs = deadlines.remainingMs(id);
     if (leftMs === undefined) return { kind: 'seconds', seconds: undefined };
     if (kind === 'remaining') return { kind: 'seconds', seconds: Math.max(0, Math.floor(leftMs / 1000)) };
     if (leftMs <= 0) return { kind: 'ending' };
-    if (measures !== undefined) measures.renewed += 1;
+    if (metrics !== undefined) metrics.renewed += 1;
     return { kind: 'seconds', seconds: deadlines.renew(id) };
   });
 }

@@ -3,7 +3,7 @@ import { errorFinding, type PlanFinding, type PlanPath } from '../finding.js';
 import { valueAt } from '../input.js';
 import { findClosestMatch } from '../nearest.js';
 import { quoteValue } from '../shown.js';
-import { planSchema } from './shape.js';
+import { planSchema } from './schema.js';
 
 // Converts zod's issues to messages about the plan.
 
