@@ -55,7 +55,9 @@ export async function begin(engine: EngineName, dir: string, basePort: number): 
   };
   const pidOf = (name: string): number => Number.parseInt(readFileSync(join(dir, 'run', `${name}.pid`), 'utf8'), 10);
   return {
-    ...{ engine, dir, access },
+    engine,
+    dir,
+    access,
     get pids() {
       return names.map(pidOf);
     },

@@ -57,7 +57,11 @@ const others: Issuers = {
 async function makeCa(folder: string): Promise<Authority> {
   const pki = join(folder, 'pki');
   const authority = await createAuthority({
-    ...{ folder: pki, commonName: 'bench CA', keyType: 'ecdsa-p256', days: 3650, now: new Date() },
+    folder: pki,
+    commonName: 'bench CA',
+    keyType: 'ecdsa-p256',
+    days: 3650,
+    now: new Date(),
   });
   execFileSync('cp', [join(pki, 'ca.crt'), join(pki, 'ca.key'), folder]);
   // cfssl cannot read PKCS #8 keys of elliptic curves.

@@ -42,7 +42,10 @@ async function fill(ledger: Ledger, der: Buffer, count: number): Promise<string[
       const at = new Date(begin + (place * 365 * dayMs) / count);
       const serial = await ledger.reserve(at);
       const entry = {
-        ...{ serial, subject: `user${place}`, names: [], fingerprint: serial + serial },
+        serial,
+        subject: `user${place}`,
+        names: [],
+        fingerprint: serial + serial,
         profile: place % 100 === 0 ? 'server' : place % 1000 === 1 ? 'batch' : 'client',
         notBefore: at.toISOString(),
         notAfter: new Date(at.getTime() + (30 + (place % 700)) * dayMs).toISOString(),

@@ -40,13 +40,28 @@ export async function startEtcd(
   const endpoint = `${authority ? 'https' : 'http'}://127.0.0.1:${port}`;
   const peer = `http://127.0.0.1:${peerPort}`;
   const identity = [
-    ...['--name', 'judge', '--data-dir', dataFolder],
-    ...['--initial-advertise-peer-urls', peer, '--initial-cluster', `judge=${peer}`],
+    '--name',
+    'judge',
+    '--data-dir',
+    dataFolder,
+    '--initial-advertise-peer-urls',
+    peer,
+    '--initial-cluster',
+    `judge=${peer}`,
   ];
   if (snapshot !== undefined) await run('etcdctl', ['snapshot', 'restore', snapshot, ...identity]);
   const flags = [
-    ...[...identity, '--log-level', 'info', '--logger', 'zap'],
-    ...['--listen-client-urls', endpoint, '--advertise-client-urls', endpoint, '--listen-peer-urls', peer],
+    ...identity,
+    '--log-level',
+    'info',
+    '--logger',
+    'zap',
+    '--listen-client-urls',
+    endpoint,
+    '--advertise-client-urls',
+    endpoint,
+    '--listen-peer-urls',
+    peer,
     ...(authority ? await tlsFlags(folder, authority) : []),
     ...more,
   ];

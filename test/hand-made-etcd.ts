@@ -21,8 +21,21 @@ export async function opensslFiles(folder: string, certificates: Readonly<Record
     const extensions = `subjectAltName=${names}\nextendedKeyUsage=serverAuth,clientAuth\n`;
     await writeFile(join(folder, `${name}.ext`), extensions);
     await openssl(
-      ...['x509', '-req', '-in', `${name}.csr`, '-CA', 'ca.crt', '-CAkey', 'ca.key', '-CAcreateserial'],
-      ...['-days', '365', '-extfile', `${name}.ext`, '-out', `${name}.crt`],
+      'x509',
+      '-req',
+      '-in',
+      `${name}.csr`,
+      '-CA',
+      'ca.crt',
+      '-CAkey',
+      'ca.key',
+      '-CAcreateserial',
+      '-days',
+      '365',
+      '-extfile',
+      `${name}.ext`,
+      '-out',
+      `${name}.crt`,
     );
   }
 }

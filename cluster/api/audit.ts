@@ -89,8 +89,11 @@ const reading: ReadonlySet<string> = new Set([
   ...['LeaseTimeToLive', 'LeaseLeases', 'LeaseKeepAlive'].map((name) => `/etcdserverpb.Lease/${name}`),
   ...['Status', 'Hash', 'HashKV'].map((name) => `/etcdserverpb.Maintenance/${name}`),
   ...['AuthStatus', 'UserGet', 'UserList', 'RoleGet', 'RoleList'].map((name) => `/etcdserverpb.Auth/${name}`),
-  ...['/v3electionpb.Election/Leader', '/v3electionpb.Election/Observe'],
-  ...['/grpc.health.v1.Health/Check', '/grpc.health.v1.Health/List', '/grpc.health.v1.Health/Watch'],
+  '/v3electionpb.Election/Leader',
+  '/v3electionpb.Election/Observe',
+  '/grpc.health.v1.Health/Check',
+  '/grpc.health.v1.Health/List',
+  '/grpc.health.v1.Health/Watch',
 ]);
 
 interface Branches {
@@ -120,15 +123,46 @@ export function isMutatingRequest(path: string, request: object | undefined): bo
 // unusual place, cannot be recorded by accident.
 
 const listed: ReadonlySet<string> = new Set([
-  ...['key', 'rangeEnd', 'name', 'user', 'role', 'ID', 'TTL', 'lease', 'revision', 'physical', 'serializable', 'limit'],
-  ...['peerURLs', 'isLearner', 'action', 'memberID', 'alarm', 'targetID', 'version', 'permType', 'noPassword', 'rev'],
-  ...['startRevision', 'watchId'],
+  'key',
+  'rangeEnd',
+  'name',
+  'user',
+  'role',
+  'ID',
+  'TTL',
+  'lease',
+  'revision',
+  'physical',
+  'serializable',
+  'limit',
+  'peerURLs',
+  'isLearner',
+  'action',
+  'memberID',
+  'alarm',
+  'targetID',
+  'version',
+  'permType',
+  'noPassword',
+  'rev',
+  'startRevision',
+  'watchId',
 ]);
 
 /** Fields whose own fields are searched, too. */
 const opened: ReadonlySet<string> = new Set([
-  ...['compare', 'success', 'failure', 'requestRange', 'requestPut', 'requestDeleteRange', 'requestTxn'],
-  ...['perm', 'options', 'leader', 'createRequest', 'cancelRequest'],
+  'compare',
+  'success',
+  'failure',
+  'requestRange',
+  'requestPut',
+  'requestDeleteRange',
+  'requestTxn',
+  'perm',
+  'options',
+  'leader',
+  'createRequest',
+  'cancelRequest',
 ]);
 
 const itemsMax = 32;

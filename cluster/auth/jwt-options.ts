@@ -18,10 +18,19 @@ const curve = (name: string): KeyRule => ({ type: 'ec', curve: name });
  * 3.2).
  */
 export const signMethods = {
-  ...{ RS256: rsa, RS384: rsa, RS512: rsa, PS256: rsa, PS384: rsa, PS512: rsa },
-  ...{ ES256: curve('prime256v1'), ES384: curve('secp384r1'), ES512: curve('secp521r1') },
+  RS256: rsa,
+  RS384: rsa,
+  RS512: rsa,
+  PS256: rsa,
+  PS384: rsa,
+  PS512: rsa,
+  ES256: curve('prime256v1'),
+  ES384: curve('secp384r1'),
+  ES512: curve('secp521r1'),
   EdDSA: { type: 'ed25519' },
-  ...{ HS256: 32, HS384: 48, HS512: 64 },
+  HS256: 32,
+  HS384: 48,
+  HS512: 64,
 } as const satisfies Record<string, KeyRule | number>;
 
 export type SignMethod = keyof typeof signMethods;

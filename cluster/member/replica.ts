@@ -206,13 +206,22 @@ export class Replica {
     const hasRun = log.hardState().term > 0 || log.lastIndex() > 0 || data === '';
     this.#isAdmitted = hasRun || dataIds.isConfirmed;
     this.#dataIdCheck = new DataIdCheck({
-      ...{ self: { id: memberId, name: identity.name }, hasRun },
-      ...{ data, dataIds, state, knownMembers: this.#knownMembers, network, clock, logger },
+      self: { id: memberId, name: identity.name },
+      hasRun,
+      data,
+      dataIds,
+      state,
+      knownMembers: this.#knownMembers,
+      network,
+      clock,
+      logger,
       lookUpAnyCluster: options.lookUpAnyCluster,
     });
     const others = () => state.members.list().filter(({ id }) => id !== memberId);
     this.#removal = new RemovalDetector({
-      ...{ clock, electionMs, others },
+      clock,
+      electionMs,
+      others,
       findRemaining: (informed) => this.#knownMembers.findRemaining(informed),
       isLeader: () => this.leadership.role === 'leader',
       onEnd: () => this.#failed(memberRemovedError(identity)),

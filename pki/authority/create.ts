@@ -62,7 +62,11 @@ async function newCertificate(
   issuer?: { readonly key: KeyObject; readonly certificate: Certificate },
 ): Promise<Certificate> {
   const grant = {
-    ...{ serial: newSerial(now), profile: profiles[profile], commonName, names: [], permitted },
+    serial: newSerial(now),
+    profile: profiles[profile],
+    commonName,
+    names: [],
+    permitted,
     ...publicKeyFields(key),
     ...computeValidity(now, days, issuer?.certificate),
   };

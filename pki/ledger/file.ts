@@ -92,9 +92,14 @@ async function openFile(path: string, create: boolean): Promise<LedgerTables> {
   const root = await withLedgerErrors('open', path, async () =>
     open({
       path,
-      ...{ noSubdir: true, maxDbs: tablesMax, mapSize: mapBytes, permissionsMode: privateMode },
+      noSubdir: true,
+      maxDbs: tablesMax,
+      mapSize: mapBytes,
+      // @ts-expect-error lmdb's types lack this option
+      permissionsMode: privateMode,
       // Return from a commit once it is on the disk. By default lmdb-js overlaps commits with syncs.
-      ...{ overlappingSync: false, eventTurnBatching: false },
+      overlappingSync: false,
+      eventTurnBatching: false,
     }),
   );
   try {
@@ -119,8 +124,13 @@ async function readTables(file: LedgerFile, create: boolean, filledUp: boolean):
   const rows = (name: string): BinaryTable => root.openDB<Buffer, Key>(name, { encoding: 'binary' });
   const texts = (name: string): JsonTable => root.openDB<unknown, Key>(name, { encoding: 'json' });
   const tables = {
-    ...{ ...file, entries: rows('entries'), subjects: rows('subjects'), profiles: rows('profiles') },
-    ...{ reserved: texts('reserved'), revoked: texts('revoked'), about: texts('about') },
+    ...file,
+    entries: rows('entries'),
+    subjects: rows('subjects'),
+    profiles: rows('profiles'),
+    reserved: texts('reserved'),
+    revoked: texts('revoked'),
+    about: texts('about'),
   };
   if (create) {
     await root.transaction(() => {

@@ -15,8 +15,17 @@ import { errorFinding, type Finding } from './finding.js';
 const listSizeMax = 67_108_864;
 
 const reasons: readonly string[] = [
-  ...['unspecified', 'keyCompromise', 'cACompromise', 'affiliationChanged', 'superseded', 'cessationOfOperation'],
-  ...['certificateHold', '', 'removeFromCRL', 'privilegeWithdrawn', 'aACompromise'],
+  'unspecified',
+  'keyCompromise',
+  'cACompromise',
+  'affiliationChanged',
+  'superseded',
+  'cessationOfOperation',
+  'certificateHold',
+  '',
+  'removeFromCRL',
+  'privilegeWithdrawn',
+  'aACompromise',
 ];
 
 /** A revocation list: times and reasons by serial, in lower-case hexadecimal. */

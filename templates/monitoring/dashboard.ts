@@ -139,7 +139,10 @@ interface Row {
 
 const placed = (panels: readonly Panel[], { type, perLine, height, top }: Row): readonly object[] =>
   panels.map(({ title, description, unit, showsName, queries }, at) => ({
-    ...{ type, title, description, datasource },
+    type,
+    title,
+    description,
+    datasource,
     gridPos: {
       x: (at % perLine) * (pageWidth / perLine),
       y: top + height * Math.floor(at / perLine),
@@ -151,7 +154,10 @@ const placed = (panels: readonly Panel[], { type, perLine, height, top }: Row): 
       options: { reduceOptions: { calcs: ['lastNotNull'] }, textMode: showsName === true ? 'name' : 'value' },
     }),
     targets: Object.entries(queries).map(([legend, query], place) => ({
-      ...{ refId: 'AB'[place], datasource, expr: query, legendFormat: legend },
+      refId: 'AB'[place],
+      datasource,
+      expr: query,
+      legendFormat: legend,
       // Only the present: otherwise earlier leaders are shown, too.
       ...(type === 'stat' && { instant: true, range: false }),
     })),

@@ -85,20 +85,26 @@ function quorumAlerts(monitored: MonitoredCluster): readonly Alert[] {
   const count = monitored.members.length;
   const majority = Math.floor(count / 2) + 1;
   const atRisk: Alert = {
-    ...{ name: 'QuorumAtRisk', severity: 'warning', lasts: '5m' },
+    name: 'QuorumAtRisk',
+    severity: 'warning',
+    lasts: '5m',
     when: `sum(up${members}) == ${majority}`,
     summary: `only {{ $value }} of ${count} members respond: if one more fails, the cluster refuses writes`,
     runbook: plain(monitored.start),
   };
   return [
     {
-      ...{ name: 'NoLeader', severity: 'critical', lasts: '1m' },
+      name: 'NoLeader',
+      severity: 'critical',
+      lasts: '1m',
       when: `etcd_server_has_leader${members} == 0`,
       summary: '{{ $labels.member }} has no leader and refuses writes',
       runbook: plain(`quorate status --dir ${quoteShellIfNeeded(monitored.dir)} # shows which members respond`),
     },
     {
-      ...{ name: 'QuorumLost', severity: 'critical', lasts: '1m' },
+      name: 'QuorumLost',
+      severity: 'critical',
+      lasts: '1m',
       when: `sum(up${members}) < ${majority}`,
       summary: `only {{ $value }} of ${count} members respond: the cluster refuses writes`,
       runbook: plain(monitored.start),
@@ -106,7 +112,9 @@ function quorumAlerts(monitored: MonitoredCluster): readonly Alert[] {
     // Fewer than three members need all of them, always.
     ...(majority < count ? [atRisk] : []),
     {
-      ...{ name: 'MemberDown', severity: 'warning', lasts: '5m' },
+      name: 'MemberDown',
+      severity: 'warning',
+      lasts: '5m',
       when: `up${members} == 0`,
       summary: '{{ $labels.member }} does not respond at {{ $labels.instance }}',
       runbook: plain(monitored.start),
@@ -124,25 +132,33 @@ function diskAlerts(monitored: MonitoredCluster): readonly Alert[] {
   const dir = quoteShellIfNeeded(monitored.dir);
   return [
     {
-      ...{ name: 'DiskNearlyFull', severity: 'warning', lasts: '10m' },
+      name: 'DiskNearlyFull',
+      severity: 'warning',
+      lasts: '10m',
       when: `node_filesystem_avail_bytes${disks} / node_filesystem_size_bytes < 0.1`,
       summary: '{{ $labels.mountpoint }} of {{ $labels.instance }} has {{ $value | humanizePercentage }} free space',
       runbook: 'on that host: du -xh {{ $labels.mountpoint }} | sort -h | tail # shows the largest folders',
     },
     {
-      ...{ name: 'StoreNearlyFull', severity: 'warning', lasts: '10m' },
+      name: 'StoreNearlyFull',
+      severity: 'warning',
+      lasts: '10m',
       when: `etcd_mvcc_db_total_size_in_bytes${members} / (etcd_server_quota_backend_bytes > 0) > 0.8`,
       summary: '{{ $labels.member }} uses {{ $value | humanizePercentage }} of its quota, at which it refuses writes',
       runbook: plain(`quorate upkeep --dir ${dir} # deletes old history and frees its space`),
     },
     {
-      ...{ name: 'SlowDisk', severity: 'warning', lasts: '10m' },
+      name: 'SlowDisk',
+      severity: 'warning',
+      lasts: '10m',
       when: `histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket${members}[5m])) > 0.5`,
       summary: '{{ $labels.member }} needs {{ $value | humanizeDuration }} for some writes to its disk',
       runbook: 'on its host: iostat -x 5 # shows how busy each disk is; the store needs an SSD of its own',
     },
     {
-      ...{ name: 'DiskNotWatched', severity: 'warning', lasts: '10m' },
+      name: 'DiskNotWatched',
+      severity: 'warning',
+      lasts: '10m',
       when: `up${nodes} == 0`,
       summary: 'no node exporter responds at {{ $labels.instance }}',
       runbook: 'on that host: apt-get install prometheus-node-exporter',
@@ -158,7 +174,9 @@ function upkeepAlerts(monitored: MonitoredCluster): readonly Alert[] {
   const file = quoteShellIfNeeded(`${metricsFolder}/quorate-${monitored.cluster}.prom`);
   return [
     {
-      ...{ name: 'CertificateEndsSoon', severity: 'warning', lasts: '1h' },
+      name: 'CertificateEndsSoon',
+      severity: 'warning',
+      lasts: '1h',
       when:
         `quorate_certificate_not_after_timestamp_seconds${own} - time() ` +
         `and time() - quorate_certificate_renewal_timestamp_seconds${own} > ${2 * daySeconds}`,
@@ -166,25 +184,33 @@ function upkeepAlerts(monitored: MonitoredCluster): readonly Alert[] {
       runbook: plain(`quorate cert renew ${dir}`),
     },
     {
-      ...{ name: 'PrometheusCertificateEndsSoon', severity: 'warning', lasts: '1h' },
+      name: 'PrometheusCertificateEndsSoon',
+      severity: 'warning',
+      lasts: '1h',
       when: `vector(time()) > ${Math.floor(monitored.accessEnds.getTime() / 1000) - 30 * daySeconds}`,
       summary: `Prometheus can read the metrics of the members until ${monitored.accessEnds.toISOString().slice(0, 10)}`,
       runbook: plain(`quorate monitoring FOLDER ${dir} # then give Prometheus the new files`),
     },
     {
-      ...{ name: 'BackupTooOld', severity: 'warning', lasts: '1h' },
+      name: 'BackupTooOld',
+      severity: 'warning',
+      lasts: '1h',
       when: `time() - quorate_backup_timestamp_seconds${own} > ${backupSeconds}`,
       summary: `there is no backup of the last ${2 * monitored.backupEveryHours} hours`,
       runbook: plain(`quorate upkeep ${dir} # saves one, or says why not; --install repeats it`),
     },
     {
-      ...{ name: 'UpkeepFails', severity: 'warning', lasts: '1h' },
+      name: 'UpkeepFails',
+      severity: 'warning',
+      lasts: '1h',
       when: `quorate_upkeep_late_tasks${own} > 0`,
       summary: '{{ $value }} tasks of quorate upkeep fail or are late',
       runbook: plain(`quorate upkeep --status ${dir}`),
     },
     {
-      ...{ name: 'UpkeepNotWatched', severity: 'warning', lasts: '1h' },
+      name: 'UpkeepNotWatched',
+      severity: 'warning',
+      lasts: '1h',
       when:
         `absent(quorate_certificate_check_timestamp_seconds${own}) ` +
         `or time() - quorate_certificate_check_timestamp_seconds${own} > ${daySeconds}`,
@@ -225,7 +251,10 @@ export function alertRules(monitored: MonitoredCluster): string {
   const { cluster } = monitored;
   const alerts = [quorumAlerts, diskAlerts, upkeepAlerts, hostAlerts].flatMap((group) => group(monitored));
   const rules = alerts.map(({ name, severity, lasts, when, summary, runbook }) => ({
-    ...{ alert: name, expr: when, for: lasts, labels: { severity, cluster } },
+    alert: name,
+    expr: when,
+    for: lasts,
+    labels: { severity, cluster },
     annotations: { summary: `${cluster}: ${summary}`, runbook },
   }));
   return stringify({ groups: [{ name: cluster, rules }] }, { version: '1.1', lineWidth: 0 });

@@ -23,9 +23,22 @@ async function start(t: ExecutionContext, engine: keyof typeof commands): Promis
   const [clientUrl, peerUrl] = [`http://127.0.0.1:${client}`, `http://127.0.0.1:${peer}`];
   const [program = '', ...first] = commands[engine];
   const flags = [
-    ...['--name', 'm', '--data-dir', join(folder, 'data'), '--bcrypt-cost', '4'],
-    ...['--listen-client-urls', clientUrl, '--advertise-client-urls', clientUrl],
-    ...['--listen-peer-urls', peerUrl, '--initial-advertise-peer-urls', peerUrl, '--initial-cluster', `m=${peerUrl}`],
+    '--name',
+    'm',
+    '--data-dir',
+    join(folder, 'data'),
+    '--bcrypt-cost',
+    '4',
+    '--listen-client-urls',
+    clientUrl,
+    '--advertise-client-urls',
+    clientUrl,
+    '--listen-peer-urls',
+    peerUrl,
+    '--initial-advertise-peer-urls',
+    peerUrl,
+    '--initial-cluster',
+    `m=${peerUrl}`,
   ];
   const child = spawn(program, [...first, ...flags], { stdio: ['ignore', 'ignore', 'pipe'] });
   const ended = once(child, 'exit');

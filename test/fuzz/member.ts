@@ -84,7 +84,9 @@ export class Target {
   async post(path: string, json: string, mayWait: boolean, user: string | undefined): Promise<JsonOutcome> {
     const token = user === undefined ? undefined : this.#tokens.get(user);
     const response = await fetch(new URL(path, this.#url), {
-      ...{ method: 'POST', body: json, headers: token === undefined ? {} : { authorization: token } },
+      method: 'POST',
+      body: json,
+      headers: token === undefined ? {} : { authorization: token },
       signal: AbortSignal.timeout(mayWait ? silenceMs : deadlineMs),
     }).catch((error: unknown) => {
       if (mayWait) return undefined;

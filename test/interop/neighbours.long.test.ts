@@ -27,7 +27,9 @@ async function beginAll(t: ExecutionContext, cluster: LocalCluster): Promise<voi
   const { ca, certificate: cert, key } = kitFiles('root');
   const access = {
     endpoints: cluster.endpoints.map((endpoint) => endpoint.replace('https://', '')),
-    ...{ ca: at(ca), cert: at(cert), key: at(key) },
+    ca: at(ca),
+    cert: at(cert),
+    key: at(key),
   };
   await Promise.all(
     kinds.map(async (kind) => {

@@ -37,16 +37,21 @@ async function start(t: ExecutionContext, program: string, args: readonly string
   const server = certificate('server');
   startMember(t, folder, program, [
     ...args,
-    ...['--name=m1', '--logger=zap', `--initial-cluster=m1=${peer}`],
-    ...[`--listen-client-urls=${client}`, `--advertise-client-urls=${client}`],
-    ...[`--listen-peer-urls=${peer}`, `--initial-advertise-peer-urls=${peer}`],
-    ...[
-      `--cert-file=${server.cert}`,
-      `--key-file=${server.key}`,
-      `--trusted-ca-file=${server.ca}`,
-      '--client-cert-auth',
-    ],
-    ...[`--client-crl-file=${crl}`, `--listen-metrics-urls=https://127.0.0.1:${probes}`, ...more],
+    '--name=m1',
+    '--logger=zap',
+    `--initial-cluster=m1=${peer}`,
+    `--listen-client-urls=${client}`,
+    `--advertise-client-urls=${client}`,
+    `--listen-peer-urls=${peer}`,
+    `--initial-advertise-peer-urls=${peer}`,
+
+    `--cert-file=${server.cert}`,
+    `--key-file=${server.key}`,
+    `--trusted-ca-file=${server.ca}`,
+    '--client-cert-auth',
+    `--client-crl-file=${crl}`,
+    `--listen-metrics-urls=https://127.0.0.1:${probes}`,
+    ...more,
   ]);
   return { port, probes, certificate, revocations, crl };
 }

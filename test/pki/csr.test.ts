@@ -202,9 +202,16 @@ openssl.test('PKCS#12 and UTF-16 are refused with the commands that convert them
 openssl.test('requests beyond the profile are ignored, with a note', async (t) => {
   const setting = await bench(t);
   const { csr } = byOpenssl(setting.folder, [
-    ...['-subj', '/C=DE/O=demo/OU=ops/CN=app'],
-    ...['-addext', 'keyUsage=digitalSignature,nonRepudiation', '-addext', 'extendedKeyUsage=serverAuth,clientAuth'],
-    ...['-addext', 'tlsfeature=status_request', '-addext', 'basicConstraints=CA:FALSE'],
+    '-subj',
+    '/C=DE/O=demo/OU=ops/CN=app',
+    '-addext',
+    'keyUsage=digitalSignature,nonRepudiation',
+    '-addext',
+    'extendedKeyUsage=serverAuth,clientAuth',
+    '-addext',
+    'tlsfeature=status_request',
+    '-addext',
+    'basicConstraints=CA:FALSE',
   ]);
   const { certificatePem, notes } = await certify(setting, csr, { organization: 'demo' });
   const { subject, keyUsage, ca } = new X509Certificate(certificatePem);

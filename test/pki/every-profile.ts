@@ -13,12 +13,23 @@ import type { Bench } from './setting.js';
 /** What a plan may declare, of both kinds that are not built in. */
 export const declared: readonly CustomProfile[] = [
   {
-    ...{ name: 'web', extendedUsages: ['serverAuth'], nameKinds: ['dns', 'ip'], namesRequired: true },
-    ...{ commonName: 'required', organization: 'demo', daysDefault: 7, daysMax: 30 },
+    name: 'web',
+    extendedUsages: ['serverAuth'],
+    nameKinds: ['dns', 'ip'],
+    namesRequired: true,
+    commonName: 'required',
+    organization: 'demo',
+    daysDefault: 7,
+    daysMax: 30,
   },
   {
-    ...{ name: 'batch', extendedUsages: ['clientAuth'], nameKinds: ['uri'], namesRequired: false },
-    ...{ commonName: 'required', daysDefault: 1, daysMax: 1 },
+    name: 'batch',
+    extendedUsages: ['clientAuth'],
+    nameKinds: ['uri'],
+    namesRequired: false,
+    commonName: 'required',
+    daysDefault: 1,
+    daysMax: 1,
   },
 ];
 

@@ -68,11 +68,18 @@ export async function startServing(
   const [port, peerPort] = [await freePort(), await freePort()];
   const [client, peer] = [`https://127.0.0.1:${port}`, `http://127.0.0.1:${peerPort}`];
   startMember(t, setting.folder, program, [
-    ...[...args, '--name=m1', '--logger=zap', `--initial-cluster=m1=${peer}`],
-    ...[`--listen-client-urls=${client}`, `--advertise-client-urls=${client}`],
-    ...[`--listen-peer-urls=${peer}`, `--initial-advertise-peer-urls=${peer}`],
-    ...[`--cert-file=${server.certificate}`, `--key-file=${server.key}`],
-    ...[`--trusted-ca-file=${setting.ca}`, '--client-cert-auth'],
+    ...args,
+    '--name=m1',
+    '--logger=zap',
+    `--initial-cluster=m1=${peer}`,
+    `--listen-client-urls=${client}`,
+    `--advertise-client-urls=${client}`,
+    `--listen-peer-urls=${peer}`,
+    `--initial-advertise-peer-urls=${peer}`,
+    `--cert-file=${server.certificate}`,
+    `--key-file=${server.key}`,
+    `--trusted-ca-file=${setting.ca}`,
+    '--client-cert-auth',
   ]);
   return port;
 }

@@ -28,11 +28,16 @@ test('a certificate is in the ledger before it is written, with its user and tim
   const { serial, fingerprint, certificatePem } = await issue({ organization: 'Demo' });
   t.deepEqual(readdirSync(folder), ['pki']);
   t.deepEqual(authority.ledger.find(serial), {
-    ...{ serial, profile: 'server', subject: 'm1', organization: 'Demo' },
+    serial,
+    profile: 'server',
+    subject: 'm1',
+    organization: 'Demo',
     names: ['localhost', '127.0.0.1', '::1', 'm1.example', '10.0.0.1'],
     by: execFileSync('id', ['-un'], { encoding: 'utf8' }).trim(),
     at: now.toISOString(),
-    ...{ notBefore: '2030-06-15T11:55:00.000Z', notAfter: '2031-06-15T12:00:00.000Z', fingerprint },
+    notBefore: '2030-06-15T11:55:00.000Z',
+    notAfter: '2031-06-15T12:00:00.000Z',
+    fingerprint,
   });
   t.is(authority.ledger.certificateOf(serial), certificatePem);
   t.is(authority.ledger.find(authority.certificate.serial)?.profile, 'root');

@@ -17,13 +17,18 @@ const openssl = judge('openssl');
 
 const good = {
   leaf: [
-    ...['basicConstraints=critical,CA:FALSE', 'keyUsage=critical,digitalSignature'],
-    ...['extendedKeyUsage=serverAuth,clientAuth', 'subjectAltName=DNS:m1,IP:10.0.0.1'],
-    ...['subjectKeyIdentifier=hash', 'authorityKeyIdentifier=keyid'],
+    'basicConstraints=critical,CA:FALSE',
+    'keyUsage=critical,digitalSignature',
+    'extendedKeyUsage=serverAuth,clientAuth',
+    'subjectAltName=DNS:m1,IP:10.0.0.1',
+    'subjectKeyIdentifier=hash',
+    'authorityKeyIdentifier=keyid',
   ],
   authority: [
-    ...['basicConstraints=critical,CA:TRUE,pathlen:1', 'keyUsage=critical,keyCertSign,cRLSign'],
-    ...['subjectKeyIdentifier=hash', 'authorityKeyIdentifier=keyid'],
+    'basicConstraints=critical,CA:TRUE,pathlen:1',
+    'keyUsage=critical,keyCertSign,cRLSign',
+    'subjectKeyIdentifier=hash',
+    'authorityKeyIdentifier=keyid',
   ],
 } as const;
 

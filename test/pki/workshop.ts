@@ -25,8 +25,10 @@ export interface Wanted {
 export const ec = ['ec', '-pkeyopt', 'ec_paramgen_curve:P-256'] as const;
 export const authority = ['basicConstraints=critical,CA:TRUE', 'keyUsage=critical,keyCertSign,cRLSign'] as const;
 export const leaf = [
-  ...['basicConstraints=critical,CA:FALSE', 'keyUsage=critical,digitalSignature'],
-  ...['extendedKeyUsage=serverAuth,clientAuth', 'subjectAltName=DNS:m1,IP:10.0.0.1'],
+  'basicConstraints=critical,CA:FALSE',
+  'keyUsage=critical,digitalSignature',
+  'extendedKeyUsage=serverAuth,clientAuth',
+  'subjectAltName=DNS:m1,IP:10.0.0.1',
 ] as const;
 
 export interface Workshop {

@@ -221,7 +221,9 @@ export class SimulatedHost {
     const replica = await Replica.open({
       dir,
       identity: {
-        ...{ clusterId: options.clusterId, memberId: self.id, name: self.name },
+        clusterId: options.clusterId,
+        memberId: self.id,
+        name: self.name,
         ...(options.isForgetful === true ? { data: '' } : {}),
       },
       initialMembers: options.members(),

@@ -43,9 +43,19 @@ class LeaseSimulation {
     this.hosts = members.map(
       (self, owner) =>
         new SimulatedHost({
-          ...{ members: () => members, isJoining: false, lookUp: async () => members },
-          ...{ owner, folder, self, network, random: own(), schedule: this.schedule },
-          ...{ access: undefined, syncMsMax: 4, snapshotEntries: 20, catchUpEntries: 5 },
+          members: () => members,
+          isJoining: false,
+          lookUp: async () => members,
+          owner,
+          folder,
+          self,
+          network,
+          random: own(),
+          schedule: this.schedule,
+          access: undefined,
+          syncMsMax: 4,
+          snapshotEntries: 20,
+          catchUpEntries: 5,
           clusterId: initialClusterId(members.map(({ id }) => id)),
           note: (line) => this.trace.push(`${this.schedule.now} ${self.name} ${line}`),
           onFailure: (error) => this.faults.push(`${self.name} failed: ${error.stack}`),

@@ -31,8 +31,16 @@ async function tell(t: ExecutionContext, size: number, { forgetful = false, late
   const hosts = members.map(
     (self, owner) =>
       new SimulatedHost({
-        ...{ owner, folder, self, schedule, network, access: undefined, isJoining: false },
-        ...{ syncMsMax: 0, snapshotEntries: 100, catchUpEntries: 100 },
+        owner,
+        folder,
+        self,
+        schedule,
+        network,
+        access: undefined,
+        isJoining: false,
+        syncMsMax: 0,
+        snapshotEntries: 100,
+        catchUpEntries: 100,
         isForgetful: forgetful,
         clusterId: initialClusterId(members.map(({ id }) => id)),
         members: () => members,
@@ -62,7 +70,9 @@ async function tell(t: ExecutionContext, size: number, { forgetful = false, late
   for (const host of hosts.slice(0, size - late)) host.start();
   await wait(3000);
   return {
-    ...{ hosts, trace, wait },
+    hosts,
+    trace,
+    wait,
     puts: async ({ replica }, value) =>
       (await within(replica?.consensus.propose(put('key', value), undefined))) !== undefined,
     reads: async ({ replica }) => {

@@ -79,10 +79,14 @@ const healthy: Series = {
   [ofMember('etcd_server_has_leader')]: 1,
   [ofMember('etcd_mvcc_db_total_size_in_bytes')]: gigabyte,
   [ofMember('etcd_server_quota_backend_bytes')]: 2 * gigabyte,
-  ...{ [fsync('0.5')]: '0+100x120', [fsync('1')]: '0+100x120', [fsync('+Inf')]: '0+100x120' },
+  [fsync('0.5')]: '0+100x120',
+  [fsync('1')]: '0+100x120',
+  [fsync('+Inf')]: '0+100x120',
   'up{job="node-demo"}': 1,
-  ...{ [disk('avail')]: 50, [disk('size')]: 100 },
-  ...{ [checked]: 0, [renewal]: -daysAgo(60) },
+  [disk('avail')]: 50,
+  [disk('size')]: 100,
+  [checked]: 0,
+  [renewal]: -daysAgo(60),
   [ofUpkeep('certificate_not_after_timestamp_seconds', ',name="app"')]: -daysAgo(90),
   [ofUpkeep('backup_timestamp_seconds')]: 0,
   [ofUpkeep('upkeep_late_tasks')]: 0,
@@ -133,7 +137,11 @@ judge('promtool').test('each alert fires when it should, and none for a healthy 
   const folder = temporaryFolder(t);
   const judged = async (accessEnds: number, tests: readonly object[]): Promise<void> => {
     const rules = alertRules({
-      ...{ cluster: 'demo', dir, start: 'quorate up', backupEveryHours: 24, nodes: ['m1:9100'] },
+      cluster: 'demo',
+      dir,
+      start: 'quorate up',
+      backupEveryHours: 24,
+      nodes: ['m1:9100'],
       hostUpkeepUnit: 'quorate-upkeep',
       members: ['m1', 'm2', 'm3'].map((name) => ({ name, target: `${name}:2379` })),
       accessEnds: new Date(accessEnds * 1000),
@@ -148,7 +156,8 @@ judge('promtool').test('each alert fires when it should, and none for a healthy 
   };
   const late = promtoolCase([{ [ofUpkeep('upkeep_late_tasks')]: 2 }, ['UpkeepFails']]);
   const shown = {
-    ...{ alertname: 'UpkeepFails', eval_time: '2h' },
+    alertname: 'UpkeepFails',
+    eval_time: '2h',
     exp_alerts: [
       {
         exp_labels: { job: 'node-demo', dir, severity: 'warning', cluster: 'demo' },
@@ -190,7 +199,9 @@ async function prometheusOf(t: ExecutionContext, cluster: TestCluster, folder: s
   started(
     t,
     'prometheus-node-exporter',
-    ...[...collectors, `--collector.textfile.directory=${metrics}`, `--web.listen-address=127.0.0.1:${nodePort}`],
+    ...collectors,
+    `--collector.textfile.directory=${metrics}`,
+    `--web.listen-address=127.0.0.1:${nodePort}`,
   );
   const storage = `--storage.tsdb.path=${join(folder, 'data')}`;
   started(t, 'prometheus', `--config.file=${file}`, storage, `--web.listen-address=127.0.0.1:${port}`);

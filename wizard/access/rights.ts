@@ -71,12 +71,14 @@ interface StoredPermission {
 }
 
 export const fromStoredPermission = ({ access, key, end }: StoredPermission): Permission => ({
-  ...{ access, key: keyToLatin1(key) },
+  access,
+  key: keyToLatin1(key),
   ...(end === undefined ? {} : { end: keyToLatin1(end) }),
 });
 
 export const toStoredPermission = ({ access, key, end }: Permission): StoredPermission => ({
-  ...{ access, key: keyFromLatin1(key) },
+  access,
+  key: keyFromLatin1(key),
   ...(end === undefined ? {} : { end: keyFromLatin1(end) }),
 });
 

@@ -9,19 +9,18 @@ import { surplusKind } from './kinds/surplus.js';
 
 /** All kinds of artifacts, by the field `kind`. A new one is a file in kinds/ and an entry here. */
 const kinds = {
-  ...{
-    access: accessKind,
-    authority: authorityKind,
-    certificate: certificateKind,
-    copy: copyKind,
-    crl: crlKind,
-    file: fileKind,
-    folder: folderKind,
-    password: passwordKind,
-    surplus: surplusKind,
-    trust: trustBundleKind,
-  },
-  ...{ 'client-authority': clientAuthorityKind, 'key-pair': keyPairKind },
+  access: accessKind,
+  authority: authorityKind,
+  certificate: certificateKind,
+  copy: copyKind,
+  crl: crlKind,
+  file: fileKind,
+  folder: folderKind,
+  password: passwordKind,
+  surplus: surplusKind,
+  trust: trustBundleKind,
+  'client-authority': clientAuthorityKind,
+  'key-pair': keyPairKind,
 };
 
 export type Artifact = Parameters<(typeof kinds)[keyof typeof kinds]['title']>[0];

@@ -51,7 +51,9 @@ async function kitsOfOthers(plan: Plan, dir: string): Promise<Candidate[]> {
   const known = new Set(usersOf(plan).map(({ name }) => name));
   const names = (await listFolder(join(dir, kitsFolder))).filter((name) => !known.has(name));
   return names.map((name) => ({
-    ...{ path: kitFolder(name), mark: kitFiles(name).certificate, title: `client kit of ${quoteIfNeeded(name)}` },
+    path: kitFolder(name),
+    mark: kitFiles(name).certificate,
+    title: `client kit of ${quoteIfNeeded(name)}`,
     because: 'not in the plan',
   }));
 }
@@ -98,6 +100,8 @@ function otherwiseNeeded(plan: Plan, member: Member, dir: string): Candidate[] {
   return [...new Set(paths)]
     .filter((path) => !ownKeys.includes(path))
     .map((path) => ({
-      ...{ path, title: `file of member ${member.name}`, because },
+      path,
+      title: `file of member ${member.name}`,
+      because,
     }));
 }

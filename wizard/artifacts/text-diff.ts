@@ -19,7 +19,8 @@ const withoutSecrets = (text: string): string =>
  */
 export const textDiff = memoizeRecent((before: string, after: string): readonly string[] => {
   const patch = structuredPatch('', '', withoutSecrets(before), withoutSecrets(after), '', '', {
-    ...{ context: contextLines, maxEditLength: editsMax },
+    context: contextLines,
+    maxEditLength: editsMax,
   });
   return (patch?.hunks ?? []).flatMap(({ oldStart, oldLines, newStart, newLines, lines }) => [
     `@@ -${oldStart},${oldLines} +${newStart},${newLines} @@`,

@@ -224,7 +224,10 @@ export async function examineUnmanagedCluster(
     caPath === undefined || withTls.length === 0
       ? []
       : verifyServedCertificates(parseEndpoints(withTls.join(',')), {
-          ...{ ...around, plan: undefined, register: undefined, ca: caPath },
+          ...around,
+          plan: undefined,
+          register: undefined,
+          ca: caPath,
           credentials: cert === undefined || key === undefined ? undefined : { cert, key },
         });
   const live = examineLive(client, tls, undefined, around, async () => []);

@@ -15,7 +15,10 @@ export interface DoctorFinding extends Finding {
 const of =
   (severity: DoctorFinding['severity']) =>
   (code: DoctorCode, where: string, what: string, hint = advice[code]): DoctorFinding => ({
-    ...{ code, severity, where, what },
+    code,
+    severity,
+    where,
+    what,
     ...(hint !== undefined && { hint }),
   });
 
@@ -26,7 +29,9 @@ export const doctorInfoFinding = of('info');
 export const explainFinding = ({ code }: DoctorFinding): string => doctorExplanations[code];
 
 export const findingJson = ({ hint, ...found }: DoctorFinding): object => ({
-  ...{ ...found, next: hint, why: explainFinding(found) },
+  ...found,
+  next: hint,
+  why: explainFinding(found),
 });
 
 /** The problems that `cert verify` found. */
@@ -35,7 +40,10 @@ export const toDoctorFindings = (verified: readonly VerificationResult[]): Docto
     findings
       .filter(({ code }) => code !== 'valid')
       .map(({ code, severity, message, path, next, hint }) => ({
-        ...{ code, severity, where: path, what: `${title}: ${message}` },
+        code,
+        severity,
+        where: path,
+        what: `${title}: ${message}`,
         ...((next ?? hint) !== undefined && { hint: next ?? hint }),
       })),
   );

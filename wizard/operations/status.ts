@@ -178,8 +178,11 @@ async function reportCertificate(
     const certificate = await readCertificate(join(dir, path));
     const reason = revoked.has(certificate.serial) ? 'revoked' : await faultOf(files, dir, now);
     return {
-      ...{ name, path, daysLeft: daysLeft(certificate, now) },
-      ...{ notBefore: certificate.notBefore.toISOString(), notAfter: certificate.notAfter.toISOString() },
+      name,
+      path,
+      daysLeft: daysLeft(certificate, now),
+      notBefore: certificate.notBefore.toISOString(),
+      notAfter: certificate.notAfter.toISOString(),
       ...(reason === undefined ? {} : { reason }),
     };
   } catch (error) {

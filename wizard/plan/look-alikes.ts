@@ -25,8 +25,27 @@ export const confusableSkeleton = (name: string): string =>
 
 /** The recommended scripts of UAX #31. Those that are used together are in `eastAsian` (UTS #39 5.2). */
 const scripts: readonly RegExp[] = [
-  ...['Latin', 'Greek', 'Cyrillic', 'Armenian', 'Georgian', 'Hebrew', 'Arabic', 'Ethiopic', 'Thai', 'Lao', 'Khmer'],
-  ...['Devanagari', 'Bengali', 'Gurmukhi', 'Gujarati', 'Tamil', 'Telugu', 'Kannada', 'Malayalam', 'Sinhala', 'Myanmar'],
+  'Latin',
+  'Greek',
+  'Cyrillic',
+  'Armenian',
+  'Georgian',
+  'Hebrew',
+  'Arabic',
+  'Ethiopic',
+  'Thai',
+  'Lao',
+  'Khmer',
+  'Devanagari',
+  'Bengali',
+  'Gurmukhi',
+  'Gujarati',
+  'Tamil',
+  'Telugu',
+  'Kannada',
+  'Malayalam',
+  'Sinhala',
+  'Myanmar',
 ].map((script) => new RegExp(`^[\\p{Script=${script}}\\P{L}]*$`, 'u'));
 
 const eastAsian: readonly RegExp[] = [

@@ -9,7 +9,11 @@ import { metricsPort } from './plan.js';
 
 export const memberChecks: readonly PlanCheck[] = [
   ({ members }) => checkDuplicateNames(members, true),
-  ...[clashingPorts, metricsPorts, sharedHosts, loopbackHosts, memberCount],
+  clashingPorts,
+  metricsPorts,
+  sharedHosts,
+  loopbackHosts,
+  memberCount,
   ...kubernetesChecks,
 ];
 

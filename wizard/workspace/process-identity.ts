@@ -52,7 +52,9 @@ function ownMachine(): string | undefined {
 export function processIdentity(pid: number): ProcessIdentity {
   const machine = ownMachine();
   return {
-    ...{ pid, host: hostname(), started: statOf(pid)?.started ?? '' },
+    pid,
+    host: hostname(),
+    started: statOf(pid)?.started ?? '',
     ...(machine === undefined ? {} : { machine }),
   };
 }

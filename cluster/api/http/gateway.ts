@@ -112,7 +112,8 @@ async function* guarded(messages: AsyncIterable<Buffer>, call: GatewayCall): Asy
 }
 
 const answer = (status: number, code: number, text: string): HttpResponse => ({
-  ...{ status, type: 'application/json' },
+  status,
+  type: 'application/json',
   body: errorBody({ code, text }),
 });
 

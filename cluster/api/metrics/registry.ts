@@ -24,7 +24,8 @@ function metricOf({ name, type, read }: Series): Metric {
 
 function samples(name: string, labels: Labels, counted: Histogram) {
   const sample = (suffix: string, value: number, more: Labels = {}) => ({
-    ...{ metricName: `${name}_${suffix}`, value },
+    metricName: `${name}_${suffix}`,
+    value,
     labels: { ...labels, ...more },
   });
   let below = 0;

@@ -46,16 +46,23 @@ export class SlowRequestLog {
 
   #read(prefix: string, request: object, tookMs: number, responseBytes: number): void {
     const fields = {
-      ...{ took: `${tookMs.toFixed(3)}ms`, 'expected-duration': `${this.#limits.readMs}ms`, prefix },
-      ...{ request: contentOf(rangePath, request), response: `size:${responseBytes}` },
+      took: `${tookMs.toFixed(3)}ms`,
+      'expected-duration': `${this.#limits.readMs}ms`,
+      prefix,
+      request: contentOf(rangePath, request),
+      response: `size:${responseBytes}`,
     };
     this.#log.warn('apply request took too long', fields, prefix);
   }
 
   #any(path: string, remote: string, request: object, tookMs: number, sizes: readonly [number, number]): void {
     const fields = {
-      ...{ 'time spent': `${tookMs.toFixed(3)}ms`, remote, 'response type': path },
-      ...{ 'request size': sizes[0], 'response size': sizes[1], 'request content': contentOf(path, request) },
+      'time spent': `${tookMs.toFixed(3)}ms`,
+      remote,
+      'response type': path,
+      'request size': sizes[0],
+      'response size': sizes[1],
+      'request content': contentOf(path, request),
     };
     this.#log.warn('request stats', fields, path);
   }

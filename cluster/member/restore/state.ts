@@ -49,8 +49,12 @@ export async function restoreState(
     const kv = await swept(backend, reading);
     const auth = new Auth(backend.table, new SimpleTokenStore({ now: () => 0 }));
     return {
-      ...{ revision: kv.revision, changes, leases, authEnabled: auth.enabled },
-      ...{ users: auth.users().length, roles: auth.roles().length },
+      revision: kv.revision,
+      changes,
+      leases,
+      authEnabled: auth.enabled,
+      users: auth.users().length,
+      roles: auth.roles().length,
     };
   } finally {
     await backend.close();

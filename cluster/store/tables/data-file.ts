@@ -66,7 +66,8 @@ export function openLmdb(
       eventTurnBatching: false,
       ...(options.noSync ? { noSync: true } : {}),
       ...(options.readOnly ? { readOnly: true } : {}),
-      ...{ permissionsMode: 0o600 },
+      // @ts-expect-error lmdb's types lack this option
+      permissionsMode: 0o600,
       ...binary,
     });
     if (!options.readOnly) beginFreeList(root);

@@ -44,8 +44,12 @@ function verdictOf(answer: unknown): Verdict {
 }
 
 const access: readonly Action[] = [
-  ...[addPasswordless('root'), addRole('root'), grant('root', 'root')],
-  ...[addPasswordless('ann'), addRole('app'), grant('ann', 'app')],
+  addPasswordless('root'),
+  addRole('root'),
+  grant('root', 'root'),
+  addPasswordless('ann'),
+  addRole('app'),
+  grant('ann', 'app'),
   permit('app', 'readwrite', 'app/', 'app0'),
   permit('app', 'write', 'inbox'),
   permit('app', 'read', 'flag'),

@@ -59,8 +59,13 @@ test('changes are recorded with user, operation, time and result; reads are not'
   const [put, removed, ...more] = audit.records;
   t.deepEqual(more, []);
   t.like(put, {
-    ...{ authentication: 'none', gateway: true, method: '/etcdserverpb.KV/Put', what: { key: '"/app/a"' } },
-    ...{ outcome: 'allowed', authRevision: 1, revision: 2 },
+    authentication: 'none',
+    gateway: true,
+    method: '/etcdserverpb.KV/Put',
+    what: { key: '"/app/a"' },
+    outcome: 'allowed',
+    authRevision: 1,
+    revision: 2,
   });
   t.regex(put?.remote ?? '', /^127\.0\.0\.1:\d+$/);
   t.regex(put?.time ?? '', /^\d{4}-\d\d-\d\dT/);
@@ -146,7 +151,9 @@ test('a refused watcher is recorded, although its stream stays open', async (t) 
   t.regex(Buffer.from(value ?? []).toString(), /permission denied/);
   await reader?.cancel();
   t.like(audit.records[0], {
-    ...{ user: 'ada', method: '/etcdserverpb.Watch/Watch', outcome: 'refused' },
+    user: 'ada',
+    method: '/etcdserverpb.Watch/Watch',
+    outcome: 'refused',
     what: { createRequest: { key: '"k"' } },
   });
 });

@@ -32,7 +32,10 @@ const refusals: readonly (readonly [text: string, ...findings: RegExp[]])[] = [
   ['jwt,sign-method=RS256,priv-key=/k,ttl=-5m', /less than a second/],
   [
     'jwt,sign-method=RS257,tll=5m,pub-key,priv-key=/k,priv-key=/l',
-    ...[/"pub-key" is not NAME=VALUE/, /unknown option tll/, /priv-key is specified twice/, /sign-method RS257/],
+    /"pub-key" is not NAME=VALUE/,
+    /unknown option tll/,
+    /priv-key is specified twice/,
+    /sign-method RS257/,
   ],
 ];
 

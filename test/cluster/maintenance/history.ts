@@ -125,7 +125,10 @@ export async function answersOf(client: EtcdClient, root = calls(client)): Promi
     ranges.push(await ask(kvMethods.range, { key: Buffer.of(0), rangeEnd: Buffer.of(0), revision: at }));
   }
   return {
-    ...{ hash, compacted: Number(compactRevision), latest, ranges },
+    hash,
+    compacted: Number(compactRevision),
+    latest,
+    ranges,
     users: await Promise.all(users),
     roles: await Promise.all(roles),
     leases: await ask(leaseMethods.leaseLeases, {}),

@@ -50,9 +50,14 @@ async function placeFor(
   const members = [{ name: 'm1', peerUrls: [peer] }];
   const targets = [{ name: 'm1', dataDir }];
   const flags = [
-    ...['--name=m1', `--data-dir=${dataDir}`, '--initial-cluster-token=t'],
-    ...[`--listen-client-urls=${endpoint}`, `--advertise-client-urls=${endpoint}`],
-    ...[`--listen-peer-urls=${peer}`, `--initial-advertise-peer-urls=${peer}`, `--initial-cluster=m1=${peer}`],
+    '--name=m1',
+    `--data-dir=${dataDir}`,
+    '--initial-cluster-token=t',
+    `--listen-client-urls=${endpoint}`,
+    `--advertise-client-urls=${endpoint}`,
+    `--listen-peer-urls=${peer}`,
+    `--initial-advertise-peer-urls=${peer}`,
+    `--initial-cluster=m1=${peer}`,
   ];
   return {
     order: { file, members, token: 't', targets, skipHashCheck: false, bump: 0, ...rest },

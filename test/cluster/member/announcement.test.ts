@@ -11,9 +11,20 @@ test('clients are served once the log line is written that scripts wait for', as
   const [port, peerPort] = [await freePort(), await freePort()];
   const [client, peer] = [`http://127.0.0.1:${port}`, `http://127.0.0.1:${peerPort}`];
   const flags = [
-    ...['--name', 'm1', '--data-dir', await temporaryFolder(t), '--initial-cluster', `m1=${peer}`],
-    ...['--listen-client-urls', client, '--advertise-client-urls', client],
-    ...['--listen-peer-urls', peer, '--initial-advertise-peer-urls', peer],
+    '--name',
+    'm1',
+    '--data-dir',
+    await temporaryFolder(t),
+    '--initial-cluster',
+    `m1=${peer}`,
+    '--listen-client-urls',
+    client,
+    '--advertise-client-urls',
+    client,
+    '--listen-peer-urls',
+    peer,
+    '--initial-advertise-peer-urls',
+    peer,
   ];
   const connected: Promise<unknown>[] = [];
   const info = (line: string): void => {

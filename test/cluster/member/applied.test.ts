@@ -25,8 +25,13 @@ test("applied entries are timed by etcd's operation names and by success, includ
   const state = await MemberState.open(
     { root: store, log: store, store, snapshots: store },
     {
-      ...{ tokens: new SimpleTokenStore({ now: () => 0 }), leaseFollower: new LeaseDeadlines(() => 0), metrics },
-      ...{ onApplied() {}, onReplaced() {}, inline: true, immediate: setImmediate },
+      tokens: new SimpleTokenStore({ now: () => 0 }),
+      leaseFollower: new LeaseDeadlines(() => 0),
+      metrics,
+      onApplied() {},
+      onReplaced() {},
+      inline: true,
+      immediate: setImmediate,
     },
   );
   t.teardown(() => state.close());

@@ -12,8 +12,14 @@ import { temporaryFolder } from '../../certificates.js';
 
 const rotation = { bytesMax: 0, filesMax: 0, daysMax: 0, localTime: false, compress: false };
 const record: AuditRecord = {
-  ...{ time: '2026-11-26T07:00:00.000Z', user: 'ada', authentication: 'token', remote: '127.0.0.1:5' },
-  ...{ method: '/etcdserverpb.KV/Put', outcome: 'allowed', authRevision: 1, revision: 2 },
+  time: '2026-11-26T07:00:00.000Z',
+  user: 'ada',
+  authentication: 'token',
+  remote: '127.0.0.1:5',
+  method: '/etcdserverpb.KV/Put',
+  outcome: 'allowed',
+  authRevision: 1,
+  revision: 2,
 };
 
 test('records are JSON lines in order, in a file that only the owner can read', async (t) => {

@@ -32,7 +32,10 @@ class NewCluster {
     members.initialise(founders);
     let next = (): void => {};
     const clock: Clock = {
-      ...{ now: () => 0, every: () => () => {}, immediate() {}, microtask() {} },
+      now: () => 0,
+      every: () => () => {},
+      immediate() {},
+      microtask() {},
       after(_, callback) {
         next = callback;
         return () => {};
@@ -40,7 +43,11 @@ class NewCluster {
     };
     const dataIds = await DataIdStore.open(new SimulatedDisk(() => 0).boot(), '/log');
     const check = new DataIdCheck({
-      ...{ self: { id, name: `${id}` }, data, dataIds, hasRun: false, clock },
+      self: { id, name: `${id}` },
+      data,
+      dataIds,
+      hasRun: false,
+      clock,
       state: { members, appliedIndex: index(0), durableIndex: index(0) },
       knownMembers: { findMembers: async () => [], membersOf: async () => [] },
       logger: { debug() {}, info() {}, warn() {}, error() {} },

@@ -21,9 +21,20 @@ async function place(t: ExecutionContext): Promise<Place> {
   const dataDir = join(await temporaryFolder(t), 'the data');
   const [client, peer] = [`http://127.0.0.1:${await freePort()}`, `http://127.0.0.1:${await freePort()}`];
   const flags = [
-    ...['--name', 'm', '--data-dir', dataDir, '--initial-cluster', `m=${peer}`],
-    ...['--listen-client-urls', client, '--advertise-client-urls', client],
-    ...['--listen-peer-urls', peer, '--initial-advertise-peer-urls', peer],
+    '--name',
+    'm',
+    '--data-dir',
+    dataDir,
+    '--initial-cluster',
+    `m=${peer}`,
+    '--listen-client-urls',
+    client,
+    '--advertise-client-urls',
+    client,
+    '--listen-peer-urls',
+    peer,
+    '--initial-advertise-peer-urls',
+    peer,
   ];
   const environment = { ...process.env, ETCDCTL_API: '3' };
   const etcdctl = async (...args: string[]): Promise<string> =>

@@ -33,7 +33,9 @@ test('a removed member is notified once its removal is durable, and stays a peer
   );
   const [self, removed] = members.list().map(({ id }) => id) as [MemberId, MemberId];
   const state: { members: Members; appliedIndex: Index; durableIndex: Index } = {
-    ...{ members, appliedIndex: index(7), durableIndex: index(7) },
+    members,
+    appliedIndex: index(7),
+    durableIndex: index(7),
   };
   const { told, network } = notingNetwork();
   const knownMembers = new KnownMembers(self, state, network, new SimulatedClock(schedule, 1), async () => []);
@@ -58,7 +60,9 @@ function removedMember(remaining: readonly Member[]) {
   const schedule = new Schedule();
   let hasEnded = false;
   const removal = new RemovalDetector({
-    ...{ clock: new SimulatedClock(schedule, 1), electionMs: 200, isLeader: () => false },
+    clock: new SimulatedClock(schedule, 1),
+    electionMs: 200,
+    isLeader: () => false,
     others: () => [first, second, { ...third, isLearner: true }],
     findRemaining: async () => remaining,
     onEnd: () => {

@@ -9,8 +9,13 @@ import { describeAction } from '../../../cluster/operations/describe.js';
 import type { Put } from '../../../cluster/operations/kv.js';
 
 const put: Put = {
-  ...{ kind: 'put' as const, key: Buffer.from('a"\n'), value: Buffer.from('secret'), lease: leaseId(5n) },
-  ...{ prevKv: false, ignoreValue: false, ignoreLease: false },
+  kind: 'put' as const,
+  key: Buffer.from('a"\n'),
+  value: Buffer.from('secret'),
+  lease: leaseId(5n),
+  prevKv: false,
+  ignoreValue: false,
+  ignoreLease: false,
 };
 
 test('an entry that took too long is counted, and logged without its value', (t) => {
@@ -25,7 +30,9 @@ test('an entry that took too long is counted, and logged without its value', (t)
   t.deepEqual(said[0], [
     'apply request took too long',
     {
-      ...{ took: '123.457ms', 'expected-duration': '100ms', prefix: '' },
+      took: '123.457ms',
+      'expected-duration': '100ms',
+      prefix: '',
       request: String.raw`put:<key:"a\"\n" value_size:6 lease:5 >`,
     },
   ]);

@@ -86,10 +86,7 @@ test.serial('a watch without permission is refused, and the stream stays usable'
   const creations = [range('k', 'm'), range('j'), range('k', '\0'), range('', '\0'), range('k', 'l'), range('k1')];
   for (const creation of creations) talk.watch(creation);
   const refused = `-1 at 1, created, canceled, because ${denied}`;
-  t.deepEqual(await talk.received(6), [
-    ...[refused, refused, refused, refused],
-    ...['0 at 1, created', '1 at 1, created'],
-  ]);
+  t.deepEqual(await talk.received(6), [refused, refused, refused, refused, '0 at 1, created', '1 at 1, created']);
 });
 
 test.serial('callers without a user or with an invalid token get an error', async (t) => {

@@ -88,7 +88,10 @@ async function handshake(cluster: TestCluster): Promise<{ socket: TLSSocket; ser
   const socket = connect({
     port: cluster.members[0]?.clientPort ?? 0,
     host: '127.0.0.1',
-    ...{ ca: kit('ca.crt'), cert: kit('app.crt'), key: kit('app.key'), ALPNProtocols: ['h2'] },
+    ca: kit('ca.crt'),
+    cert: kit('app.crt'),
+    key: kit('app.key'),
+    ALPNProtocols: ['h2'],
   });
   await once(socket, 'secureConnect');
   return { socket, serial: socket.getPeerX509Certificate()?.serialNumber ?? '' };

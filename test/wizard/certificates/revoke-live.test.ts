@@ -22,8 +22,12 @@ const briefly = '--command-timeout=2s --dial-timeout=2s';
 async function connected(cluster: TestCluster, user: string) {
   const file = (name: string): Buffer => readFileSync(cluster.at(`users/${user}/${name}`));
   const socket = connect({
-    ...{ host: '127.0.0.1', port: cluster.members[0]?.clientPort, ALPNProtocols: ['h2'] },
-    ...{ ca: file('ca.crt'), cert: file(`${user}.crt`), key: file(`${user}.key`) },
+    host: '127.0.0.1',
+    port: cluster.members[0]?.clientPort,
+    ALPNProtocols: ['h2'],
+    ca: file('ca.crt'),
+    cert: file(`${user}.crt`),
+    key: file(`${user}.key`),
   });
   socket.on('error', () => {});
   const state: { closedAt: number | undefined } = { closedAt: undefined };

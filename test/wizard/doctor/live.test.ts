@@ -15,7 +15,10 @@ import { appliedCluster, type TestCluster } from '../run/cluster.js';
 const run = promisify(execFile);
 
 const surroundings = (dir: string) => ({
-  ...{ dir, flag: '', now: () => new Date(), note: () => {} },
+  dir,
+  flag: '',
+  now: () => new Date(),
+  note: () => {},
   signal: new AbortController().signal,
 });
 

@@ -15,17 +15,29 @@ import { samplePlan } from '../plans.js';
 const mebibyte = 1024 * 1024;
 
 const seen = (n: number, status: Partial<MemberStatus> = {}, tookMs = 1): MemberStatusResponse => ({
-  ...{ endpoint: `https://m${n}:2379`, tookMs },
+  endpoint: `https://m${n}:2379`,
+  tookMs,
   status: {
-    ...{ header: { memberId: BigInt(n), revision: 7 }, leader: 1n, version: '3.6.0', errors: [] },
-    ...{ index: 9, appliedIndex: 9, dbSize: mebibyte, dbSizeInUse: mebibyte, term: 1, learner: false },
+    header: { memberId: BigInt(n), revision: 7 },
+    leader: 1n,
+    version: '3.6.0',
+    errors: [],
+    index: 9,
+    appliedIndex: 9,
+    dbSize: mebibyte,
+    dbSizeInUse: mebibyte,
+    term: 1,
+    learner: false,
     ...status,
   } as unknown as MemberStatus,
 });
 
 const member = (n: number, more: Partial<MemberInfo> = {}): MemberInfo => ({
-  ...{ id: BigInt(n) as MemberInfo['id'], name: `m${n}`, learner: false },
-  ...{ clientUrls: [`https://10.0.0.${n}:2379`], peerUrls: [`https://10.0.0.${n}:2380`] },
+  id: BigInt(n) as MemberInfo['id'],
+  name: `m${n}`,
+  learner: false,
+  clientUrls: [`https://10.0.0.${n}:2379`],
+  peerUrls: [`https://10.0.0.${n}:2380`],
   ...more,
 });
 

@@ -26,8 +26,14 @@ test('a profile of a plan is what it says, completed by what is usual', (t) => {
   const { plan } = parsePlan(planWith({ organization: 'batch jobs', keyType: 'ed25519', daysMax: 30 }), 'plan');
   const found = findProfile(plan, 'batch');
   t.deepEqual(found?.choice, {
-    ...{ name: 'batch', extendedUsages: ['clientAuth'], nameKinds: [], namesRequired: false, commonName: 'required' },
-    ...{ organization: 'batch jobs', daysDefault: 30, daysMax: 30 },
+    name: 'batch',
+    extendedUsages: ['clientAuth'],
+    nameKinds: [],
+    namesRequired: false,
+    commonName: 'required',
+    organization: 'batch jobs',
+    daysDefault: 30,
+    daysMax: 30,
   });
   t.is(found?.keyType, 'ed25519');
   t.deepEqual(parsePlanText(printPlan(plan), 'printed').plan, plan);

@@ -79,7 +79,10 @@ export async function runningPortal(
   const home = cluster.at('../home');
   mkdirSync(home);
   return {
-    ...{ cluster, home, events, url: `https://localhost:${port}` },
+    cluster,
+    home,
+    events,
+    url: `https://localhost:${port}`,
     invite: async (name, ...more) => {
       const { code, stdout, stderr } = await cluster.run(['invite', name, '--role', 'writer', '--json', ...more]);
       t.is(code, 0, stderr);

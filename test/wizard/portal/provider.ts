@@ -41,8 +41,23 @@ export async function runningProvider(t: ExecutionContext, hasSecret: boolean): 
   execFileSync(
     'openssl',
     [
-      ...['req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', '-days', '2'],
-      ...['-subj', '/CN=login', '-addext', 'subjectAltName=IP:127.0.0.1', '-keyout', key, '-out', certificate],
+      'req',
+      '-x509',
+      '-newkey',
+      'ec',
+      '-pkeyopt',
+      'ec_paramgen_curve:P-256',
+      '-nodes',
+      '-days',
+      '2',
+      '-subj',
+      '/CN=login',
+      '-addext',
+      'subjectAltName=IP:127.0.0.1',
+      '-keyout',
+      key,
+      '-out',
+      certificate,
     ],
     { stdio: 'pipe' },
   );
@@ -64,7 +79,8 @@ export async function runningProvider(t: ExecutionContext, hasSecret: boolean): 
     const provider = new Provider(issuer, {
       clients: [
         {
-          ...{ client_id: 'quorate', redirect_uris: [callback] },
+          client_id: 'quorate',
+          redirect_uris: [callback],
           ...(hasSecret ? { client_secret: clientSecret } : { token_endpoint_auth_method: 'none' }),
           grant_types: ['authorization_code', 'refresh_token', 'urn:ietf:params:oauth:grant-type:device_code'],
         },
@@ -88,10 +104,13 @@ export async function runningProvider(t: ExecutionContext, hasSecret: boolean): 
     t.teardown(toggle);
   };
   return {
-    ...{ directory, toggle },
+    directory,
+    toggle,
     signIn: {
       settings: {
-        ...{ issuer, clientId: 'quorate', roles: { dev: ['writer'], ops: ['writer', 'root'] } },
+        issuer,
+        clientId: 'quorate',
+        roles: { dev: ['writer'], ops: ['writer', 'root'] },
         ...(hasSecret ? { secretFile } : {}),
       },
       environment: { NODE_EXTRA_CA_CERTS: certificate },

@@ -7,7 +7,9 @@ import { printPlan } from '../../../wizard/plan/print.js';
 import { plannedCluster } from '../run/cluster.js';
 
 const planWith = (signIn: object): object => ({
-  ...{ version: 1, cluster: { name: 'demo' }, members: [{ name: 'm1', host: '10.0.0.1' }] },
+  version: 1,
+  cluster: { name: 'demo' },
+  members: [{ name: 'm1', host: '10.0.0.1' }],
   access: { roles: [{ name: 'writer' }] },
   portal: { host: 'db1', signIn },
 });

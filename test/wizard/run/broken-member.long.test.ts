@@ -82,9 +82,19 @@ test('a member that was restored alone from a snapshot is named, and the others 
   const urlOf = ({ peerPort }: { readonly peerPort: number }) => `https://127.0.0.1:${peerPort}`;
   const [, second] = cluster.members;
   const { code, stderr } = await cluster.run([
-    ...['snapshot', 'restore', snapshot, '--data-dir', cluster.at('data/m2'), '--name', 'm2'],
-    ...['--initial-cluster', cluster.members.map((member) => `${member.name}=${urlOf(member)}`).join()],
-    ...['--initial-cluster-token', 'demo', '--initial-advertise-peer-urls', second ? urlOf(second) : ''],
+    'snapshot',
+    'restore',
+    snapshot,
+    '--data-dir',
+    cluster.at('data/m2'),
+    '--name',
+    'm2',
+    '--initial-cluster',
+    cluster.members.map((member) => `${member.name}=${urlOf(member)}`).join(),
+    '--initial-cluster-token',
+    'demo',
+    '--initial-advertise-peer-urls',
+    second ? urlOf(second) : '',
   ]);
   t.is(code, 0, stderr);
   const up = await cluster.run(['up', '-d']);

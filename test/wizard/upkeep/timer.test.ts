@@ -20,8 +20,12 @@ judge('systemd-analyze').test('systemd accepts the units, for any path and inter
   const folder = temporaryFolder(t);
   for (const everyHours of [1, 6, 24]) {
     const { service, timer } = upkeepUnits({
-      ...{ cluster: 'a%b', plan: '/srv/a %n "b"/quorate.yaml', command: ['/bin/true', 'upkeep', '/srv/a %n "$b"'] },
-      ...{ input: '/root/a %n b', user: '1000', everyHours },
+      cluster: 'a%b',
+      plan: '/srv/a %n "b"/quorate.yaml',
+      command: ['/bin/true', 'upkeep', '/srv/a %n "$b"'],
+      input: '/root/a %n b',
+      user: '1000',
+      everyHours,
     });
     writeFileSync(join(folder, 'upkeep.service'), service);
     writeFileSync(join(folder, 'upkeep.timer'), timer);

@@ -28,7 +28,10 @@ test('for years nothing in DIR expires, and the end of the CA is reported three 
   const context = { dir, passphrases: noPassphrases, signal: new AbortController().signal, now: () => now };
   const failures: string[] = [];
   const job = {
-    ...{ context: context as unknown as Context, plan, hasFailed: false, did: () => {} },
+    context: context as unknown as Context,
+    plan,
+    hasFailed: false,
+    did: () => {},
     failed: (error: unknown) => failures.push((error as Error).message),
   };
   const reportedFrom = authorityDays - 90;

@@ -152,7 +152,9 @@ async function ofProfile(plan: Plan, dir: string, profile: string): Promise<read
     if (certificate === undefined) return [];
     const { commonName, organization, names, notBefore, notAfter } = certificate;
     const request = {
-      ...{ profile: choice, commonName, names: names.map(({ value }) => value) },
+      profile: choice,
+      commonName,
+      names: names.map(({ value }) => value),
       ...(organization === undefined ? {} : { organization }),
       days: Math.min(resolveProfile(choice).daysMax, Math.max(1, Math.round((+notAfter - +notBefore) / dayMs))),
     };

@@ -103,7 +103,13 @@ async function targetOf(
     const own = use === 'server' ? root : hasAddress ? await credentialsOf(subject) : undefined;
     const { title, commonName = '', names = [], forbiddenDomain } = subject;
     return {
-      ...{ endpoint, title, use, commonName, names, credentials: credentials ?? own, filed: await filedOf(subject) },
+      endpoint,
+      title,
+      use,
+      commonName,
+      names,
+      credentials: credentials ?? own,
+      filed: await filedOf(subject),
       ...(forbiddenDomain === undefined ? {} : { forbiddenDomain }),
     };
   }

@@ -33,7 +33,9 @@ export function memberRows(members: readonly MemberReport[], hasVersions = false
   const versions = members.map(({ quorateVersion, version, release }) => quorateVersion ?? version ?? release);
   const showsVersions = hasVersions && versions.some((each) => each !== undefined);
   const rows = members.map((member, at) => [
-    ...[member.name, member.ended === undefined ? member.state : 'not running', member.endpoint],
+    member.name,
+    member.ended === undefined ? member.state : 'not running',
+    member.endpoint,
     ...(hasFigures ? figuresOf(member) : []),
     ...(showsVersions ? [escapeInvisible(shown(versions[at]))] : []),
     member.reason ?? '',

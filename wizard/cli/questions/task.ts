@@ -45,7 +45,10 @@ export const createChoiceQuestion = (
   message: string,
   choices: readonly (readonly [value: string, label: string, description: string])[],
 ): ChoiceQuestion => ({
-  ...{ kind: 'choice', id, message, default: choices[0]?.[0] ?? '' },
+  kind: 'choice',
+  id,
+  message,
+  default: choices[0]?.[0] ?? '',
   choices: choices.map(([value, label, description]) => ({ value, label, description })),
 });
 

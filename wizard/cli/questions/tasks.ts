@@ -49,7 +49,10 @@ function memberTasks(plan: Plan): readonly MenuTask[] {
     command: (answers) => ['member', 'add', ...textAnswer(answers, 'member').trim().split(/\s+/)],
   };
   const onOne = (verb: string, label: string, description: string): MenuTask => ({
-    ...{ id: `${verb}-member`, label, description, confirmation: 'by the command' },
+    id: `${verb}-member`,
+    label,
+    description,
+    confirmation: 'by the command',
     questions: [
       createChoiceQuestion(
         'name',
@@ -128,7 +131,11 @@ const recovery: MenuTask = {
 
 /** Runs a command that only reads. */
 const reading = (id: string, label: string, description: string): MenuTask => ({
-  ...{ id, label, description, questions: [], confirmation: 'not needed' },
+  id,
+  label,
+  description,
+  questions: [],
+  confirmation: 'not needed',
   command: () => [id],
 });
 

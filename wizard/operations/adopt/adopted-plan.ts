@@ -89,7 +89,10 @@ function memberOf({ name, clientUrls, peerUrls, served }: RunningMember): Member
   const addresses = new Set([...others, ...certifiedNames({ served })].filter((each) => hostRule(each) === undefined));
   for (const each of [host, name, 'localhost', '127.0.0.1', '::1']) addresses.delete(each);
   return {
-    ...{ name, host, clientPort: httpsPortOf(client), peerPort: httpsPortOf(peer) },
+    name,
+    host,
+    clientPort: httpsPortOf(client),
+    peerPort: httpsPortOf(peer),
     addresses: [...addresses],
     // It never begins a cluster: its data may be in another folder than a new member's.
     joins: true,

@@ -68,7 +68,10 @@ function run(
     const user = owner === undefined ? {} : { uid: owner.uid, gid: owner.gid };
     // In a process group of its own, so that all of a pipeline can be ended.
     const child = spawn('/bin/sh', ['-c', command], {
-      ...{ ...user, cwd: dir, detached: true, stdio: [input, 'ignore', 'pipe'] },
+      ...user,
+      cwd: dir,
+      detached: true,
+      stdio: [input, 'ignore', 'pipe'],
     });
     let said = '';
     child.stderr?.setEncoding('utf8').on('data', (text: string) => {

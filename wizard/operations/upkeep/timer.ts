@@ -51,7 +51,9 @@ function ownCommand(): [string, ...string[]] {
 
 const commandOf = ({ dir, passphraseFile }: TimerOptions): [string, ...string[]] => [
   ...ownCommand(),
-  ...['upkeep', '--dir', dir],
+  'upkeep',
+  '--dir',
+  dir,
   ...(passphraseFile === undefined ? [] : ['--ca-passphrase-fd', '0']),
 ];
 
@@ -60,7 +62,9 @@ async function unitsOf(options: TimerOptions): Promise<ReturnType<typeof upkeepU
   // In the DIR of another user it runs as that user. Only with a user does systemd set HOME, which the plan's command may need.
   const user = isRoot() ? { user: String((await foreignOwner(dir))?.uid ?? 0) } : {};
   return upkeepUnits({
-    ...{ cluster: plan.cluster.name, plan: join(dir, planFile), command: commandOf(options) },
+    cluster: plan.cluster.name,
+    plan: join(dir, planFile),
+    command: commandOf(options),
     everyHours: backupSettings(plan).everyHours,
     ...(passphraseFile === undefined ? {} : { input: passphraseFile }),
     ...user,

@@ -41,7 +41,9 @@ export async function runUpkeep(context: Session, plan: Plan, listener: UpkeepLi
     const did: string[] = [];
     const errors: string[] = [];
     const job: UpkeepJob = {
-      ...{ context, plan, hasFailed: before?.failingSince !== undefined },
+      context,
+      plan,
+      hasFailed: before?.failingSince !== undefined,
       did: (text) => {
         did.push(text);
         listener.did(text);
@@ -67,7 +69,8 @@ export const formatIsoSeconds = (time: Date): string => time.toISOString().repla
 function resultOf(at: string, did: string[], errors: string[], before: UpkeepResult | undefined): UpkeepResult {
   const last = did.length > 0 ? { at, did } : before?.last;
   return {
-    ...{ ranAt: at, errors },
+    ranAt: at,
+    errors,
     ...(errors.length === 0 ? {} : { failingSince: before?.failingSince ?? at }),
     ...(last === undefined ? {} : { last }),
   };

@@ -123,7 +123,9 @@ const wrong: readonly (readonly [path: string, body: unknown])[] = [
 judge('etcd').test('invalid requests are refused with the status and fields of a real etcd', async (t) => {
   const [ours, theirs] = [await startFront(t), await startEtcd(t)];
   const shape = ({ status, type, body }: Awaited<ReturnType<typeof post>>) => ({
-    ...{ status, type, fields: Object.keys(body as object) },
+    status,
+    type,
+    fields: Object.keys(body as object),
     code: (body as { code: number }).code,
   });
   for (const [path, body] of wrong) {

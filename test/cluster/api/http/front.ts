@@ -51,7 +51,10 @@ export async function startFront(t: ExecutionContext, options: FrontOptions = {}
   // The member's own front has counted itself among them.
   member.state.metrics.methods.clear();
   const front = new GrpcServer({
-    ...{ state: member.state, logger: silentLogger, requestBytesMax: 1024 ** 2, ...options },
+    state: member.state,
+    logger: silentLogger,
+    requestBytesMax: 1024 ** 2,
+    ...options,
     access: { ...allowAllOrigins, clientCertAuth: options.authority !== undefined, ...options.access },
   });
   const listener = await Listener.open({

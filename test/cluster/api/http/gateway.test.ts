@@ -18,7 +18,8 @@ const header = (revision: string) => ({
 test('put and range have numbers as strings, bytes as base64, and no fields with default values', async (t) => {
   const { url, kv } = await startFront(t);
   t.deepEqual(await post(`${url}/v3/kv/put`, { key, value: base64('v') }), {
-    ...{ status: 200, type: 'application/json' },
+    status: 200,
+    type: 'application/json',
     body: { header: header('2') },
   });
   t.is(kv.revision, revision(2));
@@ -139,7 +140,9 @@ test('a request that is too large is refused as with gRPC, and the connection st
   const little = await post(`${url}/v3/kv/put`, { key, value: base64('v'.repeat(110_000)) });
   t.is(little.status, 400);
   t.deepEqual(little.body, {
-    ...{ error: 'etcdserver: request is too large', message: 'etcdserver: request is too large', code: 3 },
+    error: 'etcdserver: request is too large',
+    message: 'etcdserver: request is too large',
+    code: 3,
   });
   const much = await post(`${url}/v3/kv/put`, { key, value: 'A'.repeat(3_000_000) });
   t.is(much.status, 429);
@@ -164,7 +167,9 @@ test('only POST is allowed, and unknown paths return 404', async (t) => {
 test('without the gateway its paths return 404, but health checks work', async (t) => {
   const { url } = await startFront(t, { gatewayEnabled: false });
   t.deepEqual(await post(`${url}/v3/kv/range`, { key }), {
-    ...{ status: 404, type: 'text/plain; charset=utf-8', body: '404 page not found\n' },
+    status: 404,
+    type: 'text/plain; charset=utf-8',
+    body: '404 page not found\n',
   });
   t.is((await fetch(`${url}/health`, { headers: { connection: 'close' } })).status, 200);
 });
@@ -221,7 +226,9 @@ test('a token is accepted in all supported headers, and a wrong one returns 401'
   for (const headers of bringing) t.is((await range(headers)).status, 200);
   t.is((await range({ authorization: 'nonsense' })).status, 401);
   t.deepEqual((await range({})).body, {
-    ...{ error: 'etcdserver: user name is empty', message: 'etcdserver: user name is empty', code: 3 },
+    error: 'etcdserver: user name is empty',
+    message: 'etcdserver: user name is empty',
+    code: 3,
   });
 });
 

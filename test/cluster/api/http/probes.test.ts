@@ -125,8 +125,12 @@ test('/debug/vars returns correct numbers about memory, open files and raft, and
   const { memstats, 'raft.status': raft, ...rest } = JSON.parse(body);
   t.true(memstats.HeapAlloc > 1e6 && memstats.HeapAlloc < memstats.HeapSys && memstats.HeapSys < memstats.Sys);
   t.deepEqual(raft, {
-    ...{ id: 'fedcba9876543210', term: 2, commit: log.applied, lead: 'fedcba9876543210' },
-    ...{ raftState: 'StateLeader', applied: log.applied },
+    id: 'fedcba9876543210',
+    term: 2,
+    commit: log.applied,
+    lead: 'fedcba9876543210',
+    raftState: 'StateLeader',
+    applied: log.applied,
   });
   t.deepEqual(Object.keys(rest), process.platform === 'linux' ? ['file_descriptor_limit'] : []);
   log.leader = noMember;

@@ -65,19 +65,21 @@ function gathered(): { readonly stream: NodeJS.WriteStream; readonly text: () =>
 export async function runHere(args: readonly string[], daysAhead = 0): Promise<Ended> {
   const [stdout, stderr] = [gathered(), gathered()];
   const terminal = new Terminal({
-    ...{ stdout: stdout.stream, stderr: stderr.stream, stdin: process.stdin, colors: false, plain: false },
+    stdout: stdout.stream,
+    stderr: stderr.stream,
+    stdin: process.stdin,
+    colors: false,
+    plain: false,
   });
   const { signal } = new AbortController();
   // As main.ts does: calls that are under way listen.
   setMaxListeners(0, signal);
   const code = await runCli({
-    ...{
-      args,
-      environment: withoutTerminal(),
-      terminal,
-      signal,
-      now: () => new Date(Date.now() + daysAhead * 86_400_000),
-    },
+    args,
+    environment: withoutTerminal(),
+    terminal,
+    signal,
+    now: () => new Date(Date.now() + daysAhead * 86_400_000),
   }).catch((error: unknown) => reportError(terminal, error));
   return { code, stdout: stdout.text(), stderr: stderr.text() };
 }

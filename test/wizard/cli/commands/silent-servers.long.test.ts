@@ -6,8 +6,16 @@ import { start } from './quorate.js';
 
 /** One command for each way to connect. DIR is that of a cluster whose member's port belongs to another server. */
 const commands: readonly string[] = [
-  ...['status', 'doctor', 'bootstrap', 'member list', 'user show app', 'access plan', 'user add ann --role writer'],
-  ...['snapshot save DIR/a.db', 'snapshot save DIR/b.db --endpoint ENDPOINT', 'cert verify --endpoint HOST'],
+  'status',
+  'doctor',
+  'bootstrap',
+  'member list',
+  'user show app',
+  'access plan',
+  'user add ann --role writer',
+  'snapshot save DIR/a.db',
+  'snapshot save DIR/b.db --endpoint ENDPOINT',
+  'cert verify --endpoint HOST',
   'doctor --endpoints PLAIN',
 ];
 

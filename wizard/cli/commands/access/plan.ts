@@ -41,7 +41,10 @@ export async function accessApplyCommand(context: Context, given: Options): Prom
     const { say, progress } = terminal;
     const options = {
       ...comparisonOf(context, given, declared, store),
-      ...{ hasKits: given.endpoints === undefined, passwordsFile: resolveOptionalPath(given.passwords), say, progress },
+      hasKits: given.endpoints === undefined,
+      passwordsFile: resolveOptionalPath(given.passwords),
+      say,
+      progress,
     };
     const compared = await compareAccess(options);
     const { changes } = compared;
@@ -66,7 +69,12 @@ const comparisonOf = (
   declared: DeclaredAccess,
   { client, operator }: Connection,
 ) => ({
-  ...{ client, operator, declared, dir, signal, prune: given.prune === true },
+  client,
+  operator,
+  declared,
+  dir,
+  signal,
+  prune: given.prune === true,
   isOfDir: given.file === undefined && given.endpoints === undefined,
 });
 

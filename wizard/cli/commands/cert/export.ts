@@ -47,7 +47,8 @@ export async function exportCertificate(context: Context, given: Options): Promi
   const paths = await writeExport(files, { out: destination, single, force: given.force === true, dir });
   if (given.json === true)
     return terminal.json({
-      ...{ what, format },
+      what,
+      format,
       files: paths.map((path, at) => ({ path, secret: files[at]?.secret === true })),
     });
   for (const path of paths) terminal.result(path);

@@ -40,12 +40,25 @@ export async function certListCommand(context: Context, given: Options): Promise
 const headings = ['SERIAL', 'SUBJECT', 'PROFILE', 'STATE', 'LEFT', 'EXPIRES', 'ISSUED', 'BY'];
 
 const entryRow = (entry: LedgerEntry, now: Date): (string | TableCell)[] => [
-  ...[entry.serial, ledgerEntryName(entry), entry.profile, certificateStateCell(entry, now), daysLeftCell(entry, now)],
-  ...[entry.notAfter.slice(0, 10), entry.at.slice(0, 10), entry.by ?? '-'],
+  entry.serial,
+  ledgerEntryName(entry),
+  entry.profile,
+  certificateStateCell(entry, now),
+  daysLeftCell(entry, now),
+  entry.notAfter.slice(0, 10),
+  entry.at.slice(0, 10),
+  entry.by ?? '-',
 ];
 
 const reservationRow = ({ serial, at, by }: SerialReservation): string[] => [
-  ...[serial, '-', '-', 'reserved', '-', '-', at.slice(0, 10), by],
+  serial,
+  '-',
+  '-',
+  'reserved',
+  '-',
+  '-',
+  at.slice(0, 10),
+  by,
 ];
 
 interface Page {

@@ -97,12 +97,13 @@ async function verifyEndpoints(
   const asked = typeof given.endpoint === 'string' ? parseEndpoints(given.endpoint) : [];
   const endpoints = [...asked, ...(given.live === true && plan !== undefined ? memberTlsEndpoints(plan) : [])];
   return verifyServedCertificates(endpoints, {
-    ...{ ...context, plan, register },
-    ...{
-      ca: resolveOptionalPath(given.ca),
-      crl: resolveOptionalPath(given.crl),
-      credentials: await givenCredentials(given),
-    },
+    ...context,
+    plan,
+    register,
+
+    ca: resolveOptionalPath(given.ca),
+    crl: resolveOptionalPath(given.crl),
+    credentials: await givenCredentials(given),
   });
 }
 

@@ -137,6 +137,8 @@ const field = (name: string, bytes: Uint8Array): object =>
 const keyValueJson = ({ key, value, createRevision, modRevision, version, lease }: KeyValue): object => ({
   ...field('key', key),
   ...field('value', value),
-  ...{ createRevision, modRevision, version },
+  createRevision,
+  modRevision,
+  version,
   lease: lease === 0n ? undefined : formatHexId(lease),
 });

@@ -28,8 +28,11 @@ export async function listMembersCommand(context: Context, given: Options): Prom
   if (given.json === true)
     return terminal.json({ members: members.map((member) => ({ ...member, id: formatHexId(member.id) })) });
   const rows = members.map(({ id, name, learner, clientUrls, peerUrls }) => [
-    ...[name || '(never started)', learner ? 'learner' : 'voter', formatHexId(id)],
-    ...[clientUrls.join(', ') || '-', peerUrls.join(', ')],
+    name || '(never started)',
+    learner ? 'learner' : 'voter',
+    formatHexId(id),
+    clientUrls.join(', ') || '-',
+    peerUrls.join(', '),
   ]);
   terminal.table([['MEMBER', 'ROLE', 'ID', 'CLIENT URLS', 'PEER URLS'], ...rows]);
 }

@@ -96,8 +96,12 @@ function sayRevision(terminal: Terminal, { revision, bump, isKubernetes }: Resto
 
 const summary = ({ revision, changes, leases, users, roles, authEnabled }: SnapshotRestoreResult): string =>
   [
-    ...[`revision ${revision}`, pluralize(changes, 'key change'), pluralize(leases, 'lease')],
-    ...[pluralize(users, 'user'), pluralize(roles, 'role'), `auth ${authEnabled ? 'enabled' : 'disabled'}`],
+    `revision ${revision}`,
+    pluralize(changes, 'key change'),
+    pluralize(leases, 'lease'),
+    pluralize(users, 'user'),
+    pluralize(roles, 'role'),
+    `auth ${authEnabled ? 'enabled' : 'disabled'}`,
   ].join(', ');
 
 const memberFlags = {

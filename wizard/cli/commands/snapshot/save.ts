@@ -79,8 +79,13 @@ function checkEndpoint(endpoint: string, known: readonly string[]): void {
 
 /** Uses the field names of etcdutl. */
 const statusJson = ({ hash, revision, keys, rows, size, version, hasDigest }: SnapshotStatus) => ({
-  ...{ hash, revision, totalKey: keys, totalSize: size, version },
-  ...{ revisions: rows, checksum: hasDigest ? 'verified' : 'missing' },
+  hash,
+  revision,
+  totalKey: keys,
+  totalSize: size,
+  version,
+  revisions: rows,
+  checksum: hasDigest ? 'verified' : 'missing',
 });
 
 /** `quorate snapshot status` */

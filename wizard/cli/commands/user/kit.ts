@@ -48,7 +48,10 @@ async function unpacked({ terminal }: Context, file: string, given: Options): Pr
   const bytes = await readBytes(file, archiveBytesMax);
   const passphrase = await readSecret(
     {
-      ...{ what: 'passphrase of the kit', flag: '--passphrase', generate: false, known: true },
+      what: 'passphrase of the kit',
+      flag: '--passphrase',
+      generate: false,
+      known: true,
       descriptor: given.passphraseFd,
       variable: given.passphraseEnv,
       check: (secret) => (secret === '' ? { what: 'the passphrase is empty' } : undefined),

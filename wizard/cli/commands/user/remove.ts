@@ -84,7 +84,8 @@ const removedWords = (name: string, watchesEnded: boolean, hasHosts: boolean): s
     : `removed ${name} from the store; tokens are invalid, but open watches continue until their connection closes: to close them, restart the members one at a time${hasHosts ? ': quorate deploy --restart' : ''}`;
 
 const leaseJson = ({ id, ttlSeconds, keys }: LeaseInfo) => ({
-  ...{ id: formatLeaseId(id), ttlSeconds },
+  id: formatLeaseId(id),
+  ttlSeconds,
   keys: keys.map((key) => formatKey(keyToLatin1(key))),
 });
 
