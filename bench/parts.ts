@@ -25,7 +25,8 @@ const putOf = (key: string, value: Uint8Array = new Uint8Array()) => putOperatio
 
 /** Of the heap and of buffers, without garbage and mapped files. */
 function usedMegabytes(): number {
-  globalThis.gc?.();
+  // Buffers are freed after a collection, at the latest before the next one.
+  for (let count = 0; count < 2; count += 1) globalThis.gc?.();
   const { heapUsed, external } = process.memoryUsage();
   return (heapUsed + external) / 2 ** 20;
 }
