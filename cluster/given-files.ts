@@ -1,7 +1,7 @@
 import { type Stats, statSync } from 'node:fs';
 
 /**
- * Paths that are readable although they are no regular files: standard input, and pipes that a shell passes for
+ * Paths that are readable although they are not regular files: standard input, and pipes that a shell passes for
  * `<(command)`.
  */
 const readablePipes = /^\/dev\/(?:null|stdin|fd\/\d+)$|^\/proc\/self\/fd\/\d+$/;
@@ -26,7 +26,7 @@ export function fileProblem(path: string, bytesMax: number): string | undefined 
   return found.size > bytesMax ? `it has ${found.size} bytes; the limit is ${bytesMax}` : undefined;
 }
 
-/** Why a file can't be read, by the system's code. */
+/** Messages for read errors, by errno code. */
 export const readErrorMessages: Readonly<Record<string, string>> = {
   ENOENT: 'the file does not exist',
   EACCES: 'permission denied',

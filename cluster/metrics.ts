@@ -134,7 +134,7 @@ export class CompactionMetrics {
   /** Including the pauses between slices. */
   readonly totalMs = new Histogram(exponential(100, 2, 14));
   removed = 0;
-  /** When the last compaction finished, in seconds since 1970; 0 when none has finished since the start. */
+  /** When the last compaction finished, in seconds since the Unix epoch; 0 when none has finished since the start. */
   lastSeconds = 0;
 }
 

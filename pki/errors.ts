@@ -1,4 +1,4 @@
-/** The codes of all errors of this wing. */
+/** All error codes of this module. */
 export type PkiErrorCode =
   // requests
   | 'name-refused'
@@ -32,14 +32,14 @@ export type PkiErrorCode =
   | 'read-only'
   | 'file-failed';
 
-/** The facts of an error, besides its hint and its cause. */
+/** Structured details of an error, besides its hint and cause. */
 export type ErrorDetails = Readonly<Record<string, unknown>> & {
   /** The next step for the user. */
   readonly hint?: string | undefined;
   readonly cause?: unknown;
 };
 
-/** The only error class of this wing. */
+/** The only error class of this module. */
 export class PkiError extends Error {
   override readonly name = 'PkiError';
   readonly code: PkiErrorCode;

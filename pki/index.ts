@@ -1,4 +1,4 @@
-// The public interface of the pki wing.
+// The public interface of the pki module.
 export {
   Authority,
   type CreateAuthorityOptions,

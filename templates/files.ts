@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 
-/** Files that are used as they are, and the compiled scripts of the portal's pages. */
+/** Static files, and the compiled scripts of the portal's pages. */
 export type TemplateFile =
   | 'kit/renew.sh'
   | 'kit/renew-kit.ps1'
@@ -9,6 +9,6 @@ export type TemplateFile =
   | `host/${string}.sh`
   | `browser/${string}.js`;
 
-/** The build copies them beside the bundle. The path holds for dist/templates/ and for dist/bundle/. */
+/** The build copies these files next to the bundle. The path works from both dist/templates/ and dist/bundle/. */
 export const templateFile = (path: TemplateFile): string =>
   readFileSync(new URL(`../bundle/${path}`, import.meta.url), 'utf8');

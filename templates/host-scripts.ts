@@ -1,6 +1,6 @@
 import { templateFile } from './files.js';
 
-/** The scripts in host/ that can be run. The others are parts of these. */
+/** The entry scripts in host/. The other files there are included by these. */
 export type HostScript = 'systemd' | 'static-pod' | 'installer' | 'kubeadm' | 'files';
 
 const read = (name: string): string => templateFile(`host/${name}.sh`);

@@ -13,10 +13,10 @@ export interface Kit {
   readonly environmentFile: string;
   /** The password file, if the user has a password. */
   readonly passwordFile?: string;
-  /** Permissions in words; empty for root, which has all of them. */
+  /** Human-readable permissions; empty for root, which has all of them. */
   readonly permissions: readonly string[];
   readonly isRoot: boolean;
-  /** Whether it has the scripts that renew it at the portal. */
+  /** Whether the kit includes the scripts that renew it through the portal. */
   readonly renews?: boolean;
   /** A key for the example commands. */
   readonly example?: { readonly key: string; readonly readable: boolean; readonly writable: boolean };
@@ -24,13 +24,13 @@ export interface Kit {
 
 const oneLine = (text: string): string => text.replace(/\p{Cc}/gu, ' ');
 
-/** Others are names of files in the folder of the kit. */
+/** A value without a slash is a file name in the kit's folder. */
 const isPath = (path: string): boolean => path.includes('/');
 const pathWord = (path: string): string => (isPath(path) ? quoteShell(path) : `"$PWD"/${quoteShellIfNeeded(path)}`);
 
 /** NAME.env: the settings for etcdctl, to be sourced by a POSIX shell. */
 export function kitEnvironment(kit: Kit): string {
-  // Not ETCDCTL_API: etcdctl needs it up to 3.3 only, and warns of it from 3.6 on.
+  // ETCDCTL_API is omitted: etcdctl needs it only up to 3.3, and warns about it from 3.6 on.
   const variables: Readonly<Record<string, string>> = {
     ETCDCTL_ENDPOINTS: quoteShell(kit.endpoints.join(',')),
     ETCDCTL_CACERT: pathWord(kit.caFile),
@@ -52,7 +52,7 @@ const powerShellLines = ({ endpoints, caFile, certificateFile, keyFile }: Kit): 
 /** NAME.ps1: the same settings for PowerShell. */
 export const kitPowerShell = (kit: Kit): string => `${powerShellLines(kit).join('\r\n')}\r\n`;
 
-/** An indented code block. The commands could contain the end of a fenced one. */
+/** An indented code block, because the commands could contain a closing code fence. */
 const commands = (...lines: readonly string[]): string =>
   lines
     .flatMap((line) => line.split('\n'))

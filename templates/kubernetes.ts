@@ -24,7 +24,7 @@ export function doubleQuotedScalar(value: string): Scalar {
   return scalar;
 }
 
-/** Kubernetes parses YAML 1.1, in which yes, on and 1:20 are no strings. This version quotes them. */
+/** Kubernetes parses YAML 1.1, in which yes, on and 1:20 are not strings. Writing YAML 1.1 quotes them. */
 export const yamlDocuments = (documents: readonly object[]): string =>
   documents.map((document) => stringify(document, { version: '1.1', lineWidth: 0 })).join('---\n');
 
@@ -61,7 +61,7 @@ export function staticPod(pod: StaticPod): string {
     spec: {
       hostNetwork: true,
       priorityClassName: 'system-node-critical',
-      // Without an API server, nothing translates the class into its number.
+      // Without an API server, priorityClassName is not resolved to a number.
       priority: 2_000_001_000,
       securityContext: { seccompProfile: { type: 'RuntimeDefault' } },
       containers: [
@@ -151,7 +151,7 @@ export function tlsSecret({ name, namespace, type, certificatePem, keyPem, caPem
 export const kubeadmVersions = ['v1beta4', 'v1beta3'] as const;
 export type KubeadmVersion = (typeof kubeadmVersions)[number];
 
-/** A control plane's store that kubeadm does not run itself. */
+/** An etcd cluster that kubeadm does not manage (external etcd). */
 export interface ExternalEtcd {
   readonly apiVersion: KubeadmVersion;
   readonly endpoints: readonly string[];

@@ -10,11 +10,11 @@ export function quoteShell(value: string): string {
   return `'${value.replaceAll("'", `'\\''`)}'`;
 }
 
-/** The same, but without quotes if the word needs none. */
+/** Like `quoteShell`, but leaves safe words unquoted. */
 export const quoteShellIfNeeded = (value: string): string =>
   /^[A-Za-z0-9_./:=@%+-]+$/.test(value) ? value : quoteShell(value);
 
-/** A word for PowerShell, which takes typographic quotes for plain ones. */
+/** Also escapes typographic quotes, which PowerShell treats as plain ones. */
 export const quotePowerShell = (value: string): string => `'${value.replace(/['\u2018-\u201b]/g, '$&$&')}'`;
 
 /** Like `quoteShellIfNeeded`, with printf escapes for invisible characters. Line breaks at the end are lost, because shells remove them. */
@@ -36,14 +36,14 @@ export function quoteEnvironmentValue(value: string): string {
   return /^[A-Za-z0-9_./:=@%+,-]*$/.test(value) ? value : `"${value.replace(/["\\$`]/g, '\\$&')}"`;
 }
 
-/** Text in a unit file: one line, with `%` not taken for a specifier (systemd.unit(5)). */
+/** Escapes a single-line value for a unit file, so that `%` is not read as a specifier (systemd.unit(5)). */
 export function escapeUnitValue(value: string): string {
   if (/\p{Cc}/u.test(value)) refuse('a unit file', value, 'it has a control character');
   // A trailing backslash would join the next line.
   return value.replaceAll('%', '%%').replace(/\\$/, '\\\\');
 }
 
-/** One word of an Exec line (systemd.service(5), "Command lines"): `$` is doubled against variables, `%` against specifiers. */
+/** One word of an Exec line (systemd.service(5), "Command lines"): `$` and `%` are doubled to prevent expansion. */
 export function quoteExecArgument(value: string): string {
   if (/\p{Cc}/u.test(value)) refuse('a unit file', value, 'it has a control character');
   const escaped = value.replaceAll('%', '%%').replaceAll('$', '$$$$');

@@ -4,7 +4,7 @@ import { containerProbes, doubleQuotedScalar, yamlDocuments } from './kubernetes
 import type { Variables } from './quoting.js';
 
 export interface StatefulSet {
-  /** Of the StatefulSet, its Service and all other objects. */
+  /** The name of the StatefulSet, its Service and all other objects. */
   readonly name: string;
   readonly namespace: string;
   readonly replicas: number;
@@ -24,7 +24,7 @@ export interface StatefulSet {
 
 type Named = Pick<StatefulSet, 'name' | 'namespace'>;
 
-/** The user of distroless images, and of Quorate's. */
+/** The non-root UID of distroless images, also used by Quorate's image. */
 const user = 65_532;
 
 const labelsOf = (name: string) => ({ 'app.kubernetes.io/name': 'quorate', 'app.kubernetes.io/instance': name });
@@ -98,7 +98,7 @@ export function statefulSetManifests(set: StatefulSet): string {
   const spec = {
     serviceName: name,
     replicas,
-    // No member is ready without a majority.
+    // OrderedReady would deadlock: no member is ready without a quorum.
     podManagementPolicy: 'Parallel',
     selector: selector(),
     template: { metadata: { labels: labelsOf(name) }, spec: podOf(set) },

@@ -14,11 +14,11 @@ export interface MemberUnit {
   readonly environmentFile: string;
   /** The system user that runs the member. Its folder in /var/lib has the same name. */
   readonly user: string;
-  /** Another data folder than the one in /var/lib. */
+  /** A data folder to use instead of the one in /var/lib. */
   readonly dataFolder?: string;
   /** Whether the member writes log files, to the folder with its user's name in /var/log. */
   readonly writesLogs?: boolean;
-  /** The first part of the names of its `certificateUnits`. Default: `quorate`. */
+  /** The name prefix of its `certificateUnits`. Default: `quorate`. */
   readonly prefix?: string;
 }
 
@@ -98,7 +98,7 @@ WantedBy=multi-user.target
 `;
 }
 
-/** Which files of a host the member's user may read. */
+/** The certificate and key files to copy for the member's user. */
 export interface CertificateUnits {
   /** The member's system user. It is created if it does not exist. */
   readonly user: string;
@@ -108,7 +108,7 @@ export interface CertificateUnits {
   readonly to: string;
   /** Names of the files. */
   readonly files: readonly string[];
-  /** The first part of the units' names. Default: `quorate`. */
+  /** The prefix of the unit names. Default: `quorate`. */
   readonly prefix?: string;
 }
 
@@ -162,7 +162,8 @@ PathChanged=${escapeUnitValue(from)}
 Unit=${escapeUnitValue(name)}-changed.service
 `;
 
-// Changes are only noticed while the unit that they start does not run. So this one ends before the files are read.
+// A path unit misses changes while the service that it triggers is running, so this service exits before the files are
+// copied.
 const settling = ({ from }: CertificateUnits, name: string): string => `[Unit]
 Description=Wait until the new certificates in ${escapeUnitValue(from)} are complete
 StartLimitIntervalSec=0
@@ -175,7 +176,8 @@ ${rootSandbox('')}
 `;
 
 /**
- * The systemd units, by file name, that give a member's user copies of certificates and keys, also each time that these have changed.
+ * The systemd units, by file name, that copy certificates and keys for a member's user, at start and whenever they
+ * change.
  */
 export function certificateUnits(options: CertificateUnits): Readonly<Record<string, string>> {
   const name = `${options.prefix ?? 'quorate'}-certificates`;
@@ -186,18 +188,18 @@ export function certificateUnits(options: CertificateUnits): Readonly<Record<str
   };
 }
 
-/** A command that systemd repeats on the machine with the CA. */
+/** A command that a systemd timer runs on the machine with the CA. */
 export interface UpkeepUnits {
   /** The name of the cluster. */
   readonly cluster: string;
-  /** Without this file, such as after the cluster was deleted, nothing runs. */
+  /** The plan file. If it is missing, for example after the cluster was deleted, the service is skipped. */
   readonly plan: string;
   readonly command: readonly [program: string, ...args: string[]];
-  /** Its standard input. */
+  /** The command's standard input. */
   readonly input?: string;
-  /** Runs it as this user instead of the one of the service manager. */
+  /** The user to run the command as. Default: the service manager's user. */
   readonly user?: string;
-  /** It runs at the full hours that this divides. */
+  /** The command runs on the hour, at hours that are multiples of this. */
   readonly everyHours: number;
 }
 
@@ -239,7 +241,7 @@ WantedBy=timers.target
 }
 
 interface HostUpkeepUnits extends Pick<UpkeepUnits, 'cluster' | 'command'> {
-  /** The first part of their names. */
+  /** The prefix of the unit names. */
   readonly prefix: string;
 }
 
@@ -273,7 +275,7 @@ WantedBy=timers.target
 });
 
 interface PortalUnit {
-  /** Of the unit, and of its folder in /var/lib. */
+  /** The name of the unit and of its folder in /var/lib. */
   readonly name: string;
   readonly cluster: string;
   readonly command: readonly [program: string, ...args: string[]];
@@ -284,7 +286,7 @@ interface PortalUnit {
   readonly lowPort: boolean;
 }
 
-/** The systemd unit of the portal. It runs as a user that exists only while it runs, to which systemd shows the files. */
+/** The portal's systemd unit. It runs as a dynamic user, and systemd passes it the files as credentials. */
 export function portalUnit({ name, cluster, command, folder, files, lowPort }: PortalUnit): string {
   const capabilities = lowPort ? 'CAP_NET_BIND_SERVICE' : '';
   return `[Unit]

@@ -3,7 +3,7 @@ import { describeKey } from '../operations/describe.js';
 import type { ClientCertificate, ServerCall } from './context.js';
 import type { DeniedRequests } from './denied.js';
 
-/** The data of a call that audit records contain. */
+/** The fields of a call that go into audit records. */
 type AuditedCall = Pick<ServerCall, 'path' | 'remote' | 'token' | 'user' | 'certificate' | 'viaGateway'>;
 
 const refusals: ReadonlySet<ClusterErrorCode> = new Set<ClusterErrorCode>([
@@ -12,7 +12,7 @@ const refusals: ReadonlySet<ClusterErrorCode> = new Set<ClusterErrorCode>([
 ]);
 
 interface AuditState {
-  /** The revisions of users and keys at which a request was answered. */
+  /** The auth revision and store revision at which a request was served. */
   readonly auth: { readonly revision: number };
   readonly kv: { readonly revision: number };
   readonly audit: AuditSink | undefined;
@@ -30,7 +30,7 @@ export class Audit {
     this.#now = now;
   }
 
-  /** Records a finished call, or an answer of a stream. `request` is undefined when it could not be decoded. */
+  /** Records a finished call, or one response of a stream. `request` is undefined when it could not be decoded. */
   note(call: AuditedCall, request: object | undefined, error?: unknown): void {
     const refused = isRefusal(error);
     const sink = this.#sink;
@@ -149,7 +149,7 @@ const listed: ReadonlySet<string> = new Set([
   'watchId',
 ]);
 
-/** Fields whose own fields are searched, too. */
+/** Fields that hold nested messages, whose listed fields are recorded too. */
 const opened: ReadonlySet<string> = new Set([
   'compare',
   'success',
@@ -194,12 +194,12 @@ function lookedThrough(value: unknown, depth: number): unknown {
 function shown(value: unknown): unknown {
   if (value instanceof Uint8Array) return describeKey(value);
   if (Array.isArray(value)) return value.slice(0, itemsMax).map(shown);
-  // 64-bit numbers; and below, names of users and roles, which have no length limit of their own.
+  // Objects are 64-bit integers (Long). Strings are truncated because user and role names have no length limit.
   if (typeof value === 'object' && value !== null) return String(value);
   return typeof value === 'string' && value.length > 256 ? `${value.slice(0, 256)}...` : value;
 }
 
-/** A Watch answer that refuses a watcher. The stream continues, so there is no error status. */
+/** A Watch response that refuses a watcher. The stream continues, so there is no error status. */
 interface TurnedAway {
   readonly created?: boolean;
   readonly canceled?: boolean;

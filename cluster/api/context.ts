@@ -7,7 +7,7 @@ import type { EncodedChunks, RequestOf, ResponseOf } from '../wire/method.js';
 import { minTrackedResponseBytes, type UnreadResponses } from './flow/unread-responses.js';
 import { parseGrpcTimeoutMs, type Status } from './grpc-headers.js';
 
-/** Number of requests and answers per call: one and one, one and several, several and several. */
+/** `unary`: one request and one response; `stream`: server streaming; `bidirectional`: both sides stream. */
 export type MethodKind = 'unary' | 'stream' | 'bidirectional';
 
 /**
@@ -18,23 +18,25 @@ export interface CallContext {
   readonly token: string | undefined;
   /** The subject CN of the client's certificate, if its chain is verified. */
   readonly commonName: string | undefined;
-  /** Metadata `hasleader: true`: the client wants an error instead of an answer when this member has no leader. */
+  /** Metadata `hasleader: true`: the client wants an error instead of a response when this member has no leader. */
   readonly leaderRequired: boolean;
   /** Aborts when the client has disconnected, its deadline has passed, or the call was ended by the server. */
   readonly signal: AbortSignal;
   /** Address and port, for logs. */
   readonly remote: string;
-  /** The connection's unread answers and waiting reads. */
+  /** Flow control state of the connection: its unread responses and waiting reads. */
   readonly unread: UnreadResponses;
   /** Whether the call has ended: the status was sent, or the client has disconnected. */
   readonly over: boolean;
   /** The identified user, for the audit log. */
   user?: string | undefined;
-  /** Counts bytes of the only answer as unread before it is sent, until the client has read it or disconnected. */
+  /**
+   * Counts the bytes of a unary response as unread, from before it is sent until the client reads it or disconnects.
+   */
   hold(bytes: number): void;
 }
 
-/** A call as its method answers it. Subclasses for gRPC and JSON send the answers. */
+/** The server side of a call. Subclasses for gRPC and JSON send the responses. */
 export abstract class ServerCall implements CallContext {
   abstract readonly viaGateway: boolean;
   /** The method's gRPC path. */
@@ -45,7 +47,7 @@ export abstract class ServerCall implements CallContext {
   /** The connection's certificate. Does not identify the caller on calls through the gateway. */
   abstract readonly certificate: ClientCertificate | undefined;
   user: string | undefined = undefined;
-  /** The stream or response, with which the call ends. */
+  /** The HTTP/2 stream or HTTP response; the call ends when it closes. */
   readonly #transport: NodeJS.EventEmitter;
   #controller: AbortController | undefined;
   #deadline: DeadlineTimer | undefined;
@@ -56,14 +58,14 @@ export abstract class ServerCall implements CallContext {
     this.#transport = transport;
   }
 
-  /** Sends the only answer with status OK. */
+  /** Sends a unary response with status OK. */
   abstract answer(frame: Buffer | EncodedChunks): void;
   /**
-   * Sends one of several answers. Returns undefined when the next one can follow at once, otherwise a promise that
+   * Sends one of several responses. Returns undefined when the next one can follow at once, otherwise a promise that
    * resolves when it can, and rejects when the client has disconnected.
    */
   abstract write(frame: Buffer): Promise<unknown> | undefined;
-  /** Ends the call, after any answers that were sent. */
+  /** Ends the call, after any responses that were sent. */
   abstract end(status?: Status): void;
   protected abstract metadata(key: string): string | undefined;
   protected abstract readonly isClosed: boolean;
@@ -90,12 +92,12 @@ export abstract class ServerCall implements CallContext {
     return this.#code !== undefined || this.isClosed;
   }
 
-  /** The resulting gRPC status: what the client was told, or CANCELLED when it was told nothing. */
+  /** The final gRPC status: the one sent to the client, or CANCELLED when none was sent. */
   get code(): number {
     return this.#code ?? grpcCodes.CANCELLED;
   }
 
-  /** Bytes of the answer that are counted as unread. */
+  /** Bytes of the response that are counted as unread. */
   get held(): number {
     return this.#held;
   }
@@ -120,7 +122,7 @@ export abstract class ServerCall implements CallContext {
     if (released > 0) this.unread.release(released, 'answer');
   }
 
-  /** Resolves when the next answer can follow one of this size, which counts as unread until then. */
+  /** Backpressure: counts a response of this size as unread, and resolves when the next one can be sent. */
   protected room(bytes: number): Promise<unknown> {
     const room = once(this.#transport, 'drain', { signal: this.signal });
     if (bytes < minTrackedResponseBytes) return room;
@@ -136,7 +138,7 @@ export abstract class ServerCall implements CallContext {
     return true;
   }
 
-  /** Ends the call with `expired` when the time in the header `grpc-timeout` is over. */
+  /** Ends the call with `expired` when the time in the header `grpc-timeout` has passed. */
   protected limit(timeout: unknown, expired: Status, invalid: (text: string) => Status): void {
     if (timeout === undefined) return;
     const timeoutMs = parseGrpcTimeoutMs(String(timeout));
@@ -152,7 +154,7 @@ export abstract class ServerCall implements CallContext {
   #abortedWithTransport(): AbortController {
     const controller = new AbortController();
     if (this.over) controller.abort();
-    // It also closes after a complete answer, which is not a disconnect.
+    // The transport also closes after a complete response, which is not a disconnect.
     else this.#transport.on('close', () => this.#code !== undefined || controller.abort());
     return controller;
   }
@@ -164,24 +166,26 @@ export abstract class ServerCall implements CallContext {
  */
 export type Handler<Request, Response> = (request: Request, context: CallContext) => Promise<Response | EncodedChunks>;
 
-/** One request, several answers. Ends when the signal aborts. The next answer is only requested when it can be sent. */
+/**
+ * One request, several responses. Ends when the signal aborts. The next response is only requested when it can be sent.
+ */
 export type StreamHandler<Request, Response> = (request: Request, context: CallContext) => AsyncIterable<Response>;
 
 export interface ResponseWriter<Response> {
   /**
-   * Returns undefined when the next answer can follow at once, otherwise a promise that resolves when it can, and
+   * Returns undefined when the next response can follow at once, otherwise a promise that resolves when it can, and
    * rejects when the client has disconnected.
    */
   send(response: Response): Promise<unknown> | undefined;
-  /** Like `send`, for an answer that the handler has encoded, including the frame header. */
+  /** Like `send`, for a response that the handler has encoded, including the frame header. */
   sendFrame(frame: Buffer): Promise<unknown> | undefined;
 }
 
 /**
- * Handles requests as they arrive and sends answers at any time. `requests` ends when the client has finished sending
- * (answers may continue), and throws ClusterError cancelled when the client disconnects; requests that the handler does
- * not take are not read from the connection. The stream ends when the handler's promise settles, which must happen when
- * the signal aborts.
+ * Handles requests as they arrive and sends responses at any time. `requests` ends when the client has finished sending
+ * (responses may continue), and throws ClusterError cancelled when the client disconnects; requests that the handler
+ * does not take are not read from the connection. The stream ends when the handler's promise settles, which must happen
+ * when the signal aborts.
  */
 export type BidirectionalHandler<Request, Response> = (
   requests: AsyncIterable<Request>,

@@ -15,7 +15,7 @@ interface Rejection {
   readonly reason?: string | undefined;
 }
 
-/** Equal requests of one user. `time` and `remote` are those of the last one. */
+/** Identical rejected requests of one user. `time` and `remote` are those of the latest. */
 export interface DeniedRequest extends Omit<Rejection, 'what'> {
   readonly ranges: readonly DeniedRange[];
   readonly count: number;

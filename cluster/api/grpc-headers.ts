@@ -11,7 +11,7 @@ export interface Status {
 
 const contentType = 'application/grpc';
 
-/** Sent without changes: HTTP/2 does not require a date, and every header adds bytes to each answer. */
+/** Sent without changes: HTTP/2 does not require a date, and every header adds bytes to each response. */
 export const responseHeaders: OutgoingHttpHeaders = { ':status': 200, 'content-type': contentType };
 export const okTrailers: OutgoingHttpHeaders = { 'grpc-status': 0 };
 
@@ -47,8 +47,8 @@ export const truncatedRequestStatus: Status = {
 };
 
 /**
- * The status for undecodable messages, with etcd's texts: for truncated messages that of 3.6, which distinguishes them,
- * and for others that of 3.7.
+ * The status for undecodable messages, with etcd's error text: that of 3.6 for truncated messages, and that of 3.7 for
+ * all others.
  */
 export const unmarshalErrorStatus = (cause: unknown): Status => ({
   code: grpcCodes.INTERNAL,

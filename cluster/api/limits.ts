@@ -23,13 +23,13 @@ export const sessionOptions = (streamsMax: number): ServerOptions & { readonly s
     initialWindowSize: 256 * kibibyte,
     maxHeaderListSize: 64 * kibibyte,
   },
-  // In MB, for answers that the client does not read. Above it new calls are refused, and running ones continue. Node's
-  // default of 10 is less than one large range.
+  // In MB, for responses that the client does not read. Above it new calls are refused, and running ones continue.
+  // Node's default of 10 is less than one large range.
   maxSessionMemory: 256,
 });
 
 export const unreadResponseLimits: UnreadResponseLimits = {
-  // The amount that is in transit on a fast connection with high latency.
+  // The bandwidth-delay product of a fast connection with high latency.
   connectionBytes: 2 * mebibyte,
   allBytes: 128 * mebibyte,
   stallMs: 5000,
@@ -38,7 +38,7 @@ export const unreadResponseLimits: UnreadResponseLimits = {
 /** For unfinished requests on all connections together. */
 export const maxPartialRequestBytes = 128 * mebibyte;
 
-/** Size of the pieces in which a large answer is written to the connection. */
+/** Size of the pieces in which a large response is written to the connection. */
 export const responseChunkBytes = 256 * kibibyte;
 
 /** For all streams of a connection together. */

@@ -40,13 +40,13 @@ export interface ReconfigurationPolicy {
   readonly strict: boolean;
   /** --max-learners */
   readonly learnersMax: number;
-  /** Seconds since 1970, which become part of the id of an added member. */
+  /** Seconds since the Unix epoch, which become part of the id of an added member. */
   now(): number;
   /** How long the current connection to a member has existed, in ms; 0 without a connection. */
   connectedMs(id: MemberId): number;
   /** @throws ClusterError learner-not-ready, member-not-found, no-leader, timeout */
   checkLearnerIsReady(id: MemberId): Promise<void>;
-  /** Called after a member was added that is no learner. */
+  /** Called after a voting member was added. */
   voterAdded?(id: MemberId): void;
 }
 

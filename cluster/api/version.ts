@@ -16,7 +16,7 @@ export const etcdVersions = {
   storage: `${clusterVersion}.0`,
 };
 
-/** The only version to which a cluster may be downgraded. */
+/** The only allowed downgrade target: the previous minor version. */
 const before = `${major}.${minor - 1}.0`;
 
 function partsOf(text: string): { readonly major: number; readonly minor: number } | undefined {

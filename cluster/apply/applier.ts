@@ -51,12 +51,12 @@ const done: ActionResult = { kind: 'done' };
 
 /**
  * Raft handles a membership change only in entries of kind `membership`. This error means that another program proposed
- * it.
+ * it in a different kind of entry.
  */
 const misplaced = (action: Action, kind: EntryKind): ClusterError =>
   new ClusterError('invalid-argument', `${action.kind} does not belong in an entry of kind ${kind}`);
 
-/** Errors of this member alone. As outcomes they would make the members' states differ. */
+/** Errors local to this member. Treating them as the result of an entry would make the members' states diverge. */
 const localErrors: ReadonlySet<ClusterErrorCode> = new Set<ClusterErrorCode>([
   'disk-full',
   'store-damaged',
@@ -180,7 +180,7 @@ function carryOutLease(parts: LeaseParts, action: LeaseAction, term: Term): void
   }
 }
 
-/** Deletes the lease's keys at one revision of their own. */
+/** Deletes the lease's keys in a single new revision. */
 function revoke({ leases, kv }: LeaseParts, id: LeaseId): void {
   kv.deleteKeysOf(id);
   leases.remove(id);

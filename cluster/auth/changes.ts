@@ -13,7 +13,7 @@ type OperationOf<Kind extends AuthOperation['kind']> = Extract<AuthOperation, { 
 type Change<Kind extends AuthOperation['kind']> = (directory: AuthStore, operation: OperationOf<Kind>) => boolean;
 type Changes = { readonly [Kind in AuthOperation['kind']]: Change<Kind> };
 
-/** The effect of each operation on users, roles and settings, measured against etcd 3.4.23. */
+/** The effect of each operation on users, roles and settings, verified against etcd 3.4.23. */
 const changes: Changes = {
   // Enabling auth changes no permission, so the revision stays.
   'auth-enable': (directory) => {
@@ -160,7 +160,7 @@ function checkGrantable(directory: AuthStore, role: string): void {
   if (role !== rootUserName) requireRole(directory, role);
 }
 
-/** Refuses ranges without keys, as etcd 3.6 does; up to 3.5 it accepts them. */
+/** Rejects empty ranges, as etcd 3.6 does; earlier versions accept them. */
 export function checkPermissionRange(range: KeyRange): void {
   const { from, to } = intervalOf(range);
   if (from.length > 0 && (to === undefined || from < to)) return;

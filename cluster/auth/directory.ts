@@ -18,7 +18,7 @@ const enabledKey = key('authEnabled');
 const revisionKey = key('authRevision');
 const bootstrappedKey = key('bootstrapped');
 
-/** Users, roles and settings, in tables and in memory. Contains no rules. */
+/** Users, roles and settings, in tables and in memory. Does no validation. */
 export class AuthStore {
   #auth: Table;
   #userTable: Table;

@@ -22,7 +22,7 @@ interface Verified {
 export class JwtTokens implements SignedTokenProvider {
   readonly #options: JwtOptions;
   readonly #keys: JwtKeys;
-  /** Milliseconds since 1970, because members compare these times. */
+  /** Milliseconds since the Unix epoch, because members compare these times. */
   readonly #now: () => number;
   /** Verified tokens by digest. A valid signature stays valid until the token expires. */
   readonly #verified = new Map<string, Verified>();

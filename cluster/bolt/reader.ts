@@ -22,7 +22,7 @@ const pageBytesMin = 512;
 const pageBytesMax = 16 << 20;
 
 export const digestBytes = 32;
-/** Page sizes are multiples of this, so 32 extra bytes can only be a digest. */
+/** Page sizes are multiples of this, so 32 trailing bytes can only be a SHA-256 digest. */
 const sectorBytes = 512;
 
 /**
@@ -155,7 +155,7 @@ export class BoltReader {
   }
 }
 
-/** How files of the usual programs for compression begin, in hexadecimal, and what unpacks them. */
+/** Magic numbers of common compression formats, in hexadecimal, and the command that unpacks each. */
 const packers: readonly (readonly [start: string, command: string])[] = [
   ['1f8b', 'gzip -dc'],
   ['28b52ffd', 'zstd -dc'],

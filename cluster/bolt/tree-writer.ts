@@ -32,7 +32,7 @@ interface Level {
  */
 export class TreeWriter {
   readonly #pages: PageWriter;
-  /** The leaves first. */
+  /** The leaf level comes first. */
   readonly #levels: Level[] = [newLevel()];
   #last: Uint8Array | undefined;
 
@@ -72,7 +72,7 @@ export class TreeWriter {
       const { elements, bytes } = this.#level(height);
       const [only] = elements;
       if (only !== undefined && elements.length === 1 && this.#levels.length === height + 1) return only.number;
-      // The rest is in one page if it fits, otherwise in two.
+      // The remaining elements go into one page if they fit, otherwise into two.
       if (bytes > this.#pages.pageBytes && elements.length >= 4) this.#write(height, Math.ceil(elements.length / 2));
       this.#write(height, elements.length);
     }

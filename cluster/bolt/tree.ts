@@ -14,7 +14,7 @@ interface Element {
   readonly flags: number;
 }
 
-/** No row is this long, so a larger page is invalid and must not be loaded. */
+/** No valid row needs a larger page, so such a page is rejected without loading it. */
 const pageBytesMax = 1 << 30;
 
 type Read = (position: number, length: number) => Buffer;

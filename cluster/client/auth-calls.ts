@@ -17,7 +17,7 @@ export interface AuthState {
 export class AuthClient {
   readonly #calls: FailoverCaller;
 
-  /** @internal EtcdClient makes it. */
+  /** @internal Created by EtcdClient. */
   constructor(calls: FailoverCaller) {
     this.#calls = calls;
   }
@@ -32,8 +32,8 @@ export class AuthClient {
   }
 
   /**
-   * Whether auth is enabled. Works for any user: since etcd 3.5 only root gets an answer, but being refused also means
-   * that it is enabled. etcd 3.4 lacks the call; there the answer to a wrong password shows it.
+   * Whether auth is enabled. Works for any user: since etcd 3.5 only root gets a response, but being refused also means
+   * that it is enabled. etcd 3.4 lacks the call; there the response to a wrong password shows it.
    */
   async status(options?: CallOptions): Promise<AuthState> {
     try {

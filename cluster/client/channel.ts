@@ -37,12 +37,13 @@ const optionsFor = (endpoint: Endpoint): ChannelOptions => ({
   'grpc.max_receive_message_length': -1,
   'grpc.max_send_message_length': -1,
   'grpc.use_local_subchannel_pool': 1,
-  // grpc-js reads other variables than etcdctl, and would use a proxy even for members on this machine.
+  // grpc-js reads different proxy variables than etcdctl, and would use a proxy even for members on this machine.
   'grpc.enable_http_proxy': 0,
   'grpc.default_authority': target(endpoint),
   'grpc.initial_reconnect_backoff_ms': 100,
   'grpc.max_reconnect_backoff_ms': 1000,
-  // A watch would wait for ever on a host that is gone. etcd closes connections that ask more often than every 5 s.
+  // Without pings, a watch on a dead host would hang forever. etcd disconnects clients that ping more often than every
+  // 5 s.
   'grpc.keepalive_time_ms': 10_000,
   'grpc.keepalive_timeout_ms': 5_000,
   ...(endpoint.secure && isIP(endpoint.host) !== 0 ? { 'grpc.ssl_target_name_override': nameForAddresses } : {}),
@@ -62,9 +63,9 @@ function createClient(endpoint: Endpoint, tls: ClientTls, socket: string | undef
   });
 }
 
-/** How a client reaches its endpoints, and who observes it. */
+/** Connection settings of a client, and a hook for observing its calls. */
 export interface TransportOptions {
-  /** By endpoint: a Unix socket that leads there, such as the end of an SSH tunnel. TLS still verifies the endpoint's host. */
+  /** By endpoint: a Unix socket to connect through, such as an SSH tunnel. TLS still verifies the endpoint's host. */
   readonly sockets?: ReadonlyMap<string, string>;
   /** Called before each call, with the path of its gRPC method. */
   readonly onCall?: (endpoint: string, method: string) => void;
@@ -113,8 +114,8 @@ export class Channel {
   }
 
   /**
-   * The answers of a streaming call, with backpressure. `timeoutMs` applies to each answer, and of a watch only
-   * to the first, since nothing may change for long.
+   * The responses of a streaming call, with backpressure. `timeoutMs` applies to each response, but for a watch only to
+   * the first, since a watch may be idle for a long time.
    * @throws ClusterError
    */
   async *stream<Shape, Response>(

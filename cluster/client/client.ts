@@ -51,7 +51,7 @@ export interface MemberStatus {
   readonly appliedIndex: number;
   readonly learner: boolean;
   readonly errors: readonly string[];
-  /** Those of the whole cluster. */
+  /** Active alarms of the whole cluster. */
   readonly alarms: readonly RaisedAlarm[];
 }
 
@@ -161,7 +161,7 @@ export class EtcdClient implements AsyncDisposable {
   }
 
   /**
-   * The changes of a range of keys as they are made. Ends when the caller stops reading, or by `signal`.
+   * Watches a range of keys. Ends when the caller stops reading or `signal` aborts.
    * @throws ClusterError `permission-denied`, `compacted`, `connection-failed` when no member answers any more
    */
   watch(range: WatchRange, options?: CallOptions): AsyncGenerator<readonly WatchEvent[]> {

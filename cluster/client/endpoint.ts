@@ -48,10 +48,10 @@ function portOf(full: string, port: string): number {
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-/** Those of etcdctl, whose gRPC library asks Go for the proxy of https URLs; and the one of other gRPC libraries. */
+/** Proxy variables: `grpc_proxy` of other gRPC libraries, and the HTTPS ones that etcdctl honours. */
 const variables = ['grpc_proxy', 'HTTPS_PROXY', 'https_proxy'] as const;
 
-/** This machine and private networks (RFC 1918, 3927, 4193), for which etcdctl does not use a proxy either. */
+/** Loopback and private networks (RFC 1918, 3927, 4193), for which etcdctl does not use a proxy either. */
 const near = new BlockList();
 for (const [network, prefix] of [
   ...([

@@ -9,13 +9,13 @@ import { watchMethods } from '../wire/services.js';
 import type { CallOptions } from './channel.js';
 import { type FailoverCaller, retryableCodes } from './cluster-calls.js';
 
-/** While a cluster restarts its members answer again within seconds. */
+/** Enough retries to outlast a cluster restart, which takes seconds. */
 const retriesMax = 50;
 const retryPauseMs = 200;
 
 /**
- * The changes of keys as they are made: of one or more revisions at a time, in order, without gaps. When a member is lost the watch
- * continues at the next one.
+ * Yields watch events in order and without gaps, one or more revisions at a time. If the connection fails, the watch
+ * resumes on the next member.
  * @throws ClusterError `permission-denied`, `compacted`, `cancelled`, `connection-failed` when no member answers
  */
 export async function* watch(
@@ -36,7 +36,8 @@ export async function* watch(
         triesLeft = retriesMax;
         const events = answer.events.map(eventOf);
         const last = events.at(-1);
-        // Not from each answer's header: it has the revision of the store, and older changes may still come.
+        // Resume from the last event, not from the header: that has the store's revision, and older events may still
+        // follow.
         if (last !== undefined) next = revision(last.kv.modRevision + 1);
         else next ??= revision(headerOf(answer.header).revision + 1);
         if (events.length > 0) yield events;
@@ -47,7 +48,7 @@ export async function* watch(
     }
     triesLeft -= 1;
     if (triesLeft === 0) throw lost;
-    // The next call says that it was cancelled.
+    // An abort is ignored here; the next call reports the cancellation.
     await delay(retryPauseMs, undefined, { signal: options.signal }).catch(() => undefined);
   }
 }
@@ -57,7 +58,7 @@ const eventOf = ({ type, kv }: mvccpb.Event.$Properties): WatchEvent => ({
   kv: keyValueOf(kv ?? {}),
 });
 
-/** A watch that can not begin, or not continue, is answered like any other, and says why. */
+/** A watch that cannot start or continue gets a normal response with `canceled` and a reason, not a gRPC error. */
 function refuseCanceled({ canceled, cancelReason, compactRevision }: etcdserverpb.WatchResponse.$Properties): void {
   if (!canceled) return;
   const compacted = int64ToNumber(compactRevision);

@@ -38,13 +38,16 @@ export class ProposalBacklog {
     else this.#arrived.push(proposal);
   }
 
-  /** `mayPropose` false: keeps collecting commands. */
+  /** With `mayPropose` false, commands stay queued. */
   feed(mayPropose: boolean): void {
     if (this.#changes.length > 0) this.#feedChanges();
     if (mayPropose && (this.#arrived.length > 0 || this.#commands.length > 0)) this.#feedCommands();
   }
 
-  /** Call when the first entry of a term is applied. Commands of earlier terms that are not applied by then were lost with their leader. */
+  /**
+   * Call when the first entry of a term is applied. Commands of earlier terms that are not applied by then were lost in
+   * the leader change.
+   */
   termBegan(term: Term): void {
     for (const [earlier, last] of this.#lastOfTerm) {
       if (earlier >= term) return;

@@ -9,7 +9,7 @@ export interface StateMachine {
   /** Size of the applied changes that are not being committed yet. */
   readonly pendingBytes: number;
   readonly membership: Membership;
-  /** The membership after the entry at `index` was applied; not available before the log's mark. */
+  /** The membership after the entry at `index` was applied; not available before the log's snapshot index. */
   membershipAt(index: Index): Membership;
   /** Applies the next entry and answers its caller, if there is one. */
   apply(entry: Entry): void;

@@ -36,7 +36,7 @@ export interface DriverDependencies {
   awaited(id: ProposalId): boolean;
   /** Called for a proposal that raft will never accept; it was not appended anywhere. */
   refuse(id: ProposalId, reason: 'full'): void;
-  /** Called when the proposals up to this one that still wait were probably lost with a leader. */
+  /** Called when the pending proposals up to `last` were probably lost in a leader change. */
   abandon(last: ProposalId): void;
   /** Called when an entry took longer to apply than `slowApplyMs`. */
   onSlowApply(entry: Entry, tookMs: number): void;

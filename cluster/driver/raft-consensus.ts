@@ -36,7 +36,7 @@ interface ConsensusParts {
 
 const transferPollMs = 20;
 
-/** Implements Consensus on top of the driver. Every request is bounded, has a deadline and gets an answer. */
+/** Implements Consensus on top of the driver. Every request is bounded, has a deadline and gets a response. */
 export class RaftConsensus implements Consensus {
   readonly #parts: ConsensusParts;
   readonly #limits: ConsensusLimits;

@@ -99,7 +99,7 @@ export class SnapshotFiles {
     }
   }
 
-  /** Removes the files of a finished installation and of older copies; a newer copy may have arrived meanwhile. */
+  /** Removes the files of a finished installation and of older snapshots; a newer one may have arrived meanwhile. */
   async #forget(installed: SnapshotMetadata): Promise<void> {
     await rm(join(this.#incoming, markFile), { force: true });
     for (const name of await readdir(this.#incoming)) {

@@ -7,7 +7,7 @@ interface StateCommitParts {
   readonly machine: StateMachine;
   readonly log: Log;
   readonly logger: Logger;
-  /** Whether copies are on their way to followers, which then need the log from there on. */
+  /** Whether snapshots are being sent to followers, which will need the log entries after them. */
   copiesUnderWay(): boolean;
   onFailure(error: unknown): void;
 }

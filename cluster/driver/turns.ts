@@ -1,6 +1,6 @@
 import type { Clock } from '../clock.js';
 
-/** With this many inputs in one event loop iteration, it pays to wait for the rest of them. */
+/** With this many inputs in one event loop iteration, the member counts as busy and batches them. */
 const busyInputs = 3;
 
 /**

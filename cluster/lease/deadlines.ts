@@ -3,8 +3,8 @@ import type { LeaseCheckpoint } from '../operations/action.js';
 import type { Lease, LeaseObserver } from './leases.js';
 
 /**
- * Remaining times of leases longer than this are stored in the log at this interval, so that a new leader does not
- * start them over.
+ * Leases with a longer TTL get a checkpoint of their remaining time at this interval, so that a new leader does not
+ * reset them to the full TTL.
  */
 const checkpointMs = 300_000;
 
@@ -13,9 +13,9 @@ interface Timer {
   readonly seconds: number;
   deadline: number;
   checkpointAt: number;
-  /** Whether the log has a checkpoint of the lease, or one is on its way. */
+  /** Whether the log has a checkpoint of the lease, or one is being proposed. */
   checkpointed: boolean;
-  /** The time it is sorted by in the heap; never later than `deadline` and `checkpointAt`. */
+  /** The sort key in the heap; never later than `deadline` and `checkpointAt`. */
   wakesAt: number;
 }
 
@@ -26,7 +26,7 @@ export interface DueLeases {
 
 /**
  * The expiry times of leases, by the leader's clock; followers have none. Renewing a lease only changes its deadline.
- * Its position in the heap is corrected when it comes up there, so a renewal costs a single lookup.
+ * Its position in the heap is corrected when it reaches the top, so a renewal costs a single lookup.
  */
 export class LeaseDeadlines implements LeaseObserver {
   readonly #now: () => number;
@@ -131,7 +131,7 @@ export class LeaseDeadlines implements LeaseObserver {
     return { expired, checkpoints };
   }
 
-  /** Returns the leases again after `ms`, because revoking them failed. */
+  /** Makes `due` return the leases again after `ms`, because revoking them failed. */
   postpone(ids: readonly LeaseId[], ms: number): void {
     for (const id of ids) {
       const timer = this.#timers.get(id);

@@ -37,7 +37,7 @@ const waitingMax = 50_000;
 const retryMs = 50;
 const holdMs = 100;
 
-/** Errors after which the request is repeated: another leader may answer it, or the same one a little later. */
+/** Transient errors: a retry may succeed with another leader, or with the same one a little later. */
 const passing: ReadonlySet<ClusterErrorCode> = new Set<ClusterErrorCode>([
   'no-leader',
   'not-leader',
@@ -196,7 +196,7 @@ export class LeaseKeeper {
   }
 }
 
-/** The error for a request that timed out: there is no leader, or no answer came. */
+/** The error for a request that timed out: there is no leader, or no response came. */
 const timeoutOf = (error: ClusterError): ClusterError =>
   error.code === 'no-leader' || error.code.startsWith('timeout')
     ? error

@@ -22,7 +22,7 @@ interface LessorParts {
   readonly metrics?: LeaseMetrics;
 }
 
-/** How often expired leases are searched. */
+/** Interval between checks for expired leases. */
 const lookMs = 200;
 /** Limits for one log entry. A single lease may have more keys. */
 const leasesMax = 1000;
@@ -33,7 +33,7 @@ const retryMs = 1000;
 export class Lessor {
   readonly #parts: LessorParts;
   readonly #stop: Cancel;
-  /** The term in which raft leads, and the one in which this lessor is ready. */
+  /** The term in which this member was elected, and the one in which this lessor is ready. */
   #elected: Term | undefined;
   #term: Term | undefined;
   #busy = false;
@@ -65,7 +65,7 @@ export class Lessor {
 
   /**
    * Call before leases are renewed: clears their checkpoints in the log, so that the next leader knows that they have
-   * their whole time again. Only long leases have checkpoints.
+   * their full TTL again. Only long leases have checkpoints.
    */
   async clearCheckpoints(ids: readonly LeaseId[], term: Term): Promise<void> {
     const { propose, deadlines } = this.#parts;

@@ -86,8 +86,9 @@ export interface LeaseHandlerDependencies {
 }
 
 /**
- * Answers requests on the leader, after confirming that it still leads: a leader that was cut off would promise time that its
- * successor does not know of (etcd#20418). Renewals may rely on a recent read index, time-to-live requests need a new one.
+ * Answers requests on the leader, after confirming that it still leads: a partitioned leader would extend leases
+ * without its successor knowing (etcd#20418). Renewals may rely on a recent read index, time-to-live requests need a
+ * new one.
  * @throws ClusterError not-leader, and what `linearize` throws
  */
 export async function handleLeaseRequests(
@@ -135,8 +136,8 @@ interface ConfirmedLeadershipParts {
 
 /**
  * Confirms that this member leads, by a read index that is at most `certainMs` old. A successor can only have been
- * elected after that read index was requested, and extends every lease by its whole time and an election timeout: so
- * nothing promised here ends after the successor's deadline.
+ * elected after that read index was requested, and extends every lease by its full TTL plus an election timeout, so no
+ * renewal granted here lasts until after the successor's deadline.
  */
 export class ConfirmedLeadership {
   readonly #parts: ConfirmedLeadershipParts;

@@ -1,5 +1,6 @@
-// Some of etcd's Go clients send an :authority that is no host: 3.4 `http://HOST:PORT` without TLS, and 3.5.0 `#initially=[URL]`.
-// Node's HTTP/2 resets such streams, and no setting prevents it. So the value is replaced before Node reads it.
+// Some of etcd's Go clients send an :authority that is not a valid host: 3.4 `http://HOST:PORT` without TLS, and 3.5.0
+// `#initially=[URL]`. Node's HTTP/2 resets such streams, and no setting prevents it. So the value is replaced before
+// Node reads it.
 
 import type { Socket } from 'node:net';
 import { Duplex, pipeline, Transform } from 'node:stream';
@@ -28,8 +29,8 @@ function withValidAuthority(frame: Frame): Buffer {
 }
 
 /**
- * The connection, from its preface on, with valid authorities. All requests have to be read, because the client sends the value
- * again whenever it has left its header table (RFC 7541 4.4).
+ * Wraps the connection in a stream that replaces invalid `:authority` values. Every request is filtered, because the
+ * client resends the value whenever it was evicted from the HPACK table (RFC 7541 4.4).
  */
 export function withValidAuthorities(socket: Socket, frameBytesMax: number): Duplex {
   let rest: Buffer | undefined;

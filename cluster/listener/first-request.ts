@@ -1,4 +1,4 @@
-// Node gets the connection of a Go client only with its first request, which shows whether it needs authority.ts.
+// Holds back a Go client's connection from Node until its first request, which shows whether it needs authority.ts.
 
 import { getPackedSettings, type Settings } from 'node:http2';
 import type { Socket } from 'node:net';
@@ -59,7 +59,7 @@ export function awaitFirstRequest(socket: Socket, settings: Settings, answerMs: 
       const { bytes, type, flags: set } = frame;
       const isPing = type === frameTypes.ping && set === 0 && bytes.length === http2FrameHeaderBytes + pingBytes;
       if (!isAnswered && type === frameTypes.settings && set === frameFlags.ack) {
-        // Node does not expect it.
+        // Drop the SETTINGS acknowledgement: Node did not send these settings and does not expect it.
         isAnswered = true;
         clearTimeout(timer);
       } else if (isPing && first === undefined && !socket.writableNeedDrain) {

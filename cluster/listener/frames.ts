@@ -6,7 +6,7 @@ export const prefaceBytes = 24;
 export const http2FrameHeaderBytes = 9;
 
 export interface Frame {
-  /** With its head. */
+  /** Including the frame header. */
   readonly bytes: Buffer;
   readonly type: number;
   readonly flags: number;
@@ -19,6 +19,6 @@ export function firstFrame(bytes: Buffer): Frame | undefined {
   return bytes.length < end ? undefined : { bytes: bytes.subarray(0, end), type: bytes[3] ?? 0, flags: bytes[4] ?? 0 };
 }
 
-/** A frame for the connection itself. */
+/** A connection-level frame (stream 0). */
 export const connectionFrame = (type: number, set: number, payload: Buffer): Buffer =>
   Buffer.concat([Buffer.of(0, 0, payload.length, type, set, 0, 0, 0, 0), payload]);

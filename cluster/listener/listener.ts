@@ -56,8 +56,8 @@ export interface ListenerLimits {
   /** For a complete HTTP/1.1 request; 0 when the handler enforces a limit itself. */
   readonly requestMs: number;
   /**
-   * Connections that have not completed the handshake. One more closes the oldest. Clients complete it within
-   * milliseconds, so connections that are opened and left idle do not affect them.
+   * Limit for connections that have not completed the handshake; above it, the oldest is closed. Clients complete it
+   * within milliseconds, so connections that are opened and left idle do not affect them.
    */
   readonly pendingMax: number;
   /**

@@ -3,7 +3,7 @@ import { ClusterError } from '../errors.js';
 const rebuildHint =
   'do not repair the file; if the cluster has a quorum without this member, remove its data and let it be rebuilt from the others, otherwise restore the cluster from a snapshot';
 
-/** The log contains something that it cannot have written, or lacks something that it has written. */
+/** The log contains invalid data, or lacks data that was written to it. */
 export const logDamagedError = (
   path: string,
   message: string,

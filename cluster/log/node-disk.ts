@@ -20,15 +20,15 @@ const truncateFile = promisify(ftruncate);
 const inlineBytesMax = 1 << 20;
 
 /**
- * A member with little to do syncs a fast disk itself, because waking a thread and being woken by it takes about as long. One slow sync
- * may then block the event loop; the following ones go to a thread again.
+ * Limits for syncing synchronously. On a lightly loaded member with a fast disk, handing a sync to a thread takes about
+ * as long as the sync. One slow sync may block the event loop; later ones then use a thread again.
  */
 const inlineSync = { bytesMax: 4096, averageMsMax: 1.5, weightOfLast: 1 / 16 };
 
 class NodeFile implements DiskFile {
   readonly #fd: number;
   #unsyncedBytes = 0;
-  /** Of small writes. A disk counts as slow until it has shown otherwise. */
+  /** Moving average over small writes. Starts high, so that a disk counts as slow until measured. */
   #averageSyncMs = 10;
 
   constructor(fd: number) {
@@ -156,7 +156,7 @@ class MeasuredFile implements DiskFile {
   }
 }
 
-/** Wraps a disk and metrics how long its writes and syncs take. */
+/** Wraps a disk to record the duration of its writes and syncs. */
 export const instrumentDisk = (disk: Disk, metrics: Metrics, onSlowSync: OnSlowSync): Disk => ({
   ...disk,
   open: async (path, options) => new MeasuredFile(await disk.open(path, options), metrics, onSlowSync),

@@ -19,7 +19,7 @@ import { repairTail, writeContinuationRecord } from './tail.js';
 
 interface Recovered {
   readonly content: LogContents;
-  /** Files from before the log was restarted, in order. */
+  /** Segment files from before the log was reset by a snapshot, in order. */
   readonly obsolete: readonly string[];
 }
 
@@ -196,7 +196,8 @@ export class LogReplay {
     const { index, term, data } = entry;
     if (index <= this.#mark.index || index > this.#table.last + 1)
       throw refused(segment, `entry ${index}, which cannot follow ${this.#table.last}`);
-    // Entries before this one were in segments removed by compaction; the mark that allowed it comes later in the log.
+    // Entries before this one were in segments removed by compaction; the snapshot mark that allowed it comes later in
+    // the log.
     if (index < this.#table.first) this.#table.clear(index);
     this.#table.add(index, term, segment, segment.end, data.length);
   }

@@ -41,7 +41,7 @@ export class Segment {
   readonly sequence: number;
   readonly path: string;
   readonly salt: number;
-  /** Offset of the first record after the head. */
+  /** Offset of the first record after the segment header. */
   readonly begin: number;
   /** Offset of the next record. */
   end: number;
@@ -69,7 +69,7 @@ export class Segment {
     return { segment: new Segment(path, head.sequence, salt, beginning.length), beginning };
   }
 
-  /** A segment that exists on disk and whose head was read. */
+  /** A segment that exists on disk and whose header was read. */
   static found(path: string, sequence: number, salt: number, begin: number, file: DiskFile): Segment {
     const segment = new Segment(path, sequence, salt, begin);
     segment.#file = file;
@@ -82,7 +82,7 @@ export class Segment {
     return this.#file;
   }
 
-  /** Writes and syncs the file under a temporary name first, so that every named segment has a complete head. */
+  /** Writes and syncs the file under a temporary name first, so that every named segment has a complete header. */
   async make(disk: Disk, folder: string, beginning: Uint8Array, ahead: Preallocation): Promise<void> {
     const bytes = new Uint8Array(Math.max(this.begin, Math.min(ahead.chunkBytes, ahead.segmentBytes)));
     bytes.set(beginning);
@@ -101,7 +101,8 @@ export class Segment {
   /** Writes a batch, and more zeros ahead of it when few are left and `ahead` is given. Durable after `sync`. */
   async write(bytes: Uint8Array, offset: number, ahead?: Preallocation): Promise<void> {
     const end = offset + bytes.length;
-    // Zeros save a small batch the update of the file's size. For large ones they would nearly double the bytes written.
+    // Preallocated zeros spare a small batch the file size update. For large batches they would nearly double the bytes
+    // written.
     const isSmall = ahead !== undefined && bytes.length < smallBatchBytes;
     if (!isSmall) this.#zeroed = Math.max(this.#zeroed, end);
     await runDiskOperation(this.path, 'writing', bytes.length, async () => {

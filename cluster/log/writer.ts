@@ -10,7 +10,7 @@ import { writeContinuationRecord } from './tail.js';
 const initialBatchBytes = 256 << 10;
 const batchBytesMax = 4 << 20;
 
-/** The log's state that a new segment's head repeats. */
+/** The log's state that a new segment's header repeats. */
 export type SegmentHeaderState = Omit<SegmentHeader, 'sequence' | 'previousEnd' | 'startsLog'>;
 
 export interface LogWriterOptions {

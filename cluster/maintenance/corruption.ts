@@ -113,7 +113,7 @@ export class CorruptionChecker {
 
 const differs = (a: KvHash, b: KvHash): boolean => a.compacted === b.compacted && a.hash !== b.hash;
 
-/** No member can have had more than one that has made a linearizable read since. */
+/** Whether a peer's hash is newer than this member's state after a linearizable read, which indicates corruption. */
 const isAhead = (hash: KvHash, current: KvHash): boolean =>
   hash.latest > current.latest || (hash.compacted ?? -1) > (current.compacted ?? -1);
 
@@ -132,7 +132,7 @@ function grouped(all: readonly PeerHash[]): ReadonlyMap<number, readonly MemberI
   return groups;
 }
 
-// Requests and answers between members about their hashes, as etcd's HashKV messages.
+// Requests and responses between members about their hashes, as etcd's HashKV messages.
 
 type AskPeer = (to: MemberId, request: Uint8Array) => Promise<Uint8Array>;
 
@@ -175,7 +175,9 @@ export class HashKvResponder {
   }
 }
 
-/** How often a peer is asked for the same hash, because a million keys take longer than a single request may. */
+/**
+ * Maximum number of requests to a peer for one hash: hashing a million keys takes longer than one request's timeout.
+ */
 const asksMax = 12;
 
 /** @throws ClusterError the peer's own error, connection-failed, timeout */

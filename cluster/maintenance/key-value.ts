@@ -127,8 +127,8 @@ function writeWideVarint(bytes: Buffer, value: bigint, at: number): void {
 }
 
 /**
- * The history up to and including a revision, as rows of etcd's bucket `key`, in portions. Contains the changes
- * selected by `counts`, and for a raised revision the empty row with which etcdutl marks it.
+ * The history up to and including a revision, as rows of etcd's bucket `key`, in batches. Contains the changes
+ * selected by `counts`, and for a bumped revision the empty row with which etcdutl marks it.
  */
 export function* historyRows(
   revisions: Revisions,

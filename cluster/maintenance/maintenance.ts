@@ -12,7 +12,7 @@ import { hashKeys, type KvHash } from './hash-kv.js';
 import { type ReadView, type VerifiableReadView, yieldToEventLoop } from './view.js';
 
 interface MaintenanceOptions {
-  /** Returns the current state, which is closed here. */
+  /** Returns a view of the current state, which Maintenance closes. */
   readonly view: () => Promise<VerifiableReadView>;
   readonly term: () => Term;
   /** Folder for snapshots while they are being sent. */
@@ -24,7 +24,7 @@ interface MaintenanceOptions {
 
 /** Each snapshot takes disk space, and prevents the data file from reusing free pages while it is written. */
 const snapshotsMax = 4;
-/** Pause after each millisecond of work when there is no hurry. */
+/** Pause after each millisecond of background verification. */
 const verifyPauseMs = 5;
 
 /** Creates copies and checksums of the whole state, while it continues to change. */
@@ -106,7 +106,7 @@ export class Maintenance {
   }
 }
 
-/** Values that differ between members, or over time, without an error. */
+/** Keys excluded from the hash, because they legitimately differ between members or over time. */
 const leftOut: ReadonlySet<string> = new Set([metaKeys.index, metaKeys.term, metaKeys.version]);
 
 /** etcd's Hash: CRC-32C of all buckets, as a snapshot contains them. @throws ClusterError cancelled, stopped */
@@ -122,7 +122,7 @@ async function hashState(view: ReadView, signal?: AbortSignal): Promise<number> 
   return hash;
 }
 
-/** The size of etcd's messages. */
+/** The size of etcd's snapshot chunks. */
 const chunkBytes = 32 * 1024;
 
 /**

@@ -13,7 +13,7 @@ import { yieldToEventLoop } from './view.js';
 
 export interface SnapshotSummary {
   readonly revision: Revision;
-  /** Whether a key with the prefix is in its history. */
+  /** Whether the snapshot's history has a key with the given prefix. */
   readonly hasPrefix: boolean;
   /** Whether the file ends with a SHA-256, which was then verified. */
   readonly hasDigest: boolean;
@@ -45,7 +45,8 @@ export async function summarizeSnapshot(
 }
 
 /**
- * Copies a snapshot to the new file `target`, with a change without a key at revision `to` and a compaction scheduled there.
+ * Copies a snapshot to the new file `target`, adding an empty-key change at revision `to` and scheduling a compaction
+ * there.
  * @param to above the snapshot's revision
  * @throws ClusterError snapshot-refused, snapshot-damaged, cancelled
  */

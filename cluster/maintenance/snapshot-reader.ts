@@ -14,7 +14,7 @@ const readBytes = 1 << 20;
 const portionMax = 250;
 const portionBytesMax = 1 << 20;
 
-/** A change in the snapshot's history. A raised revision is marked by a change without a key. */
+/** A change in the snapshot's history. A bumped revision is marked by a change without a key. */
 interface SnapshotChange extends ImportedChange {
   readonly changeId: Change['changeId'];
 }
@@ -91,7 +91,7 @@ export class SnapshotReader {
     return { compacted, swept };
   }
 
-  /** In portions, in the order of the changes. */
+  /** In batches, in the order of the changes. */
   *changes(): Generator<readonly SnapshotChange[]> {
     for (const portion of batchRows(this.file.rows('key'))) yield portion.map((row) => this.#change(row));
   }
@@ -144,7 +144,7 @@ export class SnapshotReader {
 
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes.subarray(0, 40)).toString('hex');
 
-/** Groups rows into portions, after which other work may run. */
+/** Groups rows into batches, after which other work may run. */
 export function* batchRows(rows: Iterable<Row>): Generator<readonly Row[]> {
   let portion: Row[] = [];
   let bytes = 0;

@@ -43,7 +43,7 @@ export async function serveClients(ports: ClientPorts): Promise<readonly Address
       settings: front.settings,
       serveHttp1: isForGrpc ? notHere : front.serveHttp1,
       logger,
-      // A stream of requests lasts as long as its client wants; the HTTP pages have their own time limits.
+      // Request streams have no time limit; the HTTP handlers enforce their own.
       limits: { ...limits, requestMs: 0 },
     });
     closing.add(() => listener.close());
@@ -69,7 +69,7 @@ export async function serveProbes({ config, logger, state, tls, closing }: Clien
   }
 }
 
-// Each port has its own share, so that clients of one cannot block the others.
+// Each port has its own share of the connection limit, so that clients of one cannot starve the others.
 function connectionLimits({ config, logger }: ClientPorts): Pick<ListenerLimits, 'connectionsMax'> {
   const { listenClientUrls, listenClientHttpUrls } = config;
   const { connectionsMax, warning } = fileDescriptorBudget();

@@ -17,7 +17,7 @@ interface CorruptionCheckParts {
 }
 
 const topic = 'hash-kv';
-/** Disks can lose data long after it was written. */
+/** Interval for verifying the data file, because disks can corrupt data long after it was written. */
 const verifyMs = 12 * 3600 * 1000;
 
 /** Periodically verifies the state on disk, and compares it with the other members as configured by flags. */
@@ -65,7 +65,9 @@ export class CorruptionMonitor {
     if (this.#parts.config.featureGates.InitialCorruptCheck) await this.#check.atStart();
   }
 
-  /** Data that was set back or replaced shows first after a start. Does not delay clients. */
+  /**
+   * Compares with the other members in the background, because rolled-back or replaced data shows up after a restart.
+   */
   afterStart(): void {
     if (this.#parts.config.corruptCheckMs > 0) void this.#compare();
   }

@@ -16,7 +16,7 @@ interface DataIdCheckOptions {
   readonly self: Pick<Member, 'id' | 'name'>;
   readonly data: string;
   readonly dataIds: DataIdStore;
-  /** Whether this member has taken part already, or its data has no id, as after a restore. */
+  /** Whether this member has already participated in raft, or its data has no id, as after a restore. */
   readonly hasRun: boolean;
   readonly state: MembersState;
   readonly knownMembers: Pick<KnownMembers, 'findMembers' | 'membersOf'>;
@@ -40,13 +40,13 @@ interface DataIdCheckOptions {
  * cluster while the one that still has it is down. Once one member has it, the others need only that member's acceptance. A
  * joining member needs a majority of the others: any two majorities have a member in common.
  *
- * A member of a new cluster that takes no part yet has acknowledged nothing, and accepts whatever id the others come with.
+ * A founding member that is not participating yet has acknowledged nothing, and accepts any id from the others.
  * It may hear that one of them has lost its data in the meantime; so an acceptance counts only while the ids that this
  * member knows are those it knew when it asked.
  */
 export class DataIdCheck {
   readonly #options: DataIdCheckOptions;
-  /** By each member that accepted this one: the ids that this one knew when it asked. */
+  /** For each member that accepted this one: the data ids known here when the request was sent. */
   readonly #acceptedWith = new Map<MemberId, DataIdMap>();
   readonly #asking = new Set<MemberId>();
   /** The last error for each member that has not answered. */
@@ -59,7 +59,9 @@ export class DataIdCheck {
     options.network.onRequest(topic, (from, request) => this.#answer(from, request));
   }
 
-  /** Resolves when this member may take part. @throws ClusterError data-dir-refused when it has lost its data */
+  /**
+   * Resolves when this member may participate in raft. @throws ClusterError data-dir-refused when it has lost its data
+   */
   async admitted(): Promise<void> {
     const { dataIds, clock } = this.#options;
     const began = clock.now();
@@ -114,8 +116,8 @@ export class DataIdCheck {
   }
 
   /**
-   * After a restore or a change of members, --initial-cluster no longer yields the cluster's id. A member that lost its data then takes
-   * itself for the founder of another cluster, and only its name and address show who it was.
+   * After a restore or a change of members, --initial-cluster no longer yields the cluster's id. A member that lost its
+   * data then acts as a founding member of another cluster, and only its name and address show who it was.
    */
   async #refusalOfOtherCluster(member: Member): Promise<ClusterError | undefined> {
     const { self, state, lookUpAnyCluster } = this.#options;
@@ -144,13 +146,13 @@ export class DataIdCheck {
     return !hasStarted(known);
   }
 
-  /** Whether this member belongs to a new cluster and takes no part yet. */
+  /** Whether this is a founding member that is not participating in raft yet. */
   get #isBeginning(): boolean {
     const { dataIds, hasRun } = this.#options;
     return this.#isFounder && !hasRun && !dataIds.isConfirmed;
   }
 
-  /** Stores the ids that a member answered with. @param hasBegun see #answer */
+  /** Stores the data ids from a member's response. @param hasBegun see #answer */
   #learn(from: MemberId, ids: DataIdMap, hasBegun: unknown): Promise<void> {
     const { dataIds } = this.#options;
     if (!this.#isBeginning) return dataIds.add(ids);
@@ -159,15 +161,15 @@ export class DataIdCheck {
   }
 
   /**
-   * `hasBegun` in the answer: true when all others accepted this member, so that it knows who began the cluster; false when
-   * it takes no part yet; missing when its data is of an early version, which did not ask the others.
+   * `hasBegun` in the response: true when all others accepted this member, so that it knows the founding members' data
+   * ids; false when it is not participating yet; absent when its data is from an early version without this check.
    */
   async #answer(from: MemberId, request: Uint8Array): Promise<Uint8Array> {
     const { dataIds, data: own, self, state, logger } = this.#options;
     const { data } = parse(request);
     if (typeof data !== 'string' || data.length > 64) throw new ClusterError('invalid-argument', 'invalid data id');
     const isBeginning = this.#isBeginning;
-    // Only a member that knows the cluster can tell whether a joining one has lost its data. It asks again.
+    // Only a running member can tell whether a joining one has lost its data. The joining member retries.
     if (isBeginning && !state.members.membership.voters.includes(from))
       throw new ClusterError('member-not-found', `${formatHexId(from)} is not known here yet`);
     const hasBegun = dataIds.isConfirmed || (isBeginning ? false : undefined);

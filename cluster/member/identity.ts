@@ -14,7 +14,7 @@ import { effectiveClusterToken, readRestoreId } from './restore/mark.js';
 
 interface Origin {
   readonly identity: MemberIdentity;
-  /** The members known before it has a state. */
+  /** The initial member list, used until this member has replicated state. */
   readonly members: readonly Member[];
   /** Whether it joins an existing cluster and needs that cluster's state. */
   readonly isJoining: boolean;

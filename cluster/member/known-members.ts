@@ -29,7 +29,7 @@ export class KnownMembers {
   readonly #clock: Clock;
   readonly #lookUp: MemberLookup;
   #peers: readonly Member[] = [];
-  /** Removed members, and the log entry that must be durable here before they are told. */
+  /** Removed members, and the log index that must be durable here before they are notified. */
   readonly #leaving = new Map<MemberId, Index>();
   #reportedMembers: readonly Member[] = [];
   #isAsking = false;
@@ -86,7 +86,7 @@ export class KnownMembers {
     return this.#lookUp([member]);
   }
 
-  /** The members that are left after this one was removed; [] when none that knows of the removal answers. */
+  /** The remaining members after this one was removed; [] when no member that knows of the removal responds. */
   async findRemaining(informed: ReadonlySet<MemberId>): Promise<readonly Member[]> {
     // Other removed members may still list this one.
     const found = await this.#adopt([...this.#peers.filter(({ id }) => informed.has(id)), ...this.#others]);

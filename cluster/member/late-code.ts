@@ -1,9 +1,9 @@
 /**
- * Loads the code that a member otherwise loads when it is first asked for metrics, JSON or a password: an upgrade may remove these
- * files while the member runs.
+ * Preloads the modules that are otherwise imported on first use (metrics, JSON gateway, bcrypt), because an upgrade may
+ * delete their files while the member runs.
  */
 export async function preloadLazyModules(): Promise<void> {
   await Promise.all([import('../api/http/gateway.js'), import('../api/metrics/registry.js')]);
-  // Last: its native library shows in /proc that all is loaded.
+  // Loaded last, so that its native library in /proc shows that preloading is complete.
   await import('bcrypt');
 }

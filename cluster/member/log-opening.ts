@@ -80,7 +80,7 @@ const lost = (dir: DataDir, what: string): ClusterError =>
     hint: 'restore the folder, or go back to the latest snapshot: quorate snapshot restore FILE',
   });
 
-/** @throws ClusterError flag-refused if another member leads: --force-new-cluster would end a working cluster */
+/** @throws ClusterError flag-refused if another member leads: --force-new-cluster would destroy a working cluster */
 export function rejectForceIfLeaderExists(leader: Member | undefined): void {
   if (leader === undefined) return;
   throw new ClusterError(

@@ -182,7 +182,7 @@ export class Member implements AsyncDisposable {
     await this.#defragmentAtStart(opened);
     await this.#unlessEnded(checks.atStart(), signal);
     await this.#unlessEnded(opened.bootstrapped, signal);
-    // The removed member only runs on because the others may need its vote.
+    // A removed member keeps running only because the others may need its vote.
     if (opened.isRemoved) throw await this.failed;
     const ports = { config, logger, state, ...this.#clientTls(), closing: this.#closing };
     await serveProbes(ports);
@@ -229,7 +229,7 @@ export class Member implements AsyncDisposable {
       else signal.addEventListener('abort', stopped, { once: true });
     });
     await Promise.race([event, ended, this.failed.then((error) => Promise.reject(error))]);
-    // A failure also ends the event.
+    // `event` also resolves when the member fails.
     if (this.#failure !== undefined) throw this.#failure;
   }
 

@@ -9,7 +9,7 @@ import type { Member } from '../operations/action.js';
 import type { RaftStatus } from '../raft/types.js';
 import type { TlsMaterial } from '../tls/material.js';
 
-// HTTP/1.1 pages for other members, on the peer port, which requires a member certificate.
+// HTTP/1.1 endpoints for other members, on the peer port, which requires a member certificate.
 
 const membersPath = '/members';
 /** Returns etcd's versions; quorate's own is only for clients. */
@@ -29,7 +29,7 @@ const membersJson = (clusterId: ClusterId, members: readonly Member[]) => ({
   members: members.map((member) => ({ ...member, id: formatHexId(member.id) })),
 });
 
-/** Until `pages` returns something, the member is starting: all pages but the version answer 503. */
+/** Until `pages` returns a value, the member is starting, and all endpoints except /version return 503. */
 export const peerHandler =
   (pages: () => PeerHttpState | undefined): RequestListener =>
   ({ method, url }, response) => {
@@ -47,7 +47,7 @@ export const peerHandler =
 
 export type LearnerReadiness = 'ready' | 'behind' | 'unknown' | 'not-leader';
 
-/** Required share of the leader's log, as in etcd. */
+/** The fraction of the leader's log that a learner needs for promotion, as in etcd. */
 const readyShare = 0.9;
 
 /** Whether the learner `id` may be promoted, according to member `self`; only the leader can tell. */
@@ -124,7 +124,7 @@ export async function fetchMembersFromAnyPeer(
   return [];
 }
 
-/** The one of these members that says that it leads this cluster. */
+/** Finds the member that reports itself as leader of this cluster. */
 export async function fetchLeader(
   members: readonly Member[],
   clusterId: ClusterId,

@@ -12,9 +12,12 @@ export const memberRemovedError = ({ name, memberId }: MemberIdentity): ClusterE
   });
 
 const pollMs = 50;
-/** Minimum time before the member stops, so that its clients get their answers. */
+/** Minimum time before the member stops, so that its clients get their responses. */
 const lingerMsMin = 1000;
-/** Factor for the time after which confirmation by any non-learner suffices, because the known members may be gone. */
+/**
+ * After this multiple of the minimum wait, one confirmation by any voter suffices, because the known members may be
+ * gone.
+ */
 const lingerTimesMax = 30;
 
 interface RemovalOptions {
@@ -23,7 +26,7 @@ interface RemovalOptions {
   isLeader(): boolean;
   /** The other members, as far as this one knows. */
   others(): readonly Member[];
-  /** The members that are left, asked first of those that know of the removal; [] when none answers. */
+  /** Fetches the remaining members, first from those that know of the removal; [] when none responds. */
   findRemaining(informed: ReadonlySet<MemberId>): Promise<readonly Member[]>;
   onEnd(): void;
 }
@@ -40,7 +43,7 @@ export class RemovalDetector {
   readonly #confirmedBy = new Set<MemberId>();
   #began: number | undefined;
   #askedAt = Number.NEGATIVE_INFINITY;
-  /** The latest answer of findRemaining: the list in this member's own state no longer changes. */
+  /** The latest result of findRemaining. This member's own member list is no longer updated. */
   #remaining: readonly Member[] = [];
   #cancel: Cancel = () => {};
 
@@ -49,7 +52,7 @@ export class RemovalDetector {
   }
 
   confirm(by: MemberId): void {
-    // It can tell who is left.
+    // A newly confirming member knows the remaining members, so look them up again at once.
     if (!this.#confirmedBy.has(by)) this.#askedAt = Number.NEGATIVE_INFINITY;
     this.#confirmedBy.add(by);
   }

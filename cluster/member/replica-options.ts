@@ -31,7 +31,7 @@ export interface ReplicaOptions {
   readonly isJoining?: boolean;
   /** See KnownMembers. */
   readonly lookUpMembers?: MemberLookup;
-  /** The same, from members of any cluster. */
+  /** Like `lookUpMembers`, but accepts responses from members of any cluster. */
   readonly lookUpAnyCluster?: MemberLookup;
   /** Asks these members which of them leads. */
   readonly findLeader?: (members: readonly Member[]) => Promise<Member | undefined>;
@@ -42,13 +42,13 @@ export interface ReplicaOptions {
   readonly electionMs: number;
   /** See DriverOptions. */
   readonly snapshotEntries: number;
-  /** See DriverOptions; etcd's 5000 unless told otherwise. */
+  /** See DriverOptions. Default: 5000, as in etcd. */
   readonly catchUpEntries?: number;
   readonly compaction?: CompactionPace;
   readonly disk: Disk;
   readonly network: PeerNetwork;
   readonly clock: Clock;
-  /** In [0, 1). */
+  /** Returns a random number in [0, 1). */
   readonly random: () => number;
   readonly tokens: SimpleTokenStore;
   readonly logger: Logger;
@@ -61,7 +61,7 @@ export interface ReplicaOptions {
   readonly onFailure: (error: ClusterError) => void;
 }
 
-/** A slice takes a few milliseconds. */
+/** Each compaction slice takes a few milliseconds. */
 export const defaultCompactionPace: CompactionPace = { changes: 500, pauseMs: 20 };
 
 export const consensusLimits = (electionMs: number): ConsensusLimits => ({

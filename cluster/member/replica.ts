@@ -64,7 +64,7 @@ export class Replica {
   readonly #cancelCompaction: Cancel;
   #cancelCampaign: Cancel = () => {};
   #halted = false;
-  /** Until this member is bootstrapped. */
+  /** Resolves `bootstrapped`; undefined afterwards. */
   #noteBootstrapped: (() => void) | undefined;
   #bootstrapProposed = false;
   #isLearner = false;
@@ -348,7 +348,8 @@ export class Replica {
   #leave(): void {
     this.#isRemoved = true;
     this.consensus.leave();
-    // Who takes no part has no vote that the others could need, and must not begin a cluster with others that were removed.
+    // A member that never participated stops at once: its vote is not needed, and it must not form a cluster with other
+    // removed members.
     if (!this.#takesPart && !this.#halted) this.#failed(memberRemovedError(this.#options.identity));
     if (this.#takesPart && this.#removal.begin())
       this.#options.logger.warn('this member was removed from the cluster and will stop');

@@ -130,7 +130,7 @@ export class MemberState implements StateMachine {
     await this.commit();
   }
 
-  /** The same on a joining member, whose members are replaced when it receives the cluster's state. */
+  /** Like `initialise`, for a joining member. The list is replaced when it receives the cluster's state. */
   async initialiseJoining(members: readonly Member[]): Promise<void> {
     this.#backend.transact(this.appliedIndex, () => this.members.initialiseJoining(members));
     await this.commit();
@@ -146,7 +146,7 @@ export class MemberState implements StateMachine {
     this.#noticeMembers();
   }
 
-  /** Removes a slice of compacted revisions. Members may differ in their progress; no answer depends on it. */
+  /** Removes a slice of compacted revisions. Members may differ in their progress; no response depends on it. */
   compactStep(changes: number): void {
     if (!this.keys.compactionPending) return;
     this.#backend.transact(this.appliedIndex, () => this.keys.compactStep(changes));

@@ -135,7 +135,7 @@ export class Members {
   }
 
   #setMembership(from: Index, membership: Membership): void {
-    // The state was written before this table existed: the current membership held from the beginning.
+    // The state was written before this table existed: the current membership applies from the start of the log.
     if (this.#memberships.at(from) === undefined && from > 0) this.#memberships.note(index(0), this.#membership);
     this.#memberships.note(from, membership);
     this.#membership = membership;

@@ -65,7 +65,7 @@ export function applyMemberChange(
   change: MemberChange,
 ): readonly Member[] {
   const { id } = change;
-  // etcd answers requests for a removed id as if it had never existed.
+  // etcd treats a removed id as if it had never existed.
   if (change.kind !== 'member-keep' && removed.has(id))
     throw new ClusterError('member-not-found', `member ${formatHexId(id)} was removed and cannot return`, {
       id: formatHexId(id),

@@ -113,7 +113,7 @@ export interface TxnResult {
 }
 export type OperationResult = RangeResult | PutResult | DeleteRangeResult | TxnResult;
 
-/** The header of every answer: the member that answered, and the store's revision. */
+/** The header of every response: the member that answered, and the store's revision. */
 export interface ResponseHeader {
   readonly clusterId: ClusterId;
   readonly memberId: MemberId;
@@ -121,7 +121,7 @@ export interface ResponseHeader {
   readonly term: Term;
 }
 
-/** A change of a key, as a watch tells it. Of a deletion there are only the key and its revision. */
+/** A change of a key, as reported by a watch. A deletion has only the key and its revision. */
 export interface WatchEvent {
   readonly kind: 'put' | 'delete';
   readonly kv: KeyValue;
@@ -189,5 +189,5 @@ export function keysWithPrefix(prefix: Bytes): KeyRange {
   return { key, end };
 }
 
-/** A minimal read. */
+/** The cheapest possible range request. */
 export const minimalRead = rangeOperation({ key: Uint8Array.of(0), limit: 1, serializable: true, keysOnly: true });

@@ -27,7 +27,7 @@ export const helloHeaders = ({ clusterId, self }: PeerIdentity, to: MemberId): O
 
 const urlsBytesMax = 4096;
 
-/** The sender of a hello, according to its headers. */
+/** The peer that opens a stream, according to its handshake headers. */
 export function peerFromHeaders(headers: IncomingHttpHeaders): Peer {
   const { 'quorate-from': from, 'quorate-urls': urls } = headers;
   const isUsable = typeof urls === 'string' && urls.length <= urlsBytesMax;

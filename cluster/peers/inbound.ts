@@ -69,7 +69,7 @@ export class InboundStreams {
     }
   }
 
-  /** After a reconnect, the old stream ends once its pings are missed. If it stays, two processes have one id. */
+  /** Detects two processes with the same member id. After a normal reconnect, the old stream would time out. */
   #watchForClone(socket: Socket, { id, name }: Peer): void {
     const previous = this.#messageSockets.get(id);
     this.#messageSockets.set(id, socket);

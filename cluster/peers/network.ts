@@ -10,7 +10,7 @@ export interface Peer {
 }
 
 export type RpcHandler = (from: MemberId, request: Uint8Array) => Promise<Uint8Array>;
-/** Whether `now` only adds the name that the member announced at its first start. */
+/** Whether `now` differs from `before` only by the name that the member published at its first start. */
 export const isSamePeerNowNamed = (before: Peer, now: Peer): boolean =>
   before.id === now.id && before.name === '' && before.urls.join() === now.urls.join();
 
@@ -51,7 +51,7 @@ export interface PeerNetwork {
    */
   onSnapshot(callback: (from: MemberId, mark: SnapshotMetadata, file: string) => Promise<void>): void;
   /**
-   * Sends a request, which is a request outside of raft, to a peer. The peer may have received it even if this
+   * Sends an RPC outside of raft to a peer. The peer may have received it even if this
    * rejects, with ClusterError: connection-failed, timeout, too-many-requests, cancelled, or the error thrown by the
    * peer's callback.
    */

@@ -39,7 +39,7 @@ export class PeerLink {
   readonly #metrics: PeerMetrics;
   readonly #queue = new SendQueue();
   readonly #stop: AbortSignal;
-  /** Later connections require a certificate for its name, which it may announce when it starts. */
+  /** Later connections require a certificate for the peer's name, which may only become known when it starts. */
   peer: Peer;
   #connectedSince: number | undefined;
   #wake: () => void = () => {};
@@ -49,7 +49,7 @@ export class PeerLink {
   #toldUnreachable = false;
   #wasConnected = false;
 
-  /** @param stop closes the connection for good */
+  /** @param stop closes the connection permanently */
   constructor(peer: Peer, dialing: DialOptions, logger: Logger, events: PeerEvents, stop: AbortSignal) {
     this.peer = peer;
     this.#dialing = dialing;
@@ -90,7 +90,8 @@ export class PeerLink {
       const url = this.peer.urls[attempt % this.peer.urls.length] ?? '';
       try {
         const lastedMs = await this.#connect(url);
-        // Only the next attempt shows whether the peer still runs, and an election may wait for that.
+        // Reconnect at once: only the next attempt shows whether the peer is still running, and failover may depend on
+        // it.
         if (lastedMs > this.#dialing.limits.retryMaxMs) continue;
       } catch (error) {
         if (this.#stop.aborted) return;

@@ -36,9 +36,9 @@ export interface PeerNetworkOptions extends PeerIdentity {
 }
 
 /**
- * Connection limits of the peer port, which fit the file descriptors reserved for it. Each member has a few
- * connections. Others do not get past the handshake, where the oldest is closed for a new one, so they cannot use up
- * the members' places.
+ * Connection limits of the peer port, within the file descriptors reserved for it. Each member needs only a few
+ * connections. Non-members never complete the handshake, and the oldest pending connection is closed for a new one, so
+ * they cannot lock members out.
  */
 const portLimits = { connectionsMax: 128, pendingMax: 64 };
 
@@ -46,14 +46,14 @@ const portLimits = { connectionsMax: 128, pendingMax: 64 };
 interface Connections {
   readonly link: PeerLink;
   readonly requests: RpcClient;
-  /** Ends them all, and snapshots being sent. */
+  /** Aborts these connections and any snapshot transfer. */
   readonly stop: AbortController;
 }
 
 type OnMessages = (messages: readonly Message[]) => void;
 type OnSnapshot = (from: MemberId, mark: SnapshotMetadata, file: string) => Promise<void>;
 
-/** A snapshot is the only request on its stream, so its answer has a fixed id. */
+/** A snapshot is the only request on its stream, so its response has a fixed id. */
 const snapshotId = 1;
 
 /** PeerNetwork over TCP with mutual TLS. README.md describes how members verify each other. */

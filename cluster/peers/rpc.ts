@@ -19,12 +19,12 @@ interface Waiter {
 
 /**
  * Sends requests to one peer, over a stream that is opened with the first request and reopened after it breaks.
- * Answers may arrive in any order. A request without an answer may still have been received.
+ * Responses may arrive in any order. A request without a response may still have been received.
  */
 export class RpcClient {
   readonly #dialing: DialOptions;
   readonly #stop: AbortSignal;
-  /** Later connections require a certificate for its name. */
+  /** Later connections require a certificate for the peer's name. */
   peer: Peer;
   readonly #open = new Map<number, Waiter>();
   #stream: Promise<PeerStream> | undefined;
@@ -106,7 +106,7 @@ export class RpcClient {
   }
 }
 
-/** Answers a peer's requests on a stream, each as soon as its answer is ready. */
+/** Answers a peer's requests on a stream, each as soon as its response is ready. */
 export function serveRpc(stream: PeerStream, peer: Peer, topics: ReadonlyMap<string, RpcHandler>): void {
   let open = 0;
   const answer = async ({ topic, request }: quorate.PeerRequest): Promise<Uint8Array> => {
@@ -136,7 +136,7 @@ const failureOf = (error: unknown, peer: Peer): ClusterError =>
     ? error
     : new ClusterError('connection-failed', `cannot connect to ${peer.name}: ${messageOf(error)}`, { cause: error });
 
-/** A member's answer to the request with this id; ids start at 1. */
+/** A member's response to the request with this id; ids start at 1. */
 interface PeerAnswer {
   readonly id: number;
   readonly answer: Uint8Array;

@@ -15,7 +15,7 @@ export interface RaftOptions {
   /** A timeout is drawn from [electionTicks, 2 × electionTicks). */
   readonly electionTicks: number;
   readonly heartbeatTicks: number;
-  /** In [0, 1). */
+  /** Returns a random number in [0, 1). */
   readonly random: () => number;
   /** Limit for the data in one append message; a single entry may exceed it. */
   readonly appendBytesMax: number;
@@ -38,14 +38,14 @@ export type ProposeResult = 'accepted' | 'forwarded' | 'no-leader' | 'transferri
 /** `transfer` overrides the leader's lease. */
 export type CampaignCause = 'timeout' | 'transfer' | 'leader-stopped';
 
-/** Role changes that a role can start. */
+/** Transitions that the current role can trigger. */
 export interface RoleTransitions {
   follow(term: Term, leader: MemberId): void;
   campaign(ballot: 'pre-vote' | 'vote', cause: CampaignCause): void;
   lead(electedAlone: boolean): void;
 }
 
-/** One role's reactions. Messages arrive with the current term or without one. `leave` is the last call. */
+/** How one role handles input. Messages arrive with the current term or without one. `leave` is the last call. */
 export interface RoleBehaviour {
   readonly role: Role;
   tick(): void;

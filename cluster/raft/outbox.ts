@@ -25,7 +25,7 @@ export class Outbox {
     this.#messages.push(message);
   }
 
-  /** For promises: a vote or an acknowledgement must survive a crash of its sender (Raft figure 2). */
+  /** For votes and acknowledgements, which must survive a crash of the sender (Raft figure 2). */
   sendAfterDurable(message: Message): void {
     this.#afterDurable.push(message);
   }

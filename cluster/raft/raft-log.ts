@@ -169,7 +169,7 @@ interface Write {
 /**
  * Tracks up to which index the log is durable while several writes are in flight. Writes finish in the order they were taken.
  *
- * Up to where the log is durable here while several writes are under way, finished in the order they were taken.
+ * Example:
  *
  *     writes taken   3..5 of term 2      4..4 of term 3 (overwrites)
  *     first finishes     → durable up to 3: 4 and 5 are about to be overwritten

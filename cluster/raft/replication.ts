@@ -85,7 +85,7 @@ export class Replication {
     return this.#core.commitTo(reached);
   }
 
-  /** The voter with the longest log, this member excepted. */
+  /** The voter with the longest log, other than this member. */
   mostAdvanced(): MemberId | undefined {
     const voters = [...this.progress].filter(([id]) => this.#core.membership.voters.includes(id));
     return voters.sort(([, a], [, b]) => b.match - a.match)[0]?.[0];

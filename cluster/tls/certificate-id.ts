@@ -10,7 +10,7 @@ export interface CertificateId {
   /** Digest of subject name and public key; equal for reissued certificates of the same CA. */
   readonly holder: string;
   readonly subject: string;
-  /** Milliseconds since 1970. */
+  /** Milliseconds since the Unix epoch. */
   readonly endsAt: number;
   /** The certificate in DER. */
   readonly raw: Buffer;
@@ -114,7 +114,7 @@ export function cachePeerChainsIfNeeded(server: TlsServer): void {
   if (losesChains) cachePeerChains(server);
 }
 
-/** Like `chainOf`, or the chain as it was during the handshake. */
+/** Like `peerChainOf`, or the chain as it was during the handshake. */
 export function cachedPeerChain(socket: TLSSocket): readonly CertificateId[] {
   const chain = kept.get(socket) ?? [];
   return chain.length > 0 ? chain : peerChainOf(socket);

@@ -26,7 +26,7 @@ export const systemResolver: Resolver = {
   lookup: async (name) => (await lookup(name, { all: true })).map(({ address }) => address),
 };
 
-/** Of several CNs, as Active Directory writes them, the last one counts, as for etcd. */
+/** With several CNs, as in Active Directory certificates, the last one applies, as in etcd. */
 export function lastCommonName(names: unknown): string | undefined {
   const name: unknown = Array.isArray(names) ? names.at(-1) : names;
   return typeof name === 'string' ? name : undefined;

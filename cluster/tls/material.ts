@@ -19,8 +19,8 @@ interface TlsMaterialOptions {
 /**
  * A certificate with its key, CAs and revocation lists, reloaded when the files change. New files are used from the
  * next handshake on, without a restart, including the CAs (etcd reads those only once, see its issue 11555).
- * `Admission` decides what the change means for open connections. Unusable files, such as a half-written pair, are
- * logged once, and the last valid ones stay in use.
+ * `TlsAdmissionControl` decides what the change means for open connections. Unusable files, such as a half-written
+ * pair, are logged once, and the last valid ones stay in use.
  */
 export class TlsMaterial {
   readonly files: TlsFiles;

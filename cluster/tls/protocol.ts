@@ -22,8 +22,8 @@ export function protocolOptions({ minVersion, maxVersion, cipherSuites }: TlsPro
     minVersion,
     ...(maxVersion === undefined ? {} : { maxVersion }),
     ciphers: `${cipherSuites.map(({ openssl }) => openssl).join(':') || DEFAULT_CIPHERS}:${strength}`,
-    // Disables session resumption and renegotiation, which could introduce a certificate that `Admission` has not
-    // checked.
+    // Disables session resumption and renegotiation, which could introduce a certificate that `TlsAdmissionControl` has
+    // not checked.
     secureOptions: constants.SSL_OP_NO_TICKET | constants.SSL_OP_NO_RENEGOTIATION,
   };
 }

@@ -128,7 +128,7 @@ function assertUnderstood(extensions: DerValue | undefined): void {
   }
 }
 
-/** The length of a random serial number, which is unique: 16 octets. */
+/** Length in hex digits from which a serial number is assumed to be random, and therefore unique (16 octets). */
 const uniqueLength = 32;
 
 /** Revoked certificates by issuer and serial number, because two CAs may use the same serial numbers. */
@@ -150,8 +150,9 @@ export class CrlSet {
   }
 
   /**
-   * The first revoked certificate in a chain. A revoked CA invalidates all certificates that it issued. The list of a CA also counts
-   * for certificates of CAs below it, as with etcd, if no other certificate can have the serial number.
+   * The first revoked certificate in a chain. A revoked CA invalidates all certificates that it issued. As in etcd, a
+   * CA's list also applies to certificates issued by its subordinate CAs, but only for serials long enough to be
+   * unique.
    */
   revokedOf(chain: readonly CertificateId[]): CertificateId | undefined {
     const isListed = (issuer: string, serial: string): boolean => this.#revoked.get(issuer)?.has(serial) === true;

@@ -59,7 +59,7 @@ export class UnsyncedWatchers {
     this.#index.delete(watcher);
   }
 
-  /** Call when a stream can accept answers again. */
+  /** Call when a stream can accept responses again. */
   wake(): void {
     if (this.#due || this.#index.size === 0) return;
     this.#due = true;

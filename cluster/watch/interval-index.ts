@@ -20,7 +20,7 @@ interface Node<Item> {
 
 type Branch<Item> = Node<Item> | undefined;
 
-/** Finds items by key ranges. Keys are strings with one character per byte, as returned by `keyText`. */
+/** Finds items by key ranges. Keys are strings with one character per byte, as returned by `keyToLatin1`. */
 export class IntervalIndex<Item> {
   #root: Branch<Item>;
 

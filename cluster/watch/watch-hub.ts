@@ -23,7 +23,7 @@ export interface WatchHubOptions {
 }
 
 interface WatchLimits {
-  /** Limit for answers waiting for a slow client. Further events are read from the history later. */
+  /** Limit for responses waiting for a slow client. Further events are read from the history later. */
   readonly unsent: WatchQueueLimits;
   /** How much history is read before other work runs. A revision is never split. */
   readonly slice: CatchUpBatchLimits;
@@ -35,12 +35,12 @@ const defaultLimits: WatchLimits = {
 };
 
 /**
- * Distributes changes to watchers. Synced watchers get all changes applied in the same event loop turn in one answer, at its
- * end. Unsynced ones are handled by `CatchUp`.
+ * Distributes changes to watchers. Synced watchers get all changes applied in the same event loop turn in one response, at its
+ * end. Unsynced ones are handled by `UnsyncedWatchers`.
  *
  * ```text
- *   apply 7, 8, 9 ──note──▶ watchers of these keys collect ──end of the turn──▶ one answer each, revision 9
- *                                                                no room ──▶ CatchUp, from its first event on
+ *   apply 7, 8, 9 ──note──▶ watchers of these keys collect ──end of the turn──▶ one response each, revision 9
+ *                                                                no room ──▶ unsynced, from its first event on
  * ```
  */
 export class WatchHub implements WatchEventSource {

@@ -28,37 +28,39 @@ export interface WatchEventSource {
   remove(watcher: Watcher): void;
   /** Sends the events collected so far. */
   flush(): void;
-  /** Called when a stream can accept answers again. */
+  /** Called when a stream can accept responses again. */
   resume(): void;
   closed(stream: WatchStream): void;
 }
 
-/** Limits for waiting answers. Both are soft: a queue with room accepts an answer of any size. */
+/** Limits for waiting responses. Both are soft: a queue with room accepts a response of any size. */
 export interface WatchQueueLimits {
   readonly bytesMax: number;
   readonly itemsMax: number;
 }
 
-/** Estimated size of an answer without its events. */
+/** Estimated size of a response without its events. */
 const answerBytes = 100;
 
-/** With this id in the request, the stream chooses one. The first choice is also 0. */
+/** A request with this id lets the server assign one. Assigned ids also start at 0. */
 const anyId = 0n;
 
 interface Taker {
-  /** Returns undefined when it can take the next answer at once, otherwise a promise that resolves when it can. */
+  /** Returns undefined when it can take the next response at once, otherwise a promise that resolves when it can. */
   take(answer: WatchMessage): Promise<unknown> | undefined;
   /** Called at the end of the stream, with `failure` if it failed. */
   end(failure: { readonly error: unknown } | undefined): void;
 }
 
-/** The watchers of one client stream, and the bounded queue of answers for the client. */
+/** The watchers of one client stream, and the bounded queue of responses for the client. */
 export class WatchStream implements WatchEventSink, AsyncIterableIterator<WatchMessage> {
   readonly #feed: WatchEventSource;
   readonly #watchers = new Map<bigint, Watcher>();
   readonly #limits: WatchQueueLimits;
   readonly #waiting: { readonly answer: WatchMessage; readonly bytes: number }[] = [];
-  /** How many of them were sent. They are removed in bulk: `shift` copies a long array each time. */
+  /**
+   * Number of queued messages already sent. They are removed in bulk, because `shift` copies a long array each time.
+   */
   #sent = 0;
   #waitingBytes = 0;
   #nextId = 0n;
@@ -162,8 +164,8 @@ export class WatchStream implements WatchEventSink, AsyncIterableIterator<WatchM
   }
 
   /**
-   * Passes each answer to `take` as soon as there is one and `take` is ready. Resolves at the end of the stream.
-   * @param take returns undefined when it is ready for the next answer, otherwise a promise that resolves when it is
+   * Passes each response to `take` as soon as there is one and `take` is ready. Resolves at the end of the stream.
+   * @param take returns undefined when it is ready for the next response, otherwise a promise that resolves when it is
    * @throws the error passed to `fail`, and what `take` rejects with
    */
   async deliver(take: (answer: WatchMessage) => Promise<unknown> | undefined): Promise<void> {
@@ -176,7 +178,7 @@ export class WatchStream implements WatchEventSink, AsyncIterableIterator<WatchM
     return this;
   }
 
-  /** The next answer; only one call at a time. Rejects with the error passed to `fail`. */
+  /** The next response; only one call at a time. Rejects with the error passed to `fail`. */
   next(): Promise<IteratorResult<WatchMessage, undefined>> {
     return new Promise((resolve, reject) => {
       this.#read({
@@ -275,7 +277,7 @@ export class WatchStream implements WatchEventSink, AsyncIterableIterator<WatchM
   }
 }
 
-/** Events shared with the previous answer take no additional memory. */
+/** Events shared with the previous response take no additional memory. */
 function bytesOf(answer: WatchMessage, before: WatchMessage | undefined): number {
   if (answer.kind !== 'events') return answerBytes;
   if (before?.kind === 'events' && before.events[0] === answer.events[0]) return answerBytes;

@@ -13,7 +13,7 @@ export interface WatchOptions {
   readonly deletions: boolean;
   /** Whether events include the key's previous value (prev_kv). */
   readonly previous: boolean;
-  /** Whether large answers may be split into several messages. */
+  /** Whether large responses may be split into several messages. */
   readonly fragments: boolean;
   /** Whether to report the current revision when there are no events. */
   readonly progress: boolean;
@@ -99,7 +99,7 @@ export class Watcher {
     return this.state === 'synced' && this.next <= revision + 1;
   }
 
-  /** Adds an event to the next answer. Returns whether it is the first one. */
+  /** Adds an event to the next response. Returns whether it is the first one. */
   collect(event: Event): boolean {
     if (this.#collected !== undefined) {
       this.#collected.push(event);

@@ -6,7 +6,7 @@ import { ClusterError } from '../errors.js';
 
 export const frameHeaderBytes = 5;
 
-/** Short messages are copied behind their header: one write costs less than two that are corked. */
+/** Messages up to this size are copied into one buffer with their header: one write costs less than two corked ones. */
 const copiedBytesMax = 4096;
 
 /** Writes a message; long ones are not copied. Returns the result of `write`: false means to wait for `drain`. */

@@ -22,10 +22,10 @@ export interface JsonBigInteger {
   readonly wide: string;
 }
 
-/** More than any request needs. */
+/** Nesting limit; deeper than any real request. */
 const depthMax = 100;
 
-/** Notes what is wrong with the value at `path`. */
+/** Reports a problem with the value at `path`. */
 type Report = (path: readonly string[], what: string) => void;
 
 /** Returns the encoded message, or all problems with the JSON. Like etcd, ignores unknown fields. */

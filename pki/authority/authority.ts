@@ -57,7 +57,7 @@ export interface Issued extends Certified {
   readonly keyPem: string;
 }
 
-/** A CA to be signed that issues client certificates only. */
+/** Options for an intermediate CA that issues client certificates only. */
 export interface IntermediateCaOptions {
   readonly commonName: string;
   readonly days: number;
@@ -121,7 +121,7 @@ export class Authority implements AuthorityChain {
   }
 
   /**
-   * Certifies the key of an earlier certificate again. The caller has to have checked that certificate.
+   * Certifies the key of an earlier certificate again. The caller must have verified that certificate.
    * @throws PkiError `request-refused` with every reason
    */
   async recertify(request: LeafRequest, key: KeyObject, now: Date): Promise<Certified> {
@@ -137,8 +137,8 @@ export class Authority implements AuthorityChain {
   }
 
   /**
-   * Signs a CA that can issue client certificates only, whatever its holder signs: verifiers refuse servers and members of it.
-   * Its key can be kept on another machine. Uses the existing key, if one is given.
+   * Issues an intermediate CA restricted to client certificates: verifiers reject any server or peer certificate that
+   * it signs. Its key can be kept on another machine. Uses the existing key, if one is given.
    * @throws PkiError `request-refused` with every reason, such as that this CA may not sign other CAs
    */
   async delegate({ commonName, days, keyType, keyPem, now }: IntermediateCaOptions): Promise<Issued> {

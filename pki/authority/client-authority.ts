@@ -1,4 +1,4 @@
-// A CA that issues client certificates only, which another CA has signed. It has no ledger: its holder records what it issues.
+// An intermediate CA that issues client certificates only. It has no ledger: the caller records what it issues.
 import type { KeyObject } from 'node:crypto';
 import type { Ledger } from '../ledger/ledger.js';
 import { newSerial } from '../ledger/serials.js';
@@ -25,7 +25,7 @@ export class ClientAuthority {
   readonly #key: KeyObject;
   readonly #keyType: KeyType;
 
-  /** @throws PkiError `key-unreadable`, or for another file than a certificate */
+  /** @throws PkiError `key-unreadable`, `certificate-unreadable` */
   constructor(certificatePem: string, keyPem: string) {
     this.certificate = parseCertificate(certificatePem, 'the CA for client certificates');
     this.#key = keyFromPem(keyPem, 'the key of the CA for client certificates');
@@ -52,7 +52,7 @@ export class ClientAuthority {
   }
 }
 
-/** Enters certificates of such a CA into the ledger of the CA above it. Known ones are left as they are. */
+/** Records certificates issued by a client CA in the ledger of its parent CA. Existing entries are kept. */
 export async function recordIssued(
   ledger: Ledger,
   issued: readonly { readonly serial: string; readonly certificate: string }[],

@@ -22,7 +22,7 @@ export interface NewAuthorityOptions extends AuthoritySubject {
   readonly now: Date;
   /** A separate root that signs the CA. Without one, the CA is a root itself. */
   readonly root?: AuthoritySubject | undefined;
-  /** The token on which the signing key is, or will be created. */
+  /** The PKCS#11 token that holds the signing key, or on which it will be generated. */
   readonly token?: TokenLogin | undefined;
   /** Name constraints; none when absent. */
   readonly permitted?: readonly Subtree[] | undefined;
@@ -78,7 +78,7 @@ async function newCertificate(
   return parseCertificate(pem, 'the new authority');
 }
 
-/** The data of a key that its certificate contains. */
+/** The public key fields for a key's certificate. */
 export const publicKeyFields = (key: AuthorityKey): { publicKey: Uint8Array; isRsa: boolean } => ({
   publicKey: publicKeyDer(authorityPublicKey(key)),
   isRsa: authorityPublicKey(key).asymmetricKeyType === 'rsa',

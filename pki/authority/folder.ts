@@ -1,4 +1,4 @@
-// Reads the folder of a CA. It has a complete CA, none, or an incomplete one, which is an error.
+// Reads the folder of a CA. It contains a complete CA, no CA, or an incomplete one, which is an error.
 
 import { join } from 'node:path';
 import { PkiError } from '../errors.js';
@@ -23,9 +23,9 @@ export type AuthorityState =
       /** The URI of a key on a token. */
       readonly keyUri?: string;
     } & AuthorityChain)
-  /** The root is kept elsewhere and has not signed the CSR yet. */
+  /** Waiting for an external root CA to sign the CSR. */
   | { readonly state: 'waiting'; readonly error: PkiError }
-  /** There are files of a CA that cannot be used. The error says which, why, and what to do. */
+  /** The CA's files exist but are unusable. The error names the file, the cause and the fix. */
   | { readonly state: 'broken'; readonly error: PkiError };
 
 /** File names in the folder of a CA. */

@@ -1,4 +1,4 @@
-// CAs that are not created here: an imported CA, and an intermediate CA whose root is kept elsewhere and signs our CSR.
+// External CAs: importing an existing CA, and creating an intermediate whose CSR an external root signs.
 
 import type { KeyObject } from 'node:crypto';
 import { join } from 'node:path';
@@ -70,7 +70,7 @@ export interface AuthorityCsrOptions {
   readonly commonName: string;
   readonly keyType: KeyType;
   readonly passphrase?: string | undefined;
-  /** The token on which the key is, or will be created. */
+  /** The PKCS#11 token that holds the key, or on which it will be generated. */
   readonly token?: TokenLogin | undefined;
   /** Name constraints to ask for; none when absent. */
   readonly permitted?: readonly Subtree[] | undefined;
@@ -103,7 +103,7 @@ export interface InstallOptions {
   readonly folder: string;
   /** The certificate that the root signed, and its issuers up to the root. */
   readonly certificates: readonly [Certificate, ...Certificate[]];
-  /** Opens the key. */
+  /** Decrypts the key. */
   readonly passphrase?: string | undefined;
   readonly now: Date;
 }

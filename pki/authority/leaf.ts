@@ -1,4 +1,4 @@
-// Signs certificates for members and clients, which the policy has allowed before.
+// Signs member and client certificates for requests that have passed the policy check.
 import type { KeyObject } from 'node:crypto';
 import { computeValidity, type LeafRequest, normalizeSubjectNames, organizationOf } from '../policy/policy.js';
 import type { Issuer } from '../signing/signer.js';
@@ -28,7 +28,7 @@ export interface Certified {
   readonly notes: readonly string[];
 }
 
-/** What a certificate of this CA is handed out with. */
+/** Combines an issued certificate with its chain and metadata. */
 export function toCertified(chain: AuthorityChain, pem: string): Certified {
   const { serial, notBefore, notAfter, fingerprint } = parseCertificate(pem, 'the new certificate');
   const chainPem = pem + pemOf(intermediatesOf(chain));
@@ -37,7 +37,7 @@ export function toCertified(chain: AuthorityChain, pem: string): Certified {
 
 interface Leaf {
   readonly request: LeafRequest;
-  /** Never used before. */
+  /** Must be unique. */
   readonly serial: string;
   readonly now: Date;
   readonly key: KeyObject;

@@ -9,7 +9,10 @@ export interface RenewCrlOptions {
   /** The folder of the CA. */
   readonly folder: string;
   readonly now: Date;
-  /** The validity of this list and later ones. By default as before; initially until the CA expires. */
+  /**
+   * Validity in days of this list and later ones. Default: the previous value, or until the CA expires if there is
+   * none.
+   */
   readonly days?: number | undefined;
   /** The list gets a higher number than this one, such as that of another CA's list. */
   readonly after?: number | undefined;

@@ -5,7 +5,7 @@ import { loadSigningModule } from '../signing.js';
 import { describeKey, keyTypeOf } from '../x509/keys.js';
 
 export interface NewCertificateRequest {
-  /** Signs the CSR, which only contains the public half. */
+  /** Signs the CSR, which only contains the public key. */
   readonly key: KeyObject;
   readonly commonName: string;
   /** Subject alternative names as text. */

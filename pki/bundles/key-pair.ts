@@ -54,7 +54,7 @@ export const readPrivateKey = async (path: string): Promise<KeyObject> => keyFro
 export const readExistingKeyPair = ({ certificate, key }: KeyPairPaths): Promise<ExistingKeyPair> =>
   observe(certificate, key, (pem) => keyFromPem(pem, key));
 
-/** Like observeKeyPair, for a key that is kept elsewhere: the CSR has its public half. */
+/** Like readExistingKeyPair, when the private key is held elsewhere: the public key comes from the CSR. */
 export const readExistingCertificateAndCsr = (paths: {
   readonly certificate: string;
   readonly csr: string;
@@ -65,7 +65,7 @@ export const readExistingCertificateAndCsr = (paths: {
     (request) => parseCertificateRequest(Buffer.from(request), paths.csr).publicKey,
   );
 
-/** @param keyIn reads a key, or its public half, from the content of the file at `keyPath` */
+/** @param keyIn reads a key, or its public key, from the content of the file at `keyPath` */
 async function observe(path: string, keyPath: string, keyIn: (text: string) => KeyObject): Promise<ExistingKeyPair> {
   const [pem, keyText] = await Promise.all([readTextIfPresent(path), readTextIfPresent(keyPath)]);
   const [certificate, ...between] = pem === undefined ? [] : parseCertificates(Buffer.from(pem), path);
@@ -157,8 +157,8 @@ export async function writeKeyPair(paths: KeyPairPaths, { keyPem, chainPem }: Ke
 
 /**
  * Replaces a key and its certificate. If it is interrupted in between, the next apply finds a certificate that does not
- * match and issues one for the new key. An included member that reads the files in between keeps its old pair; etcd
- * reads both for every handshake, and could reject one.
+ * match and issues one for the new key. A member of the included store that reads the files in between keeps its old
+ * pair; etcd reads both for every handshake, and could reject one.
  */
 export const replaceKeyPair = (paths: KeyPairPaths, { keyPem, chainPem }: KeyPair): Promise<void> =>
   replaceFiles([

@@ -21,7 +21,7 @@ export function encryptLegacy(content: Uint8Array, password: string): LegacyEncr
   return { salt, encrypted: Buffer.concat([cipher.update(content), cipher.final()]) };
 }
 
-/** 40 octets: enough for a key of 3DES. */
+/** Derives 40 octets, enough for a 3DES key. */
 function derived(purpose: number, password: Buffer, salt: Buffer): Buffer {
   const first = [salt, password].map(filled);
   const once = hashed(purpose, Buffer.concat(first));
@@ -44,7 +44,7 @@ const blocksOf = (bytes: Buffer): Buffer[] =>
     bytes.subarray(at * blockOctets, (at + 1) * blockOctets),
   );
 
-/** The sum of two numbers and 1, without a carry beyond the block. */
+/** (a + b + 1) modulo the block size, as big-endian integers. */
 function sumOf(a: Buffer, b: Buffer): Buffer {
   const [left, right] = [a, b].map((each) => BigInt(`0x${each.toString('hex')}`)) as [bigint, bigint];
   const sum = BigInt.asUintN(8 * blockOctets, left + right + 1n);

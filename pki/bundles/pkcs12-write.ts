@@ -28,7 +28,7 @@ export interface Pkcs12Options {
   /** The name of the entry; Java calls it an alias. */
   readonly name: string;
   readonly password: string;
-  /** For programs that do not know AES here: macOS before 15, Windows Server before 2019. */
+  /** For systems without AES support in PKCS #12: macOS before 15, Windows Server before 2019. */
   readonly isLegacy?: boolean;
 }
 
@@ -40,13 +40,13 @@ export interface TruststoreOptions {
 const engine = new CryptoEngine({ name: 'node', crypto: webcrypto as never });
 
 /**
- * .NET refuses files with more than 300,000 rounds in one place, or 1,000,000 in all; there are three places. The MAC has
- * as many as the key, since passwords could otherwise be guessed against it.
+ * .NET rejects files with more than 300,000 iterations per derivation, or 1,000,000 in total; there are three
+ * derivations. The MAC uses as many as the key, because passwords could otherwise be brute-forced against it.
  */
 const rounds = 250_000;
 /** A truststore contains no secrets: the password only protects it against changes. */
 const truststoreRounds = 10_000;
-/** The longest that certtool can show. */
+/** The longest MAC salt that certtool can display. */
 const macSaltOctets = 16;
 
 const oids = {
@@ -65,7 +65,7 @@ const oids = {
 /** Copies the bytes into a separate ArrayBuffer: Node's small Buffers share one. */
 const own = (bytes: Uint8Array): ArrayBuffer => new Uint8Array(bytes).buffer;
 
-/** See makePkcs12. */
+/** See createPkcs12. */
 export async function writePkcs12({ bundle, name, password, isLegacy = false }: Pkcs12Options): Promise<Buffer> {
   const { leaf, intermediates, authority, keyPem } = bundle;
   const encryption = encryptionOf(password, rounds);
@@ -74,7 +74,7 @@ export async function writePkcs12({ bundle, name, password, isLegacy = false }: 
   if (isLegacy) return sealedLegacy(keyPem, names, certificates, password);
   const key = shroud(keyPem);
   await key.makeInternalValues(encryption, engine);
-  // In one piece: pkijs splits it, which is BER, and GnuTLS cannot read such a key.
+  // Encode as a single OCTET STRING: pkijs splits it, which is BER, and GnuTLS cannot read such a key.
   if (key.encryptedData !== undefined) key.encryptedData = new OctetString({ valueHex: key.encryptedData.getValue() });
   const safe = new AuthenticatedSafe({
     parsedValue: {
@@ -88,7 +88,7 @@ export async function writePkcs12({ bundle, name, password, isLegacy = false }: 
   return sealed(safe, encryption);
 }
 
-/** See makeTruststore. */
+/** See createTruststore. */
 export async function writeTruststore({ certificates, password }: TruststoreOptions): Promise<Buffer> {
   const encryption = encryptionOf(password, truststoreRounds);
   const bags = certificates.map((each) => certBag(each, trustedAttributes(each)));
@@ -97,7 +97,7 @@ export async function writeTruststore({ certificates, password }: TruststoreOpti
   return sealed(safe, encryption);
 }
 
-/** With the encryption that programs without AES can read. */
+/** Uses 3DES, for programs without AES support. */
 async function sealedLegacy(
   keyPem: string,
   names: Attribute[],

@@ -63,7 +63,7 @@ async function whichOf(files: readonly OutputFile[], is: (file: OutputFile) => P
 const exists = (paths: readonly string[], why: string, hint: string): PkiError =>
   new PkiError('file-exists', `${paths.join(', ')} ${paths.length === 1 ? 'is' : 'are'} ${why}`, { paths, hint });
 
-/** Not for secret files, whose mode would also have to match. */
+/** Whether the file already exists with this content. False for secret files, whose mode would also have to match. */
 async function isThere({ path, content, secret }: OutputFile): Promise<boolean> {
   if (secret) return false;
   const there = await readBytes(path, content.length).catch(() => undefined);

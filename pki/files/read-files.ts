@@ -28,7 +28,7 @@ export async function readText(path: string, { bytesMax = textSizeMax }: SizeLim
 /** Paths that the shell uses for `<(command)`: pipes that end with their command. */
 const shellPipes = /^\/dev\/(?:stdin|fd\/\d+)$|^\/proc\/self\/fd\/\d+$/;
 
-/** Reading a named pipe waits for a writer, and no signal ends that. */
+/** Named pipes are rejected: reading one blocks until there is a writer, and cannot be interrupted. */
 function pipeRefused(path: string): PkiError {
   const hint = 'use a file, or <(COMMAND) for the output of a command';
   return new PkiError('file-failed', `cannot read ${path}: it is a named pipe`, { path, hint });
@@ -84,14 +84,17 @@ export const readByteRange = (path: string, at: number, length: number): Promise
     }
   });
 
-/** What exists at `path`, or where its link leads. */
+/** Like stat(2): follows symbolic links. */
 const fileAt = (path: string): Promise<Stats | undefined> =>
   withFileErrors('look at', path, async () => statSync(path, { throwIfNoEntry: false }));
 
 /** The size in bytes. Undefined if nothing exists at `path`. */
 export const sizeOf = async (path: string): Promise<number | undefined> => (await fileAt(path))?.size;
 
-/** When a file or its attributes were last changed, in milliseconds since 1970. Undefined if nothing exists at `path`. */
+/**
+ * When a file or its attributes were last changed, in milliseconds since the Unix epoch. Undefined if nothing exists at
+ * `path`.
+ */
 export const changeTimeOf = async (path: string): Promise<number | undefined> => (await fileAt(path))?.ctimeMs;
 
 /** Identifies a file, whatever its name. Undefined if nothing exists at `path`. */

@@ -3,7 +3,7 @@ import { readdir, rm } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { errnoOf, ignoreMissing, withFileErrors } from './file-errors.js';
 
-// A file is first written under a temporary name. What killed processes leave is swept by later ones.
+// Files are first written under a temporary name. Later runs remove those left by killed processes.
 
 /**
  * `.NAME.PID-RANDOM.tmp`: hidden, and in the same folder, since rename and link need one file system. The PID tells
@@ -35,8 +35,8 @@ export async function removeStaleTempFiles(path: string): Promise<number> {
 const swept = new Set<string>();
 
 /**
- * Sweeps a folder before this process writes to it for the first time. Files of earlier runs exist by then, and a sweep
- * takes longer the more files there are.
+ * Cleans a folder once per process, before the first write. Leftovers of earlier runs exist by then, and scanning a
+ * large folder is slow.
  */
 export async function removeStaleTempFilesOnce(path: string): Promise<void> {
   const run = `${process.pid} ${path}`;

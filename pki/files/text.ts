@@ -66,7 +66,7 @@ function notUtf8(bytes: Buffer, where: string): PkiError {
 }
 
 function unreadable(where: string, what: string, encoding: string, cause?: unknown): PkiError {
-  // Nothing in a file tells one legacy encoding from another.
+  // The legacy encoding cannot be detected from the content.
   const guess =
     encoding === 'WINDOWS-1252' ? ' (the encoding is a guess; iconv -l lists others, such as SHIFT_JIS)' : '';
   const hint = `save it as UTF-8${guess}: iconv -f ${encoding} -t UTF-8 ${where}`;

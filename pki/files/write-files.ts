@@ -54,7 +54,7 @@ async function makeFolders(path: string): Promise<string | undefined> {
 
 /** Returns undefined if the folder already exists. */
 async function makeOne(path: string): Promise<string | undefined> {
-  // Mostly it does, and an error takes ten times as long.
+  // The folder usually exists, and a failing mkdir takes ten times as long as this check.
   if (await isFolder(path)) return undefined;
   try {
     mkdirSync(path, { mode: folderMode });
@@ -111,7 +111,8 @@ export async function writeNewFiles(files: readonly PathFile[]): Promise<void> {
     try {
       await writeNewFile(path, content, mode);
     } catch (error) {
-      // An existing file is another run's, even with the same content. After other errors, this run's may be there.
+      // On `file-exists` the file belongs to another run and must stay. After other errors, this run may have created
+      // it.
       const existed = error instanceof PkiError && error.code === 'file-exists';
       for (const file of files.slice(0, existed ? at : at + 1)) await removeIfWritten(file).catch(() => {});
       throw error;
@@ -206,7 +207,7 @@ async function viaTemporary(
   });
 }
 
-// Only syncs leave the event loop: any other asynchronous call takes ten times as much CPU as a synchronous one.
+// Only fsync runs asynchronously: for other calls, that takes ten times as much CPU as the synchronous form.
 const sync = (file: number): Promise<void> =>
   new Promise((resolve, reject) => fsync(file, (error) => (error === null ? resolve() : reject(error))));
 

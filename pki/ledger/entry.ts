@@ -12,7 +12,7 @@ export interface LedgerEntry {
   readonly subject: string;
   readonly organization?: string;
   readonly names: readonly string[];
-  /** The user of the operating system who issued it. Missing in old entries. */
+  /** The OS user who issued it. Missing in old entries. */
   readonly by?: string;
   /** When it was issued. All times are ISO 8601 in UTC. */
   readonly at: string;

@@ -15,7 +15,7 @@ export type JsonTable = Database<unknown, Key>;
 export interface LedgerTables {
   readonly path: string;
   readonly root: RootDatabase;
-  /** serial -> row of ledger-entry, in the order of issue, since serials start with the time */
+  /** serial -> row encoded by entry.ts. In order of issue, since serials start with a timestamp. */
   readonly entries: BinaryTable;
   /** [subject, serial] */
   readonly subjects: BinaryTable;
@@ -25,7 +25,7 @@ export interface LedgerTables {
   readonly reserved: JsonTable;
   /** serial -> RevocationEntry */
   readonly revoked: JsonTable;
-  /** `format`, `list` */
+  /** Metadata: `format` (the row format) and `list` (the CRL state). */
   readonly about: JsonTable;
   readonly room: FileSpace;
 }
@@ -33,7 +33,7 @@ export interface LedgerTables {
 /** Address space, not memory. LMDB maps more if the file needs it. */
 const mapBytes = 4 * 1024 ** 3;
 const tablesMax = 16;
-/** Always in `reserved`: LMDB leaves pages of the file unwritten when a table is emptied and filled again. */
+/** A permanent row in `reserved`: LMDB leaves pages of the file unwritten when a table is emptied and filled again. */
 export const placeholderSerial = '-';
 /** The version of the row format. */
 const format = 1;
@@ -79,7 +79,7 @@ async function openShared(givenPath: string, create: boolean): Promise<LedgerTab
   return tables;
 }
 
-/** Larger than a new ledger, with some reserve. */
+/** Disk space required to create a ledger, with some margin. */
 const beginningBytes = 512 * 1024;
 
 async function openFile(path: string, create: boolean): Promise<LedgerTables> {

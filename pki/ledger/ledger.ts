@@ -30,14 +30,14 @@ import { maxPagesPerCertificate, withLedgerErrors } from './room.js';
 import { newSerial, SerialPool } from './serials.js';
 
 /**
- * With more than `crowd` certificates being signed, wait `roundMs` before recording one, so that several share a
+ * With more than `busySignings` certificates being signed, wait `batchMs` before recording one, so that several share a
  * transaction.
  */
 const busySignings = 4;
 const batchMs = 4;
 const empty = Buffer.alloc(0);
 
-/** Its file in the folder of a CA. */
+/** The ledger's file name in the folder of a CA. */
 export const ledgerFile = 'ledger.mdb';
 
 /** The first content of a ledger: the CA's own certificates, and the validity of its first revocation list. */

@@ -69,7 +69,7 @@ export interface CrlOptions {
   readonly days?: number | undefined;
   /** The list gets a higher number than this one, such as that of another CA's list. */
   readonly after?: number | undefined;
-  /** A list is never valid for longer. */
+  /** The CA's expiry, which caps the list's validity. */
   readonly authorityEnds: Date;
 }
 

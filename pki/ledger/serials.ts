@@ -59,7 +59,7 @@ export class SerialPool {
 /**
  * Returns a serial of 16 octets (RFC 5280 4.1.2.2: positive, at most 20). The top bits are 01: the DER integer then
  * needs no sign octet and has no leading zeros, so that all tools show the same digits. The next 46 bits are the
- * milliseconds since 1970, so that the ledger, which is sorted by serial, grows at its end. 80 bits are random.
+ * milliseconds since the Unix epoch, so that the ledger, which is sorted by serial, grows at its end. 80 bits are random.
  *
  * @returns 32 lower-case hexadecimal digits
  */

@@ -49,7 +49,7 @@ export const commonExtensionRules = (section: string): Rules<ExtensionHolder> =>
 
 type Criticality = readonly [ExtensionName, 'must' | 'must not' | 'should' | 'should not', section: string];
 
-/** Whether each extension is critical, as a rule for each. */
+/** Builds one rule per extension that checks its critical flag. */
 export const criticalityRules = (rows: readonly Criticality[]): Rules<ExtensionHolder> =>
   Object.fromEntries(
     rows.map(([name, wanted, section]) => {
@@ -63,7 +63,7 @@ export const criticalityRules = (rows: readonly Criticality[]): Rules<ExtensionH
     }),
   );
 
-/** @param section of RFC 5280 about it */
+/** @param section the section of RFC 5280 to cite */
 export const authorityKeyIdRule = (section: string): Rule<ExtensionHolder> =>
   mustRule(`RFC 5280 ${section}`, (subject) => {
     const field = findExtension(subject, 'authorityKeyIdentifier');

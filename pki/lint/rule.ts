@@ -122,7 +122,7 @@ const parameters: Readonly<Record<string, readonly [wanted: 'NULL' | 'none', sou
 
 /**
  * @param section of RFC 5280 about the two algorithm fields: `4.1.1.2` for certificates
- * @param isExempt whether nobody relies on its signature, as on that of a self-signed certificate
+ * @param isExempt whether the signature is never verified, as on a self-signed certificate
  */
 export const signatureRules = <Subject extends SignedObject>(
   section: string,

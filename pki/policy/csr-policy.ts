@@ -1,7 +1,6 @@
-// Decides whether a CSR can be granted, and which of its wishes are ignored.
-// A certificate follows the caller's request and the profile, not the CSR. A CSR for another name or for a CA
-// certificate is refused, because its author would get something else than they expect. Other wishes beyond the profile
-// are ignored, with a note.
+// Decides whether a CSR can be granted, and which of its requested fields are ignored. A certificate follows the
+// caller's request and the profile, not the CSR. A CSR for another name or for a CA certificate is refused, because its
+// author would get a different certificate than expected. Other requests beyond the profile are ignored, with a note.
 
 import { quote } from '../files/text.js';
 import { type Certificate, keyMatchesCertificate } from '../x509/certificate.js';
@@ -44,11 +43,14 @@ function commonNameReasons(csr: CertificateRequest, granted: string): string[] {
     .map((name) => `the request is for ${quote(name)}, not for ${quote(granted)}`);
 }
 
-/** cfssl writes an empty name for `"hosts": [""]`. Users have no names in their certificates, but tools add their mail address. */
+/**
+ * Requested SANs that are dropped: the empty name that cfssl writes for `"hosts": [""]`, and email addresses that tools
+ * add to user certificates, which have no SANs.
+ */
 const isLeftOut = ({ kind, value }: RequestedName, granted: readonly string[]): boolean =>
   value === '' || (granted.length === 0 && kind === 'email');
 
-/** Common tools repeat the common name among the names. A certificate without names has it in its subject. */
+/** Common tools repeat the CN as a SAN. This is accepted for certificates without SANs, whose subject has the name. */
 const isCommonName = (
   { kind, value }: RequestedName,
   { names, commonName }: Pick<LeafRequest, 'commonName' | 'names'>,

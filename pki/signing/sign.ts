@@ -1,4 +1,4 @@
-// Everything that is signed, and the only way to the X.509 library.
+// All signing operations, and the only entry point to the X.509 library.
 
 import type { CrlValidity, Revocation } from '../ledger/revocations.js';
 import { type AuthorityKey, isOnToken } from '../token/key.js';

@@ -70,7 +70,7 @@ function tokenSigningKey(token: TokenKey, algorithm: SigningAlgorithm): SigningK
   };
 }
 
-/** Returns the key with its public half, which a CSR needs. */
+/** Returns the key with its public key, which a CSR needs. */
 export async function toSigningKeyPair(
   key: AuthorityKey,
 ): Promise<SigningKey & { readonly keys: webcrypto.CryptoKeyPair }> {

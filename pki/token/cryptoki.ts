@@ -71,7 +71,7 @@ export const pkcs11Constants = {
   mechanism: { generateRsa: 0, sha256Rsa: 0x40, generateEc: 0x1040, ecdsa: 0x1041 },
   session: { serial: 4, readWrite: 2 },
   user: 1,
-  /** For the PIN that some keys want for each signature. */
+  /** For keys that require the PIN for each signature. */
   contextSpecific: 2,
   result: {
     pinIncorrect: 0xa0,
@@ -113,7 +113,7 @@ export async function loadModule(path: string): Promise<Cryptoki> {
 }
 
 async function loadPackage(): Promise<new () => Cryptoki> {
-  // In a variable, so that compiler and bundler do not require the package.
+  // The name is in a variable so that the compiler and bundler do not resolve this optional package.
   const name = 'pkcs11js';
   try {
     const { PKCS11, default: whole } = await import(name);

@@ -38,7 +38,7 @@ export class TokenKey {
   readonly #cryptoki: Cryptoki;
   readonly #session: Handle;
   readonly #key: Handle;
-  /** Only kept if the key wants it for each signature, as on smart cards. */
+  /** Kept only if the key requires the PIN for each signature, as on smart cards. */
   readonly #pin: string | undefined;
 
   /** @internal Use openTokenKey. */
@@ -245,7 +245,7 @@ export type AuthorityKey = KeyObject | TokenKey;
 
 export const isOnToken = (key: unknown): key is TokenKey => key instanceof TokenKey;
 
-/** The public half of a key. A private key in memory also serves as one. */
+/** The public key of a key. A private key in memory also serves as one. */
 export const authorityPublicKey = (key: AuthorityKey): KeyObject => (isOnToken(key) ? key.publicKey : key);
 
 export const authorityKeyType = (key: AuthorityKey): KeyType | undefined => keyTypeOf(authorityPublicKey(key));

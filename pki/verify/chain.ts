@@ -19,7 +19,7 @@ export interface ChainOptions {
   readonly now: Date;
 }
 
-/** The first certificate that is not a CA's; the first one if all are. */
+/** The first non-CA certificate, or the first one if all are CAs. */
 export const leafOf = ([first, ...rest]: ChainOptions['served']): Certificate =>
   first.isAuthority ? (rest.find(({ isAuthority }) => !isAuthority) ?? first) : first;
 

@@ -24,12 +24,12 @@ export interface CertificateExpectations {
 }
 
 const rsaBitsMin = 2048;
-/** The curves of Go, which all other implementations support too. */
+/** The curves that Go supports, as do all other implementations. */
 const curves: readonly string[] = ['prime256v1', 'secp384r1', 'secp521r1'];
 
 const again = 'issue it again';
 
-/** Finds keys that can be computed or are not widely supported, and signatures that can be forged. */
+/** Finds weak or poorly supported keys, and weak signature algorithms. */
 export function strengthFindings(certificate: Certificate, path: string): Finding[] {
   return [...keyStrength(certificate, path), ...signatureStrength(certificate, path)];
 }

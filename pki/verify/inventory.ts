@@ -15,10 +15,10 @@ import { isCrlSignedBy } from './revocation.js';
 export interface InventoryFile {
   /** Absolute. */
   readonly path: string;
-  /** Of a file with several kinds of content, the first in this order. */
+  /** For a file with several kinds of content, the first that applies in this order. */
   readonly kind: 'certificate' | 'authority' | 'revocation list' | 'key' | 'request' | 'unreadable';
   readonly certificates: readonly Certificate[];
-  /** Without those that are encrypted. */
+  /** Unencrypted keys only. */
   readonly keys: readonly KeyObject[];
   /** In DER. */
   readonly lists: readonly Buffer[];
@@ -28,7 +28,7 @@ export interface InventoryFile {
 
 const maxFileBytes = 64 * 1024 * 1024;
 const maxFiles = 20_000;
-/** In a folder, files of other names are only read if they are small, and only reported if they are recognised. */
+/** When scanning a folder, files with other names are read only if small, and reported only if recognised. */
 const usualName = /\.(crt|cer|cert|pem|der|crl|p7b)$/i;
 const maxOtherFileBytes = 1024 * 1024;
 
@@ -99,9 +99,9 @@ function nearestTo(path: string, files: readonly InventoryFile[]): InventoryFile
 }
 
 export class Inventory {
-  /** Those that were named, or are in a named folder. */
+  /** The files given as arguments, or found in a given folder. */
   readonly files: readonly InventoryFile[];
-  /** Also those beside a named file. */
+  /** `files`, plus the other files in the folder of a given file. */
   readonly #candidates: readonly InventoryFile[];
 
   private constructor(files: readonly InventoryFile[], neighbours: readonly InventoryFile[]) {

@@ -25,7 +25,7 @@ export interface Bundle {
   readonly authority: Certificate;
   /** All trusted certificates in the order of the file, including `authority`. */
   readonly trusted: readonly Certificate[];
-  /** PKCS#8. Absent for a CA's certificate: trusting a CA does not take its key. */
+  /** PKCS#8. Absent for a CA's certificate: trusting a CA does not require its key. */
   readonly keyPem?: string;
 }
 

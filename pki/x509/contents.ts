@@ -23,7 +23,7 @@ function kindOf(label: string): PemItemKind {
 /** `-----BEGIN` in base64, as in Kubernetes Secrets and kubeconfig files. Lines of 76 or 64 characters may continue. */
 const encodedPem = /LS0tLS1CRUdJT(?:[A-Za-z0-9+/]|(?<=^[A-Za-z0-9+/]{64}(?:[A-Za-z0-9+/]{12})?)\r?\n)+={0,2}/gm;
 
-/** RFC 7292 4: begins with the version 3. A certificate begins with its signed part. */
+/** RFC 7292 4: PKCS #12 begins with the integer 3 (its version), whereas a certificate begins with a sequence. */
 const isPkcs12 = (bytes: Buffer): boolean => /^30(?:80|8[1-4]..(?:..){0,3}|..)020103/.test(bytes.toString('hex', 0, 9));
 
 /**

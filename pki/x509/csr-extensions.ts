@@ -1,4 +1,4 @@
-// What a CSR asks for by its extensions.
+// Parses the extensions requested in a CSR.
 
 import { isIP } from 'node:net';
 import { DerError, type DerValue, decodeAscii } from './der.js';

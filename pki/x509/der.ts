@@ -12,7 +12,7 @@ export class DerError extends Error {
   override readonly name = 'DerError';
 }
 
-/** Returns undefined for what is not DER. */
+/** Returns undefined for invalid DER. */
 export function tryParseDer<Result>(read: () => Result): Result | undefined {
   try {
     return read();

@@ -28,7 +28,7 @@ export interface ExtensionField {
 export interface SignedFields {
   /** The signed octets. */
   readonly signed: Buffer;
-  /** The algorithm beside the signature. */
+  /** The outer signatureAlgorithm field. */
   readonly algorithm: AlgorithmField;
   readonly signature: Buffer;
 }
@@ -123,7 +123,7 @@ export interface CertificateFields extends SignedFields {
   readonly publicKey: Buffer;
   /** issuerUniqueID or subjectUniqueID. */
   readonly hasUniqueIds: boolean;
-  /** Undefined if there is no list. */
+  /** Undefined if the extensions field is absent. */
   readonly extensions: readonly ExtensionField[] | undefined;
 }
 
@@ -153,7 +153,10 @@ export function readCertificateFields(der: Buffer): CertificateFields {
   };
 }
 
-/** The fields of a certificate that OpenSSL has parsed. @throws DerError if it is not DER, of which OpenSSL accepts more */
+/**
+ * The fields of a certificate that OpenSSL has parsed. @throws DerError if it is not strict DER; OpenSSL is more
+ * lenient
+ */
 export const certificateFieldsOf = ({ pem }: { readonly pem: string }): CertificateFields =>
   readCertificateFields(toX509Certificate(pem, 'the certificate').raw);
 
@@ -174,7 +177,7 @@ export interface RevocationListFields extends SignedFields {
   readonly issuer: Buffer;
   readonly thisUpdate: TimeField;
   readonly nextUpdate: TimeField | undefined;
-  /** Undefined if there is no list. */
+  /** Undefined if revokedCertificates is absent. */
   readonly revoked: readonly CrlEntryFields[] | undefined;
   readonly extensions: readonly ExtensionField[] | undefined;
 }

@@ -68,7 +68,7 @@ export function describeKey(key: KeyObject): string {
 /** With smaller exponents, mistakes in other programs make signatures forgeable (FIPS 186-5 5.1). */
 export const minRsaExponent = 65_537n;
 
-/** Why we do not issue certificates for a private or public key. */
+/** The reasons why a private or public key is not accepted for a certificate. */
 export function keyProblems(key: KeyObject): string[] {
   const reasons = keyTypeOf(key) === undefined ? [`keys of type ${describeKey(key)} are not supported`] : [];
   const exponent = key.asymmetricKeyDetails?.publicExponent;
@@ -82,14 +82,14 @@ export function keyProblems(key: KeyObject): string[] {
 const usualLengths: Readonly<Record<string, number>> = { prime256v1: 91, secp384r1: 120, secp521r1: 158 };
 
 /**
- * Returns the public half in its canonical DER form. Keys from elsewhere may have explicit curve parameters or a
+ * Returns the public key in its canonical DER form. Keys from elsewhere may have explicit curve parameters or a
  * compressed point, which OpenSSL reads but Go does not. A conversion through JWK removes both.
  */
 export function publicKeyDer(key: KeyObject): Buffer {
   const half = key.type === 'public' ? key : createPublicKey(key);
   const asItIs = half.export({ type: 'spki', format: 'der' });
   const usualLength = usualLengths[half.asymmetricKeyDetails?.namedCurve ?? ''];
-  // JWK has few other curves.
+  // JWK supports few other curves, so their keys are returned unchanged.
   if (usualLength === undefined || asItIs.length === usualLength) return asItIs;
   const plain = createPublicKey({ key: half.export({ format: 'jwk' }), format: 'jwk' });
   return plain.export({ type: 'spki', format: 'der' });

@@ -1,7 +1,7 @@
 // Parses PEM (RFC 7468). Strict where it matters: there must be one block of the wanted type, with matching content.
 import { PkiError, type PkiErrorCode } from '../errors.js';
 
-/** What a caller wants to read, and its error. */
+/** The expected PEM content, and the error code to throw otherwise. */
 export interface PemReadOptions {
   readonly code: PkiErrorCode;
   /** For messages, such as `certificate request`. */
@@ -56,7 +56,7 @@ export function parsePemBlocks(bytes: Buffer, wanted: PemReadOptions): PemBlock[
   refuse(wanted, is, bare ? `put -----BEGIN ${wanted.labels[0]}----- and its END line around it` : undefined);
 }
 
-/** By its byte-order mark, or by zeros in the first line, which only has dashes and letters. */
+/** Detected by a byte-order mark, or by zero bytes in the first line, which is otherwise ASCII. */
 const isUtf16 = (bytes: Buffer): boolean =>
   /^(fffe|feff)/.test(bytes.toString('hex', 0, 2)) || /^(-\0){5}|^(\0-){5}/.test(bytes.toString('latin1', 0, 10));
 
@@ -78,7 +78,7 @@ function fromPem(text: string, wanted: PemReadOptions): PemBlock[] {
 /** Whether text in PEM lost its line breaks, as in JSON or in a variable of a shell. */
 export const isSingleLinePem = (text: string): boolean => /-----BEGIN [^\n]*-----END /.test(text);
 
-/** A command that breaks the lines of such a file again. */
+/** A shell command that restores the line breaks of a single-line PEM file. */
 export const rewrapPemCommand = (path: string): string =>
   `sed -E 's/\\\\[nr]/ /g; s/"//g; s/ *(-----BEGIN [^-]+-----) */\\1\\n/g; s/ *(-----END [^-]+-----) */\\n\\1\\n/g' ${path} | fold -w 64 >NEW`;
 
@@ -102,7 +102,7 @@ function refuse({ code, where, labels }: PemReadOptions, is: string, hint?: stri
   throw new PkiError(code, `${where} ${is}`, { where, hint: hint ?? usual });
 }
 
-/** The PEM form. */
+/** Encodes DER bytes as a PEM block. */
 export function toPem(label: string, bytes: Uint8Array): string {
   const lines =
     Buffer.from(bytes)

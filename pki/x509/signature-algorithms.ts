@@ -34,7 +34,7 @@ const digests: Readonly<Record<string, string>> = {
 };
 
 /**
- * Whether an RSA-PSS signature is valid, as Windows makes them; undefined for a digest that is weak or not supported.
+ * Whether an RSA-PSS signature (used by Windows) is valid; undefined for a digest that is weak or not supported.
  * @param parameters RFC 8017 A.2.3
  */
 export function verifyPssSignature(

@@ -3,15 +3,15 @@ import { etcdJobName, labelSelector, type MonitoredCluster, nodeExporterJobName 
 interface Panel {
   readonly title: string;
   readonly description: string;
-  /** A unit of Grafana. */
+  /** A Grafana unit id. */
   readonly unit: string;
   /** Shows the name in the legend instead of the value. */
   readonly showsName?: true;
-  /** By legend, in which `{{member}}` stands for the label of this name. */
+  /** PromQL queries by legend format, in which `{{member}}` expands to that label. */
   readonly queries: Readonly<Record<string, string>>;
 }
 
-/** Single figures, for the top of the page. */
+/** Stat panels for the top of the dashboard. */
 function figures(monitored: MonitoredCluster): readonly Panel[] {
   const members = labelSelector({ job: etcdJobName(monitored) });
   const own = labelSelector({ job: nodeExporterJobName(monitored), dir: monitored.dir });
@@ -126,14 +126,14 @@ function resourceGraphs(monitored: MonitoredCluster): readonly Panel[] {
 /** Grafana asks for the data source when the dashboard is imported, and lists it at its top. */
 const datasource = { type: 'prometheus', uid: '$datasource' };
 
-/** The page of Grafana is 24 units wide. */
+/** Grafana's grid is 24 columns wide. */
 const pageWidth = 24;
 
 interface Row {
   readonly type: 'stat' | 'timeseries';
   readonly perLine: number;
   readonly height: number;
-  /** Units from the top. */
+  /** The vertical position in grid units. */
   readonly top: number;
 }
 
@@ -158,7 +158,7 @@ const placed = (panels: readonly Panel[], { type, perLine, height, top }: Row): 
       datasource,
       expr: query,
       legendFormat: legend,
-      // Only the present: otherwise earlier leaders are shown, too.
+      // An instant query, because a range query would also show earlier leaders.
       ...(type === 'stat' && { instant: true, range: false }),
     })),
   }));

@@ -23,7 +23,7 @@ export function prometheusConfiguration(monitored: MonitoredCluster): string {
   return `${monitoringFileHeader}\n${stringify(configuration, { version: '1.1', lineWidth: 0 })}`;
 }
 
-/** What the files for Prometheus and Grafana need to know of a cluster. */
+/** The cluster's details needed to generate the Prometheus and Grafana files. */
 export interface MonitoredCluster {
   readonly cluster: string;
   /** `target`: HOST:PORT, where it serves metrics over TLS. */
@@ -32,10 +32,10 @@ export interface MonitoredCluster {
   readonly nodes: readonly string[];
   /** The folder of the cluster, absolute. */
   readonly dir: string;
-  /** What a person types to start a member that is down, and on which machine. */
+  /** The command that starts a stopped member, and where to run it. */
   readonly start: string;
   readonly backupEveryHours: number;
-  /** The unit that does upkeep on the hosts, if they do it. */
+  /** The systemd unit that runs upkeep on the hosts, if host upkeep is enabled. */
   readonly hostUpkeepUnit?: string;
   /** When the client certificate of Prometheus expires. */
   readonly accessEnds: Date;
@@ -55,7 +55,7 @@ export const monitoringFiles = {
 export const etcdJobName = ({ cluster }: MonitoredCluster): string => `etcd-${cluster}`;
 export const nodeExporterJobName = ({ cluster }: MonitoredCluster): string => `node-${cluster}`;
 
-/** A selector of PromQL: `{job="etcd-demo"}`. Its strings have the escapes of Go, which include those of JSON. */
+/** A PromQL selector: `{job="etcd-demo"}`. PromQL strings use Go's escapes, a superset of JSON's. */
 export const labelSelector = (labels: Readonly<Record<string, string>>): string =>
   `{${Object.entries(labels)
     .map(([name, value]) => `${name}=${JSON.stringify(value)}`)
@@ -63,19 +63,19 @@ export const labelSelector = (labels: Readonly<Record<string, string>>): string 
 
 interface Alert {
   readonly name: string;
-  /** `critical`: clients notice it already. */
+  /** `critical`: clients are already affected. */
   readonly severity: 'critical' | 'warning';
   readonly lasts: string;
   readonly when: string;
   readonly summary: string;
-  /** What to type. */
+  /** The commands to run when the alert fires. */
   readonly runbook: string;
 }
 
-/** Text in which Prometheus finds no template. */
+/** Escapes `{{` so that Prometheus does not expand the text as a template. */
 const plain = (text: string): string => text.replaceAll('{{', '{{"{{"}}');
 
-/** Where the node exporter of Debian and Ubuntu looks for metrics of others. */
+/** The node exporter's textfile collector directory on Debian and Ubuntu. */
 const metricsFolder = '/var/lib/prometheus/node-exporter';
 const hourSeconds = 3600;
 const daySeconds = 24 * hourSeconds;
@@ -109,7 +109,7 @@ function quorumAlerts(monitored: MonitoredCluster): readonly Alert[] {
       summary: `only {{ $value }} of ${count} members respond: the cluster refuses writes`,
       runbook: plain(monitored.start),
     },
-    // Fewer than three members need all of them, always.
+    // With fewer than three members, this alert would always fire.
     ...(majority < count ? [atRisk] : []),
     {
       name: 'MemberDown',
@@ -122,7 +122,7 @@ function quorumAlerts(monitored: MonitoredCluster): readonly Alert[] {
   ];
 }
 
-/** Memory file systems, and those that are always full. */
+/** File systems excluded from disk alerts: in-memory ones, and those that are always full. */
 const otherFileSystems = 'tmpfs|ramfs|squashfs|iso9660|fuse.*';
 
 function diskAlerts(monitored: MonitoredCluster): readonly Alert[] {
@@ -166,7 +166,7 @@ function diskAlerts(monitored: MonitoredCluster): readonly Alert[] {
   ];
 }
 
-/** Of what `quorate upkeep` does, and of the file with its metrics. */
+/** Alerts about `quorate upkeep` and its metrics file. */
 function upkeepAlerts(monitored: MonitoredCluster): readonly Alert[] {
   const own = labelSelector({ job: nodeExporterJobName(monitored), dir: monitored.dir });
   const dir = `--dir ${quoteShellIfNeeded(monitored.dir)}`;
@@ -220,7 +220,7 @@ function upkeepAlerts(monitored: MonitoredCluster): readonly Alert[] {
   ];
 }
 
-/** These need neither DIR nor its machine. */
+/** Alerts that work without DIR and the machine that holds it. */
 function hostAlerts(monitored: MonitoredCluster): readonly Alert[] {
   const { cluster, backupEveryHours, hostUpkeepUnit } = monitored;
   if (hostUpkeepUnit === undefined) return [];
@@ -246,7 +246,7 @@ function hostAlerts(monitored: MonitoredCluster): readonly Alert[] {
   ];
 }
 
-/** Alert rules of Prometheus. Each has a `runbook`: what to type when it fires. */
+/** Prometheus alert rules. Each has a `runbook` with the commands to run when it fires. */
 export function alertRules(monitored: MonitoredCluster): string {
   const { cluster } = monitored;
   const alerts = [quorumAlerts, diskAlerts, upkeepAlerts, hostAlerts].flatMap((group) => group(monitored));

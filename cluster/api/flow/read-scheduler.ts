@@ -14,7 +14,8 @@ const restMs = 1;
 /**
  * Schedules reads, so that hundreds of them at once do not block other work. Large reads run one at a time, with pauses
  * while other work is active. Connections take turns, and each continues its started calls before new ones, so a client
- * with few requests does not wait behind one with many. Connections with too many unread answers must read them first.
+ * with few requests does not wait behind one with many. Connections with too many unread responses must read them
+ * first.
  */
 export class ReadScheduler {
   readonly #now: () => number;
@@ -23,7 +24,7 @@ export class ReadScheduler {
   readonly #heavy = new Set<UnreadResponses>();
   #spentMs = 0;
   #isScheduled = false;
-  /** Whether the pause after a large read is still on. */
+  /** Whether the pause after a large read is in progress. */
   #isResting = false;
   #restingSince = 0;
 
@@ -35,7 +36,7 @@ export class ReadScheduler {
   /**
    * Returns undefined when the read may run at once, which is the usual case. Call `take` directly afterwards.
    * Rejects with ClusterError cancelled when the client has disconnected.
-   * @param hasBegun whether this continues an earlier read; it then waits for its turn, but not for unread answers
+   * @param hasBegun whether this continues an earlier read; it then waits for its turn, but not for unread responses
    */
   wait(context: CallContext, hasBegun = false): Promise<void> | undefined {
     const { unread } = context;
@@ -52,7 +53,7 @@ export class ReadScheduler {
     });
   }
 
-  /** Waits until the connection has read enough of its answers. */
+  /** Waits until the connection has read enough of its responses. */
   async waitForSpace(context: CallContext): Promise<void> {
     await this.wait(context);
     this.take(context, () => undefined);
@@ -77,7 +78,7 @@ export class ReadScheduler {
     return this.#spentMs < turnMs && !(unread.readsLarge && this.#isResting);
   }
 
-  /** Adds a connection with waiting calls to its set, or waits until it has read its answers. */
+  /** Adds a connection with waiting calls to its set, or waits until it has read its responses. */
   #enqueue(unread: UnreadResponses): void {
     const [first] = unread.waiting;
     if (first === undefined) return;

@@ -10,8 +10,8 @@ export const requestBufferFullStatus: Status = {
 };
 
 /**
- * Counts received bytes of a connection's unfinished requests; negative numbers are bytes that are finished or dropped.
- * Returns whether more may be kept; they are counted in either case.
+ * Adds bytes to a connection's count of partially received requests; a negative number releases bytes. Returns whether
+ * more may be buffered; the bytes are counted in either case.
  */
 export type PartialRequestCounter = (bytes: number) => boolean;
 
@@ -67,8 +67,8 @@ export class PartialRequest {
 }
 
 /**
- * Size of the chunks passed on, the maximum size of an HTTP/2 frame, so that a reader that pauses gets no more than
- * before.
+ * Size of emitted chunks: the maximum HTTP/2 frame size, so that a paused reader gets no more data than it would
+ * without coalescing.
  */
 const sliceBytes = 16 * 1024;
 

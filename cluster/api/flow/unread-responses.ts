@@ -5,7 +5,7 @@ interface WaitingCall {
   readonly resume: () => void;
   readonly isOver: () => boolean;
   /**
-   * Whether the call has already read something. Such calls come first, so that a connection's answers are completed
+   * Whether the call has already read something. Such calls come first, so that a connection's responses are completed
    * one by one.
    */
   readonly hasBegun: boolean;
@@ -15,12 +15,12 @@ export class UnreadResponses {
   readonly remote: string;
   readonly waiting: WaitingCall[] = [];
   readsLarge = false;
-  /** How many consecutive checks found that it had read nothing. */
+  /** Number of consecutive checks in which the client had read nothing. */
   stalledRounds = 0;
   readonly #all: UnreadResponseBudget;
   readonly #end: () => void;
   #bytes = 0;
-  /** Bytes of single answers, without streams: a client that leaves some streams unread can still make other calls. */
+  /** Bytes of unary responses only, so that a client that leaves some streams unread can still make other calls. */
   #answerBytes = 0;
   #isClosed = false;
   #onRoom: (() => void) | undefined;
@@ -35,18 +35,18 @@ export class UnreadResponses {
     return this.#bytes;
   }
 
-  /** Whether the connection must read answers before more is read from the store for it. */
+  /** Whether the connection must read responses before more is read from the store for it. */
   get isFull(): boolean {
     if (this.#isClosed) return false;
     return this.#answerBytes >= this.#all.limits.connectionBytes || this.#all.exceededBy(this.#bytes);
   }
 
-  /** Whether the connection is far above its limit, so that answers to calls that are already running are refused. */
+  /** Whether the connection is far above its limit, so that responses to calls that are already running are refused. */
   get isOverfull(): boolean {
     return this.#answerBytes >= 4 * this.#all.limits.connectionBytes || (this.#bytes > 0 && this.isFull);
   }
 
-  /** `as`: whether the bytes belong to a stream of answers or to the only answer of a call. */
+  /** `as`: whether the bytes belong to a streamed or a unary response. */
   hold(bytes: number, as: 'answer' | 'stream'): void {
     if (this.#isClosed) return;
     if (this.#bytes === 0) this.stalledRounds = 0;
@@ -83,7 +83,7 @@ export class UnreadResponses {
     this.close();
   }
 
-  /** The connection was closed, which frees its unread answers. Its waiting calls resume and end. */
+  /** The connection was closed, which frees its unread responses. Its waiting calls resume and end. */
   close(): void {
     if (this.#isClosed) return;
     const bytes = this.#bytes;
@@ -94,11 +94,11 @@ export class UnreadResponses {
   }
 }
 
-/** Smaller answers are not counted, because that would slow down every call. `maxCallsPerConnection` limits them. */
+/** Smaller responses are not counted, because that would slow down every call. `maxCallsPerConnection` limits them. */
 export const minTrackedResponseBytes = 4 * 1024;
 
 export interface UnreadResponseLimits {
-  /** Per connection; above it, its calls wait until it has read answers. */
+  /** Per connection; above it, its calls wait until it has read responses. */
   readonly connectionBytes: number;
   /**
    * For all connections together; above it, those that use at least an equal share must wait, and those that do not
@@ -110,15 +110,15 @@ export interface UnreadResponseLimits {
 }
 
 /**
- * How often per `stallMs` connections are checked. Counted in rounds, so that no connection is blamed when this member
- * itself was blocked.
+ * Number of checks per `stallMs`. Counting checks instead of time avoids closing connections when this member's own
+ * event loop was blocked.
  */
 const rounds = 4;
 
-/** Assumed size for a connection without unread answers when shares are compared: about one large answer. */
+/** Assumed size for a connection without unread responses when shares are compared: about one large response. */
 const firstAnswerBytes = 1024 ** 2;
 
-/** Large answers that clients have not read yet, on all connections together. */
+/** Large responses that clients have not read yet, on all connections together. */
 export class UnreadResponseBudget {
   readonly limits: UnreadResponseLimits;
   readonly #logger: Logger;
@@ -141,8 +141,8 @@ export class UnreadResponseBudget {
   }
 
   /**
-   * Compares with an equal share of the limit. A share of the current total would let any number of connections reach
-   * the largest one.
+   * Compares with an equal share of the limit. Using a share of the current total would let every connection grow as
+   * large as the largest one.
    */
   exceededBy(bytes: number): boolean {
     return this.#isExceeded && (bytes + firstAnswerBytes) * this.#holders.size >= this.limits.allBytes;

@@ -20,14 +20,14 @@ function sendTrailers(stream: ServerHttp2Stream, trailers: OutgoingHttpHeaders):
   if (!stream.destroyed && !stream.closed) stream.sendTrailers(trailers);
 }
 
-/** RFC 9113 8.1: asks the client to stop sending the rest of its request, after a complete answer. */
+/** RFC 9113 8.1: asks the client to stop sending the rest of its request, after a complete response. */
 function stopSending(stream: ServerHttp2Stream): void {
   if (stream.readableEnded || stream.destroyed) return;
   stream.resume();
   stream.close(constants.NGHTTP2_NO_ERROR);
 }
 
-/** Sent to a connection that does not read its answers, while all connections together have too many unread ones. */
+/** Sent to a connection that does not read its responses, while all connections together have too many unread ones. */
 const unreadTooMuch: Status = {
   code: grpcCodes.RESOURCE_EXHAUSTED,
   text: 'too many unread answers, most of them on this connection',
@@ -128,9 +128,9 @@ export class GrpcCall extends ServerCall {
 }
 
 /**
- * Writes a large answer in slices, each after the previous one was sent, and ends the stream. Unread data stays here and is
- * freed with the stream, and the event loop is not blocked by encrypting everything at once.
- * @param onGone called with the number of bytes that the connection has taken
+ * Writes a large response in slices, each after the previous one was sent, and ends the stream. Unread data stays here
+ * and is freed with the stream, and the event loop is not blocked by encrypting everything at once.
+ * @param onGone called with the number of bytes written to the connection
  */
 function writeInSlices(stream: Writable, pieces: readonly Buffer[], onGone: (bytes: number) => void): void {
   const slices = slicesOf(pieces);

@@ -7,7 +7,7 @@ import type { UnreadResponseBudget, UnreadResponses } from '../flow/unread-respo
 import type { Status } from '../grpc-headers.js';
 import { connectionWindowBytes } from '../limits.js';
 
-/** A running call, as seen by code that may end it. */
+/** A long-running call that the server can abort. */
 interface LastingCall {
   readonly leaderRequired: boolean;
   abandon(status: Status): void;
@@ -72,7 +72,7 @@ export class Connection {
     for (const [call, kind] of this.#lasting) if (which(call, kind)) call.abandon(status);
   }
 
-  /** Closes the connection unless it answers in time, because the client is then gone. */
+  /** Sends a PING, and closes the connection unless the client acknowledges it within `withinMs`. */
   ping(withinMs: number): void {
     if (this.#session.closed || this.#session.destroyed) return;
     const timer = setTimeout(() => this.destroy(), withinMs);
@@ -118,7 +118,7 @@ function outliveGoaway(session: ServerHttp2Session): void {
 const missesMax = 3;
 
 /**
- * Detects that this member has lost its cluster, for clients that do not want answers then (metadata `hasleader`).
+ * Detects that this member has lost its cluster, for clients that do not want responses then (metadata `hasleader`).
  * Checks once per election timeout; after several checks without a leader, calls `onLost`, and again at every check
  * until there is a leader.
  */

@@ -18,8 +18,8 @@ interface Taker {
 type End = 'open' | 'said all' | 'broken off';
 
 /**
- * The messages of a client stream. Pauses reading until all received messages are taken, so that a client cannot send
- * more than its window ahead.
+ * The messages of a client stream. Pauses reading until all received messages are consumed, so that a client cannot get
+ * ahead by more than its flow control window.
  */
 export class IncomingMessages implements AsyncIterableIterator<Buffer> {
   readonly #stream: Readable;

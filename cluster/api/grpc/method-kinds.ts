@@ -15,7 +15,7 @@ import { unmarshalErrorStatus } from '../grpc-headers.js';
 import type { RequestRunner } from '../services/request-runner.js';
 import type { SlowRequestLog } from '../services/slow-requests.js';
 
-// The three kinds of gRPC methods that etcd uses. Each decodes the request, calls the handler and encodes the answer.
+// The three kinds of gRPC methods that etcd uses. Each decodes the request, calls the handler and encodes the response.
 
 interface KindOptions {
   readonly runner: Pick<RequestRunner, 'checkLeader' | 'checkLearner'>;
@@ -139,7 +139,7 @@ const servedByLearner = (path: string, request: unknown): boolean =>
 
 type Framing<Response> = Pick<ServerMethod<never, Response>, 'responseFrame'>;
 
-/** Sends the answers of one call, counts them, and records them in the audit log. */
+/** Sends the responses of one call, counts them, and records them in the audit log. */
 class CountedReplies<Response> implements ResponseWriter<Response> {
   readonly #method: Framing<Response>;
   readonly #call: ServerCall;

@@ -68,7 +68,7 @@ const stopped = toGrpcStatus(new ClusterError('stopped', 'this member is stoppin
 const noLeader = toGrpcStatus(new ClusterError('no-leader', 'there is no leader'));
 
 const usualKeepalive = { intervalMs: 2 * 3_600_000, timeoutMs: 20_000 };
-/** Node's longest timer. */
+/** The longest delay that Node's timers support. */
 const timerMsMax = 2 ** 31 - 1;
 
 const noMessage = { code: grpcCodes.UNIMPLEMENTED, text: 'the method needs one request message, but got none' };
@@ -157,7 +157,7 @@ export class GrpcServer {
       this.#onEmpty = resolve;
     });
     for (const connection of this.#connections) {
-      // Watches never end by themselves; their clients continue on another member.
+      // Watches never finish on their own; their clients resume on another member.
       connection.abandon(stopped, (_, kind) => kind === 'bidirectional');
       connection.close();
     }

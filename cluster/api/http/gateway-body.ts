@@ -21,7 +21,7 @@ export interface BodyLimits {
   readonly bytesMax: number;
   /** Counts received bytes that do not form a complete message yet. */
   readonly received: PartialRequestCounter;
-  /** For bodies that may last for days. Runs while the first message or the rest of one is expected. */
+  /** Timeout for streaming bodies. Runs only while the first message, or the rest of a partial one, is awaited. */
   readonly timer?: BodyTimer;
 }
 
@@ -30,7 +30,7 @@ const jsonLengthMax = (bytesMax: number): number => 2 * bytesMax;
 
 /**
  * The messages in a body as they arrive, each at most `bytesMax` long. An empty body contains none.
- * @throws BodyRefused
+ * @throws RequestBodyError
  */
 export async function* readBodyMessages(
   body: HttpRequest,
@@ -40,8 +40,7 @@ export async function* readBodyMessages(
   const splitter = new JsonSplitter();
   const part = new PartialRequest(received);
   timer?.start();
-  // An unneeded rest of the body is read and dropped instead of closing the connection, because an answer is being
-  // sent.
+  // The rest of the body is drained instead of closing the connection, because a response is being sent.
   try {
     for await (const chunk of body.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
       timer?.stop();

@@ -15,9 +15,9 @@ interface GatewayCallOptions {
   readonly request: HttpRequest;
   readonly response: HttpResponseWriter;
   readonly path: string;
-  /** Of its answers. */
+  /** The message type of the method's responses. */
   readonly type: Type;
-  /** Whether the method returns a stream of answers. */
+  /** Whether the method returns a stream of responses. */
   readonly lasting: boolean;
   readonly unread: UnreadResponses;
 }
@@ -122,6 +122,6 @@ const httpStatusOf = (code: number): number => httpStatuses[code] ?? 500;
 /** `error` is the field of grpc-gateway version 1, used by etcd up to 3.4; later versions only have the other two. */
 export const errorBody = ({ code, text }: Status): string => JSON.stringify({ error: text, message: text, code });
 
-/** An error in a stream of answers, also with the fields of both versions. */
+/** An error in a stream of responses, also with the fields of both versions. */
 const errorLine = ({ code, text }: Status): string =>
   `${JSON.stringify({ error: { grpc_code: code, http_code: httpStatusOf(code), message: text, code } })}\n`;

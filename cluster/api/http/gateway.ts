@@ -118,6 +118,6 @@ const answer = (status: number, code: number, text: string): HttpResponse => ({
 });
 
 const notFound = answer(404, grpcCodes.NOT_FOUND, 'Not Found');
-/** The answer of etcd's gateway since 3.5; 3.4 returns 405. */
+/** The response of etcd's gateway since 3.5; 3.4 returns 405. */
 const notAllowed = answer(501, grpcCodes.UNIMPLEMENTED, 'Method Not Allowed');
 const tooMany = answer(429, grpcCodes.RESOURCE_EXHAUSTED, `the gateway has ${maxCallsPerConnection} running calls`);

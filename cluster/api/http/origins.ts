@@ -18,7 +18,7 @@ export const allowAllOrigins: OriginOptions = { cors: ['*'], hostWhitelist: ['*'
 const allows = (list: readonly string[], one: string): boolean =>
   list.length === 0 || list.includes('*') || list.includes(one);
 
-/** The headers that allow a web page to read the answer, if its origin is allowed. */
+/** The headers that allow a web page to read the response, if its origin is allowed. */
 export function corsHeaders({ cors }: OriginOptions, { headers }: HttpRequest): Readonly<Record<string, string>> {
   const origin = allows(cors, '*') ? '*' : headers.origin;
   if (origin === undefined || !allows(cors, origin)) return {};
@@ -55,7 +55,7 @@ const bringsToken = ({ headers }: HttpRequest): boolean =>
   headers.authorization !== undefined || headers['grpc-metadata-token'] !== undefined;
 
 /**
- * etcd's text. etcd also refuses requests with a token, and requests for one; here these are served, and the CN is
+ * etcd's error text. etcd also rejects requests that carry a token or ask for one; here these are served, and the CN is
  * ignored.
  */
 const namesNobody = 'CommonName of client sending a request against gateway will be ignored and not used as expected';

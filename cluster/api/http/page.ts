@@ -2,7 +2,7 @@ import type { IncomingHttpHeaders } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Readable } from 'node:stream';
 
-// The parts of requests and responses that the pages use, common to node:http and node:http2.
+// The parts of requests and responses that the HTTP handlers use, common to node:http and node:http2.
 
 export interface HttpRequest extends Readable {
   readonly method?: string | undefined;

@@ -52,7 +52,7 @@ export const getOnly =
 
 const text = 'text/plain; charset=utf-8';
 
-/** The reason for a failed check, in the words that API clients would get. */
+/** The reason for a failed check, with the error text that API clients would get. */
 const reasonOf = (error: unknown): string => (error instanceof CheckFailure ? error.message : toGrpcStatus(error).text);
 
 async function runChecks(state: ApiState, type: string, names: readonly string[], of: Readonly<Record<string, Check>>) {

@@ -1,4 +1,4 @@
-// Describes metrics as data: a name, whose help text is in `help`, and a function that reads the values.
+// Describes metrics as data: a name, whose help text is in `metricHelp`, and a function that reads the values.
 
 import type { Histogram } from '../../metrics.js';
 

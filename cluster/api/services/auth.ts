@@ -7,7 +7,7 @@ import type { authMethods } from '../../wire/services.js';
 import type { CallContext, Handlers } from '../context.js';
 import type { RequestRunner } from './request-runner.js';
 
-/** How often a password is checked again because users or roles changed before the sign-in was applied. */
+/** Maximum number of password checks when users or roles changed before the sign-in was applied. */
 const signInMax = 3;
 
 async function signIn(runner: RequestRunner, name: string, password: string, { signal }: CallContext) {

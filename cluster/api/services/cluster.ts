@@ -20,8 +20,8 @@ const memberMessage = ({ id, name, peerUrls, clientUrls, isLearner }: Member) =>
 });
 
 /**
- * How long a leader that is to be removed tries to transfer leadership first, which interrupts clients less than the
- * transfer after its removal.
+ * How long a leader tries to transfer leadership before its own removal. This disrupts clients less than a transfer
+ * afterwards.
  */
 const handOverMs = 2000;
 

@@ -55,7 +55,7 @@ export function electionHandlers(
       const queue = queueOf(name, context);
       const queued = await queue.enter(session, value);
       await win(queue, queued, session, value);
-      // As in etcd, the header is from the start of the candidacy, not from the victory.
+      // As in etcd, the header is from the start of the campaign, not from when it was won.
       return {
         header: queued.header,
         leader: { name, key: queued.key, rev: queued.revision, lease: bigIntToLong(session) },

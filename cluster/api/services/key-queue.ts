@@ -35,7 +35,7 @@ export interface KeyQueueEntry extends QueuedKey {
   readonly value: Uint8Array | undefined;
 }
 
-/** A log entry contains the name five times. */
+/** Limit for lock and election names, because the txn that enqueues a key contains the name five times. */
 const nameBytesMax = 256 * 1024;
 
 /**
@@ -175,7 +175,7 @@ export async function ensureLease(runner: RequestRunner, lease: LeaseId, context
 export interface WatchKeysOptions {
   readonly ranges: readonly KeyRange[];
   readonly from: Revision;
-  /** Deletions are always included. */
+  /** Whether to report puts. Deletions are always reported. */
   readonly puts: boolean;
 }
 

@@ -59,7 +59,7 @@ const idOf = (field: ProtoInt64 | null | undefined): LeaseId => leaseId(int64ToB
 
 const drawn = Buffer.alloc(8);
 
-/** Positive, like etcd's. A collision, once in 2^63, is refused like an id chosen by a client. */
+/** Positive, like etcd's. A collision (1 in 2^63) is rejected like a duplicate id chosen by a client. */
 export function randomLeaseId(): LeaseId {
   randomFillSync(drawn);
   return leaseId(BigInt.asUintN(63, drawn.readBigUInt64BE()) || 1n);
@@ -67,7 +67,7 @@ export function randomLeaseId(): LeaseId {
 
 type KeepAlive = (typeof leaseMethods)['leaseKeepAlive'];
 
-/** Per stream. Clients use one stream for all their leases, and renew them at the same time. */
+/** Limit for concurrent keep-alive requests per stream. Clients renew all their leases at once on one stream. */
 const openMax = 256;
 
 /** Implements etcdserverpb.Lease/LeaseKeepAlive. A missing lease is answered with TTL 0, not with an error. */
@@ -94,7 +94,7 @@ type Event<Request> =
   | { readonly asked?: undefined; readonly answered: true };
 
 /**
- * Answers requests in order, up to `openMax` at a time: a slow one delays the following answers, but not their
+ * Answers requests in order, up to `openMax` at a time: a slow one delays the following responses, but not their
  * processing. Ends after the last request; throws the first error.
  */
 export async function* mapConcurrentInOrder<Request, Answer>(

@@ -92,7 +92,7 @@ export function maintenanceHandlers(runner: RequestRunner): Handlers<typeof main
       }
     },
 
-    /** As in etcd, the answers of this and `moveLeader` have no header. */
+    /** As in etcd, the responses of this and `moveLeader` have no header. */
     async defragment(_, context) {
       await runner.checkAdmin(context);
       await state.storage.defragment();

@@ -11,7 +11,7 @@ import type { ApiState } from '../state.js';
 
 type ResultOf<Kind extends ActionResult['kind']> = Extract<ActionResult, { kind: Kind }>;
 
-/** How often a caller is identified again because users or roles changed before the permission check. */
+/** Limit for attempts to identify a caller when users or roles change before the permission check. */
 const identifiedMax = 3;
 
 /**
@@ -21,7 +21,7 @@ const identifiedMax = 3;
  */
 export class RequestRunner {
   readonly state: ApiState;
-  /** They never change, so they are converted only once. */
+  /** The ids never change, so they are converted only once. */
   readonly #ids: { readonly clusterId: Long; readonly memberId: Long };
   readonly #turns = new ReadScheduler();
 
@@ -78,7 +78,7 @@ export class RequestRunner {
     });
   }
 
-  /** Like `propose`, for actions whose answer only has a header. */
+  /** Like `propose`, for actions whose response only has a header. */
   async change(action: Action, context: CallContext): Promise<{ header: Header }> {
     const { header } = await this.propose(action, 'done', context);
     return { header };

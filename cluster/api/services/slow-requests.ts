@@ -5,9 +5,9 @@ import { rangeFromProto, txnFromProto } from '../../wire/requests.js';
 import { auditedFields } from '../audit.js';
 
 export interface SlowRequestThresholds {
-  /** --warning-apply-duration: for reads, from the call to the answer. Writes are measured when they are applied. */
+  /** --warning-apply-duration: for reads, from the call to the response. Writes are measured when they are applied. */
   readonly readMs: number;
-  /** --warning-unary-request-duration: for calls with a single answer. */
+  /** --warning-unary-request-duration: for calls with a single response. */
   readonly requestMs: number;
 }
 
@@ -16,7 +16,7 @@ export const defaultSlowThresholds: SlowRequestThresholds = { readMs: 100, reque
 const rangePath = '/etcdserverpb.KV/Range';
 const txnPath = '/etcdserverpb.KV/Txn';
 
-/** These calls wait for other clients, and are not slow. */
+/** These calls block on other clients by design, so they are never logged as slow. */
 const waiting: ReadonlySet<string> = new Set(['/v3lockpb.Lock/Lock', '/v3electionpb.Election/Campaign']);
 
 /** Logs slow calls with etcd's messages. The request is included without values and passwords. */

@@ -26,7 +26,7 @@ const idOf = (id: bigint): number | Long => {
   return Number.isSafeInteger(short) ? short : Long.fromBigInt(id);
 };
 
-/** Converts answers of watchers to etcd's messages. */
+/** Converts watcher messages to etcd's WatchResponse. */
 export class WatchResponseEncoder {
   readonly #runner: RequestRunner;
   readonly #bytesMax: number;
@@ -44,7 +44,7 @@ export class WatchResponseEncoder {
     this.#bytesMax = bytesMax;
   }
 
-  /** Returns undefined when the next answer can follow at once, otherwise a promise that resolves when it can. */
+  /** Returns undefined when the next response can follow at once, otherwise a promise that resolves when it can. */
   tell(answer: WatchMessage, replies: ResponseWriter<Message>): Promise<unknown> | undefined {
     return answer.kind === 'events' ? this.#tellEvents(answer, replies) : replies.send(this.#message(answer));
   }

@@ -22,7 +22,9 @@ const refusals: Readonly<Record<WatchRejectionReason, string>> = {
   'empty-range': 'mvcc: watcher range is empty',
 };
 
-/** Implements etcdserverpb.Watch. @param messageBytesMax maximum size of an answer to watchers that accept fragments */
+/**
+ * Implements etcdserverpb.Watch. @param messageBytesMax maximum size of a response to watchers that accept fragments
+ */
 export function watchHandler(runner: RequestRunner, messageBytesMax: number): BidirectionalHandler<Request, Response> {
   const answers = new WatchResponseEncoder(runner, messageBytesMax);
 
@@ -56,7 +58,7 @@ async function take(
       if (createRequest.progressNotify) progress.start();
     } else if (cancelRequest) stream.cancel(int64ToBigInt(cancelRequest.watchId));
     else if (progressRequest) stream.requestProgress();
-    // Waits until the client has read its answers before reading more requests.
+    // Waits until the client has read its responses before reading more requests.
     await stream.room();
   }
 }

@@ -5,7 +5,7 @@ import { addFinding, parseAutoCompaction, parseLogRotation, parseOrAddFinding } 
 import type { ParsedFlags } from '../sources/values.js';
 import { checkTls } from './tls.js';
 
-/** Checks how the flags fit together, which their own parsers cannot see. Adds findings and warnings. */
+/** Validates combinations of flags. Adds findings (errors) and warnings. */
 export function checkFlags(read: ParsedFlags): void {
   checkName(read);
   checkTimes(read);

@@ -1,4 +1,4 @@
-// Checks flags that are given apart from a member's identity and TLS, such as the `settings` of a plan.
+// Validates flags other than a member's identity and TLS, such as the `settings` of a plan.
 
 import { flags, isFlagName } from '../flags/flags.js';
 import type { Flag } from '../flags/kinds.js';
@@ -8,7 +8,7 @@ import { readFlags } from '../sources/values.js';
 import { checkFlags } from './checks.js';
 
 interface SettingInfo {
-  /** Its present name, if it has an older one. */
+  /** The flag's current name, even if it was given by a deprecated one. */
   readonly name: string;
   /** Why the included store ignores it; undefined if it does not. */
   readonly ignoredBecause: string | undefined;

@@ -3,7 +3,7 @@ import { type FlagName, initialCluster } from '../flags/flags.js';
 import { addFinding } from '../flags/texts.js';
 import type { ParsedFlags } from '../sources/values.js';
 
-/** Begins the names of the certificate flags: those for clients have no prefix. */
+/** The prefix of the certificate flags; client flags have none. */
 type Side = '' | 'peer-';
 
 /** https URLs need certificate files. Files without https URLs are reported too, because that is probably a mistake. */

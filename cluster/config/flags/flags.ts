@@ -47,7 +47,7 @@ export type FlagValues = {
   readonly [Name in FlagName]: (typeof flags)[Name] extends Flag<infer Value> ? Value : never;
 };
 
-/** The variable of a flag: ETCD_DATA_DIR for `--data-dir`. */
+/** The environment variable of a flag: ETCD_DATA_DIR for `--data-dir`. */
 export const flagToEnvName = (name: string): string => `ETCD_${name.toUpperCase().replaceAll('-', '_')}`;
 
 /** A row of `quorate serve --help`. */

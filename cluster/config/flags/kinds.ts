@@ -40,7 +40,7 @@ export const fileFlag = (description: string): Flag<string> => stringFlag('', 'F
 export const booleanFlag = (fallback: boolean, description: string): Flag<boolean> =>
   defineFlag(parseBoolean, String(fallback), '', description);
 
-/** A choice between words; the first is the default. */
+/** The first value is the default. */
 export const enumFlag = <const Words extends readonly [string, ...string[]]>(
   words: Words,
   description: string,
@@ -87,7 +87,7 @@ export const unsupportedFlag = (standard: string, placeholder: string, why: stri
   parse: (value) => (isDefaultValue(value, standard) ? standard : rejectFlagValue(why, hint)),
 });
 
-/** Whether two texts of a flag mean the same: `f` and `false`, for example. */
+/** Whether two values of a flag are equivalent, such as `f` and `false`. */
 export const isDefaultValue = (value: string, standard: string): boolean =>
   value === standard || (standard === 'false' && /^(0|f|F|FALSE|False)$/.test(value));
 

@@ -54,7 +54,7 @@ export function findReplacementFlag(name: string): Successor | undefined {
 export const isBooleanFlag = (name: string): boolean =>
   isFlagName(name) ? flags[name].placeholder === '' : (findReplacementFlag(name)?.isSwitch ?? false);
 
-/** All older names, to recognise variables. Any flag may have had the prefix `experimental-`. */
+/** All deprecated names, for recognising environment variables. Any flag may have had the prefix `experimental-`. */
 export const deprecatedFlagNames: readonly string[] = [
   ...Object.keys(renamed),
   ...flagNames.map((name) => `${prefix}${name}`),

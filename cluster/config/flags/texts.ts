@@ -1,4 +1,4 @@
-// Parsers for the texts of flags. All throw ClusterError flag-refused, with etcd's message where there is one.
+// Parsers for flag values. All throw ClusterError flag-refused, with etcd's message where there is one.
 
 import { type Address, parseAddress } from '../../address.js';
 import { ClusterError } from '../../errors.js';

@@ -2,7 +2,7 @@ import { type FlagName, flagNames, flagToEnvName, isFlagName } from '../flags/fl
 import { deprecatedFlagNames, findReplacementFlag, isBooleanFlag, isExperimental } from '../flags/renamed.js';
 import { closestName, type FlagFinding, parseOrAddFinding } from '../flags/texts.js';
 
-/** Findings about the flags: findings prevent the start, warnings do not. */
+/** Problems with the flags: findings are errors that prevent startup, warnings do not. */
 export interface FlagDiagnostics {
   readonly findings: FlagFinding[];
   readonly warnings: string[];
@@ -14,7 +14,7 @@ export interface RawFlagValue {
   readonly source: string;
 }
 
-/** A setting made with an older flag, converted to the current one. */
+/** A value given with a deprecated flag, converted to the current flag. */
 interface WrittenOlder extends RawFlagValue {
   readonly today: FlagName;
   /** As it was written. */

@@ -27,10 +27,7 @@ export interface MemberIdentity {
   readonly name: string;
   /** --initial-cluster-token; missing in data written by versions that did not store it. */
   readonly token?: string;
-  /**
-   * The id of this data, see DataIdCheck. Not required of data without one, which an older version wrote or a restore
-   * created.
-   */
+  /** The data id, see DataIdCheck. Absent in data written by an older version or created by a restore. */
   readonly data?: string;
 }
 

@@ -31,7 +31,7 @@ export class DataIdStore {
   readonly #folder: string;
   #content: Content;
   #lastWrite: Promise<void> = Promise.resolve();
-  /** What was to be written last is not on disk, and is written with the next change. */
+  /** Whether the last write failed; it is repeated with the next change. */
   #hasFailed = false;
 
   static async open(disk: Disk, folder: string): Promise<DataIdStore> {
@@ -49,7 +49,7 @@ export class DataIdStore {
     return this.#content.confirmed;
   }
 
-  /** Another map after every change. */
+  /** Returns a new Map after every change, so callers can compare by identity. */
   get members(): DataIdMap {
     return this.#content.members;
   }
@@ -59,12 +59,15 @@ export class DataIdStore {
     return this.#set([...ids, ...this.members], this.isConfirmed);
   }
 
-  /** Adds ids, also in place of known ones. Durable when it resolves. */
+  /** Adds ids, replacing known ones. Durable when it resolves. */
   replace(ids: DataIdMap): Promise<void> {
     return this.#set([...this.members, ...ids], this.isConfirmed);
   }
 
-  /** The other members have accepted this member's data. Adds ids, also in place of known ones. Durable when it resolves. */
+  /**
+   * Records that the other members accepted this member's data. Adds ids, replacing known ones. Durable when it
+   * resolves.
+   */
   confirm(ids: DataIdMap = new Map()): Promise<void> {
     return this.#set([...this.members, ...ids], true);
   }

@@ -48,7 +48,7 @@ function append(output: Output, line: Buffer): void {
   try {
     output.append(line);
   } catch {
-    // see above
+    // The line is dropped.
   }
 }
 

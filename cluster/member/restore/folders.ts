@@ -60,7 +60,7 @@ async function isMountPoint(folder: string): Promise<boolean> {
   const path = await realpath(folder).catch(() => undefined);
   if (path === undefined) return false;
   const mounts = await readFile('/proc/self/mountinfo', 'utf8').catch(() => '');
-  // proc(5): the fifth field, with blanks and backslashes in octal.
+  // proc(5): the fifth field, with whitespace and backslashes escaped in octal.
   const written = path.replace(/[ \t\n\\]/g, (blank) => `\\${blank.charCodeAt(0).toString(8).padStart(3, '0')}`);
   return mounts.split('\n').some((line) => line.split(' ')[4] === written);
 }
@@ -103,7 +103,10 @@ async function settle(made: readonly Made[]): Promise<void> {
   for (const { discard } of made) await discard();
 }
 
-/** For a mount point: everything in the temporary folder, the log last, because a member does not start without it. */
+/**
+ * For a mount point, moves each entry of the temporary folder. The log is last, because a member does not start without
+ * it.
+ */
 async function stepsOf([from, to]: Move): Promise<readonly Move[]> {
   await giveToOwnerOf(to, from);
   if (dirname(from) !== to) return [[from, to]];

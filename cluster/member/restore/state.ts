@@ -86,7 +86,7 @@ async function importHistory(snapshot: SnapshotReader, backend: Backend, bump: n
 }
 
 /**
- * `marked`: the revision to which an earlier restore raised the store. Snapshots record it as a change without a key,
+ * `marked`: the revision to which an earlier restore bumped the store. Snapshots record it as a change without a key,
  * like etcdutl.
  */
 async function latestOf(snapshot: SnapshotReader, { signal }: SnapshotReadOptions) {

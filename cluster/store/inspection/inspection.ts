@@ -44,7 +44,7 @@ export async function verifyStoreFile(path: string): Promise<StoreChecksums> {
   }
 }
 
-/** A reference that leads outside of a page is damage, too. */
+/** Treats an out-of-bounds offset in a page as corruption, too. */
 function nextOf(steps: Generator<void, StoreChecksums>, { path }: PageFile): IteratorResult<void, StoreChecksums> {
   try {
     return steps.next();
@@ -97,7 +97,7 @@ function* freePagesIn(list: Buffer): Generator<number> {
   }
 }
 
-/** `said` is undefined for a file last written by the first version. */
+/** `said`: the stored checksums; undefined for a file last written by the first release, which stored none. */
 function checkSums(path: string, found: TableChecksums, said: TableChecksums | undefined): void {
   if (said === undefined) return;
   for (const name of new Set([...found.keys(), ...said.keys()])) {

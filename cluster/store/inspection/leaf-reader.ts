@@ -6,7 +6,7 @@ const big = 1;
 /** A leaf's reference to a value stored in its own pages: the first page, a transaction, and the number of pages. */
 const bigAt = { page: 0, pages: 16, end: 24 };
 const windowBytes = 1 << 18;
-/** Up to this many pages between two leaves are read along with them. */
+/** Gaps of up to this many pages between two leaves are included in a single read. */
 const gapMax = 8;
 
 /** The flags that LMDB expects on a tree and its rows. With other flags it would misread the data. */

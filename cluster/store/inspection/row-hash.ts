@@ -25,7 +25,7 @@ export function hashBytes(bytes: Uint8Array, from: number, to: number, seed: num
 export const hashOfRow = (key: Uint8Array, value: Uint8Array): number =>
   hashBytes(value, 0, value.length, hashBytes(key, 0, key.length, 0));
 
-/** Little-endian. Making a DataView for each row takes longer. */
+/** Little-endian. Faster than creating a DataView for each row. */
 const wordAt = (bytes: Uint8Array, at: number): number =>
   (bytes[at] as number) |
   ((bytes[at + 1] as number) << 8) |

@@ -9,7 +9,7 @@ import { type ChangeId, changeIdKey, decodeKeyHead, type RevisionRecord, readCha
 
 const compactedKey = Buffer.from('compacted');
 const sweptKey = Buffer.from('swept');
-/** As in etcd, which accepts a first compaction at revision 0 but not a second one. */
+/** Marks a store that was never compacted. Not 0, because etcd accepts one compaction at revision 0. */
 const never = -1;
 /** Sorts after all changes of a revision. */
 const lastSub = 0xfffffffe;

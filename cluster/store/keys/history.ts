@@ -17,7 +17,7 @@ import {
 
 export interface FoundKey extends KeyVersion {
   readonly key: Uint8Array;
-  /** Only when it was already loaded. */
+  /** Set only when the value was already loaded. */
   readonly value: Uint8Array | undefined;
 }
 
@@ -33,7 +33,7 @@ const lastSub = 0xffffffff;
  * of a key with 60 changes, the last one at revision 90:
  *
  *     milestones of the chain   … 30   45   62   78        first one after 41: 45
- *     records                   45 -> 44 -> 43 -> 40       the answer
+ *     records                   45 -> 44 -> 43 -> 40       the response
  */
 export class History {
   readonly #records: Table;

@@ -12,8 +12,8 @@ import {
   rowKey,
 } from './segments.js';
 
-// Stores keys of any length in tables that only accept short keys. A key is split into segments of `segmentBytes`. All but the
-// last name directories; the last one (1 to segmentBytes long) is a leaf in the deepest directory:
+// Stores keys of any length in tables that only accept short keys. A key is split into segments of `keySegmentBytes`. All but the
+// last name directories; the last one (1 to keySegmentBytes long) is a leaf in the deepest directory:
 //
 //     short key        keys[root + key]
 //     A·B·tail         directories[root + A] = 1   directories[1 + B] = 2   keys[2 + tail]

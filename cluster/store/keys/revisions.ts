@@ -18,7 +18,7 @@ export class Revisions {
   readonly #keys: KeyTree;
   readonly #compaction: Compaction;
   readonly latest: Revision;
-  /** The revision to which a restore raised the store, if any; everything up to it is compacted. */
+  /** The revision to which a restore bumped the store, if any; everything up to it is compacted. */
   readonly raised: Revision | undefined;
 
   constructor(tables: TableSource) {
@@ -41,7 +41,7 @@ export class Revisions {
   }
 
   /**
-   * All changes up to and including a revision, in portions of about a millisecond of work, so that the caller can let
+   * All changes up to and including a revision, in batches of about a millisecond of work, so that the caller can let
    * other work run in between.
    */
   *portions(to: Revision): Generator<readonly Change[]> {
@@ -83,12 +83,12 @@ const portionBytesMax = 256 * 1024;
 
 const beforeAll: ChangeId = { main: 0 as Revision, sub: 0xfffffffe };
 
-// The revision to which a restore raised the store. etcdutl writes a row without a key at that revision, which stays in
-// its store and its hashes for ever; here the revision is stored separately.
+// The revision to which a restore bumped the store. etcdutl writes a row without a key at that revision, which stays in
+// its store and its hashes permanently; here the revision is stored separately.
 
 const raisedKey = Buffer.from('raised');
 
-/** Undefined when the revision was never raised. */
+/** Undefined when the revision was never bumped. */
 export function readBumpedRevision(meta: Table): Revision | undefined {
   const row = meta.get(raisedKey);
   return row === undefined ? undefined : revision(readUint64(Buffer.from(row), 0));
@@ -131,7 +131,7 @@ export class HistoryImporter {
     if (compacted !== undefined) markCompacted(this.#meta, compacted, swept);
   }
 
-  /** Records that a restore raised the revision to `to`, and that everything up to it is to be compacted. */
+  /** Records that a restore bumped the revision to `to`, and that everything up to it is to be compacted. */
   raise(to: Revision): void {
     writeBumpedRevision(this.#meta, to);
   }

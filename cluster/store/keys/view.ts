@@ -14,8 +14,8 @@ export class KvReader {
   readonly #keys: KeyTree;
   readonly #history: History;
   /**
-   * Number of remaining keys after a page, by the start of the next page: reading all pages of one revision counts the
-   * keys once.
+   * Caches the number of remaining keys by the start of the next page, so that paginating one revision counts them
+   * once.
    */
   readonly #left = new Map<string, number>();
 
@@ -224,7 +224,7 @@ export const isAscendingKeyOrder = ({ target, order }: Range): boolean => target
 const isFiltered = (op: Filters): boolean =>
   op.minModRevision !== 0 || op.maxModRevision !== 0 || op.minCreateRevision !== 0 || op.maxCreateRevision !== 0;
 
-/** Only 0 means no bound: as in etcd, nothing is at or below a negative one. */
+/** Only 0 means no bound. As in etcd, a negative maximum matches nothing. */
 const between = (value: number, min: number, max: number): boolean => value >= min && (max === 0 || value <= max);
 
 const passes = (op: Filters, { mod, create }: FoundKey): boolean =>

@@ -18,7 +18,7 @@ const bytesCompare = (a: Uint8Array, b: Uint8Array): number => Buffer.compare(a,
 
 /**
  * A table in three layers: new writes (`top`), writes being committed (`committing`), and LMDB. The topmost layer that
- * has a key decides.
+ * has a key takes precedence.
  */
 export class LayeredTable implements Table {
   readonly name: string;
@@ -29,7 +29,7 @@ export class LayeredTable implements Table {
   /** LMDB's state before `committing` is written. Reads use it, so that they do not see the rows arrive. */
   #before: Transaction | undefined;
   #sum: number;
-  /** No greater key was ever put. */
+  /** An upper bound of all keys ever written. */
   #last: string | undefined;
   /** The row read last, which is usually the next one written. */
   #read: { readonly key: string; readonly value: Uint8Array | undefined } | undefined;
