@@ -1,6 +1,7 @@
 /**
- * Caches the last two results of a pure function of texts: those before and after a change. With 10,000 users, parsing or comparing a
- * file takes up to a second, and a command asks for it at each step and for each member. Callers must not change a result.
+ * Caches the last two results of a pure function of strings: those before and after a change. With 10,000 users,
+ * parsing or comparing a file takes up to a second, and a command asks for it at each step and for each member. Callers
+ * must not change a result.
  */
 export function memoizeRecent<Texts extends readonly string[], Result>(
   compute: (...texts: Texts) => Result,

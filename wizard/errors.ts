@@ -13,13 +13,13 @@ type WizardErrorCode =
   | 'engine-missing'
   | 'not-local'
   | 'not-running'
-  /** Users and roles were applied, but are not in force. */
+  /** Users and roles were applied, but are not enforced. */
   | 'unverified'
   | 'member-failed'
   | 'unhealthy'
   /** A host can't be reached, or a command failed there. */
   | 'host-failed'
-  /** A member can't run on a host as it is. */
+  /** A host failed the preflight checks. */
   | 'host-unfit'
   /** The cluster is managed from a newer copy of DIR, or from another one. */
   | 'stale-dir'
@@ -34,14 +34,14 @@ type WizardErrorCode =
   | 'rotation'
   | 'not-revocable'
   | 'key-compromised'
-  /** An invitation is not valid, or its code. */
+  /** An invitation or its code is invalid. */
   | 'not-invited'
-  /** Somebody has to sign in with the company's account again. */
+  /** The user has to sign in again with SSO. */
   | 'signed-out'
   | 'cancelled';
 
 type Details = ErrorDetails & {
-  /** The mistakes in a plan, each with its line. */
+  /** The errors in a plan, each with its line. */
   readonly findings?: readonly PlanFinding[];
 };
 

@@ -7,7 +7,7 @@ export interface Finding {
   readonly hint?: string | undefined;
 }
 
-/** A mistake with its position in the plan, and in the file if the plan was read from one. */
+/** An error with its position in the plan, and in the file if the plan was read from one. */
 export interface PlanFinding extends Finding {
   readonly path: PlanPath;
   /** A plan with warnings can be used. */

@@ -1,4 +1,4 @@
-// What `import … from 'quorate'` gives to other programs: issue certificates, render what members are run with, talk to a store.
+// The public API of the `quorate` package: certificate issuance, member configuration, and a store client.
 export {
   type Access,
   type Answered,

@@ -18,7 +18,7 @@ export async function readAtMost(
   return Buffer.concat(chunks);
 }
 
-/** Undefined if the text is missing, no JSON, or has another shape. */
+/** Undefined if the text is missing, is not JSON, or does not match the schema. */
 export function parseJson<Value>(shape: z.ZodType<Value>, text = ''): Value | undefined {
   try {
     return shape.parse(JSON.parse(text));
@@ -27,7 +27,7 @@ export function parseJson<Value>(shape: z.ZodType<Value>, text = ''): Value | un
   }
 }
 
-/** None for a value that is no object. */
+/** Returns an empty record for a value that is not an object. */
 export const asRecord = (value: unknown): Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null ? (value as Record<string, unknown>) : {};
 

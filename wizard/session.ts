@@ -1,17 +1,17 @@
 import type { PassphraseSource } from './workspace/authority.js';
 
-/** What the work that a command starts has in common. Each function takes the part that it needs. */
+/** The context shared by the operations of one command. Each function takes the part that it needs. */
 export interface Session {
   /** DIR, absolute. */
   readonly dir: string;
-  /** Aborted when the person cancels. */
+  /** Aborted when the user cancels. */
   readonly signal: AbortSignal;
   readonly now: () => Date;
   readonly passphrases: PassphraseSource;
-  /** Asks whether to go on. Without a terminal, only `--yes` agrees. */
+  /** Asks for confirmation. Without a terminal, returns true only with `--yes`. */
   readonly confirm: (question: string) => Promise<boolean>;
-  /** Prints a line for the person. */
+  /** Prints a message for the user. */
   readonly say: (text: string) => void;
-  /** Shows the person what is being done, until the next call. */
+  /** Shows a progress message until the next call. */
   readonly progress: (text: string) => void;
 }

@@ -1,5 +1,5 @@
-// What shells are told: each Tab asks `quorate __complete WORD…`, and gets a line for each candidate, its description behind a tab.
-// A line that begins with a tab names what the shell is to look up itself.
+// Shell completion scripts. Each Tab runs `quorate __complete WORD…`, which prints one candidate per line, with its
+// description after a tab. A line that begins with a tab tells the shell what to complete itself.
 
 export const shells = ['bash', 'zsh', 'fish'] as const;
 type Shell = (typeof shells)[number];

@@ -1,4 +1,5 @@
-// Makes foreign text, such as key names, safe to print: escape sequences have no effect, and invisible characters are shown.
+// Makes untrusted text, such as key names, safe to print: escape sequences have no effect, and invisible characters are
+// shown.
 
 import { invisibleCharacters } from '#pki';
 
@@ -10,11 +11,11 @@ export const escapeInvisible = (text: string): string =>
 
 const painted = new RegExp(`\\u001b\\[(?:0|1|2|22|3[1-69])m|${invisibleCharacters.source}`, 'gu');
 
-/** Does the same, but keeps the escape sequences for bold, dim and colours. Others could hide text. */
+/** Like `escapeInvisible`, but keeps the escape sequences for bold, dim and colours. Others could hide text. */
 export const escapeInvisibleKeepColors = (text: string): string =>
   text.replace(painted, (found) => (found.length > 2 || /[\t\n]/.test(found) ? found : codePoint(found)));
 
-/** Does the same for JSON, where invisible characters can occur in strings only. */
+/** Like `escapeInvisible`, for JSON, where invisible characters can occur in strings only. */
 export const escapeInvisibleInJson = (json: string): string =>
   json.replace(invisibleCharacters, (found) =>
     found === '\n' ? found : Array.from({ length: found.length }, (_, at) => unit(found.charCodeAt(at))).join(''),

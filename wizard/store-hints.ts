@@ -1,6 +1,6 @@
 import type { ClusterErrorCode } from '#cluster';
 
-// Hints for errors of the store, whose texts are etcd's and have none.
+// Hints for store errors, whose messages come from etcd and have none.
 
 const hints: Readonly<Partial<Record<ClusterErrorCode, string>>> = {
   'user-empty': 'auth is enabled: sign in with --cert and --key, or with --user',

@@ -2,12 +2,12 @@ import { WizardError } from './errors.js';
 import type { Finding } from './finding.js';
 import { didYouMean } from './nearest.js';
 
-// Mistakes in what a person typed.
+// Usage errors.
 
 /** What is wrong, and what to type instead. */
 export const usageError = (message: string, hint?: string): WizardError => new WizardError('usage', message, { hint });
 
-/** All mistakes at once. @param help the hint if they have none */
+/** Combines all findings into one error. @param help the hint if they have none */
 export function usageErrorFromFindings(findings: readonly (Finding | undefined)[], help?: string): WizardError {
   const all = findings.filter((each) => each !== undefined);
   const hints = new Set(all.flatMap(({ hint }) => (hint === undefined ? [] : [hint])));
@@ -20,7 +20,7 @@ export function unknownChoiceFinding(what: string, value: unknown, choices: read
   return { what: `unknown ${what} ${JSON.stringify(value)}`, hint };
 }
 
-/** Why the value of an option is no whole number in a range; undefined if it is one, or is not given. */
+/** Why the value of an option is not a whole number in a range; undefined if it is one, or is not given. */
 export function validateNumberFlag(flag: string, value: unknown, min: number, max: number): Finding | undefined {
   const allowed = value === undefined || (/^\d+$/.test(String(value)) && Number(value) >= min && Number(value) <= max);
   return allowed ? undefined : { what: `${flag} ${value}: must be a whole number from ${min} to ${max}` };

@@ -9,7 +9,10 @@ export function version(): string {
   return manifest.version;
 }
 
-/** The program itself, to run members with. The path holds for this file in dist/wizard/ and for the bundle in dist/bundle/. */
+/**
+ * Quorate's entry script, used to run members. The path holds for this file in dist/wizard/ and for the bundle in
+ * dist/bundle/.
+ */
 export const mainScriptPath = fileURLToPath(new URL('../bundle/main.js', import.meta.url));
 
 /** The container image of a version, in manifests of static pods. */

@@ -19,7 +19,7 @@ export async function applyAccessAtStart(client: EtcdClient, options: UpOptions)
   const isRestored = await hasRestoredAccess(dir);
   if (options.appliesAccess !== true && !enablesAuth && !isRestored) return;
   progress(`applying users and roles${enablesAuth ? ', enabling auth' : ''}`);
-  // Creating all users and roles of a new cluster is not worth a line for each.
+  // Do not print a line for each user and role of a new cluster.
   const isQuiet = say === undefined || (enablesAuth && options.begins === true && !isRestored);
   const applicable = await withoutMissingPasswords(plan, dir, client, signal);
   await bootstrapUsersAndRoles(client, applicable, dir, signal, { enablesAuth, announce: isQuiet ? () => {} : say });

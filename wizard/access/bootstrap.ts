@@ -19,9 +19,11 @@ import { additiveTarget, targetAfterRestore, targetKeepingDirectGrants } from '.
 import { toUsersAndRoles } from './users-and-roles.js';
 
 interface BootstrapOptions {
-  /** False leaves auth disabled if it is. */
+  /** If false, auth is not enabled. */
   readonly enablesAuth?: boolean;
-  /** Gets each line; those about users and roles before the change is made, so that an interruption hides none. */
+  /**
+   * Receives each output line. User and role changes are announced before they are made, so an interruption hides none.
+   */
   readonly announce?: (line: string) => void;
 }
 

@@ -19,11 +19,11 @@ interface CompareOptions {
   readonly declared: DeclaredAccess;
   /** Also deletes what is not declared. */
   readonly prune: boolean;
-  /** The user that we are signed in as; undefined while auth is disabled. */
+  /** The authenticated user; undefined while auth is disabled. */
   readonly operator: string | undefined;
   /** Absolute. */
   readonly dir: string;
-  /** Whether the plan in DIR is declared, whose passwords are in the client kits. */
+  /** Whether `declared` comes from the plan in DIR, in which case the passwords are in the client kits. */
   readonly isOfDir: boolean;
   readonly signal: AbortSignal;
 }
@@ -48,7 +48,7 @@ const passwordsOf = ({ client, declared, dir, isOfDir, signal }: CompareOptions)
 interface ApplyOptions extends CompareOptions {
   /** Whether the passwords of new users are in the client kits. */
   readonly hasKits: boolean;
-  /** Where to write generated passwords, instead of saying them. */
+  /** Where to write generated passwords, instead of printing them. */
   readonly passwordsFile: string | undefined;
   readonly say: (text: string) => void;
   readonly progress: (text: string) => void;
@@ -57,7 +57,7 @@ interface ApplyOptions extends CompareOptions {
 /**
  * Applies what is declared to the cluster, and verifies it.
  * @returns the number of steps
- * @throws WizardError `plan-differs` if somebody else changes it at the same time, and like `applyAccess`
+ * @throws WizardError `plan-differs` if another client changes it at the same time, and like `applyAccess`
  */
 export async function applyDeclaredAccess(options: ApplyOptions, { phases }: Compared): Promise<number> {
   const { client, declared, prune, operator, dir, signal } = options;
@@ -67,20 +67,20 @@ export async function applyDeclaredAccess(options: ApplyOptions, { phases }: Com
   const progress = (taken: number, whole: number): void => options.progress(`${taken} of ${whole} steps`);
   await transferUsersToPlan(client, declared.users);
   await applyAccess({ auth, phases, passwordOf: async (user) => passwords.get(user), progress, signal });
-  // Asked again, because users were added.
+  // Compare again, because users were added.
   const changed = await updatePasswords(auth, await passwordsOf(options), dir, signal);
   const after = await readAccess(client, signal).catch((error: unknown) => {
     throw interruptedRunError(error, 'all changes were made, but not verified', signal);
   });
   const { length: left } = flattenPhases(planAccess(after, declared, prune, operator).phases);
   if (left === 0) return steps.length + changed.length;
-  const what = `${pluralize(left, 'difference')} left: somebody else is changing users or roles at the same time`;
+  const what = `${pluralize(left, 'difference')} left: another client is changing users or roles at the same time`;
   throw new WizardError('plan-differs', what, { hint: 'run the same command again' });
 }
 
 /**
- * The passwords of users that will be added. Those of DIR are in the client kits. Others are generated, and written or said before the
- * first step, so that none is lost.
+ * The passwords of users that will be added. Those of DIR are in the client kits. Others are generated, and written or
+ * printed before the first step, so that none is lost.
  */
 async function newPasswords(options: ApplyOptions, steps: readonly AccessStep[]): Promise<ReadonlyMap<string, string>> {
   const { declared, dir, hasKits } = options;
@@ -96,7 +96,9 @@ async function newPasswords(options: ApplyOptions, steps: readonly AccessStep[])
   return missing.length === 0 ? passwords : new Map([...passwords, ...(await makePasswords(options, missing))]);
 }
 
-/** Generates passwords and writes them to a file or says them once. Reuses those that an interrupted run has written. */
+/**
+ * Generates passwords and writes them to a file or prints them once. Reuses those that an interrupted run has written.
+ */
 async function makePasswords(
   { passwordsFile: file, say }: ApplyOptions,
   names: readonly string[],

@@ -22,8 +22,8 @@ interface Exported {
 }
 
 /**
- * The access of a running cluster as a declaration, without the role root, which is built in, and users who signed in with the company's
- * account, whose roles their groups give.
+ * Exports the users and roles of a running cluster as a declaration. Omits the built-in role root, and SSO users, whose
+ * roles come from their groups.
  */
 export function toAccessDeclaration({ roles, users, people }: UsersAndRoles): Exported {
   const others = [...roles].filter(([name]) => name !== rootUserAndRole);
@@ -72,10 +72,10 @@ export function printDeclaration({ roles, users }: DeclaredAccess): string {
 }
 
 /**
- * Reads users, roles and permissions from a plan, or from a file with its section `access` only. In the latter, user names need not
- * be valid in certificates.
+ * Reads users, roles and permissions from a plan, or from a file with its section `access` only. In the latter, user
+ * names need not be valid in certificates.
  * @param file its name, for messages
- * @throws WizardError `plan-refused` with all mistakes
+ * @throws WizardError `plan-refused` listing all problems
  */
 export function parseAccessDeclaration(
   text: string,

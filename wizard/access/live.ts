@@ -27,7 +27,7 @@ export async function readUserAccess(
   };
 }
 
-/** The roles of those of these users who exist; of all without names. */
+/** The roles of the named users, skipping those that do not exist; of all users if no names are given. */
 export async function readRolesOfUsers(
   { auth }: EtcdClient,
   names: readonly string[] | undefined,

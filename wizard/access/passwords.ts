@@ -22,7 +22,7 @@ export interface PasswordDifference {
   readonly password: string | undefined;
 }
 
-/** Checking a password takes the store 0.1 s. */
+/** Limits concurrency: each password check takes the store 0.1 s. */
 const atOnce = 4;
 const signInTimeoutMs = 5_000;
 
@@ -108,7 +108,7 @@ export async function updatePasswords(
   return done;
 }
 
-/** Deletes and adds a user who was created without a password: etcd accepts a new password for them, but ignores it. */
+/** Recreates a user who was created without a password: etcd accepts a new password for such a user, but ignores it. */
 async function addAgain(auth: Auth, user: string, password: string, signal: AbortSignal): Promise<void> {
   if (user === rootUserAndRole) {
     const hint = 'remove "password: true" of root from the plan, and give the role root and a password to another user';

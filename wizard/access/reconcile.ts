@@ -1,4 +1,4 @@
-// Changes users, roles and permissions in the store. Callers differ in the target that they ask for.
+// Changes users, roles and permissions in the store to match the caller's target state.
 
 import { ClusterError, type ClusterErrorCode, type EtcdClient } from '#cluster';
 import { mapConcurrent } from '../concurrent.js';
@@ -9,7 +9,7 @@ import { flattenPhases, planUserSteps } from './steps.js';
 
 type Auth = EtcdClient['auth'];
 
-/** The error of a step that another client or an interrupted run has already done. */
+/** For each kind of step, the error code that means it was already done, by another client or an interrupted run. */
 const done: Readonly<Record<AccessStep['does'], ClusterErrorCode | undefined>> = {
   'add-role': 'role-already-exists',
   'delete-role': 'role-not-found',
@@ -37,8 +37,8 @@ type StepOptions = Pick<ApplyAccess, 'auth' | 'passwordOf' | 'signal'>;
 const timeoutMs = 10_000;
 
 /**
- * Runs the phases one after the other. Their order guarantees that no user has too many permissions in between. Steps that were done
- * before an interruption stay done, and the same call continues after them.
+ * Runs the phases in order. Their order guarantees that no user has too many permissions in between. Steps that were
+ * done before an interruption stay done, and the same call continues after them.
  * @throws WizardError `cancelled`, `not-running` if the connection is lost; ClusterError if a step is rejected
  */
 export async function applyAccess(options: ApplyAccess): Promise<void> {

@@ -1,6 +1,6 @@
 import { type EtcdClient, keysWithPrefix } from '#cluster';
 
-// Users who signed in with the company's account. Their roles follow their groups, not the plan.
+// SSO users. Their roles come from their groups, not from the plan.
 
 /** Below it is a key for each of them, which the portal writes. */
 export const portalUsersPrefix = '/quorate/portal/people/';
@@ -17,11 +17,11 @@ export async function listPortalUserNames(
   return kvs.map(({ key }) => Buffer.from(key).toString().slice(portalUsersPrefix.length));
 }
 
-/** @returns whether there was such a person */
+/** @returns whether there was such a record */
 export const deletePortalUserRecord = async (client: Pick<EtcdClient, 'delete'>, name: string): Promise<boolean> =>
   (await client.delete(`${portalUsersPrefix}${name}`, timeout)).deleted > 0;
 
-/** Leaves users to the plan that declares them now: their groups give them nothing any more. */
+/** Transfers users that the plan now declares from the portal to the plan. Their groups no longer grant them roles. */
 export async function transferUsersToPlan(
   client: Pick<EtcdClient, 'range' | 'delete'>,
   users: readonly { readonly name: string }[],

@@ -35,7 +35,7 @@ export const formatAccessSteps = (steps: readonly AccessStep[], live: UsersAndRo
   ...steps.flatMap((step) => ('user' in step ? [userLine(step)] : [])),
 ];
 
-/** Which users came back with a snapshot, and which are missing from it. @param live as restored */
+/** Reports which users a restored snapshot has brought back, and which it lacks. @param live as restored */
 export function describeRestoredAccess(
   live: UsersAndRoles,
   declared: UsersAndRoles,

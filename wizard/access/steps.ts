@@ -33,7 +33,7 @@ const membershipsOnlyIn = (a: UsersAndRoles, b: UsersAndRoles): Membership[] =>
   });
 
 /**
- * Returns the steps from `live` to `wanted`, in phases that run one after the other. In between no user has a permission that they
+ * Returns the steps from `live` to `wanted`, in phases that run in order. In between no user has a permission that they
  * have neither before nor after:
  * - a role is granted before its permissions change only to users who may have its present ones,
  * - it is taken away after they change only from users who may have its new ones,
@@ -45,7 +45,7 @@ export function planAccessPhases(live: UsersAndRoles, wanted: UsersAndRoles): Ac
     (rights: (role: string) => EffectivePermissions) =>
     ({ user, role }: Membership): boolean =>
       coversPermissions(allowed(user), rights(role));
-  // etcd gives users the role root also where it was never added.
+  // etcd lets users have the role root even if that role was never created.
   const hasRoot = [...live.users.values()].some((roles) => roles.includes(rootUserAndRole));
   const newRoles = onlyIn(wanted.roles, live.roles).filter((role) => role !== rootUserAndRole || !hasRoot);
   const oldRoles = onlyIn(live.roles, wanted.roles);

@@ -1,4 +1,4 @@
-// What `up`, `bootstrap` and `deploy` turn the store's users and roles into. Pure.
+// Computes the target users and roles for `up`, `bootstrap` and `deploy`. Pure.
 
 import { coversPermissions, type Permission, toEffectivePermissions } from './rights.js';
 import { desiredAccess } from './steps.js';

@@ -44,7 +44,10 @@ function noIdentity({ code, message, hint }: ClusterError, name: string): KitChe
         `the store has no user ${quoteIfNeeded(name)}: ask the administrator to run quorate access apply`,
       );
     case 'permission-denied':
-      return failed('identity', `you are not signed in as ${quoteIfNeeded(name)}, but as another user or none`);
+      return failed(
+        'identity',
+        `you are not signed in as ${quoteIfNeeded(name)}: the store sees a different user, or no user`,
+      );
     default:
       return failed('connection', `${message}${more}`);
   }

@@ -20,7 +20,7 @@ const patienceMs = 5_000;
 
 /**
  * Verifies that access control works: reads users and roles back, and makes two requests that must be rejected.
- * @returns lines for a person
+ * @returns output lines
  * @throws WizardError `unverified`
  */
 export async function verifyAccess(
@@ -38,17 +38,20 @@ export async function verifyAccess(
   const lacking = [...changes.filter(({ action }) => action === 'create'), ...differing('+')];
   if (lacking.length > 0) {
     const names = lacking.map(({ kind, name }) => `${kind} ${quoteIfNeeded(name)}`).join(', ');
-    throw unverified(`the store lacks something that the plan grants to ${names}`, 'quorate access plan shows it');
+    throw unverified(
+      `the store is missing permissions that the plan grants to ${names}`,
+      'quorate access plan shows it',
+    );
   }
   await checkWithoutCertificate(plan, dir, signal);
-  // A cluster that does not respond at all has rejected nothing.
+  // An unreachable cluster must not count as a rejection.
   await client.auth.status({ signal });
   const tried = await checkWithoutPermission(plan, dir, signal);
   const beyond = differing('-').map(({ kind, name }) => `${kind} ${quoteIfNeeded(name)}`);
   const declared = includePortalUsers(toUsersAndRoles(plan.access), live);
   const strangers = [...live.users.keys()].filter((user) => !declared.users.has(user));
   return [
-    `verified: requests without a certificate are rejected${tried === undefined ? '' : `, and those of ${quoteIfNeeded(tried)} without permission`}`,
+    `verified: requests without a certificate are rejected${tried === undefined ? '' : `, as are unauthorized requests by ${quoteIfNeeded(tried)}`}`,
     ...(beyond.length === 0
       ? []
       : [
@@ -71,7 +74,7 @@ async function checkWithoutCertificate(plan: Plan, dir: string, signal: AbortSig
   try {
     await client.get('quorate', { signal, timeoutMs: patienceMs });
   } catch (error) {
-    // A member that did not respond has rejected nothing.
+    // An unreachable member must not count as a rejection.
     if (error instanceof ClusterError && error.code !== 'timeout' && error.code !== 'cancelled') return;
     throw error;
   } finally {

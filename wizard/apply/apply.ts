@@ -121,7 +121,7 @@ export async function applyArtifacts(options: ApplyOptions): Promise<readonly Ap
 async function work(options: ApplyOptions, interruptedPid: number | undefined): Promise<readonly ApplyStep[]> {
   const { plan, dir, now, signal, say } = options;
   await finishCaSwap(dir);
-  // What an interrupted run left undone may concern anybody.
+  // After an interrupted run, any user's files may be incomplete.
   const users = interruptedPid === undefined ? options.users : undefined;
   const artifacts = await artifactsOf(plan, dir, options.keepSurplus, users);
   const swept = await sweep(dir, artifacts);

@@ -48,7 +48,7 @@ interface PathMode {
 /** One kind of artifact. */
 export interface ArtifactKind<Artifact, Seen> {
   readonly phase: number;
-  /** For counts: `certificate`. */
+  /** The noun used in summaries: `certificate`. */
   readonly called: string;
   readonly title: (artifact: Artifact) => string;
   readonly modes: (artifact: Artifact) => readonly PathMode[];
@@ -56,7 +56,7 @@ export interface ArtifactKind<Artifact, Seen> {
   readonly observe: (dir: string, artifact: Artifact) => Promise<Seen | undefined>;
   /** Returns the change that makes it match the plan. Pure. File modes are compared afterwards. */
   readonly compare: (artifact: Artifact, seen: Seen, reference: PkiState) => ArtifactChange | undefined;
-  /** Asks for secrets. Only the first step that needs any does, before anything is written. */
+  /** Prompts for secrets. Called before anything is written, for the first step that needs them. */
   readonly prepare?: (run: ArtifactRunContext, artifact: Artifact) => Promise<unknown>;
   /** Creates, replaces or removes it. If the process is killed, it is complete or absent. @returns notes for the user, if any */
   readonly make: (run: ArtifactRunContext, artifact: Artifact) => Promise<readonly string[] | undefined>;
@@ -78,7 +78,7 @@ export function createHandler<Artifact extends { readonly path: string }, Seen>(
     title: kind.title(artifact),
     /** Reads what exists in DIR. @returns the comparison with it */
     observe: async (dir: string) => {
-      // For a new user this saves looking for each file.
+      // Saves checking each file of a new user.
       if (!(await isFolder(join(dir, dirname(artifact.path))))) return (): ArtifactChange => createChange;
       const seen = await kind.observe(dir, artifact);
       const restricted = await modeChange(dir, modes);

@@ -29,8 +29,8 @@ export const openIssuer = async (run: ArtifactRunContext, artifact: Requested): 
   (await issuerFolderOf(run.dir, artifact)) === pkiFolder ? run.authority() : run.serverAuthority();
 
 /**
- * Whether the existing key must not be certified by `issuer`. The new CA of a rotation with `--new-keys` certifies no key from before.
- * Nor does any CA take over the key of a revoked certificate, which a rotation leaves in place.
+ * Whether the existing key must not be certified by `issuer`. The new CA of a rotation with `--new-keys` certifies no
+ * old key, and no CA certifies the key of a revoked certificate, which a rotation leaves in place.
  * @param path of the certificate, relative to DIR
  */
 export async function needsNewKey(run: ArtifactRunContext, path: string, issuer: Authority): Promise<boolean> {

@@ -10,7 +10,7 @@ import type { KeyPairArtifact } from './kinds/certificate.js';
 import type { FileArtifact } from './kinds/files.js';
 import type { Artifact } from './kinds.js';
 
-// A member's tree: the files to copy to its host.
+// A member's tree: the directory in DIR with the files to copy to its host.
 
 const alwaysCarried: readonly string[] = ['localhost', '127.0.0.1', '::1'];
 

@@ -1,4 +1,4 @@
-// The CA of a cluster that others have set up can only be imported: its members would not trust a new one.
+// The CA of an adopted cluster can only be imported: its members would not trust a new one.
 
 import { join } from 'node:path';
 import { pathExists } from '#pki';

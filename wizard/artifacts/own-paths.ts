@@ -5,11 +5,11 @@ import { type Plan, rootUserAndRole } from '../plan/plan.js';
 import { kitFiles } from '../workspace/layout.js';
 import { desiredArtifacts } from './desired.js';
 
-/** Files that differ from the plan only because DIR was moved: they name the folder that it was before. */
+/** Files that differ from the plan only because DIR was moved: they contain its previous path. */
 interface OfBefore {
   /** Absolute. */
   readonly dir: string;
-  /** In DIR. */
+  /** Relative to DIR. */
   readonly paths: ReadonlySet<string>;
 }
 
@@ -29,8 +29,8 @@ export async function filesBeforeDirMove(plan: Plan, dir: string): Promise<OfBef
 }
 
 /**
- * Rewrites the settings in DIR that name its absolute path, after DIR was moved. Root's are looked at first: whether all others
- * are up to date follows from them. Missing files are left to `quorate apply`.
+ * Rewrites the settings that contain DIR's absolute path, after DIR was moved. Root's settings are checked first, as
+ * they show whether the others are up to date. Missing files are left to `quorate apply`.
  */
 export async function updatePathsAfterDirMove(plan: Plan, dir: string): Promise<void> {
   const files = desiredArtifacts(plan, dir).filter((artifact) => artifact.kind === 'file');

@@ -17,11 +17,11 @@ export interface PkiState {
   readonly authority: AuthorityState;
   /** The CA that signs the certificates of members. It differs from `authority` only during a rotation. */
   readonly serverAuthority: AuthorityState;
-  /** Whether a rotation with `--new-keys` is under way. */
+  /** Whether a rotation with `--new-keys` is in progress. */
   readonly replacesKeys: boolean;
   /** The trusted root certificates in PEM; undefined without a complete CA. */
   readonly trust: string | undefined;
-  /** What members of the included store trust in addition, in PEM. */
+  /** Additional CA certificates with which the included store verifies revocation lists, in PEM. */
   readonly listSigners: string;
   /** SHA-256 of the members' revocation file; undefined if there is no list. */
   readonly crl: Readonly<Record<EngineName, string | undefined>>;

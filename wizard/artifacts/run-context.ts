@@ -32,7 +32,7 @@ export class ArtifactRunContext {
     this.passphrases = passphrases;
   }
 
-  /** The CA, which the first call opens, or creates by `open`. */
+  /** The CA. The first call opens or creates it with `open`. */
   authority(open = (): Promise<Authority> => openDirAuthority(this)): Promise<Authority> {
     this.#authority ??= open();
     return this.#authority;

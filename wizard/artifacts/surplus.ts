@@ -21,7 +21,7 @@ import { portalUnitFile } from './portal.js';
 
 /** A file or folder that an earlier plan may have needed. */
 interface Candidate extends Omit<SurplusArtifact, 'kind'> {
-  /** What tells that quorate created it; `path` if absent. */
+  /** The file whose presence shows that Quorate created it; defaults to `path`. */
   readonly mark?: string;
 }
 
@@ -69,7 +69,7 @@ async function treesOfOthers(plan: Plan, dir: string): Promise<Candidate[]> {
   return trees.flat();
 }
 
-/** The files of a portal that was elsewhere, or that the plan has no more. */
+/** The files of a portal that was moved, or removed from the plan. */
 const portalsElsewhere = (plan: Plan): Candidate[] =>
   [
     portalFolder(undefined),

@@ -36,7 +36,7 @@ export const importCa = (session: CaSession, ca: ForeignCa): Promise<readonly st
 /** Creates a root CA for certificates that belong to no cluster, unless DIR has one. @returns whether it did */
 export const ensureCa = (session: CaSession, plan: Plan): Promise<boolean> =>
   changeCa(session, async (folder) => {
-    // Certificates without their CA mean that it was lost, which opening it reports.
+    // Certificates without a CA mean that the CA was lost. Opening it reports that.
     if ((await authorityState(folder)).state !== 'absent' || (await pathExists(join(session.dir, issuedFolder('')))))
       return false;
     const { commonName, keyType, days } = authorityArtifact(plan);
@@ -72,7 +72,7 @@ export const changeCaPassphrase = (session: CaSession, next: string | undefined)
     const [, ...others] = await listCaFolders(session.dir);
     await session.passphrases.open(async (current) => {
       await (await openAuthority(folder, current)).close();
-      // The signing CA last: after an interruption the same command, with the same passphrases, continues.
+      // Change the signing CA last, so that an interrupted command can be repeated with the same passphrases.
       for (const other of others) await changeOther(join(session.dir, other), current, next);
       await changePassphrase({ folder, current, next });
     });

@@ -1,7 +1,9 @@
 import { type Ledger, type LedgerEntry, type LedgerQuery, parseSerial, stateOf } from '#pki';
 import { WizardError } from '../errors.js';
 
-/** The matching entries of one ledger after the other. Certificates of the portal may be in several, and are returned once. */
+/**
+ * The matching entries of all ledgers, in order. Certificates of the portal may be in several, and are returned once.
+ */
 export function* selectFromLedgers(ledgers: readonly Ledger[], query: LedgerQuery): Generator<LedgerEntry> {
   for (const [position, ledger] of ledgers.entries()) {
     const earlier = ledgers.slice(0, position);

@@ -16,7 +16,7 @@ export interface CertificateInUse {
   readonly kind: 'served' | 'control plane' | 'admin';
   /** `m1/server`, `API server on cp1`. */
   readonly name: string;
-  /** Of a served certificate. */
+  /** The member that serves the certificate, if any. */
   readonly member?: Member;
   /** An endpoint, a host, or a file in DIR. */
   readonly where: string;
@@ -61,7 +61,10 @@ export async function controlPlaneCertificates(plan: Plan, dir: string): Promise
   }));
 }
 
-/** Those that members of other tools serve, the API server's, and the one that commands connect with while DIR has no CA. */
+/**
+ * The certificates of externally managed members, of the API server, and the one that commands connect with while DIR
+ * has no CA.
+ */
 export async function certificatesInUse(
   plan: Plan,
   dir: string,

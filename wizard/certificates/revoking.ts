@@ -169,7 +169,7 @@ export function findSameKeyCertificates(
 
 /**
  * Finds the certificates to revoke, without duplicates; includes those that are already revoked.
- * @throws WizardError `no-such-certificate`, `not-revocable`, with all mistakes
+ * @throws WizardError `no-such-certificate`, `not-revocable`, listing all problems
  */
 export function selectLedgerEntries(
   ledgers: readonly Ledger[],

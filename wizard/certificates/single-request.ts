@@ -17,7 +17,7 @@ import type { AdHocIssueRequest } from './issue-one.js';
 import { type CertificateHolder, checkHolderName } from './issue-one.js';
 import { parseAltNames, toSafeFileName } from './typed-names.js';
 
-/** What a person asks for, unchecked. */
+/** The unvalidated arguments of `cert issue`. */
 export interface IssueArguments {
   readonly profile: string;
   readonly name?: string | undefined;
@@ -26,7 +26,7 @@ export interface IssueArguments {
   readonly days?: string | undefined;
   readonly keyType?: string | undefined;
   readonly organization?: string | undefined;
-  /** Whether a certificate signing request brings the key. */
+  /** Whether a certificate signing request supplies the key. */
   readonly hasKey?: boolean;
 }
 
@@ -34,7 +34,7 @@ const help = 'quorate cert issue --help has examples';
 /** RFC 5280 appendix A.1. Clients verify the alternative names, which may be longer. */
 const commonNameLengthMax = 64;
 
-/** Checks what is asked for by the plan and the profile. @throws WizardError `usage` with all mistakes */
+/** Validates the arguments against the plan and the profile. @throws WizardError `usage` listing all problems */
 export function parseIssueArguments(asked: IssueArguments, plan: Plan): AdHocIssueRequest {
   const found = findProfile(plan, asked.profile);
   const profile = found && resolveProfile(found.choice);

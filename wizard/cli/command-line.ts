@@ -21,7 +21,7 @@ import { warnIfNodeOutdated } from './node-release.js';
 import { Passphrases } from './passphrases.js';
 import type { Terminal } from './terminal.js';
 
-// The command line: the catalogue as a commander program. Nothing here knows what a command does.
+// Builds the commander parser from the command catalogue. Contains no command logic.
 
 export interface Invocation {
   readonly args: readonly string[];
@@ -51,7 +51,7 @@ async function contextOf(invocation: Invocation, given: Options): Promise<Contex
   return { terminal, dir: folder, flag, signal, now, passphrases, confirm, say, progress, environment, run };
 }
 
-/** The parser for `cert` in `cert list`, made when it is first needed. */
+/** The parser for `cert` in `cert list`, created on first use. */
 function parent(program: Parser, words: readonly string[]): Parser {
   return words.reduce(
     (at, word) =>
@@ -76,7 +76,7 @@ function addCommand(
   addExamples(parser.summary(command.summary).description(command.summary), command, invocation);
   for (const [name, description] of Object.entries(command.arguments ?? {})) parser.argument(name, description);
   for (const [flags, description] of optionEntries(command.options)) parser.option(flags, description);
-  // Scripts give it to every command. Where it is not listed there is nothing to confirm.
+  // Scripts pass --yes to every command, so commands without a confirmation accept it too.
   const hasYes = parser.options.some(({ long }) => long === '--yes');
   if (!hasYes) parser.addOption(new Option('-y, --yes').hideHelp());
   parser.action(async () => {
@@ -128,7 +128,7 @@ function newProgram({ terminal }: Invocation): Parser {
   return program;
 }
 
-/** What commander ends with: its help and version are done, everything else is wrong usage and has been said. */
+/** Maps a commander exit to an exit code. Help and version succeed; anything else is a usage error, already printed. */
 function usageCode(error: CommanderError, { terminal }: Invocation): ExitCode {
   if (error.exitCode === 0) return exitCodes.done;
   if (error.code !== 'commander.help')
@@ -140,14 +140,14 @@ function usageCode(error: CommanderError, { terminal }: Invocation): ExitCode {
 
 const isWord = (arg: string | undefined): arg is string => arg !== undefined && !arg.startsWith('-');
 
-/** init runs when no command is named: a mistyped one must not be taken for an argument of it. */
+/** Rejects unknown commands, which would otherwise be parsed as arguments of the default command `init`. */
 function refuseUnknown([first, second]: readonly string[]): void {
   if (!isWord(first)) return;
   const names = commands.map(({ name }) => name.split(' '));
   const known = [...names.map(([word = '']) => word), 'help'];
   if (etcdctlOnly.includes(first) || (first === 'user' && second === 'passwd'))
     throw new WizardError('usage', `there is no command ${JSON.stringify(first === 'user' ? 'user passwd' : first)}`, {
-      hint: 'etcdctl has it, and connects after you load a kit: . DIR/users/root/root.env',
+      hint: 'this is an etcdctl command; to connect with etcdctl, first load a client kit: . DIR/users/root/root.env',
     });
   if (!known.includes(first)) throw noCommand(first, commandSynonyms[first] ?? findClosestMatch(first, known));
   const inGroup = names.flatMap(([group, word]) => (group === first && word !== undefined ? [word] : []));
@@ -163,7 +163,7 @@ function noCommand(typed: string, meant: string | undefined, group?: string): Wi
   return new WizardError('usage', `there is no command ${JSON.stringify(typed)}`, { hint });
 }
 
-/** Runs a command line that is read here. @throws what the command throws */
+/** Parses a command line and runs its command. @throws what the command throws */
 export async function parseAndRun(invocation: Invocation): Promise<ExitCode> {
   const { args } = invocation;
   refuseUnknown(args);

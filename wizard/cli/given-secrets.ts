@@ -22,8 +22,8 @@ export const secretVariables: readonly string[] = [
 const bytesMax = 4096;
 
 /**
- * Reads a secret from the first line of an open file descriptor: `3< file`, `3< <(command)`, or 0 for stdin. Other encodings than
- * UTF-8 are refused, because the same text would be another secret. A byte-order mark is skipped.
+ * Reads a secret from the first line of an open file descriptor: `3< file`, `3< <(command)`, or 0 for stdin. Other
+ * encodings than UTF-8 are refused, because the same text would yield different bytes. A byte-order mark is skipped.
  * @throws WizardError `usage`
  */
 export async function readSecretFromFd(

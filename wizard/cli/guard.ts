@@ -1,5 +1,5 @@
-// What surrounds every command: its SSH connections; and for those that change something, DIR's lock, the check that DIR is not an
-// outdated copy, and the upload of changed certificates.
+// Wraps every command with an SSH connection pool. Commands that make changes also get DIR's lock, a check that DIR is
+// not an outdated copy, and an upload of changed certificates.
 
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { existsSync } from 'node:fs';

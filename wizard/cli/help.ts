@@ -3,11 +3,11 @@ import { helpSections } from './commands/catalogue.js';
 import type { CliCommand } from './commands/command.js';
 import { wrapCommand, wrapText } from './wrap.js';
 
-// What --help looks like: no line is wider than the terminal, none is broken within a word.
+// Formats --help: lines fit the terminal and wrap between words.
 
 const descriptionColumnsMin = 40;
 
-/** A term and its description, which has lines of its own where little room is left beside the longest term. */
+/** Formats a term and its description. The description goes on separate lines if the terms leave too little room. */
 function formatItem(term: string, termWidth: number, description: string, { helpWidth = 80 }: Help): string {
   if (description === '') return `  ${term}`;
   const column = termWidth + 4;

@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 
-// The bin. Built for every Node.js that there is, and apart from all else: an old one gets a sentence instead of a SyntaxError,
-// and `--version` has nothing to wait for.
+// The executable's entry point. Built separately for all Node.js versions, so that an old one prints a message instead
+// of a SyntaxError, and `--version` loads nothing else.
 
 /** Of package.json, put in by scripts/bundle.mjs. */
 declare const packageVersion: string;

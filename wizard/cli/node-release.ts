@@ -1,13 +1,13 @@
 import type { Terminal } from './terminal.js';
 
-/** Until when releases of Node.js get security fixes (https://github.com/nodejs/release), the oldest first. */
+/** End-of-life dates of Node.js releases (https://github.com/nodejs/release), the oldest first. */
 const releases: readonly (readonly [major: number, end: string])[] = [
   [20, '2026-04-30'],
   [22, '2027-04-30'],
   [24, '2028-04-30'],
 ];
 
-/** What to say of a Node.js that gets no security fixes any more; undefined if it does, or is not known. */
+/** A warning for an end-of-life Node.js; undefined if the version is supported or unknown. */
 export function nodeEndOfLifeWarning(version: string, now: Date): string | undefined {
   const major = Number(version.split('.')[0]);
   const end = releases.find(([each]) => each === major)?.[1];

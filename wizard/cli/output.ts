@@ -5,8 +5,8 @@ import { WizardError } from '../errors.js';
 import type { Terminal } from './terminal.js';
 
 /**
- * Writes to where a person said: `-` is stdout, a device or a pipe is written to, anything else is replaced by a whole file
- * and then named on stdout.
+ * Writes to a user-supplied destination. `-` is stdout; a device or pipe is written directly; any other file is
+ * replaced atomically, and its path is printed.
  * @throws WizardError `files-refused`, PkiError
  */
 export async function writeOutput(terminal: Terminal, file: string, content: string, mode: number): Promise<void> {

@@ -13,7 +13,7 @@ const triesMax = 3;
 interface GivenPassphrases {
   readonly terminal: Terminal;
   readonly environment: Readonly<Record<string, string | undefined>>;
-  /** As `--ca-passphrase-fd` was typed. */
+  /** The unparsed value of `--ca-passphrase-fd`. */
   readonly descriptor: string | undefined;
   /** False with --yes: a new key then gets no passphrase unless one is given. */
   readonly askForNew: boolean;

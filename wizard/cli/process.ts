@@ -7,13 +7,13 @@ import { reportError } from './report.js';
 import { plainModeVariable, Terminal } from './terminal.js';
 import { createCommandRewriter } from './typed.js';
 
-// What main.ts loads: this process's streams and signals around a command line.
+// Loaded by main.ts: sets up the process's streams and signal handlers, and runs the command line.
 
 const args = process.argv.slice(2);
 const colorless = args.includes('--no-color') || (process.env.NO_COLOR ?? '') !== '';
 // The prompts' colours are decided by Node, which reads the variable.
 if (colorless) process.env.NO_COLOR = '1';
-// Prompts are asked from everywhere: what they go by is where they find it.
+// Prompts are created in many places, so they read this mode from the environment.
 if (args.includes('--plain') || process.env.TERM === 'dumb') process.env[plainModeVariable] = '1';
 const plain = (process.env[plainModeVariable] ?? '') !== '';
 
@@ -21,24 +21,24 @@ const { stdout, stderr, stdin } = process;
 const typed = createCommandRewriter(commands.map(({ name }) => name));
 const terminal = new Terminal({ stdout, stderr, stdin, colors: !colorless, plain, typed });
 
-// `quorate plan | head` is no failure.
+// `quorate plan | head` is not an error.
 stdout.on('error', (error: NodeJS.ErrnoException) => {
   if (error.code !== 'EPIPE') throw error;
   process.exit(exitCodes.done);
 });
 
-// What is started from here does not get to know them.
+// Child processes must not inherit the secrets.
 const environment = { ...process.env };
 for (const secret of secretVariables) delete process.env[secret];
 
-/** A connection to a server that accepts it and says nothing would keep this process for ever. */
+/** The delay before a forced exit: a connection to an unresponsive server would keep the process alive forever. */
 const leftOpenMs = 500;
 
 const controller = new AbortController();
-// Each call that is under way listens: hundreds at once are no leak.
+// Every pending call adds a listener, so hundreds of them do not indicate a leak.
 setMaxListeners(0, controller.signal);
 process.on('SIGINT', () => {
-  // The first Ctrl-C ends what is under way in good order, the second at once.
+  // The first Ctrl-C cancels gracefully; the second exits immediately.
   if (controller.signal.aborted) process.exit(exitCodes.cancelled);
   controller.abort();
 });

@@ -4,8 +4,7 @@ import type { Invocation } from './command-line.js';
 import { commands } from './commands/catalogue.js';
 
 /**
- * Runs one command line. Members, of which several start at once, and shells, which ask at each Tab, need not wait for the parser:
- * their arguments pass it by.
+ * Runs one command line. `serve` and shell completion bypass the parser, because their startup time matters.
  * @throws what the command throws
  */
 export async function runCli(invocation: Invocation): Promise<ExitCode> {

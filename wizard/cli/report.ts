@@ -3,8 +3,8 @@ import { formatPlanFinding, type PlanFinding } from '../finding.js';
 import { storeErrorHint } from '../store-hints.js';
 import type { Terminal } from './terminal.js';
 
-// How an error reaches a person: `error: what happened`, then `hint: the next step`. The one place that does this.
-// The wings' errors are recognized by their fields: importing their classes would load the wings.
+// Prints all errors, as `error: what happened` followed by `hint: the next step`. Errors of other modules are
+// recognized by their fields, because importing their classes would load those modules.
 
 /** Wrong usage of quorate itself, and of `quorate serve`. */
 const usageCodes: ReadonlySet<string> = new Set(['usage', 'flag-refused']);
@@ -23,14 +23,14 @@ export function printPlanFinding(terminal: Terminal, finding: PlanFinding): void
   const lines = [`${label} ${formatPlanFinding(finding)}`];
   if (finding.hint !== undefined) lines.push(hintLine(terminal, finding.hint));
   const text = lines.join('\n');
-  // A plan is read more than once in some ways of the wizard.
+  // Some paths through the wizard read the plan more than once.
   if (finding.severity === 'error') terminal.say(text);
   else terminal.sayOnce(text);
 }
 
 const hintLine = (terminal: Terminal, hint: string): string => `${terminal.paint('cyan', 'hint:')} ${hint}`;
 
-/** As many as people read: a mistake in a large plan is often the same in each line. */
+/** The maximum number of findings printed: a large plan often repeats the same error on every line. */
 const findingsMax = 50;
 
 /** Says what went wrong and what to do next. */
@@ -38,7 +38,7 @@ export function reportError(terminal: Terminal, error: unknown): ExitCode {
   const label = terminal.paint('red', 'error:');
   if (!isExplained(error)) {
     terminal.say(`${label} ${error instanceof Error ? (error.stack ?? error.message) : String(error)}`);
-    terminal.say(hintLine(terminal, 'this is a mistake in quorate itself: please report it with the lines above'));
+    terminal.say(hintLine(terminal, 'this is a bug in quorate: please report it with the lines above'));
     return exitCodes.failed;
   }
   const findings = error.findings ?? [];

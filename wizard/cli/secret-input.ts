@@ -21,7 +21,9 @@ export interface SecretInput {
   readonly generate: boolean;
   /** The password exists already: ask once, and never generate one. */
   readonly known?: boolean;
-  /** `--password` stands for `--password-fd`, `--password-env` and `--generate-password`. */
+  /**
+   * The prefix of the related options: `--password` for `--password-fd`, `--password-env` and `--generate-password`.
+   */
   readonly flag: string;
   check(secret: string): Finding | undefined;
 }
@@ -53,7 +55,7 @@ async function givenSecret(input: SecretInput, terminal: Terminal): Promise<stri
   throw usageError(`no ${what} given, and no terminal to ask on`, `use ${flag}-env NAME or ${flag}-fd N${generated}`);
 }
 
-/** Refuses an empty or unset variable, which is a mistake and no request to generate a password. */
+/** Rejects an empty or unset variable, rather than treating it as a request to generate a password. */
 function present(secret: string, variable: string, what: string): string {
   if (secret !== '') return secret;
   const hint = `set it to the ${what}, then run the command again`;

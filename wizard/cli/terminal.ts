@@ -3,7 +3,7 @@ import type { Ora } from 'ora';
 import { escapeInvisible, escapeInvisibleInJson, escapeInvisibleKeepColors } from '../shown.js';
 import { wrapAdvice, wrapText } from './wrap.js';
 
-// Results go to stdout, what is said to a person to stderr.
+// Results go to stdout, messages to stderr.
 
 export type Style = Parameters<typeof styleText>[0];
 
@@ -19,30 +19,30 @@ interface TerminalOptions {
   readonly stdin: NodeJS.ReadStream;
   /** Whether colours are wanted. They also need a terminal. */
   readonly colors: boolean;
-  /** Nothing on the screen is written over. */
+  /** Never redraw the screen. */
   readonly plain: boolean;
-  /** Rewrites the commands of quorate in a text as they can be typed here. */
+  /** Rewrites `quorate` commands in a text to match how it was invoked, such as `npx quorate`. */
   readonly typed?: (text: string) => string;
 }
 
-/** Set to anything: nothing on the screen is written over. `--plain` does the same. */
+/** Any non-empty value disables redrawing the screen, like `--plain`. */
 export const plainModeVariable = 'QUORATE_PLAIN';
 
-/** So often a line of progress is said where it can't change in place. */
+/** The interval between progress lines when they can't be updated in place. */
 const plainProgressMs = 5_000;
 
-/** Some terminals do not say it, or say 0. */
+/** Some terminals report no width, or 0. */
 const columnsOf = ({ columns }: NodeJS.WriteStream): number => columns || 80;
 
-/** Where a command talks to. */
+/** A command's output streams. */
 export class Terminal {
   readonly #options: TerminalOptions;
   readonly #colors: boolean;
-  /** What is being done, while it is. */
+  /** The current progress message, if any. */
   #working: string | undefined;
   #spinner: Ora | undefined;
   readonly #saidOnce = new Set<string>();
-  /** When progress was said last, or its work began. */
+  /** When progress was last printed, or the operation began. */
   #saidAt: number | undefined;
 
   constructor(options: TerminalOptions) {
@@ -50,7 +50,7 @@ export class Terminal {
     this.#colors = options.colors && options.stdout.isTTY === true;
   }
 
-  /** Whether there is a person to answer questions. */
+  /** Whether a user is present to answer prompts. */
   get interactive(): boolean {
     return this.#options.stdin.isTTY === true && this.#options.stderr.isTTY === true;
   }
@@ -59,7 +59,7 @@ export class Terminal {
     return this.#options.plain;
   }
 
-  /** Whether a person, and no file or program, sees what goes to stdout. */
+  /** Whether stdout is a terminal rather than a file or a pipe. */
   get stdoutIsTerminal(): boolean {
     return this.#options.stdout.isTTY === true;
   }
@@ -74,12 +74,12 @@ export class Terminal {
     this.#options.stdout.write(`${this.#harmless(text)}\n`);
   }
 
-  /** A result in sentences. A terminal gets it wrapped; programs get one line. */
+  /** Prints a result in prose: wrapped on a terminal, otherwise on one line. */
   finding(text: string): void {
     this.result(this.stdoutIsTerminal ? wrapText(text, this.columns, '      ') : text);
   }
 
-  /** A result that is no text, or that brings its own line ends. */
+  /** Writes raw output, without adding a newline. */
   bytes(content: string | Uint8Array): void {
     this.endProgress();
     this.#options.stdout.write(content);
@@ -102,7 +102,7 @@ export class Terminal {
     }
   }
 
-  /** To a person: a terminal would break long lines within words. Like `progress`, it can be handed on as a function. */
+  /** Prints a message to stderr, wrapped between words. Like `progress`, it can be passed as a callback. */
   readonly say = (text: string): void => {
     this.endProgress();
     const { stderr } = this.#options;
@@ -118,19 +118,19 @@ export class Terminal {
     this.say(`${this.paint('cyan', 'hint:')} ${text}`);
   }
 
-  /** The text with its commands of quorate as they can be typed here. Done already in what is said. */
+  /** Rewrites `quorate` commands in a text to match how it was invoked. `say` already does this. */
   typed(text: string): string {
     return this.#options.typed?.(text) ?? text;
   }
 
-  /** What a run would say again and again is said the first time. */
+  /** Prints a message only the first time that it occurs. */
   sayOnce(text: string): void {
     if (this.#saidOnce.has(text)) return;
     this.#saidOnce.add(text);
     this.say(text);
   }
 
-  /** What others have named or said stands in it: no terminal obeys it. */
+  /** Escapes control characters, because the text may contain untrusted names and messages. */
   #harmless(text: string): string {
     return this.#colors ? escapeInvisibleKeepColors(text) : escapeInvisible(text);
   }
@@ -139,7 +139,7 @@ export class Terminal {
     return this.#colors ? styleText(style, text, { validateStream: false }) : text;
   }
 
-  /** One line that changes in place; where none can, one every few seconds of a long work. */
+  /** Shows progress on one line that is updated in place, or else prints a line every few seconds. */
   readonly progress = (text: string): void => {
     if (!this.#colors || this.#options.plain || this.#options.stderr.isTTY !== true) {
       this.#sayProgress(text);
@@ -155,13 +155,13 @@ export class Terminal {
     this.#saidAt = undefined;
   }
 
-  /** Loaded only where something takes a while. */
+  /** Starts the spinner, whose library is loaded only for slow operations. */
   async #spin(): Promise<void> {
     const { default: ora } = await import('ora');
     if (this.#working === undefined) return;
     const { stderr } = this.#options;
     const text = this.#working.slice(0, Math.max(20, stderr.columns - 3));
-    // Ctrl-C is the program's: keys and cursor are left alone.
+    // Leave stdin and the cursor alone, because the CLI handles Ctrl-C itself.
     this.#spinner ??= ora({ stream: stderr, isEnabled: true, discardStdin: false, hideCursor: false });
     if (this.#spinner.isSpinning) this.#spinner.text = text;
     else this.#spinner.start(text);

@@ -1,4 +1,4 @@
-/** How `quorate` is typed where npm ran it and PATH does not have it, by the beginning of the script that npm ran. */
+/** Maps the npm script that started this process to the command that invokes Quorate, for when it is not in PATH. */
 const starters: readonly (readonly [script: RegExp, typed: string])[] = [
   [/^node dist\/bundle\/main\.js/, 'npm start --'],
   [/^["']?quorate\b/, 'npx quorate'],
@@ -9,7 +9,10 @@ export function cliInvocationName(): string {
   return starters.find(([script]) => script.test(ran))?.[1] ?? 'quorate';
 }
 
-/** Returns a function that rewrites the commands of quorate in a text as they can be typed here. @param names of the commands */
+/**
+ * Returns a function that rewrites `quorate` commands in a text to match how it was invoked.
+ * @param names the command names
+ */
 export function createCommandRewriter(names: readonly string[]): (text: string) => string {
   const words = [...new Set(names.map((name) => name.split(' ')[0])), 'COMMAND'].join('|');
   const line = new RegExp(`(?<![\\w./-]|npx )quorate (?=--|(?:${words})\\b)`, 'g');

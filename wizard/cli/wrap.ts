@@ -2,24 +2,30 @@ import { stripVTControlCharacters } from 'node:util';
 
 const widthOf = (text: string): number => stripVTControlCharacters(text).length;
 
-/** Breaks lines at spaces where they are wider than `columns`. What follows is indented like the line, and by `indent` more. */
+/**
+ * Breaks lines at spaces where they are wider than `columns`. Continuation lines get the line's indentation plus
+ * `indent`.
+ */
 export const wrapText = (text: string, columns: number, indent = ''): string =>
   text
     .split('\n')
     .flatMap((line) => wrapLine(line, columns, indent))
     .join('\n');
 
-/** Columns of the terminal that questions are put on; a log file has no end of line. */
+/** The width of the terminal for prompts; unlimited if stderr is not a terminal. */
 export const questionColumns = (): number => process.stderr.columns ?? Number.POSITIVE_INFINITY;
 
 /** Breaks a text between words; inquirer would break it inside of them. @param indent how many columns of each line are taken */
 export const wrapQuestion = (text: string, indent = 0): string => wrapText(text, questionColumns() - indent);
 
-/** After a colon a program, and at the end of the line an option or a path. */
+/** Matches a command that follows a colon, and ends the line with an option or a path. */
 const commandAtEnd =
   /(?<=:\S* )(?:quorate|npx quorate|npm start --|mv|rm|sudo|chmod) (?:.* )?(?:--?[a-z][a-z-]*|\S*\/\S*)$/;
 
-/** Like `wrap`, but a long command at the end of a line gets a line of its own and is not broken, so that it can be copied. */
+/**
+ * Like `wrapText`, but a long command at the end of a line gets a line of its own and is not broken, so that it can be
+ * copied.
+ */
 export const wrapAdvice = (text: string, columns: number): string =>
   text
     .split('\n')
@@ -36,7 +42,9 @@ function wrapLine(line: string, columns: number, indent: string): readonly strin
   return joined(line.slice(margin.length).split(' '), columns - margin.length, indent).map((part) => margin + part);
 }
 
-/** Words in lines of at most `columns`; a longer word has a line of its own. `end`: what stands where a line is continued. */
+/**
+ * Joins words into lines of at most `columns`; a longer word gets its own line. `end` is appended to continued lines.
+ */
 function joined(words: readonly string[], columns: number, indent: string, end = ''): readonly string[] {
   const [first = '', ...rest] = words;
   const lines = [first];
@@ -48,7 +56,7 @@ function joined(words: readonly string[], columns: number, indent: string, end =
   return lines;
 }
 
-/** A command in lines that a shell reads as one: they end in a backslash, and never within quotes. */
+/** Wraps a shell command with backslash continuations, never inside quotes. */
 export function wrapCommand(line: string, columns: number, indent: string): string {
   if (line.length <= columns) return line;
   const words = line.match(/(?:'[^']*'|"[^"]*"|[^\s'"])+/g) ?? [line];

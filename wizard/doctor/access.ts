@@ -45,7 +45,7 @@ export function userCertificateFindings(
     [...ledger.select({ now, states: ['issued'], profiles: ['client'] })].map(({ subject }) => subject),
   );
   const planned = usersOf(plan).map(({ name }) => name);
-  // They get certificates from the portal when they need them, and the ledger learns of them later.
+  // Invited users get certificates from the portal on demand, and the ledger is updated later.
   const invited = new Set(plan.access.users.filter(({ key }) => key === 'portal').map(({ name }) => name));
   const without = [...live.users.keys()].filter(
     (user) => !certified.has(user) && !invited.has(user) && !live.people?.has(user),

@@ -67,7 +67,7 @@ export interface DoctorContext extends Pick<Session, 'dir' | 'now' | 'signal'> {
 interface Foreign {
   readonly client: EtcdClient;
   readonly tls: TlsCredentials;
-  /** The files that contained it. */
+  /** The files from which `tls` was read. */
   readonly paths: ClientFilePaths;
 }
 
@@ -111,13 +111,13 @@ async function examineWithoutCa(plan: Plan, around: DoctorContext): Promise<read
   ]).map((each) => onDir(each, flag));
 }
 
-/** Completes a command that does not name DIR yet. */
+/** Appends `--dir` to the suggested command. */
 const onDir = (found: DoctorFinding, flag: string): DoctorFinding =>
   found.hint !== undefined && /^quorate [^;,:]+$/.test(found.hint) && !found.hint.includes(' --dir ')
     ? { ...found, hint: `${found.hint}${flag}` }
     : found;
 
-/** With a clock that is behind, the CA seems not yet valid. So does every other certificate, and no server can be verified. */
+/** Drops follow-on findings: if the clock is behind, not only the CA but every certificate seems not yet valid. */
 function withoutEchoes(found: readonly DoctorFinding[], ca: string): readonly DoctorFinding[] {
   const ofClock: readonly string[] = ['not-yet-valid', 'clock-differs', 'store-unreachable'];
   const cause = found.find(({ code, where }) => code === 'not-yet-valid' && where === ca);
@@ -142,7 +142,7 @@ function inspectOwn(plan: Plan, around: DoctorContext): Promise<DoctorFinding[]>
   });
 }
 
-/** Checks what members present. Those that were set up by other means have certificates that the plan does not know. */
+/** Checks the certificates that members serve. Adopted members have certificates that are not in the plan. */
 async function servedOf(
   plan: Plan,
   around: DoctorContext,
@@ -155,7 +155,7 @@ async function servedOf(
     verifyServedCertificates(endpointsOf(false), { ...around, plan, register }),
     verifyServedCertificates(endpointsOf(true), { ...around, plan: undefined, register: undefined }),
   ]);
-  // Members may have a CA of their own for each other, as in k3s.
+  // Members may use a separate peer CA, as in k3s.
   const isPeerPort = (where: string): boolean =>
     plan.members.some(({ host, peerPort: port }) => endpointText({ host, port }) === where);
   return [

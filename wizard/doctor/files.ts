@@ -111,17 +111,20 @@ export async function memberFaultFindings(
   );
 }
 
-/** Finds folders and plans that others can write: they could replace keys, or have the next apply give them rights. */
+/**
+ * Finds folders and plans that others can write: they could replace keys, or have the next apply grant them
+ * permissions.
+ */
 export async function writablePathFindings(dir: string): Promise<DoctorFinding[]> {
   const owner = (await stat(dir).catch(() => undefined))?.uid ?? 0;
   const looked = [dir, join(dir, planFile)].map(async (path) => {
     const { mode = 0, uid = owner } = (await stat(path).catch(() => undefined)) ?? {};
     if (uid !== owner && uid !== 0) {
-      const what = `it belongs to another user than ${dir}, who can write it`;
+      const what = `it is owned, and writable, by a user other than the owner of ${dir}`;
       return [doctorErrorFinding('writable', path, what, `chown ${owner} ${quoteShellIfNeeded(path)}`)];
     }
     if (!(mode & 0o022)) return [];
-    // With the umask of many systems, an editor gives the group the right to write. Often only the owner is in it.
+    // With the umask of many systems, an editor gives the group write permission. Often the owner is its only member.
     const [found, who] =
       mode & 0o002 ? ([doctorErrorFinding, 'all users'] as const) : ([doctorWarningFinding, 'its group'] as const);
     const what = `${who} can write it (mode ${(mode & 0o777).toString(8)})`;
@@ -175,7 +178,7 @@ export const futureBackupFindings = async (plan: Plan, dir: string, now: Date): 
     doctorWarningFinding('backup-in-future', path, 'this backup is dated in the future', futureBackupHint(path)),
   );
 
-/** A cluster to try something needs no upkeep. */
+/** A cluster younger than this may be a trial, which needs no upkeep. */
 const trialMs = 7 * dayMs;
 
 /** Checks that `quorate upkeep` runs and succeeds. */

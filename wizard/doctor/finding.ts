@@ -62,7 +62,7 @@ const ownReasons = {
   'not-let-in': 'only root can read users, roles and hashes: these were not checked',
   'no-leader': 'without a leader, writes and linearizable reads fail',
   'member-broken': 'until it is fixed, the cluster tolerates one failure less',
-  'host-outdated': 'the member keeps what it has, and accepts certificates that were revoked since',
+  'host-outdated': 'the member keeps using its old files, and accepts certificates that have since been revoked',
   'version-flawed': 'users can read more than their roles allow',
   'no-quorum': 'every write needs a majority of the voters',
   'member-unstarted': 'it counts for the quorum but has no vote yet, so the cluster tolerates one failure less',
@@ -72,8 +72,8 @@ const ownReasons = {
   'ca-not-imported': 'users get no client kits, and no certificate is renewed or revoked',
   'control-plane-outdated':
     'the API server loses its connection when its certificate expires, or when a CA rotation is finished',
-  'member-adopted': 'its certificates are not renewed before quorate deploy has taken it over',
-  'members-differ': 'certificates and settings are made for the members in the plan only',
+  'member-adopted': 'its certificates are not renewed until quorate deploy takes it over',
+  'members-differ': 'certificates and settings are generated for the members in the plan only',
   'versions-differ': 'the cluster uses only features of its oldest member; mixed versions are meant for upgrades',
   'version-strange': 'this may not be etcd, or a proxy may respond for it',
   'dead-address': "clients and members on other hosts can't connect to this address",
@@ -88,12 +88,12 @@ const ownReasons = {
   'slow-disk': 'every write waits for the disk, and a leader with a slow disk can lose its followers',
   'auth-off': 'every client with a certificate has all permissions',
   'access-differs': 'users may have more or fewer permissions than planned',
-  'user-without-certificate': 'nobody can sign in as this user with a certificate of this CA',
+  'user-without-certificate': 'no certificate from this CA authenticates as this user',
   'certificate-without-user': 'if a user with this name is created later, this certificate signs in as that user',
   'file-differs': 'the next quorate apply overwrites it, and copies on other hosts may differ',
   'folder-moved': 'client kits name files that are no longer there',
   'mode-differs': 'other users of this machine may be able to read or change it',
-  writable: 'they can replace keys, and give themselves permissions by the plan',
+  writable: 'they can replace keys, and grant themselves permissions by editing the plan',
   'authority-unread': 'etcd reads its CA file only at startup, and rejects certificates of a new CA until then',
   'figures-unread': 'disk latency and free space of the store are unknown',
   'no-settings': 'nothing in it was checked',
@@ -112,7 +112,7 @@ const ownReasons = {
   'certificates-unseen': 'the certificates may be invalid or about to expire',
   'unit-differs': 'the member on this host does not run as planned',
   'port-taken': "the member can't start while another program uses the port",
-  'upkeep-absent': 'unless something else does it, certificates expire and there are no backups',
+  'upkeep-absent': 'unless another tool handles upkeep, certificates expire and there are no backups',
   'upkeep-late': 'certificates expire, and the latest backup gets old',
   'backup-in-future': 'a clock is or was wrong; upkeep neither counts this backup nor removes it',
   'disk-low': "a member stops when it can't write",
@@ -147,7 +147,7 @@ export const doctorExplanations = { ...findingImpacts, ...ownReasons };
 
 export type DoctorCode = keyof typeof doctorExplanations;
 
-/** What helps, where that is the same in all cases. */
+/** The advice for each finding code, where it does not depend on the case. */
 const advice: Readonly<Partial<Record<DoctorCode, string>>> = {
   'member-adopted': 'quorate deploy',
   'certificates-unseen': 'add --cacert with the CA certificate of the cluster',

@@ -20,21 +20,21 @@ export interface RestoreProgress {
 export interface VersionChange {
   readonly from: string;
   readonly to: string;
-  /** What the cluster's members report now. */
+  /** The versions that the cluster's members report now. */
   readonly running: readonly string[];
 }
 
 /** What differs between the included store and etcd. */
 export interface Engine {
   readonly name: EngineName;
-  /** For sentences: `the included store`. */
+  /** The name used in messages: `the included store`. */
   readonly title: string;
   /** What a unit or pod runs. */
   readonly command: readonly [program: string, ...args: string[]];
   readonly unit: Pick<MemberUnit, 'documentation' | 'finalExitCode'> & { readonly product: string };
   /** Whether a running member reads changed CA certificates. Both engines reload their own certificates and revocation lists. */
   readonly reloadsCa: boolean;
-  /** Whether it ends the watches of a user who is removed. */
+  /** Whether it closes the watches of a removed user. */
   readonly closesRevokedConnections: boolean;
   /** Whether it verifies who signed a revocation list, and so needs the list of each CA. */
   readonly verifiesCrls: boolean;
@@ -58,9 +58,9 @@ export interface Engine {
   release(request: ReleaseRequest): Promise<Release | undefined>;
   /** Builds `defaultImage`; undefined if the kubelet pulls it. */
   image(request: ReleaseRequest): Promise<Release | undefined>;
-  /** Why members with data can't make this change. */
+  /** Why members with data can't make this version change. */
   checkUpgrade(change: VersionChange): readonly Finding[];
-  /** What to know before they make it. */
+  /** Warnings to show before this version change. */
   upgradeWarnings(change: VersionChange): readonly string[];
   /** Why this version can't run a member at all. */
   checkVersion(version: string): readonly Finding[];
@@ -70,11 +70,11 @@ export interface Engine {
   hasData(folder: string): Promise<boolean>;
   /** In hexadecimal. @throws if the data is damaged */
   clusterId(folder: string): Promise<string | undefined>;
-  /** How far the log of a stopped member goes. @throws if the data is damaged */
+  /** The last Raft log entry of a stopped member. @throws if the data is damaged */
   lastEntry(folder: string): Promise<LastEntry | undefined>;
   /** A snapshot of a stopped member's store. @param scratch a folder for temporary files */
   snapshotOfData(folder: string, scratch: string): AsyncIterable<Uint8Array>;
-  /** @returns what the snapshot had, or the path of the tool that restored it */
+  /** @returns a summary of the snapshot, or the path of the tool that restored it */
   restoreSnapshot(
     order: SnapshotRestoreOptions,
     summary: SnapshotSummary,

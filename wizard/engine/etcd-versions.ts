@@ -45,10 +45,10 @@ export function checkUpgrade(change: VersionChange): readonly Finding[] {
   const isUnfinished = to.minor === from.minor - 1 && change.running.some((each) => coerce(each)?.minor === to.minor);
   if (to.minor < from.minor && !isUnfinished) {
     const hint = 'a snapshot can be restored into a new cluster with the older version';
-    return [{ what: `it can't go back ${text}, which does not read the newer data`, hint }];
+    return [{ what: `it can't be downgraded ${text}: the older version can't read the newer data`, hint }];
   }
   if (to.minor > from.minor + 1) {
-    const what = `it can't be upgraded ${text}: etcd only reads the data of the minor version before`;
+    const what = `it can't be upgraded ${text}: etcd only reads data from the previous minor version`;
     return [{ what, hint: `first upgrade all members to 3.${from.minor + 1}` }];
   }
   const minimum = upgradeMinimums[from.minor];

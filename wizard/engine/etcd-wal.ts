@@ -3,13 +3,14 @@ import { join } from 'node:path';
 import type { LastEntry } from '#cluster/snapshots';
 import { listFolder } from '#pki';
 
-// What a stopped member of etcd has in its write-ahead log, data/NAME/member/wal. A file holds frames: the length in 8 bytes,
-// little-endian, whose top byte says how many bytes of padding follow; then a record (etcd's walpb): 1 its type, 3 its data.
+// Reads a stopped etcd member's write-ahead log, data/NAME/member/wal. Each frame has an 8-byte little-endian length,
+// whose top byte encodes the padding, and then a record (etcd's walpb) with the type in field 1 and the data in field
+// 3.
 
 const recordTypes = { metadata: 1, entry: 2, state: 3 } as const;
 const headBytes = 4096;
 
-/** In order; none where the folder is not there. */
+/** The WAL files in order; none if the folder does not exist. */
 export async function walFiles(data: string): Promise<string[]> {
   const folder = join(data, 'member', 'wal');
   return (await listFolder(folder))
@@ -18,7 +19,7 @@ export async function walFiles(data: string): Promise<string[]> {
     .map((name) => join(folder, name));
 }
 
-/** The id of the cluster that the data belongs to, in hexadecimal; undefined where the log does not say. */
+/** The id of the cluster that the data belongs to, in hexadecimal; undefined where the WAL does not record it. */
 export async function readWalClusterId(data: string): Promise<string | undefined> {
   const [first] = await walFiles(data);
   if (first === undefined) return undefined;
@@ -33,7 +34,7 @@ export async function readWalClusterId(data: string): Promise<string | undefined
   }
 }
 
-/** The last entry that the log names, in its newest file; undefined where there is none. */
+/** The last entry in the newest WAL file; undefined if there is none. */
 export async function readLastWalEntry(data: string): Promise<LastEntry | undefined> {
   for (const path of (await walFiles(data)).reverse()) {
     let last: LastEntry | undefined;
@@ -45,7 +46,7 @@ export async function readLastWalEntry(data: string): Promise<LastEntry | undefi
   return undefined;
 }
 
-/** Up to the first frame that is not whole: files are allocated ahead, with zeros. */
+/** Yields records up to the first incomplete frame: WAL files are preallocated with zeros. */
 function* records(file: Buffer): Generator<readonly [type: number, content: Buffer]> {
   for (let at = 0; at + 8 <= file.length; ) {
     const frame = file.readBigUInt64LE(at);
@@ -68,7 +69,7 @@ const bytesIn = (message: Buffer, wanted: number): Buffer => {
   return Buffer.alloc(0);
 };
 
-/** Of a protobuf message that has numbers and bytes only. */
+/** Decodes a protobuf message that has only numeric and bytes fields. */
 function* fields(message: Buffer): Generator<readonly [field: number, value: bigint | Buffer]> {
   let at = 0;
   const varint = (): bigint => {

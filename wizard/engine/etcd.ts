@@ -64,7 +64,7 @@ export const etcdEngine: Engine = {
     (await import('./etcd-restore.js')).restoreWithEtcd(order, summary, signal),
 };
 
-/** Of etcd: `[3, 6]`. Without a patch number it stands for the latest release of that version. */
+/** An etcd version, such as `[3, 6]`. Without a patch number it means the latest patch release. */
 export type EtcdVersion = readonly [major: number, minor: number, patch?: number];
 
 const versionTimeoutMs = 5_000;

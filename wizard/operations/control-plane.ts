@@ -19,7 +19,7 @@ import { kubeadmFolder } from '../workspace/layout.js';
 import { type AddedUser, addUsers, type PlanEditOptions } from './users/add.js';
 
 interface ControlPlane extends Pick<AddedUser, 'plan' | 'store'> {
-  /** With the certificates, absolute. */
+  /** The absolute path of the folder with the certificates. */
   readonly folder: string;
   readonly files: readonly string[];
   /** For `kubeadm init`. */
@@ -50,12 +50,12 @@ export async function addControlPlane(options: PlanEditOptions, apiVersion: Kube
 
 export interface ControlPlaneDelivery {
   readonly updated: readonly string[];
-  /** Those whose API server has to be restarted, because it reads the CA only at startup. */
+  /** The hosts whose API server must be restarted, because it reads the CA only at startup. */
   readonly withNewCa: readonly string[];
   readonly failures: readonly WizardError[];
 }
 
-/** Uploads DIR/kubeadm to these hosts. One that fails does not hold up the others. */
+/** Uploads DIR/kubeadm to these hosts. A failure on one host does not block the others. */
 export async function deliverToControlPlane(
   session: Pick<Session, 'dir' | 'signal'>,
   plan: Plan,
@@ -84,7 +84,7 @@ export async function deliverToControlPlane(
     const ca = present.get('ca.crt')?.toString();
     if (ca !== undefined && !files.some(({ content }) => content === ca)) delivery.withNewCa.push(host);
   }
-  // One at a time, because ssh may ask at the terminal.
+  // One at a time, because ssh may prompt.
   for (const host of hosts) await deliver(host).catch((error: unknown) => delivery.failures.push(asHostError(error)));
   return delivery;
 }

@@ -20,7 +20,10 @@ import { withDirAuthority } from '../workspace/authority.js';
 import { pkiFolder } from '../workspace/layout.js';
 import type { Workspace } from '../workspace/workspace.js';
 
-/** By their paths in kubeadm's folder. A host that only runs etcd may lack the API server's. */
+/**
+ * The profile of each certificate, by its path in kubeadm's folder. A host that only runs etcd may lack the API
+ * server's.
+ */
 const profiles: Readonly<Record<string, LeafProfile>> = {
   'etcd/server.crt': 'server',
   'etcd/peer.crt': 'peer',
@@ -47,7 +50,7 @@ async function reissue(
 ) {
   const old = parseCertificate(pem, where);
   const key = publicKeyOf(old);
-  // The names come from the host, so only the CA's signature says that they are right.
+  // The names come from the host, so trust them only if the CA has signed the old certificate.
   if (key === undefined || !isSignedBy(old, authority.certificate))
     throw new WizardError('authority-differs', `${where} was not issued by the CA in ${dir}`, {
       hint: 'renew it with kubeadm certs renew',

@@ -5,7 +5,7 @@ import { ensureFolder, listFolder, pathExists, privateMode, publicMode, readText
 import type { Plan } from '../plan/plan.js';
 import { membersFolder, portalFiles, portalFolder } from '../workspace/layout.js';
 
-/** The folder in DIR that has the portal's keys, which is not the plan's one yet if the portal is being moved. */
+/** The folder in DIR that has the portal's keys. It differs from the planned one while the portal is being moved. */
 export async function findExistingPortalFolder({ portal }: Plan, dir: string): Promise<string | undefined> {
   const members = await listFolder(join(dir, membersFolder));
   for (const folder of [portal?.member, undefined, ...members].map((member) => join(dir, portalFolder(member))))

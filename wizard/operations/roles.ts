@@ -39,7 +39,7 @@ export function requireRole({ access: { roles } }: Plan, name: string): Role {
   throw invalidAnswerError(`the plan has no role ${quoteValue(name)}`, hint);
 }
 
-/** For a change that DIR has already. @throws WizardError `not-running` */
+/** Applies to the store a change that DIR already has. @throws WizardError `not-running` */
 export const changeStoreAsRoot = <Result>(
   plan: Plan,
   dir: string,

@@ -25,25 +25,25 @@ import { certificatePaths, type HostInstallation } from './on-host/installation.
 export interface MemberReport {
   readonly name: string;
   readonly endpoint: string;
-  /** Of a member that `up` started on this machine. */
+  /** The process id, for a member that `up` started on this machine. */
   readonly pid: number | undefined;
   readonly state: 'leader' | 'follower' | 'learner' | 'no leader' | 'unreachable';
   /** What is wrong with it. */
   readonly reason?: string;
-  /** How its process ended, where it runs on this machine. */
+  /** How its process exited, for a local member. */
   readonly ended?: StopReason;
-  /** The command that helps, where it is known. */
+  /** The command that fixes it, if known. */
   readonly next?: string;
   readonly id?: string;
   readonly version?: string;
-  /** Of a member of the included store, whose `version` is that of the etcd API. */
+  /** Set for members of the included store, whose `version` is the etcd API version. */
   readonly quorateVersion?: string;
   /** The version that `quorate deploy` last saw on its host. */
   readonly release?: string;
   readonly term?: number;
   readonly index?: number;
   readonly appliedIndex?: number;
-  /** Of the store's file, in bytes. */
+  /** The size of the database file, in bytes. */
   readonly dbSize?: number;
   readonly revision?: number;
   readonly isDiverged?: true;
@@ -66,7 +66,7 @@ export interface CertificateReport {
   readonly next?: string;
 }
 
-/** Due for renewal, or past its end. */
+/** Whether it is due for renewal or has expired. */
 export const isRenewalDue = ({ notBefore, notAfter }: CertificateReport, now: Date): boolean =>
   notBefore !== undefined &&
   notAfter !== undefined &&
@@ -110,22 +110,22 @@ async function reportMember(
   } catch (error) {
     const what = error instanceof Error ? error.message : String(error);
     const waits = pid !== undefined && what.endsWith('connection refused');
-    const reason = waits ? 'running, but not serving: that takes a majority of the members' : what;
+    const reason = waits ? 'running, but not serving: a majority of the members must be up' : what;
     return { name: member.name, endpoint, pid, state: 'unreachable', reason };
   }
 }
 
-/** Where a certificate is, and its key; that of the CA is not looked at. */
+/** The paths of a certificate and its key. The CA's key is not checked. */
 interface CertificateFiles {
   readonly name: string;
-  /** In DIR. */
+  /** Relative to DIR. */
   readonly path: string;
   readonly key?: string | undefined;
 }
 
 const authorityPath = join(pkiFolder, authorityFiles.certificate);
 
-/** Without those of members that another tool runs, which do not use them. */
+/** Omits the certificates of externally managed members, which do not use them. */
 async function certificateFilesOf(plan: Plan, dir: string): Promise<readonly CertificateFiles[]> {
   if (await needsCaImport(plan, dir)) return [{ name: 'authority', path: (await adminFiles(dir)).ca }];
   const foreign = await runtimeFor(plan).foreignMembers(dir);
@@ -218,7 +218,7 @@ async function withDivergence(client: EtcdClient, members: readonly MemberReport
     some.filter((one) =>
       some.some((other) => other.appliedIndex === one.appliedIndex && other.revision !== one.revision),
     );
-  // etcd does not read the two figures at the same moment, so they have to stay the same.
+  // etcd does not read the applied index and the revision atomically, so require the same values twice.
   const stable = await Promise.all(
     disagreeing(members).map(async (member) => {
       const again = await reportMember(client, member);

@@ -48,7 +48,7 @@ export async function startCluster(given: UpOptions & Session): Promise<StartupR
   });
 }
 
-/** All members start the new cluster, also those that joined the previous one later. */
+/** All members bootstrap the new cluster, including those that joined the previous one later. */
 const asFounded = (plan: Plan): Plan => ({ ...plan, members: plan.members.map(({ joins, ...member }) => member) });
 
 /** @param plan with the present addresses of members that will be moved */
@@ -106,7 +106,7 @@ async function restartChanged(options: UpOptions & Session, faults: readonly Mem
   return { restarted: [...driver.started.values()], pending: deferredLines(deferred) };
 }
 
-/** With the new processes of members that were restarted. */
+/** Replaces the entries of restarted members with their new processes. */
 const latest = (started: readonly StartedMember[], moved: readonly StartedMember[]): readonly StartedMember[] =>
   started.map((each) => moved.find(({ name }) => name === each.name) ?? each);
 
@@ -127,6 +127,7 @@ async function idleMembers({ members }: Plan, dir: string): Promise<readonly Mem
 }
 
 function cancelled(dir: string): WizardError {
-  const what = 'stopped before the cluster was healthy, with the members that this command started; their data is kept';
+  const what =
+    'stopped before the cluster was healthy, and shut down the members that this command started; their data is kept';
   return new WizardError('cancelled', what, { hint: `quorate up --dir ${quoteShellIfNeeded(dir)} starts them again` });
 }

@@ -1,12 +1,13 @@
 // Encrypts and decrypts streams with age, for the administrators' keys.
 
-import { Readable } from 'node:stream';
+import { ReadableStream as NodeReadableStream } from 'node:stream/web';
 import { Decrypter, Encrypter } from 'age-encryption';
 import { readText } from '#pki';
 import { WizardError } from '../errors.js';
 
+/** Reads one chunk ahead. `Readable.toWeb` would take its limit in bytes for a number of chunks, and buffer a whole backup. */
 const webStream = (chunks: AsyncIterable<Uint8Array>): ReadableStream<Uint8Array> =>
-  Readable.toWeb(Readable.from(chunks, { objectMode: false })) as ReadableStream<Uint8Array>;
+  NodeReadableStream.from(chunks) as ReadableStream<Uint8Array>;
 
 export async function* encryptStream(
   chunks: AsyncIterable<Uint8Array>,
@@ -17,7 +18,7 @@ export async function* encryptStream(
   yield* await encrypter.encrypt(webStream(chunks));
 }
 
-/** A file of age-keygen. */
+/** An identity file created by age-keygen. */
 export interface AgeIdentity {
   readonly path: string;
   readonly keys: readonly string[];
@@ -30,7 +31,7 @@ export async function readIdentity(path: string): Promise<AgeIdentity> {
   const lines = (await readText(path)).split('\n').map((line) => line.trim());
   const keys = lines.filter((line) => /^AGE-SECRET-KEY-(PQ-)?1[0-9A-Z]+$/.test(line));
   if (keys.length > 0) return { path, keys, comments: lines.filter((line) => line.startsWith('#')).join('\n') };
-  throw new WizardError('files-refused', `${path} contains no secret key of age`, {
+  throw new WizardError('files-refused', `${path} contains no secret key in age format`, {
     hint: 'name the file that age-keygen has written; decrypt it first if it has a passphrase',
   });
 }

@@ -8,14 +8,17 @@ import { packCompressedTar, parentFolderEntries } from './tar.js';
 /** Where an archive puts a version. Older ones stay beside it. */
 export const releaseInstallPath = (of: string): string => `/opt/quorate/${of}`;
 
-/** The command on a host. It is a link to one of the versions. */
+/** The command on a host: a symbolic link to one of the installed versions. */
 export const executableLinkPath = '/usr/local/bin/quorate';
 
-/** A shell command that makes `quorate` this version. ln replaces the link in one step, so that `quorate` is there all the time. */
+/** A shell command that points `quorate` to this version. ln replaces the link atomically. */
 export const switchReleaseCommand = (of: string): string =>
   `ln -sfn ${releaseInstallPath(of)}/bin/quorate ${executableLinkPath}`;
 
-/** The program as a .tar.gz to unpack in /, where it makes only `programHome(version())`. `switchReleaseCommand` then makes it the one that runs. */
+/**
+ * Builds the release as a .tar.gz to unpack in /. It creates only `releaseInstallPath(version())`;
+ * `switchReleaseCommand` activates it.
+ */
 export async function buildReleaseArchive(platform: Platform): Promise<Uint8Array> {
   const entries = placeAtInstallPath(releaseInstallPath(version()), releaseFiles(platform));
   const folders = parentFolderEntries(entries.map((entry) => entry.path)).filter((folder) => folder.path !== 'opt');
@@ -24,14 +27,16 @@ export async function buildReleaseArchive(platform: Platform): Promise<Uint8Arra
 
 interface WrittenProgram {
   readonly version: string;
-  /** As `uname -m` prints it: the program runs on hosts of this one. */
+  /** The target architecture, as `uname -m` prints it. */
   readonly architecture: string;
   readonly sha256: string;
   /** In bytes. */
   readonly size: number;
 }
 
-/** Writes this installation with a Node.js; by default as `buildReleaseArchive`. The same installation gives the same bytes. */
+/**
+ * Packages this installation with a Node.js runtime, by default with `buildReleaseArchive`. The output is reproducible.
+ */
 export async function writeReleaseFile(
   path: string,
   platform: Platform,

@@ -12,7 +12,7 @@ import type { TarEntry } from './tar.js';
 /** The folder of the package quorate. */
 export const packageRoot = resolve(dirname(mainScriptPath), '../..');
 
-/** The part of a release that depends on the processor. */
+/** The part of a release that depends on the CPU architecture. */
 export interface Platform {
   /** As `uname -m` prints it. */
   readonly architecture: string;
@@ -25,7 +25,7 @@ export interface Platform {
 
 const mainPath = 'dist/bundle/main.js';
 
-/** Besides the bundle. A release can write packages of itself from where it is unpacked, too. */
+/** Files shipped besides the bundle, so that an unpacked release can package itself again. */
 const carried = ['package.json', 'LICENSE', 'CHANGELOG.md', 'dist/man/quorate.1'];
 
 /** In a release, beside Quorate's own `LICENSE`. */
@@ -63,8 +63,8 @@ export function releaseFiles(platform: Platform): TarEntry[] {
 }
 
 /**
- * Places the files of a release in the folder `home` of another machine. `bin/quorate` names its Node.js by its whole path: it needs no
- * shell, and a running process keeps to its own folder when another version is installed.
+ * Places the files of a release under `home` on the target machine. `bin/quorate` refers to its Node.js by absolute
+ * path, so it needs no shell, and a running process is unaffected when another version is installed.
  * @param home absolute
  */
 export function placeAtInstallPath(home: string, files: readonly TarEntry[]): TarEntry[] {

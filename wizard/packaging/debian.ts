@@ -9,11 +9,11 @@ import { nativeRequirements, nodeLicensePath, packageRoot, placeAtInstallPath, r
 import { noticesName } from './sbom.js';
 import { packCompressedTar, parentFolderEntries, readEntryContent, type TarEntry } from './tar.js';
 
-// A package for dpkg. Its folders are those of packages; /opt and /usr/local belong to the administrator.
+// Builds a Debian package. It installs under /usr, because /opt and /usr/local belong to the administrator.
 
 const home = '/usr/lib/quorate';
 
-/** Debian's names of the architectures that `uname -m` calls otherwise. */
+/** Debian's architecture names, where they differ from `uname -m`. */
 const architectures: Readonly<Record<string, string>> = {
   x86_64: 'amd64',
   aarch64: 'arm64',

@@ -6,10 +6,10 @@ import { executableLinkPath, releaseInstallPath } from './archive.js';
 import { type Platform, placeAtInstallPath, releaseFiles } from './contents.js';
 import { gzipFast, parentFolderEntries, streamTar, type TarEntry } from './tar.js';
 
-/** The names in images of the architectures that `uname -m` calls otherwise. */
+/** The architecture names of container images, where they differ from `uname -m`. */
 export const imageArchitectures: Readonly<Record<string, string>> = { x86_64: 'amd64', aarch64: 'arm64', i686: '386' };
 
-/** Without privileges, as long as a manifest does not name another user. */
+/** An unprivileged user, unless a manifest overrides it. */
 const user = '65532:65532';
 
 /** The C libraries of an image come from this machine. @throws WizardError `engine-missing` */

@@ -46,7 +46,7 @@ async function buildHere(request: ReleaseRequest): Promise<Build> {
 }
 
 function notARelease(path: string, ending: string, cause?: unknown): WizardError {
-  const what = `${path} is not a complete ${ending} that quorate program has written`;
+  const what = `${path} is not a complete ${ending} created by quorate program`;
   return new WizardError('engine-missing', what, { path, cause, hint: `quorate program quorate${ending} writes one` });
 }
 

@@ -48,17 +48,20 @@ function stripped(path: string): Uint8Array {
   }
 }
 
-/** Loads the native modules, of which packages have several. @returns the paths of all that the dynamic linker has loaded */
+/**
+ * Loads the native modules, since packages ship several variants.
+ * @returns the paths of all that the dynamic linker has loaded
+ */
 function loadNativeModules(): readonly string[] {
   const require = createRequire(mainScriptPath);
   for (const name of externalPackageNames(packageRoot)) {
     try {
       require(name);
     } catch {
-      // For another platform; or an ES module, which Node.js 20 refuses to require().
+      // The module is for another platform, or is an ES module, which Node.js 20 can't require().
     }
   }
-  // Otherwise the report looks up the names of all connections.
+  // Otherwise the report does a reverse DNS lookup for every connection.
   const report = Object.assign(process.report, { excludeNetwork: true }).getReport();
   const { sharedObjects } = report as { sharedObjects: readonly string[] };
   return sharedObjects.filter((path) => path.startsWith('/'));

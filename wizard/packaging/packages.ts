@@ -6,14 +6,14 @@ import type { TarEntry } from './tar.js';
 export interface Package {
   /** Where it is on this machine. */
   readonly folder: string;
-  /** Where it belongs, relative to the program's folder: node_modules/… */
+  /** Where it belongs, relative to the release's folder: node_modules/… */
   readonly destination: string;
 }
 
 interface Manifest {
   readonly name: string;
   readonly version: string;
-  /** Only of a package with the native part of another one, for one platform. */
+  /** Set only for platform-specific packages that hold another package's native code. */
   readonly cpu?: readonly string[];
   readonly dependencies?: Readonly<Record<string, string>>;
   readonly optionalDependencies?: Readonly<Record<string, string>>;
@@ -35,15 +35,15 @@ function findPackage(name: string, folder: string): string | undefined {
   return dirname(folder) === folder ? undefined : findPackage(name, dirname(folder));
 }
 
-/** Where code in `destination` finds a package among those that have their place already. */
+/** Resolves a package from `destination`, among the packages that are already placed. */
 function placedFor(name: string, destination: string, placed: ReadonlyMap<string, string>): string | undefined {
   const found = placed.get(join(destination, 'node_modules', name));
   return found !== undefined || destination === '.' ? found : placedFor(name, dirname(destination), placed);
 }
 
 /**
- * The packages that the program loads, with all that they need, in the layout of npm: on top, or, in another version than the one there,
- * inside of what needs it. What is not installed is for another platform.
+ * The runtime dependencies, transitively, in npm's layout: hoisted to the top, or nested if versions conflict. Packages
+ * that are not installed are for other platforms.
  */
 export function resolveDependencies(root: string, wanted = externalPackageNames(root)): readonly Package[] {
   const placed = new Map<string, string>();

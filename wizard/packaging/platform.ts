@@ -94,7 +94,7 @@ async function platformOfArchive(path: string, options: PlatformOptions): Promis
 /** Modules for Node-API work with every version of Node.js. */
 const isPortable = (path: string): boolean => path.endsWith('.node') && !/musl|abi\d/.test(basename(path));
 
-/** A package with the native part for this machine is exchanged for that of the hosts. */
+/** Replaces a package of native code for this machine with the one for the target platform. */
 async function packageFiles(
   { folder, destination }: Package,
   cpu: string,

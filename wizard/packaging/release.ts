@@ -17,7 +17,7 @@ export interface Release extends ReleaseName {
   readonly archive?: () => Promise<Archive>;
 }
 
-/** What the administrator says about the release for hosts. */
+/** The command-line options that select the release for hosts. */
 export interface ReleaseOptions {
   /** The path of etcd, or of an archive with it. */
   readonly etcd?: string | undefined;
@@ -28,7 +28,7 @@ export interface ReleaseOptions {
 }
 
 export interface ReleaseRequest extends ReleaseOptions {
-  /** Of the host; absent if it can't be asked. */
+  /** The host's architecture; undefined if the host can't be inspected. */
   readonly architecture: string | undefined;
   /** The name of the folder in /opt, or of the image. */
   readonly service: string;

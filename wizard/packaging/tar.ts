@@ -21,7 +21,7 @@ export interface TarEntry {
   readonly target?: string;
 }
 
-/** The date of all files in packages from npm. With the true one, two archives of the same files would differ. */
+/** The fixed timestamp that npm uses in packages. It makes archives reproducible. */
 const mtime = new Date(499_162_500_000);
 
 /** The content of a file; undefined for folders and links. */
@@ -63,7 +63,7 @@ export function streamCompressedTar(entries: Iterable<TarEntry>): AsyncIterable<
   return compressor;
 }
 
-/** Compresses fast rather than well: deployments wait for it, and a better compression takes longer than the network. */
+/** Favours speed over ratio: better compression would take longer than the upload time that it saves. */
 export const gzipFast = (content: string | Uint8Array): Promise<Buffer> => promisify(gzip)(content, { level: 1 });
 
 /** A .tar.gz */
@@ -76,7 +76,7 @@ export function parentFolderEntries(paths: readonly string[]): TarEntry[] {
   return [...new Set(paths.flatMap(above))].map((path) => ({ path, mode: 0o755 }));
 }
 
-/** The files and folders below a folder, for its owner only. */
+/** The files and folders below a folder, with owner-only permissions. */
 export async function privateEntries(folder: string): Promise<TarEntry[]> {
   const found = await readdir(folder, { recursive: true, withFileTypes: true });
   const entries = found.map((entry): TarEntry => {
@@ -89,11 +89,15 @@ export async function privateEntries(folder: string): Promise<TarEntry[]> {
 
 function safePath(name: string): string {
   const path = name.replace(/^\.\//, '');
-  if (path.startsWith('/') || path.split('/').includes('..')) throw new Error(`the path ${name} leads out of it`);
+  if (path.startsWith('/') || path.split('/').includes('..'))
+    throw new Error(`the path ${name} points outside the archive`);
   return path;
 }
 
-/** Writes the files and folders of a .tar.gz to a new folder, for their owner only. @throws Error if it is damaged or unsafe */
+/**
+ * Writes the files and folders of a .tar.gz to a new folder, with owner-only permissions.
+ * @throws Error if it is damaged or unsafe
+ */
 export async function unpackStream(
   source: AsyncIterable<Uint8Array>,
   folder: string,

@@ -11,7 +11,7 @@ import { rootUserAndRole } from './plan.js';
 
 export const authorityChecks: readonly PlanCheck[] = [lifetimes, rootName, sharedRoot, tokenKeys];
 
-/** For files of `access apply` as well. */
+/** Also applied to the files of `access apply`. */
 export const accessChecks: readonly PlanCheck[] = [
   ({ roles }) => checkDuplicateNames(roles, false),
   literalCharacters,
@@ -22,10 +22,12 @@ export const accessChecks: readonly PlanCheck[] = [
   expiringRoles,
 ];
 
-/** In a plan the users have certificates. */
+/** Applied only to plans, whose users have certificates. */
 export const userChecks: readonly PlanCheck[] = [lookAlikeUsers, usersNamedAsMembers, usersLikeHosts, keysElsewhere];
 
-/** More names are not listed, and for more unknown ones no similar name is searched: that takes a comparison with each. */
+/**
+ * Limits the role names listed, and the unknown names that get a suggestion, which needs a comparison with every role.
+ */
 const rolesMax = 20;
 
 /** The roles of users, and those that the portal gives. */
@@ -68,7 +70,7 @@ function repeatedRoles(parts: PlanParts): PlanFinding[] {
   );
 }
 
-/** For etcd a star is a character like any other, and so is a typographic quote for YAML. */
+/** Reports `*`, which is not a wildcard in etcd, and typographic quotes, which are not quotes in YAML. */
 function literalCharacters({ roles }: PlanParts): PlanFinding[] {
   return roles.flatMap(({ path, value }) =>
     value.permissions.flatMap((permission, index) => {
@@ -85,8 +87,8 @@ function literalCharacters({ roles }: PlanParts): PlanFinding[] {
         ];
       const begin = text.split('*')[0] ?? '';
       if (begin === text) return [];
-      const what = `${quoteValue(text)} only means keys with a star: etcd has no wildcards`;
-      const hint = `for all keys that begin like this write prefix: ${begin || '""'}`;
+      const what = `${quoteValue(text)} matches a literal *: etcd has no wildcards`;
+      const hint = `to match all keys with this prefix, write prefix: ${begin || '""'}`;
       return [warningFinding(at, what, hint)];
     }),
   );
@@ -129,7 +131,10 @@ function lookAlikeUsers({ users }: PlanParts): PlanFinding[] {
   });
 }
 
-/** The common name of a certificate is the user name, so a member's certificate would sign in as the user with its name. */
+/**
+ * The common name of a certificate is the user name, so a member's certificate would authenticate as the user with its
+ * name.
+ */
 function usersNamedAsMembers({ users, members }: PlanParts): PlanFinding[] {
   const names = new Set(members.map(({ value }) => confusableSkeleton(value.name)));
   return users

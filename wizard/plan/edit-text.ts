@@ -165,7 +165,10 @@ function withoutItem(text: string, path: Path, name: string): string {
   return firstRight([ownText, () => cleared(text, path, at)], wanted, `can't remove ${name} from the plan`);
 }
 
-/** Returns the first text with the expected value. @throws WizardError `answer-refused` if there is none */
+/**
+ * Tries each edit, and returns the first text that parses to the expected value.
+ * @throws WizardError `answer-refused` if there is none
+ */
 function firstRight(ways: readonly (() => string | undefined)[], wanted: unknown, otherwise: string): string {
   for (const way of ways) {
     const text = way();

@@ -34,7 +34,7 @@ export const kubeadmSchema = z.strictObject({
 
 /** The hosts whose API servers use this cluster as their external etcd. */
 export const controlPlaneSchema = z.strictObject({
-  /** As ssh is given them. */
+  /** SSH destinations. */
   hosts: z.array(sshArgumentSchema).min(1).max(100),
   /** Where the API server's `--etcd-*` flags point to. */
   folder: hostPath.exactOptional(),

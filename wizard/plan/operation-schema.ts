@@ -1,4 +1,4 @@
-// The schema of what the plan says about operation: how hosts are reached, and `quorate upkeep`.
+// The schema of the plan's operational settings: SSH access to hosts, and `quorate upkeep`.
 
 import { bech32 } from '@scure/base';
 import * as z from 'zod';
@@ -16,7 +16,7 @@ function obeying<T>(shape: z.ZodType<T>, rule: ValidationRule<T>) {
 export const stringWithRule = (rule: ValidationRule<string>) => obeying(z.string(), rule);
 export const numberWithRule = (rule: ValidationRule<number>) => obeying(z.number(), rule);
 
-/** A word for ssh: a user, a host, or both. One that begins with `-` would be an option. */
+/** An SSH user, host, or both. It must not begin with `-`, which ssh would parse as an option. */
 export const sshArgumentSchema = stringWithRule(
   patternRule(/^[\w][\w.:@/[\]%+-]*$/, 'is not a host or user for ssh', 'examples: store1, admin@10.0.0.1'),
 );
@@ -34,7 +34,7 @@ export const sshSchema = z.strictObject({
   config: pathSchema.exactOptional(),
 });
 
-/** A folder in the plan, which no shell reads. */
+/** A folder path in the plan, which gets no shell expansion. */
 const folderRule: ValidationRule<string> = (value) => {
   if (value === '') return { what: 'a folder may not be empty' };
   if (value.includes('\0')) return { what: 'a folder may not have a NUL byte' };
@@ -43,7 +43,7 @@ const folderRule: ValidationRule<string> = (value) => {
     : undefined;
 };
 
-/** A timer of systemd repeats at the same times of each day. */
+/** The interval must divide a day, because the systemd timer fires at the same times each day. */
 const everyHoursRule: ValidationRule<number> = (value) =>
   Number.isInteger(value) && value >= 1 && 24 % value === 0
     ? undefined
@@ -79,15 +79,15 @@ export const upkeepSchema = z.strictObject({
 });
 
 const recipientRule: ValidationRule<string> = (value) => {
-  // Without its value, which may be the secret key.
-  const finding = { what: 'is not a public key of age', hint: 'age-keygen -y FILE prints it; it begins with age1' };
+  // Omit the value from the message: it may be the secret key.
+  const finding = { what: 'is not an age public key', hint: 'age-keygen -y FILE prints it; it begins with age1' };
   return /^age1(pq1[02-9ac-hj-np-z]{1000,3000}|[02-9ac-hj-np-z]{58})$/.test(value) &&
     bech32.decodeUnsafe(value, false) !== undefined
     ? undefined
     : finding;
 };
 
-/** Those who can decrypt the copies of DIR. */
+/** The administrators, who can decrypt the copies of DIR. */
 export const adminsSchema = z
   .array(
     z.strictObject({

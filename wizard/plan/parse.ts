@@ -41,7 +41,7 @@ function versionFinding(value: unknown): PlanFinding | undefined {
   return errorFinding(['version'], what, 'update quorate');
 }
 
-/** @throws WizardError `plan-refused` with all mistakes */
+/** @throws WizardError `plan-refused` listing all problems */
 export function parsePlanSource(source: PlanSource): ParsedPlan {
   const unreadable = versionFinding(source.value);
   if (unreadable !== undefined) throw invalidPlanError(source.file, [source.located(unreadable)]);
@@ -56,13 +56,12 @@ export function parsePlanSource(source: PlanSource): ParsedPlan {
 
 /**
  * Parses the text of a plan file.
- *
  * @param file its name, for messages
- * @throws WizardError `plan-refused` with all mistakes
+ * @throws WizardError `plan-refused` listing all problems
  */
 export const parsePlanText = memoizeRecent(
   (text: string, file: string): ParsedPlan => parsePlanSource(readPlanSource(text, file)),
 );
 
-/** Does the same for a value, such as answers. */
+/** Like `parsePlanText`, for an already parsed value such as the wizard's answers. */
 export const parsePlan = (value: unknown, name: string): ParsedPlan => parsePlanSource(sourceFromValue(value, name));

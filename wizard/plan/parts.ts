@@ -1,4 +1,4 @@
-// The valid parts of a plan that may have mistakes.
+// The valid parts of a plan that may have errors.
 
 import type * as z from 'zod';
 import type { PlanFinding, PlanPath } from '../finding.js';
@@ -23,7 +23,9 @@ interface AtPath<T> {
   readonly value: T;
 }
 
-/** The valid parts of a plan. Checks run on them even if other parts are invalid, so that one run reports all mistakes. */
+/**
+ * The valid parts of a plan. Checks run on them even if other parts are invalid, so that one run reports all errors.
+ */
 export interface PlanParts {
   readonly clusterName: string | undefined;
   readonly engine: EngineName | undefined;

@@ -1,4 +1,4 @@
-// The plan as plain values, with all defaults. shape.ts says what is in it and reads it, print.ts writes it.
+// The plan as plain values, with all defaults. schema.ts defines it, parse.ts reads it, print.ts writes it.
 
 import type * as z from 'zod';
 import { httpsUrl, isIpAddress } from './address.js';

@@ -13,7 +13,7 @@ function urlRule(protocols: readonly string[], hint: string): ValidationRule<str
     const url = URL.canParse(value) ? new URL(value) : undefined;
     if (url === undefined || !protocols.includes(url.protocol))
       return { what: `${quoteValue(value)} is not a URL that begins with ${protocols[0]}//`, hint };
-    // The plan has no secrets.
+    // The plan must not contain secrets.
     if (url.username !== '' || url.password !== '') return { what: 'a URL may not contain a user or password', hint };
     return /[?#]/.test(value) ? { what: `${quoteValue(value)} has more than a host and a path`, hint } : undefined;
   };
@@ -25,7 +25,7 @@ const issuer = stringWithRule(
 );
 
 const publicUrlHint = 'example: https://access.example.org/etcd/';
-/** It is written into scripts and links without quoting. */
+/** The URL is written into scripts and links without quoting. */
 const plainUrl = patternRule(
   /^https:\/\/[\w.:[\]-]+(\/\w[\w.-]*)*\/?$/,
   'may have only letters, digits and . _ - in its path',
@@ -72,13 +72,13 @@ const signInSchema = z.strictObject({
   ...connectionFields,
   /** By default the usual ones that the provider publishes. */
   scopes: z
-    .array(stringWithRule(patternRule(/^[!#-[\]-~]+$/, 'is not a scope', 'list each scope by itself')))
+    .array(stringWithRule(patternRule(/^[!#-[\]-~]+$/, 'is not a scope', 'list each scope as a separate entry')))
     .exactOptional(),
   /** Further parameters of the authorization request. */
   parameters: parametersSchema.exactOptional(),
   /** The claim that becomes the user name. */
   user: claim.default(defaultSignIn.user),
-  /** Texts to replace in it, in this order. */
+  /** String replacements applied to the user name, in order. */
   replace: z.record(z.string().min(1), z.string()).exactOptional(),
   /** With `user: email`: accepts addresses from a provider that sends no claim `email_verified`. */
   assumeEmailVerified: z.boolean().exactOptional(),
@@ -90,13 +90,13 @@ const signInSchema = z.strictObject({
   roles: z.record(z.string(), roleListSchema),
   /** Names of users who get no access, whatever their groups are. */
   blocked: z.array(z.string()).exactOptional(),
-  /** How often the provider is asked about each user. */
+  /** How often each user is rechecked with the provider. */
   checkMinutes: numberWithRule(positiveIntegerRule('number of minutes', 10_080)).exactOptional(),
   /** Users have to sign in again after this many days. */
   maxDays: numberWithRule(positiveIntegerRule('number of days', 3_650)).exactOptional(),
 });
 
-/** Public providers issue tokens for any audience to anyone, so the issuer alone identifies nobody. */
+/** Public providers issue tokens for any audience to anyone, so the issuer alone does not identify a job. */
 const jobClaimsSchema = z.record(z.string(), z.string()).superRefine((claims, context) => {
   const identifies = ([name, value]: [string, string]): boolean => !['iss', 'aud'].includes(name) && /[^*]/.test(value);
   if (Object.entries(claims).some(identifies)) return;
@@ -133,7 +133,7 @@ const givenPortal = z.strictObject({
   days: numberWithRule(positiveIntegerRule('number of days', 90)).default(defaultPortal.days),
   /** For how long after its certificate has expired a kit can still renew; by default not at all. */
   graceDays: numberWithRule(graceRule).exactOptional(),
-  /** Files with a certificate that browsers know, and its key, relative to DIR; by default one of the cluster's CA. */
+  /** Files with a publicly trusted certificate and its key, relative to DIR. By default the cluster's CA issues one. */
   certificate: pathSchema.exactOptional(),
   key: pathSchema.exactOptional(),
   /** The member on whose host `quorate deploy` runs it; `quorate portal` runs it on this machine if absent. */

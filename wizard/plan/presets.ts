@@ -16,7 +16,7 @@ export const rolePresets: Readonly<Record<string, Preset>> = {
     summary: "CoreDNS's etcd plugin, with the path /skydns",
     permissions: [{ access: 'read', prefix: '/skydns/' }],
   },
-  // It lists and watches the root key without a slash.
+  // Traefik lists and watches its root key without a slash.
   traefik: {
     summary: "Traefik's etcd provider, with the root key traefik",
     permissions: [{ access: 'read', prefix: 'traefik' }],

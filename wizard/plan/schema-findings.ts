@@ -53,7 +53,7 @@ function unknownField(field: string, path: PlanPath, known: readonly string[]): 
   if (field.includes('\u00a0'))
     return errorFinding(
       [...path, field],
-      'has a no-break space (U+00A0), as web pages have them',
+      'has a no-break space (U+00A0), probably pasted from a web page',
       'type a space instead',
     );
   const meant = findClosestMatch(field, known);

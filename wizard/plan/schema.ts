@@ -41,7 +41,7 @@ import {
   runModes,
 } from './values.js';
 
-/** What a schema reads, which nobody changes. */
+/** Makes a parsed value recursively read-only. */
 export type DeepReadonly<T> = { readonly [Name in keyof T]: DeepReadonly<T[Name]> };
 
 /** Values by the names of etcd's flags. settings-checks.ts checks them for the engine. */
@@ -62,13 +62,13 @@ export const memberSchema = z.strictObject({
   addresses: z.array(stringWithRule(hostRule)).default([]),
   /** Key type of its certificates; by default the plan's. */
   keyType: z.enum(keyTypes).exactOptional(),
-  /** What ssh is given to reach its host: `admin@store1`; by default `host`. */
+  /** The SSH destination of its host, such as `admin@store1`; by default `host`. */
   ssh: sshArgumentSchema.exactOptional(),
   /** The address to listen on, if the host does not have `host` itself, as behind NAT. */
   listen: stringWithRule(listenAddressRule).exactOptional(),
-  /** Overrides the cluster's. */
+  /** Overrides the cluster's `dataDir`. */
   dataDir: stringWithRule(dataDirRule).exactOptional(),
-  /** Override the cluster's, one by one. */
+  /** Overrides individual settings of the cluster. */
   settings: settingsSchema.exactOptional(),
   /** Set for a member that was added to an existing cluster, from which it copies the data. */
   joins: z.literal(true).exactOptional(),

@@ -26,7 +26,7 @@ const managedFlags: readonly (readonly [pattern: RegExp, hint: string])[] = [
   [/^cipher-suites$/, 'use cluster.cipherSuites'],
   [
     /(cert|key|ca|crl)-file$|cert-(auth|allowed)|auto-tls$|san-verification$/,
-    'certificates follow from pki and members',
+    'certificates are generated from the pki and members sections',
   ],
   [/^initial-access-file$/, 'use access'],
   [/^force-new-cluster$/, 'quorate member replace recovers a cluster that has lost its majority'],
@@ -54,7 +54,7 @@ export const logFilesOf = (settings: Settings): readonly string[] =>
     .map((output) => output.trim())
     .filter((output) => !['', 'default', 'stdout', 'stderr', 'systemd/journal'].includes(output));
 
-/** On a host, a member can write only to its data folder and to this one. */
+/** On a host, a member can write only to its data folder and to its log folder. */
 function logFinding(
   name: string,
   value: Settings[string],

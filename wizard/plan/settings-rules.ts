@@ -3,7 +3,7 @@ import { quoteValue } from '../shown.js';
 import { isIpAddress, isUnusableAddress } from './address.js';
 import type { ValidationRule } from './rules.js';
 
-// Rules for the single values that say where and how a member runs.
+// Validation rules for the values that configure where and how a member runs.
 
 /** `quorate-NAME` is already the name of a unit or folder on hosts. */
 const reservedInstances: readonly string[] = ['certificates', 'crl', 'deploy', 'portal', 'upkeep'];
@@ -18,13 +18,13 @@ export const instanceRule: ValidationRule<string> = (value) => {
   return reservedInstances.includes(value) ? { what: `${value} is reserved`, hint: 'choose another name' } : undefined;
 };
 
-/** Removing a member with its data empties the folder. */
+/** Directories that must not be a data folder, because removing a member with its data empties the folder. */
 const sharedFolders = /^\/(?:[^/]*|var\/(?:lib|log|tmp|local|opt)|(?:bin|boot|dev|etc|lib|proc|sbin|sys|usr)\/.*)$/;
 
 export const dataDirRule: ValidationRule<string> = (value) => {
   const hint = 'use a folder for this data only: /srv/etcd';
   if (!isAbsolute(value) || normalize(value) !== value || (value !== '/' && value.endsWith('/')))
-    return { what: `${quoteValue(value)} is not an absolute path without . or .. and without a final /`, hint };
+    return { what: `${quoteValue(value)} must be an absolute path with no . or .. and no trailing /`, hint };
   if (!/^[\w./+@-]+$/.test(value))
     return { what: `${quoteValue(value)} has other characters than letters, digits and _ . / + @ -`, hint };
   return sharedFolders.test(value) ? { what: `${value} is a top-level or system folder`, hint } : undefined;

@@ -76,7 +76,7 @@ export function invalidPlanError(file: string, findings: readonly PlanFinding[])
   return new WizardError('plan-refused', `${pluralize(errors, 'mistake')} in ${file}`, { findings, hint });
 }
 
-/** Fields without a value are as if absent: everything below `users:` may be commented out. */
+/** Treats fields without a value as absent: everything below `users:` may be commented out. */
 function withoutEmptyFields(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(withoutEmptyFields);
   if (typeof value !== 'object' || value === null) return value;
@@ -85,8 +85,9 @@ function withoutEmptyFields(value: unknown): unknown {
 }
 
 /**
- * Validates a source against its shape, and returns its value with warnings. `more` are the results of checks that involve several values.
- * @throws WizardError `plan-refused` with all mistakes
+ * Validates a source against its shape, and returns its value with warnings. `more` are the results of checks that
+ * involve several values.
+ * @throws WizardError `plan-refused` listing all problems
  */
 export function validateSource<T>(source: PlanSource, shape: z.ZodType<T>, more: readonly PlanFinding[]) {
   const value = withoutEmptyFields(source.value);
@@ -98,13 +99,13 @@ export function validateSource<T>(source: PlanSource, shape: z.ZodType<T>, more:
   return { value: read.data, warnings: findings };
 }
 
-/** Parsing takes a second per half megabyte. The beginning tells most files that are no plan, within a tenth of one. */
+/** Parsing takes a second per half megabyte. Checking this much first rejects most non-plan files within 0.1 s. */
 const headLength = 8 * 1024;
 
-/** More mistakes than a list that is cut off causes. */
+/** More errors than truncating a valid plan can cause. */
 const manyMistakes = 50;
 
-/** The mistakes in the beginning of a text that nothing after it can put right. */
+/** The errors in the beginning of a text that are errors whatever follows. */
 function earlyMistakes(head: PlanSource): readonly PlanFinding[] {
   const issues = planSchema.safeParse(withoutEmptyFields(head.value)).error?.issues ?? [];
   // Files for `access apply` have other rules for names, and no members.

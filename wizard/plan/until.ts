@@ -2,7 +2,7 @@ import { dayMs } from '#pki';
 import { quoteValue } from '../shown.js';
 import type { ValidationRule } from './rules.js';
 
-// The end of a grant: a day, which counts in full and in UTC, or a time with its zone.
+// The expiry of a grant: a date (inclusive, in UTC), or a time with its zone.
 
 const pattern = /^(\d{4}-\d\d-\d\d)(T\d\d:\d\d(?::\d\d(?:\.\d+)?)?(?:Z|[+-]\d\d:\d\d))?$/;
 
@@ -10,7 +10,7 @@ const pattern = /^(\d{4}-\d\d-\d\d)(T\d\d:\d\d(?::\d\d(?:\.\d+)?)?(?:Z|[+-]\d\d:
 export function parseExpiry(until: string): number {
   const [, day, time] = pattern.exec(until) ?? [];
   const midnight = Date.parse(`${day}T00:00Z`);
-  // Date.parse takes February 30 for a day in March.
+  // Date.parse parses February 30 as a day in March.
   if (Number.isNaN(midnight) || !new Date(midnight).toISOString().startsWith(`${day}`)) return Number.NaN;
   return time === undefined ? midnight + dayMs : Date.parse(until);
 }

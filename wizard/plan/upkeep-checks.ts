@@ -10,7 +10,13 @@ const encryption: PlanCheck = ({ upkeep, hasAdmins }) => {
   const path = ['upkeep', 'backups', 'encrypt'];
   if (upkeep?.backups?.encrypt !== true) return [];
   if (!hasAdmins)
-    return [errorFinding(path, 'needs the keys to encrypt to', 'add admins: [{ name: NAME, key: age1… }]')];
+    return [
+      errorFinding(
+        path,
+        'needs age public keys to encrypt the backups with',
+        'add admins: [{ name: NAME, key: age1… }]',
+      ),
+    ];
   return upkeep.backups.command === undefined
     ? [warningFinding(path, 'has no effect without upkeep.backups.command')]
     : [];

@@ -1,4 +1,4 @@
-// The words that a plan may contain, and its defaults.
+// The enumerated values of a plan, and its defaults.
 
 export const engineNames = ['included', 'etcd'] as const;
 export const runModes = ['local', 'systemd', 'static-pod', 'statefulset', 'external'] as const;
@@ -28,7 +28,7 @@ export const defaultPki = {
 } as const;
 
 export const defaultPortal = { port: 8443, days: 7 } as const;
-/** What a new section `portal` gets. An existing one without the field has none. */
+/** The `graceDays` of a newly added `portal` section. An existing section without the field has no grace period. */
 export const newPortalGraceDays = 30;
 export const defaultJobMinutes = 15;
 export const defaultCheckMinutes = 60;

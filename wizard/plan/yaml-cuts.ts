@@ -51,8 +51,8 @@ function indentOf(text: string, node: Node): string | undefined {
 }
 
 /**
- * Where the lists with dashes end that follow a field of this name, and what begins another item there. Goes by indentation alone,
- * because parsing a large text with positions takes long.
+ * Finds the end of each block list under a field of this name, and the prefix for a new item. Uses indentation alone,
+ * because parsing a large text with positions is slow.
  */
 export function blockListEnds(text: string, field: string): readonly { readonly at: number; readonly dash: string }[] {
   const newline = newlineOf(text);
@@ -68,7 +68,7 @@ export function blockListEnds(text: string, field: string): readonly { readonly 
   });
 }
 
-/** Adds an item to a list or map in brackets; undefined if it is empty or has another form. */
+/** Adds an item to a flow sequence or map; undefined if it is empty or has another form. */
 export function appendFlowItem(text: string, items: YAMLSeq | YAMLMap | undefined, item: string): string | undefined {
   const last = items?.items.at(-1);
   const end = rangeOf(isPair(last) ? last.value : last)?.[1];
@@ -77,7 +77,7 @@ export function appendFlowItem(text: string, items: YAMLSeq | YAMLMap | undefine
   return `${text.slice(0, end)},${space}${item}${text.slice(end)}`;
 }
 
-/** Adds an item to a list with dashes; undefined if it is empty or has another form. */
+/** Adds an item to a block sequence; undefined if it is empty or has another form. */
 export function appendBlockItem(text: string, items: YAMLSeq | undefined, item: string): string | undefined {
   const last = rangeOf(items?.items.at(-1));
   if (items === undefined || items.flow === true || last === undefined) return undefined;

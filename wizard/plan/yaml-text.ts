@@ -49,11 +49,11 @@ function valuesOf({ contents }: Document): number {
   return count(contents);
 }
 
-/** What editors and web pages do to a text, and the parser reports as other mistakes. */
+/** Damage caused by editors and web pages, which the parser reports with misleading errors. */
 const causes: readonly (readonly [RegExp, string])[] = [
   [/\r(?=[^\r\n])/, 'lines end with CR alone; save it with LF or CRLF'],
   [/^```/m, 'a line of Markdown; remove the lines with ```'],
-  [/^ *(?:-|(?:- )?\w+:)?\u00a0/m, 'a no-break space (U+00A0), as web pages have them; type a space instead'],
+  [/^ *(?:-|(?:- )?\w+:)?\u00a0/m, 'a no-break space (U+00A0), probably pasted from a web page; type a space instead'],
 ];
 
 const messageOf = ({ code, message }: YAMLError): string =>
@@ -94,12 +94,12 @@ function withValue(parsed: Parsed): ParsedYaml {
 }
 
 /**
- * Parses the first part of a text, which ends within a value: errors at its end are left out, and there is a value despite others.
+ * Parses the beginning of a text. Errors caused by the truncation are dropped, and a value is returned despite others.
  * @param length not counting the comments at its beginning
  */
 export function readYamlHead(text: string, length: number): ParsedYaml {
   const cut = text.slice(0, Math.max(0, text.search(/^ *(?!---)[^\s#]/m)) + length);
-  // No name of a field is cut in two, in JSON without line ends neither.
+  // Never cut within a field name, even in JSON without line breaks.
   const end = Math.max(cut.lastIndexOf('\n'), cut.lastIndexOf('}')) + 1;
   const head = cut.slice(0, end || undefined);
   const { errors, ...yaml } = read(head);

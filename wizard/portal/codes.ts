@@ -1,6 +1,7 @@
 import { createHash, randomBytes, randomInt, scryptSync, timingSafeEqual } from 'node:crypto';
 
-// The secrets of invitations: a link's id, the code that is told separately, and the ticket that replaces a code once it was right.
+// The secrets of an invitation: the link's id, the code that is sent separately, and the ticket issued for a correct
+// code.
 
 /** Without characters that look alike: 30^8 codes. */
 const alphabet = 'ABCDEFGHJKMNPQRSTVWXYZ23456789';
@@ -19,10 +20,10 @@ const digestOf = (ticket: string): string => createHash('sha256').update(ticket)
 /** A code as it is compared, however it was typed. */
 export const normalizeCode = (code: string): string => code.toUpperCase().replace(/[^A-Z0-9]/g, '');
 
-/** Takes 4 MB and about 10 ms. Who can read all keys of the store would need centuries to find a code. */
+/** Takes 4 MB and about 10 ms. An attacker who can read the store would need centuries to brute-force a code. */
 const cost = { N: 4096, r: 8, p: 1 };
 
-/** In this thread: each thread that did it would keep the memory. */
+/** Hashes synchronously, because each worker thread would retain scrypt's memory. */
 const hashWith = (code: string, salt: string): string =>
   `${salt}:${scryptSync(normalizeCode(code), salt, 32, cost).toString('base64url')}`;
 
@@ -40,5 +41,5 @@ export const ticketMatches = (ticket: string, known: string | undefined): boolea
 export const codeMatches = (code: string, known: string): boolean =>
   same(hashWith(code, known.split(':')[0] ?? ''), known);
 
-/** Compared with when there is no such invitation, so that this takes as long. */
+/** Used when the invitation does not exist, so that the timing does not reveal it. */
 export const dummyCodeHash = 'none:none';

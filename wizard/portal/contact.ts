@@ -36,7 +36,7 @@ export async function readPortalEndpoint(folder: string, settings: PortalSetting
   return { url: portalUrl(settings), pin, fingerprint: certificate.fingerprint256 };
 }
 
-/** The address of a page of the portal, by which `quorate` and `curl` recognize it as well. */
+/** The URL of a portal page, with the pin by which `quorate` and `curl` verify the portal. */
 export const portalLink = ({ url, pin }: PortalAddress, path: string): string =>
   url + path + (pin === undefined ? '' : `#${pin}`);
 

@@ -8,11 +8,11 @@ export type Log = (event: string, details: Readonly<Record<string, unknown>>) =>
 
 /** What the parts of a running portal share. */
 export interface PortalContext {
-  /** As they were read last. */
+  /** The portal's files, as last loaded. */
   readonly files: PortalFiles;
   readonly register: CertificateRegistry;
   readonly history: PortalHistory;
-  /** Signed in as root. */
+  /** The connection to the store, authenticated as root. */
   connection(): Promise<ConnectedStore>;
   now(): Date;
   readonly log: Log;

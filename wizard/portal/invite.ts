@@ -27,7 +27,7 @@ import { invitationDigest, PortalRecords } from './records/invitations.js';
 import { timeAfterRemoval } from './records/revocations.js';
 import { synchronizeHistory, synchronizePortal } from './records/synchronize.js';
 
-/** The portal of a plan without one: beside the first member. */
+/** The default portal settings for a plan without a portal: it runs on the first member's host. */
 const portalFor = ({ members: [first], cluster }: Plan, host?: string): PortalSettings => ({
   host: host ?? (first?.host === '127.0.0.1' ? 'localhost' : (first?.host ?? 'localhost')),
   ...defaultPortal,
@@ -62,7 +62,7 @@ export interface Invitee {
   readonly name: string;
   /** Empty for an existing user, who keeps their roles. */
   readonly roles: readonly string[];
-  /** When these roles end. */
+  /** When these roles expire. */
   readonly until?: string | undefined;
 }
 
@@ -158,7 +158,11 @@ function userOf({ name, roles, until }: Invitee): User {
   return { name, roles, ...ends, password: false, key: 'portal' };
 }
 
-/** Refuses who can't be invited, before anything is changed. @returns what adds the others to the plan @throws WizardError `answer-refused` */
+/**
+ * Validates the invitees before anything is changed.
+ * @returns the edit that adds them to the plan
+ * @throws WizardError `answer-refused`
+ */
 export async function checkInvitees(dir: string, invitees: readonly Invitee[]): Promise<PlanEdit> {
   const before = await previewPlanEdit(dir, (text) => text);
   const approved = approvedUsers((await synchronizeHistory(before, dir)).history);
@@ -173,7 +177,7 @@ export async function checkInvitees(dir: string, invitees: readonly Invitee[]): 
         `${name} is not in the plan yet, and needs a role`,
         'add --role ROLE, with a role of the plan',
       );
-    if (until !== undefined) throw invalidAnswerError(`the end date of ${name} is for no role`, 'add --role ROLE');
+    if (until !== undefined) throw invalidAnswerError(`${name} has an end date but no role`, 'add --role ROLE');
   }
   const added = invitees.filter(({ roles }) => roles.length > 0).map(userOf);
   const edit: PlanEdit = (original, plan) =>

@@ -1,4 +1,4 @@
-// Reads the people to invite from a CSV file, as spreadsheets save it.
+// Reads the users to invite from a CSV file, as spreadsheets save it.
 
 import { isUtf8 } from 'node:buffer';
 import { CsvError, parse } from 'csv-parse/sync';
@@ -68,7 +68,10 @@ function mistakeOf({ name, until }: Invitee, earlier: ReadonlySet<string>, now: 
   return parseExpiry(until) <= now.getTime() ? `${until} is in the past` : undefined;
 }
 
-/** @param defaults for empty cells @throws WizardError `files-refused` with all mistakes · PkiError if it can't be read */
+/**
+ * @param defaults for empty cells
+ * @throws WizardError `files-refused` listing all problems · PkiError if it can't be read
+ */
 export async function readInvitees(
   path: string,
   defaults: Omit<Invitee, 'name'>,

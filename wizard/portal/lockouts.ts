@@ -84,7 +84,7 @@ function notRenewed(
     reason: usedOldScript
       ? 'renewed with an old renew.sh, which does not update ca.crt'
       : 'has not renewed since the rotation began',
-    remedy: `${name} runs in the kit's folder: quorate user renew . (or: ${hasOldScript ? scriptUpgradeCommand(portal) : 'sh renew.sh'})`,
+    remedy: `${name} must run this in the kit's folder: quorate user renew . (or: ${hasOldScript ? scriptUpgradeCommand(portal) : 'sh renew.sh'})`,
   };
 }
 
@@ -95,7 +95,7 @@ export function describeNewPortalKeys({ portal }: Plan): readonly string[] {
   return [
     'the portal has new keys: earlier links do not work, and earlier kits are not renewed and stop working with --finish',
     'every invited user needs a new invitation: quorate invite NAME',
-    ...(requests === undefined ? [] : ['so does every user whose request was approved']),
+    ...(requests === undefined ? [] : ['every user whose request was approved also needs a new invitation']),
     ...(signIn === undefined ? [] : ['every user of single sign-on has to sign in again']),
     ...(key === undefined ? [] : [`${key} (portal.key) was not replaced: get a new certificate with a new key for it`]),
     ...(signIn?.secretFile === undefined

@@ -1,6 +1,6 @@
 import { WizardError } from '../errors.js';
 
-/** A rejected request. Until the caller has proven something, all get the same response, and only the log has the reason. */
+/** A rejected request. Unauthenticated callers all get the same response; only the log has the reason. */
 export class EnrolmentError extends WizardError {
   constructor(
     reason: string,
@@ -15,9 +15,9 @@ export class EnrolmentError extends WizardError {
 export const invitationEndedError = (reason: string, what: string): EnrolmentError =>
   new EnrolmentError(reason, what, 'ask the administrator for a new invitation');
 
-/** The same for a client certificate. */
+/** The error for a rejected client certificate, whose holder may know the reason. */
 export const certificateRejectedError = (reason: string): WizardError =>
   new WizardError('not-invited', 'this certificate has expired, was revoked, or its user does not exist', {
     reason,
-    hint: 'ask the administrator, who finds the reason in the log of the portal',
+    hint: 'ask the administrator to check the portal log for the reason',
   });

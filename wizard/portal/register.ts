@@ -11,7 +11,7 @@ interface RegisterOptions {
   readonly records: () => Promise<PortalRecords>;
   /** Whether the members' revocation list has a serial number. */
   readonly isListed: (serial: string) => boolean;
-  /** Of the present key, with which the records in the store are sealed. */
+  /** The id of the current record encryption key. */
   readonly sealId: () => string;
   readonly settings: () => PortalSettings;
   readonly now: () => Date;
@@ -55,17 +55,17 @@ export class CertificateRegistry {
     return this.revoke(await (await this.#options.records()).revocations());
   }
 
-  /** By the revocations that were read last. */
+  /** Uses the revocations that were last read. */
   isRevoked(serial: string): boolean {
     return this.#options.isListed(serial) || this.#revocations.certificates.some((each) => each.serial === serial);
   }
 
-  /** By the revocations that were read last. */
+  /** Uses the revocations that were last read. */
   isRevokedDevice(id: string): boolean {
     return this.#revocations.devices.includes(id);
   }
 
-  /** Whether it gives access, or can be renewed. By the revocations that were read last. */
+  /** Whether the certificate grants access, or can be renewed. Uses the revocations that were last read. */
   isValid(issued: IssuedCertificate): boolean {
     const isRevoked = this.isRevoked(issued.serial) || this.isRevokedDevice(certificateDeviceId(issued));
     return !this.#hasLapsed(issued) && !isRevoked && !predatesRemoval(issued, this.#revocations);
@@ -118,8 +118,8 @@ export class CertificateRegistry {
   }
 
   /**
-   * Writes back what a restore has taken from the store, so that DIR learns of it even if it can't reach the portal, and drops
-   * the records that are no longer needed.
+   * Rewrites the records that a restore has removed from the store, so that DIR sees them even if it can't reach the
+   * portal. Deletes obsolete records.
    */
   async maintain(): Promise<void> {
     const { journal, settings, now } = this.#options;

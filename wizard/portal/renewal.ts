@@ -14,7 +14,7 @@ import { recordKeyId } from './records/sealed.js';
 import { certificateRejectedError } from './refused.js';
 import { type KitUpdate, renewalRequestText, signResponse, verifyTextSignature } from './signed-renewal.js';
 
-/** Certificates for one key within a day. */
+/** The maximum number of certificates issued for one key in a day. */
 const maxRenewalsPerDay = 10;
 const nonceLifeMs = 120_000;
 const maxUsedNonces = 100_000;
@@ -26,7 +26,7 @@ export interface Caller {
   readonly certificate: X509Certificate;
 }
 
-/** @throws PkiError if it is no certificate */
+/** @throws PkiError if it is not a certificate */
 export function callerFromCertificate(certificate: string | Buffer): Caller {
   const { commonName: name, serial, pem } = parseCertificate(certificate, 'the client');
   return { name, serial, certificate: new X509Certificate(pem) };
@@ -53,7 +53,7 @@ type RenewalKind = 'certificate' | 'kit' | 'signed';
 export class RenewalService {
   readonly #context: PortalContext;
   readonly #signIn: () => SignInMethod | undefined;
-  /** Nonces from before the start may have been used. */
+  /** Nonces issued before startup are rejected, because they may have been used. */
   readonly #startedAt: number;
   /** With the time at which each expires, the oldest first. */
   readonly #usedNonces = new Map<string, number>();
@@ -64,7 +64,7 @@ export class RenewalService {
     this.#startedAt = context.now().getTime();
   }
 
-  /** It carries its time and a MAC, so that handing it out takes no memory. */
+  /** A nonce contains its timestamp and a MAC, so issuing one needs no server state. */
   newNonce(): string {
     return this.#withMac(`${this.#context.now().getTime()}.${randomBytes(12).toString('hex')}`);
   }
@@ -117,7 +117,7 @@ export class RenewalService {
     const { history } = this.#context;
     const person = await findPortalUser((await this.#context.connection()).store, name);
     if (person === undefined) {
-      // Deleting the record from the store must not end the checks.
+      // Deleting the user's record from the store must not bypass the provider checks.
       const sources = history.openGrants.filter(({ user }) => user === name).map(({ source }) => source);
       if (sources.includes('sign-in') && !sources.includes('plan'))
         throw signedOutError(`the store has no record of ${name}'s sign-in`);

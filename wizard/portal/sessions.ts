@@ -1,6 +1,8 @@
 import { newTicket } from './codes.js';
 
-/** What belongs to a random ticket: in memory, for some minutes, good once. When there are too many, the oldest one ends. */
+/**
+ * Short-lived, single-use values in memory, keyed by a random ticket. The oldest is evicted when the limit is reached.
+ */
 export class Sessions<Content> {
   readonly #known = new Map<string, { readonly content: Content; readonly ends: number }>();
   readonly #lifeMs: number;
@@ -16,7 +18,7 @@ export class Sessions<Content> {
 
   /** @returns the ticket */
   add(content: Content, now: Date, ticket = newTicket()): string {
-    // In the order in which they were added, so the first ones end first.
+    // Entries are in insertion order, so the first ones expire first.
     for (const [earlier, known] of this.#known) {
       if (known.ends > now.getTime() && this.#known.size < this.#countMax) break;
       this.#known.delete(earlier);
@@ -31,7 +33,7 @@ export class Sessions<Content> {
     return found === undefined || found.ends <= now.getTime() ? undefined : found.content;
   }
 
-  /** The same, and ends it. */
+  /** Returns the content and deletes the session. */
   take(ticket: string, now: Date): Content | undefined {
     const content = this.find(ticket, now);
     this.#known.delete(ticket);

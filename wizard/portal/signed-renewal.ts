@@ -11,7 +11,7 @@ const digestFor = (key: KeyObject): string | null => (key.asymmetricKeyType === 
 export const signText = (text: string, key: KeyObject): string =>
   sign(digestFor(key), Buffer.from(text), key).toString('base64');
 
-/** Accepts ECDSA signatures in DER, as OpenSSL writes them, and as the two numbers alone, as .NET does. */
+/** Accepts ECDSA signatures in DER, as OpenSSL writes them, and as raw r and s (IEEE P1363), as .NET does. */
 export function verifyTextSignature(key: KeyObject, text: string, signature: string): boolean {
   return (['der', 'ieee-p1363'] as const).some((dsaEncoding) => {
     try {
@@ -37,7 +37,7 @@ export interface SigningKey {
 
 const endorsementText = (publicKey: string): string => `quorate-portal-key\n${publicKey}`;
 
-/** It lasts as long as the key of the portal's CA. */
+/** Derived from the record encryption key, so it is stable until the key of the portal's CA changes. */
 export function deriveSigningKey(seal: Uint8Array, authorityKey: KeyObject): SigningKey {
   const scalar = Buffer.from(hkdfSync('sha256', seal, '', 'signatures of the quorate portal', 32));
   // Keeps it below the order of the curve.

@@ -7,7 +7,7 @@ import type { Workspace } from '../workspace/workspace.js';
 import { blockedSteps, incompleteRolloutError, type PlannedRollout, rollOut } from './rollout.js';
 
 /**
- * Gives the members that Quorate manages the changes of these scopes. Hosts that answer get them even if others don't.
+ * Delivers the changes in these scopes to the members that Quorate manages. Unreachable hosts do not block the others.
  * @returns undefined if Quorate does not manage the members
  * @throws WizardError naming the hosts that still lack certificates, and like `rollOut`
  */

@@ -13,7 +13,7 @@ const texts: Readonly<Record<RolloutStep['kind'], readonly [planned: string, inP
   stop: ['stop', 'stopping'],
   'replace-data': ['move its data aside, and use the restored snapshot', 'replacing the data of'],
   'archive-data': ['move the data of the replaced member aside', 'archiving the data of'],
-  'set-new-cluster': ['let it found a new cluster', 'configuring'],
+  'set-new-cluster': ['start a new cluster from its data', 'configuring'],
   'update-peer-url': ['update its peer URL', 'updating the peer URL of'],
   start: ['start', 'starting'],
   restart: ['restart', 'restarting'],
@@ -56,7 +56,7 @@ export function rolloutLines({ phases }: Rollout): readonly string[] {
 const reasons: Readonly<Record<DeferredStep['reason'], string>> = {
   scope: 'other changes wait for a deployment',
   quorum: 'the cluster would lose its quorum',
-  host: 'it needs all hosts',
+  host: 'a required host did not respond',
 };
 
 /** `m2: restart (the cluster would lose its quorum)` */

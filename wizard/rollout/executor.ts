@@ -1,4 +1,4 @@
-// Runs the phases of a rollout. It has the only rolling restart.
+// Executes the phases of a rollout. All rolling restarts are implemented here.
 
 import assert from 'node:assert';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -14,7 +14,7 @@ import { progressText } from './describe.js';
 import { observeCluster } from './observe.js';
 import { canRestart, type ObservedState, type Rollout } from './planner.js';
 
-/** The client is created again after this time: the way to members may be found only once they listen. */
+/** The client is recreated after this time, because the route to members may be known only once they listen. */
 const reconnectMs = 3_000;
 /** A member that served a moment ago may be in an election. */
 const quorumTimeoutMs = 20_000;
@@ -102,7 +102,7 @@ export class RolloutExecutor {
   #observe = async (): Promise<ObservedState> =>
     (await observeCluster(this.#workspace, [...this.#addresses.values()], [])).members;
 
-  /** The plan may have waited for confirmation, and another member may have failed since. */
+  /** Rechecks the quorum, because another member may have failed while the rollout awaited confirmation. */
   async #checkQuorum([name, ...others]: readonly string[]): Promise<void> {
     if (name === undefined || others.length > 0 || this.#serving.size === 0) return;
     const deadline = performance.now() + quorumTimeoutMs;
@@ -141,7 +141,7 @@ export class RolloutExecutor {
     for (const name of names) this.#serving.add(name);
   }
 
-  /** Explains why members do not serve, and gives those that were upgraded their previous release back. */
+  /** Reports why members are unhealthy, and rolls upgraded members back to their previous release. */
   async #recover(names: readonly string[], error: unknown): Promise<never> {
     const { signal } = this.#workspace;
     signal.throwIfAborted();

@@ -1,4 +1,4 @@
-// Asks the running cluster who serves, who leads, and who is a member.
+// Queries the running cluster for its members, their health, and the leader.
 
 import { setTimeout as delay } from 'node:timers/promises';
 import { ClusterError, type EtcdClient, type MemberInfo, type MemberStatus } from '#cluster';
@@ -13,14 +13,14 @@ import type { ObservedMember, ObservedState } from './planner.js';
 
 export interface Observation {
   readonly members: ObservedState;
-  /** What the members that serve report. */
+  /** The versions that the serving members report. */
   readonly versions: readonly string[];
 }
 
 const settleTimeoutMs = 30_000;
 const pollMs = 250;
 
-/** For `catch`: a member that does not answer is a result. */
+/** A `catch` handler that maps an unresponsive member to undefined. */
 function unanswered(error: unknown): undefined {
   if (error instanceof ClusterError && error.code !== 'cancelled') return undefined;
   throw error;
@@ -79,7 +79,7 @@ export async function observeCluster(
   });
   const planned = plan.members.map((member, at): ObservedMember => {
     const entry = entryOf(member);
-    // The member that it replaces still answers at its address for a moment.
+    // A replaced member may briefly keep responding at the same address.
     const status = entry === undefined || statuses[at]?.header.memberId === entry.id ? statuses[at] : undefined;
     return {
       ...describe(member.name, entry, status),
@@ -109,7 +109,10 @@ export async function observeCluster(
   };
 }
 
-/** If a majority runs and does not serve, an election is going on, or the hosts are busy: they must not be taken for stopped members. */
+/**
+ * Retries while a majority is running but not serving, as during an election or under load, so that they are not
+ * mistaken for stopped members.
+ */
 export async function observeUntilStable(
   workspace: Workspace,
   addresses: readonly Member[],

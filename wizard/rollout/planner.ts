@@ -17,7 +17,7 @@ export interface DesiredMember {
 export interface DesiredState {
   /** The members that may be changed. */
   readonly members: readonly DesiredMember[];
-  /** Restarts members that have no other reason, as a change of this scope. */
+  /** Forces a restart of unchanged members, attributed to this scope. */
   readonly restart: ChangeScope | undefined;
   /** Whether Quorate has never started a member of this cluster. */
   readonly isNewCluster: boolean;
@@ -34,7 +34,7 @@ export interface ObservedMember {
   readonly isLeader: boolean;
   /** Whether the cluster knows it by another peer URL than the plan's. */
   readonly hasOtherPeerUrl: boolean;
-  /** Undefined if its host was not asked, or did not answer. */
+  /** Undefined if its host was not asked, or did not respond. */
   readonly host: HostState | undefined;
 }
 
@@ -43,7 +43,10 @@ export type ObservedState = readonly ObservedMember[];
 
 export interface DeferredStep {
   readonly step: RolloutStep;
-  /** `scope`: the command may not do it. `quorum`: the cluster would lose its quorum. `host`: it needs a host that did not answer. */
+  /**
+   * Why it is deferred. `scope`: the command may not do it. `quorum`: the cluster would lose quorum. `host`: a host is
+   * unreachable.
+   */
   readonly reason: 'scope' | 'quorum' | 'host';
 }
 
@@ -58,14 +61,14 @@ type Candidate = DesiredMember & ObservedMember & { readonly host: HostState };
 /** The steps of one member, before they are ordered. */
 interface Work {
   readonly member: Candidate;
-  /** Those that disturb no running member. */
+  /** The steps that do not disturb a running member. */
   readonly early: readonly RolloutStep[];
-  /** Those that start or restart it, and belong together. */
+  /** The steps that start or restart the member, which run as a unit. */
   readonly turn: readonly RolloutStep[];
   readonly deferred: readonly DeferredStep[];
 }
 
-/** Within the early steps and within a turn, phases have this order. */
+/** The order of phases within `early` and within `turn`. */
 const kindOrder: readonly RolloutStep['kind'][] = [
   'stage-release',
   'switch-release',
@@ -128,12 +131,12 @@ function planInstallation(member: Candidate, allowed: ReadonlySet<ChangeScope>, 
   const { stage, switchTo } = keepsRelease ? { stage: [], switchTo: [] } : releaseSteps(member, scope);
   const step = (kind: 'archive-data' | 'set-new-cluster' | 'start' | 'take-over' | 'verify'): RolloutStep =>
     stepOf(member, scope, { kind });
-  // The etcd that others set up keeps its release and its files until its turn.
+  // An adopted member keeps its release and its files until it is restarted.
   const early = host.isForeign ? stage : [...stage, ...switchTo, ...upload(member, scope, host.changes)];
   const turn = host.isForeign
     ? [...switchTo, step('take-over'), step('verify')]
     : [
-        // With the data of the member that it replaces, it would not be let in.
+        // With the data of the member that it replaces, it could not join.
         ...when(role === 'joining' && host.hasData && !restoresData, step('archive-data')),
         ...when(foundsCluster && joins, step('set-new-cluster')),
         step('start'),
@@ -172,7 +175,7 @@ function planUpdate(
       ),
     );
   const { stage, switchTo } = releaseSteps(member, 'version');
-  // Its next start applies these, whatever the reason for it is.
+  // Its next start applies these changes, whatever triggers it.
   const implied = [...host.pendingRestart, ...when<ChangeScope>(host.isUpgrading, 'version')];
   const reasons = [
     ...when<ChangeScope>(restoresData, 'data'),
@@ -213,7 +216,7 @@ function planUpdate(
   return { member, early, turn, deferred: defer(left, 'scope') };
 }
 
-/** Tracks who serves, as the steps will change it. */
+/** Tracks which members will be serving as the steps are applied. */
 class Quorum {
   readonly #voters: readonly string[];
   readonly #serving: Set<string>;
@@ -280,7 +283,7 @@ export function planRollout(
   });
   const quorum = new Quorum(observed);
   const hadQuorum = quorum.exists;
-  // They had joined a cluster that is gone.
+  // Members marked as joining belonged to a cluster that no longer exists.
   const foundsCluster =
     desired.isNewCluster && !hadQuorum && candidates.every(({ host, restoresData }) => !host.hasData && !restoresData);
   // A release has to run on every host before any member switches to it.
@@ -307,7 +310,8 @@ export function planRollout(
     : [];
   if (hadQuorum) phases.push(...toPhases(readdress(unreachable)));
 
-  // Where no quorum serves, no client is disturbed, and only a majority can become healthy. An etcd of others is never stopped blindly.
+  // Without a quorum no client is disturbed, and only a majority can become healthy. An adopted member is never stopped
+  // unchecked.
   const turns = works.filter(({ turn }) => turn.length > 0);
   const together = turns.filter(({ member: { isServing, host } }) =>
     host.isForeign ? !host.isRunning : !hadQuorum || !isServing,
@@ -326,7 +330,7 @@ export function planRollout(
   };
   const rolling = turns.filter((work) => !together.includes(work));
   restartInTurn(rolling.filter(({ member }) => member.host.isForeign));
-  // Until all are taken over, members accept the certificates that the others had. A second restart ends that.
+  // Until all members are taken over, they also accept the previous peer certificates. A second restart ends that.
   const restartAgain = ({ member }: Work) => ({
     member,
     turn: (['restart', 'verify'] as const).map((kind) => stepOf(member, 'settings', { kind })),

@@ -15,7 +15,7 @@ export interface PlannedRollout extends Rollout {
 }
 
 export interface RolloutOptions {
-  /** Called before anything is changed. Rejects to stop. */
+  /** Called before anything is changed. Reject to abort. */
   readonly review?: (rollout: PlannedRollout) => Promise<void>;
   /** Stops after `review`. */
   readonly dryRun?: boolean;
@@ -24,8 +24,8 @@ export interface RolloutOptions {
 }
 
 /**
- * Makes the members what DIR says, within the scopes of the request. Repeated, it continues where it was interrupted.
- * @returns what was planned; `unfinished` tells whether all that was requested is done
+ * Reconciles the members with DIR, within the requested scopes. A repeated call resumes an interrupted one.
+ * @returns the planned rollout; `incompleteRolloutError` reports what is left
  * @throws WizardError `host-failed`, `host-unfit`, `stale-dir`, `unhealthy`, and what `review` throws · ClusterError
  */
 export function rollOut(
@@ -59,7 +59,7 @@ async function planAndExecute(
     isNewCluster: await driver.isNewCluster(),
     verifiesAll: isDeployment,
   };
-  // Certificates also have to reach the members of a cluster that does not answer.
+  // Certificates also have to reach the members of a cluster that does not respond.
   const offline = offlineObservation(workspace, facts);
   const needsCluster =
     scopes.has('membership') || planRollout(desired, offline.members, scopes).phases.flat().some(startsMember);
@@ -89,7 +89,7 @@ async function planAndExecute(
   return rollout;
 }
 
-/** The steps within the scopes that had to wait. */
+/** The deferred steps within the scopes. */
 export const blockedSteps = ({ deferred }: Rollout, scopes: ReadonlySet<ChangeScope>): readonly DeferredStep[] =>
   deferred.filter(({ step }) => scopes.has(step.scope));
 

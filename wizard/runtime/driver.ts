@@ -4,7 +4,7 @@ import type { WizardError } from '../errors.js';
 import type { ReleaseName, ReleaseOptions } from '../packaging/release.js';
 import type { Member } from '../plan/plan.js';
 
-/** What a change is about. A command names the scopes that it may change. */
+/** The category of a change. Each command declares the scopes that it may change. */
 export type ChangeScope = 'certificates' | 'settings' | 'version' | 'membership' | 'data';
 
 export interface RolloutRequest {
@@ -12,7 +12,7 @@ export interface RolloutRequest {
   readonly members: readonly Member[];
   readonly scopes: ReadonlySet<ChangeScope>;
   readonly release?: ReleaseOptions;
-  /** Restarts members that have no other reason, as a change of this scope. */
+  /** Forces a restart of unchanged members, attributed to this scope. */
   readonly restart?: ChangeScope | undefined;
   /** Replaces the members' data with what `snapshot restore` has created. */
   readonly restore?: boolean;
@@ -46,7 +46,7 @@ export interface HostState {
   readonly isUpgrading: boolean;
   /** Whether it runs at another address than the plan's. */
   readonly isMoved: boolean;
-  /** Whether it is still the etcd that others set up. */
+  /** Whether it is an adopted member that has not been taken over yet. */
   readonly isForeign: boolean;
 }
 
@@ -57,7 +57,7 @@ export interface MemberFacts {
   /** Undefined if the host can't be used, which `failure` explains. */
   readonly host: HostState | undefined;
   readonly failure?: WizardError;
-  /** Undefined if it keeps the one it has. */
+  /** Undefined if it keeps its current release. */
   readonly wantedRelease?: ReleaseName | undefined;
   readonly hasRestoredData?: boolean;
   /** Whether it is known to reject this client until it is restarted. */
@@ -106,7 +106,10 @@ export interface PreflightContext {
 }
 
 export interface RolloutDriver {
-  /** Of the requested members. Changes nothing. @throws WizardError `stale-dir`, and in a deployment `host-unfit` */
+  /**
+   * Inspects the requested members without changing anything.
+   * @throws WizardError `stale-dir`, and in a deployment `host-unfit`
+   */
   inspect(): Promise<readonly MemberFacts[]>;
   /** Whether Quorate has never started a member of this cluster. */
   isNewCluster(): Promise<boolean>;

@@ -1,4 +1,4 @@
-// upkeep.json on a member's host: what its timer does.
+// upkeep.json on a member's host: the configuration of its upkeep timer.
 
 import * as z from 'zod';
 import { backupRecipients, backupSettings, type Plan } from '../plan/plan.js';

@@ -1,4 +1,4 @@
-// What the logs of both engines say about a member that has exited.
+// Log patterns of both engines that explain why a member exited.
 
 /** The last line of etcd; a stack trace may follow. */
 export const fatalLinePattern = /^\{"level":"(fatal|panic|dpanic)"|^\d{4}-\d\d-\d\d [\d:.]+ C \| |^panic: /;

@@ -1,7 +1,7 @@
 import type { Member } from '../plan/plan.js';
 
 export interface DataFacts {
-  /** `unreachable`: its host does not answer. `lost`: it had data, which is missing or unusable now. */
+  /** `unreachable`: its host does not respond. `lost`: it had data, which is missing or unusable now. */
   readonly state: 'present' | 'lost' | 'unreachable';
   readonly why?: string;
 }
@@ -17,6 +17,6 @@ export interface MemberControl {
   restart(member: Member): Promise<void>;
   /** Copies the data of a stopped member to a new folder on this machine. */
   copyData(member: Member, folder: string): Promise<void>;
-  /** Starts a stopped member, which removes all others from its cluster. Absent where that is not possible. */
+  /** Starts a stopped member as a single-member cluster (--force-new-cluster). Absent if the runtime can't. */
   readonly startAlone?: (member: Member) => Promise<void>;
 }

@@ -25,8 +25,8 @@ export interface PendingChange {
 
 export interface GuardOptions extends Pick<Session, 'dir' | 'signal'> {
   /**
-   * `check`: hosts are asked first, and record DIR's generation afterwards. `read`: they are only asked.
-   * `deploy`: the command itself deploys over SSH. `none`: it needs no host, or has to work although DIR is outdated.
+   * `check`: hosts are checked first, and record DIR's generation afterwards. `read`: they are only checked. `deploy`:
+   * the command itself deploys over SSH. `none`: it needs no host, or has to work although DIR is outdated.
    */
   readonly hosts: 'check' | 'read' | 'deploy' | 'none';
   readonly replaceCa: boolean;
@@ -47,23 +47,23 @@ export interface SharedHosts {
 
 /** Parts of messages that depend on where members run. Commands have no `--dir` yet. */
 export interface RuntimeTexts {
-  /** Starts all members: `quorate deploy`. */
+  /** The command that starts all members: `quorate deploy`. */
   readonly start: string;
-  /** Updates members that refer to the old path after DIR was moved; undefined if only files do, which `quorate apply` updates. */
+  /** The command that updates members after DIR was moved; undefined if `quorate apply` is enough. */
   readonly afterMove: string | undefined;
-  /** Starts them on restored data. */
+  /** The command that starts the members on restored data. */
   readonly startRestored: string;
   /** What an alert suggests for a member that is down. */
   restartMember(dir: string): string;
-  /** What helps if members don't load new certificates. */
+  /** The hint for members that do not reload new certificates. */
   readonly reloadHint: string;
   /** How a user who was added while the cluster was down gets into the store. */
   addToStore(flag: string, reason: string): string;
-  /** The command that takes changed files of DIR to the members; undefined if there is none. */
+  /** The command that uploads changed files of DIR to the members; undefined if there is none. */
   deliver(dir: string, flag: string): string | undefined;
-  /** Ends `members reload them automatically`. */
+  /** The suffix of the message `members reload them automatically`. */
   readonly whenUploaded: string;
-  /** For a control plane of Kubernetes. */
+  /** Warnings about where a Kubernetes control plane can reach the members from. */
   readonly reachability: readonly string[];
   /** How to hand over the members of an adopted cluster. */
   adoption(dir: string): readonly string[];
@@ -73,7 +73,7 @@ export interface RuntimeTexts {
 
 /** Where and how the members of a plan run. All paths named `dir` are DIR, absolute. */
 export interface Runtime {
-  /** Whether running members can be given a new CA although no connection to them works. */
+  /** Whether members can be restarted with a new CA even if no client can connect to them. */
   readonly restartsBlindly: boolean;
   /** Whether the members run on the hosts of a Kubernetes control plane. */
   readonly servesKubernetes: boolean;
@@ -115,9 +115,9 @@ export interface Runtime {
   /** Whether Quorate can change the members. It can't on hosts that were set up without `quorate deploy`. */
   isManaged(dir: string): Promise<boolean>;
   pendingChanges(dir: string): Promise<readonly PendingChange[]>;
-  /** Asks whether to change these members now, where a command that changes DIR does not imply it. */
+  /** Asks for confirmation to change these members now, unless the command implies it. */
   confirmChange(session: Pick<Session, 'confirm'>, members: readonly string[]): Promise<boolean>;
-  /** What became of a new revocation list, or how to deliver it by hand. */
+  /** Describes how a new revocation list was delivered, or how to deliver it manually. */
   describeCrlCopies(dir: string, members: readonly string[]): Promise<readonly string[]>;
   openDriver(session: Session, request: RolloutRequest): Promise<RolloutDriver>;
   /** Absent if members have no hosts that Quorate reaches. */
@@ -127,16 +127,19 @@ export interface Runtime {
 
   /** The members that are known to have no process, without asking any. */
   stoppedMembers(dir: string): Promise<readonly string[]>;
-  /** The members that still run as others set them up. */
+  /** The adopted members that have not been taken over yet. */
   foreignMembers(dir: string): Promise<readonly string[]>;
   /** Why these members do not respond, as far as this machine can tell. */
   diagnose(dir: string, silent: readonly Member[]): Promise<readonly MemberFault[]>;
 
-  /** Checks the place of a member before it is added. @throws WizardError `port-in-use`, `host-failed`, `host-unfit` */
+  /**
+   * Checks a member's host and ports before it is added.
+   * @throws WizardError `port-in-use`, `host-failed`, `host-unfit`
+   */
   prepareMember(session: Session, member: Member, release: ReleaseOptions): Promise<void>;
   /** Stops a member that has left the cluster, where nothing else does. @returns where its data was moved */
   stopRemoved(session: Session, member: string): Promise<string | undefined>;
-  /** Frees the place of a member that has left the cluster. Its data is kept. */
+  /** Uninstalls a member that has left the cluster. Its data is kept. */
   uninstall(session: Session, member: Member): Promise<void>;
 
   /** Where `snapshot restore` creates the member's data. */

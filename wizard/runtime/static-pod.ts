@@ -73,7 +73,7 @@ export function staticPodRuntime(plan: Plan): Runtime {
         : [
             {
               what: 'no kubelet runs there',
-              hint: 'docs/kubernetes.md has a configuration with which it runs without an API server',
+              hint: 'docs/kubernetes.md shows how to run a standalone kubelet, without an API server',
             },
           ],
     startLines: [],

@@ -9,7 +9,7 @@ import { restoredFolder } from '../workspace/layout.js';
 import type { Runtime } from './runtime.js';
 
 /**
- * The part of a runtime that is the same wherever something else starts the members.
+ * The runtime code shared by all run modes in which another tool starts the members.
  * @param hint for `quorate up` and `quorate deploy`
  */
 export function unmanagedRuntime(plan: Plan, hint: string) {

@@ -20,7 +20,7 @@ export async function connectAs(user: string, plan: Plan, dir: string): Promise<
   return connectToMembers(plan.members, tls);
 }
 
-/** Connects by the transport of the running command. */
+/** Connects using the running command's transport, which may be a tunnel. */
 export async function connectToMembers(members: readonly Member[], tls: ClientTls): Promise<EtcdClient> {
   const { socketFor, debug } = currentTransport();
   const sockets = new Map<string, string>();
@@ -50,7 +50,7 @@ export async function connectAsRoot(plan: Plan, dir: string): Promise<EtcdClient
   });
 }
 
-/** Does something on the plan's cluster as root. @throws like `connectAsRoot`, and what `work` throws */
+/** Runs `work` with a root client for the plan's cluster. @throws like `connectAsRoot`, and what `work` throws */
 export async function withRootClient<Result>(
   plan: Plan,
   dir: string,

@@ -13,7 +13,7 @@ export const healthPollIntervalMs = 15;
 export const healthTimeoutMs = 60_000;
 export const responseTimeoutMs = 2_000;
 
-/** Tries a bare connection first: it costs a starting member nothing, and is refused at once. */
+/** Tries a plain TCP connection, which puts no load on a starting member and fails fast. */
 export async function acceptsConnections(
   { host, clientPort: port }: Member,
   timeoutMs = responseTimeoutMs,
@@ -22,7 +22,7 @@ export async function acceptsConnections(
   return (await tryConnect(path === undefined ? { host, port } : { path }, timeoutMs)) === 'open';
 }
 
-/** Errors that a starting member may answer with. */
+/** Transient errors of a starting member. */
 const passing = new Set<ClusterError['code']>([
   'connection-failed',
   'no-leader',
@@ -34,7 +34,7 @@ const passing = new Set<ClusterError['code']>([
 
 /**
  * Why the member is not healthy yet; undefined when it is.
- * @throws ClusterError errors that waiting does not help against
+ * @throws ClusterError for permanent errors
  */
 export async function checkHealth(
   client: EtcdClient,

@@ -46,7 +46,11 @@ export const isLeader = ({ status }: EndpointStatus): boolean => status.leader =
 export const currentRevision = async (client: EtcdClient, signal: AbortSignal): Promise<number> =>
   (await client.range({ key: Uint8Array.of(0) }, { signal })).header.revision;
 
-/** Deletes the history before a revision. @returns false if it was deleted already @throws ClusterError `future-revision` */
+/**
+ * Compacts the history up to a revision.
+ * @returns false if it was already compacted
+ * @throws ClusterError `future-revision`
+ */
 export async function compactTo(client: EtcdClient, at: number, signal: AbortSignal): Promise<boolean> {
   try {
     await client.compact(revision(at), { physical: true, signal, timeoutMs });

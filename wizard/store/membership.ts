@@ -112,7 +112,10 @@ export async function updatePeerUrls(
   await retryUntil(async () => (await outdated()).length === 0, update, options);
 }
 
-/** Whether the member was added to the cluster and never ran. Founders may have voted before the others know their names. */
+/**
+ * Whether the member was added to the cluster and never ran. Initial members may have voted before the others know
+ * their names.
+ */
 export function isJoining(live: readonly MemberInfo[], member: Member): boolean {
   const found = findMemberInfo(live, member);
   return found?.name === '' && found.learner;

@@ -13,7 +13,7 @@ interface SaveOptions {
   /** Overwrites an existing file. */
   readonly force: boolean;
   readonly signal: AbortSignal;
-  /** In bytes; `whole` is undefined until the first piece has come. */
+  /** Progress in bytes; `whole` is undefined until the first chunk arrives. */
   readonly progress: (done: number, whole: number | undefined) => void;
 }
 
@@ -29,7 +29,7 @@ export function snapshotTime(cluster: string, name: string): number | undefined 
   return Date.parse(`${date.replace(/(....)(..)(..)/, '$1-$2-$3')}T${hours}:${minutes}:${seconds}Z`);
 }
 
-/** The member writes the whole snapshot to its disk before it sends the first piece. */
+/** The member writes the whole snapshot to its disk before it sends the first chunk. */
 const pieceWithinMs = 300_000;
 
 /**
@@ -52,7 +52,7 @@ export function saveSnapshot({ client, endpoint, progress, ...target }: SaveOpti
   return writeSnapshot(download(), endpoint, target);
 }
 
-/** The same for any source. @param source for messages @throws WizardError files-refused, ClusterError */
+/** Like `saveSnapshot`, for any stream. @param source for messages @throws WizardError files-refused, ClusterError */
 export async function writeSnapshot(
   chunks: AsyncIterable<Uint8Array>,
   source: string,
@@ -107,8 +107,8 @@ const withoutDigest = (endpoint: string): ClusterError =>
   });
 
 const reasons: Readonly<Record<string, readonly [reason: string, hint: string]>> = {
-  ENOSPC: ['no space left on the device', 'free some, or name a file on another disk'],
-  EDQUOT: ['disk quota exceeded', 'free some, or name a file on another disk'],
+  ENOSPC: ['no space left on the device', 'free some space, or specify a file on another disk'],
+  EDQUOT: ['disk quota exceeded', 'free some space, or specify a file on another disk'],
   ENOENT: ['its folder does not exist', 'create it, or name another file'],
   ENOTDIR: ['a part of its path is not a folder', 'name another file'],
   EACCES: ['permission denied', 'name another file'],

@@ -1,4 +1,4 @@
-// What upkeep on the hosts has done last. Each host keeps its report in the store, where every administrator finds it without SSH.
+// The latest upkeep result of each host. It is kept in the store, so that administrators can read it without SSH.
 
 import * as z from 'zod';
 import { type EtcdClient, keysWithPrefix } from '#cluster';
@@ -7,7 +7,7 @@ import { responseTimeoutMs } from './health.js';
 
 export const upkeepPrefix = '/quorate/upkeep/';
 
-/** It also tells whose backup a snapshot is. */
+/** The prefix also identifies the cluster that a snapshot belongs to. */
 export const clusterUpkeepPrefix = (cluster: string): string => `${upkeepPrefix}${cluster}/`;
 
 const reportSchema = z.object({

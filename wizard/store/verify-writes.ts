@@ -26,7 +26,7 @@ export async function verifyWrites(plan: Plan, options: VerifyOptions): Promise<
     if (await isThere()) return;
     throw new WizardError('unverified', 'a key that was just written is missing', { hint: 'quorate doctor' });
   } finally {
-    // Without the signal: also after an interruption.
+    // No signal is passed, so that the key is also deleted after cancellation.
     await client.delete(key).finally(() => client.close());
   }
 }

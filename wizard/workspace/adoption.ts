@@ -6,7 +6,9 @@ import { readTextIfPresent } from '#pki';
 import { planFile } from './layout.js';
 import { StateSection } from './state.js';
 
-/** How `quorate adopt` starts the plan. For members on this machine, earlier versions left no other trace. */
+/**
+ * The first line of a plan written by `quorate adopt`. For local members, earlier versions recorded adoption only here.
+ */
 export const adoptedHeader = '# Written by quorate adopt';
 
 const clientSchema = z.object({ name: z.string(), file: z.string() });

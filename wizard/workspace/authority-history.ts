@@ -1,4 +1,5 @@
-// All CAs that DIR has or had, and what they have revoked. Tells DIR from an older copy, and from the folder of another cluster.
+// All CAs that DIR has or had, and what they have revoked. Distinguishes DIR from an older copy, and from the folder of
+// another cluster.
 
 import { X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
@@ -9,7 +10,7 @@ import { droppedPkiFolder, interimPkiFolder, nextPkiFolder, oldPkiFolder, pkiFol
 export interface CrlSummary {
   /** The issuer's name: DER in hexadecimal. */
   readonly issuer: string;
-  /** Increases with each list of that issuer. */
+  /** The CRL number, which increases with each list of that issuer. */
   readonly number: number;
   readonly serials: ReadonlySet<string>;
 }
@@ -19,7 +20,7 @@ export interface KnownAuthority {
   readonly folder: string;
   /** Its root certificate: DER in base64. */
   readonly root: string;
-  /** The same, with its intermediate CAs. */
+  /** The root and intermediate certificates: DER in base64. */
   readonly chain: readonly string[];
   readonly list: CrlSummary | undefined;
 }

@@ -40,7 +40,7 @@ const copySchema = z.object({
 
 export type ControlPlaneCopy = z.infer<typeof copySchema>;
 
-/** Stands for the hosts that the administrator copies the files to. */
+/** A placeholder host name for copies that the administrator makes manually. */
 export const manualCopyHost = '*';
 
 /** By host. */
@@ -79,7 +79,7 @@ export async function updateKubeadmFiles(dir: string): Promise<void> {
     (await readTextIfPresent(join(dir, kit.certificate))) === undefined
   )
     return;
-  // Earlier releases recorded nothing. What they wrote here is what was handed out.
+  // Earlier releases kept no record, so assume that the existing files were distributed.
   if ((await controlPlaneCopies.read(dir)) === undefined) await recordControlPlaneCopy(dir, manualCopyHost);
   for (const { from, name, mode } of controlPlaneFiles) {
     const [path, content] = [join(dir, kubeadmFolder, name), await readText(join(dir, from))];

@@ -22,14 +22,14 @@ const maxHeaderBytes = 4096;
 const headerSchema = z.object({
   format: z.literal(1),
   cluster: z.string(),
-  /** One more than that of the copy before. */
+  /** The sequence number, incremented for each copy. */
   sequence: z.int().positive(),
   /** USER@MACHINE */
   by: z.string(),
   at: z.iso.datetime(),
   /** SPKI in base64. */
   publicKey: z.base64(),
-  /** Of the age file. */
+  /** The SHA-256 of the age file. */
   sha256: z.string(),
 });
 
@@ -79,7 +79,7 @@ export function signDirCopy(
   ]);
 }
 
-/** @returns undefined unless the key that it names has signed it. Whose key that is, only its fingerprint tells */
+/** @returns undefined unless it is signed by the key that it contains. The caller must check that key's fingerprint */
 export function parseDirCopyHeader(start: Buffer): DirCopyHeader | undefined {
   const [line = '', signature = ''] = start.toString('utf8', 0, maxHeaderBytes).split('\n');
   const header = parseJson(headerSchema, line);
@@ -92,14 +92,14 @@ export function parseDirCopyHeader(start: Buffer): DirCopyHeader | undefined {
   }
 }
 
-/** Undefined for a file that is missing, or is no copy. */
+/** Undefined for a file that is missing, or is not a copy. */
 export async function readDirCopyHeader(path: string): Promise<DirCopyHeader | undefined> {
   const file = await open(path).catch(() => undefined);
   const read = await file?.read(Buffer.alloc(maxHeaderBytes)).finally(() => file.close());
   return read && parseDirCopyHeader(read.buffer.subarray(0, read.bytesRead));
 }
 
-/** Undefined unless it is what the header has signed. */
+/** Undefined unless the ciphertext matches the digest in the signed header. */
 export function ciphertextOf(copy: Buffer, { sha256 }: DirCopyHeader): Buffer | undefined {
   const ciphertext = copy.subarray(copy.indexOf('\n', copy.indexOf('\n') + 1) + 1);
   return hash('sha256', ciphertext) === sha256 ? ciphertext : undefined;

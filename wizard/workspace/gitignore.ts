@@ -60,8 +60,8 @@ function onlyOwnFiles(dir: string, plan: Plan | undefined): string {
 }
 
 /**
- * Creates DIR/.gitignore, unless it exists. It admits only the plan. If DIR is the root of a repository or contains other files, it
- * lists quorate's paths instead, so that the user's files stay visible to git.
+ * Creates DIR/.gitignore, unless it exists. It ignores everything but the plan. If DIR is the root of a repository or
+ * contains other files, it lists quorate's paths instead, so that the user's files stay visible to git.
  * @returns whether it was created
  * @throws PkiError for file system errors
  */

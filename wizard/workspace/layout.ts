@@ -35,7 +35,7 @@ export const signingKeyFile = 'signing.key';
 /** The access history, in DIR and in the portal's journal. */
 export const historyFile = 'history.jsonl';
 
-/** Process ids, logs and locks. Lasting state is in `stateFile`. */
+/** Process ids, logs and locks. Persistent state is in `stateFile`. */
 export const runFolder = 'run';
 export const dataFolder = 'data';
 export const restoredFolder = 'restored';
@@ -52,7 +52,7 @@ export const memberFolder = (member: string): string => join(memberTree(member),
 export const memberDataFolder = (member: string): string => join(dataFolder, member);
 export const kitFolder = (user: string): string => join(kitsFolder, user);
 
-/** Certificates made by `cert issue`, by profile. */
+/** Certificates created by `cert issue`, by profile. */
 export const issuedFolder = (profile: string): string => join('issued', profile);
 
 /** The revocation list that a running member reads. In DER, which every etcd reads. */

@@ -43,7 +43,7 @@ async function readJson(path: string): Promise<unknown> {
   try {
     return text === undefined ? undefined : JSON.parse(text);
   } catch (cause) {
-    const hint = 'restore it from a backup of this folder, or delete it; docs/plan-file.md says what that loses';
+    const hint = 'restore it from a backup of this folder, or delete it; docs/plan-file.md explains what is lost';
     throw new WizardError('files-refused', `${path} is damaged`, { path, cause, hint });
   }
 }

@@ -37,7 +37,7 @@ interface LockOptions {
   readonly signal?: AbortSignal;
 }
 
-/** The locks of the running operation, whose steps may ask for DIR again. */
+/** The locks that the running operation holds, which makes them reentrant. */
 const heldHere = new AsyncLocalStorage<ReadonlyMap<string, Lock>>();
 
 async function taken(path: string, content: string): Promise<boolean> {
@@ -125,7 +125,7 @@ async function lockFile(dir: string, name: string, { command, signal }: LockOpti
       await clear(path, found);
     }
   }
-  // Also readable for its owner if this process is killed.
+  // Keep the lock readable for DIR's owner in case this process is killed.
   if (owner !== undefined) await chownTree(owner, folder);
   return { interrupted, release: () => rm(path, { force: true }) };
 }

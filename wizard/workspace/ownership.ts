@@ -5,18 +5,18 @@ import { PkiError } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
 import { kitFolder, pkiFolder, runFolder } from './layout.js';
 
-// When root types a command in another user's DIR, what it makes there belongs to that user, who can go on without root.
+// Files that root creates in another user's DIR are owned by that user, who can then continue without root.
 
 export interface Owner {
   readonly uid: number;
   readonly gid: number;
-  /** DIR, or the topmost folder that has to be made for it. */
+  /** DIR, or the topmost folder that has to be created for it. */
   readonly top: string;
 }
 
 const root = 0;
 
-/** Of DIR, or of the folder in which it will be made. */
+/** The owner of DIR, or of the folder in which it will be created. */
 async function ownerOf(path: string, top = path): Promise<Owner> {
   try {
     const { uid, gid } = await stat(path);
@@ -27,18 +27,18 @@ async function ownerOf(path: string, top = path): Promise<Owner> {
   }
 }
 
-/** The owner of DIR when root works in the folder of another user. Ask before DIR is made. */
+/** The owner of DIR when root works in the folder of another user. Call before DIR is created. */
 export async function foreignOwner(dir: string): Promise<Owner | undefined> {
   if (process.geteuid?.() !== root) return undefined;
   const owner = await ownerOf(dir);
   return owner.uid === root ? undefined : owner;
 }
 
-/** Gives the owner all files and folders of root's in DIR, or in a folder of it. */
+/** Transfers all of root's files and folders in DIR, or in one of its folders, to the owner. */
 export const chownTree = async (owner: Owner, path = owner.top): Promise<void> =>
   giveFolder(owner, await realpath(path));
 
-/** Has all that `work` makes in DIR belong to its owner. */
+/** Runs `work`, and transfers the files that it creates in DIR to DIR's owner. */
 export async function withDirOwnership<Result>(dir: string, work: () => Promise<Result>): Promise<Result> {
   const owner = await foreignOwner(dir);
   try {
@@ -69,7 +69,7 @@ export async function ownerHint(dir: string): Promise<string | undefined> {
   return undefined;
 }
 
-/** Rethrows an error of the disk, with that advice where it applies. */
+/** Rethrows a file system error, with `ownerHint` if it applies. */
 export async function rethrowWithOwnerHint(dir: string, error: unknown): Promise<never> {
   const isDenied = error instanceof PkiError && error.code === 'permission-denied';
   const hint = isDenied ? await ownerHint(dir) : undefined;
@@ -77,7 +77,10 @@ export async function rethrowWithOwnerHint(dir: string, error: unknown): Promise
   throw new PkiError(error.code, error.message, { ...error.details, hint, cause: error });
 }
 
-/** Names are looked up from the open folder, and links are not followed: their owner could lead root to files of the system. */
+/**
+ * Resolves names relative to the open folder and follows no links, so that the owner can't redirect root to system
+ * files.
+ */
 async function giveFolder(owner: Owner, path: string): Promise<void> {
   const folder = await open(path, constants.O_RDONLY | constants.O_DIRECTORY | constants.O_NOFOLLOW);
   try {
@@ -97,7 +100,7 @@ async function giveFolder(owner: Owner, path: string): Promise<void> {
 async function giveFile(owner: Owner, path: string): Promise<void> {
   const file = await open(path, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
   try {
-    // A second name of a file may be one that the system uses.
+    // Skip files with several hard links: another link may be a system file.
     if ((await file.stat()).nlink === 1) await giveOpen(owner, file);
   } finally {
     await file.close();

@@ -9,7 +9,7 @@ import { withLock } from './lock.js';
 /** Returns the changed text of a plan, which is then checked. @throws WizardError `answer-refused` */
 export type PlanEdit = (text: string, plan: Plan) => string;
 
-/** Explains why a changed plan is invalid, if its mistakes have a better explanation than their place in the text. */
+/** Optionally replaces a changed plan's validation error with a clearer one. */
 type Explain = (error: unknown) => unknown;
 
 interface Edited {

@@ -33,8 +33,8 @@ function statOf(pid: number): Stat | undefined {
 }
 
 /**
- * Identifies this machine and its pid namespace: containers of one image may share a machine id, and each counts its own pids.
- * Hashed, since machine-id(5) is not to be passed on.
+ * Identifies this machine and its pid namespace: containers of one image may share a machine id, and each counts its
+ * own pids. Hashed, since machine-id(5) must not be exposed.
  */
 function ownMachine(): string | undefined {
   try {
@@ -78,7 +78,7 @@ export async function findProcessesByEnv(name: string, values: readonly string[]
 /** USER_HZ is 100 on all Linux platforms that Node.js supports. */
 const ticksPerSecond = 100;
 
-/** When a process of this machine was started, to some 10 ms; undefined where there is no /proc. */
+/** When a process of this machine was started, to about 10 ms; undefined where there is no /proc. */
 export function startTimeOf(pid: number): Date | undefined {
   const [, tick] = statOf(pid)?.started.split(':') ?? [];
   if (tick === undefined) return undefined;
@@ -92,7 +92,7 @@ export const isOnThisMachine = ({ pid, host, started, machine }: ProcessIdentity
   (machine !== undefined && machine === ownMachine()) ||
   (started !== '' && statOf(pid)?.started === started);
 
-/** Whether the machine was restarted since the process was. */
+/** Whether the machine has rebooted since the process started. */
 export function isFromEarlierBoot(identity: ProcessIdentity): boolean {
   try {
     return identity.started !== '' && isOnThisMachine(identity) && !identity.started.startsWith(bootId());
@@ -101,7 +101,7 @@ export function isFromEarlierBoot(identity: ProcessIdentity): boolean {
   }
 }
 
-/** False only when the process has certainly ended: one on another host counts as alive. */
+/** False only when the process has certainly exited: one on another host counts as alive. */
 export function mayBeAlive(identity: ProcessIdentity): boolean {
   const { pid, started } = identity;
   if (!isOnThisMachine(identity)) return true;

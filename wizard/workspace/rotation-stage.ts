@@ -34,7 +34,7 @@ export async function readRotationStage(dir: string): Promise<RotationStage> {
   return (await isThere(dir, droppedPkiFolder)) ? 'old-dropped' : 'none';
 }
 
-/** Completes an exchange of the CAs that was interrupted between its two renames. Needs DIR's lock. */
+/** Completes a CA swap that was interrupted between its two renames. Needs DIR's lock. */
 export async function finishCaSwap(dir: string): Promise<void> {
   if (await isThere(dir, pkiFolder)) return;
   const begun = (await isThere(dir, oldPkiFolder)) && (await isThere(dir, nextPkiFolder));
@@ -106,7 +106,7 @@ async function firstMarked(dir: string, marker: Marker): Promise<string | undefi
   return undefined;
 }
 
-/** Whether a rotation with `--new-keys` is under way. */
+/** Whether a rotation with `--new-keys` is in progress. */
 export const rotationReplacesKeys = async (dir: string): Promise<boolean> =>
   (await firstMarked(dir, 'leaked')) !== undefined;
 

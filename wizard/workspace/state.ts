@@ -1,4 +1,5 @@
-// DIR/state.json: all lasting state besides the plan and the ledger, in sections. Each section's module owns its schema.
+// DIR/state.json: all persistent state besides the plan and the ledger, in sections. Each section's module owns its
+// schema.
 
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
@@ -31,7 +32,7 @@ async function readSaved(dir: string): Promise<Sections> {
     throw damaged(
       dir,
       'is damaged',
-      'restore it from a backup of this folder; docs/plan-file.md says what deleting it loses',
+      'restore it from a backup of this folder; docs/plan-file.md explains what is lost if you delete it',
     );
   if (document.version > formatVersion)
     throw damaged(dir, `has format ${document.version}, and this release reads ${formatVersion}`, 'update quorate');
@@ -91,7 +92,7 @@ export class StateSection<Value> {
     if (value === undefined) return undefined;
     const { success, data } = this.#schema.safeParse(value);
     if (success) return data;
-    const hint = `restore it from a backup of this folder, or delete "${this.#name}" from it; docs/plan-file.md says what that loses`;
+    const hint = `restore it from a backup of this folder, or delete "${this.#name}" from it; docs/plan-file.md explains what is lost`;
     throw damaged(dir, `is damaged in "${this.#name}"`, hint);
   }
 }

@@ -22,7 +22,7 @@ const time = z.iso.datetime();
 const resultSchema = z.object({
   ranAt: time,
   errors: z.array(z.string()),
-  /** Since when every run has failed. */
+  /** When the current series of failures began. */
   failingSince: time.exactOptional(),
   /** The last time that something was due, and what was done. */
   last: z.object({ at: time, did: z.array(z.string()) }).exactOptional(),

@@ -1,5 +1,5 @@
-// The access history: a set of events that only grows. DIR, the portal and the store each have a copy, and copies are merged, so a
-// restore loses nothing. Pure.
+// The access history, an append-only set of events. DIR, the portal and the store each have a copy. Copies are merged,
+// so a restore loses nothing. Pure.
 
 import { randomBytes } from 'node:crypto';
 import * as z from 'zod';
@@ -20,7 +20,7 @@ export type EventKind =
 /** What gives a role: the plan, an approved request, a group of single sign-on, or a change made directly in the store. */
 export type GrantSource = 'plan' | 'request' | 'sign-in' | 'store';
 
-/** Kinds and fields of later releases are kept. */
+/** Preserves unknown kinds and fields, which later releases may write. */
 export const eventSchema = z.looseObject({
   id: z.string().regex(/^[\w-]+$/),
   at: z.iso.datetime(),

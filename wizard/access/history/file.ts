@@ -15,7 +15,7 @@ import {
   stampEvents,
 } from './events.js';
 
-/** More than 200,000 events. */
+/** Enough for more than 200,000 events. */
 const maxBytes = 64 * 1024 * 1024;
 
 const parseHistory = memoizeRecent((text: string, path: string): AccessHistory => {
@@ -24,7 +24,7 @@ const parseHistory = memoizeRecent((text: string, path: string): AccessHistory =
     const event = parseJson(eventSchema, line);
     if (event !== undefined) return [event];
     const hint =
-      'restore the file from a backup, or delete that line; events that the portal or the store has come back';
+      'restore the file from a backup, or delete that line; events that the portal or the store still holds are recovered automatically';
     throw new WizardError('files-refused', `${path} is damaged in line ${index + 1}`, { path, hint });
   });
   return mergeHistories(events);
@@ -35,7 +35,7 @@ export class HistoryFile {
   readonly #path: string;
   readonly #exclusively: (update: () => Promise<void>) => Promise<void>;
 
-  /** @param exclusively keeps other writers away */
+  /** @param exclusively runs an update under a write lock */
   constructor(folder: string, exclusively: (update: () => Promise<void>) => Promise<void> = pLimit(1)) {
     this.#path = join(folder, historyFile);
     this.#exclusively = exclusively;

@@ -10,7 +10,7 @@ export interface RoleGrant {
   readonly grantedBy: string;
   readonly source: string;
   readonly reason: string | undefined;
-  /** The planned end. */
+  /** The scheduled expiry. */
   readonly until: string | undefined;
   /** The actual end; undefined while the user has the role. */
   readonly to: string | undefined;

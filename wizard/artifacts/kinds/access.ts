@@ -173,7 +173,7 @@ export function initialAccess(plan: Plan): InitialAccess {
       name,
       permissions: mergePermissionsByRange(permissions.map(fromPlanPermission)).map(initialPermission),
     })),
-    // Grants with an end date are left to `up` and `deploy`: the file may be read after it.
+    // Grants that expire are applied by `up` and `deploy`, because this file may be read after their expiry.
     users: usersOf(plan).map((user) => ({
       name: user.name,
       roles: user.roles.filter((role) => grantExpiry(user, role) === undefined),

@@ -98,7 +98,7 @@ export interface KeyPairArtifact {
   readonly request: CertificateArtifact['request'];
 }
 
-/** What all certificates have in common whose keys are in DIR. */
+/** Shared by all kinds of certificates whose keys are in DIR. */
 export const keyPairKindBase = {
   phase: artifactPhases.certificates,
   modes: ({ path, keyPath }) => [

@@ -36,7 +36,7 @@ export const clientAuthorityKind: ArtifactKind<ClientAuthorityArtifact, Existing
     if (now < renewalTime(certificate)) return undefined;
     return { action: 'renew', because: `expires ${certificate.notAfter.toISOString()}` };
   },
-  // A revoked one gets a new key: whoever has the old one must not sign with it.
+  // A revoked CA gets a new key, so that the holder of the old key can no longer sign.
   make: async (run, { path, keyPath, commonName, keyType, days }) => {
     const paths = { certificate: join(run.dir, path), key: join(run.dir, keyPath) };
     const authority = await run.authority();

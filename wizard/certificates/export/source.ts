@@ -1,4 +1,4 @@
-// Finds the files of the certificate that WHAT names on the command line.
+// Resolves the command-line argument WHAT to the files of a certificate.
 
 import { basename, dirname, extname, join, resolve } from 'node:path';
 import {
@@ -74,7 +74,10 @@ export async function resolveSourceByPath(
   return sourceWithKeyAndCa(file, inventory, dir, others);
 }
 
-/** The file of the certificate that `cert issue` has made for this name. @throws WizardError `usage` if there are several */
+/**
+ * The file of the certificate that `cert issue` created for this name.
+ * @throws WizardError `usage` if there are several
+ */
 export async function findIssuedCertificatePath(name: string, dir: string): Promise<string | undefined> {
   const profiles = await listFolder(join(dir, issuedFolder('')));
   const candidates = profiles.map((profile) => join(dir, issuedFolder(profile), `${toSafeFileName(name)}.crt`));

@@ -26,14 +26,14 @@ import { issuedFolder, pkiFolder } from '../../workspace/layout.js';
 import { plannedCertificates } from '../planned.js';
 import { toSafeFileName } from '../typed-names.js';
 
-/** A certificate of the plan, which may be missing in DIR, or one that `cert issue` made there. */
+/** A certificate of the plan, which may be missing in DIR, or one that `cert issue` created there. */
 export interface CertificateRef {
   /** A user, `MEMBER/server`, `MEMBER/peer` or `issued/PROFILE/NAME`. */
   readonly name: string;
   readonly artifact: KeyPairArtifact | CertificateArtifact;
 }
 
-/** The same with the state of its files. */
+/** A certificate reference with the state of its files. */
 export interface ManagedCertificate extends CertificateRef {
   readonly certificate: Certificate | undefined;
   readonly key: ExistingKeyPair['key'];
@@ -41,7 +41,7 @@ export interface ManagedCertificate extends CertificateRef {
   readonly revocation: RevocationEntry | undefined;
 }
 
-/** Lists the certificates of the plan, users first, then those made by `cert issue`. Reads none of them. */
+/** Lists the certificates of the plan, users first, then those created by `cert issue`. Reads none of them. */
 export async function listCertificates(plan: Plan, dir: string): Promise<readonly CertificateRef[]> {
   const names = new Map(plannedCertificates(plan, '').map(({ certificate, name }) => [certificate, name]));
   const planned = desiredArtifacts(plan, dir).filter(
@@ -140,7 +140,7 @@ async function issuedArtifacts(plan: Plan, dir: string): Promise<readonly KeyPai
 async function ofProfile(plan: Plan, dir: string, profile: string): Promise<readonly KeyPairArtifact[]> {
   const folder = issuedFolder(profile);
   const found = findProfile(plan, profile);
-  // A profile that the plan no longer has issues nothing.
+  // Skip profiles that were removed from the plan.
   if (found === undefined || !(await isFolder(join(dir, folder)))) return [];
   const { choice, keyType = plan.pki.keyType } = found;
   const files = await listFolder(join(dir, folder));
@@ -163,7 +163,10 @@ async function ofProfile(plan: Plan, dir: string, profile: string): Promise<read
   return (await Promise.all(artifacts)).flat();
 }
 
-/** Undefined for files that are no certificate and key, which `cert verify` reports: others are renewed all the same. */
+/**
+ * Undefined if the files are not a certificate and a key. `cert verify` reports those; they do not block other
+ * renewals.
+ */
 async function certificateOf(certificate: string, key: string) {
   try {
     return (await readExistingKeyPair({ certificate, key })).certificate;
@@ -173,7 +176,7 @@ async function certificateOf(certificate: string, key: string) {
   }
 }
 
-/** Those that are renewed without being named. */
+/** The certificates that are renewed when no names are given. */
 export const filterDueForRenewal = (held: readonly ManagedCertificate[]): readonly ManagedCertificate[] =>
   held.filter(({ standing }) => standing === 'due' || standing === 'expired');
 

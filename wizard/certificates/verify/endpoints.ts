@@ -41,7 +41,7 @@ export async function verifyServedCertificates(
   const targets = await mapConcurrent(endpoints, (endpoint) => targetOf(endpoint, options));
   return mapConcurrent(targets, async (target) => {
     const findings = await inspectEndpoint(target, { trusted, caPath, list, register, now, signal });
-    // A cancelled check is no finding.
+    // Cancellation is not a finding.
     signal.throwIfAborted();
     return {
       title: target.title,

@@ -115,8 +115,8 @@ function presented({ chain }: HandshakeResult, target: TlsProbeTarget, options: 
     findings.push(finding('error', path, 'names-missing', message, 'issue the certificate again with that name'));
   }
   if (filed !== undefined && filed.fingerprint !== leaf.fingerprint) {
-    const message = `it uses another certificate (serial ${leaf.serial}) than ${filed.path}`;
-    const hint = 'copy the file to its host; members reload it by themselves';
+    const message = `it presents a certificate (serial ${leaf.serial}) that differs from ${filed.path}`;
+    const hint = 'copy the file to its host; members reload it automatically';
     findings.push(finding('warning', path, 'served-differs', message, hint));
   }
   return findings;

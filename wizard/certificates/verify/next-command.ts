@@ -7,7 +7,7 @@ import type { VerifyTarget } from './subject.js';
 
 type Fix = 'move-certificate' | 'move-key' | 'new-key' | 'renew' | 'apply';
 
-/** What helps against which problem, by how much it changes: each fix also helps against what is below it. */
+/** The fix for each finding code, the most invasive first. Each fix also resolves the codes listed after it. */
 const fixes: readonly (readonly [Fix, readonly FindingCode[]])[] = [
   // Damaged files are never overwritten, so they have to be moved away first.
   ['move-certificate', ['certificate-unreadable']],
@@ -37,7 +37,7 @@ export function addFixCommands(
   });
 }
 
-/** Undefined if another tool has made the certificate. */
+/** Undefined if another tool created the certificate. */
 function commandFor(fix: Fix, { maker, certificate, key }: VerifyTarget, flag: string): string | undefined {
   if (maker === 'other') return undefined;
   if ('profile' in maker) {

@@ -48,7 +48,7 @@ export const plannedVerifyTargets = (plan: Plan, dir: string): VerifyTarget[] =>
 
 const uses: Readonly<Record<string, CertificateUse>> = { server: 'server', peer: 'peer', client: 'client' };
 
-/** The certificates made by `cert issue`, which may have any names. */
+/** The certificates created by `cert issue`, which may have any names. */
 export async function issuedVerifyTargets(dir: string): Promise<VerifyTarget[]> {
   const profiles = await listFolder(join(dir, 'issued'));
   const ca = await trustBundlePath(dir);

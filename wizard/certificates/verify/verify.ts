@@ -117,7 +117,7 @@ export async function verifyTrustBundles(plan: Plan, { dir, flag }: VerifyOption
 
 /** Finds members' copies of the revocation list that are outdated. */
 export async function verifyCrlCopies(plan: Plan, { dir, flag }: VerifyOptions): Promise<VerificationResult[]> {
-  // verifyLists reports an unreadable list.
+  // `verifyCrls` reports an unreadable list.
   const copies = await inspectCrlCopies(plan, dir).catch(() => []);
   return copies
     .filter(({ state }) => state !== 'current')

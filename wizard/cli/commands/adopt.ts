@@ -60,7 +60,7 @@ export async function adoptCommand(context: Context, given: Options): Promise<Ex
     sayWritten(context, plan, leftOut);
     if (lostNames.length > 0)
       terminal.say(
-        `certificates of a plan have no names like ${lostNames.join(', ')}: add those that clients use to the members' addresses in it`,
+        `new certificates will not include ${lostNames.join(', ')}: if clients use these names, add them to the members' addresses in the plan`,
       );
     sayNext(context, given, hasKit);
     for (const line of runtime.texts.adoption(dir)) terminal.say(line);
@@ -78,7 +78,7 @@ async function writePlan({ dir, terminal }: Context, plan: Plan, { client }: Sto
   return path;
 }
 
-/** With the certificate that has worked, DIR can be used before it has the CA's key. */
+/** Saves the client certificate used for adoption, so that DIR is usable before it has the CA key. */
 async function keepCredentials(dir: string, { tls: { ca, cert, key } }: StoreHandle): Promise<boolean> {
   if (ca === undefined || cert === undefined || key === undefined) return false;
   // The key of another client must not become root's.
@@ -99,7 +99,7 @@ function sayWritten({ terminal }: Context, { members, access }: Plan, leftOut: r
   ];
   terminal.say(`wrote a plan with ${parts.join(', ')}; nothing was changed on the cluster`);
   if (leftOut.length > 0)
-    terminal.say(`not in the plan, because it can't express them; the cluster keeps them: ${leftOut.join(', ')}`);
+    terminal.say(`kept in the cluster, but omitted from the plan, which can't express them: ${leftOut.join(', ')}`);
 }
 
 function sayNext({ terminal, flag }: Context, { cacert }: Options, hasKit: boolean): void {

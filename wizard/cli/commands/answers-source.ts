@@ -14,7 +14,7 @@ import type { Terminal } from '../terminal.js';
 import { wrapQuestion } from '../wrap.js';
 import type { Context } from './command.js';
 
-// Where the wizard's answers come from: a file, a person, or the defaults.
+// Where the wizard's answers come from: a file, prompts, or the defaults.
 
 export interface AnsweredPlan {
   readonly plan: Plan;
@@ -25,7 +25,10 @@ export interface AnsweredPlan {
 export interface AnswerSource {
   /** All answers; asks for those that are missing. @throws WizardError `cancelled` */
   answer(): Promise<AnsweredPlan>;
-  /** Asks which answer to change; false when none is, or can be. @throws WizardError `cancelled` */
+  /**
+   * Asks which answer to change. Returns false if none is chosen, or the answers are fixed.
+   * @throws WizardError `cancelled`
+   */
   reconsider(): Promise<boolean>;
 }
 
@@ -44,7 +47,7 @@ async function readAnswers(file: string): Promise<ParsedPlan> {
   return parsePlanText(text, file === stdin ? 'stdin' : file);
 }
 
-/** Asks a person, who may change any answer later. */
+/** Prompts the user, who can change any answer later. */
 function asked(interview: Interview): AnswerSource {
   let state: Pick<InterviewState, 'answered' | 'answers'> = { answered: [], answers: {} };
   return {
@@ -82,7 +85,7 @@ async function askedSource({ terminal }: Context): Promise<AnswerSource> {
 const howToAnswer = ({ plain }: Terminal): string =>
   `Enter accepts the default, ${plain ? '<' : 'Esc'} goes back, Ctrl-C quits. Nothing is written before you confirm.`;
 
-/** Answers that nobody can change any more. */
+/** Answers that can't be changed. */
 export const fixedAnswerSource = (answered: AnsweredPlan): AnswerSource => ({
   answer: async () => answered,
   reconsider: async () => false,

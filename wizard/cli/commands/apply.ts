@@ -68,14 +68,13 @@ export async function applyPlanFiles(
   }
 }
 
-/** What operations on a cluster take from the command that runs them. */
+/** Builds the options of plan-editing operations from a command's context. */
 export const createPlanEditOptions = (context: Context) => ({
   ...context,
   now: context.now(),
   match: (plan: Plan, users?: readonly string[]) => applyPlanFiles(context, plan, { users }),
 });
 
-/** `quorate apply` */
 export async function applyCommand(context: Context, { json }: Options): Promise<void> {
   const { terminal, dir, flag, signal } = context;
   const plan = await readPlan(context);

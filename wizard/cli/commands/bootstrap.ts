@@ -17,11 +17,10 @@ import { readPlan } from './plan-file.js';
 import { reconcileUsersAndReport } from './user/reconcile.js';
 
 function needsRoot(dir: string): WizardError {
-  const what = 'enabling auth needs a certificate for root, and so the key of the CA';
+  const what = 'enabling auth needs a certificate for root, which can only be issued with the CA key';
   return new WizardError('authority-incomplete', what, { hint: importCaHint(dir) });
 }
 
-/** `quorate bootstrap` */
 export async function bootstrapCommand(context: Context, given: Options): Promise<void> {
   await bootstrapAuth(context, await readPlan(context), given);
 }

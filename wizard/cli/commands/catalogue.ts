@@ -28,7 +28,7 @@ const catalogue: CommandCatalogue = {
       '--dry-run': 'stop after showing the plan',
     },
     examples: {
-      quorate: 'asks questions; the defaults make a three-member cluster on this machine',
+      quorate: 'asks questions; the defaults create a three-member cluster on this machine',
       'quorate init --yes --dir demo': 'the same without questions, in ./demo',
       'quorate init --answers plan.yaml --dry-run': 'shows what a plan would create',
     },
@@ -56,7 +56,7 @@ const catalogue: CommandCatalogue = {
     options: { ...jsonOption, '--offline': "don't ask the running cluster for its users and roles" },
     examples: {
       'quorate plan': 'changes to files and to users and roles of the running cluster',
-      'quorate plan --json | jq .steps': 'the same for programs',
+      'quorate plan --json | jq .steps': 'machine-readable output',
     },
     load: async () => (await import('./plan.js')).planCommand,
   },
@@ -99,12 +99,12 @@ const catalogue: CommandCatalogue = {
     examples: {
       'quorate status': 'exit code 1 if a member or the leader is missing',
       'quorate status --html status.html': 'a single file without external resources',
-      'quorate status --json | jq .members': 'the same for programs',
+      'quorate status --json | jq .members': 'machine-readable output',
     },
     load: async () => (await import('./status.js')).statusCommand,
   },
   doctor: {
-    summary: 'find mistakes in DIR, on this machine and in the running cluster, and say how to fix them',
+    summary: 'find problems in DIR, on this machine and in the running cluster, and say how to fix them',
     arguments: {
       '[files...]':
         'check these units, environment, configuration or Compose files, manifests or scripts instead of DIR',
@@ -137,9 +137,9 @@ const catalogue: CommandCatalogue = {
       '--allow-downgrade': 'with --yes: also switch to an older version',
       '--script <folder>': 'for hosts without ssh: write one script for each, to run there as root',
       '--restart': 'rolling restart of all members',
-      '--restore': 'replace the data of all members by what quorate snapshot restore made',
+      '--restore': 'replace the data of all members with the output of quorate snapshot restore',
       '--remove': 'stop the members and uninstall them; their data is deleted only after a confirmation',
-      '--data': 'with --remove --yes: the data as well',
+      '--data': 'with --remove --yes: also delete the data',
       '--keep-access': 'do not change users and roles',
       '--replace-ca': 'after DIR was lost: install its new CA on hosts that trust another one; the data is kept',
       '--recover': 'after the newest copy of DIR was lost: continue from this copy, with the revocations of the hosts',
@@ -150,7 +150,7 @@ const catalogue: CommandCatalogue = {
       'quorate deploy': 'checks all hosts first, and asks before it changes them; safe to repeat',
       'quorate deploy --etcd etcd-v3.5.33-linux-amd64.tar.gz': 'installs or upgrades etcd on hosts',
       'quorate deploy --script /media/usb': 'writes install-m1.sh and so on',
-      'quorate deploy m2 --dry-run': 'what is missing on the host of m2',
+      'quorate deploy m2 --dry-run': 'shows the pending changes for the host of m2',
     },
     changesDir: ({ dryRun }) => dryRun !== true,
     changesCluster: true,
@@ -181,8 +181,8 @@ const catalogue: CommandCatalogue = {
       ...jsonOption,
     },
     examples: {
-      'quorate upkeep': 'exit code 1 if a task failed; the others run all the same',
-      'quorate upkeep --install': 'on the machine with DIR; root installs it for the system, others for themselves',
+      'quorate upkeep': 'exit code 1 if a task failed; the other tasks still run',
+      'quorate upkeep --install': 'on the machine with DIR; installs a system timer as root, otherwise a user timer',
       'quorate upkeep --status': 'exit code 1 if a task failed or has not run',
     },
     changesCluster: ({ status, uninstall }) => status !== true && uninstall !== true,
@@ -191,9 +191,9 @@ const catalogue: CommandCatalogue = {
   recover: {
     summary: 'diagnose a broken cluster, and repair it after showing the steps and what may be lost',
     options: {
-      '--replace <members...>': 'give up these members, and create new ones: NAME on the same host, or NAME=ADDRESS',
-      '--drop <members...>': 'give up these members, and continue without them',
-      '--backup <path>': 'give up the data of all members, and restore this backup, or the newest one in this folder',
+      '--replace <members...>': 'replace these members with new ones: NAME on the same host, or NAME=ADDRESS',
+      '--drop <members...>': 'remove these members, and continue without them',
+      '--backup <path>': 'discard the data of all members, and restore this backup, or the newest one in this folder',
       '--identity <file>': 'your age key, for an encrypted backup',
       '--dry-run': 'stop after the explanation; exit code 2 if there is a problem',
       '-y, --yes': 'do not ask',
@@ -202,7 +202,7 @@ const catalogue: CommandCatalogue = {
     },
     examples: {
       'quorate recover': 'for stopped, lost or diverged members, a full store, and expired certificates',
-      'quorate recover --replace m2=10.0.0.4 m3=10.0.0.5': 'two hosts are gone for good; continues from the third',
+      'quorate recover --replace m2=10.0.0.4 m3=10.0.0.5': 'two hosts are permanently lost; continues from the third',
       'quorate recover --backup /mnt/backups --identity key.txt': 'all data is gone',
     },
     changesDir: ({ dryRun }) => dryRun !== true,
@@ -211,11 +211,13 @@ const catalogue: CommandCatalogue = {
     load: async () => (await import('./recover/recover.js')).recoverCommand,
   },
   pull: {
-    summary: "fetch the newest copy of DIR from the hosts or from the backups; needs a key of the plan's admins",
+    summary:
+      'fetch the newest copy of DIR from the hosts or from the backups; needs the age key of an admin listed in the plan',
     options: {
       '--identity <file>': 'your age key',
-      '--fingerprint <hash>': "of the cluster's signing key; by default from a comment in your key file, or from DIR",
-      '--host <host>': "a member's host, as for ssh; by default those of the plan in DIR",
+      '--fingerprint <hash>':
+        "fingerprint of the cluster's signing key; by default from a comment in your key file, or from DIR",
+      '--host <host>': "SSH destination of a member's host; by default the hosts in the plan in DIR",
       '--from <path>': 'a copy, or a folder with copies, instead of hosts',
       ...jsonOption,
     },
@@ -250,7 +252,7 @@ const catalogue: CommandCatalogue = {
     summary: 'write a configuration and alert rules for Prometheus, and a dashboard for Grafana',
     arguments: { '<folder>': 'where to write them, with a client certificate for Prometheus' },
     options: jsonOption,
-    examples: { 'quorate monitoring /etc/prometheus/demo': 'again after a change of the members or of the CA' },
+    examples: { 'quorate monitoring /etc/prometheus/demo': 'run it again after the members or the CA change' },
     changesDir: true,
     load: async () => (await import('./monitoring.js')).monitoringCommand,
   },
@@ -288,14 +290,14 @@ const catalogue: CommandCatalogue = {
     arguments: { '<file>': 'the output; its extension chooses the format: .tar.gz, .deb or .image.tar' },
     options: {
       '--arch <cpu>': 'x64 or arm64; by default that of this machine',
-      '--node <file>': 'use this official Node.js archive; a version instead is downloaded',
+      '--node <file>': 'an official Node.js archive to use, or a version to download',
       ...jsonOption,
     },
     examples: {
       'quorate program quorate.tar.gz': 'for any Linux of the same architecture with glibc 2.34 or later',
       'quorate program quorate-arm64.tar.gz --arch arm64': 'downloads Node.js and native packages for arm64',
       'quorate program quorate.deb': 'a package for Debian and Ubuntu',
-      'quorate program quorate.image.tar': 'the container image that manifests of static pods name',
+      'quorate program quorate.image.tar': 'builds the container image that the static pod manifests refer to',
     },
     load: async () => (await import('./program.js')).packReleaseCommand,
   },
@@ -311,7 +313,7 @@ const catalogue: CommandCatalogue = {
   version: {
     summary: 'print the version',
     examples: { 'quorate version': 'the same as quorate --version' },
-    // With other options; alone, main.ts answers it.
+    // Reached only with other options; main.ts handles a bare version request.
     load:
       async () =>
       async ({ terminal }) =>
@@ -333,7 +335,7 @@ export const helpSections: Readonly<Record<string, readonly string[]>> = {
   Other: ['serve', 'program', 'completion', 'version', 'help'],
 };
 
-/** What commands of two words have in common, by the first. */
+/** The description of each command group, by its first word. */
 export const commandGroups: Readonly<Record<string, string>> = {
   cert: 'issue, renew, revoke, export and verify certificates; manage the CA',
   access: 'manage users, roles and permissions of any etcd-compatible cluster as code',
@@ -345,7 +347,7 @@ export const commandGroups: Readonly<Record<string, string>> = {
   snapshot: 'save, verify and restore snapshots',
 };
 
-/** Our commands by the names that etcdctl and other programs have for them. */
+/** Maps the command names of etcdctl and other tools to Quorate's. */
 export const commandSynonyms: Readonly<Record<string, string>> = {
   start: 'up',
   stop: 'down',

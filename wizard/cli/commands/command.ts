@@ -6,13 +6,13 @@ import { passphraseVariable, passwordVariable } from '../given-secrets.js';
 import { plainModeVariable, type Terminal } from '../terminal.js';
 import { type OptionDescriptions, type Options, resolveOptionalPath } from './options.js';
 
-/** The environment of a command. */
+/** The context in which a command runs. */
 export interface Context extends Session {
   readonly terminal: Terminal;
   /** ` --dir DIR` as it was typed, for commands in messages; empty where DIR is the default. */
   readonly flag: string;
   readonly environment: Readonly<Record<string, string | undefined>>;
-  /** For the wizard, whose answers become an ordinary command on the same DIR. */
+  /** Runs another command on the same DIR. The wizard uses it to execute its answers. */
   readonly run: (words: readonly string[]) => Promise<ExitCode>;
 }
 
@@ -23,7 +23,7 @@ export type Operands = readonly (string | undefined)[];
 export type HelpTexts = Readonly<Record<string, string>>;
 
 interface Described {
-  /** Words: `init`, `cert list`. */
+  /** The full command name: `init`, `cert list`. */
   readonly name: string;
   readonly summary: string;
   /** Command lines. */
@@ -42,11 +42,14 @@ export interface ParsedCommand extends Described {
   readonly changesDir?: true | ((given: Options) => boolean);
   /** Whether it can change the cluster without `changesDir`. An outdated copy of DIR is refused for both. */
   readonly changesCluster?: true | ((given: Options) => boolean);
-  /** Whether it only adds to the ledger, which needs no lock. Only with `admins` does that count as a change. */
+  /**
+   * Whether it only appends to the ledger, which needs no lock. That counts as a change only if the plan has `admins`.
+   */
   readonly changesLedger?: true;
   /**
-   * How it deals with hosts. By default they are asked whether DIR is outdated, and afterwards get changed certificates.
-   * `deploy`: it changes them itself. `none`: it needs none, or has to work although DIR is outdated or has no CA.
+   * How the command uses hosts. By default they are checked for a newer copy of DIR first, and receive changed
+   * certificates afterwards. `deploy`: the command changes them itself. `none`: it needs no hosts, or must work
+   * although DIR is outdated or has no CA.
    */
   readonly hosts?: (given: Options) => GuardOptions['hosts'];
   /** Whether it copies the Node.js that runs it to other machines. */
@@ -55,7 +58,7 @@ export interface ParsedCommand extends Described {
   load(): Promise<Run>;
 }
 
-/** Without an exit code it is done. */
+/** A command's entry point. Returning no exit code means success. */
 type Run = (context: Context, given: Options, operands: Operands) => Promise<ExitCode> | Promise<void>;
 
 /** A command that parses its own arguments. */
@@ -88,7 +91,7 @@ export const globalOptions: OptionDescriptions = {
   '--plain': `redraw nothing, for screen readers; ${plainModeVariable} does the same`,
 };
 
-/** Which store, and as whom, for commands on one that need not be a plan's. */
+/** Endpoint and credential options, for commands that work on any etcd cluster. */
 export const connectionOptions: OptionDescriptions = {
   '--endpoints <urls...>': 'use this cluster instead of the one in DIR: https://HOST:PORT, one or more',
   '--cacert <file>': 'CA certificate to verify its servers with',
@@ -97,12 +100,12 @@ export const connectionOptions: OptionDescriptions = {
   '--user <name>': `user to sign in as; the password is read from ${passwordVariable}`,
 };
 
-/** Which release hosts get. */
+/** Options that select the release to install on hosts. */
 export const releaseOptions: OptionDescriptions = {
   '--etcd <file>': 'with engine: etcd, install this etcd: an official release archive, or the binary',
-  '--program <file>': 'with engine: included, install this file of quorate program instead of building one',
-  '--node <file>':
-    'with engine: included, build the release with this official Node.js archive; a version instead is downloaded',
+  '--program <file>':
+    'with engine: included, install this release, created by quorate program, instead of building one',
+  '--node <file>': 'with engine: included, the Node.js for the release: an official archive, or a version to download',
 };
 
 export const parseReleaseOptions = ({ etcd, program, node }: Options): ReleaseOptions => ({

@@ -3,7 +3,6 @@ import { usageError } from '../../usage.js';
 import type { Context } from './command.js';
 import type { Options } from './options.js';
 
-/** `quorate completion` */
 export async function completionCommand({ terminal }: Context, { shell }: Options): Promise<void> {
   const known = shells.find((each) => each === shell);
   if (known === undefined)

@@ -4,7 +4,10 @@ import { confirmChange } from '../questions/ask.js';
 import type { Context } from './command.js';
 import type { Options } from './options.js';
 
-/** Asks before what can't be undone, unless `--yes` agreed. @throws WizardError `usage` without a terminal, `cancelled` */
+/**
+ * Asks for confirmation of an irreversible action, unless `--yes` was given.
+ * @throws WizardError `usage` without a terminal, `cancelled`
+ */
 export async function requireConfirmation(
   { terminal }: Context,
   { yes }: Options,

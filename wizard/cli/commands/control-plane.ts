@@ -1,4 +1,4 @@
-// What commands do and say about the API server's files.
+// Uploads the Kubernetes API server's files, and prints related messages.
 
 import { join } from 'node:path';
 import { quoteShellIfNeeded } from '#templates';

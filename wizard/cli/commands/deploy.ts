@@ -32,12 +32,11 @@ import { readPlan } from './plan-file.js';
 import { rolloutJson } from './rollout-json.js';
 import { reconcileUsersAndReport } from './user/reconcile.js';
 
-/** `quorate deploy` */
 export async function deployCommand(context: Context, given: Options): Promise<void> {
   const { terminal, dir, now } = context;
   const plan = await readPlan(context);
   const workspace = openWorkspace(context, plan);
-  // Of all that a deployment does, kubeadm's etcd only gets a restore.
+  // For an etcd that kubeadm manages, `deploy` supports only a restore.
   const isKubeadmRestore =
     workspace.runtime.kubeadmPki !== undefined && given.restore === true && given.restart !== true;
   if (!isKubeadmRestore) {
@@ -112,7 +111,7 @@ function refuseMixtures(given: Options, isAll: boolean): void {
     throw usageError('--replace-ca deploys to all members at once', 'quorate deploy --replace-ca');
   if (isGiven('replaceCa') && isGiven('script'))
     throw usageError(
-      '--replace-ca is an option of the scripts themselves',
+      'with --script, pass --replace-ca to the generated scripts instead',
       'on each host: sh install-NAME.sh --replace-ca',
     );
   if (isGiven('remove') && isGiven('dryRun'))
@@ -122,7 +121,7 @@ function refuseMixtures(given: Options, isAll: boolean): void {
 const authStaysOff =
   'auth is off, as it was: quorate bootstrap enables it; from then on, only clients whose certificates name a user have access';
 
-/** Clients of a cluster that was set up by other means may be no users. */
+/** Clients of an adopted cluster may have no etcd user, so enabling auth could lock them out. */
 async function staysWithoutAuth({ dir, signal }: Context, plan: Plan): Promise<boolean> {
   if ((await adoptedMembers(dir)) === undefined) return false;
   return !(await withRootClient(plan, dir, (client) => client.auth.status({ signal }))).enabled;
@@ -168,7 +167,7 @@ async function writeScripts(
   if (!workspace.engine.readsInitialAccess) terminal.say(`when all run: quorate bootstrap${flag}`);
 }
 
-/** Shows the steps, and asks for consent. */
+/** Shows the steps, and asks for confirmation. */
 async function review(context: Context, given: Options, rollout: PlannedRollout): Promise<void> {
   const { terminal } = context;
   const changes = rollout.phases.flat().filter(({ kind }) => kind !== 'verify');
@@ -190,7 +189,7 @@ async function review(context: Context, given: Options, rollout: PlannedRollout)
       'add --allow-downgrade, or use the newer version',
     );
   const isAgreed =
-    (await context.confirm('Take these steps over SSH, as root?')) &&
-    (downgrades.length === 0 || (await confirmChange(`This is a downgrade (${downgrades.join(', ')}). Go on?`)));
+    (await context.confirm('Run these steps over SSH, as root?')) &&
+    (downgrades.length === 0 || (await confirmChange(`This is a downgrade (${downgrades.join(', ')}). Continue?`)));
   if (!isAgreed) throw new WizardError('cancelled', 'no host was changed');
 }

@@ -75,7 +75,7 @@ function refuseMixtures(hasFiles: boolean, hasEndpoints: boolean, fixes: boolean
 
 async function withStore<Result>(context: Context, given: Options, work: (store: StoreHandle) => Promise<Result>) {
   const store = await openStore(context, given).catch((error: unknown) => {
-    // Doctor has to work for users who can't sign in.
+    // The checks must also run if authentication fails.
     if (!(error instanceof ClusterError)) throw error;
     context.terminal.sayOnce(`not signed in: ${error.message}`);
     return openStore(context, { ...given, user: undefined });
@@ -117,7 +117,7 @@ async function doctorOfFiles({ terminal, now }: Context, paths: readonly string[
 const colors = { error: 'red', warning: 'yellow', info: 'cyan' } as const;
 const labels = { error: 'error', warning: 'warning', info: 'note' } as const;
 
-/** Groups those with the same reason and the same fix, which are shown once: one cause often has many effects. */
+/** Groups findings with the same reason and the same fix, which are shown once: one cause often has many effects. */
 function byReason(found: readonly DoctorFinding[]): readonly (readonly [DoctorFinding, ...DoctorFinding[]])[] {
   const groups = new Map<string, [DoctorFinding, ...DoctorFinding[]]>();
   for (const each of found) {
@@ -137,7 +137,7 @@ export function printDoctorFindings(terminal: Terminal, found: readonly DoctorFi
     const { hint: next, fixedByApply } = first;
     terminal.finding(`    why:  ${explainFinding(first)}`);
     const orFix = fixedByApply && next?.startsWith('quorate apply') !== true ? ' (or quorate doctor --fix)' : '';
-    // Not wrapped: it is copied.
+    // Not wrapped, so that the command can be copied.
     if (next !== undefined) terminal.result(terminal.typed(`    next: ${next}${orFix}`));
   }
 }

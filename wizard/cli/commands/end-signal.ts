@@ -1,6 +1,8 @@
 import { exitCodes } from '../../errors.js';
 
-/** Returns a signal that is aborted when this process receives one of these. The second one ends the process at once. */
+/**
+ * Returns an AbortSignal that fires when the process receives one of these signals. A second signal exits immediately.
+ */
 export function abortOnSignals(...names: readonly NodeJS.Signals[]): AbortSignal {
   const controller = new AbortController();
   for (const name of names) {

@@ -34,16 +34,17 @@ export async function runTaskMenu(context: Context, plan: Plan): Promise<ExitCod
   }
 }
 
-/** So that it can be typed next time. */
+/** Prints the equivalent command, so that the user can run it directly next time. */
 const sayCommand = ({ terminal, flag }: Context, words: readonly string[]): void =>
   terminal.say(terminal.paint('dim', `quorate ${words.map(quoteShellIfNeeded).join(' ')}${flag}`));
 
 const confirmation: Question = { kind: 'yes-no', id: 'run', message: 'Run it?', default: true };
 
 /**
- * Asks the questions of a task, and for confirmation unless the command does. After a no they are asked again, with the answers as
- * defaults.
- * @returns the words of its command; `back` when a person leaves the first question. @throws WizardError `cancelled`
+ * Asks the questions of a task, then for confirmation unless the command does. If the user declines, the questions are
+ * repeated with the answers as defaults.
+ * @returns the command's arguments; `back` if the user goes back from the first question
+ * @throws WizardError `cancelled`
  */
 async function commandOf(context: Context, task: MenuTask): Promise<readonly string[] | typeof backAnswer> {
   const { questions, command } = task;

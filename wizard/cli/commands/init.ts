@@ -25,7 +25,7 @@ import { findPlan } from './plan-file.js';
 
 interface Session {
   readonly context: Context;
-  /** Whether a person answers questions, and confirms before anything is written. */
+  /** Whether to prompt for answers, and for confirmation before anything is written. */
   readonly ask: boolean;
   readonly answersFile: string | undefined;
   /** The plan that DIR has already. */
@@ -37,7 +37,7 @@ function planDiffers(path: string, answers: string): WizardError {
   return new WizardError('plan-differs', `${path} already exists and differs from ${answers}`, { hint });
 }
 
-/** An existing plan is continued with, and never overwritten. */
+/** Chooses the source of the answers. An existing plan is reused, never overwritten. */
 async function sourceOf({ context, ask, answersFile, existing }: Session): Promise<AnswerSource> {
   if (existing === undefined) return openAnswerSource(context, answersFile, ask);
   const path = join(context.dir, planFile);
@@ -51,8 +51,8 @@ async function sourceOf({ context, ask, answersFile, existing }: Session): Promi
 }
 
 /**
- * Moves the members of a new cluster to free ports; those that a file names are used or refused. Ports of an existing cluster may be in
- * use by its own members.
+ * Moves the members of a new cluster to free ports; ports from an answers file are never changed. Ports of an existing
+ * cluster may be in use by its own members.
  * @throws WizardError `port-in-use`
  */
 async function onFreePorts({ context, answersFile, existing }: Session, chosen: AnsweredPlan): Promise<AnsweredPlan> {
@@ -121,7 +121,7 @@ function confirmed({ context, existing }: Session, plan: Plan): Promise<boolean>
 }
 
 /**
- * Shows what will be made and asks for confirmation; after a no, any answer can be changed.
+ * Shows what will be created and asks for confirmation. If the user declines, any answer can be changed.
  * @throws WizardError `cancelled` · `port-in-use`
  */
 async function agreed(session: Session, source: AnswerSource): Promise<AnsweredPlan> {
@@ -135,7 +135,7 @@ async function agreed(session: Session, source: AnswerSource): Promise<AnsweredP
     if (!ask || steps.length === 0) return chosen;
     if (shouldEncryptCaKey(plan) && createsAuthority(steps)) await context.passphrases.forNew();
     if (existing !== undefined) terminal.say(stepSummary(steps));
-    // Somebody else may have taken a port meanwhile.
+    // Another process may have taken a port meanwhile.
     if (await confirmed(session, plan)) return onFreePorts(session, chosen);
     if (!(await source.reconsider())) {
       const hint = `quorate init${context.flag} asks again`;
@@ -149,7 +149,7 @@ function passphrasesFor(plan: Plan, { terminal, environment, passphrases }: Cont
   return new Passphrases({ terminal, environment, descriptor: given.caPassphraseFd, askForNew: false });
 }
 
-/** A cron job, say, makes no cluster by accident. */
+/** The error for a non-interactive run, so that a cron job, for example, creates no cluster by accident. */
 function unattended({ dir, flag }: Context, existing: Plan | undefined): WizardError {
   const what =
     existing === undefined ? 'accepts the defaults: three members on this machine' : `applies the plan in ${dir}`;

@@ -6,7 +6,7 @@ import { synchronizeHistory } from '../../portal/records/synchronize.js';
 
 export const namesOf = (items: readonly { readonly name: string }[]): string[] => items.map(({ name }) => name);
 
-/** The line, unless its list is empty. */
+/** A label followed by names; nothing if there are no names. */
 export const labelledNamesLine = (text: string, names: readonly string[]): string[] =>
   names.length === 0 ? [] : [`${text}: ${names.join(', ')}`];
 

@@ -14,7 +14,6 @@ import { copyToControlPlaneHint, uploadToControlPlane } from './control-plane.js
 import type { Options } from './options.js';
 import { readPlan } from './plan-file.js';
 
-/** `quorate kubeadm` */
 export async function kubeadmCommand(
   context: Context,
   { apiVersion = kubeadmVersions[0], json }: Options,
@@ -38,9 +37,9 @@ export async function kubeadmCommand(
   for (const line of store.reached ? store.done : [`${missing} (${store.reason})`]) terminal.say(line);
   terminal.bytes(configuration);
   for (const line of runtimeFor(plan).texts.reachability) terminal.say(line);
-  // In this order: kubeadm refuses a store that does not answer.
+  // The order matters: kubeadm rejects an unreachable etcd.
   terminal.say(`next, when quorate status${flag} says healthy, and this configuration is in kubeadm.yaml:`);
   if (plan.controlPlane === undefined) terminal.say(`  ${copyToControlPlaneHint(plan, dir)}`);
-  const which = isFirst ? 'the first of the control plane' : 'unless the control plane runs already';
+  const which = isFirst ? 'the first control plane node' : 'unless the control plane runs already';
   terminal.say(`  kubeadm init --upload-certs --config kubeadm.yaml    # on HOST, ${which}`);
 }

@@ -16,7 +16,6 @@ function wholeNumber(what: string, text: string, max: number): number {
   throw usageError(`${what} ${escapeInvisible(text)}: must be a whole number from 1 to ${max}`);
 }
 
-/** `quorate compact` */
 export async function compactCommand(context: Context, given: Options): Promise<void> {
   const { terminal, signal } = context;
   await withClient(context, given, async (client) => {
@@ -37,11 +36,10 @@ export async function compactCommand(context: Context, given: Options): Promise<
   });
 }
 
-/** `quorate defrag` */
 export async function defragCommand(context: Context, given: Options): Promise<void> {
   const { terminal, signal } = context;
   await withClient(context, given, async (client) => {
-    // Says why, if no member responds.
+    // Fails with the cause if no member responds.
     await currentRevision(client, signal);
     const defragmented = [];
     for await (const each of defragmentSequentially(client, await respondingMembers(client, signal), signal)) {
@@ -54,7 +52,6 @@ export async function defragCommand(context: Context, given: Options): Promise<v
 
 const maxLines = 10_000;
 
-/** `quorate logs` */
 export async function logsCommand(context: Context, given: Options): Promise<ExitCode> {
   const { terminal } = context;
   const lines = wholeNumber('--lines', given.lines ?? '20', maxLines);

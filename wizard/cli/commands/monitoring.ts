@@ -5,7 +5,6 @@ import type { Context } from './command.js';
 import type { Options } from './options.js';
 import { readPlan } from './plan-file.js';
 
-/** `quorate monitoring` */
 export async function monitoringCommand(context: Context, given: Options): Promise<void> {
   const { terminal } = context;
   const folder = resolve(String(given.folder));

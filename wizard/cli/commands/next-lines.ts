@@ -6,7 +6,7 @@ import { kitFiles } from '../../workspace/layout.js';
 import { cliInvocationName } from '../typed.js';
 import type { Context } from './command.js';
 
-// What a person types next.
+// Suggested next commands.
 
 /** A key that the user may write, when there is one. */
 function writableKey(plan: Plan, roles: readonly string[]): string | undefined {
@@ -16,7 +16,7 @@ function writableKey(plan: Plan, roles: readonly string[]): string | undefined {
   return 'prefix' in writable ? `${writable.prefix}hello` : writable.key;
 }
 
-/** The user to try a new cluster as: the first one whose key is here and who may write something, or root. */
+/** The user for example commands: the first one with a key in DIR and write permission, or else root. */
 export function exampleUser(plan: Plan): { readonly name: string; readonly key: string } {
   for (const user of usersOf(plan)) {
     const key = user.name === rootUserAndRole || user.key === 'elsewhere' ? undefined : writableKey(plan, user.roles);
@@ -25,7 +25,7 @@ export function exampleUser(plan: Plan): { readonly name: string; readonly key: 
   return { name: rootUserAndRole, key: 'hello' };
 }
 
-/** The first lines for a cluster that runs: with etcdctl where it is installed. */
+/** Example commands for a running cluster, using etcdctl if it is installed. */
 export async function exampleCommandLines(plan: Plan, { dir, flag }: Context): Promise<readonly string[]> {
   const { name, key } = exampleUser(plan);
   const put = (await findInPath('etcdctl'))

@@ -5,7 +5,7 @@ import type { Context } from './command.js';
 import type { Options } from './options.js';
 import { findPlan } from './plan-file.js';
 
-/** Explains a failed connection to the cluster of DIR: if its members are on this machine and none runs, by the command that starts them. */
+/** Adds a hint to a connection error: the start command, if the members are local and none is running. */
 export async function addMemberStateToError(error: unknown, context: Context, given: Options): Promise<unknown> {
   const isRefused = error instanceof Error && 'code' in error && error.code === 'connection-failed';
   if (!isRefused || [given.endpoints, given.endpoint].some((named) => named !== undefined)) return error;

@@ -21,7 +21,6 @@ function showSteps(terminal: Terminal, steps: readonly ApplyStep[]): void {
   }
 }
 
-/** `quorate plan` */
 export async function planCommand(context: Context, { json, offline }: Options): Promise<ExitCode> {
   const { terminal, dir, now, signal } = context;
   const wanted = await readPlan(context);

@@ -10,11 +10,11 @@ import { usageError } from '../../usage.js';
 import type { Context } from './command.js';
 import type { Options } from './options.js';
 
-/** A kind of file, told by the end of its name. */
+/** An output format, identified by the file name extension. */
 interface Form {
   readonly ending: string;
   make(platform: Platform): Promise<Uint8Array>;
-  /** What root types on a host to install it. */
+  /** The commands that root runs on a host to install it. */
   install(file: string, version: string): readonly string[];
 }
 
@@ -36,7 +36,7 @@ function formOf(file: string): Form {
   const found = forms.find(({ ending }) => file.endsWith(ending));
   if (found !== undefined) return found;
   const hint = 'use .tar.gz for any Linux host, .deb for Debian and Ubuntu, .image.tar for a container image';
-  throw usageError(`the name ${basename(file)} does not tell what to write`, hint);
+  throw usageError(`can't determine the output format from the name ${basename(file)}`, hint);
 }
 
 /** @returns its name in `uname -m` @throws WizardError `usage` */

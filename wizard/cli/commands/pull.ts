@@ -18,7 +18,7 @@ import type { Context } from './command.js';
 import type { Options } from './options.js';
 import { findPlan, readPlan } from './plan-file.js';
 
-/** The one that is typed, or those in the key file; else that of DIR itself. @throws WizardError `usage` */
+/** The fingerprint from the command line, else those in the key file, else DIR's own. @throws WizardError `usage` */
 async function trustedFingerprints(
   dir: string,
   typed: string | undefined,
@@ -30,12 +30,11 @@ async function trustedFingerprints(
   throw usageError(
     typed === undefined
       ? 'without a fingerprint, a forged copy would not be noticed'
-      : '--fingerprint has to be SHA256: and 43 characters',
+      : '--fingerprint must be "SHA256:" followed by 43 characters',
     'quorate status shows it to an administrator who has DIR; give it with --fingerprint, or in a comment of your key file',
   );
 }
 
-/** `quorate pull` */
 export async function pullCommand(
   context: Context,
   { identity: keyFile, fingerprint, from, host, json }: Options,

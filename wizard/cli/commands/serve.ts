@@ -28,10 +28,10 @@ function helpText(): string {
   return `Usage: quorate serve [flags]\n\nRuns one member of the included store. Takes etcd's flags and ETCD_* variables.\n\n${groups.join('\n')}`;
 }
 
-/** Members that start at once need the processors for themselves until then. */
+/** Delays loading rarely used code, so that it does not compete for CPU with members that are starting. */
 const lateCodeMs = 5_000;
 
-/** `quorate serve`: runs one member until a signal or an error ends it. */
+/** `quorate serve`: runs one member until a signal or a fatal error. */
 export async function serveCommand(args: readonly string[]): Promise<ExitCode> {
   if (args.some(isHelp)) {
     process.stdout.write(helpText());

@@ -1,4 +1,4 @@
-// The output of `quorate status` for people.
+// The human-readable output of `quorate status`.
 
 import { quoteShellIfNeeded } from '#templates';
 import { enginesByName } from '../../engine/engines.js';
@@ -46,7 +46,7 @@ export function memberRows(members: readonly MemberReport[], hasVersions = false
   ];
 }
 
-/** What to type next; members with the same advice share a line. */
+/** Suggested next commands; members with the same advice share a line. */
 function hintLines(members: readonly MemberReport[]): readonly string[] {
   const advised = new Map<string, string[]>();
   for (const { name, next } of members) if (next !== undefined) advised.set(next, [...(advised.get(next) ?? []), name]);
@@ -68,7 +68,7 @@ async function movedHint(dir: string, members: readonly MemberReport[]): Promise
 }
 
 export const certificateRow = ({ name, daysLeft, path, reason }: CertificateReport): string[] => [
-  // Its name in the JSON, which programs read.
+  // The JSON output keeps the name `authority`.
   name === 'authority' ? 'CA' : name,
   formatDaysLeft({ daysLeft }),
   path,
@@ -122,16 +122,16 @@ export function sayBackup(
     `last good backup: ${last === undefined ? 'none yet' : `${formatTimestamp(last)} UTC, ${pluralize(hours, 'hour')} ago`}`,
   );
   if (hostUpkeep !== undefined && hours >= 2 * everyHours)
-    terminal.warn('the hosts have stopped saving backups: journalctl --unit=quorate-upkeep there shows why');
+    terminal.warn('the hosts have stopped saving backups: run journalctl --unit=quorate-upkeep on a host to see why');
   for (const error of hostUpkeep?.errors ?? []) terminal.warn(`upkeep on the host of ${escapeInvisible(error)}`);
 }
 
 /** A line of crontab(5) that starts the members of DIR when this machine starts. */
 async function bootLine(engine: EngineName, dir: string): Promise<string> {
-  // cron's PATH is short: programs are named in full.
+  // cron's PATH is minimal, so use absolute paths.
   const { searchPath = [] } = await enginesByName[engine].executable().catch(() => ({ searchPath: undefined }));
   const path = searchPath.map((folder) => `PATH=${quoteShellIfNeeded(folder)}:"$PATH"`);
   const words = [process.execPath, mainScriptPath, 'up', '--detach', '--dir', dir].map(quoteShellIfNeeded);
-  // There % begins the input of the command.
+  // In a crontab, an unescaped % starts the command's standard input.
   return `@reboot ${[...path, ...words].join(' ').replaceAll('%', '\\%')}`;
 }

@@ -21,7 +21,7 @@ export interface Connection {
 }
 
 /**
- * Does something on the cluster of DIR as root, or on the one that the options name.
+ * Runs `work` against DIR's cluster as root, or against the cluster given by the options.
  * @throws WizardError `usage`, `plan-missing`, `files-refused`; ClusterError
  */
 export async function withStore<Result>(
@@ -71,15 +71,15 @@ async function ownStore(context: Context): Promise<Pick<StoreHandle, 'client' | 
   const { dir } = context;
   const plan = await findPlan(context);
   if (plan !== undefined) return { client: await connectAsRoot(plan, dir), user: rootUserAndRole };
-  const hint = 'run it where quorate init was run, name that folder with --dir, or a cluster with --endpoints';
+  const hint = 'run it where quorate init was run, or specify a folder with --dir or a cluster with --endpoints';
   throw new WizardError('plan-missing', `there is no plan in ${dir}`, { hint });
 }
 
 export interface StoreHandle {
   readonly client: EtcdClient;
-  /** Options by `--user`, or by the certificate. */
+  /** The user name from `--user`, or from the client certificate. */
   readonly user: string | undefined;
-  /** In PEM, as the options named them. */
+  /** The PEM contents of the files given by the options. */
   readonly tls: ClientFiles;
   readonly paths: ClientFilePaths;
 }
@@ -102,7 +102,7 @@ export async function openStore(
   }
 }
 
-/** Of a cluster other than DIR's. */
+/** The endpoints from `--endpoints`, for a cluster other than DIR's. */
 export const parseEndpointsOption = ({ endpoints }: Options): string[] =>
   (endpoints ?? [])
     .flatMap((text) => text.split(','))

@@ -6,7 +6,7 @@ import { usageError } from '../../usage.js';
 import type { Context } from './command.js';
 import type { Options } from './options.js';
 
-/** `--until` as the plan has it. @throws WizardError `usage` */
+/** Converts `--until`, a date or a duration, to the plan's format. @throws WizardError `usage` */
 export function parseUntilOption({ until }: Options, now: Date): string | undefined {
   if (until === undefined) return undefined;
   const duration = parseDuration(until);
@@ -25,7 +25,8 @@ export const formatGrantExpiry = (until: string): string =>
 export async function explainGrantExpiry({ terminal, dir, flag }: Context, plan: Plan): Promise<void> {
   if (plan.portal !== undefined)
     terminal.say('at the end date the portal revokes the role; if it is not running, the next quorate upkeep does');
-  else if (await hasTimer(plan, dir)) terminal.say('the first run of the upkeep timer after that revokes it');
+  else if (await hasTimer(plan, dir))
+    terminal.say('the upkeep timer revokes the role on its first run after the end date');
   else
     terminal.warn(
       `only quorate upkeep or the portal revokes a role at its end date, and neither is set up: quorate upkeep --install${flag}`,

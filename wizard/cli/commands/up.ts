@@ -64,7 +64,7 @@ function summary(
     : `${cluster.name} is healthy: started ${names}`;
 }
 
-/** Waits for Ctrl-C or a signal, and stops the members then; or until all have ended by themselves. */
+/** Waits for Ctrl-C or a signal and then stops the members. Also returns once all members have exited. */
 async function attend(started: readonly StartedMember[], { terminal, dir, signal }: Context): Promise<ExitCode> {
   // Nothing else keeps this process alive.
   const alive = setInterval(() => {}, 60_000);
@@ -85,7 +85,6 @@ async function attend(started: readonly StartedMember[], { terminal, dir, signal
   return exitCodes.done;
 }
 
-/** `quorate up` */
 export async function upCommand(given: Context, { detach, newCluster }: Options): Promise<ExitCode> {
   const signal = AbortSignal.any([given.signal, abortOnSignals('SIGTERM', 'SIGHUP')]);
   const context = { ...given, signal };

@@ -67,7 +67,7 @@ async function upkeepOnHost(context: Context, given: Options, installation: Host
   const settings = installation.upkeep;
   if (settings === undefined || given.install || given.uninstall || given.status || given.json)
     throw usageError(
-      "this is a member's host, whose upkeep quorate deploy installs with upkeep.onHosts; it takes no options",
+      "on a member's host, upkeep takes no options: quorate deploy configures it from upkeep.onHosts",
       'quorate status shows its results',
     );
   const { runHostUpkeep } = await import('../../operations/on-host/upkeep.js');
@@ -81,7 +81,7 @@ async function upkeepOnHost(context: Context, given: Options, installation: Host
   return (await runHostUpkeep(job)) ? exitCodes.done : exitCodes.failed;
 }
 
-/** Says which task it was. Mistakes of our own stay as they are. */
+/** Adds the task's name to an error. Unexpected errors (bugs) are returned unchanged. */
 function named(task: string, error: unknown): unknown {
   if (!(error instanceof WizardError || error instanceof PkiError || error instanceof ClusterError)) return error;
   return new WizardError('unhealthy', `${task}: ${error.message}`, { hint: storeErrorHint(error) });
@@ -108,7 +108,7 @@ async function install(context: Context, given: Options, plan: Plan): Promise<Ex
       `installed ${timerUnitName(plan)}; next run ${formatIsoSeconds((await nextTimerRun(plan, dir)) ?? context.now())}`,
     );
     if (timerStopsAtLogout())
-      terminal.say('it runs only while you are signed in, until you type: loginctl enable-linger');
+      terminal.say('the timer runs only while you are logged in; to keep it running: loginctl enable-linger');
   } else {
     terminal.say('this machine does not run systemd; add this line with crontab -e:');
     terminal.result(cronLine(options));
@@ -125,7 +125,7 @@ async function install(context: Context, given: Options, plan: Plan): Promise<Ex
     const again = `quorate upkeep --install --ca-passphrase-file FILE${flag}`;
     terminal.say(`the CA key has a passphrase: certificates are renewed only with a file that contains it: ${again}`);
     terminal.say(
-      'without one, upkeep fails from 30 days before a certificate expires, and quorate cert renew asks for it',
+      'without that file, upkeep starts failing 30 days before a certificate expires; quorate cert renew prompts for the passphrase',
     );
   }
   return exitCodes.done;
@@ -141,7 +141,7 @@ async function checkPassphraseFile(path: string, dir: string): Promise<void> {
   );
   if (!found.isFile()) refuse('is not a regular file', 'its first line is the passphrase of the CA key');
   if ((found.mode & 0o077) !== 0) refuse('can be read by other users', `chmod 600 ${quoteShellIfNeeded(path)}`);
-  // Its reader closes it.
+  // `readSecretFromFd` closes the descriptor.
   const passphrase = await readSecretFromFd('--ca-passphrase-fd', String(openSync(path, 'r')));
   await (await openAuthority(join(dir, pkiFolder), passphrase)).close();
 }

@@ -7,7 +7,7 @@ import { commandGroups, commands } from '../commands/catalogue.js';
 import { defaultDir, globalOptions, type HelpTexts, type ParsedCommand } from '../commands/command.js';
 import { optionEntries } from '../commands/options.js';
 
-/** What a shell offers for the word that is being typed; files and folders it looks up itself. */
+/** A completion for the current word. The shell completes files and folders itself. */
 export interface CompletionCandidate {
   readonly value: string;
   readonly description: string;
@@ -15,14 +15,14 @@ export interface CompletionCandidate {
 
 export type Completion = readonly CompletionCandidate[] | 'files' | 'folders';
 
-/** Where in a command line the next word stands. */
+/** The position of the next word in a command line. */
 interface Cursor {
   /** `cert`, `cert list`; empty before the first word. */
   readonly path: string;
   readonly command: ParsedCommand | undefined;
   /** How many arguments of the command came before. */
   readonly operands: number;
-  /** Whose value may come next. */
+  /** The option whose value may come next. */
   readonly option: string | undefined;
 }
 
@@ -45,7 +45,7 @@ function after(cursor: Cursor, word: string): Cursor {
 }
 
 /**
- * What may stand in the place of the last word.
+ * The completions for the last word.
  * @param words after the program's name; the last one may be empty
  * @param namesOf users or members of the cluster
  */
@@ -101,7 +101,7 @@ export type CompletionSource = 'files' | 'folders' | 'users' | 'members' | 'bear
 
 const nothing: CompletionSource = [];
 
-/** By what stands between the brackets: `--out <folder>`, `[paths...]`. */
+/** The completion source for each placeholder, as in `--out <folder>` and `[paths...]`. */
 const byPlaceholder: Readonly<Record<string, CompletionSource>> = {
   file: 'files',
   files: 'files',
@@ -149,7 +149,7 @@ function sourceOfArgument(command: ParsedCommand | undefined, index: number): Co
   return byCommand[command.name] ?? byPlaceholder[placeholderIn(argument)] ?? nothing;
 }
 
-/** Names are those of folders in DIR: to read the plan would take longer than a person waits for a Tab. */
+/** Takes the names from folders in DIR, because parsing the plan is too slow for tab completion. */
 function namesIn(dir: string, source: 'users' | 'members'): readonly string[] {
   try {
     return readdirSync(join(dir, source === 'users' ? kitsFolder : membersFolder));
@@ -158,7 +158,7 @@ function namesIn(dir: string, source: 'users' | 'members'): readonly string[] {
   }
 }
 
-/** What a shell is answered when Tab is pressed; the last word is the one that is being typed. */
+/** The response to a shell's completion request. The last word is the one being completed. */
 export function renderCompletions(
   words: readonly string[],
   environment: Readonly<Record<string, string | undefined>>,

@@ -37,7 +37,7 @@ export function userTasks(plan: Plan): readonly MenuTask[] {
   const invitation: MenuTask = {
     id: 'invite-user',
     label: 'invite a user',
-    description: 'by a link, with which they make the key themselves; quorate portal has to run',
+    description: 'with a link; the user generates the key, and quorate portal must be running',
     questions: adding.questions,
     confirmation: 'here',
     command: ({ name, role }) => ['invite', String(name), '--role', String(role)],
@@ -45,7 +45,7 @@ export function userTasks(plan: Plan): readonly MenuTask[] {
   const approval: MenuTask = {
     id: 'approve-user',
     label: 'approve a certificate request',
-    description: 'adds a user who keeps the key, and made the request with quorate user request',
+    description: 'adds a user who generated their own key with quorate user request',
     questions: [createTextQuestion('file', 'Request file', '', checkPathExists), roleQuestion(plan)],
     confirmation: 'by the command',
     command: ({ file, role }) => ['user', 'approve', String(file), '--role', String(role)],
@@ -93,7 +93,7 @@ function grantTasks(plan: Plan): readonly MenuTask[] {
   const granting: MenuTask = {
     id: 'grant-role',
     label: 'give a user a role',
-    description: 'for good, or until a date',
+    description: 'permanently, or until a date',
     questions: [
       createChoiceQuestion(
         'name',
@@ -114,7 +114,7 @@ function grantTasks(plan: Plan): readonly MenuTask[] {
   };
   const revoking: MenuTask = {
     id: 'revoke-role',
-    label: 'take a role from a user',
+    label: 'revoke a role from a user',
     description: 'the user keeps their certificates and other roles',
     questions: [createChoiceQuestion('grant', 'User and role', grants)],
     confirmation: 'here',
@@ -164,12 +164,12 @@ export function roleTasks(plan: Plan): readonly MenuTask[] {
     ),
     task(
       'revoke',
-      'take a permission from a role',
+      'revoke a permission from a role',
       'for every user with the role',
       [existing, accessQuestion, prefixQuestion],
       permissionWords,
     ),
-    task('remove', 'remove a role', 'that no user has', [existing], () => []),
+    task('remove', 'remove a role', 'only if no user has it', [existing], () => []),
   ];
   return [
     task(

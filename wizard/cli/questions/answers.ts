@@ -6,13 +6,13 @@ import { defaultPki, planVersion } from '../../plan/values.js';
 import { parseMemberLine } from './member-line.js';
 import { type Answers, textAnswer } from './question.js';
 
-// Answers -> a plan, by way of the plan's own parser.
+// Converts answers to a plan, using the plan's own parser.
 
 const usersMax = 100;
 
 export const rootExistsFinding: Finding = { what: 'user root exists in every cluster', hint: 'its kit is users/root' };
 
-/** Typed for "no user". */
+/** The answer that means "no user". */
 export const noUserAnswer = '-';
 
 export const memberCount = (answers: Answers): number => Number(textAnswer(answers, 'count', '0'));
@@ -105,7 +105,7 @@ export const validateAnswers = (answers: Answers): Finding | undefined =>
     planFromAnswers(answers);
   });
 
-/** The first reason why `parse` refuses a plan, or an answer to it; undefined when it accepts. */
+/** Returns the first validation error that `parse` throws as a finding; undefined if it succeeds. */
 export function catchAsFinding(parse: () => void): Finding | undefined {
   try {
     parse();

@@ -12,15 +12,15 @@ import {
   type Question,
 } from './question.js';
 
-// The only file that knows inquirer, which is loaded once a person is asked. Prompts go to stderr: stdout is for results.
+// The only file that uses inquirer, which is loaded at the first prompt. Prompts go to stderr: stdout is for results.
 
 type Prompt = DistinctQuestion<{ answer: Answer }> & { readonly type: string };
 type PromptFunction = (config: object, context: object) => Promise<unknown>;
 type Judged = Question & { check(value: string): Promise<Finding | undefined> };
 
-/** `> `, before what is said to a wrong answer. */
+/** The width of the `> ` before a validation message. */
 const margin = 2;
-/** Of the answer in inquirer's result. */
+/** The key of the answer in inquirer's result. */
 const name = 'answer';
 
 const validator = (question: Judged) => async (value: string) => {
@@ -28,7 +28,7 @@ const validator = (question: Judged) => async (value: string) => {
   return finding === undefined ? true : wrapQuestion(findingText(finding), margin);
 };
 
-/** Whether a text fits behind the last line of a message. */
+/** Whether a text fits after the last line of a message. */
 const fitsBeside = (message: string, text: string): boolean =>
   margin + (message.split('\n').at(-1) ?? '').length + 1 + text.length < questionColumns();
 
@@ -53,7 +53,7 @@ function menuOf(question: ChoiceQuestion): Prompt {
   const pageSize = Math.max(7, (process.stderr.rows ?? 24) - frameRows);
   const menu = { name, message, default: question.default, pageSize } as const;
   if (!hasNumericLabels(question)) return { type: 'select', ...menu, choices };
-  // A select would take a typed digit for the number of a line.
+  // A select prompt would treat a typed digit as a line number.
   const source = (typed = '') => choices.filter(({ name }) => name.toLowerCase().startsWith(typed.toLowerCase()));
   return { type: 'search', ...menu, source };
 }
@@ -83,7 +83,7 @@ function promptOf(question: Question): Prompt {
   }
 }
 
-/** A prompt that is aborted does not stay on the screen. */
+/** Runs a prompt, and clears it from the screen if it is aborted. */
 async function prompt(question: Prompt, signal: AbortSignal): Promise<Answer> {
   const { createPromptModule } = await import('inquirer');
   const ask = createPromptModule({ output: process.stderr, signal });
@@ -100,7 +100,7 @@ async function prompt(question: Prompt, signal: AbortSignal): Promise<Answer> {
   return (await ask([question]))[name];
 }
 
-/** inquirer ends with this when Ctrl-C or Ctrl-D is typed. */
+/** inquirer throws this error when Ctrl-C or Ctrl-D is typed. */
 const isExit = (error: unknown): boolean => error instanceof Error && error.name === 'ExitPromptError';
 
 async function askOnScreen(question: Question, mayGoBack: boolean): Promise<Answer | typeof backAnswer> {
@@ -127,7 +127,7 @@ function cancelled(question: Question, cause: unknown): WizardError {
   return new WizardError('cancelled', 'cancelled: nothing was written', { hint, cause });
 }
 
-/** By inquirer, or line by line. Secrets are always asked by inquirer, which hides them. */
+/** Prompts with inquirer, or line by line in plain mode. Secrets always use inquirer, which hides the input. */
 export const prompter: Prompter = {
   async ask(question, mayGoBack) {
     const plain = usesPlainPrompts() && question.kind !== 'secret';
@@ -142,7 +142,7 @@ export const prompter: Prompter = {
 
 const askOne = (question: Question): Promise<Answer | typeof backAnswer> => prompter.ask(question, false);
 
-/** One of several. @throws WizardError `cancelled` */
+/** Prompts for one of several choices. @throws WizardError `cancelled` */
 export const chooseOne = async (message: string, choices: ChoiceQuestion['choices']): Promise<string> =>
   String(await askOne({ kind: 'choice', id: 'choice', message, choices, default: choices[0]?.value ?? '' }));
 
@@ -151,21 +151,24 @@ export async function confirm(message: string): Promise<boolean> {
   return (await askOne({ kind: 'yes-no', id: 'confirm', message, default: true })) === true;
 }
 
-/** For what Enter alone should not do. @throws WizardError `cancelled` */
+/** A confirmation that defaults to no. @throws WizardError `cancelled` */
 export async function confirmChange(message: string): Promise<boolean> {
   return (await askOne({ kind: 'yes-no', id: 'change', message, default: false })) === true;
 }
 
-/** Asks twice for what is not shown; empty when Enter is all that is typed. @throws WizardError `cancelled` */
+/**
+ * Prompts twice for a hidden value; returns an empty string if the user only presses Enter.
+ * @throws WizardError `cancelled`
+ */
 export async function askNewSecret(message: string, object: (value: string) => Finding | undefined): Promise<string> {
   const ask = (text: string, check: (value: string) => Finding | undefined): Promise<Answer | typeof backAnswer> =>
     askOne({ kind: 'secret', id: 'secret', message: text, default: '', check: async (value) => check(value) });
   const first = String(await ask(message, (value) => (value === '' ? undefined : object(value))));
   if (first === '') return first;
-  await ask('The same again', (value) => (value === first ? undefined : { what: 'that is not the same' }));
+  await ask('The same again', (value) => (value === first ? undefined : { what: 'the entries do not match' }));
   return first;
 }
 
-/** Asks once for what is not shown. @throws WizardError `cancelled` */
+/** Prompts once for a hidden value. @throws WizardError `cancelled` */
 export const askExistingSecret = async (message: string): Promise<string> =>
   String(await askOne({ kind: 'secret', id: 'secret', message, default: '', check: async () => undefined }));

@@ -59,7 +59,7 @@ const engineQuestion = ({ hasEtcd }: MachineFacts): ChoiceQuestion => ({
 
 const memberCounts = ['1', '3', '5', '7'];
 
-/** Typed, not chosen: in a menu of numbers, `3` could also be its third line. */
+/** A text prompt, because in a menu of numbers `3` could also mean the third line. */
 const count: TextQuestion = {
   kind: 'text',
   id: 'count',
@@ -67,7 +67,7 @@ const count: TextQuestion = {
   default: '3',
   check: async (value) => {
     if (memberCounts.includes(value)) return undefined;
-    const hint = '3 members tolerate one failure, 5 two, 7 three';
+    const hint = '3 members tolerate one failure, 5 tolerate two, and 7 tolerate three';
     return { what: `${quoteValue(value)} is not 1, 3, 5 or 7`, hint };
   },
 };
@@ -135,8 +135,8 @@ const userAccess = (name: string, index: number): Question => ({
   message: `Permissions of ${name}`,
   default: 'readwrite',
   choices: [
-    { value: 'readwrite', label: 'read and write', description: 'only keys with a prefix, which is asked for next' },
-    { value: 'read', label: 'read', description: 'only keys with a prefix, which is asked for next' },
+    { value: 'readwrite', label: 'read and write', description: 'only keys under a prefix, which you enter next' },
+    { value: 'read', label: 'read', description: 'only keys under a prefix, which you enter next' },
     { value: 'root', label: 'everything', description: 'as root: every key, users, roles and members' },
   ],
 });
@@ -173,10 +173,13 @@ function accessQuestions(answers: Answers): Question[] {
   return [...known, userName(answers, users.length + 1)];
 }
 
-/** What has a good default everywhere. */
+/** The ids of questions whose default is accepted without asking in every run mode. */
 const assumedAnywhere = /^user\d+Password$|^user(?!1N)\d+Name$/;
 
-/** A cluster on this machine takes two answers; all others can be changed before it is made. */
+/**
+ * Whether the default is accepted without asking. A local cluster needs two answers; the rest can be changed before it
+ * is created.
+ */
 const isAssumed = ({ id, kind }: Question, { run }: Answers): boolean =>
   (run === 'local' && id !== 'count' && kind !== 'secret') || assumedAnywhere.test(id);
 

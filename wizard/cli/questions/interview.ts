@@ -2,17 +2,17 @@ import { nextQuestion } from './catalogue.js';
 import type { InterviewEnvironment } from './observation.js';
 import { type Answer, type Answers, backAnswer, type Prompter, type Question, withDefaultAnswer } from './question.js';
 
-/** How far the questions have come. */
+/** The progress of the interview. */
 export interface InterviewState {
   /** Those that are answered, assumed answers included, in the order of the questions. */
   readonly answered: readonly Question[];
-  /** Theirs, and no others. */
+  /** The answers to `answered`. */
   readonly answers: Answers;
   /** The next one to ask; undefined when all are answered. */
   readonly open: Question | undefined;
 }
 
-/** Asks a person the questions in order; they can go back by one, or to any of them. */
+/** Asks the questions in order. The user can go back one question, or jump to any earlier one. */
 export class Interview {
   readonly #prompter: Prompter;
   readonly #surroundings: InterviewEnvironment;
@@ -41,7 +41,7 @@ export class Interview {
     }
   }
 
-  /** Has a question asked again, or for the first time where its answer was assumed. */
+  /** Marks a question to be asked again, or for the first time if its default was assumed. */
   reopen(id: string): void {
     this.#known = Object.fromEntries(Object.entries(this.#known).filter(([known]) => known !== id));
     this.#reopened.add(id);

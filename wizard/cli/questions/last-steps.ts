@@ -5,20 +5,23 @@ import type { Plan } from '../../plan/plan.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
 import { membersFolder } from '../../workspace/layout.js';
 
-/** Whether it starts the members itself; otherwise it offers to deploy them. */
+/** Whether the wizard starts the members itself; otherwise it offers to deploy them. */
 export const runsLocally = ({ cluster }: Plan): boolean => cluster.run === 'local';
 
 export const applyLabel = (plan: Plan): string =>
   runsLocally(plan) ? 'apply the plan and start the members' : 'apply the plan';
 
-/** Whether it asks for a passphrase. For members on this machine it does not: `quorate cert passphrase` encrypts the CA key at any time. */
+/**
+ * Whether the wizard asks for a CA passphrase. It does not for local members: `quorate cert passphrase` can add one
+ * later.
+ */
 export const shouldEncryptCaKey = (plan: Plan): boolean => !runsLocally(plan) && plan.pki.key === undefined;
 
-/** Whether it offers to install the members over SSH. */
+/** Whether the wizard offers to install the members over SSH. */
 export const canDeployOverSsh = ({ cluster }: Plan): boolean =>
   cluster.run === 'systemd' || cluster.run === 'static-pod';
 
-/** What to type to start a cluster that the wizard does not start. */
+/** The commands that start a cluster that the wizard does not start. */
 export function installInstructions(
   plan: Plan,
   dir: string,

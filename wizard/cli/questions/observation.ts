@@ -5,14 +5,14 @@ import type { PortProbe } from '../../runtime/local/ports.js';
 
 /** What the defaults depend on. */
 export interface MachineFacts {
-  /** Its address for others, IPv4 before IPv6; undefined when it has none. */
+  /** This machine's externally reachable address, preferably IPv4; undefined if it has none. */
   readonly address: string | undefined;
   readonly hasSystemd: boolean;
   readonly hasKubelet: boolean;
   readonly hasEtcd: boolean;
 }
 
-/** What the questions look at besides the answers. */
+/** The inputs of the questions besides the answers. */
 export interface InterviewEnvironment {
   readonly probe: PortProbe;
   readonly observed: MachineFacts;
@@ -24,7 +24,7 @@ export function detectHostAddress(): string | undefined {
   return (others.find(({ family }) => family === 'IPv4') ?? others[0])?.address;
 }
 
-/** Looks, and changes nothing. */
+/** Inspects this machine without changing anything. */
 export const gatherMachineFacts = async (): Promise<MachineFacts> => ({
   address: detectHostAddress(),
   hasSystemd: existsSync('/run/systemd/system'),

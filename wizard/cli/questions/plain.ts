@@ -68,7 +68,7 @@ async function understand(question: Question, typed: string): Promise<Read> {
   }
 }
 
-/** By its label, or by the number of its line where no label begins with one. */
+/** Finds a choice by its label, or by its line number if no label begins with a digit. */
 function chosen(question: ChoiceQuestion, typed: string): Read {
   const { choices } = question;
   const numbered = !hasNumericLabels(question);
@@ -81,7 +81,7 @@ function chosen(question: ChoiceQuestion, typed: string): Read {
   return { finding: { what: `${quoteValue(typed)} is not ${wanted}` } };
 }
 
-/** @throws InputEnded */
+/** @throws EndOfInputError */
 function readLine(prompt: string): Promise<string> {
   return new Promise((resolve, reject) => {
     const input = createInterface({ input: process.stdin, output: process.stderr, terminal: false });

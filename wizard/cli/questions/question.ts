@@ -1,6 +1,6 @@
 import type { Finding } from '../../finding.js';
 
-// A question as data: ask.ts puts it to a person, tests and answers files need no terminal.
+// Questions are plain data that ask.ts displays, so tests and answers files need no terminal.
 
 export type Answer = string | boolean;
 /** By the question's id. */
@@ -30,7 +30,7 @@ interface YesNoQuestion extends Asked {
   readonly default: boolean;
 }
 
-/** Not shown while it is typed; empty has something generated. */
+/** The input is hidden. An empty answer generates a value. */
 interface SecretQuestion extends Asked {
   readonly kind: 'secret';
   readonly default: '';
@@ -55,7 +55,7 @@ export const textAnswer = (answers: Answers, id: string, otherwise = ''): string
 /** Returned in place of an answer to go back to the previous question. */
 export const backAnswer = Symbol('back');
 
-/** Puts a question to a person. */
+/** Asks the user a question. */
 export interface Prompter {
   /** @throws WizardError `cancelled` */
   ask(question: Question, mayGoBack: boolean): Promise<Answer | typeof backAnswer>;

@@ -14,7 +14,7 @@ const runModeNames: Readonly<Record<RunMode, string>> = {
   external: 'run by another tool',
 };
 
-/** More of them would scroll the question away that follows. */
+/** More users would scroll the following prompt off the screen. */
 const usersShownMax = 5;
 
 function permissionsOf({ access }: Plan, { roles }: User): string {
@@ -23,7 +23,7 @@ function permissionsOf({ access }: Plan, { roles }: User): string {
   return formatPermissions(toEffectivePermissions(permissions.map(fromPlanPermission))).join(', ') || 'no permissions';
 }
 
-/** A new cluster in a few lines, for a person to confirm. */
+/** A new cluster in a few lines, for the user to confirm. */
 export function summarizePlan(plan: Plan): readonly string[] {
   const { cluster, members, access } = plan;
   const { users } = access;

@@ -7,7 +7,7 @@ import { escapeInvisible, quoteValue } from '../../shown.js';
 import { catchAsFinding } from './answers.js';
 import type { Answers, ChoiceQuestion, Question, TextQuestion } from './question.js';
 
-// What the tasks of the wizard are made of.
+// Building blocks for the wizard's menu tasks.
 
 export interface MenuTask {
   readonly id: string;
@@ -21,7 +21,7 @@ export interface MenuTask {
   readonly command: (answers: Answers) => readonly string[];
 }
 
-/** The answers are shown as a command to confirm, so they must be what they look like. */
+/** Rejects invisible characters, because the answers are shown as a command to confirm. */
 const invisibleFinding = (value: string): Finding | undefined =>
   escapeInvisible(value) === value
     ? undefined
@@ -52,7 +52,7 @@ export const createChoiceQuestion = (
   choices: choices.map(([value, label, description]) => ({ value, label, description })),
 });
 
-/** For paths that no file can have. */
+/** Rejects invalid file paths. */
 function pathFinding(path: string): Finding | undefined {
   if (path === '') return { what: 'type the path of a file' };
   // Linux's PATH_MAX.

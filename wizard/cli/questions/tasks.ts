@@ -21,7 +21,7 @@ import {
 /** What the questions depend on. */
 export interface ExistingCluster {
   readonly plan: Plan;
-  /** Of the CA rotation. */
+  /** The stage of the CA rotation. */
   readonly stage: RotationStage;
 }
 
@@ -65,11 +65,7 @@ function memberTasks(plan: Plan): readonly MenuTask[] {
   if (members.length < 2) return [adding];
   return [
     adding,
-    onOne(
-      'replace',
-      'replace a broken member',
-      'puts an empty one with new keys in its place; it copies the data of the others',
-    ),
+    onOne('replace', 'replace a broken member', 'the new member gets new keys, and copies the data from the others'),
     onOne('remove', 'remove a member', 'if the others keep quorum without it'),
   ];
 }
@@ -77,7 +73,7 @@ function memberTasks(plan: Plan): readonly MenuTask[] {
 const renewal: MenuTask = {
   id: 'renew',
   label: 'renew certificates',
-  description: 'for the same keys; members on this machine reload them',
+  description: 'keeps the existing keys; members on this machine reload them',
   questions: [
     createChoiceQuestion('which', 'Certificates', [
       ['due', 'those that are due', 'from 30 days before they expire'],

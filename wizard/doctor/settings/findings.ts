@@ -62,7 +62,7 @@ const fatalCodes: readonly DoctorCode[] = [
   'key-mismatch',
 ];
 
-/** The included store has rules of its own for what it starts with. */
+/** The included store has its own startup validation. */
 async function includedRefusals({
   launch,
   where,
@@ -166,6 +166,6 @@ export async function examineConfigFiles(
   }
   const unread = [...withoutLaunch]
     .filter((name) => !files.findings.some(({ where, severity }) => where === name && severity === 'error'))
-    .map((name) => doctorWarningFinding('no-settings', name, 'it starts no etcd, or its format is not supported'));
+    .map((name) => doctorWarningFinding('no-settings', name, 'it does not start etcd, or its format is not supported'));
   return { read: files.read, members, found: dedupeAndSortFindings([...files.findings, ...found, ...unread]) };
 }

@@ -14,7 +14,7 @@ export interface ConfiguredMember {
   readonly isFromFile: boolean;
   /** Undefined if it is unknown, and for the included store. */
   readonly release: EtcdVersion | undefined;
-  /** Why there may be more settings. With a gap, nothing follows from a setting that is absent. */
+  /** Why some settings could not be read. If there are any gaps, an absent setting proves nothing. */
   readonly gaps: readonly string[];
 }
 

@@ -41,7 +41,10 @@ export interface ConfiguredCertificate {
 export const localPath = (path: string | undefined, { locate }: ProcessLaunch): string | undefined =>
   path === undefined || !isResolved(path) ? undefined : locate(path);
 
-/** Whether the files of a certificate have to be on this machine: the launch is installed here, or some of them are. */
+/**
+ * Whether the files of a certificate have to be on this machine: the service is installed here, or some of the files
+ * exist.
+ */
 async function areExpectedHere(paths: readonly string[], { isInstalled }: ProcessLaunch): Promise<boolean> {
   const [certificate = ''] = paths;
   const beside = paths.filter((path) => dirname(path) === dirname(certificate));

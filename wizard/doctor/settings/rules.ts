@@ -1,4 +1,4 @@
-// Mistakes with which a member starts, but is open, unreachable, or does not survive an upgrade.
+// Misconfigurations with which a member starts, but is unprotected, unreachable, or fails after an upgrade.
 
 import { isLoopback, isUnspecified } from '../../plan/address.js';
 import { type DoctorFinding, doctorErrorFinding, doctorInfoFinding, doctorWarningFinding } from '../finding.js';

@@ -1,4 +1,4 @@
-// Values that a file leaves open. They are replaced by a marker, so that the rest of the file can still be checked.
+// Values that can't be resolved from a file. They are replaced by a marker, so that the rest can still be checked.
 
 /** Stands for a value that is only known when the member starts, such as the address of a pod. */
 export const unresolvedMarker = (name: string): string =>
@@ -12,7 +12,7 @@ export const placeholderMarker = (name: string): string => `«${unresolvedMarker
 
 export const isResolved = (value: string): boolean => !/[‹«]/.test(value);
 
-/** Whether a word begins with an open value, and so may be anything, even several flags. */
+/** Whether a word begins with an unresolved value, and so may be anything, even several flags. */
 export const startsUnresolved = (word: string): boolean => /^-{0,2}[‹«]/.test(word);
 
 export const placeholdersIn = (value: string): string[] =>

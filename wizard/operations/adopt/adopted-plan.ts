@@ -1,4 +1,4 @@
-// The plan of a cluster that runs already, from what its members say. Pure.
+// Builds a plan for an existing cluster from what its members report. Pure.
 
 import { X509Certificate } from 'node:crypto';
 import type { MemberInfo } from '#cluster';
@@ -49,7 +49,7 @@ export function buildAdoptionPlan({ name, engine, members, access, external }: R
   const { declared } = toAccessDeclaration(access);
   const roles = declared.roles.filter((role) => isWhole(role, access));
   const known = new Set([rootUserAndRole, ...roles.map((role) => role.name)]);
-  // Without one of their roles, `access apply` would take it from them.
+  // Omit users who have a role that was left out, because `access apply` would revoke it.
   const users = declared.users.filter(
     (user) => userNameRule(user.name) === undefined && user.roles.every((role) => known.has(role)),
   );
@@ -74,7 +74,7 @@ export function buildAdoptionPlan({ name, engine, members, access, external }: R
   };
 }
 
-/** Whether the plan can say all that the role grants. */
+/** Whether the plan can express all of the role's permissions. */
 const isWhole = ({ name, permissions }: Role, { roles }: UsersAndRoles): boolean =>
   roleNameRule(name) === undefined &&
   permissions.length === roles.get(name)?.length &&
@@ -94,7 +94,7 @@ function memberOf({ name, clientUrls, peerUrls, served }: RunningMember): Member
     clientPort: httpsPortOf(client),
     peerPort: httpsPortOf(peer),
     addresses: [...addresses],
-    // It never begins a cluster: its data may be in another folder than a new member's.
+    // An adopted member must never bootstrap a new cluster: its data may be in a non-default folder.
     joins: true,
   };
 }
@@ -111,7 +111,7 @@ function withoutTls(member: string, urls: readonly string[]): WizardError {
   return new WizardError('host-unfit', what, { member, hint });
 }
 
-/** Clients may be set up for one kind of key only. */
+/** Keeps the existing key type, because clients may support only that one. */
 function keyTypeIn(members: readonly RunningMember[]): Plan['pki']['keyType'] | undefined {
   const [first] = members.flatMap(({ served }) => served ?? []);
   return first === undefined ? undefined : keyTypeOf(new X509Certificate(first.pem).publicKey);

@@ -11,7 +11,7 @@ import { type Endpoint, type HealthResponse, requestHealth, tlsHandshake } from 
 import type { TlsCredentials } from '../../store/pages.js';
 import type { RunningCluster, RunningMember } from './adopted-plan.js';
 
-// Looks at a cluster that runs already. Changes nothing there.
+// Inspects an existing cluster without changing it.
 
 export async function inspectRunningCluster(
   client: EtcdClient,
@@ -23,7 +23,7 @@ export async function inspectRunningCluster(
     readAccess(client, signal),
     engineOf(client, tls, signal),
   ]);
-  // One that never started has no name yet, and no client URLs.
+  // A member that never started has no name and no client URLs.
   const started = members.filter(({ name }) => name !== '');
   const found = await mapConcurrent(started, async (member): Promise<RunningMember> => {
     const [endpoint] = secured(member.clientUrls);
@@ -38,14 +38,14 @@ export async function inspectRunningCluster(
 const secured = (urls: readonly string[]): readonly Endpoint[] =>
   urls.filter((url) => url.startsWith('https:')).flatMap(parseEndpoints);
 
-/** Only the included store has figures of its own. */
+/** Detects the engine: only the included store exports Quorate's own metrics. */
 async function engineOf({ endpoints }: EtcdClient, tls: TlsCredentials, signal: AbortSignal): Promise<EngineName> {
   const [endpoint = ''] = endpoints;
   const figures = await scrapeMetrics(endpoint, tls, signal);
   return [...(figures?.keys() ?? [])].some((name) => name.startsWith('quorate_')) ? 'included' : 'etcd';
 }
 
-/** Members that take anyone for a member who reaches their peer port. */
+/** Reports members whose peer port accepts unauthenticated connections. */
 export async function openPeerPortFindings(
   members: readonly RunningMember[],
   signal: AbortSignal,

@@ -26,7 +26,7 @@ export interface DeployOptions extends Omit<RolloutOptions, 'driver'> {
   readonly release?: ReleaseOptions;
   /** Whether data that `snapshot restore` created in DIR replaces the members' own. */
   readonly restore?: boolean;
-  /** Whether members are restarted that have no other reason. */
+  /** Whether to restart members even if nothing has changed. */
   readonly restart?: boolean;
   /** Whether hosts that trust another CA get the CA of DIR. */
   readonly replaceCa?: boolean;
@@ -35,13 +35,13 @@ export interface DeployOptions extends Omit<RolloutOptions, 'driver'> {
 }
 
 export interface Deployment extends PlannedRollout {
-  /** What is left undone, because a host did not answer or the quorum did not allow it. */
+  /** Describes the steps that were skipped because a host was unreachable or quorum was at risk. */
   readonly error: WizardError | undefined;
 }
 
 const allScopes: readonly ChangeScope[] = ['certificates', 'settings', 'version', 'membership', 'data'];
 
-/** Makes the hosts what DIR says, and the members run there. @throws like `rollOut` */
+/** Reconciles the hosts with DIR, and starts the members. @throws like `rollOut` */
 export async function deploy(workspace: Workspace, options: DeployOptions): Promise<Deployment> {
   const { plan, dir } = workspace;
   const { members, release = {}, restore = false, replaceCa = false, onlyCertificates = false } = options;
@@ -67,7 +67,7 @@ export async function deploy(workspace: Workspace, options: DeployOptions): Prom
   };
 }
 
-/** Members with old data would be another cluster than those with restored data. */
+/** Members with old data and members with restored data would form separate clusters. */
 function rejectPartialRestore({ deferred, facts }: PlannedRollout): void {
   if (!deferred.some(({ step }) => step.kind === 'replace-data')) return;
   const failure = facts.find((each) => each.failure !== undefined)?.failure;

@@ -31,7 +31,7 @@ export interface RevocationRecovery {
   readonly failures: readonly WizardError[];
 }
 
-/** Revokes in DIR what the lists have, and signs a list with a higher number than theirs. */
+/** Imports the lists' revocations into DIR, and signs a list with a higher CRL number than theirs. */
 async function importLists(lists: readonly CrlSummary[], options: Workspace): Promise<readonly string[]> {
   const { dir } = options;
   const now = options.now();
@@ -54,7 +54,7 @@ async function importLists(lists: readonly CrlSummary[], options: Workspace): Pr
   return serials;
 }
 
-/** The generations come last: if this is interrupted, DIR is still refused. */
+/** Imports the generations last, so that DIR still counts as outdated if this is interrupted. */
 async function importHosts(hosts: readonly IdentifiedHost[], options: Workspace): Promise<readonly string[]> {
   const found = hosts.flatMap(({ installation }) => installation ?? []);
   const lists = (await Promise.all(found.map(readInstalledCrl))).filter((list) => list !== undefined);
@@ -66,7 +66,9 @@ async function importHosts(hosts: readonly IdentifiedHost[], options: Workspace)
   return imported;
 }
 
-/** Before `deploy --replace-ca`: DIR may get an old CA back, so it keeps all that the hosts have revoked. Needs DIR's lock. */
+/**
+ * Imports the hosts' revocations before `deploy --replace-ca`, because DIR may return to the old CA. Needs DIR's lock.
+ */
 export const importOtherCaRevocations = (options: Workspace): Promise<readonly string[]> =>
   withSshPool(options, async () =>
     importHosts(
@@ -101,7 +103,7 @@ export const recoverRevocationsFromHosts = (options: Workspace): Promise<Revocat
     return { imported, failures: [...unreachable, ...(await recordGeneration(own, options))] };
   });
 
-/** The same for hosts without ssh, from the revocation list of one. @throws PkiError if it can't be read */
+/** For hosts without SSH: recovers from one host's revocation list. @throws PkiError if it can't be read */
 export const recoverRevocationsFromCrl = async (path: string, options: Workspace): Promise<RevocationRecovery> => ({
   imported: await importLists([await readCrlSummary(path)], options),
   failures: [],

@@ -14,7 +14,7 @@ import { openWorkspace, type Workspace } from '../../workspace/workspace.js';
 export interface MembershipOptions {
   /** Makes DIR match the plan. */
   readonly applyPlan: (plan: Plan) => Promise<unknown>;
-  /** For a host that has none. */
+  /** The release for a host that has none installed. */
   readonly release?: ReleaseOptions;
 }
 
@@ -48,7 +48,7 @@ export const addMember = (workspace: Workspace, wanted: NewMember, options: Memb
     return joinCluster(workspace, member, options);
   });
 
-/** Adds the member to the cluster, and to the plan if that lacks it. Its place has been checked. */
+/** Adds the member to the cluster, and to the plan if that lacks it. The caller has checked its host and ports. */
 export async function joinCluster(
   workspace: Workspace,
   member: Member,

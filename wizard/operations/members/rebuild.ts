@@ -15,11 +15,11 @@ import { decommissionMember, describeMemberRemoval } from './remove.js';
 
 const rebuildSchema = z.object({
   survivor: z.string(),
-  /** The plan lacks these for a while. */
+  /** The members that will rejoin. They are temporarily removed from the plan. */
   joining: z.array(memberSchema),
   /** The members whose hosts may return with their old data. */
   unreachable: z.array(z.string()),
-  /** The member that the portal returns to. */
+  /** The member that will host the portal again afterwards. */
   portal: z.string().exactOptional(),
   stage: z.enum(['start', 'remove', 'add']),
 });

@@ -56,7 +56,7 @@ function unstarted(members: readonly MemberInfo[], { members: planned }: Plan, n
   return live?.name === '' ? live : undefined;
 }
 
-/** Removes a member from cluster, plan and DIR. @throws like `ensureQuorum`, `retire` */
+/** Removes a member from cluster, plan and DIR. @throws like `ensureQuorum`, `decommissionMember` */
 export const removeMember = (workspace: Workspace, name: string, options: MembershipOptions): Promise<MemberRemoval> =>
   withMembershipLock(workspace, async () => {
     await ensureQuorum(workspace, name);
@@ -90,11 +90,11 @@ export async function decommissionMember(
   return { ...eviction, plan: await editPlan(dir, edit) };
 }
 
-/** @throws WizardError `answer-refused` if the portal runs on this member's host, which is about to be given up */
+/** @throws WizardError `answer-refused` if the portal runs on this member's host, which is about to be removed */
 export function rejectPortalHostRemoval({ portal }: Plan, name: string): void {
   if (portal?.member !== name) return;
   const hint =
-    "move it first: set portal.member in the plan to another member, and portal.host too unless it is a name that you point to that member's host; then run quorate deploy";
+    'move the portal first: set portal.member in the plan to another member, and update portal.host or its DNS record; then run quorate deploy';
   throw new WizardError('answer-refused', `the portal runs on the host of ${name}; nothing was changed`, { hint });
 }
 
@@ -125,7 +125,7 @@ export async function evictMember(
           startCommand: runtime.texts.start,
         });
         progress(`removing ${name} from the cluster`);
-        // Before the request, whose answer may get lost.
+        // Set before the request, because its response may be lost.
         wasLive = true;
         await client.memberRemove(live.id, { signal });
       },

@@ -14,7 +14,9 @@ import { describeMemberRemoval, evictMember, rejectPortalHostRemoval } from './r
 import { ensureQuorum, findSurvivor, type Survivor } from './survivor.js';
 
 interface ReplaceOptions extends MembershipOptions {
-  /** Asked before a new cluster is made from the data of one member, because a majority has lost its data. */
+  /**
+   * Asks for confirmation before a new cluster is created from one member's data, after a majority has lost its data.
+   */
   readonly agree: (survivor: Survivor) => Promise<void>;
 }
 

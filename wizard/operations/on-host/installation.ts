@@ -17,9 +17,9 @@ export interface HostInstallation {
   readonly member: string;
   readonly engine: EngineName;
   readonly dataFolder: string;
-  /** Its own, as this machine reaches it. */
+  /** The member's own endpoint, as reached from this machine. */
   readonly endpoint: string;
-  /** Those of the other members, if they have the same client port. For a cluster that can't list them. */
+  /** The other members' endpoints, assuming the same client port. Used if the cluster can't list its members. */
   readonly likelyEndpoints: readonly string[];
   /** Root's certificate, with `upkeep.onHosts`. */
   readonly client: { readonly ca: string; readonly certificate: string; readonly key: string } | undefined;

@@ -1,4 +1,5 @@
-// What the timer on each member's host does. Only the leader's host works on the store, so one works at a time and any may be down.
+// The upkeep that a timer runs on each member's host. Only the leader's host maintains the store, so runs never overlap
+// and any host may be down.
 
 import assert from 'node:assert';
 import { statfs } from 'node:fs/promises';
@@ -57,7 +58,7 @@ async function requireSpace({ backups }: BackupContext, { status }: EndpointStat
   const disk = await statfs(backups.folder).catch(() => undefined);
   const needed = status.dbSize * (backups.recipients.length > 0 ? 2 : 1) + reserveBytes;
   if (disk === undefined || disk.bavail * disk.bsize >= needed) return;
-  const what = `${backups.folder} has ${formatMegabytes(disk.bavail * disk.bsize)} free, and a backup needs ${formatMegabytes(needed)} with its reserve`;
+  const what = `${backups.folder} has ${formatMegabytes(disk.bavail * disk.bsize)} free, and a backup needs ${formatMegabytes(needed)}, including a safety margin`;
   throw new WizardError('files-refused', what, {
     hint: 'free some space, or set upkeep.backups.hostFolder or keep in the plan',
   });
@@ -70,7 +71,7 @@ async function backUp(site: BackupContext, client: EtcdClient, own: EndpointStat
   const isRecent = (time = 0): boolean =>
     !isInFuture(time, now()) && now().getTime() - time < (backups.everyHours - 0.5) * hourMs;
   if (isRecent(elsewhere) || isRecent(await goodBackup.read(dir))) return;
-  // After a failed upload only that is repeated: further snapshots would push good backups out.
+  // After a failed upload, retry only the upload: more snapshots would rotate out good backups.
   if (!isRecent((await usableBackups(site))[0]?.savedAt)) {
     if (backups.createsFolder) await ensureFolder(backups.folder);
     await requireSpace(site, own);
@@ -119,7 +120,7 @@ async function writeMetrics(
   await replaceFile(join(exporterFolder, settings.metricsFile), await registry.metrics(), publicMode);
 }
 
-/** A task that fails keeps no other from running. @returns whether all succeeded */
+/** Runs all tasks; a failure in one does not stop the others. @returns whether all succeeded */
 export async function runHostUpkeep(job: HostUpkeepJob): Promise<boolean> {
   const { installation, settings, signal, now, did } = job;
   const { cluster, member, endpoint } = installation;
@@ -152,14 +153,14 @@ export async function runHostUpkeep(job: HostUpkeepJob): Promise<boolean> {
         ...(time !== undefined && { backupAt: new Date(time).toISOString() }),
         errors: [...errors],
       };
-      // Writes only changes, so that an idle store stays idle. A full one takes none.
+      // Write only changes, so that an idle store stays idle. A full store rejects writes.
       if (reports.some((each) => isDeepStrictEqual(each, next)) || own?.status.alarms.length !== 0) return;
       await writeUpkeepReport(client, cluster, next, signal);
     };
     const leads = own !== undefined && isLeader(own);
-    // Without a leader each host saves what it has: that may be all that is left.
+    // Without a leader, every host saves a snapshot: it may be the last copy of the data.
     if (own !== undefined && (leads || own.status.leader === 0n)) {
-      // The report tells whose backup it is, so it comes before the first one.
+      // The report identifies the cluster in a snapshot, so write it before the first backup.
       if (leads && reports.length === 0) await attempt(report());
       await attempt(backUp(site, client, own, leads ? (lastBackupTime(reports) ?? 0) : 0));
       await attempt(uploadDirCopy(site, settings.dirCopy));
@@ -178,7 +179,7 @@ export async function runHostUpkeep(job: HostUpkeepJob): Promise<boolean> {
   return errors.length === 0;
 }
 
-/** Upkeep on the machine with DIR renews them long before they are due. */
+/** Reports expiring certificates, which upkeep on the machine with DIR should have renewed long before. */
 async function checkExpiry(certificates: ReadonlyMap<string, Certificate>, now: Date): Promise<void> {
   const due = [...certificates].filter(([, certificate]) => now >= renewalTime(certificate));
   if (due.length === 0) return;

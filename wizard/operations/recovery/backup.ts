@@ -47,14 +47,14 @@ async function verify(workspace: Workspace, path: string, identity: AgeIdentity 
     (await summarizeSnapshot(snapshot, prefix, { signal })).hasPrefix;
   const hasOtherName = /-\d{8}T\d{6}Z\.db$/.test(plainName(path)) && snapshotTime(name, plainName(path)) === undefined;
   if (hasOtherName || (!(await has(clusterUpkeepPrefix(name))) && (await has(upkeepPrefix))))
-    throw new WizardError('files-refused', `${path} is a backup of another cluster than ${name}`, {
-      hint: 'to use it all the same: quorate snapshot restore FILE',
+    throw new WizardError('files-refused', `${path} is a backup of a cluster other than ${name}`, {
+      hint: 'to use it anyway: quorate snapshot restore FILE',
     });
   return { path, snapshot, revision, keys };
 }
 
 /**
- * @param place a backup, or a folder, of which the cluster's newest backup is taken. An older one is never taken in its place
+ * @param place a backup, or a folder from which the cluster's newest backup is chosen. Never falls back to an older one
  * @throws WizardError `files-refused`, `usage`
  */
 export async function chooseBackup(

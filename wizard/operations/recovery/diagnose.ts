@@ -28,9 +28,9 @@ export type ClusterProblem =
   | { readonly kind: 'full' };
 
 export interface DiagnosisOptions {
-  /** Undefined if something else starts the members: then only a full store is found. */
+  /** Undefined for externally managed members, for which only a full store can be diagnosed. */
   readonly control: MemberControl | undefined;
-  /** The members that the administrator has given up. */
+  /** The members that the administrator has declared lost. */
   readonly givenUp: readonly string[];
 }
 
@@ -44,7 +44,10 @@ async function expiredCertificates({ plan, dir, now, signal }: Workspace): Promi
   return [...new Set(expired.map(({ name }) => name))];
 }
 
-/** A majority may have lost writes together, as after a rollback of their disks. Only a person can decide whose data to keep. */
+/**
+ * A majority may have lost writes together, as after a rollback of their disks. The administrator must decide whose
+ * data to keep.
+ */
 function refuseIfMajorityIsBehind(
   plan: Plan,
   outvoted: readonly EndpointStatus[],
@@ -102,7 +105,9 @@ async function divergedMembers(
   return plan.members.filter((member) => wrong.some(({ endpoint }) => endpoint === clientUrl(member)));
 }
 
-/** Hosts that only this machine can't reach are not lost: a second cluster would run beside theirs. */
+/**
+ * Hosts that are unreachable only from this machine are not lost: recovery would create a second cluster (split brain).
+ */
 async function refuseIfCutOff(client: EtcdClient, lost: readonly LostMember[], signal: AbortSignal): Promise<void> {
   const names = lost.filter(({ state }) => state === 'unreachable').map(({ member }) => member.name);
   const hasQuorum = (): Promise<boolean> =>
@@ -141,7 +146,7 @@ export async function diagnoseCluster(
     const found = await mapConcurrent(plan.members, async (member): Promise<LostMember> => {
       const facts: DataFacts = serves(member) ? { state: 'present' } : await control.inspect(member);
       const isDiscarded = facts.state === 'present' && givenUp.includes(member.name);
-      return isDiscarded ? { member, state: 'lost', why: 'you have given it up' } : { member, ...facts };
+      return isDiscarded ? { member, state: 'lost', why: 'you chose to discard its data' } : { member, ...facts };
     });
     const lost = found.filter(({ state }) => state !== 'present');
     const survivors = found.filter(({ state }) => state === 'present').map(({ member }) => member);

@@ -83,7 +83,7 @@ export async function stopMembersAndCopyData(
   return copies;
 }
 
-/** The member whose log goes furthest (Raft §5.4.1). @throws WizardError `member-failed` if no copy can be read */
+/** The member with the most up-to-date log (Raft §5.4.1). @throws WizardError `member-failed` if no copy can be read */
 export async function findMostUpToDateMember(
   { engine }: Workspace,
   copies: Awaited<ReturnType<typeof stopMembersAndCopyData>>,
@@ -122,7 +122,7 @@ export async function clearAlarms({ plan, dir, signal }: Workspace, kind: Raised
   });
 }
 
-/** Deletes all history, and returns the space to the file systems. */
+/** Compacts all history and defragments the members. */
 export async function reclaimDatabaseSpace(workspace: Workspace): Promise<void> {
   const { plan, dir, signal, say } = workspace;
   await withRootClient(plan, dir, async (client) => {
@@ -138,7 +138,7 @@ export async function reclaimDatabaseSpace(workspace: Workspace): Promise<void> 
 
 /**
  * Before a restore onto other hosts: revokes the certificates of lost members, and changes or removes them in the plan.
- * @param lost each with what takes its place, if anything does
+ * @param lost each with its replacement, if any
  */
 export async function abandonLostMembers(
   workspace: Workspace,

@@ -23,7 +23,7 @@ export async function waitForReload(
     const what = `${stopped.join(', ')} is stopped: either all members must be running, or none`;
     throw new WizardError('rotation', what, { stopped, hint: 'quorate up --detach, then run the same command again' });
   }
-  // Where people copy the files, there is nothing to wait for.
+  // If the files are copied manually, there is nothing to wait for.
   const isDelivered = (await deliverChanges(workspace, ['certificates'])) !== undefined;
   const deadline = performance.now() + (isDelivered ? reloadWithinMs : pollMs);
   for (let waiting = plan.members; ; ) {

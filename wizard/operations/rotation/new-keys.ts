@@ -9,7 +9,7 @@ import { type Plan, usersOf } from '../../plan/plan.js';
 import { withRootClient } from '../../store/client.js';
 import { issuedFolder, kitFiles, pkiFolder } from '../../workspace/layout.js';
 
-// The secrets that `--new-keys` replaces and apply does not. Keys of the plan: artifacts/issuer.ts.
+// Replaces the secrets that `--new-keys` covers but apply does not. For the plan's keys, see artifacts/issuer.ts.
 
 export const usersWithPasswords = (plan: Plan) => usersOf(plan).filter(({ password }) => password);
 

@@ -40,7 +40,7 @@ interface RotateOptions extends Workspace {
   readonly finish: boolean;
   /** Replace every key and password in DIR. Applies until the rotation is finished. */
   readonly newKeys: boolean;
-  /** Called before the first change that locks out clients with old kits. Rejects to stop. */
+  /** Called before the first change that locks out clients with old kits. Reject to abort. */
   readonly confirmFinish: () => Promise<void>;
   /** Records in the ledgers what the portal has issued, and updates its records after its keys have changed. */
   readonly syncPortal: () => Promise<unknown>;
@@ -102,8 +102,8 @@ async function recordLeak(options: RotateOptions): Promise<void> {
 }
 
 /**
- * Why all certificates of a CA are rejected now: it or one above it has expired, or was created while the clock was ahead.
- * Undefined if they are not.
+ * Why all certificates of a CA are rejected now: it or a parent CA has expired, or is not yet valid. Undefined if they
+ * are accepted.
  */
 async function invalidity({ dir, now }: RotateOptions, folder: string): Promise<string | undefined> {
   const found = await authorityState(join(dir, folder));
@@ -133,7 +133,7 @@ async function activateNext(options: RotateOptions): Promise<void> {
   } else say(`the old CA ${why}: replacing it in one step`);
   await options.syncPortal();
   await syncRevocationsBetweenCas({ ...options, now: options.now() }, true);
-  // Before the exchange, so that a repeated command does not change passwords that users have received.
+  // Before the CAs are swapped, so that a repeated command does not change passwords that users have received.
   if (await rotationReplacesKeys(dir)) await replacePasswordFiles(plan, dir);
   await promoteNextCa(dir);
 }
@@ -192,7 +192,7 @@ async function dropOld(options: RotateOptions): Promise<void> {
       const accepted = await Promise.all(old.map((probe) => acceptsClientCertificate(member, probe, signal)));
       return !accepted.includes(true) && current !== undefined && acceptsClientCertificate(member, current, signal);
     });
-    // Until now, the holder of the leaked keys could have changed them.
+    // Until now, the holder of the leaked keys could have changed the passwords.
     if (await rotationReplacesKeys(dir)) for (const line of await setPasswords(plan, dir, signal)) say(line);
   }
   for (const folder of interim) await retire(dir, folder);
@@ -226,7 +226,7 @@ function replacedText(steps: readonly ApplyStep[]): string {
   return length > 0 ? ` (${length} replaced)` : '';
 }
 
-/** One after the other, so that the passphrase is asked for once. */
+/** Sequential, so that the passphrase is asked for once. */
 async function probesOf(options: RotateOptions, folders: readonly string[], now: Date) {
   const probes = [];
   for (const folder of folders) probes.push(await issueProbeCertificate(options, folder, now));

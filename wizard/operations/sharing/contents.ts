@@ -1,4 +1,4 @@
-// Which files of DIR its copies have.
+// Selects the files of DIR that are included in a shared copy.
 
 import { createHash } from 'node:crypto';
 import { stat } from 'node:fs/promises';
@@ -19,7 +19,10 @@ const localOnly: readonly string[] = [
   'portal-state',
 ];
 
-/** At the top of DIR. The plan comes first, and the state last: an interrupted pull leaves a DIR that can be pulled again, and is refused until then. */
+/**
+ * Top-level paths in DIR. The plan comes first and the state last, so after an interrupted pull DIR is rejected until
+ * it is pulled again.
+ */
 export const sharedPaths: readonly string[] = [
   layout.planFile,
   ...generatedPaths.filter((path) => !localOnly.includes(path) && path !== layout.stateFile),

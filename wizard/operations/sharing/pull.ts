@@ -1,4 +1,4 @@
-// Finds the newest genuine copy of DIR, and puts it in place.
+// Finds the newest authentic copy of DIR, and installs it.
 
 import { mkdtemp, readdir, readFile, rename, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -60,7 +60,7 @@ export async function findNewestDirCopy(
   if (new Set(own.map(({ header }) => header.cluster)).size > 1)
     refuse(`${where} has copies of several of your clusters`, 'choose one with --fingerprint');
   const newest = Math.max(...own.map(({ header }) => header.sequence));
-  // Never an older one in its place: it may have users who were removed since.
+  // Never fall back to an older copy: it may have users who were removed since.
   for (const { path, header } of own.filter((each) => each.header.sequence === newest)) {
     const ciphertext =
       (await stat(path)).size > maxDirCopyBytes ? undefined : ciphertextOf(await readFile(path), header);
@@ -89,7 +89,7 @@ export async function fetchNewestDirCopy(
   };
   try {
     const failures: WizardError[] = [];
-    // One at a time, because ssh may ask at the terminal.
+    // One at a time, because ssh may prompt.
     for (const [at, host] of hosts.entries())
       await fetch(host, at).catch((error: unknown) => failures.push(asHostError(error)));
     if (failures.length === hosts.length) throw failures[0];
@@ -102,7 +102,7 @@ export async function fetchNewestDirCopy(
 
 export interface PullResult {
   readonly isChanged: boolean;
-  /** Where the former files are. */
+  /** Where the replaced files were moved. */
   readonly former?: string;
 }
 
@@ -118,7 +118,7 @@ export async function installDirCopy(
       'stale-dir',
       `${dir} has copy ${last.sequence}, which is newer than copy ${header.sequence}; nothing was changed`,
       {
-        hint: 'to go back all the same, pull into an empty folder',
+        hint: 'to use the older copy anyway, pull into an empty folder',
       },
     );
   if (last?.sequence === header.sequence && last.digest === (await digestOf(await sharedEntries(dir))))

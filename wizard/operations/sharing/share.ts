@@ -1,4 +1,5 @@
-// With `admins` in the plan: one change at a time, from the newest copy of DIR, which is then stored for the others.
+// With `admins` in the plan: serializes changes, requires the newest copy of DIR, and stores the result for the other
+// administrators.
 
 import { hostname } from 'node:os';
 import { dirname } from 'node:path';
@@ -27,7 +28,7 @@ import { withLock } from '../../workspace/lock.js';
 import { digestOf, lastDirCopySection, sharedEntries } from './contents.js';
 
 export interface SharingOptions {
-  /** For other administrators who wait. */
+  /** Shown to other administrators while they wait for the lease. */
   readonly command: string;
   /** Whether the command reaches the hosts although none was deployed yet. */
   readonly isDeployment: boolean;
@@ -43,7 +44,7 @@ async function hostsOf(session: Session, plan: Plan, isDeployment = false): Prom
   return isDeployment || (await runtime.isManaged(session.dir)) ? runtime.openSharedHosts?.(session) : undefined;
 }
 
-/** By member. Copies that DIR's key has not signed count as missing. */
+/** The headers of the hosts' copies, by member. Copies not signed with DIR's key count as missing. */
 async function ownHeaders(
   dir: string,
   hosts: SharedHosts | undefined,
@@ -55,7 +56,10 @@ async function ownHeaders(
   );
 }
 
-/** Unlike a generation, a copy also follows changes that reach no member, such as `cert issue`. @throws WizardError `stale-dir` */
+/**
+ * Unlike a generation, a copy also reflects changes that affect no member, such as `cert issue`.
+ * @throws WizardError `stale-dir`
+ */
 async function refuseStale(dir: string, hosts: SharedHosts): Promise<void> {
   const last = await lastDirCopySection.read(dir);
   if (last === undefined || last.digest === '') return;
@@ -96,7 +100,7 @@ async function storeCopy(session: Session, plan: Plan, recipients: readonly stri
     );
   const failures = (await hosts?.storeCopy(copy, lacking)) ?? [];
   if (hosts !== undefined && headers.size === 0)
-    say('warning: no host has got the copy of DIR; the next command that reaches one stores it');
+    say('warning: the copy of DIR was not stored on any host; the next command that reaches a host uploads it');
   if (backupSettings(plan).folder === undefined) await ensureFolder(dirname(path));
   await replaceFile(path, copy, privateMode);
   const [first] = failures;

@@ -52,12 +52,12 @@ export async function uploadBackup(site: BackupContext, path: string): Promise<v
   const offSite = offSiteOf(site);
   if (offSite === undefined) return;
   await copyOffSite(path, basename(path), offSite);
-  site.did(`copied ${basename(path)} with the command of the plan`);
+  site.did(`copied ${basename(path)} with upkeep.backups.command`);
 }
 
 const uploadedCopy = new StateSection('uploadedDirCopy', z.string());
 
-/** Gives the copy of DIR to the plan's command, unless it has got this one. The copy is encrypted already. */
+/** Passes the copy of DIR, which is already encrypted, to the plan's backup command, unless it was uploaded before. */
 export async function uploadDirCopy(site: BackupContext, path: string): Promise<void> {
   const offSite = offSiteOf(site);
   const header = offSite && (await readDirCopyHeader(path));
@@ -65,16 +65,16 @@ export async function uploadDirCopy(site: BackupContext, path: string): Promise<
   const name = dirCopyFileName(site.cluster, header.sequence);
   await copyOffSite(path, name, { ...offSite, recipients: [] });
   await uploadedCopy.write(site.dir, header.sha256);
-  site.did(`copied ${name} with the command of the plan`);
+  site.did(`copied ${name} with upkeep.backups.command`);
 }
 
-/** On the machine with DIR. If the hosts run the plan's command, this machine does not. */
+/** Runs on the machine with DIR. Skips the plan's backup command if the hosts run it. */
 export const backupTask: UpkeepTask = async ({ context, plan, did, hasFailed }) => {
   const { dir, now } = context;
   const { folder: given, keep, everyHours, command } = backupSettings(plan);
   const backups = {
     folder: backupFolder(plan, dir),
-    // A missing folder of the plan may be a disk that is not mounted.
+    // A missing folder that the plan names may be an unmounted disk.
     createsFolder: given === undefined,
     keep,
     everyHours,
@@ -86,15 +86,15 @@ export const backupTask: UpkeepTask = async ({ context, plan, did, hasFailed }) 
     if (isInFuture(savedAt, now()))
       did(`warning: ignored ${path}, which is dated in the future; ${futureBackupHint(path)}`);
   const [latest] = await usableBackups(site);
-  // Half the time: neither the timer's random delay nor a backup made by hand in between may skip one.
+  // Half the interval, so that neither the timer's random delay nor a manual backup causes a skipped backup.
   if (latest === undefined || now().getTime() - latest.savedAt >= (everyHours / 2) * hourMs)
     await uploadBackup(site, await withRootClient(plan, dir, (client) => saveAndPruneBackups(site, client)));
-  // Further snapshots would push good backups out.
+  // Retry only the upload: more snapshots would rotate out good backups.
   else if (hasFailed) await uploadBackup(site, latest.path);
   await uploadDirCopy(site, localCopyPath(backups.folder, site.cluster));
 };
 
-/** Removes what runs that were killed more than a day ago have left. */
+/** Removes partial files that killed runs left more than a day ago. */
 async function removeUnfinished({ backups: { folder }, cluster, now }: BackupContext): Promise<void> {
   for (const name of await readdir(folder).catch(() => [])) {
     const [whole, of = ''] = /^(.*)\.part-\d+$/.exec(name) ?? [];

@@ -31,7 +31,7 @@ import type { UpkeepJob, UpkeepTask } from './task.js';
 /** Replacing the CA takes time: users need new client kits. */
 const authorityNoticeMs = 90 * dayMs;
 
-/** Renews what has a third of its lifetime left and whose key is in DIR, and reports what only a person can renew. */
+/** Renews what has a third of its lifetime left and whose key is in DIR, and reports what needs manual renewal. */
 export const renewCertificates: UpkeepTask = async (job) => {
   const { dir, now, signal } = job.context;
   const signing = await firstToExpire(dir, pkiFolder);
@@ -46,7 +46,7 @@ export const renewCertificates: UpkeepTask = async (job) => {
     );
     for (const each of [...filterDueForRenewal(held), ...early]) {
       const issuer = (await issuerFolderOf(dir, each.artifact)) === pkiFolder ? signing : (outgoing ?? signing);
-      // A certificate that ends with the CA gets no more time from it.
+      // Renewal can't extend a certificate that already expires with its CA.
       if ((each.certificate?.notAfter ?? 0) < issuer.notAfter) await renewOne(job, each);
     }
     await renewPortalCa(job);
@@ -71,7 +71,7 @@ function oldAuthorityExpires({ commonName, notAfter }: Certificate): WizardError
   });
 }
 
-/** One after the other: one that can't be renewed keeps no other from it. */
+/** Renews one certificate. A failure is reported, and does not block the others. */
 async function renewOne({ context, did, failed }: UpkeepJob, held: ManagedCertificate): Promise<void> {
   const { dir, now, passphrases, signal } = context;
   const options = { dir, held: [held], days: undefined, newKey: false, now, passphrases, signal, progress: () => {} };
@@ -80,7 +80,7 @@ async function renewOne({ context, did, failed }: UpkeepJob, held: ManagedCertif
     did([`renewed ${held.name}`, ...notes].join('; '));
   } catch (error) {
     signal.throwIfAborted();
-    // Without the passphrase, a person renews it when it is due.
+    // Without the passphrase, it can be renewed manually once it is due.
     const canWait = held.standing === 'current' && error instanceof PkiError && error.code === 'passphrase-needed';
     if (!canWait) failed(error);
   }

@@ -17,7 +17,7 @@ type Mark = z.infer<typeof markSchema>;
 
 const lastMark = new StateSection('compaction', markSchema);
 
-/** Deletes the history that is older than a day: before the revision that an earlier run noted in `dir`. */
+/** Compacts history older than a day, up to the revision that an earlier run recorded in `dir`. */
 export async function compactOldHistory(
   client: EtcdClient,
   { dir, now, signal, did }: Pick<UpkeepJob, 'did'> & Pick<UpkeepJob['context'], 'dir' | 'now' | 'signal'>,
@@ -27,7 +27,7 @@ export async function compactOldHistory(
   const mark = noted === undefined || isInFuture(Date.parse(noted.at), now()) ? undefined : noted;
   if (mark !== undefined && now().getTime() - Date.parse(mark.at) < dayMs) return;
   const revision = await currentRevision(client, signal);
-  // Kubernetes compacts its store by itself. A restored store may be at an earlier revision.
+  // Kubernetes compacts its store automatically. A restored store may be at an earlier revision.
   if (mark !== undefined && mark.revision <= revision && (await compactTo(client, mark.revision, signal)))
     did(`deleted the history of keys before ${mark.at}`);
   const next: Mark = { at: now().toISOString(), revision };

@@ -7,7 +7,7 @@ import { alarmKinds, alarmTexts, defragmentSequentially, respondingMembers } fro
 import { withLock } from '../../workspace/lock.js';
 import type { UpkeepTask } from './task.js';
 
-/** Clearing an alarm deletes history or data, which a person has to decide. @throws WizardError `unhealthy` */
+/** Clearing an alarm deletes history or data, so that is left to the administrator. @throws WizardError `unhealthy` */
 export async function failOnAlarm(client: EtcdClient, signal: AbortSignal): Promise<void> {
   const [kind] = alarmKinds(await respondingMembers(client, signal));
   if (kind !== undefined) throw new WizardError('unhealthy', alarmTexts[kind], { hint: 'quorate recover' });

@@ -8,7 +8,7 @@ import type { UpkeepTask } from './task.js';
 
 const timeoutMs = 120_000;
 
-/** Ends the grants whose end date has passed, and records in the history what was changed directly in the store. */
+/** Revokes expired grants, and records in the history what was changed directly in the store. */
 export const revokeExpiredGrants: UpkeepTask = async ({ context: { dir, now, signal }, plan, did }) => {
   const job = { plan, dir, now: now(), isUnattended: true };
   try {

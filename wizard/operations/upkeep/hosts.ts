@@ -45,7 +45,7 @@ export const deliverCertificates: UpkeepTask = async (job) => {
   for (const member of outdated.flat()) job.failed(notCopied(job, member));
 };
 
-/** A login that fails has to be noticed before a renewal needs it. */
+/** Detects a broken SSH login before a renewal depends on it. */
 async function checkReachable({ failed }: UpkeepJob, workspace: Workspace): Promise<void> {
   const control = await workspace.runtime.openControl(workspace);
   await mapConcurrent(workspace.plan.members, async (member) => {
@@ -56,7 +56,7 @@ async function checkReachable({ failed }: UpkeepJob, workspace: Workspace): Prom
   });
 }
 
-/** Renews and uploads what is on hosts that Quorate has not set up, and reports what is due there all the same. */
+/** Renews and uploads certificates on hosts that Quorate did not set up, and reports those that are still due. */
 async function updateOtherHosts({ did, failed }: UpkeepJob, workspace: Workspace): Promise<void> {
   const { plan, dir, runtime, signal, now } = workspace;
   const hosts = await outdatedControlPlaneHosts(plan, dir);
@@ -79,7 +79,7 @@ async function updateOtherHosts({ did, failed }: UpkeepJob, workspace: Workspace
   }
 }
 
-/** Whether a member presents another certificate than the one in DIR. Whether it can be reached is for other tasks. */
+/** Whether a member serves a different certificate than the one in DIR. Other tasks report unreachable members. */
 async function isOutdated({ context }: UpkeepJob, { name, host, clientPort }: Member): Promise<boolean> {
   const { dir, signal } = context;
   const filed = await readCertificate(join(dir, memberFolder(name), memberFiles.serverCertificate));

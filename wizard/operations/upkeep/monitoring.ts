@@ -57,7 +57,7 @@ export async function writeMonitoringFiles(
 }
 
 /**
- * Files are replaced only beside a configuration that an earlier run wrote.
+ * Overwrites files only if an earlier run wrote the configuration beside them.
  * @throws WizardError `files-refused` if there are others with these names
  */
 async function refuseOthers(folder: string, { cluster }: Plan): Promise<void> {

@@ -14,7 +14,7 @@ export interface OffSiteCopyOptions {
   readonly command: string;
   /** The age keys to encrypt to, if any. */
   readonly recipients: readonly string[];
-  /** The command runs there. */
+  /** The command's working directory. */
   readonly dir: string;
   readonly signal: AbortSignal;
   readonly withinMs: number;
@@ -24,7 +24,7 @@ const saidMax = 2_000;
 
 /**
  * Runs the plan's command with a file as its standard input, as the owner of `dir`.
- * @throws WizardError `files-refused` with what the command said last
+ * @throws WizardError `files-refused` with the command's last output
  */
 export async function copyOffSite(
   path: string,
@@ -33,7 +33,7 @@ export async function copyOffSite(
 ): Promise<void> {
   const owner = await foreignOwner(dir);
   const command = template.replaceAll('{name}', recipients.length === 0 ? name : `${name}.age`);
-  // Encrypted first: a command could not tell an input that ends early from a complete one.
+  // Encrypt to a file first: the command could not distinguish truncated input from complete input.
   const sent = recipients.length === 0 ? path : `${path}.part-${process.pid}`;
   let file: FileHandle | undefined;
   try {
@@ -51,7 +51,7 @@ export async function copyOffSite(
     signal.throwIfAborted();
     if (failure === undefined) return;
     const hint = `to try it: cd ${quoteShellIfNeeded(dir)} && sh -c ${quoteShellIfNeeded(command)} < ${quoteShellIfNeeded(path)}`;
-    throw new WizardError('files-refused', `the command of the plan ${failure}`, { command, hint });
+    throw new WizardError('files-refused', `upkeep.backups.command ${failure}`, { command, hint });
   } finally {
     await file?.close();
     if (sent !== path) await rm(sent, { force: true });
@@ -66,7 +66,7 @@ function run(
 ): Promise<string | undefined> {
   return new Promise((resolve) => {
     const user = owner === undefined ? {} : { uid: owner.uid, gid: owner.gid };
-    // In a process group of its own, so that all of a pipeline can be ended.
+    // Use a separate process group, so that a whole pipeline can be killed.
     const child = spawn('/bin/sh', ['-c', command], {
       ...user,
       cwd: dir,
@@ -85,8 +85,8 @@ function run(
     child.once('error', (error) => resolve(`can't be run: ${error.message}`));
     child.once('close', (code, killedBy) => {
       late.removeEventListener('abort', end);
-      const how = killedBy === null ? `ended with exit code ${code}` : `was killed by ${killedBy}`;
-      const why = late.aborted ? 'did not end in time' : how;
+      const how = killedBy === null ? `exited with code ${code}` : `was killed by ${killedBy}`;
+      const why = late.aborted ? 'timed out' : how;
       resolve(code === 0 ? undefined : [why, said.trim()].filter((part) => part !== '').join(': '));
     });
   });

@@ -6,7 +6,9 @@ import { synchronizePortal } from '../../portal/records/synchronize.js';
 import { revokeCertificatesOfRemovedUsers } from '../users/revoke.js';
 import type { UpkeepJob } from './task.js';
 
-/** Renews the CA of the portal, which reads it again by itself, and enters what it has issued into the ledger. */
+/**
+ * Renews the portal's CA, which the portal reloads automatically, and records its issued certificates in the ledger.
+ */
 export async function renewPortalCa({
   context,
   plan,

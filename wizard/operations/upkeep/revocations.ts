@@ -22,7 +22,7 @@ export const renewCrl: UpkeepTask = async ({ context, plan, did }) => {
   did(listed === undefined ? 'updated the copies of the revocation list' : 'renewed the revocation list');
 };
 
-/** By default a list is valid until the CA expires: then a new one is valid no longer. */
+/** By default a list is valid until the CA expires, in which case a new list would not last longer. */
 function expiresSoon({ thisUpdate, nextUpdate }: CrlState, authorityEnds: Date, now: Date): boolean {
   if (thisUpdate === undefined || nextUpdate === undefined) return false;
   const [notBefore, notAfter] = [new Date(thisUpdate), new Date(nextUpdate)];

@@ -1,17 +1,17 @@
 import type { Plan } from '../../plan/plan.js';
 import type { Session } from '../../session.js';
 
-/** What a task gets. */
+/** The context of an upkeep task. */
 export interface UpkeepJob {
   readonly context: Session;
   readonly plan: Plan;
   /** Whether this task failed the last time. */
   readonly hasFailed: boolean;
-  /** Says what was done. */
+  /** Reports a completed action. */
   did(text: string): void;
-  /** Reports a failure after which the task continues; an error that it throws ends it. */
+  /** Reports a non-fatal failure. To abort the task, throw instead. */
   failed(error: unknown): void;
 }
 
-/** Does what is due; says nothing if nothing is. */
+/** Runs the work that is due; prints nothing if there is none. */
 export type UpkeepTask = (job: UpkeepJob) => Promise<void>;

@@ -12,7 +12,7 @@ const options = ['BatchMode=yes', 'ControlPath=none', 'ConnectTimeout=10', 'Remo
   each,
 ]);
 
-/** The members whose hosts do not let a timer log in, which has no SSH agent. */
+/** The members whose hosts require an SSH agent, which a timer does not have. */
 export async function findMembersNeedingSshAgent({ dir, signal }: Session, plan: Plan): Promise<readonly string[]> {
   if (!(await isDeployed(dir))) return [];
   const { SSH_AUTH_SOCK, ...env } = process.env;

@@ -14,7 +14,7 @@ import { mainScriptPath } from '../../version.js';
 import { planFile } from '../../workspace/layout.js';
 import { foreignOwner } from '../../workspace/ownership.js';
 
-// The timer that runs `quorate upkeep`: of the system for root, else of the user.
+// The systemd timer that runs `quorate upkeep`: a system unit for root, otherwise a user unit.
 
 const systemctlMs = 30_000;
 
@@ -31,7 +31,7 @@ interface TimerOptions {
   readonly passphraseFile: string | undefined;
 }
 
-/** `quorate-upkeep-demo`, without characters that systemd gives a meaning. */
+/** `quorate-upkeep-demo`, without characters that are special to systemd. */
 const unitOf = ({ cluster }: Plan): string => `quorate-upkeep-${cluster.name.replace(/[^A-Za-z0-9._-]/g, '_')}`;
 
 export const timerUnitName = (plan: Plan): string => `${unitOf(plan)}.timer`;
@@ -43,7 +43,7 @@ function unitPaths(plan: Plan): { readonly service: string; readonly timer: stri
   return { folder, service: at('service'), timer: at('timer') };
 }
 
-/** The installed command, if it is this program: it stays when a new version gets another folder. Else the files that run now. */
+/** The installed command if it is this executable, since its path survives upgrades. Otherwise the running script. */
 function ownCommand(): [string, ...string[]] {
   const isInstalled = existsSync(executableLinkPath) && realpathSync(executableLinkPath).startsWith(`${packageRoot}/`);
   return isInstalled ? [executableLinkPath] : [process.execPath, mainScriptPath];
@@ -59,7 +59,8 @@ const commandOf = ({ dir, passphraseFile }: TimerOptions): [string, ...string[]]
 
 async function unitsOf(options: TimerOptions): Promise<ReturnType<typeof upkeepUnits>> {
   const { plan, dir, passphraseFile } = options;
-  // In the DIR of another user it runs as that user. Only with a user does systemd set HOME, which the plan's command may need.
+  // In another user's DIR, run as that user. systemd sets HOME, which the backup command may need, only if a user is
+  // set.
   const user = isRoot() ? { user: String((await foreignOwner(dir))?.uid ?? 0) } : {};
   return upkeepUnits({
     cluster: plan.cluster.name,
@@ -76,7 +77,7 @@ export function cronLine(options: TimerOptions): string {
   const { everyHours } = backupSettings(options.plan);
   const input = options.passphraseFile === undefined ? '' : ` < ${quoteShellIfNeeded(options.passphraseFile)}`;
   const line = `${commandOf(options).map(quoteShellIfNeeded).join(' ')}${input} > /dev/null`;
-  // There % begins the input of the command.
+  // In a crontab, an unescaped % starts the command's standard input.
   return `17 ${everyHours === 24 ? '3' : `*/${everyHours}`} * * * ${line.replaceAll('%', '\\%')}`;
 }
 
@@ -103,7 +104,7 @@ export async function installTimer(options: TimerOptions): Promise<void> {
   await replaceFile(paths.timer, units.timer, publicMode);
   await systemctl('daemon-reload');
   await systemctl('enable', timerUnitName(options.plan));
-  // Also starts it. One that runs already would go by its old times.
+  // Also starts the timer. A running one would otherwise keep its old schedule.
   await systemctl('restart', timerUnitName(options.plan));
 }
 
@@ -126,7 +127,7 @@ export async function nextTimerRun(plan: Plan, dir: string): Promise<Date | unde
   return day === undefined ? undefined : new Date(`${day}T${time}Z`);
 }
 
-/** Whether the timers of this user stop when the user signs out. */
+/** Whether the timers of this user stop when the user logs out. */
 export const timerStopsAtLogout = (): boolean =>
   !isRoot() && !existsSync(join('/var/lib/systemd/linger', userInfo().username));
 
@@ -134,7 +135,7 @@ const systemctlWords = (): string[] => (isRoot() ? [] : ['--user']);
 const systemctlLine = (): string => ['systemctl', ...systemctlWords()].join(' ');
 
 async function systemctl(...words: readonly string[]): Promise<string> {
-  // Where this user's systemd listens. su leaves the folder of another user in the environment, and cron none.
+  // Locates this user's systemd. su keeps the previous user's value, and cron sets none.
   const XDG_RUNTIME_DIR = `/run/user/${process.geteuid?.()}`;
   const options = { timeout: systemctlMs, env: { ...process.env, XDG_RUNTIME_DIR, TZ: 'UTC', LC_ALL: 'C' } };
   try {

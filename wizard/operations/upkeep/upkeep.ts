@@ -32,7 +32,7 @@ export interface UpkeepListener {
   failed(task: UpkeepTaskName, error: unknown): void;
 }
 
-/** Does what is due. A task that fails keeps no other from running. @throws the reason of the signal */
+/** Runs the tasks that are due; a failure in one does not stop the others. @throws the reason of the signal */
 export async function runUpkeep(context: Session, plan: Plan, listener: UpkeepListener): Promise<UpkeepResults> {
   const { dir, now, signal } = context;
   let results = await readUpkeepResults(dir);

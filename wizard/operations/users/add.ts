@@ -75,7 +75,9 @@ export async function recordUserGrants(
   );
 }
 
-/** Before users are added to the plan by `edit`: makes sure that earlier users with their names don't get their access. */
+/**
+ * Call before `edit` adds users to the plan. Ensures that former users with the same names do not gain their access.
+ */
 export async function revokeAccessOfReusedNames(
   options: PlanEditOptions,
   edit: PlanEdit,
@@ -137,7 +139,7 @@ export function addUserToPlanText(text: string, plan: Plan, user: User): string 
   return withUser(text, user);
 }
 
-/** Why a user can't be added: the mistakes that the plan would have. */
+/** Explains why a user can't be added, from the plan's validation errors. */
 export function invalidUserError(error: unknown): unknown {
   if (!(error instanceof WizardError) || error.code !== 'plan-refused') return error;
   const errors = error.findings.filter(({ severity }) => severity === 'error');
@@ -154,7 +156,7 @@ export type UserSyncResult =
   | { readonly reached: true; readonly done: readonly string[]; readonly authIsOn: boolean }
   | { readonly reached: false; readonly reason: string };
 
-/** What a user who is not in the store yet needs. */
+/** The next step for a user who is not in the store yet. */
 export const notInStoreHint = (name: string, plan: Plan, flag: string, reason: string): string =>
   `${name} is not in the store yet: ${runtimeFor(plan).texts.addToStore(flag, reason)}`;
 
@@ -176,7 +178,7 @@ export async function syncUserToStore(
         const done = await addUserAccess(client, plan, user, dir, late);
         const taken = former === undefined ? [] : await revokeInheritedRoles(client, user, former, dir, late);
         const { enabled } = await client.auth.status({ signal: late });
-        const lines = taken.map((role) => `took away role ${role}, which an earlier user ${user.name} had`);
+        const lines = taken.map((role) => `revoked role ${role}, left over from an earlier user named ${user.name}`);
         return { reached: true, done: [...done, ...lines], authIsOn: enabled };
       }),
     );

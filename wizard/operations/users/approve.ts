@@ -89,13 +89,17 @@ const fingerprintsOf = ({ publicKey }: Pick<CertificateRequest, 'publicKey'>) =>
 
 const normalized = (fingerprint: string): string => fingerprint.replace(/\s/g, '').toLowerCase();
 
-/** Compares the key with the fingerprint that the user told. @param told short, or complete as `SHA256:…` @throws WizardError `answer-refused` */
+/**
+ * Compares the key with the fingerprint that the user reported.
+ * @param told short, or complete as `SHA256:…`
+ * @throws WizardError `answer-refused`
+ */
 export function checkFingerprint(csr: Pick<CertificateRequest, 'publicKey' | 'where'>, told: string): void {
   const { fingerprint, spoken } = fingerprintsOf(csr);
   if (told.trim() === fingerprint || normalized(told) === normalized(spoken)) return;
   throw invalidAnswerError(
     `${csr.where} has a key with the fingerprint ${spoken}, not ${quoteValue(told)}`,
-    'the request may come from somebody else: ask the user by phone',
+    'the request may come from an impostor: ask the user by phone',
   );
 }
 
@@ -137,7 +141,7 @@ async function check(csr: CertificateRequest, plan: Plan, { name }: User, dir: s
   assertCsrAllowed(request, authority.certificate);
 }
 
-/** Refuses to overwrite an approved request: the new one may come from somebody else. */
+/** Refuses to overwrite an approved request: the new one may come from an impostor. */
 async function placeRequest(dir: string, name: string, csr: CertificateRequest): Promise<void> {
   const path = join(dir, kitFiles(name).csr);
   const existing = await readTextIfPresent(path);

@@ -5,7 +5,7 @@ import { findProfile } from '../../plan/profiles.js';
 import { withDirLedger } from '../../workspace/authority.js';
 import { kitFiles } from '../../workspace/layout.js';
 
-// Finds the certificates that sign in as a user: those with the user's name as common name, of any profile.
+// Finds the certificates that authenticate as a user: those with the user's name as common name, of any profile.
 
 /** A user, and the plan with the certificate profiles. */
 export interface UserInPlan {
@@ -40,7 +40,7 @@ export async function certificatesOutsideKit(
   return valid.filter(({ serial }) => serial !== own.serial);
 }
 
-/** Limits the output. */
+/** The maximum number of certificates printed. */
 const shownMax = 10;
 
 export function describeCertificatesOutsideKit(name: string, others: readonly LedgerEntry[]): readonly string[] {

@@ -1,5 +1,5 @@
-// Keeps the history in step with the store. It records what is observed there, so it is complete after an interrupted command, a
-// restore, or a change with etcdctl.
+// Keeps the history in sync with the store. It records what is observed there, so it is complete after an interrupted
+// command, a restore, or a change with etcdctl.
 
 import type { EtcdClient } from '#cluster';
 import { currentUsername } from '#pki';
@@ -84,7 +84,7 @@ async function observe(
   hasBegun: boolean,
 ): Promise<NewAccessEvent[]> {
   const { plan, dir, signal, names, isUnattended } = job;
-  // The first record has every user, and does not know who granted what was there before.
+  // The first run records all users, without knowing who granted their existing roles.
   const live = await readRolesOfUsers(client, hasBegun ? names : undefined, signal);
   const authorOf = (user: string): string =>
     isUnattended !== true && (hasBegun || names?.includes(user)) ? currentUsername() : unknownAuthor;
@@ -115,7 +115,10 @@ export interface GrantsOutcome {
   readonly reconciled: readonly string[];
 }
 
-/** Ends overdue grants, restores approved requests, and records the roles that users have now. @throws ClusterError */
+/**
+ * Revokes expired grants, restores approved requests, and records the roles that users have now.
+ * @throws ClusterError
+ */
 export async function updateGrants(client: EtcdClient, job: GrantsJob): Promise<GrantsOutcome> {
   const { plan, dir, now } = job;
   const file = openHistoryFile(dir);

@@ -5,9 +5,9 @@ import type { User } from '../../plan/plan.js';
 import type { RemovedUser } from '../../portal/records/roster.js';
 
 /**
- * Takes from a user of the store what belonged to a removed user of the same name: roles that the plan does not give, and the
- * password. The store has them after a restore, or if it was never pruned.
- * @returns the roles that were taken
+ * Removes what a user inherited from a removed user of the same name: roles that the plan does not grant, and the
+ * password. These remain after a restore, or if the store was never pruned.
+ * @returns the revoked roles
  */
 export async function revokeInheritedRoles(
   client: EtcdClient,
@@ -20,7 +20,7 @@ export async function revokeInheritedRoles(
   const isInherited = (role: string): boolean => former.roles.includes(role) && !user.roles.includes(role);
   const steps = await reconcileRoles(auth, user.name, (held) => held.filter((role) => !isInherited(role)), { signal });
   if (former.password) {
-    // The store does not reveal whether a user has a password, so an unwanted one is overwritten unseen.
+    // The store does not reveal whether a user has a password, so an unwanted one is overwritten unconditionally.
     const differences = user.password
       ? await findPasswordDifferences(auth, [user], dir, signal)
       : [{ user: user.name, password: undefined }];

@@ -61,7 +61,7 @@ export async function writePackedKits(
       passphrases.set(name, await writePackedKit(dir, name, file));
     }
   } catch (error) {
-    // Nobody has seen their passphrases.
+    // Their passphrases were never shown, so the files are useless.
     for (const name of passphrases.keys()) await rm(files.get(name) ?? '', { force: true });
     throw error;
   }

@@ -48,13 +48,15 @@ export async function findKit(folder: string): Promise<KitFolder> {
 const settingLine = /^(?:#.*|export ETCDCTL_[A-Z_]+=(?:"\$PWD"\/)?(?:'[^']*'|\\'|[\w@%+=:,./-])*|)$/;
 
 function windowsLines(path: string): WizardError {
-  const what = `${path} was saved with the line ends of Windows, which a shell takes for a part of each path`;
+  const what = `${path} has Windows line endings (CRLF), which a shell treats as part of each path`;
   return new WizardError('files-refused', what, { hint: `sed -i 's/\\r$//' ${quoteShellIfNeeded(path)}` });
 }
 
 /** For a kit that was changed after it was created. */
 const tampered = (what: string): WizardError =>
-  new WizardError('files-refused', what, { hint: "don't use this kit; ask for a new one, sent by another way" });
+  new WizardError('files-refused', what, {
+    hint: "don't use this kit; ask for a new one, sent over a different channel",
+  });
 
 const noKit = (what: string, cause?: unknown): WizardError =>
   new WizardError('files-refused', what, { hint: 'use the folder that contains NAME.crt, ca.crt and NAME.env', cause });

@@ -16,20 +16,20 @@ import { applyGroupRoles, emptyGroupRoleSync, type GroupRoleSyncResult } from '.
 import { revokeInheritedRoles } from './inherited.js';
 import { revokeCertificatesOfRemovedUsers, type UserJob } from './revoke.js';
 
-// A restore returns users and the portal's records to the time of the snapshot. This undoes what would give access back.
+// A restore rolls users and the portal's records back to the snapshot. This removes any access that it has reinstated.
 
 export interface ReconcileJob extends UserJob {
   readonly signal: AbortSignal;
 }
 
 export interface UserReconcileResult {
-  /** False if the store did not answer; the work may then be incomplete. */
+  /** False if the store did not respond; the work may then be incomplete. */
   readonly reached: boolean;
   /** Whether members run, but could not be checked for removed users. */
   readonly unchecked: boolean;
   /** Removed users who were in the store, and were deleted from it. */
   readonly cameBack: readonly string[];
-  /** Users who had roles of a removed user of the same name, which were taken from them. */
+  /** Users who had roles of a removed user of the same name, which were revoked. */
   readonly inherited: readonly string[];
   /** Users of the plan whom the store lacks. */
   readonly missing: readonly string[];

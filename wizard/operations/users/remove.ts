@@ -39,7 +39,7 @@ export interface UserRemoval extends Omit<RevocationResult, 'result'> {
   readonly signedIn: boolean;
   /** False if the portal may have issued certificates that DIR does not know yet. */
   readonly complete: boolean;
-  /** With auth disabled, only the revocation list ends access. */
+  /** With auth disabled, only the revocation list blocks access. */
   readonly authIsOn: boolean;
   /** While auth is disabled: the members that still accept the user's certificates. */
   readonly admittedBy: readonly string[];
@@ -115,7 +115,7 @@ async function remove(options: RemoveUserOptions, plan: Plan): Promise<UserRemov
   };
 }
 
-/** Restarts the members, where that needs no consent of its own. @returns whether it did */
+/** Restarts the members, unless that would need a separate confirmation. @returns whether it did */
 async function closeConnections(workspace: Workspace): Promise<boolean> {
   const { plan, dir, runtime } = workspace;
   if (
@@ -146,7 +146,7 @@ async function removeFromStore(
 ): Promise<FromStore> {
   const work = async (client: EtcdClient, late: AbortSignal): Promise<FromStore> => {
     const { enabled: authIsOn } = await client.auth.status({ signal: late });
-    // First: the portal takes a user without this record for one of the plan, and gives no access.
+    // Delete the record first: without it the portal treats the user as a plan user, and grants no access.
     const signedIn = (await deletePortalUserRecord(client, name)) && !wasRequested;
     if (!(await client.auth.userList({ signal: late })).includes(name))
       return { store: 'not-there', authIsOn, ...noLeases };

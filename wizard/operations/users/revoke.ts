@@ -23,7 +23,7 @@ import { previewPlanEdit } from '../../workspace/plan-store.js';
 import { secondTrustedCaDir } from '../../workspace/rotation-stage.js';
 import { certificatesIssuedTo, validUserCertificates } from './certificates.js';
 
-// Every way of removing a user ends here: the removal is recorded in DIR, sent to the portal, and the certificates are revoked.
+// All user removals go through here: they are recorded in DIR and sent to the portal, and the certificates are revoked.
 
 export interface UserJob extends AuthorityContext {
   readonly plan: Plan;
@@ -62,7 +62,7 @@ export async function revokeCertificatesOfRemovedUsers(job: UserJob, view: Porta
   return revokeChosen(job, choose);
 }
 
-/** Revokes every certificate of a device's key, for good. Safe to repeat. @throws WizardError `busy` · PkiError */
+/** Revokes every certificate of a device's key, permanently. Safe to repeat. @throws WizardError `busy` · PkiError */
 export async function revokeDevice(job: UserJob, device: Device, reason?: string): Promise<RevokedUsers> {
   const { plan, dir, now } = job;
   const { id, user, name: deviceName, state } = device;
@@ -102,7 +102,7 @@ async function recordRemovals(job: UserJob, names: readonly string[], fromStore:
     };
   });
   await writeRoster(dir, { ...roster, removed: [...without(roster.removed, names), ...removed] });
-  // A name without events is a typing mistake, and one that is removed already a repeated command.
+  // Skip names without events (typos), and names that are already removed (a repeated command).
   const lastEvents = new Map(history.map(({ user, kind }) => [user, kind]));
   const gone = fromStore ? names.filter((name) => (lastEvents.get(name) ?? 'removed') !== 'removed') : [];
   await openHistoryFile(dir).record(
@@ -119,7 +119,7 @@ async function changeRoster({ plan, dir, now }: UserJob, change: (roster: UserRo
 }
 
 /**
- * Revokes all certificates of users, for good. Safe to repeat.
+ * Revokes all certificates of users, permanently. Safe to repeat.
  * @param fromStore whether they are deleted from the store too, now and after any restore
  * @throws WizardError `busy` · PkiError
  */
@@ -159,7 +159,7 @@ export async function readmitUsers(job: UserJob, names: readonly string[]): Prom
   );
 }
 
-/** For a name that turned out to belong to no user. */
+/** Deletes the removal record of a name that turned out not to be a user. */
 export const deleteRemovalRecord = (job: UserJob, name: string): Promise<void> =>
   changeRoster(job, (roster) => ({ ...roster, removed: without(roster.removed, [name]) }));
 

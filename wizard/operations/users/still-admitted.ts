@@ -7,8 +7,8 @@ import { connectAs } from '../../store/client.js';
 import { responseTimeoutMs } from '../../store/health.js';
 
 /**
- * The members that accept the revoked certificates of a user, because they do not read the revocation list. Tries the user's client
- * kit if its key is in DIR. Otherwise these are the members that still run as others set them up.
+ * The members that accept a user's revoked certificates, because they do not read the revocation list. Tests with the
+ * client kit if its key is in DIR; otherwise returns the adopted members that were not taken over yet.
  */
 export async function findMembersAcceptingUser(
   name: string,

@@ -22,7 +22,7 @@ export interface RoleChange {
   readonly user: string;
   readonly role: string;
   readonly kind: 'granted' | 'revoked';
-  /** As the plan has it. */
+  /** The expiry, in the plan's format. */
   readonly until?: string | undefined;
 }
 

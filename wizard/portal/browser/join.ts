@@ -14,7 +14,7 @@ interface Offer {
   readonly at: string;
 }
 
-/** An admission whose kit has not arrived yet. It outlasts a reload. */
+/** An enrolment that is still waiting for its kit. It survives a page reload. */
 interface Progress {
   readonly id: string;
   readonly ticket: string;
@@ -44,7 +44,7 @@ function show(id: string): void {
   document.querySelector<HTMLElement>(`#${id} h2`)?.focus();
 }
 
-/** Runs what a button does, and says what went wrong. */
+/** Runs a button's action, and displays any error. */
 async function attempt(button: HTMLButtonElement, work: () => Promise<void>): Promise<void> {
   setElementText('#problem', '');
   button.disabled = true;
@@ -52,7 +52,7 @@ async function attempt(button: HTMLButtonElement, work: () => Promise<void>): Pr
   button.disabled = false;
 }
 
-/** Asks until an administrator has decided. The portal may be down for a while. */
+/** Polls until an administrator has decided. The portal may be down for a while. */
 async function awaitKit({ id, ticket, keys }: Progress): Promise<Kit> {
   for (;;) {
     try {
@@ -84,7 +84,7 @@ async function complete(progress: Progress): Promise<void> {
   show('done');
 }
 
-/** Empty if the clock of this machine is right enough for certificates. */
+/** Empty if this machine's clock is accurate enough to validate certificates. */
 function clockWarning({ at }: Offer): string {
   const ahead = Date.now() - Date.parse(at);
   if (Math.abs(ahead) < maxClockDifferenceMs) return '';
@@ -93,7 +93,7 @@ function clockWarning({ at }: Offer): string {
 }
 
 async function enterCode(): Promise<void> {
-  // A user who has signed in is not at the address of an invitation.
+  // After SSO the URL has no invitation id, so it comes from the form.
   const id = form.dataset.id || (location.pathname.split('/').at(-1) ?? '');
   const offer = await post<Offer>(`${base}/join/${id}/code`, { code: requireElement<HTMLInputElement>('#code').value });
   if (offer.used) throw new Error('This invitation was used already. Ask the administrator for a new one.');

@@ -10,7 +10,7 @@ export const setElementText = (selector: string, text: string): void => {
   requireElement(selector).textContent = text;
 };
 
-/** The portal has answered, and would answer the same again. */
+/** A permanent rejection by the portal: retrying would not help. */
 export class PortalRejectionError extends Error {}
 
 export async function post<Result>(path: string, body: object): Promise<Result> {

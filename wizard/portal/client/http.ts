@@ -15,7 +15,7 @@ const isRunningHint = 'ask the administrator whether quorate portal is running';
 interface Call extends Pick<RequestOptions, 'cert' | 'key' | 'signal'> {
   readonly path: string;
   readonly body?: object;
-  /** For a request without secrets, whose response is signed: any server may answer it. */
+  /** Skips TLS verification. Only for requests without secrets, whose response is signed. */
   readonly isSigned?: boolean;
 }
 
@@ -24,7 +24,7 @@ export interface RawResponse {
   readonly body: string;
 }
 
-/** Sends a request once the portal has proven that it has the key of the link. */
+/** Sends a request after verifying the portal's TLS key against the pin in the link. */
 export function sendPortalRequest(
   { url, pin }: PortalAddress,
   { path, body = {}, isSigned = false, signal, ...tls }: Call,
@@ -60,16 +60,19 @@ export function sendPortalRequest(
           sent.end(JSON.stringify(body));
           return;
         }
-        const hint = 'nothing was sent; ask the administrator for a new link, another way';
+        const hint = 'nothing was sent; ask the administrator for a new link over a different channel';
         sent.destroy(
-          new WizardError('not-running', `${url} is not the portal of this link: it has another key`, { url, hint }),
+          new WizardError('not-running', `${url} is not the portal of this link: its key does not match`, {
+            url,
+            hint,
+          }),
         );
       });
     });
   });
 }
 
-/** @throws WizardError `not-running` if it is not from a portal, such as from a proxy before it */
+/** @throws WizardError `not-running` if it is not from a portal, such as from a proxy in front of it */
 export function parseResponse<Result>(
   { url }: PortalAddress,
   { status, body }: RawResponse,
@@ -77,7 +80,7 @@ export function parseResponse<Result>(
   try {
     return JSON.parse(body) as Result & { readonly error?: string };
   } catch (cause) {
-    throw new WizardError('not-running', `${url} answered with ${status}, and not as a portal does`, {
+    throw new WizardError('not-running', `${url} answered with ${status}, which is not a portal response`, {
       hint: isRunningHint,
       cause,
     });

@@ -33,7 +33,7 @@ import {
 } from '../signed-renewal.js';
 import { parseResponse, type RawResponse, sendPortalRequest } from './http.js';
 
-/** They are written into files that a shell runs. */
+/** Validates endpoints strictly, because they are written into files that a shell sources. */
 const endpointsPattern = /^https:\/\/[\w.:[\]-]+(,https:\/\/[\w.:[\]-]+)*$/;
 const reloadTimeoutMs = 5 * 60_000;
 
@@ -121,7 +121,7 @@ async function filesAfter(
   return files.set(kit.certificate, update.certificate);
 }
 
-/** @throws WizardError with the portal's message, unless it has answered the request */
+/** @throws WizardError with the portal's message, unless the request succeeded */
 function bodyOf({ name, folder }: KitFolder, target: PortalAddress, received: RawResponse): string {
   const { status, body } = received;
   if (status === 200) return body;

@@ -24,7 +24,7 @@ export async function signIn(
   );
   show(shown);
   for (;;) {
-    // Answers within seconds, in any case.
+    // Long polling: the portal responds within seconds, even if the sign-in is not finished.
     const answer = await requestPortalJson<AdmissionCode | { readonly waiting: true }>(
       target,
       '/sign-in/device/wait',

@@ -12,7 +12,7 @@ import { InvitationMethod, type InvitationProof, requireInvitation, userRemovedE
 import type { Admission } from './method.js';
 import { SerialQueue } from './turns.js';
 
-/** What an invitation gives, for its holder. */
+/** The access that an invitation offers, as shown to its holder. */
 export interface EnrolmentOffer {
   readonly ticket: string;
   readonly name: string;
@@ -21,11 +21,11 @@ export interface EnrolmentOffer {
   readonly days: number;
   /** Whether an administrator has to approve the key. */
   readonly approve: boolean;
-  /** Whether a key has its certificate already. Only that key can fetch it again. */
+  /** Whether a certificate was already issued. Only the same key can fetch it again. */
   readonly used?: boolean;
   /** False if the provider gave no refresh token, so that the user has to sign in again when the certificate expires. */
   readonly renewable?: boolean;
-  /** The portal's time. With a wrong clock, the user's machine would take certificates for expired, or not valid yet. */
+  /** The portal's time. With a wrong clock, the user's machine would treat certificates as expired or not yet valid. */
   readonly at: string;
 }
 
@@ -40,7 +40,7 @@ export interface JoinedKit {
 /** The kit, or the fingerprint of the key that waits for an administrator. */
 export type JoinResult = JoinedKit | { readonly waiting: string };
 
-/** A device as it presents itself. */
+/** The details that an enrolling device sends. */
 export interface NewDevice {
   /** The public key, in PEM. */
   readonly key: string;
@@ -132,7 +132,7 @@ export class Enrolment {
       this.#advance(admission, key, deviceNameOf(device)),
     );
     if (certificate === undefined) return { waiting: shortFingerprint(key) };
-    // Also enters it into the journal.
+    // Also records the certificate in the journal.
     await context.register.validRecord(name, parseCertificate(certificate, 'an invitation').serial);
     if (minutes === undefined) {
       const id = deviceIdOf(key);
@@ -152,7 +152,7 @@ export class Enrolment {
     return { name, files: { [`${name}.crt`]: certificate, 'ca.crt': files.trust, ...texts }, example };
   }
 
-  /** Takes the admission as far as it can go with this key. */
+  /** Advances the admission for this key: to waiting for approval, or to an issued certificate. */
   async #advance(
     { id, name, ...decided }: Admission,
     key: KeyObject,
@@ -161,7 +161,7 @@ export class Enrolment {
     const context = this.#context;
     const pem = publicKeyPem(key);
     const { records } = await context.connection();
-    // A waiting page asks every few seconds, which must not write each time.
+    // A waiting page polls every few seconds, which must not write each time.
     if (decided.state === 'waiting' && decided.key === pem && decided.tries === 0) return { name, ...decided };
     let event: string | undefined;
     const invitation = await records.change(id, async (stored) => {

@@ -8,7 +8,7 @@ import { EnrolmentError, invitationEndedError } from '../refused.js';
 import type { Admission, EnrolmentMethod } from './method.js';
 import type { SerialQueue } from './turns.js';
 
-/** How long wrong codes wait for their response. */
+/** The delay before responding to a wrong code. */
 const wrongCodeDelayMs = 1_000;
 
 /** What the holder of a link sends: the code, or the ticket that they got for it. */
@@ -17,7 +17,7 @@ export interface InvitationProof {
   readonly ticket?: string | undefined;
 }
 
-/** An invitation that was there a moment ago. */
+/** Throws if an invitation has disappeared since it was read. */
 export function requireInvitation(invitation: Invitation | undefined): Invitation {
   if (invitation === undefined) throw new EnrolmentError('the invitation was withdrawn');
   return invitation;
@@ -68,7 +68,7 @@ export class InvitationMethod implements EnrolmentMethod<InvitationProof & { rea
     }
   }
 
-  /** The id is secret enough for its holder to learn why. */
+  /** The error for a rejected request. The id is secret, so its holder may be told the reason. */
   #rejection(id: string): EnrolmentError | undefined {
     const digest = invitationDigest(id);
     const event = this.#context.history.events.findLast(

@@ -26,11 +26,11 @@ export interface AccessRequest extends NewDevice {
 export const requestsDisabledError = (): EnrolmentError =>
   new EnrolmentError(
     'requests are disabled',
-    'this portal takes no requests',
+    'this portal does not accept access requests',
     'ask the administrator for an invitation',
   );
 
-/** Refuses a name that the portal may not give to a newcomer. @throws WizardError `not-invited` */
+/** Rejects a name that is not available to a new user. @throws WizardError `not-invited` */
 function checkNewName(name: string, { files: { settings } }: PortalContext): void {
   const finding = userNameRule(name);
   if (finding !== undefined)
@@ -39,10 +39,10 @@ function checkNewName(name: string, { files: { settings } }: PortalContext): voi
     const what = `${quoteValue(name)} looks like a host name, which pki.nameConstraints does not allow`;
     throw new EnrolmentError(what, what, 'choose a name without dots');
   }
-  if (settings.jobs?.some(({ user }) => user === name)) throw nameTakenError(name, `${name} is the user of a job`);
+  if (settings.jobs?.some(({ user }) => user === name)) throw nameTakenError(name, `${name} is reserved for a CI job`);
 }
 
-/** Admits a newcomer once an administrator has approved their request. */
+/** Admits a new user once an administrator has approved their request. */
 export class AccessRequestMethod implements EnrolmentMethod<AccessRequest> {
   readonly #context: PortalContext;
   readonly #turns: SerialQueue;
@@ -52,7 +52,7 @@ export class AccessRequestMethod implements EnrolmentMethod<AccessRequest> {
     this.#turns = turns;
   }
 
-  /** @returns an admission that waits for approval, and the ticket with which to ask for it */
+  /** @returns an admission that waits for approval, and the ticket with which to poll for it */
   async authorize(request: AccessRequest): Promise<Admission & { readonly secret: string }> {
     const context = this.#context;
     const { requests } = context.files.settings;

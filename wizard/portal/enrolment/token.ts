@@ -60,7 +60,7 @@ export class TokenMethod implements EnrolmentMethod<string> {
   /** By issuer. */
   readonly #keySets = new Map<string, Promise<JWTVerifyGetKey>>();
 
-  /** Create a new one when the settings change. */
+  /** Create a new instance whenever the settings change. */
   constructor(context: PortalContext) {
     this.#context = context;
   }
@@ -72,7 +72,7 @@ export class TokenMethod implements EnrolmentMethod<string> {
     if ((await findPortalUser((await context.connection()).store, name)) !== undefined)
       throw tokenRefused(`${name} is not a user of the plan`);
     await readUserPermissions(context, name, tokenRefused);
-    // Each token certifies one key. Its signature is left out, because another one can be derived from it.
+    // Each token certifies one key. The id omits the signature, which is malleable.
     const id = hash('sha256', token.slice(0, token.lastIndexOf('.')), 'base64url');
     const lifeMs = ((payload.exp ?? 0) + skewSeconds) * 1000 - context.now().getTime();
     context.log('token accepted', { name, issuer: job.issuer, subject: payload.sub });
@@ -81,7 +81,7 @@ export class TokenMethod implements EnrolmentMethod<string> {
 
   async #jobOf(token: string): Promise<{ job: JobSettings; payload: JWTPayload }> {
     try {
-      // The issuer only selects among those of the plan.
+      // The unverified issuer is used only to select among the plan's jobs.
       const { iss } = decodeJwt(token);
       const jobs = this.#context.files.settings.jobs?.filter(({ issuer }) => issuer === iss) ?? [];
       const [first] = jobs;

@@ -11,7 +11,7 @@ import { storeEvents } from './history.js';
 import type { InvitationWithId } from './invitations.js';
 import { type PortalView, synchronizeHistory, synchronizePortal, withPortalRecords } from './synchronize.js';
 
-// What an administrator sees and decides of the portal, from DIR.
+// Administrative access to the portal's records from DIR.
 
 /**
  * Like `synchronizePortal`.

@@ -1,4 +1,4 @@
-// What an administrator decides about invitations and requests, in the browser or with a command.
+// Administrators' decisions on invitations and access requests, made in the browser or with a command.
 
 import type { AccessHistory, NewAccessEvent } from '../../access/history/events.js';
 import { WizardError } from '../../errors.js';
@@ -19,7 +19,7 @@ export interface DecisionContext {
   record(events: readonly NewAccessEvent[], at: Date): Promise<AccessHistory>;
 }
 
-/** The invitations as the history has decided them, which a restore may have undone in the store. */
+/** Reapplies the decisions in the history to the invitations, since a restore may have undone them in the store. */
 export function applyDecisions(
   invitations: readonly InvitationWithId[],
   history: AccessHistory,
@@ -43,7 +43,7 @@ export const isPending = ({ state, ends, tries }: InvitationWithId, now: Date): 
 export const isAwaitingApproval = (invitation: InvitationWithId, now: Date): boolean =>
   invitation.state === 'waiting' && isPending(invitation, now);
 
-/** A request enters the history when it is answered, so that strangers can't fill it. */
+/** A request is recorded in the history only once it is decided, so that anonymous clients can't flood it. */
 const requestEvent = (
   { id, name }: InvitationWithId,
   { role, reason }: { role: string; reason: string },
@@ -93,7 +93,7 @@ export async function approveInvitation(
       hint: 'quorate role list shows the roles',
     });
   const granted = { kind: 'granted', user, role, until, by, source: 'request', reason: request.reason } as const;
-  // First: from the history, an interrupted approval is completed.
+  // Record the approval first, so that an interrupted one can be completed from the history.
   const history = await desk.record(
     [requestEvent(invitation, request), { ...event, role }, granted],
     new Date(timeAfterRemoval(user, revocations, now)),

@@ -7,7 +7,7 @@ import type { PortalSettings } from '../../plan/plan.js';
 import type { IssuedCertificate } from './invitations.js';
 import { predatesRemoval, type Revocations } from './revocations.js';
 
-/** The fingerprint that users read out, without its spaces. */
+/** The key's short fingerprint, without spaces. */
 export const deviceIdOf = (key: KeyObject): string => shortFingerprint(key).replaceAll(' ', '');
 
 export const certificateDeviceId = ({ device, certificate }: IssuedCertificate): string =>
@@ -19,7 +19,7 @@ type Grace = Pick<PortalSettings, 'graceDays'>;
 export const renewableUntil = ({ ends }: Pick<IssuedCertificate, 'ends'>, { graceDays = 0 }: Grace): number =>
   Date.parse(ends) + graceDays * dayMs;
 
-/** Also longer than an invitation is valid: until then its first certificate proves that it was used. */
+/** Must exceed an invitation's lifetime: until it expires, the first certificate proves that it was used. */
 const listedDays = 30;
 
 /** The last certificate of each device. */
@@ -34,7 +34,10 @@ export function latestCertificateByDevice(
   return latest;
 }
 
-/** The records that are no longer needed. A device's last one outlasts its certificate, so that the device can come back. */
+/**
+ * The records that are no longer needed. A device's latest record is kept after its certificate expires, so that it can
+ * still renew.
+ */
 export function obsoleteRecords(
   issued: readonly IssuedCertificate[],
   grace: Grace,

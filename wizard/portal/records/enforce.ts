@@ -1,5 +1,5 @@
-// Makes the store follow the history where no plan does: grants expire, and approved requests outlast a restore. The portal does this
-// continuously, and DIR whenever it reconciles users.
+// Enforces the history in the store for access outside the plan: grants expire, and approved requests survive a
+// restore. The portal does this continuously, and DIR whenever it reconciles users.
 
 import { hash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';

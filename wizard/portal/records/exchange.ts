@@ -1,5 +1,5 @@
-// DIR sends its revocations and history to the running portal, and receives the portal's journal. This also works while the store is
-// down. Both messages are sealed, so they may pass through a reverse proxy.
+// DIR sends its revocations and history to the running portal, and receives the portal's journal. This also works while
+// the store is down. Both messages are encrypted and authenticated, so they may pass through a reverse proxy.
 
 import { createHmac, hash, randomUUID } from 'node:crypto';
 import { request } from 'node:https';
@@ -40,7 +40,7 @@ const reportSchema = z.object({
 export type ExchangeRequest = z.infer<typeof offerSchema>;
 export type ExchangeResponse = z.infer<typeof reportSchema>;
 
-/** Lets a request be larger than others. It grants nothing else. */
+/** A token that only raises the request size limit. It grants no access. */
 export const exchangeToken = (seal: Uint8Array): string =>
   createHmac('sha256', seal).update('exchange of records').digest('base64url');
 
@@ -60,7 +60,7 @@ export const historyDigest = (history: AccessHistory): string =>
 const offerContext = 'offer of DIR';
 const reportContext = (nonce: string): string => `report ${nonce}`;
 
-/** Undefined unless DIR has sealed it. */
+/** Undefined unless DIR encrypted it with this key. */
 export const decryptExchangeRequest = (seal: Uint8Array, body: Uint8Array): ExchangeRequest | undefined =>
   offerSchema.safeParse(decryptValue(seal, offerContext, body)).data;
 
@@ -84,7 +84,7 @@ async function post(address: string, token: string, body: Uint8Array): Promise<U
   const headers = { 'content-type': 'application/octet-stream', authorization: `Bearer ${token}` };
   const signal = AbortSignal.timeout(timeoutMs);
   return new Promise((resolve, reject) => {
-    // The seal authenticates the portal. An empty `ca` saves loading the system's.
+    // The encrypted messages authenticate the portal. An empty `ca` avoids loading the system's CAs.
     const options = { ...tunnel, method: 'POST', headers, signal, agent: false, ca: [], rejectUnauthorized: false };
     request(url, options, (response) => resolve(readAtMost(response, maxExchangeBytes, () => new Error('too large'))))
       .on('error', reject)
@@ -92,7 +92,7 @@ async function post(address: string, token: string, body: Uint8Array): Promise<U
   });
 }
 
-/** @returns undefined if the portal does not answer, has other keys than DIR, or is of an earlier release */
+/** @returns undefined if the portal does not respond, has other keys than DIR, or is of an earlier release */
 export async function exchangeRecords(
   seal: Uint8Array,
   portal: PortalSettings,

@@ -6,8 +6,8 @@ import { WizardError } from '../../errors.js';
 import { mergeRevocations, noRevocations, type Revocations, revocationsSchema } from './revocations.js';
 import { type EncryptedStore, storeCallOptions } from './sealed.js';
 
-// Invitations and the certificates that the portal issued, as keys of the store: an administrator and any number of portals share
-// them. sealed.ts keeps them from others.
+// Invitations and the certificates that the portal issued, as keys of the store: an administrator and any number of
+// portals share them. sealed.ts encrypts them.
 
 const folder = '/quorate/portal/';
 const invitationKey = (id: string): string => `${folder}invitations/${id}`;
@@ -19,14 +19,14 @@ const revokedKey = `${folder}revoked`;
 
 const invitationSchema = z.object({
   name: z.string(),
-  /** A hash. */
+  /** The hash of the invitation code. */
   code: z.string(),
   by: z.string(),
   at: z.string(),
   ends: z.string(),
   /** Whether an administrator has to approve the key. */
   approve: z.boolean(),
-  /** How often a code was typed since the last right one. */
+  /** The number of attempts since the last correct code. */
   tries: z.number(),
   state: z.enum(['open', 'waiting', 'approved', 'joined']),
   /** The hash of the ticket that was given for the code. */
@@ -65,13 +65,13 @@ export const certificateSchema = z.object({
   /** The time of the invitation from which it derives, through any number of renewals. */
   enrolledAt: z.string().optional(),
   account: z.string().optional(),
-  /** `recordKeyId` the key that signed it. */
+  /** The `recordKeyId` of the portal key that signed it. */
   sealId: z.string().optional(),
   /** The common name of the CA above the portal's, in the chain that its holder has fetched. */
   chainedTo: z.string().optional(),
   /** The fingerprints of the CA bundle that its holder has fetched last. */
   trusts: z.array(z.string()).optional(),
-  /** `deviceIdOf` its key. */
+  /** The `deviceIdOf` of its key. */
   device: z.string().optional(),
   deviceName: z.string().optional(),
   /** Whether its holder renews with signed requests, which do not depend on the portal's TLS certificate. */
@@ -83,13 +83,13 @@ export const certificateSchema = z.object({
 export type IssuedCertificate = z.infer<typeof certificateSchema>;
 type Named = Pick<IssuedCertificate, 'name' | 'serial'>;
 
-/** Codes typed for one invitation before it is blocked. */
+/** The number of code attempts before an invitation is blocked. */
 export const maxCodeTries = 10;
 
 /** How the history refers to an invitation, without revealing its link. */
 export const invitationDigest = (id: string): string => hash('sha256', id).slice(0, 16);
 
-/** Two changes of one invitation at once are rare. */
+/** Limits retries after a transaction conflict, which is rare. */
 const triesMax = 10;
 
 export class PortalRecords {
@@ -133,11 +133,11 @@ export class PortalRecords {
     throw new WizardError('busy', 'the invitation is being used by others at the same time', { hint: 'try again' });
   }
 
-  /** Approves exactly this key. @throws WizardError `answer-refused` if another one waits now, or none */
+  /** Approves exactly this key. @throws WizardError `answer-refused` if it is not the key that awaits approval */
   async approve(id: string, key: string | undefined): Promise<void> {
     await this.change(id, async (known) => {
       if (known?.state === 'waiting' && known.key === key) return { next: { ...known, state: 'approved' } };
-      const hint = 'look again at who waits for approval';
+      const hint = 'check the pending approvals again';
       throw new WizardError('answer-refused', 'the invitation was changed meanwhile', { hint });
     });
   }
@@ -146,7 +146,7 @@ export class PortalRecords {
     return this.#store.put(certificateKey(issued), issued);
   }
 
-  /** All invitations, the last one first. */
+  /** All invitations, the newest first. */
   async invitations(): Promise<readonly InvitationWithId[]> {
     const prefix = invitationKey('');
     const all = await this.#store.list(prefix, invitationSchema);
@@ -155,7 +155,7 @@ export class PortalRecords {
       .sort((a, b) => b.at.localeCompare(a.at));
   }
 
-  /** What the portal issued, to everybody or to one user. */
+  /** The certificates that the portal issued, to all users or to one. */
   async certificates(name?: string): Promise<readonly IssuedCertificate[]> {
     const prefix = name === undefined ? certificatesFolder : certificateKey({ name, serial: '' });
     return (await this.#store.list(prefix, certificateSchema)).map(({ value }) => value);
@@ -207,7 +207,7 @@ export class PortalRecords {
       const known = found?.value ?? noRevocations;
       const merged = mergeRevocations([known, added], now);
       if (isDeepStrictEqual(known, merged)) return merged;
-      // A value that can't be opened is overwritten, so its revision counts.
+      // A value that can't be decrypted is overwritten, so compare against its revision.
       const number = found?.modRevision ?? (await this.#unreadableRevision(revocationsKey));
       const serials = merged.certificates.map(({ serial }) => serial);
       const { succeeded } = await store.client.txn(

@@ -17,7 +17,10 @@ export const journalFolderIn = (dir: string): string => journalFolderFor(join(di
 
 const remedy = 'restore it from a backup; or delete it, and run quorate device list while portal and cluster run';
 
-/** What a portal has issued and must refuse, on its own disk, where a restore of the store does not roll it back. */
+/**
+ * The portal's issued certificates and revocations, on its own disk, where a restore of the store does not roll them
+ * back.
+ */
 export class Journal {
   readonly history: HistoryFile;
   readonly #issued: string;

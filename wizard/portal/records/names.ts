@@ -8,7 +8,7 @@ import { type EncryptedStore, storeCallOptions } from './sealed.js';
 export const nameTakenError = (name: string, reason: string): WizardError =>
   new WizardError('not-invited', `the name ${name} is taken`, {
     reason,
-    hint: 'ask the administrator for an invitation if it is yours',
+    hint: 'if this is your user name, ask the administrator for an invitation',
   });
 
 /**

@@ -3,15 +3,15 @@ import { portalUsersPrefix } from '../../access/signed-in.js';
 import type { SignInSettings } from '../../plan/plan.js';
 import { type EncryptedStore, storeCallOptions } from './sealed.js';
 
-// The users whom the portal manages, in keys of the store: those of single sign-on, and those whose request was approved. Their names
-// are the keys; the rest is sealed. The roles of all other users follow from the plan.
+// The users whom the portal manages, in keys of the store: those of single sign-on, and those whose request was
+// approved. Their names are the keys; the rest is encrypted. The roles of all other users follow from the plan.
 
 const personSchema = z.object({
   name: z.string(),
   /** The provider and its id of the account, which stays when its owner is renamed. */
   issuer: z.string(),
   subject: z.string(),
-  /** Those that the groups gave the last time. */
+  /** The roles that the user's groups granted at the last check. */
   roles: z.array(z.string()),
   /** What the provider reported the last time. Missing in records of earlier releases. */
   groups: z.array(z.string()).optional(),
@@ -19,7 +19,7 @@ const personSchema = z.object({
   groupsFrom: z.string().optional(),
   /** The time of the last sign-in. */
   at: z.string(),
-  /** With which the portal asks the provider again, at each renewal. */
+  /** Used to recheck the user with the provider at each renewal. */
   refreshToken: z.string().optional(),
 });
 

@@ -1,6 +1,7 @@
 import * as z from 'zod';
 
-// What the portal must refuse. Copies are only ever merged, so neither a restore nor an old copy of DIR undoes a revocation.
+// The revocations that the portal enforces. Copies are only ever merged, so neither a restore nor an old copy of DIR
+// undoes one.
 
 export const revocationsSchema = z.object({
   certificates: z.array(z.object({ serial: z.string(), ends: z.string() })),

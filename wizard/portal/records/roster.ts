@@ -6,7 +6,7 @@ import { withDirLedger } from '../../workspace/authority.js';
 import { kitFiles, kitsFolder, pkiFolder } from '../../workspace/layout.js';
 import { StateSection } from '../../workspace/state.js';
 
-// Which users DIR has had. The plan alone can't tell a user who was removed from one whom it never knew.
+// The current and former users of DIR. The plan alone can't distinguish a removed user from one that never existed.
 
 const userSchema = z.object({ name: z.string(), roles: z.array(z.string()), password: z.boolean() });
 
@@ -16,7 +16,7 @@ const rosterSchema = z.object({
   removed: z.array(
     userSchema.extend({
       at: z.string(),
-      /** False while only the line in the plan is gone: the store keeps the user until it is pruned. */
+      /** False if the user was only deleted from the plan: the store keeps the user until it is pruned. */
       fromStore: z.boolean(),
     }),
   ),

@@ -12,20 +12,23 @@ import { portalFiles } from '../../workspace/layout.js';
 /** For each request of the portal to the store. */
 export const storeCallOptions = { timeoutMs: 5_000 } as const;
 
-/** Few enough for any `max-txn-ops` in practice. */
+/** Small enough for any `max-txn-ops` used in practice. */
 export const maxTxnOperations = 16;
 
 const algorithm = 'aes-256-gcm';
 const [ivLength, tagLength] = [12, 16];
 
-/** From the key of the portal's CA, which only the portal and DIR have. @throws PkiError `file-missing` */
+/**
+ * Derives the record encryption key from the key of the portal's CA, which only the portal and DIR have.
+ * @throws PkiError `file-missing`
+ */
 export async function deriveRecordKey(folder: string): Promise<Uint8Array> {
   const key = createPrivateKey(await readText(join(folder, portalFiles.authorityKey)));
   const secret = key.export({ type: 'pkcs8', format: 'der' });
   return new Uint8Array(hkdfSync('sha256', secret, '', 'records of the quorate portal', 32));
 }
 
-/** Identifies a seal, and with it a key of the portal's CA, without revealing it. */
+/** Identifies a record encryption key, and so a key of the portal's CA, without revealing it. */
 export const recordKeyId = (seal: Uint8Array): string => hash('sha256', seal).slice(0, 16);
 
 interface Opened<Value> extends Pick<KeyValue, 'modRevision'> {
@@ -33,9 +36,9 @@ interface Opened<Value> extends Pick<KeyValue, 'modRevision'> {
   readonly value: Value;
 }
 
-/** Reads and writes such values, in JSON. One that somebody else wrote is as if it was not there. */
+/** Reads and writes encrypted JSON values. Values that can't be decrypted are treated as absent. */
 export class EncryptedStore {
-  /** For everything else. */
+  /** The underlying client, for unencrypted requests. */
   readonly client: EtcdClient;
   readonly #seal: Uint8Array;
 
@@ -80,19 +83,19 @@ export class EncryptedStore {
     await this.client.txn({ success: [this.putting(key, value)] }, storeCallOptions);
   }
 
-  /** The same as a part of a transaction. */
+  /** Returns the put as a transaction operation. */
   putting(key: string, value: object): Operation {
     return putOperation(key, encryptValue(this.#seal, key, value));
   }
 
   #opened<Value>({ key, value, modRevision }: KeyValue, shape: z.ZodType<Value>): Opened<Value>[] {
     const opened = decryptValue(this.#seal, key, value);
-    // Throws: a list of revoked certificates that is not understood must not count as empty.
+    // Throws on an invalid value: an unparsable revocation list must not count as empty.
     return opened === undefined ? [] : [{ key: Buffer.from(key).toString(), value: shape.parse(opened), modRevision }];
   }
 }
 
-/** Encrypts a value as JSON. @param context has to be the same to open it */
+/** Encrypts a value as JSON. @param context associated data, which must match for decryption */
 export function encryptValue(seal: Uint8Array, context: string, value: object): Buffer {
   const iv = randomBytes(ivLength);
   const cipher = createCipheriv(algorithm, seal, iv).setAAD(Buffer.from(context));
@@ -100,7 +103,7 @@ export function encryptValue(seal: Uint8Array, context: string, value: object): 
   return Buffer.concat([iv, cipher.getAuthTag(), text]);
 }
 
-/** Undefined if it was sealed with another key or context, or not at all. */
+/** Undefined if it was encrypted with another key or context, or is not encrypted. */
 export function decryptValue(seal: Uint8Array, context: string | Uint8Array, bytes: Uint8Array): unknown {
   const [iv, tag] = [bytes.subarray(0, ivLength), bytes.subarray(ivLength, ivLength + tagLength)];
   if (tag.length < tagLength) return undefined;

@@ -10,7 +10,10 @@ import { EncryptedStore } from './sealed.js';
 
 const section = new StateSection('portalKeys', z.array(z.base64()));
 
-/** Saves the present seal. @returns the earlier ones, which a restored snapshot may need at any time */
+/**
+ * Saves the current record encryption key.
+ * @returns the earlier ones, which a restored snapshot may need at any time
+ */
 export async function rememberRecordKey(dir: string, seal: Uint8Array): Promise<readonly Uint8Array[]> {
   const known = (await section.read(dir)) ?? [];
   const present = Buffer.from(seal).toString('base64');
@@ -18,7 +21,7 @@ export async function rememberRecordKey(dir: string, seal: Uint8Array): Promise<
   return known.filter((each) => each !== present).map((each) => Buffer.from(each, 'base64'));
 }
 
-/** Seals the accounts of signed-in users with the present key, without their refresh tokens. */
+/** Re-encrypts the accounts of SSO users with the current key, without their refresh tokens. */
 export async function reencryptPortalUsers(
   store: EncryptedStore,
   earlier: readonly Uint8Array[],

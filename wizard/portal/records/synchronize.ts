@@ -26,16 +26,19 @@ import { reencryptPortalUsers, rememberRecordKey } from './seals.js';
 export interface PortalView {
   /** All unexpired certificates of the portal that are known, including revoked ones. */
   readonly issued: readonly IssuedCertificate[];
-  /** Those with which the portal would issue another one, including expired ones. */
+  /** The certificates that the portal would renew, including expired ones. */
   readonly renewable: readonly IssuedCertificate[];
   readonly devices: readonly Device[];
   readonly revocations: Revocations;
   readonly history: AccessHistory;
-  /** Undefined if the cluster does not answer. */
+  /** Undefined if the cluster does not respond. */
   readonly store:
     | { readonly invitations: readonly InvitationWithId[]; readonly people: readonly PortalUser[] }
     | undefined;
-  /** Whether the portal's own journal was read. Otherwise certificates that a restore took from the store are unknown. */
+  /**
+   * Whether the portal's own journal was read. Otherwise certificates that a restore removed from the store are
+   * unknown.
+   */
   readonly journalRead: boolean;
   /** Whether the running portal has answered. */
   readonly isRunning: boolean;
@@ -128,7 +131,9 @@ export async function readPortalUsers(plan: Plan, dir: string): Promise<UsersVie
   return { history, store: { invitations: applyDecisions(invitations, history), people }, latest };
 }
 
-/** Enters what the portal has issued into the ledger, and sends revocations and removed users to the store and the portal. */
+/**
+ * Records the portal's certificates in the ledger, and sends revocations and removed users to the store and the portal.
+ */
 export async function synchronizePortal(plan: Plan, dir: string, now: Date): Promise<PortalView> {
   if (plan.portal === undefined || !(await hasPortal(plan, dir)))
     return { ...withoutPortal, history: await openHistoryFile(dir).read() };

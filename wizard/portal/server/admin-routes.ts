@@ -37,7 +37,7 @@ const readTimeoutMs = 20_000;
 
 const decisionSchema = z.object({
   id: z.string(),
-  /** The one that was shown. */
+  /** The public key that was shown to the administrator. */
   key: z.string().default(''),
   action: z.enum(['approve', 'reject']).default('approve'),
   until: z.string().default(''),
@@ -111,10 +111,10 @@ async function decide(request: PortalRequest): Promise<PortalResponse> {
   const { portal } = request;
   const { id, key, action, until, reason } = decisionSchema.parse(request.body);
   const by = await administratorOf(request);
-  // One at a time: two administrators may answer the same request.
+  // One at a time: two administrators may decide the same request.
   const { name } = await portal.enrolment.turns.take(async () => {
     const invitation = (await pendingInvitations(request)).find((each) => each.id === id);
-    // Forms are sent with the line ends of Windows.
+    // Browsers submit forms with CRLF line endings.
     if (
       invitation === undefined ||
       (action === 'approve' && (invitation.state !== 'waiting' || invitation.key !== key.replaceAll('\r', '')))

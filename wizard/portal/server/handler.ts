@@ -29,7 +29,7 @@ const isFromDir = ({ files }: Portal, { headers }: IncomingMessage): boolean =>
 /** @throws WizardError `usage` for one that is too large, or from another site */
 async function readBody(portal: Portal, message: IncomingMessage): Promise<Buffer> {
   if (message.method !== 'POST') return Buffer.alloc(0);
-  // A page of another site could use the certificate or the session that the browser has.
+  // CSRF protection: another site could use the browser's client certificate or session.
   const { origin, host } = message.headers;
   if (origin !== undefined && origin !== `https://${host}` && origin !== new URL(portal.files.contact.url).origin)
     throw new WizardError('usage', 'from another site', { hint: 'behind a reverse proxy, set portal.url in the plan' });
@@ -76,7 +76,7 @@ interface Match {
   readonly id: string;
 }
 
-/** HEAD is answered like GET, except where GET starts or uses up a sign-in. */
+/** Routes HEAD like GET, except where GET starts or consumes a sign-in. */
 function matchRoute(method: string | undefined, path: string): Match | undefined {
   const id = /^\/join\/([\w-]+)/.exec(path)?.[1] ?? '';
   const name = `${method === 'HEAD' ? 'GET' : method} ${id === '' ? path : `/join/*${path.slice(`/join/${id}`.length)}`}`;
@@ -99,7 +99,7 @@ function clientAddress({ files }: Portal, { headers, socket }: IncomingMessage):
 export class RequestHandler {
   readonly #portal: Portal;
   readonly #failures = new RateLimit(60, minuteMs);
-  /** For the routes with which a stranger leaves state behind. */
+  /** Rate limits for the routes with which an anonymous client creates state. */
   readonly #limits: Readonly<Record<string, RateLimit>> = {
     'POST /request': new RateLimit(20, 10 * minuteMs),
     'GET /sign-in': new RateLimit(300, minuteMs),
@@ -144,7 +144,10 @@ export class RequestHandler {
     }
   }
 
-  /** Failures of others at the same address block guessing, and neither renewals nor administrators. @throws TooManyRequests */
+  /**
+   * Failures from the same address block code guessing, but not renewals or administrators.
+   * @throws TooManyRequestsError
+   */
   #checkLimits(name: string, from: string): void {
     const now = this.#portal.now();
     const limit = this.#limits[name];
@@ -159,7 +162,7 @@ export class RequestHandler {
     const status = statusOf(error);
     const path = name.slice(name.indexOf(' ') + 1);
     const reason = error instanceof WizardError ? (error.details.reason ?? error.message) : String(error);
-    // This also limits how fast strangers can fill the log.
+    // This also limits how fast anonymous clients can fill the log.
     if (!this.#failures.isReached(from, now()))
       log([401, 403, 429].includes(status) ? 'refused' : 'failed', { reason, from, path });
     if (status < 500) this.#failures.count(from, now());

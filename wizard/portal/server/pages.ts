@@ -49,7 +49,7 @@ ${content}
 const contactLine = ({ settings: { requests } }: PortalFiles): Markup | '' =>
   requests?.contact === undefined ? '' : html`<p>Contact: ${requests.contact}</p>`;
 
-/** What follows an invitation's code or a request. */
+/** The page sections shown after a code or an access request is submitted. */
 const laterSteps = (files: PortalFiles): Markup => html`<section id="waiting" class="card" hidden>
 <h2 tabindex="-1">Waiting for an administrator</h2>
 <p>They will ask you for the fingerprint of your key:</p>

@@ -40,7 +40,7 @@ async function openJournal({ folder, journalFolder, log }: PortalOptions): Promi
   }
 }
 
-/** What the clients of OIDC providers are created from. */
+/** The settings from which the OIDC clients are created. */
 const providersPart = ({ settings, contact, signInSecret, providerCas }: PortalFiles) => [
   settings.signIn,
   settings.jobs,
@@ -59,7 +59,7 @@ export class Portal implements PortalContext {
   readonly administrators: AdminAuthenticator;
   readonly now: () => Date;
   readonly log: Log;
-  /** These exist if the plan has them. */
+  /** Set only if the plan configures them. */
   signIn: SignInMethod | undefined;
   jobs: TokenMethod | undefined;
   readonly #folder: string;
@@ -128,14 +128,17 @@ export class Portal implements PortalContext {
   /** Revokes the roles whose end date has passed. It is cheap while there are none. @throws ClusterError */
   async expireGrants(): Promise<void> {
     if (!this.history.openGrants.some((grant) => isOverdue(grant, this.now()))) return;
-    // DIR may have extended one.
+    // DIR may have extended a grant.
     const history = await this.history.synchronize();
     const expired = await expireGrants((await this.connection()).store.client, history, this.now());
     await this.history.record(expired, this.now());
     for (const { user, role } of expired) this.log('role expired', { name: user, role });
   }
 
-  /** Repairs what a restore has taken from the store, and deletes the records that are no longer needed. @throws ClusterError */
+  /**
+   * Rewrites the records that a restore has removed from the store, and deletes the records that are no longer needed.
+   * @throws ClusterError
+   */
   async maintain(): Promise<void> {
     const { store, records } = await this.connection();
     await this.register.maintain();

@@ -5,7 +5,7 @@ const maxAddresses = 10_000;
 
 export class TooManyRequestsError extends WizardError {
   constructor() {
-    super('busy', 'too many requests from your address', { hint: 'try again in some minutes' });
+    super('busy', 'too many requests from your address', { hint: 'try again in a few minutes' });
   }
 }
 

@@ -1,4 +1,4 @@
-// What the routes of the portal get and give.
+// The request and response types of the portal's routes.
 
 import type { IncomingMessage } from 'node:http';
 import type { PeerCertificate, TLSSocket } from 'node:tls';
@@ -43,7 +43,7 @@ export const textResponse = (body: string, status = 200): PortalResponse => ({
   body,
 });
 
-/** Where a browser goes next. */
+/** An HTTP redirect. */
 export const redirect = (location: string, headers = {}): PortalResponse => ({
   ...textResponse('', 303),
   headers: { location, ...headers },
@@ -69,7 +69,10 @@ export function readCookie({ message }: PortalRequest, name: string): string {
 export const noCertificateError = (hint: string): WizardError =>
   new WizardError('not-invited', 'this needs a valid client certificate', { hint });
 
-/** Whose certificate the connection has. Its chain is not verified. @throws WizardError `not-invited` without one */
+/**
+ * The holder of the connection's client certificate. The chain is not verified.
+ * @throws WizardError `not-invited` without one
+ */
 export function requireCaller(
   { message }: PortalRequest,
   hint = 'send the certificate and key of your client kit',

@@ -12,13 +12,13 @@ import type { Portal } from './portal.js';
 const maxConnections = 1_000;
 const requestTimeoutMs = 20_000;
 const handshakeTimeoutMs = 10_000;
-/** Many people may be behind one address, and all are behind a reverse proxy. */
+/** Generous, because many users may share an address, and all do behind a reverse proxy. */
 const maxConnectionsPerAddress = 100;
 /** How often it checks whether its certificate or address has changed. Other changes count from the next request. */
 const followMs = 1_000;
 const maintainMs = 60_000;
 
-/** Ends further connections of an address that has this many. */
+/** Limits the number of concurrent connections from one address. */
 function limitEach(server: Server, max: () => number): void {
   const open = new Map<string, number>();
   server.on('connection', (socket: Socket) => {
@@ -58,7 +58,10 @@ const listen = (server: Server, { host, port }: ListenAddress): Promise<void> =>
 
 const materialOf = ({ server, trust }: PortalFiles) => ({ ...server, ca: trust });
 
-/** Runs `work` now and at intervals, never twice at once, and logs each new failure. @returns what stops it */
+/**
+ * Runs `work` now and at intervals, never twice at once, and logs each new failure.
+ * @returns a function that stops it
+ */
 function repeat(intervalMs: number, work: () => Promise<void>, failed: (reason: string) => void): () => void {
   let [isRunning, lastFailure] = [false, ''];
   const run = async (): Promise<void> => {
@@ -76,7 +79,7 @@ function repeat(intervalMs: number, work: () => Promise<void>, failed: (reason: 
   return () => clearInterval(timer);
 }
 
-/** Starts to listen. @returns what stops it. @throws like `listen` */
+/** Starts to listen. @returns a function that stops the server. @throws like `listen` */
 export async function servePortal(portal: Portal): Promise<() => void> {
   const { log } = portal;
   const handler = new RequestHandler(portal);

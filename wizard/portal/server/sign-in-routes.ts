@@ -1,4 +1,4 @@
-// What the portal answers to users of single sign-on.
+// The portal's routes for single sign-on.
 
 import * as z from 'zod';
 import { WizardError } from '../../errors.js';
@@ -21,7 +21,7 @@ import {
   redirect,
 } from './route.js';
 
-/** One for each sign-in, since a user may start in several tabs. */
+/** One cookie for each sign-in, since a user may start in several tabs. */
 const cookieFor = (state: string): string => `sign-in-${state.replace(/\W/g, '').slice(0, 12)}`;
 
 function flowsOf({ portal: { signIn } }: PortalRequest): SignInFlows {
@@ -37,7 +37,10 @@ const withCookie = ({ state, ticket }: BrowserSignIn): string =>
 const leadTo = (started: BrowserSignIn): PortalResponse =>
   redirect(started.address, { 'set-cookie': withCookie(started) });
 
-/** The provider returns to the portal's own name, where the cookie has to be. A reverse proxy may hide the name that was used. */
+/**
+ * The cookie must be set on the portal's canonical host, to which the provider redirects. A reverse proxy may hide the
+ * requested host.
+ */
 async function start(request: PortalRequest): Promise<PortalResponse> {
   const { url } = request.portal.files.contact;
   if (request.message.headers.host !== new URL(url).host && !request.query.has('here'))
@@ -68,7 +71,7 @@ export const signInRoutes: Routes = {
   'GET /sign-in': start,
   [`GET ${callbackPath}`]: finish,
   [`GET ${terminalSignInPath}`]: ({ portal }) => htmlResponse(terminalSignInPage(portal.files)),
-  // A link leads on, because the pages' policy keeps forms from redirecting to another site.
+  // Respond with a link, because the Content Security Policy forbids forms to redirect to another site.
   [`POST ${terminalSignInPath}`]: async (request) => {
     const started = await flowsOf(request).startForTerminal(z.string().parse(request.body.code));
     return {

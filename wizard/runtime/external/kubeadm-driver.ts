@@ -40,7 +40,7 @@ export class KubeadmDriver implements RolloutDriver {
     });
   }
 
-  /** Needs all hosts, since a restore does. One at a time, because ssh may ask at the terminal. */
+  /** Requires all hosts, as a restore does. Sequential, because ssh may prompt. */
   async inspect(): Promise<readonly MemberFacts[]> {
     const { plan, dir } = this.#context;
     const facts: MemberFacts[] = [];

@@ -13,7 +13,7 @@ const textsOf = (isKubeadm: boolean): RuntimeTexts => ({
   afterMove: undefined,
   startRestored: isKubeadm
     ? 'quorate deploy --restore'
-    : "stop all members, replace the folder member in each one's data folder by the one above, start them, and run quorate access apply",
+    : 'stop all members, replace member/ in each data folder with the restored folder listed above, start them, and run quorate access apply',
   restartMember: () => `check it with ${otherTool}`,
   reloadHint: `check them with ${otherTool}`,
   addToStore: (flag, reason) => `start the cluster, then run quorate access apply${flag} (${reason})`,

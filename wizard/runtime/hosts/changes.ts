@@ -24,7 +24,7 @@ interface Comparison {
   readonly engine: Pick<Engine, 'reloadsCa'>;
   readonly member: Member;
   readonly wanted: FileContents;
-  /** Of the host: the SHA-256 of each file, and the content of those with settings. */
+  /** The SHA-256 of each file on the host. */
   readonly digests: ReadonlyMap<string, string>;
   readonly texts: ReadonlyMap<string, string>;
   readonly isMoved: boolean;
@@ -43,7 +43,7 @@ function classify(path: string, content: Buffer, comparison: Comparison): Omit<F
     if (basename(path) === portalFiles.settings && isMemberList) return { scope: 'membership', effect: 'live' };
     return { scope: isCertificateFile(path) ? 'certificates' : 'settings', effect: 'live' };
   }
-  // It must not keep a removed user for a member that starts again without data.
+  // Keep it current, or a member that restarts without data would recreate a removed user.
   if (isInitialAccessFile(path)) return { scope: 'certificates', effect: 'optional' };
   if (!isCertificateFile(path)) return { scope: 'settings', effect: 'live' };
   if (basename(path) === memberFiles.ca)

@@ -71,7 +71,7 @@ function hasFinishedRotation({ authorities }: Installation, known: readonly Know
   return older !== undefined && newer !== undefined && authorities.includes(newer) && !authorities.includes(older);
 }
 
-/** What shows that the host was deployed from a newer copy of DIR. */
+/** Evidence that the host was deployed from a newer copy of DIR. */
 async function newerState(
   found: Installation,
   dir: string,
@@ -140,7 +140,7 @@ function explain(kind: Conflict['kind'], { plan, dir }: ConflictOptions): { what
       };
     case 'stale':
       return {
-        what: `${dir} is an outdated copy: the hosts were deployed from one with changes that it lacks`,
+        what: `${dir} is an outdated copy: the hosts were deployed from a copy with newer changes`,
         hint: `${plan.admins === undefined ? 'use the newest copy, or update this one from it' : pullHint(dir)}. If it is lost: ${deploy('--recover')}`,
       };
   }

@@ -111,7 +111,7 @@ export class HostDriver implements RolloutDriver {
       checkNetwork(this.#targets, arriving),
     ]);
     const installations = targets.map(({ member, facts }) => ({ member, installation: facts.installation }));
-    // First: whose host it is explains its ports and its data.
+    // Check conflicts first: another cluster on the host would explain port and data errors.
     await rejectConflicts(installations, { plan, dir, replaceCa: this.#request.replaceCa === true });
     throwFindings([
       ...checks.flatMap((check) => checkHost(check).map((finding) => ({ ...finding, member: check.member.name }))),

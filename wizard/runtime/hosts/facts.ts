@@ -5,11 +5,11 @@ import type { ChangeScope } from '../driver.js';
 import { type Installation, parseInstallation } from './installation.js';
 import { imageVersion } from './layout.js';
 
-/** An etcd that others set up, and that runs there, or whose take-over was interrupted. */
+/** An etcd that Quorate did not install, which is running or whose takeover was interrupted. */
 interface ForeignEtcd {
   /** Its data folder. */
   readonly data: string;
-  /** Whether that is on another file system than the one where the data belongs. */
+  /** Whether the data is on a different file system than its destination. */
   readonly isElsewhere: boolean;
   /** Whether its write-ahead log is outside of its data folder (--wal-dir). */
   readonly hasLogElsewhere: boolean;
@@ -18,7 +18,7 @@ interface ForeignEtcd {
 }
 
 export interface HostFacts {
-  /** Whose member is installed there, or has left its data. */
+  /** Identifies the member that is installed there, or has left its data. */
   readonly installation: Installation | undefined;
   /** Whether a member was started there before, so that it must have data. */
   readonly wasStarted: boolean;
@@ -32,13 +32,13 @@ export interface HostFacts {
   readonly hasFailed: boolean;
   /** As `uname -m` prints it: `x86_64`. */
   readonly architecture: string;
-  /** Undefined without systemd. */
+  /** The systemd version; undefined without systemd. */
   readonly systemd: number | undefined;
   /** Whether a kubelet runs. Only reported for static pods. */
   readonly kubelet: boolean;
   /** Whether the member's unit or pod runs, also if it is another one of the same name. */
   readonly runs: boolean;
-  /** What is in its data folder, besides what was moved aside there and what Debian's etcd created before. */
+  /** The entries of its data folder, excluding archived data and what Debian's etcd package created. */
   readonly data: readonly string[];
   /** The scopes of the changes for which it has not been restarted yet. */
   readonly pendingRestart: readonly ChangeScope[];
@@ -49,9 +49,9 @@ export interface HostFacts {
   readonly settings: ReadonlyMap<string, string>;
   /** SHA-256 of the files that Quorate uploads, by path. */
   readonly files: ReadonlyMap<string, string>;
-  /** The content of those with settings. */
+  /** The contents of the configuration files. */
   readonly texts: ReadonlyMap<string, string>;
-  /** What the member starts with. */
+  /** The release that the member starts with. */
   readonly release: ReleaseName | undefined;
   /** The id of the release for the portal and for upkeep. */
   readonly toolsRelease: string | undefined;
@@ -66,7 +66,7 @@ export interface HostProbe {
   /** How far its clock is ahead of this machine's. */
   readonly aheadMs: number;
   readonly freeBytes: number;
-  /** The mean time of a write that waits for the disk. */
+  /** The mean latency of a synchronous disk write. */
   readonly syncMs: number | undefined;
   /** Where the data folder points to, if it is a symbolic link. */
   readonly dataLink: string | undefined;
@@ -144,14 +144,14 @@ export function parseHostFacts(text: string): HostFacts {
   };
 }
 
-/** @param asked when it was asked and when it had answered, by this machine's clock */
+/** @param asked the times of the request and the response, by this machine's clock */
 export function parseHostProbe(text: string, asked: { readonly from: number; readonly to: number }): HostProbe {
   const { all, one, number } = reader(text);
   const [clock = asked.from, sync] = [number('clock'), number('sync')];
   const [, glibcMinor] = /^2\.(\d+)/.exec(one('libc') ?? '') ?? [];
   return {
     missingTools: all('missing'),
-    // 0 if the difference can be the time that the answer took.
+    // 0 if the round-trip time can explain the difference.
     aheadMs: clock - Math.min(Math.max(clock, asked.from), asked.to),
     freeBytes: (number('free') ?? Number.NaN) * 1024,
     syncMs: sync === undefined ? undefined : sync / 1000,

@@ -1,4 +1,4 @@
-// Asks the hosts of all members which copy of DIR deployed them. It continues without those that can't be reached.
+// Queries all members' hosts for the copy of DIR that deployed them. Skips unreachable hosts.
 
 import { mapConcurrent } from '../../concurrent.js';
 import { WizardError } from '../../errors.js';
@@ -17,7 +17,7 @@ interface Identification {
   readonly unreachable: readonly WizardError[];
 }
 
-/** @param mayAsk whether ssh and sudo may ask at the terminal */
+/** @param mayAsk whether ssh and sudo may prompt */
 export async function identifyHosts(
   context: Omit<HostContext, 'say' | 'progress'>,
   mayAsk: boolean,

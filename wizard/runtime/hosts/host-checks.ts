@@ -16,15 +16,15 @@ export interface HostCheckInput {
   readonly probe: HostProbe;
   /** Undefined if the host keeps the release that it has. */
   readonly release: Release | undefined;
-  /** Whether it still runs as it was set up by other means. */
+  /** Whether it is an adopted member that has not been taken over yet. */
   readonly isAdopted: boolean;
-  /** What the cluster's members report. */
+  /** The versions that the cluster's members report. */
   readonly versions: readonly string[];
 }
 
 const minFreeBytes = 1024 ** 3;
 const maxClockErrorMs = 60_000;
-/** etcd's advice for the 99th percentile of a write that waits for the disk. */
+/** etcd's recommended 99th percentile for fsync latency. */
 const goodSyncMs = 10;
 
 const when = (condition: boolean, what: string, hint?: string): Finding[] => (condition ? [{ what, hint }] : []);
@@ -78,12 +78,14 @@ function checkRelease({ facts, probe, release }: HostCheckInput): Finding[] {
   ];
 }
 
-/** From the version that wrote the member's data; undefined if there is no data, or the release stays. */
+/**
+ * The change from the version that wrote the member's data; undefined if there is no data, or the release is unchanged.
+ */
 function versionChange({ facts, release, isAdopted, versions }: HostCheckInput) {
   const foreign = isAdopted ? facts.foreign?.version : undefined;
   const present = foreign ?? (facts.data.length > 0 ? facts.release?.version : undefined);
   if (release === undefined || present === undefined || present === release.version) return undefined;
-  // An image whose tag is no version can't be checked.
+  // An image whose tag is not a version can't be checked.
   return present === '' && release.archive === undefined
     ? undefined
     : { from: present, to: release.version, running: versions };
@@ -146,16 +148,16 @@ function checkPorts({ member, facts: { runs, ports, settings } }: HostCheckInput
 
 function checkTakeOver({ layout, member, facts, release }: HostCheckInput): Finding[] {
   if (facts.foreign === undefined) {
-    const hint = `its unit has to be ${layout.service}.service, and start etcd itself; the plan can be used without quorate deploy as well`;
+    const hint = `its unit must be named ${layout.service}.service and start etcd directly; otherwise use the plan without quorate deploy`;
     return [{ what: 'no etcd runs there that could be taken over', hint }];
   }
   const { data, isElsewhere, hasLogElsewhere, version } = facts.foreign;
   if (hasLogElsewhere) {
     const hint = `on that host: stop etcd, move the log to ${data}/member/wal, and start etcd without --wal-dir`;
-    return [{ what: 'its write-ahead log is in a folder of its own (--wal-dir)', hint }];
+    return [{ what: 'its write-ahead log is in a separate folder (--wal-dir)', hint }];
   }
   if (isElsewhere) {
-    const what = `its data is on a disk of its own, in ${data}, and the plan says ${layout.dataFolder(member)}`;
+    const what = `its data is on a separate disk, in ${data}, and the plan says ${layout.dataFolder(member)}`;
     return [{ what, hint: `set dataDir: ${data} in the plan` }];
   }
   const installed = facts.release?.version;
@@ -166,7 +168,7 @@ function checkTakeOver({ layout, member, facts, release }: HostCheckInput): Find
   );
 }
 
-/** What should be known before anything is changed. Those that don't name a member are the same for all. */
+/** Preflight warnings. Those that don't name a member are identical for all hosts. */
 export function hostWarnings(check: HostCheckInput): readonly string[] {
   const { plan, member, facts, probe, release, isAdopted } = check;
   const engine = engineFor(plan);
@@ -177,7 +179,7 @@ export function hostWarnings(check: HostCheckInput): readonly string[] {
       syncMs > goodSyncMs,
       `its disk takes ${syncMs.toFixed(0)} ms for a durable write: each write to the store takes at least that long`,
     ),
-    // Debian starts one when its package is installed.
+    // Debian starts an etcd when its package is installed.
     ...when(!isAdopted && runsForeignEtcd(facts), 'another etcd runs there: it will be stopped, and its data is kept'),
   ];
   return [

@@ -13,7 +13,7 @@ import type { RunOptions, SshConnection } from './ssh.js';
 import { currentSshPool } from './ssh-pool.js';
 import type { DeploymentContext, FileContents } from './tree.js';
 
-/** What work on hosts needs. It has to run within `withSshPool`. */
+/** The context of operations on hosts, which must run within `withSshPool`. */
 export interface HostContext extends DeploymentContext, Pick<Session, 'signal' | 'say' | 'progress'> {}
 
 /** What `run_action` in templates/host/common.sh accepts. */
@@ -52,7 +52,7 @@ type ScriptAction =
   | 'remove_data'
   | 'start_alone';
 
-/** Copies may take long on a slow line. */
+/** Uploads may take long on a slow link. */
 const uploadTimeoutMs = 30 * 60_000;
 
 /** Runs the actions of the host script on the host of one member. */
@@ -114,7 +114,7 @@ export async function packFiles(files: FileContents): Promise<Archive> {
   return toArchive(await buffer(streamTar(entries)));
 }
 
-/** For `catch`: a host that can't be used is a result, and any other error is thrown again. */
+/** A `catch` handler that returns host errors as values, and rethrows all others. */
 export function asHostError(error: unknown): WizardError {
   if (error instanceof WizardError && error.code === 'host-failed') return error;
   throw error;
@@ -122,7 +122,8 @@ export function asHostError(error: unknown): WizardError {
 
 /**
  * Connects to all hosts at once.
- * @param mayAsk whether ssh and sudo may then ask at the terminal, if there is one @returns why some can't be used
+ * @param mayAsk whether ssh and sudo may then prompt at the terminal, if there is one
+ * @returns why some can't be used
  */
 export async function connectAll(
   hosts: readonly Host[],

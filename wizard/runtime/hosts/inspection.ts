@@ -18,11 +18,11 @@ import { asHostError, connectAll, Host, type HostContext } from './host.js';
 import type { HostWithFacts } from './preflight.js';
 import { type FileContents, hostFiles } from './tree.js';
 
-/** A host that answers, with what it should have. */
+/** A reachable host with its desired state. */
 export interface DeployTarget extends HostWithFacts {
   readonly member: Member;
   readonly files: FileContents;
-  /** Undefined if it keeps the one it has. */
+  /** Undefined if it keeps its current release. */
   readonly release: Release | undefined;
   /** Set if the portal or upkeep needs another release of Quorate. */
   readonly toolsRelease: Release | undefined;
@@ -37,7 +37,7 @@ export interface Inspection {
   readonly failures: ReadonlyMap<Host, WizardError>;
 }
 
-/** Builds one release for each processor, when a host first needs it. */
+/** Builds one release for each architecture, when a host first needs it. */
 export function createReleaseResolver({ layout, signal, say, progress }: HostContext, options: ReleaseOptions = {}) {
   const built = new Map<string, Promise<Release | undefined>>();
   return (architecture: string): Promise<Release | undefined> => {
@@ -84,7 +84,7 @@ export async function inspectHosts(context: HostContext, request: RolloutRequest
     const present = presentAddress(member, facts);
     const isMoved = present !== member;
     const isInstalled = facts.installation?.state === 'installed';
-    // One that was taken over just before an interruption has the plan's settings.
+    // A member that was taken over just before an interruption already has the plan's settings.
     const isForeign =
       adopted.has(member.name) && (facts.foreign !== undefined || facts.settings.get('ETCD_NAME') !== member.name);
     const needsRelease =
@@ -104,7 +104,8 @@ export async function inspectHosts(context: HostContext, request: RolloutRequest
         ? await layout.toolsRelease?.({ ...request.release, architecture: facts.architecture, signal, say, progress })
         : undefined;
     const toolsRelease = wantedTools?.id === facts.toolsRelease ? undefined : wantedTools;
-    // To the planner it is one more file that needs no restart of the member. It comes and goes with the units that start it.
+    // The planner treats the tools release as a file that needs no restart. It is installed and removed with the units
+    // that use it.
     const scope = needsTools && facts.toolsRelease !== undefined ? 'version' : 'settings';
     const isChanged = needsTools ? toolsRelease?.archive !== undefined : facts.toolsRelease !== undefined;
     const toolsChange = isChanged && ({ path: layout.toolsLink, scope, effect: 'live' } as const);

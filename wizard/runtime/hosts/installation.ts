@@ -1,6 +1,6 @@
 import { generationPattern } from './lineage.js';
 
-/** Whose member a host has, by the files there. */
+/** Identifies the member installed on a host, from the files there. */
 export interface Installation {
   /**
    * `reserved`: its first deployment was interrupted before it had settings. `removed`: only its data is left. `archived`: only data that
@@ -9,7 +9,7 @@ export interface Installation {
   readonly state: string;
   readonly cluster: string;
   readonly member: string;
-  /** Absent where the files don't say. */
+  /** Undefined if the files do not identify it. */
   readonly engine: string | undefined;
   readonly run: string | undefined;
   /** The CA certificates that it trusts: DER in base64. */

@@ -1,4 +1,4 @@
-// For hosts that SSH does not reach: one file for each, which does there what `quorate deploy` does.
+// For hosts without SSH access: a self-contained installer for each, equivalent to `quorate deploy`.
 
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';

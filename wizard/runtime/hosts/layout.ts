@@ -5,7 +5,7 @@ import { type Member, type Plan, serviceName } from '../../plan/plan.js';
 import { crlFileName } from '../../workspace/layout.js';
 import type { RuntimeFile } from '../runtime-file.js';
 
-/** Ports below need a capability: ip(7), ip_unprivileged_port_start. */
+/** Lower ports need a capability: ip(7), ip_unprivileged_port_start. */
 export const unprivilegedPortMin = 1024;
 
 export const unitFolder = '/etc/systemd/system';
@@ -14,9 +14,9 @@ export const unitFolder = '/etc/systemd/system';
 interface CommonLayout {
   /** `-INSTANCE`, or empty. */
   readonly suffix: string;
-  /** Of the member's unit and user: `etcd-events`. */
+  /** The name of the member's unit and user: `etcd-events`. */
   readonly service: string;
-  /** Of all other units and folders: `quorate-events`. */
+  /** The prefix of all other units and folders: `quorate-events`. */
   readonly prefix: string;
   /** The folder with the member's certificates and keys. */
   readonly etc: string;
@@ -50,7 +50,7 @@ export interface HostLayout extends CommonLayout {
   release(request: Omit<ReleaseRequest, 'service'>): Promise<Release | undefined>;
   /** Why the host can't run members in this way. */
   checkHost(facts: { readonly systemd: number | undefined; readonly kubelet: boolean }): readonly Finding[];
-  /** Commands for people, on the host: after the files were copied by hand, and when the member is down. */
+  /** Commands to run manually on the host: after the files were copied, and when the member is down. */
   readonly startLines: readonly string[];
   readonly restartLine: string;
   startedText(member: Member): string;
@@ -76,5 +76,5 @@ export function commonLayout({ cluster }: Plan): CommonLayout {
 /** The path of the revocation list on a member's host. */
 export const hostCrlPath = (layout: HostLayout): string => layout.hostPath(`${layout.crlFolder}/${crlFileName}`);
 
-/** `registry.k8s.io/etcd:3.5.33-0` -> `3.5.33`. Empty if the tag is no version. */
+/** `registry.k8s.io/etcd:3.5.33-0` -> `3.5.33`. Empty if the tag is not a version. */
 export const imageVersion = (image: string): string => /:v?(\d+\.\d+\.\d+)[^/]*$/.exec(image)?.[1] ?? '';

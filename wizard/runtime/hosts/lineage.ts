@@ -17,7 +17,7 @@ export const generationPattern = /^[0-9a-f]{16}$/;
 const shape = z.object({
   /** The members that `quorate deploy` has started over ssh. */
   members: z.array(z.string()),
-  /** Of the contents of DIR in its last generation. */
+  /** The digest of DIR's contents in its last generation. */
   digest: z.string(),
   /** The oldest first. */
   generations: z.array(z.string().regex(generationPattern)),

@@ -27,7 +27,7 @@ export function hostMemberControl(context: HostContext): MemberControl {
     if (facts instanceof WizardError)
       return { state: 'unreachable', why: facts.message.replace(`${member.name}: `, '') };
     const [judged] = await detectConflicts([{ member, installation: facts.installation }], context);
-    // Nothing may be done on a host that another cluster has now.
+    // Never touch a host that now belongs to another cluster.
     if (judged?.conflict !== undefined) return { state: 'unreachable', why: judged.conflict.what };
     if (facts.data.length === 0) return { state: 'lost', why: `${layout.dataFolder(member)} is empty` };
     // A member that is restarted without its data creates files before it exits.

@@ -41,7 +41,11 @@ function checkSource(from: Member, to: Member, source: string | undefined): Memb
     return [];
   const hint = `add addresses: [${source}] to ${from.name} in the plan`;
   return [
-    { member: from.name, what: `it connects to ${to.name} from ${source}, which its certificate does not have`, hint },
+    {
+      member: from.name,
+      what: `it connects to ${to.name} from ${source}, an address that is not in its certificate`,
+      hint,
+    },
   ];
 }
 
@@ -91,7 +95,7 @@ export function throwFindings(findings: readonly MemberFinding[]): void {
   });
 }
 
-/** Without their data, members could begin another cluster that lacks what the others have. */
+/** Without their data, members could bootstrap a new, empty cluster. */
 export function missingDataError({ members }: Plan, layout: HostLayout, lost: readonly Member[]): WizardError {
   const names = lost.map(({ name }) => name);
   const others = members.flatMap(({ name }) => (names.includes(name) ? [] : [name]));

@@ -7,9 +7,9 @@ import { clearDeployedMembers } from './deployed.js';
 import { connectAllOrThrow, Host, type HostContext } from './host.js';
 
 export interface UninstallPrompts {
-  /** Called once all hosts were reached. Rejects to stop. */
+  /** Called once all hosts were reached. Reject to abort. */
   readonly agree: () => Promise<void>;
-  /** Called when all else is gone. */
+  /** Asks whether to delete the data, after everything else is removed. */
   readonly agreeToLoseData: () => Promise<boolean>;
 }
 
@@ -53,12 +53,12 @@ export async function uninstallMembers(
   if (isAll) await clearDeployedMembers(dir);
   if (!(await consent.agreeToLoseData())) return false;
   await mapConcurrent(hosts, (host) => host.run('remove_data'));
-  // The next cluster there is set up by Quorate.
+  // The next cluster on these hosts will not be an adopted one.
   if (isAll) await recordAdoptedMembers(dir, undefined);
   return true;
 }
 
-/** Uninstalls a member that has left the cluster. Its data stays. A host that is gone does not keep it from leaving. */
+/** Uninstalls a member that has left the cluster. Its data stays. An unreachable host does not block the removal. */
 export async function clearHost(context: HostContext, member: Member): Promise<void> {
   const { layout, say } = context;
   try {

@@ -22,7 +22,7 @@ function localShell(name: string): RootShell {
   async function run(script: string, args: readonly string[], options: RunOptions): Promise<string> {
     const { input = [], signal, timeoutMs: timeout = defaultTimeoutMs } = options;
     const child = spawn('sh', ['-c', script, 'quorate', ...args], { signal, timeout });
-    // A script that ends early says why on stderr.
+    // A script that exits early reports the cause on stderr.
     void pipeline(input, child.stdin).catch(() => undefined);
     const [output, errors, [code]] = await Promise.all([text(child.stdout), text(child.stderr), once(child, 'close')]);
     if (code === 0) return output;

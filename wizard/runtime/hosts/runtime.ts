@@ -1,4 +1,4 @@
-// The part of a runtime that is the same for all members on hosts. What needs SSH is loaded when it is used.
+// The runtime code shared by all run modes with hosts. Code that needs SSH is loaded on demand.
 
 import { rm } from 'node:fs/promises';
 import { hostname } from 'node:os';

@@ -1,4 +1,4 @@
-// What lets several administrators share a cluster: a lease on its hosts, and the copy of DIR there.
+// Coordinates several administrators of one cluster, with a lease and a copy of DIR on its hosts.
 
 import { randomUUID } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -12,14 +12,14 @@ import { identifyHosts } from './generations.js';
 import { asHostError, connectAll, Host, type HostContext } from './host.js';
 
 const leaseSeconds = 60;
-/** Longer than the lease of a machine that has died. */
+/** Longer than the lease of a crashed machine takes to expire. */
 const waitMs = 90_000;
 const pollMs = 1000;
 
-/** Has to run within `withSshPool`. Hosts that do not answer are left out. */
+/** Has to run within `withSshPool`. Hosts that do not respond are left out. */
 export function sharedHosts(context: HostContext): SharedHosts {
   const { plan, signal, progress } = context;
-  /** Sorted, so that two commands never wait for each other. */
+  /** Sorted, so that two commands never deadlock. */
   async function reachable(own = signal): Promise<readonly Host[]> {
     const all = plan.members
       .toSorted((a, b) => (a.name < b.name ? -1 : 1))
@@ -30,7 +30,7 @@ export function sharedHosts(context: HostContext): SharedHosts {
 
   async function withLease<Result>(who: string, work: () => Promise<Result>): Promise<Result> {
     const id = randomUUID();
-    // Not with the command's signal: the lease also ends after an interruption.
+    // Use a new signal: the lease must also be released after cancellation.
     const hosts = await reachable(new AbortController().signal);
     const take = async (host: Host): Promise<string | undefined> => {
       const answer = await host.run('lease', [id, String(leaseSeconds), who]).catch(asHostError);

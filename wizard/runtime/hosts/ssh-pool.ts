@@ -14,7 +14,7 @@ import { Tunnels } from './tunnels.js';
 
 export interface PoolOptions extends SshOptions {
   readonly signal: AbortSignal;
-  /** Whether ssh and sudo may ask at the terminal. */
+  /** Whether ssh and sudo may prompt. */
   readonly isInteractive?: boolean;
   readonly warn?: (text: string) => void;
 }
@@ -32,7 +32,7 @@ export class SshPool {
     this.portForwards = new PortForwards(options);
   }
 
-  /** It does not connect yet. */
+  /** Returns the connection to a member's host, which is opened on first use. */
   connectionTo(plan: Plan, member: SshTarget, dir: string): SshConnection {
     const args = sshArguments(plan, member, dir);
     const key = JSON.stringify([member.name, member.ssh ?? member.host, args]);

@@ -1,4 +1,4 @@
-// A connection to one host, by the system's own ssh, which knows people's keys, agents, jump hosts and host keys.
+// A connection to one host through the system's ssh, which handles the user's keys, agents, jump hosts and host keys.
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -32,7 +32,7 @@ export interface SshOptions {
 }
 
 const connectSeconds = 10;
-/** Longer than a member may take to get healthy. */
+/** How long an idle connection stays open: longer than a member may take to become healthy. */
 const keptSeconds = 200;
 /** A command may wait 50 s for the host's lock, and as long for a pod to stop. */
 const commandMs = 120_000;
@@ -47,7 +47,7 @@ const marker = 'quorate:';
  */
 const loader = `while IFS= read -r line; do case $line in ${marker}*) echo ${marker}; eval "$(printf %b "\${line#${marker}}")"; exit;; esac; done; exit 1`;
 
-/** `~` is the shell's, which reads no plans. */
+/** Resolves a path in the plan. Expands `~`, because no shell does. */
 const pathFrom = (dir: string, path: string): string => resolve(dir, path.replace(/^~(?=\/)/, homedir()));
 
 const option = (text: string): readonly string[] => ['-o', text];
@@ -81,7 +81,7 @@ const fixedOptions = [
 export class SshConnection {
   /** The member's name. */
   readonly name: string;
-  /** As ssh is given it. */
+  /** The destination argument of ssh. */
   readonly destination: string;
   readonly #args: readonly string[];
   readonly #controlPath: string;
@@ -102,7 +102,7 @@ export class SshConnection {
 
   /** Connects once: a host that is down costs a command one timeout. @returns the user id there @throws WizardError `host-failed` */
   login(signal: AbortSignal): Promise<string> {
-    // A busy sshd, or one that others try to sign in to, closes some new connections (MaxStartups).
+    // A busy sshd, or one under a brute-force attack, drops some new connections (MaxStartups).
     this.#login ??= pRetry(() => this.#runScript('', 'id -u', [], { signal }), {
       retries: 4,
       factor: 1,
@@ -151,7 +151,7 @@ export class SshConnection {
     if (failure === undefined) return;
     const hint = needsPassword
       ? 'run this at a terminal to type the password, set QUORATE_SUDO_PASSWORD, or allow the user sudo without a password'
-      : `install sudo on ${this.destination} and allow it to the user, or log in as root: ssh: { user: root } in the plan's cluster`;
+      : `install sudo on ${this.destination} and allow the user to run it, or log in as root: ssh: { user: root } in the plan's cluster`;
     const what = `${this.name}: can't become root there: ${failure.message.replace(`${this.name}: `, '')}`;
     throw new WizardError('host-failed', what, { hint, mayAsk: needsPassword && this.#password === undefined });
   }
@@ -215,7 +215,7 @@ export class SshConnection {
       child.once('exit', resolve);
       child.once('error', reject);
     });
-    // A command that ends early says why on stderr.
+    // A command that exits early reports the cause on stderr.
     if (child.stdin !== null) void pipeline(input, child.stdin).catch(() => undefined);
     const code = await ended.catch((cause: NodeJS.ErrnoException) => {
       if (limit.aborted) throw this.#failed(`no answer within ${timeoutMs / 1000} s`);
@@ -268,7 +268,7 @@ async function* afterMarker(stream: Readable | null): AsyncGenerator<Buffer> {
   }
 }
 
-/** Up to a limit, beyond which nothing is kept. */
+/** Reads a stream up to a size limit, and discards the rest. */
 async function collect(stream: Readable | null): Promise<string> {
   const parts: Buffer[] = [];
   let size = 0;
@@ -279,13 +279,13 @@ async function collect(stream: Readable | null): Promise<string> {
   return Buffer.concat(parts).toString();
 }
 
-/** What ssh's own messages mean, and what helps. */
+/** Translates ssh's error messages into a finding with a hint. */
 function sshProblem(said: string, destination: string): Finding {
   const typed = quoteShellIfNeeded(destination);
   if (said.includes('IDENTIFICATION HAS CHANGED'))
     return {
       what: `the host key of ${destination} has changed`,
-      hint: `if the host was installed again: ssh-keygen -R ${typed}; otherwise the connection may be intercepted`,
+      hint: `if the host was reinstalled: ssh-keygen -R ${typed}; otherwise the connection may be intercepted`,
     };
   if (said.includes('Host key verification failed'))
     return {

@@ -89,7 +89,7 @@ async function stageReleases(targets: readonly DeployTarget[]): Promise<void> {
   throw new WizardError('host-unfit', what, { hint });
 }
 
-/** In one step: a part of the data must not be taken for all of it. */
+/** Deletes atomically, so that partial data is never mistaken for complete data. */
 export async function deleteRestoredData(dir: string): Promise<void> {
   const used = join(dir, runFolder, 'restored-data');
   await ensureFolder(join(dir, runFolder));

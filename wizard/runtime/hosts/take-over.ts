@@ -21,7 +21,7 @@ export async function checkTakeOver(
   { plan, dir, signal, say }: HostContext,
   all: readonly DeployTarget[],
 ): Promise<void> {
-  // One that does not run was interrupted in its take-over, after these checks.
+  // An adopted member that is not running was interrupted during its takeover, after passing these checks.
   const foreign = all.filter(({ state }) => state.isForeign && state.isRunning);
   const adopted = (await adoptedMembers(dir)) ?? new Set();
   const others = plan.members
@@ -29,7 +29,7 @@ export async function checkTakeOver(
     .filter((name) => adopted.has(name) && all.every(({ member }) => member.name !== name));
   if (others.length > 0) {
     const hint = 'quorate deploy';
-    const what = `members that were set up by other means are taken over together, also ${others.join(', ')}`;
+    const what = `all adopted members must be taken over together, including ${others.join(', ')}`;
     throw new WizardError('usage', what, { hint });
   }
   if (foreign.length === 0) return;
@@ -73,7 +73,7 @@ async function peerFinding(
   const cas = await readCertificates(join(dir, files.ca));
   const { chain } = await tlsHandshake({ endpoint, signal });
   if (!chain.some((each) => cas.some((ca) => isSignedBy({ pem: each.toString() }, ca))))
-    return `its peer certificate is not of the CA in ${dir}`;
+    return `its peer certificate was not issued by the CA in ${dir}`;
   // etcd accepts a member's certificate from that member's addresses only. This one has none.
   const credentials: Credentials = {
     cert: await readText(join(dir, files.certificate)),

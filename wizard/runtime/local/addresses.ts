@@ -5,7 +5,8 @@ import { knownAddress } from './known-members.js';
 import { readMemberPid } from './pid-files.js';
 import { probePort } from './ports.js';
 
-// Moves members whose address or ports were changed in the plan. A majority that can still be reached has to accept the change.
+// Moves members whose address or ports were changed in the plan. A majority that is still reachable has to accept the
+// change.
 
 /**
  * The plan with the addresses at which members run until they are moved: running ones keep theirs, and so do stopped ones if the

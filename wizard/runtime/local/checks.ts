@@ -15,7 +15,7 @@ export interface UpOptions extends Pick<Session, 'dir' | 'signal' | 'progress'> 
   readonly plan: Plan;
   /** A member that is not started because it is being removed. */
   readonly leaving?: string;
-  /** A new cluster, which needs all of its members. */
+  /** Whether the cluster is new, and so needs all of its members. */
   readonly begins?: boolean;
   /** Starts an empty cluster although its members had data before. */
   readonly newCluster?: boolean;
@@ -59,7 +59,7 @@ function withLeaving(faults: readonly MemberFault[], { name }: Member, members: 
 function checkAllEmpty({ plan, dir }: UpOptions, states: readonly DataState[]): void {
   if (states.every((state) => state === 'missing')) return;
   const folder = plan.cluster.dataDir ?? join(dir, dataFolder);
-  const hint = `quorate up starts it as it is; to give it up, move ${folder} away first`;
+  const hint = `quorate up starts the cluster with this data; to discard it, move ${folder} away first`;
   throw new WizardError('usage', `--new-cluster is for members without data, and there is data in ${folder}`, { hint });
 }
 

@@ -79,6 +79,6 @@ export async function rejectIfCopyIsRunning(plan: Plan, dir: string): Promise<vo
   const theirs = original === undefined ? undefined : await authoritiesOfCopy(original, dir);
   if (original === undefined || theirs === undefined || !(await isBehind(dir, original, theirs))) return;
   const what = `${dir} is an outdated copy of ${original}, which has newer data or certificates; nothing was changed`;
-  const hint = `run the command with --dir ${quoteShellIfNeeded(original)}; to give up its changes, rename or delete that folder`;
+  const hint = `run the command with --dir ${quoteShellIfNeeded(original)}; to discard its changes, rename or delete that folder`;
   throw new WizardError('stale-dir', what, { other: original, hint });
 }

@@ -122,7 +122,7 @@ export class LocalDriver implements RolloutDriver {
     assert.fail('members on this machine have no releases');
   }
 
-  /** Their errors name the logs. */
+  /** Prints nothing, because the members' errors already name their logs. */
   async explain(): Promise<undefined> {
     return undefined;
   }

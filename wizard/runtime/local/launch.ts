@@ -12,7 +12,7 @@ export interface LaunchCommand {
   readonly environment: Readonly<Record<string, string>>;
 }
 
-/** Absolute, as `dir` is. */
+/** The member's data folder; absolute if `dir` is. */
 export const localDataFolder = (
   { cluster }: Plan,
   { name, dataDir }: Pick<Member, 'name' | 'dataDir'>,

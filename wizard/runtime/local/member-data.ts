@@ -6,10 +6,10 @@ import { engineFor, enginesByName } from '../../engine/engines.js';
 import type { Member, Plan } from '../../plan/plan.js';
 import { localDataFolder } from './launch.js';
 
-/** Of the member's log and store. */
+/** The state of a member's Raft log and database. */
 export type DataState = 'there' | 'missing' | "another engine's";
 
-/** Damaged data counts as there: the member itself reports best what is wrong. */
+/** Damaged data counts as present: the member itself reports best what is wrong. */
 export async function dataStateAt(plan: Plan, folder: string): Promise<DataState> {
   if (((await pathExists(folder)) && !(await isFolder(folder))) || (await engineFor(plan).hasData(folder)))
     return 'there';
@@ -26,7 +26,7 @@ export const readClusterId = (plan: Plan, dir: string, member: Member): Promise<
     .clusterId(localDataFolder(plan, member, dir))
     .catch(() => undefined);
 
-/** How far the log of a stopped member goes; undefined where it can't be read. */
+/** The last Raft log entry of a stopped member; undefined if it can't be read. */
 export const readLastRaftEntry = (plan: Plan, dir: string, member: Member): Promise<LastEntry | undefined> =>
   engineFor(plan)
     .lastEntry(localDataFolder(plan, member, dir))

@@ -30,7 +30,7 @@ export async function dataFault(plan: Plan, dir: string, member: Member): Promis
   return { name, why: 'its data is missing, although it was a member before', next: memberReplaceCommand(name, dir) };
 }
 
-/** Why unavailable members are so, as far as their data and logs tell. */
+/** Diagnoses unavailable members from their data and logs. */
 export async function diagnoseMembers(
   plan: Plan,
   dir: string,
@@ -53,17 +53,17 @@ export async function diagnoseMembers(
 }
 
 function foreign(name: string, cluster: string, usual: string, dir: string): MemberFault {
-  const why = `its data belongs to cluster ${cluster}, that of the others to ${usual}: was it restored from a snapshot alone?`;
+  const why = `its data belongs to cluster ${cluster}, but the others belong to ${usual}: was only this member restored from a snapshot?`;
   return { name, why, next: memberReplaceCommand(name, dir) };
 }
 
-/** Undefined without a majority: then no member is the exception. */
+/** The id that a majority has; undefined if there is none, since no member is then an outlier. */
 function mostFrequent(ids: readonly (string | undefined)[]): string | undefined {
   const known = ids.filter((id) => id !== undefined);
   return known.find((id) => 2 * known.filter((each) => each === id).length > known.length);
 }
 
-/** For a member that runs, whose data may not be there yet. */
+/** Diagnoses a running member from its log, since its data may not exist yet. */
 async function loggedFault(dir: string, name: string): Promise<MemberFault | undefined> {
   const why = await readIsolationReason(dir, name, (await readLogStartOffset(dir, name)) ?? 0);
   return why === undefined ? undefined : { name, why, next: memberReplaceCommand(name, dir) };
@@ -74,7 +74,7 @@ async function errorFault(dir: string, name: string): Promise<MemberFault | unde
   return error === undefined ? undefined : faultOfWords(dir, name, error);
 }
 
-/** Members start faster, except with huge stores. */
+/** Members start within this time, unless the store is huge. */
 const startsWithinMs = 30_000;
 
 /** For a process that runs but does not respond while a majority does; undefined for one that was just started. */
@@ -86,7 +86,10 @@ async function hungFault(dir: string, name: string): Promise<MemberFault | undef
   return { name, why: 'it is running but does not respond, while a majority does', next };
 }
 
-/** The same after members were asked, which shows those that hang. @param silent those that did not respond */
+/**
+ * Like `diagnoseMembers`, after a status request, which also reveals hung members.
+ * @param silent those that did not respond
+ */
 export async function diagnoseUnresponsive(
   plan: Plan,
   dir: string,
@@ -99,7 +102,9 @@ export async function diagnoseUnresponsive(
   return [...known, ...hung.filter((fault) => fault !== undefined)];
 }
 
-/** A member does not know how it is started: after a full disk, say. */
+/**
+ * Adds the start command to a member's own hint, as after a full disk. The member does not know how it was launched.
+ */
 const withCommand = (hint: string | undefined, dir: string): string | undefined =>
   hint?.includes('start the member again') === true ? `${hint}: ${upCommandLine(dir)}` : hint;
 
@@ -111,7 +116,7 @@ function faultOfWords(dir: string, name: string, { text, hint }: ExitReason): Me
   return { name, why: text.replace(/\s*\n\s*/g, ' '), next };
 }
 
-/** For a member that ended, or could not be started. */
+/** For a member that exited, or could not be started. */
 export const faultFromError = (dir: string, name: string, { message, hint, details }: WizardError): MemberFault =>
   faultOfWords(dir, name, {
     text: typeof details.text === 'string' ? details.text : message,
@@ -129,13 +134,13 @@ export function tooFewMembersError(
   return new WizardError('member-failed', what, { faults, hint: faults[0]?.next ?? 'quorate doctor' });
 }
 
-/** Why a member of this machine does not run, when neither its data nor its log has an error. */
+/** Why a local member is not running, if neither its data nor its log shows an error. */
 export type StopReason = 'not-started' | 'stopped' | 'machine-restarted' | 'killed';
 
 export const stopReasonTexts: Readonly<Record<StopReason, string>> = {
   'not-started': 'not started yet',
   stopped: 'stopped',
-  'machine-restarted': 'ended when this machine was restarted',
+  'machine-restarted': 'exited when this machine was restarted',
   killed: 'its process was killed, and its log has no error',
 };
 

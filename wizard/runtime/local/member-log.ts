@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { runFolder } from '../../workspace/layout.js';
 import { fatalLinePattern } from '../log-patterns.js';
 
-// Reads from a member's log why it ended. The log has JSON lines, and at its end the error in plain text.
+// Reads from a member's log why it exited. The log has JSON lines, and at its end the error in plain text.
 
 export const logPath = (dir: string, name: string): string => join(dir, runFolder, `${name}.log`);
 
@@ -52,7 +52,9 @@ const hintStart = 'hint: ';
 /** A line that a running member writes: JSON, or etcd 3.4's `2026-01-31 12:00:00.000000 I | …`. */
 const ordinary = /^\{"level":"(debug|info|warn|error)"|^\d{4}-\d\d-\d\d [\d:.]+ [DINWE] \| /;
 
-/** The error that a member ended with: what `quorate serve` prints as `error: …`, `hint: …`, or etcd's last fatal line. */
+/**
+ * The error that a member exited with: what `quorate serve` prints as `error: …`, `hint: …`, or etcd's last fatal line.
+ */
 function finalError(lines: readonly string[]): ExitReason | undefined {
   const said = lines.slice(lines.findLastIndex((line) => ordinary.test(line)) + 1);
   const from = said.findIndex((line) => line.startsWith(errorStart));
@@ -92,7 +94,7 @@ export async function readLogTail(dir: string, name: string, count: number): Pro
   return text.trimEnd().split('\n').slice(-count).join('\n');
 }
 
-/** The error that the member ended with, or else the end of its log. */
+/** The error that the member exited with, or else the end of its log. */
 export async function readExitReason(dir: string, name: string, from: number): Promise<ExitReason> {
   const lines = await linesSince(dir, name, from);
   const error = finalError(lines);
@@ -107,11 +109,11 @@ export async function readExitReason(dir: string, name: string, from: number): P
   };
 }
 
-/** The error that its last run ended with; undefined when that was stopped, or killed, or the member runs. */
+/** The error with which its last run exited; undefined if it was stopped or killed, or is running. */
 export const readLastLoggedError = async (dir: string, name: string): Promise<ExitReason | undefined> =>
   finalError(await linesSince(dir, name, 0));
 
-/** Why a running member is cut off, in the words of both engines and their releases. */
+/** Matches the log messages of all engines and releases that explain why a member is isolated. */
 const cutOff =
   /cluster ID mismatch|belongs to another cluster|already been (started|bootstrapped)|quorate member replace/i;
 

@@ -19,10 +19,10 @@ import {
 } from './pid-files.js';
 import { recordStart } from './start-record.js';
 
-/** A member's process that this one started, and which outlives it unless it is stopped. */
+/** A member process that this process started, and which outlives it unless stopped. */
 export interface StartedMember {
   readonly name: string;
-  /** Resolves when its process has ended, with how and why; `details.code` is 0 when it was told to. */
+  /** Resolves with the exit reason when the process exits; `details.code` is 0 after a requested stop. */
   readonly ended: Promise<WizardError>;
 }
 
@@ -45,7 +45,7 @@ export async function startMember(dir: string, name: string, command: LaunchComm
     });
     const ended = whenEnded(child, dir, name, logFrom);
     await recordPid(dir, name, child.pid ?? 0, logFrom).catch((error: unknown) => {
-      // Other machines, and scripts, would not find the process.
+      // Without a pid file, other machines and scripts could not find the process.
       child.kill('SIGKILL');
       throw error;
     });
@@ -57,7 +57,7 @@ export async function startMember(dir: string, name: string, command: LaunchComm
   }
 }
 
-/** Detached: in a session of its own, which neither Ctrl-C nor the end of the terminal reaches. */
+/** Spawns the process in its own session, so that Ctrl-C and closing the terminal do not affect it. */
 async function spawned(
   { file, args, environment }: LaunchCommand,
   dir: string,
@@ -105,7 +105,7 @@ const askedMs = 10_000;
 const killedMs = 5_000;
 const pollMs = 20;
 
-/** False when the process has ended already. */
+/** False when the process has already exited. */
 function sendSignal(name: string, pid: number, signal: NodeJS.Signals): boolean {
   try {
     process.kill(pid, signal);
@@ -148,7 +148,7 @@ export async function stopMember(dir: string, name: string): Promise<boolean> {
   ) {
     sendSignal(name, pid, 'SIGKILL');
     if (!(await hasEnded(identity, killedMs)))
-      throw new WizardError('member-failed', `member ${name}, process ${pid}, does not end although it was killed`, {
+      throw new WizardError('member-failed', `member ${name}, process ${pid}, is still running after it was killed`, {
         name,
         pid,
       });
@@ -160,7 +160,7 @@ export async function stopMember(dir: string, name: string): Promise<boolean> {
 /** Stops all at once. @returns the names of those that ran. @throws the first failure, once all have been tried */
 export async function stopMembers(dir: string, names: readonly string[]): Promise<readonly string[]> {
   const outcomes = await Promise.allSettled(names.map((name) => stopMember(dir, name)));
-  // Names all that run on another machine, not only the first.
+  // Reports all members that run on another machine, not only the first.
   await requireLocalPids(dir, names);
   for (const outcome of outcomes) if (outcome.status === 'rejected') throw outcome.reason;
   return names.filter((_, position) => (outcomes[position] as PromiseFulfilledResult<boolean>).value);

@@ -29,7 +29,7 @@ const certificatePath = (dir: string, name: string): string =>
 export const dirOfProcess = (pid: number): string | undefined =>
   /^(.*)\/members\/[^/]+\/etc\/quorate\/server\.crt$/.exec(readProcessEnv(pid, 'ETCD_CERT_FILE') ?? '')?.[1];
 
-/** The pid on a line of its own, for scripts; then what identifies the process, with the start of its log in between. */
+/** One value per line, with the pid first for scripts: pid, host, start time, log offset, machine id. */
 const pidText = ({ pid, host, started, machine = '' }: ProcessIdentity, logFrom: number): string =>
   `${[pid, host, started, logFrom, machine].join('\n')}\n`;
 
@@ -66,7 +66,7 @@ export async function usesOldDirPath(dir: string, name: string): Promise<boolean
   return now !== before;
 }
 
-/** How a member's process ended that nobody stopped: `quorate down` removes the pid file. */
+/** Why a member's process exited without being stopped. `quorate down` would have removed the pid file. */
 export async function uncleanExitReason(
   dir: string,
   name: string,

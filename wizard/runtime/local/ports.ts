@@ -22,13 +22,13 @@ const explanations: Readonly<Record<string, readonly [what: string, hint: string
     'run: local is for members on this machine; 127.0.0.1 always works',
   ],
   EACCES: ['is not allowed for this user', 'choose a port above 1023'],
-  ENOTFOUND: ['is not found by name', 'choose an address of this machine'],
+  ENOTFOUND: ['does not resolve', 'choose an address of this machine'],
 };
 
-/** Loads the cluster wing only when there is a process to name. */
+/** Names the process that holds a port. Loads the cluster module on demand. */
 const holderOf = async (port: number): Promise<string | undefined> => (await import('#cluster')).findPortOwner(port);
 
-/** What stops the process, if it is a member of another cluster on this machine. */
+/** The command that stops the process, if it is a member of another local cluster. */
 function otherCluster(holder: string | undefined): string | undefined {
   const [, pid] = /\(pid (\d+)\)$/.exec(holder ?? '') ?? [];
   const dir = pid === undefined ? undefined : dirOfProcess(Number(pid));
@@ -84,7 +84,7 @@ export async function findFreePorts(
 
 /**
  * Gives members whose ports are in use the next free ones.
- * @param say is told which port is in use, and what is taken instead
+ * @param say reports each port in use and its replacement
  */
 export async function withFreePorts(plan: Plan, probe: PortProbe, say: (text: string) => void): Promise<Plan> {
   const members: Member[] = [];

@@ -50,17 +50,17 @@ async function explained(
   return Promise.race([...running.map(({ ended }) => ended), delay(exitNoticedWithinMs, error)]);
 }
 
-/** How long to wait for the others once a majority responds. */
+/** How long to wait for the remaining members once a majority responds. */
 const restWithinMs = 20_000;
 /** How often data and logs are searched for reasons. */
 const examineMs = 2_000;
 
-/** Waits for starting members: for all of them, or for a majority and the reasons of the others. */
+/** Waits until all members have started, or until a majority has and the failures of the rest are diagnosed. */
 export class StartupWaiter {
   readonly #client: EtcdClient;
   readonly #options: UpOptions;
   readonly #faults: Map<string, MemberFault>;
-  /** Of members that ended, or reject root. */
+  /** The errors of members that exited, or that reject root. */
   readonly #errors: Error[] = [];
   #waiting: Map<string, string>;
 
@@ -92,7 +92,7 @@ export class StartupWaiter {
       this.#checkMajority();
       if (!serves && this.#serving() >= this.#needed()) {
         serves = true;
-        // A member that was started at another address is not reachable before.
+        // A member with a new address is unreachable until its peer URL is updated.
         await updatePeerUrls(this.#client, this.#options.plan.members, this.#options);
         deadline = Math.min(deadline, performance.now() + restWithinMs);
       }

@@ -29,7 +29,7 @@ const texts: RuntimeTexts = {
   whenUploaded: '',
   reachability: ['the members listen on this machine only: the control plane has to run here, too'],
   adoption: (dir) => [
-    `to run the members by quorate up from then on: stop them, and move the folder member of each from its data folder to ${join(dir, dataFolder, 'NAME')}`,
+    `to manage the members with quorate up afterwards: stop them, and move member/ from each data folder to ${join(dir, dataFolder, 'NAME')}`,
   ],
   installLine: (_member, dir) => upCommandLine(dir),
 };

@@ -14,7 +14,7 @@ import { localSettings } from './launch.js';
 
 const recordPath = (dir: string, name: string): string => join(dir, runFolder, `${name}.started`);
 
-/** Variables that matter at one start only. */
+/** Variables that matter only for a single start. */
 const isForOneStart = (name: string): boolean => /^ETCD_(INITIAL_CLUSTER(_STATE)?|FORCE_NEW_CLUSTER)$/.test(name);
 
 async function digestsOf(variables: Variables): Promise<readonly [settings: string, ca: string]> {

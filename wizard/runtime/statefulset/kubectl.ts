@@ -6,5 +6,5 @@ export const namespaceOf = ({ cluster }: Plan): string => cluster.kubernetes?.na
 export const contextOptions = ({ cluster }: Plan): readonly string[] =>
   cluster.kubernetes?.context === undefined ? [] : [`--context=${cluster.kubernetes.context}`];
 
-/** Select the cluster and the namespace of the pods. */
+/** The kubectl options that select the cluster and the namespace of the pods. */
 export const kubectlOptions = (plan: Plan): readonly string[] => [...contextOptions(plan), '-n', namespaceOf(plan)];

@@ -100,7 +100,7 @@ function textsOf(plan: Plan): RuntimeTexts {
     whenUploaded: ' once the Secret is applied',
     reachability: ['the members have names that only resolve inside their Kubernetes cluster'],
     adoption: () => [],
-    // In this order: a pod that starts with the old ConfigMap and an empty volume would begin a cluster of its own.
+    // In this order: a pod that starts with the old ConfigMap and an empty volume would bootstrap a separate cluster.
     installLine: ({ name }, dir, isReplaced) =>
       `${apply(dir)}${isReplaced ? ` && ${kubectl} delete --wait=false pvc/data-${name} pod/${name}` : ''}`,
   };

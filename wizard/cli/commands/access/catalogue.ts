@@ -52,7 +52,7 @@ export const accessCommands: CommandCatalogue = {
   'access denied': {
     summary: 'show the requests that members have rejected lately, with user and keys; for the included store',
     options: { '--user <name>': 'only those of this user', ...jsonOption },
-    examples: { 'quorate access denied': 'finds the prefix that an application lacks' },
+    examples: { 'quorate access denied': 'shows which key prefix an application needs permission for' },
     load: async () => (await import('./denied.js')).accessDeniedCommand,
   },
   'access requests': {

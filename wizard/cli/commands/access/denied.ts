@@ -7,7 +7,6 @@ import type { Context } from '../command.js';
 import type { Options } from '../options.js';
 import { readPlan } from '../plan-file.js';
 
-/** `quorate access denied` */
 export async function accessDeniedCommand(context: Context, given: Options): Promise<void> {
   const { terminal, dir, flag, signal } = context;
   const plan = await readPlan(context);

@@ -19,14 +19,12 @@ function periodOf({ at }: Options): readonly [start: number, end: number] {
   return at.includes('T') ? [parseExpiry(at), parseExpiry(at) + 1] : [parseExpiry(at) - dayMs, parseExpiry(at)];
 }
 
-/** `quorate access history` */
 export async function accessHistoryCommand(context: Context, given: Options): Promise<void> {
   const { terminal, dir, flag } = context;
   if (given.csv === true && given.json === true) throw usageError('--csv and --json exclude each other');
   const [start, end] = periodOf(given);
   const { history: all, isComplete } = await synchronizeHistory(await readPlan(context), dir);
-  if (!isComplete)
-    terminal.warn('neither the cluster nor the portal answers: what the portal did since the last time is missing');
+  if (!isComplete) terminal.warn('neither the cluster nor the portal responds: recent portal events may be missing');
   if (all.length === 0)
     terminal.say(`nothing is recorded yet; while the cluster runs, quorate apply${flag} records the present roles`);
   const own = all.filter(({ user }) => given.user === undefined || user === given.user);

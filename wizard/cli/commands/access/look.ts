@@ -44,7 +44,6 @@ function isReadAgain(terminal: Terminal, text: string): boolean {
   }
 }
 
-/** `quorate access explain` */
 export async function accessExplainCommand(context: Context, given: Options): Promise<ExitCode> {
   const { terminal, signal } = context;
   return withStore(context, given, async ({ client, authIsOn }) => {
@@ -75,7 +74,6 @@ function unknownUser(user: string, known: readonly string[]): WizardError {
   return usageError(`the store has no user ${quoteValue(user)}`, hint);
 }
 
-/** `quorate access matrix` */
 export async function accessMatrixCommand(context: Context, given: Options): Promise<void> {
   const { terminal, signal, now } = context;
   await withStore(context, given, async ({ client, authIsOn }) => {

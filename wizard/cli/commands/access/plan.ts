@@ -17,7 +17,6 @@ import { type Connection, parseEndpointsOption, withStore } from '../store-conne
 import { reconcileUsersAndReport, revokePrunedUsers } from '../user/reconcile.js';
 import { formatChangeCounts, showChanges } from './show.js';
 
-/** `quorate access plan` */
 export async function accessPlanCommand(context: Context, given: Options): Promise<ExitCode> {
   const { terminal, signal } = context;
   const declared = await readDeclaration(context, given);
@@ -32,7 +31,6 @@ export async function accessPlanCommand(context: Context, given: Options): Promi
   });
 }
 
-/** `quorate access apply` */
 export async function accessApplyCommand(context: Context, given: Options): Promise<void> {
   const { terminal, signal } = context;
   const planned = given.file === undefined && given.endpoints === undefined ? await readPlan(context) : undefined;

@@ -74,7 +74,6 @@ async function givenKey(text: string, { passphrases }: Context) {
   return { key: opened.key, passphrase: opened.passphrase ?? (await passphrases.forNew()) };
 }
 
-/** `quorate cert passphrase` */
 export async function certPassphraseCommand(context: Context, given: Options): Promise<void> {
   const { terminal, dir } = context;
   await requirePlanFile(context);

@@ -11,7 +11,7 @@ export const certCommands: CommandCatalogue = {
     summary: 'issue a certificate, for a new key or for a certificate signing request',
     arguments: {
       '<profile>': `${profiles}, or one of the plan's own`,
-      '[name]': "host name, IP address, member or user; kubeadm's profiles have a name of their own",
+      '[name]': "host name, IP address, member or user; kubeadm's profiles have a default name",
       '[names...]': 'more host names and IP addresses',
     },
     options: {
@@ -29,13 +29,13 @@ export const certCommands: CommandCatalogue = {
       'quorate cert issue apiserver-etcd-client':
         'for the Kubernetes API server; its permissions are those of its user in the plan',
       'quorate cert issue proxy-client proxy1.example.org': "for etcd's gRPC proxy: without a common name",
-      'quorate cert issue client app --csr app.csr --out .': 'for a key that stays where it was made',
+      'quorate cert issue client app --csr app.csr --out .': 'signs a request; the private key stays with its owner',
     },
     changesLedger: true,
     load: async () => (await import('./issue.js')).certIssueCommand,
   },
   'cert list': {
-    summary: 'list issued certificates; by default those that expire first come first',
+    summary: 'list issued certificates; by default sorted by expiry date',
     options: {
       '--profile <names...>': 'only these profiles; root is the CA itself',
       '--user <name>': 'only of this user',
@@ -53,7 +53,7 @@ export const certCommands: CommandCatalogue = {
       'quorate cert list --expires-within 30': 'certificates to renew soon',
       'quorate cert list --sort issue --reverse --limit 10': 'the ten issued last',
       'quorate cert list --member m1 --state issued': 'valid certificates of m1',
-      'quorate cert list --state revoked --json | jq .certificates': 'the same for programs',
+      'quorate cert list --state revoked --json | jq .certificates': 'machine-readable output',
     },
     load: async () => (await import('./list.js')).certListCommand,
   },
@@ -116,7 +116,7 @@ export const certCommands: CommandCatalogue = {
     },
     examples: {
       'quorate cert renew': 'from cron; does nothing until a certificate is due',
-      'quorate cert renew m1 --new-key': 'both certificates of m1; a running member reloads them by itself',
+      'quorate cert renew m1 --new-key': 'both certificates of m1; a running member reloads them automatically',
       'quorate cert renew --check --metrics-file /var/lib/prometheus/node-exporter/quorate.prom': 'for monitoring',
     },
     changesDir: ({ check, dryRun }) => check !== true && dryRun !== true,

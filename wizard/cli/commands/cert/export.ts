@@ -134,7 +134,7 @@ const optionsOf: Readonly<Record<string, readonly ExportFormat[]>> = {
 
 const flagOf = (option: string): string => `--${option.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`;
 
-/** Checks the options against the format. @throws WizardError `usage` with all mistakes */
+/** Checks the options against the format. @throws WizardError `usage` listing all problems */
 function formatOf(given: Options, terminal: Terminal): ExportFormat {
   const format = exportFormats.find((each) => each === given.format);
   if (given.format === undefined) throw usageError('--format is missing', `one of ${exportFormats.join(', ')}`);
@@ -154,7 +154,7 @@ function formatOf(given: Options, terminal: Terminal): ExportFormat {
   return format;
 }
 
-/** The name of a Secret: as given, or that of the certificate. @throws WizardError `usage` with all mistakes */
+/** The name of a Secret: as given, or that of the certificate. @throws WizardError `usage` listing all problems */
 function secretNames(certificate: string, given: Options): KubernetesSecretOptions {
   const name =
     given.secretName ??

@@ -32,7 +32,10 @@ const normalized = (text: string): string | undefined => {
   return verdict.accepted ? verdict.name.value : undefined;
 };
 
-/** Grants the further names of a CSR if the user confirms them. --yes does not: the CSR's author chooses them. */
+/**
+ * Includes the additional names of a CSR if the user confirms them. --yes does not confirm: the CSR's author chose
+ * them.
+ */
 async function withNamesOf(
   csr: CertificateRequest,
   request: AdHocIssueRequest,
@@ -54,7 +57,6 @@ async function withNamesOf(
   throw new WizardError('answer-refused', what, { hint: `to grant them: quorate cert issue ${line}${flag}` });
 }
 
-/** `quorate cert issue` */
 export async function certIssueCommand(context: Context, given: Options, [wanted]: Operands): Promise<void> {
   const { terminal, dir, now, environment } = context;
   const plan = await readPlanOrStandalone(context, false);
@@ -71,7 +73,7 @@ export async function certIssueCommand(context: Context, given: Options, [wanted
     );
   const takesNameOfCsr =
     given.name === undefined && given.csr !== undefined && ['server', 'peer'].includes(String(wanted));
-  // Mistakes in the command line come before those in a file.
+  // Report command-line errors before errors in the file.
   const checked = takesNameOfCsr ? undefined : parse(given.name);
   const csr =
     given.csr === undefined ? undefined : parseCertificateRequest(await readBytes(given.csr, maxCsrBytes), given.csr);

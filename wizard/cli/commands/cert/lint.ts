@@ -34,7 +34,7 @@ async function filesIn(path: string): Promise<readonly string[]> {
 /** `quorate cert lint`: exit code 1 for violations and unreadable files. */
 export async function certLintCommand({ terminal }: Context, given: Options): Promise<ExitCode> {
   const files: LintedFile[] = [];
-  // One after the other, because a revocation list may have a million entries.
+  // Sequential, because a revocation list may have a million entries.
   for (const named of given.files ?? [])
     for (const path of await filesIn(resolve(named))) files.push(await lintOne(path));
   const linted = files.flatMap((file) => file.linted);

@@ -19,7 +19,6 @@ import type { TableCell } from '../../terminal.js';
 import type { Context } from '../command.js';
 import type { Options } from '../options.js';
 
-/** `quorate cert list` */
 export async function certListCommand(context: Context, given: Options): Promise<void> {
   const { terminal } = context;
   const now = context.now();
@@ -102,7 +101,7 @@ const states = [...certificateStates, 'reserved'] as const;
 const orders: readonly LedgerSortOrder[] = ['expiry', 'issue', 'subject'];
 const memberProfiles: readonly string[] = ['server', 'peer'];
 
-/** @throws WizardError `usage` with all mistakes */
+/** @throws WizardError `usage` listing all problems */
 function parseListing(given: Options, now: Date): Listing {
   const mistakes = mistakesIn(given);
   if (mistakes.length > 0) throw usageErrorFromFindings(mistakes, 'quorate cert list --help has examples');

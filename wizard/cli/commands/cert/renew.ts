@@ -24,7 +24,6 @@ import type { Context } from '../command.js';
 import { type Options, resolveOptionalPath } from '../options.js';
 import { readPlanOrStandalone } from '../plan-file.js';
 
-/** `quorate cert renew` */
 export async function certRenewCommand(context: Context, given: Options): Promise<ExitCode> {
   const { terminal, dir, now, passphrases, signal } = context;
   const plan = await readPlanOrStandalone(context);
@@ -78,7 +77,7 @@ export async function certRenewCommand(context: Context, given: Options): Promis
   return remote === undefined ? exitCodes.pending : exitCodes.done;
 }
 
-/** The members of kubeadm that are named, or due. */
+/** The kubeadm members that were named, or whose certificates are due for renewal. */
 function chooseHosts(
   plan: Plan,
   inUse: readonly CertificateInUse[],
@@ -93,7 +92,7 @@ function chooseHosts(
   );
 }
 
-/** @returns undefined if that was not confirmed */
+/** @returns undefined if the user did not confirm */
 async function renewOnHosts(
   context: Context,
   plan: Plan,
@@ -122,7 +121,7 @@ async function renewOnHosts(
   return renewed;
 }
 
-/** A new certificate would undo the revocation, so that needs a name. */
+/** Skips revoked certificates. Renewing one restores access, so it must be named explicitly. */
 function withoutRevoked({ terminal }: Context, held: readonly ManagedCertificate[]): readonly ManagedCertificate[] {
   const revoked = held.filter(({ standing }) => standing === 'revoked').map(({ name }) => name);
   if (revoked.length > 0) terminal.say(`note: skipping revoked certificates: ${revoked.join(', ')}`);

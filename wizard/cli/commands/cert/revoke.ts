@@ -43,7 +43,7 @@ function parseReason({ reason = 'unspecified' }: Options): RevocationReason {
   throw usageErrorFromFindings([unknownChoiceFinding('--reason', reason, revocationReasons)]);
 }
 
-/** Those that users and members sign in with. They may have had others, which nobody misses. */
+/** The ledger entries whose certificates are currently installed in a client kit or a member's folder. */
 async function entriesInUse(entries: readonly LedgerEntry[], dir: string): Promise<readonly LedgerEntry[]> {
   const used = entries.map(async ({ serial, subject, profile }) => {
     const path =
@@ -93,7 +93,7 @@ function choose(ledgers: readonly Ledger[], wanted: readonly string[], reason: R
 }
 
 /**
- * A key renews with any of its certificates from the portal, also with one that has just expired, so all of them are revoked together.
+ * A device can renew with any of its portal certificates, even a recently expired one, so all are revoked together.
  * @param names as they were typed: a user's name stands for all their devices
  * @returns the serial numbers that `chosen` lacks
  */
@@ -115,7 +115,6 @@ function ofSameDevices(
   ];
 }
 
-/** `quorate cert revoke` */
 export async function certRevokeCommand(context: Context, given: Options): Promise<void> {
   const { terminal, dir, passphrases } = context;
   const now = context.now();
@@ -188,7 +187,6 @@ function rowsOf({ list, revoked, copies }: Shown, now: Date): string[][] {
   ];
 }
 
-/** `quorate cert crl` */
 export async function certCrlCommand(context: Context, given: Options): Promise<void> {
   const { terminal, dir } = context;
   const days = parseDays(given);

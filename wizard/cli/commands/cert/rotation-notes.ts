@@ -24,7 +24,7 @@ import { kitRenewalHints, labelledNamesLine, namesOf, sendKitsHint } from '../ki
 
 type Place = Pick<Context, 'dir' | 'flag' | 'now'>;
 
-/** Limits the output. */
+/** The maximum number of entries printed. */
 const shownMax = 10;
 
 const abridged = (items: readonly string[]): string =>
@@ -48,7 +48,7 @@ export async function clientRotationInstructions(plan: Plan, place: Place): Prom
   return [
     oldKits,
     ...sendKitsHint(users),
-    'each client replaces all files of its kit, including ca.crt, and restarts if it reads them only at startup; repeat exports from a kit',
+    'each client replaces all files of its kit, including ca.crt, and restarts if it reads them only at startup; files exported from a kit must be exported again',
     ...labelledNamesLine(
       'users who keep their own key need only NAME.crt and ca.crt',
       namesOf(users.filter(({ key }) => key === 'elsewhere')),
@@ -138,7 +138,7 @@ export function lockoutLines({ clients, unknown }: Lockouts): string[] {
   ];
 }
 
-/** What is left once the leaked keys are rejected. */
+/** The remaining manual steps once the leaked keys are rejected. */
 export const afterLeakLines = ({ flag }: Place): string[] => [
   'the leaked keys are rejected; clients should replace ca.crt once more, so that they stop trusting servers of the leaked CA',
   `check for users and roles that were created with the leaked keys: quorate access plan --prune${flag}`,

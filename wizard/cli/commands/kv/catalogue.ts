@@ -11,7 +11,7 @@ const rangeOptions: HelpTexts = {
 };
 const range: HelpTexts = {
   '<key>': 'a key, or the first one of a range',
-  '[end]': 'end of the range, which does not belong to it',
+  '[end]': 'end of the range (exclusive)',
 };
 
 export const kvCommands: CommandCatalogue = {

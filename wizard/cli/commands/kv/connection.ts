@@ -14,11 +14,11 @@ import { openStore, parseEndpointsOption } from '../store-connection.js';
 
 interface Connection {
   readonly client: EtcdClient;
-  /** The user of the plan whose certificate is shown. */
+  /** The plan user whose client certificate is presented. */
   readonly user?: string;
 }
 
-/** Does something with the store that the options, etcdctl's variables or DIR name, in this order. */
+/** Runs `work` against the store given by the options, else by etcdctl's environment variables, else by DIR. */
 export async function withKvClient<Result>(
   context: Context,
   given: Options,
@@ -49,7 +49,7 @@ async function connect(context: Context, given: Options): Promise<Connection> {
   return { client };
 }
 
-/** What etcdctl takes from the environment, where no option says otherwise: `. DIR/users/NAME/NAME.env` sets it. */
+/** Fills in missing options from etcdctl's environment variables, which `. DIR/users/NAME/NAME.env` sets. */
 function withVariables(
   { environment }: Context,
   given: Options,

@@ -18,7 +18,7 @@ import type { Context, Operands } from '../command.js';
 import type { Options } from '../options.js';
 import { withKvClient } from './connection.js';
 
-/** `quorate kv get`: a key that does not exist is no failure, as in etcdctl. */
+/** `quorate kv get`: a key that does not exist is not an error, as in etcdctl. */
 export async function kvGetCommand(context: Context, given: Options, operands: Operands): Promise<void> {
   const { terminal, signal } = context;
   const { keysOnly, printValueOnly, json } = given;
@@ -38,7 +38,6 @@ export async function kvGetCommand(context: Context, given: Options, operands: O
   printLines(terminal, lines);
 }
 
-/** `quorate kv put` */
 export async function kvPutCommand(context: Context, given: Options, [key = '', value]: Operands): Promise<void> {
   const { terminal, signal } = context;
   const bytes = value ?? (await readValue(context));
@@ -47,7 +46,6 @@ export async function kvPutCommand(context: Context, given: Options, [key = '', 
   else terminal.result('OK');
 }
 
-/** `quorate kv del` */
 export async function kvDelCommand(context: Context, given: Options, operands: Operands): Promise<void> {
   const { terminal, signal } = context;
   const range = rangeOf(operands, given);
@@ -82,7 +80,7 @@ function rangeOf([key = '', end]: Operands, { prefix, fromKey }: Options): KeyRa
   return end === undefined ? { key: first } : { key: first, end: Buffer.from(end) };
 }
 
-/** The number of an option; undefined where it is not given. @throws WizardError `usage` */
+/** Parses a numeric option; undefined if it is absent. @throws WizardError `usage` */
 function numberOf(flag: string, text: string | undefined): number | undefined {
   if (typeof text !== 'string') return undefined;
   const number = Number(text);
@@ -95,7 +93,7 @@ function revisionOf({ rev }: Options): Revision | undefined {
   return number === undefined ? undefined : revision(number);
 }
 
-/** Far more than a store takes by default, 1.5 MiB: it says itself what is too large. */
+/** Far above the store's default limit of 1.5 MiB, so that the store itself reports oversized values. */
 const valueBytesMax = 64 * 1024 * 1024;
 
 async function readValue({ terminal }: Context): Promise<Buffer> {
@@ -107,7 +105,7 @@ async function readValue({ terminal }: Context): Promise<Buffer> {
 
 const newline = Buffer.from('\n');
 
-/** Keys and values to the octet, a line each; what a terminal would obey is written out there. */
+/** Prints keys and values byte for byte, one per line. On a terminal, control characters are escaped. */
 function printLines(terminal: Terminal, lines: readonly Uint8Array[]): void {
   if (lines.length === 0) return;
   const bytes = Buffer.concat(lines.flatMap((line) => [line, newline]));
@@ -128,7 +126,7 @@ function printEvents(terminal: Terminal, events: readonly WatchEvent[], json: bo
     );
 }
 
-/** Text as it is; what is none in Base64, under another name. */
+/** A JSON field: UTF-8 as text, binary data as Base64 under a different field name. */
 const field = (name: string, bytes: Uint8Array): object =>
   isUtf8(bytes)
     ? { [name]: Buffer.from(bytes).toString() }

@@ -51,7 +51,7 @@ const membershipOptions = (context: Context, given: Options): MembershipOptions 
   release: parseReleaseOptions(given),
 });
 
-/** Kits name the members: a client that is never told loses access once all members that it knows are gone. */
+/** Client kits list the endpoints. A client with an old list loses access once all members on it are gone. */
 export async function printNewEndpoints({ terminal, dir }: Context, plan: Plan): Promise<void> {
   terminal.say('the endpoints have changed; a client keeps working while one of its old endpoints is a member');
   for (const line of [...sendKitsHint(kitUsersOf(plan)), ...(await kitRenewalHints(plan, dir, 'the new endpoints'))])
@@ -105,10 +105,10 @@ function checkName(name: string): void {
   if (finding !== undefined) throw usageError(finding.what);
 }
 
-/** The member with another address, if one is given. Undefined if the plan lacks it and none is. */
+/** The member, with its new address if one is given. Undefined if it is not in the plan and no address is given. */
 export function parseReplacementMember(plan: Plan, name: string, address: string | undefined): NewMember | undefined {
   const existing = plan.members.find((each) => each.name === name);
-  // What does not depend on its address.
+  // Keep the settings that do not depend on the address.
   const { keyType, dataDir, settings } = existing ?? {};
   const kept = { ...(keyType && { keyType }), ...(dataDir && { dataDir }), ...(settings && { settings }) };
   return address === undefined ? existing : { ...parseMemberLine(`${name} ${address}`), ...kept };
@@ -152,7 +152,7 @@ async function agreeToNewCluster(
   const source = `a new cluster from the data of ${member.name}`;
   if (!terminal.interactive)
     throw usageError(
-      `${source} lacks writes that only the lost members had: confirm that with --force-new-cluster`,
+      `${source} would lack writes that only the lost members had: confirm with --force-new-cluster`,
       `quorate member replace ${String(given.name)} --yes --force-new-cluster; or quorate snapshot restore, if a backup has newer data`,
     );
   if (!(await confirmChange(`Create ${source}? Writes that only the lost members had are lost.`)))

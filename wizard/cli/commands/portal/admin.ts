@@ -7,7 +7,6 @@ import type { Context } from '../command.js';
 import type { Options } from '../options.js';
 import { readPlan } from '../plan-file.js';
 
-/** `quorate portal admin` */
 export async function portalAdminCommand(context: Context, given: Options): Promise<void> {
   const { terminal, dir, flag } = context;
   const plan = await readPlan(context);
@@ -21,6 +20,6 @@ export async function portalAdminCommand(context: Context, given: Options): Prom
   if (given.json === true) return terminal.json({ link });
   terminal.result(link);
   terminal.say(
-    `it opens once, within ${adminLinkMinutes} minutes; anyone who has it can approve requests, so do not send it`,
+    `the link works once, within ${adminLinkMinutes} minutes; anyone who has it can approve requests, so do not send it`,
   );
 }

@@ -1,25 +1,26 @@
 import { type CommandCatalogue, expiryOptions, jsonOption } from '../command.js';
 
-// The commands with which people get access themselves, in the order of --help.
+// The commands for self-service access, in the order of --help.
 
 export const portalCommands: CommandCatalogue = {
   invite: {
-    summary: 'invite a user, who creates a key and gets the certificate by a link',
+    summary: 'create an invitation link with which a user generates a key and gets a certificate',
     arguments: { '[name]': 'user name' },
     options: {
       '--role <roles...>': 'roles of the user, from the plan; root may do everything',
       ...expiryOptions,
       '--for <time>': 'how long the link can be used, such as 2h or 3d; by default 24h',
-      '--approve': 'you approve the key first: quorate user approve NAME',
+      '--approve': 'require approval of the key before issuing a certificate: quorate user approve NAME',
       '--from <file>':
         'invite the users of a CSV file with the columns name, role and until, and print their links as CSV',
       '--withdraw': 'withdraw the invitation instead',
       ...jsonOption,
     },
     examples: {
-      'quorate invite ann --role app-writer': 'prints a link and a code for ann; quorate portal has to run',
-      'quorate invite ann': 'for another machine of ann, or after her kit has lapsed; replaces an unused link',
-      'quorate invite --from people.csv > links.csv': 'as a spreadsheet saves it; --role and --until fill empty cells',
+      'quorate invite ann --role app-writer': 'prints a link and a code for ann; quorate portal must be running',
+      'quorate invite ann': 'for another machine of ann, or after her certificate has expired; replaces an unused link',
+      'quorate invite --from people.csv > links.csv':
+        'reads a CSV export from a spreadsheet; --role and --until fill empty cells',
     },
     changesDir: true,
     changesCluster: true,
@@ -52,7 +53,7 @@ export const portalCommands: CommandCatalogue = {
   },
   join: {
     summary: 'get access on your own machine: by an invitation, single sign-on, or the token of a CI job',
-    arguments: { '<link>': "the link that you were sent, or the portal's address with its #" },
+    arguments: { '<link>': "the link that you were sent, or the portal's address, including the part after #" },
     options: {
       '--out <folder>': 'folder for your key and certificate; by default ./NAME. Your earlier kit there is replaced',
       '--device <name>': 'the name of this machine for the administrator; by default its host name',
@@ -70,14 +71,14 @@ export const portalCommands: CommandCatalogue = {
     load: async () => (await import('./join.js')).joinCommand,
   },
   'device list': {
-    summary: 'list the devices that have a certificate from the portal, and when each has renewed',
+    summary: 'list the devices that have a certificate from the portal, and when each was last renewed',
     options: { '--user <name>': 'only those of this user', ...jsonOption },
     examples: { 'quorate device list --user ann': 'to find a lost laptop' },
     load: async () => (await import('./devices.js')).deviceListCommand,
   },
   'device revoke': {
     summary: "revoke every certificate of one device; the user's other devices keep working",
-    arguments: { '<device>': 'its id, the beginning of it, or its name' },
+    arguments: { '<device>': 'device ID, ID prefix, or device name' },
     options: {
       '--user <name>': 'its user, if several devices have that name',
       '--reason <text>': 'for the history',

@@ -30,12 +30,12 @@ export async function warnOfStrandedKits(
     [...new Set(devices.filter((each) => each.hasOldScript === hasOldScript).map(({ user }) => user))].join(', ');
   if (namesOf(true) !== '') {
     terminal.warn(`these users have an old renew.sh, which does not accept the changed portal: ${namesOf(true)}`);
-    terminal.hint(`they run in the kit's folder: ${scriptUpgradeCommand(after)}`);
+    terminal.hint(`they must run this in the kit's folder: ${scriptUpgradeCommand(after)}`);
   }
   if (before.url !== after.url && namesOf(false) !== '') {
     terminal.warn(
-      `the portal has a new address; these users' kits learn it only if ${before.url} still leads to it: ${namesOf(false)}`,
+      `the portal has a new address; these users' kits are updated only if ${before.url} still reaches the portal: ${namesOf(false)}`,
     );
-    terminal.hint(`otherwise they run in the kit's folder: sh renew.sh --portal '${portalLink(after, '/')}'`);
+    terminal.hint(`otherwise they must run this in the kit's folder: sh renew.sh --portal '${portalLink(after, '/')}'`);
   }
 }

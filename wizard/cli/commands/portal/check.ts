@@ -91,7 +91,7 @@ async function signIn(
   const { address, checks } = await provider.start(consent, checkStatePrefix);
   if (consent) terminal.say('the provider gave no refresh token; the portal would now ask once more, for consent');
   terminal.say(
-    `open this address and sign in:\n${address}\nthen paste the address at which the browser ends, even if that page does not load:`,
+    `open this address and sign in:\n${address}\nthen paste the URL that the browser is redirected to, even if that page does not load:`,
   );
   const pasted = String((await lines.next()).value ?? '').trim();
   signal.throwIfAborted();
@@ -135,6 +135,6 @@ async function report(
       'without a working refresh token, users have to sign in again for each certificate; check portal.signIn.scopes and parameters',
     );
   if (again !== undefined && 'unknown' in again)
-    terminal.warn(`changes of groups count only from the next sign-in (${again.unknown}); set portal.signIn.maxDays`);
+    terminal.warn(`group changes take effect only at the next sign-in (${again.unknown}); set portal.signIn.maxDays`);
   if (roles.length === 0) throw noAccessError(explainMissingRoles(user, told.groups, settings));
 }

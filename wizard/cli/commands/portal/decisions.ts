@@ -1,4 +1,4 @@
-// Commands that answer invitations and access requests.
+// Commands that list, approve, reject and withdraw invitations and access requests.
 
 import { createPublicKey } from 'node:crypto';
 import { shortFingerprint } from '#pki';
@@ -28,7 +28,7 @@ async function readPending({ dir, now }: Context, plan: Plan) {
 function waitingOf(pending: readonly InvitationWithId[], name: string, flag: string): InvitationWithId {
   const found = pending.find((each) => each.name === name && each.state === 'waiting');
   if (found !== undefined) return found;
-  const hint = `quorate access requests${flag} shows who waits; a request in a file is approved by the name of the file`;
+  const hint = `quorate access requests${flag} lists pending requests; to approve a CSR, specify its file name`;
   throw new WizardError('answer-refused', `no request or key of ${quoteValue(name)} waits for approval`, { hint });
 }
 
@@ -49,7 +49,7 @@ export async function listAccessRequests(context: Context, given: Options): Prom
   if (given.json === true) return terminal.json({ requests: rows });
   if (rows.length === 0)
     return terminal.say(
-      `no one waits for approval${plan.portal?.requests === undefined ? '; portal.requests in the plan lets newcomers ask' : ''}`,
+      `no one waits for approval${plan.portal?.requests === undefined ? '; portal.requests in the plan lets new users request access' : ''}`,
     );
   terminal.table([
     ['USER', 'ROLE', 'SINCE (UTC)', 'FINGERPRINT', 'REASON'],
@@ -75,8 +75,8 @@ export async function approvePendingRequest(context: Context, plan: Plan, given:
   const [role, ...more] = given.role ?? [];
   if (more.length > 0 || (request === undefined && until !== undefined))
     throw usageError(
-      'an approval gives the one role of a request',
-      `quorate user grant ${quoteShellIfNeeded(name)} ROLE${flag} gives others`,
+      'an approval grants only one role, and --until applies only to access requests',
+      `quorate user grant ${quoteShellIfNeeded(name)} ROLE${flag} grants more roles`,
     );
   if (role !== undefined && role !== rootUserAndRole) requireRole(plan, role);
   const roles =

@@ -21,7 +21,6 @@ const shortId = ({ id }: Device): string => id.slice(0, 8);
 const title = (device: Device): string =>
   `${quoteIfNeeded(device.name ?? 'unnamed')} (${shortId(device)}) of ${device.user}`;
 
-/** `quorate device list` */
 export async function deviceListCommand(context: Context, given: Options): Promise<void> {
   const { terminal, dir } = context;
   const plan = await readPlan(context);
@@ -48,14 +47,14 @@ export async function deviceListCommand(context: Context, given: Options): Promi
   if (old.length === 0) return;
   const contact = await readPortalEndpoint(join(dir, portalFolder(plan.portal.member)), plan.portal);
   terminal.say(`these users have an old renew.sh: ${[...new Set(old.map(({ user }) => user))].join(', ')}`);
-  terminal.say(`to upgrade it, they run in the kit's folder:\n${scriptUpgradeCommand(contact)}`);
+  terminal.say(`to upgrade it, they must run this in the kit's folder:\n${scriptUpgradeCommand(contact)}`);
 }
 
 /** @throws WizardError `no-such-certificate`, `usage` unless exactly one matches */
 function chooseDevice(devices: readonly Device[], { device: wanted = '', user }: Options, flag: string): Device {
   const id = wanted.replaceAll(' ', '').toLowerCase();
   const own = devices.filter((each) => user === undefined || each.user === user);
-  // Users choose the names, so one can't take the place of another device's id.
+  // Users choose device names, so ids take precedence: a name must not shadow another device's id.
   const byId = own.filter((each) => id.length >= 4 && each.id.startsWith(id));
   const matching = byId.length > 0 ? byId : own.filter(({ name }) => name === wanted);
   const active = matching.filter(({ state }) => state !== 'revoked');
@@ -72,7 +71,6 @@ function chooseDevice(devices: readonly Device[], { device: wanted = '', user }:
   return found;
 }
 
-/** `quorate device revoke` */
 export async function deviceRevokeCommand(context: Context, given: Options): Promise<void> {
   const { terminal, dir, flag } = context;
   const plan = await readPlan(context);
@@ -89,5 +87,5 @@ export async function deviceRevokeCommand(context: Context, given: Options): Pro
   terminal.say(`revoked the device ${title(device)}, with ${pluralize(revoked.result.length, 'valid certificate')}`);
   for (const line of await describeCrlDistribution(plan, dir, revoked)) terminal.say(line);
   if (!engineFor(plan).closesRevokedConnections)
-    terminal.say('connections that are open stay so until the members restart');
+    terminal.say('existing connections stay open until the members restart');
 }

@@ -40,7 +40,6 @@ const linksOf = (contact: PortalEndpoint, { id }: CreatedInvitation) => ({
   terminal: `curl ${curlOptions(contact)} ${contact.url}/join/${id}/script | sh`,
 });
 
-/** `quorate invite` */
 export async function inviteCommand(context: Context, given: Options): Promise<void> {
   if (given.withdraw === true) return withdrawInvitations(context, given);
   const { terminal, dir, flag } = context;
@@ -76,7 +75,7 @@ export async function inviteCommand(context: Context, given: Options): Promise<v
     const until = invitees[0]?.until;
     terminal.result(first.link);
     terminal.say(`code: ${first.code}`);
-    terminal.say(`send ${first.name} the link, and tell the code another way, such as by phone`);
+    terminal.say(`send ${first.name} the link, and share the code over a separate channel, such as by phone`);
     terminal.say(`valid once, until ${first.ends}, for the roles ${first.roles.join(', ') || '(none)'}`);
     if (until !== undefined) terminal.say(`the access lasts ${formatGrantExpiry(until)}`);
     terminal.say(`in a terminal: quorate join '${first.link}'`);
@@ -88,7 +87,9 @@ export async function inviteCommand(context: Context, given: Options): Promise<v
         ['name', 'roles', 'link', 'code', 'ends'],
       ),
     );
-    terminal.say(`invited ${pluralize(results.length, 'user')}; send each the link, and tell the code another way`);
+    terminal.say(
+      `invited ${pluralize(results.length, 'user')}; send each the link, and share the code over a separate channel`,
+    );
   }
   const replaced = invited.filter(({ replaces }) => replaces).map(({ name }) => name);
   if (replaced.length > 0) terminal.say(`the earlier link no longer works for: ${replaced.join(', ')}`);
@@ -98,5 +99,5 @@ export async function inviteCommand(context: Context, given: Options): Promise<v
       `browsers warn of the portal's certificate, unless they know the CA; its SHA-256 fingerprint must be\n${contact.fingerprint}`,
     );
   if (!isPortalRunning)
-    terminal.say(`the portal has to run: quorate ${portal.member === undefined ? 'portal' : 'deploy'}${flag}`);
+    terminal.say(`the portal must be running: quorate ${portal.member === undefined ? 'portal' : 'deploy'}${flag}`);
 }

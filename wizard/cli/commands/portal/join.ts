@@ -13,12 +13,11 @@ import { readSecret } from '../../secret-input.js';
 import type { Context } from '../command.js';
 import type { Options } from '../options.js';
 
-/** Certificates are valid from a little before they are issued. */
+/** Certificates are backdated by this much, to allow for clock skew. */
 const maxClockMinutes = 5;
 
 const isWindows = process.platform === 'win32';
 
-/** `quorate join` */
 export async function joinCommand(context: Context, given: Options): Promise<void> {
   const { terminal, signal } = context;
   const link = String(given.link);
@@ -26,7 +25,7 @@ export async function joinCommand(context: Context, given: Options): Promise<voi
   if (target === undefined)
     throw usageError(
       `${quoteValue(link)} is not the link of an invitation`,
-      'put it in quotes, and copy it whole, with what follows the #',
+      'put it in quotes, and copy the whole link, including the part after #',
     );
   if ((given.tokenEnv ?? given.tokenFd) !== undefined) return joinWithToken(context, given, target);
   const { id, code } = await invitationOf(context, given, target);
@@ -67,7 +66,7 @@ export async function joinCommand(context: Context, given: Options): Promise<voi
   terminal.say(`to renew it automatically, run this once:\n${daily}`);
 }
 
-/** PowerShell's settings are relative to the folder, and no shell there reads the others. */
+/** Rewrites the paths in the kit's shell settings. Not needed on Windows: PowerShell's settings are relative. */
 async function settle(folder: string): Promise<void> {
   if (!isWindows) await installKitKey(await findKit(folder), undefined);
 }
@@ -90,7 +89,7 @@ const secretInput = (what: string, flag: string, descriptor: string | undefined,
 });
 
 async function joinWithToken({ terminal, signal }: Context, given: Options, target: PortalAddress): Promise<void> {
-  if ('id' in target) throw usageError("a token goes with the portal's address, not with an invitation");
+  if ('id' in target) throw usageError("a token requires the portal's address, not an invitation link");
   const token = await readSecret(secretInput('OIDC token', '--token', given.tokenFd, given.tokenEnv), terminal);
   const folderOf = (name: string): string => resolve(given.out ?? name);
   const kit = await joinAsJob(target, token, folderOf, signal);

@@ -7,7 +7,7 @@ import type { Context } from '../command.js';
 import { abortOnSignals, untilAborted } from '../end-signal.js';
 import { type Options, resolveOptionalPath } from '../options.js';
 
-/** `quorate portal`: runs until a signal ends it. */
+/** `quorate portal`: runs until it receives a signal. */
 export async function runPortalCommand(context: Context, given: Options): Promise<void> {
   const { terminal, flag, now } = context;
   if (given.prepare === true) return terminal.result(await prepare(context, given));

@@ -44,7 +44,7 @@ function explainQuota(error: unknown): never {
   });
 }
 
-/** The problems whose repair uses up --replace, --drop and --backup. */
+/** The problems whose repair consumes --replace, --drop and --backup. */
 const losses: readonly ClusterProblem['kind'][] = ['interrupted', 'all-lost', 'majority-lost', 'minority-lost'];
 
 /** One problem may hide the next: without a quorum, a full store is not noticed. @returns their kinds */

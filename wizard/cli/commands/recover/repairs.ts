@@ -1,4 +1,4 @@
-// For each problem: what `quorate recover` says before it asks, and what it then does.
+// For each problem: the description that `quorate recover` shows for confirmation, and the repair.
 
 import assert from 'node:assert';
 import { resolve } from 'node:path';
@@ -34,7 +34,7 @@ import { startLocalCluster } from '../up.js';
 import { type MemberReplacements, replacementsFor } from './replacements.js';
 
 export interface RecoveryContext {
-  /** Its questions are answered with yes: a repair is confirmed as a whole. */
+  /** Confirms every prompt automatically, because a repair is confirmed as a whole. */
   readonly context: Context;
   readonly given: Options;
   readonly workspace: Workspace;
@@ -110,7 +110,7 @@ async function replaceAll({ context, options }: RecoveryContext, replacements: M
   for (const [, other] of others) if (other !== undefined) await addMember(await current(), other, options);
 }
 
-/** Those whose data is still there, and which may run. */
+/** The lost members that still have data, and so may be running. */
 async function withData(control: MemberControl, lost: readonly LostMember[]): Promise<readonly Member[]> {
   const reachable = lost.filter(({ state }) => state === 'lost').map(({ member }) => member);
   const facts = await Promise.all(reachable.map((member) => control.inspect(member)));
@@ -126,8 +126,8 @@ function fromSurvivor(
   const { workspace, options } = recovery;
   const replacements = replacementsFor(lost, recovery.replacements);
   if (control.startAlone === undefined)
-    throw new WizardError('unhealthy', "a static pod can't continue alone", {
-      hint: 'quorate snapshot save FILE, then quorate recover --backup FILE. If the member is stopped, run the first on its host',
+    throw new WizardError('unhealthy', "a static pod can't be restarted as a single-member cluster", {
+      hint: 'quorate snapshot save FILE, then quorate recover --backup FILE. If the member is stopped, run the first command on its host',
     });
   const unreachable = lost.filter(({ state }) => state === 'unreachable').map(({ member }) => member.name);
   const which = survivors.length === 1 ? namesOf(survivors) : 'the one with the most recent data';
@@ -242,7 +242,7 @@ export async function planRepair(problem: ClusterProblem, recovery: RecoveryCont
           ...replacementSteps(replacements),
           'clear the alarm CORRUPT, if it is raised',
         ],
-        loss: 'nothing that a majority has; replaced data is moved aside',
+        loss: 'no data that the majority holds; replaced data is moved aside',
         async run() {
           await saveSafetySnapshot(workspace, problem.members);
           if (replacements.size > 0) await replaceAll(recovery, replacements);

@@ -1,4 +1,4 @@
-// What the command line says about lost members: `--replace NAME[=ADDRESS]` and `--drop NAME`.
+// Parses the options for lost members: `--replace NAME[=ADDRESS]` and `--drop NAME`.
 
 import { selectMembersByName } from '../../../operations/deploy/deploy.js';
 import type { LostMember } from '../../../operations/recovery/diagnose.js';
@@ -26,8 +26,8 @@ export function parseReplacements(plan: Plan, { replace = [], drop = [] }: Optio
 }
 
 /**
- * What takes the place of each lost member: by default an empty one on the same host.
- * @throws WizardError `usage` for a host that does not answer: it may only be cut off, so giving it up needs a decision
+ * The replacement for each lost member; by default an empty member on the same host.
+ * @throws WizardError `usage` for an unreachable host: it may only be partitioned, so abandoning it must be explicit
  */
 export function replacementsFor(lost: readonly LostMember[], given: MemberReplacements): MemberReplacements {
   const undecided = lost.filter(
@@ -38,7 +38,7 @@ export function replacementsFor(lost: readonly LostMember[], given: MemberReplac
   if (names.length > 0)
     throw usageError(
       `the hosts of ${names.join(', ')} can't be used; nothing was changed`,
-      `bring them back. If they are permanently lost: quorate recover --replace ${names.map((name) => `${name}=ADDRESS`).join(' ')}, or --drop ${names.join(' ')}`,
+      `restart or reconnect them. If they are permanently lost: quorate recover --replace ${names.map((name) => `${name}=ADDRESS`).join(' ')}, or --drop ${names.join(' ')}`,
     );
   return new Map(lost.map(({ member }) => [member.name, given.has(member.name) ? given.get(member.name) : member]));
 }

@@ -5,10 +5,10 @@ import type { OptionDescriptions } from '../options.js';
 // The commands of the group `role`, in the order of its --help.
 
 const permissionOptions: OptionDescriptions = {
-  '--read <prefixes...>': "reading the keys with these prefixes; '' is every key",
-  '--write <prefixes...>': 'writing them',
-  '--readwrite <prefixes...>': 'reading and writing them',
-  '--preset <app>': `what an application needs: ${Object.keys(rolePresets).join(', ')}`,
+  '--read <prefixes...>': "read access to keys with these prefixes; '' matches every key",
+  '--write <prefixes...>': 'write access to keys with these prefixes',
+  '--readwrite <prefixes...>': 'read and write access to keys with these prefixes',
+  '--preset <app>': `predefined permissions for an application: ${Object.keys(rolePresets).join(', ')}`,
   ...jsonOption,
 };
 
@@ -37,12 +37,12 @@ export const roleCommands: CommandCatalogue = {
     summary: 'add permissions to a role',
     arguments: roleName,
     options: permissionOptions,
-    examples: { 'quorate role grant shop --read /prices/': 'in force at once, for every user with the role' },
+    examples: { 'quorate role grant shop --read /prices/': 'takes effect immediately, for every user with the role' },
     changesDir: true,
     load: async () => (await import('./roles.js')).roleGrantCommand,
   },
   'role revoke': {
-    summary: 'take permissions from a role',
+    summary: 'revoke permissions from a role',
     arguments: roleName,
     options: permissionOptions,
     examples: { 'quorate role revoke shop --write /shop/': 'the role can still read these keys' },
@@ -50,7 +50,7 @@ export const roleCommands: CommandCatalogue = {
     load: async () => (await import('./roles.js')).roleRevokeCommand,
   },
   'role remove': {
-    summary: 'remove a role that no user has from the plan and the store',
+    summary: 'remove an unused role from the plan and the store',
     arguments: roleName,
     examples: { 'quorate role remove shop': 'after quorate user revoke NAME shop' },
     changesDir: true,

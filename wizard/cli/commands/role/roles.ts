@@ -42,7 +42,6 @@ async function change(context: Context, given: Options, operation: typeof addRol
   else context.terminal.say(`role ${quoteIfNeeded(role.name)}: ${permissions.join(', ') || 'no permissions'}`);
 }
 
-/** `quorate role add` */
 export async function roleAddCommand(context: Context, given: Options): Promise<void> {
   await change(context, given, addRole);
   const [role, { flag }] = [quoteShellIfNeeded(String(given.name)), context];
@@ -51,17 +50,14 @@ export async function roleAddCommand(context: Context, given: Options): Promise<
   );
 }
 
-/** `quorate role grant` */
 export const roleGrantCommand = (context: Context, given: Options): Promise<void> =>
   change(context, given, grantPermissions);
 
-/** `quorate role revoke` */
 export async function roleRevokeCommand(context: Context, given: Options): Promise<void> {
   await change(context, given, revokePermissions);
   warnOfOpenWatches(context, await readPlan(context));
 }
 
-/** `quorate role remove` */
 export async function roleRemoveCommand(context: Context, { name = '' }: Options): Promise<void> {
   await removeRole(createPlanEditOptions(context), await readPlan(context), name);
   context.terminal.say(`removed the role ${quoteIfNeeded(name)}`);
@@ -75,7 +71,6 @@ function storeState(planned: EffectivePermissions | undefined, stored: Effective
 
 const maxUsersShown = 5;
 
-/** `quorate role list` */
 export async function roleListCommand(context: Context, given: Options): Promise<void> {
   const { terminal, dir, flag, signal } = context;
   const plan = await readPlan(context);

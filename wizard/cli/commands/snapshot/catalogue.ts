@@ -24,7 +24,7 @@ export const snapshotCommands: CommandCatalogue = {
     options: jsonOption,
     examples: {
       'quorate snapshot status demo.db': 'exit code 1 if it is damaged',
-      'quorate snapshot status demo.db --json | jq .revision': 'the same for programs',
+      'quorate snapshot status demo.db --json | jq .revision': 'machine-readable output',
     },
     load: async () => (await import('./save.js')).snapshotStatusCommand,
   },

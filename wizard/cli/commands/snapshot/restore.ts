@@ -19,7 +19,6 @@ import type { Context } from '../command.js';
 import type { Options } from '../options.js';
 import { findPlan, readPlan } from '../plan-file.js';
 
-/** `quorate snapshot restore` */
 export async function snapshotRestoreCommand(context: Context, given: Options): Promise<ExitCode> {
   const { terminal, dir, flag, signal } = context;
   const options = {
@@ -129,14 +128,16 @@ function memberLayout(given: Options): RestoreLayout {
   };
 }
 
-/** Undefined leaves the choice to the snapshot's contents. The first two options are named as in etcdutl. */
+/**
+ * The revision bump; undefined if it depends on the snapshot's contents. The first two options are named as in etcdutl.
+ */
 function bumpOf({ bumpRevision, markCompacted, keepRevision }: Options): number | undefined {
   if (bumpRevision === undefined && markCompacted !== true) return keepRevision === true ? 0 : undefined;
   if (keepRevision === true)
     throw usageError('--keep-revision excludes --bump-revision and --mark-compacted', 'omit one or the other');
   if (bumpRevision === undefined || markCompacted !== true)
     throw usageError(
-      '--bump-revision and --mark-compacted need each other',
+      '--bump-revision and --mark-compacted must be used together',
       'use both or none: otherwise watching clients could miss changes',
     );
   const bump = Number(bumpRevision);

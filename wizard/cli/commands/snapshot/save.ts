@@ -16,7 +16,6 @@ import type { Options } from '../options.js';
 import { readPlan } from '../plan-file.js';
 import { openStore, withClient } from '../store-connection.js';
 
-/** `quorate snapshot save` */
 export async function snapshotSaveCommand(context: Context, given: Options): Promise<void> {
   const { terminal, signal, now } = context;
   const installation = await findHostInstallation(context, given);
@@ -38,7 +37,7 @@ type Target = Parameters<typeof saveSnapshotFromDataDir>[1];
 async function serves(context: Context, installation: HostInstallation): Promise<boolean> {
   const url = new URL(installation.endpoint);
   if ((await tryConnect({ host: hostOfUrl(url), port: httpsPortOf(url) }, responseTimeoutMs)) !== 'open') return false;
-  // etcd accepts connections while it waits for a quorum, and answers none.
+  // etcd accepts connections while it waits for a quorum, but does not respond.
   const { client } = await openStore(context, hostConnectionOptions(installation));
   return (await respondingMembers(client, context.signal).finally(() => client.close())).length > 0;
 }
@@ -88,7 +87,6 @@ const statusJson = ({ hash, revision, keys, rows, size, version, hasDigest }: Sn
   checksum: hasDigest ? 'verified' : 'missing',
 });
 
-/** `quorate snapshot status` */
 export async function snapshotStatusCommand({ terminal, signal }: Context, { file, json }: Options): Promise<void> {
   const path = resolve(String(file));
   const progress = (done: number, whole: number): void =>

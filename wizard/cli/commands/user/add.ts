@@ -17,7 +17,7 @@ import { explainGrantExpiry, parseUntilOption } from '../until.js';
 import { confirmKeyFingerprint } from './agree.js';
 import { printRevokedUsers } from './reconcile.js';
 
-/** What adding a user takes from the command that does it. */
+/** Builds the options for adding a user from a command's context. */
 export const createAddUserOptions = (context: Context) => ({
   ...createPlanEditOptions(context),
   onFormerHolders: (plan: Plan, revoked: RevokedUsers) =>
@@ -28,7 +28,6 @@ function warnOfAuth({ terminal, flag }: Context, { user, store }: AddedUser): vo
   if (store.reached && !store.authIsOn) terminal.warn(authDisabledWarning(user.name, flag));
 }
 
-/** `quorate user add` */
 export async function userAddCommand(context: Context, given: Options): Promise<void> {
   const { terminal, dir, flag } = context;
   const roles = rolesOf(given);
@@ -99,7 +98,6 @@ function sayAdded({ terminal, dir, flag }: Context, { user, plan, store, others 
 const taken = (path: string): PkiError =>
   new PkiError('file-exists', `${path} already exists`, { path, hint: 'use another file name with --pack' });
 
-/** `quorate user approve` */
 export async function userApproveCommand(context: Context, given: Options): Promise<void> {
   const { terminal, dir } = context;
   const plan = await readPlan(context);

@@ -27,17 +27,17 @@ export const userCommands: CommandCatalogue = {
     arguments: { '<name>': 'user name', '<roles...>': 'roles of the plan, or root' },
     options: { ...expiryOptions, ...jsonOption },
     examples: {
-      'quorate user grant ann app-writer': 'without an end date, also if the role had one',
+      'quorate user grant ann app-writer': 'grants the role permanently, removing any end date',
       'quorate user grant ann root --until 2h': 'the portal or quorate upkeep revokes it afterwards',
     },
     changesDir: true,
     load: async () => (await import('./grant.js')).userGrantCommand,
   },
   'user revoke': {
-    summary: 'take roles from a user, who keeps their certificates',
+    summary: 'revoke roles from a user; their certificates stay valid',
     arguments: { '<name>': 'user name', '<roles...>': 'roles of the user' },
     options: jsonOption,
-    examples: { 'quorate user revoke ann app-writer': 'in force at once' },
+    examples: { 'quorate user revoke ann app-writer': 'takes effect immediately' },
     changesDir: true,
     load: async () => (await import('./grant.js')).userRevokeCommand,
   },
@@ -72,8 +72,8 @@ export const userCommands: CommandCatalogue = {
       '--request <file>': 'a new signing request, which proves that the user still has the key',
       '--days <n>': "validity; by default the plan's certDays",
       '--watch': 'for a kit from the portal, in the folder NAME: renew it whenever it is due',
-      '--reload <command>': 'for such a kit: run this command after this and every later renewal',
-      '--portal <address>': 'for such a kit: the portal has moved to this address',
+      '--reload <command>': 'for a kit from the portal: command to run after each renewal, including this one',
+      '--portal <address>': 'for a kit from the portal: new address of the portal',
     },
     examples: {
       'quorate user renew ann': 'then send DIR/users/ann/ann.crt to the user',
@@ -100,8 +100,8 @@ export const userCommands: CommandCatalogue = {
     load: async () => (await import('./kit.js')).userRequestCommand,
   },
   'user approve': {
-    summary: 'approve an access request or key that waits at the portal, or a certificate signing request',
-    arguments: { '<file>': 'the name of the user who waits, or the certificate signing request, NAME.csr' },
+    summary: 'approve a pending access request or key from the portal, or a certificate signing request',
+    arguments: { '<file>': 'the user with a pending request, or the certificate signing request, NAME.csr' },
     options: {
       '--role <roles...>': 'roles of the user, from the plan; for an access request, by default the requested one',
       ...expiryOptions,
@@ -118,7 +118,7 @@ export const userCommands: CommandCatalogue = {
     load: async () => (await import('./add.js')).userApproveCommand,
   },
   'user reject': {
-    summary: 'reject an access request or key that waits at the portal',
+    summary: 'reject a pending access request or key from the portal',
     arguments: { '<name>': 'user name' },
     options: { '--reason <text>': 'shown to the user, and kept in the history' },
     examples: { "quorate user reject ann --reason 'ask for app-reader'": 'ann can ask again' },

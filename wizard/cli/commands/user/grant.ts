@@ -32,13 +32,11 @@ async function change(context: Context, given: Options, kind: RoleChange['kind']
   return readPlan(context);
 }
 
-/** `quorate user grant` */
 export async function userGrantCommand(context: Context, given: Options): Promise<void> {
   const plan = await change(context, given, 'granted');
   if (given.until !== undefined) await explainGrantExpiry(context, plan);
 }
 
-/** `quorate user revoke` */
 export async function userRevokeCommand(context: Context, given: Options): Promise<void> {
   warnOfOpenWatches(context, await change(context, given, 'revoked'));
 }

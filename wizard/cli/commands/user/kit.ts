@@ -36,7 +36,7 @@ export async function userKitCommand(context: Context, given: Options): Promise<
   return exitCodes.done;
 }
 
-/** A name that is no file or folder here can be that of a user in DIR. */
+/** An argument that is not an existing path may be the name of a user in DIR. */
 async function kitPathOf({ dir }: Context, named: string): Promise<string> {
   const own = join(dir, kitFolder(basename(named)));
   return !(await pathExists(resolve(named))) && basename(named) === named && (await isFolder(own))
@@ -68,7 +68,6 @@ async function unpacked({ terminal }: Context, file: string, given: Options): Pr
   return folder;
 }
 
-/** `quorate user request` */
 export async function userRequestCommand({ terminal }: Context, given: Options): Promise<void> {
   const keyType = keyTypes.find((type) => type === (given.keyType ?? 'ecdsa-p256'));
   if (keyType === undefined)

@@ -21,15 +21,14 @@ import { readPlan } from '../plan-file.js';
 const expiringDays = 30;
 const daysMax = 36_500;
 
-/** `quorate user list` */
 export async function userListCommand(context: Context, given: Options): Promise<void> {
   const { terminal } = context;
   const now = context.now();
   const plan = await readPlan(context);
   const view = await readPortalUsers(plan, context.dir);
   if (view.store === undefined)
-    terminal.say('the cluster does not answer: what the portal did since the last time is not shown');
-  // The last one of each user.
+    terminal.say('the cluster does not answer: recent changes made through the portal are not shown');
+  // The latest invitation of each user.
   const invitations = new Map(
     (view.store?.invitations ?? [])
       .filter(({ method }) => method === undefined)
@@ -66,7 +65,7 @@ export async function userListCommand(context: Context, given: Options): Promise
 
 interface ListedUser {
   readonly name: string;
-  /** Those that have not expired. */
+  /** The roles that have not expired. */
   readonly roles: readonly string[];
   readonly until: Readonly<Record<string, string>>;
   readonly key: 'here' | 'elsewhere' | 'portal' | 'sign-in' | 'request';
@@ -109,7 +108,7 @@ const rolesText = (user: ListedUser): string =>
     })
     .join(', ');
 
-/** @param issued the portal's last one for the user */
+/** @param issued the latest certificate that the portal issued to the user */
 function validUntilOf(
   ledger: Ledger,
   user: ListedUser,
@@ -121,7 +120,7 @@ function validUntilOf(
   return latestCertificate(ledger, user, now)?.notAfter;
 }
 
-/** The one that is in use. */
+/** The user's current certificate. */
 function latestCertificate(ledger: Ledger, { name, key }: ListedUser, now: Date): LedgerEntry | undefined {
   const isUnrevoked = ({ revocation }: LedgerEntry): boolean => revocation === undefined;
   const entries = ledger.select({ now, subject: name, profiles: ['client'], order: 'issue', reverse: true });
@@ -168,7 +167,6 @@ function expiringOf({ expiring }: Options, now: Date): string | undefined {
   return new Date(now.getTime() + days * dayMs).toISOString();
 }
 
-/** `quorate user show` */
 export async function userShowCommand(context: Context, given: Options): Promise<void> {
   const { terminal, dir, signal } = context;
   const now = context.now();

@@ -11,7 +11,7 @@ import { describeCrlDistribution } from '../cert/revoke.js';
 import type { Context } from '../command.js';
 import { uploadCertificates } from '../hosts.js';
 
-// Steps about users that other commands include, with their messages.
+// User maintenance steps that several commands run, with their output.
 
 const userJob = ({ dir, now, signal, passphrases }: Context, plan: Plan) => ({
   dir,
@@ -28,7 +28,9 @@ function listed(names: readonly string[]): string {
   return names.slice(0, maxShown).map(quoteIfNeeded).join(', ') + more;
 }
 
-/** Undoes what a restore did to removed users, applies changed roles of groups, and names the users who lack access. */
+/**
+ * Repeats user removals that a restore has undone, applies changed group roles, and lists the users who lack access.
+ */
 export async function reconcileUsersAndReport(context: Context, plan: Plan): Promise<UserReconcileResult> {
   const { terminal, flag } = context;
   const result = await reconcileUsers(userJob(context, plan));
@@ -39,7 +41,7 @@ export async function reconcileUsersAndReport(context: Context, plan: Plan): Pro
   if (result.unchecked)
     terminal.warn(`the store could not be checked for removed users; once it is healthy: quorate apply${flag}`);
   say(result.cameBack, (names) => `removed users were back in the store, and were deleted again: ${names}`);
-  say(result.inherited, (names) => `took away the roles of removed users with the same names from: ${names}`);
+  say(result.inherited, (names) => `revoked roles inherited from removed users of the same name: ${names}`);
   say(result.revoked, (serials) => `revoked certificates that the portal had issued to removed users: ${serials}`);
   for (const line of await describeCrlDistribution(plan, context.dir, list)) terminal.say(line);
   say(
@@ -112,4 +114,4 @@ export async function printRevokedUsers(
 }
 
 export const portalUnreachableWarning = (flag: string): string =>
-  `the portal did not answer, so certificates that only it knows are not revoked yet; once it runs: quorate apply${flag}`;
+  `the portal did not answer, so certificates recorded only by the portal are not revoked yet; once it runs: quorate apply${flag}`;

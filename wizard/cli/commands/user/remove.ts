@@ -21,7 +21,6 @@ import type { Options } from '../options.js';
 import { readPlan } from '../plan-file.js';
 import { portalUnreachableWarning } from './reconcile.js';
 
-/** `quorate user remove` */
 export async function userRemoveCommand(context: Context, given: Options): Promise<void> {
   const { terminal, dir } = context;
   const now = context.now();
@@ -89,7 +88,7 @@ const leaseJson = ({ id, ttlSeconds, keys }: LeaseInfo) => ({
   keys: keys.map((key) => formatKey(keyToLatin1(key))),
 });
 
-/** Limits the output. */
+/** The maximum number of leases printed. */
 const leasesShown = 20;
 
 async function lines(
@@ -108,7 +107,7 @@ async function lines(
     ...(leases.length === 0
       ? []
       : [
-          `leases on keys that ${name} could write, whoever created them; etcdctl lease revoke ID deletes one:`,
+          `leases on keys that ${name} could write, possibly created by other users; etcdctl lease revoke ID deletes one:`,
           ...leases.slice(0, leasesShown).map((lease) => `  ${describeLease(lease)}`),
           leases.length > leasesShown ? `  and ${leases.length - leasesShown} more: --json shows all` : '',
         ]),

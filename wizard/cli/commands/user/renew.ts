@@ -34,7 +34,7 @@ export async function userRenewCommand(context: Context, given: Options): Promis
   if ((given.watch ?? given.reload ?? given.portal) !== undefined)
     throw usageError(
       `${folder} is not a client kit from a portal`,
-      'use the folder that quorate join or the portal made',
+      'use the folder that quorate join or the portal created',
     );
   const plan = await readPlan(context);
   const isOfPortal = plan.access.users.some(({ name, key }) => name === given.name && key === 'portal');
@@ -44,7 +44,7 @@ export async function userRenewCommand(context: Context, given: Options): Promis
   )
     throw usageError(
       `${given.name} gets certificates from the portal, and renews them with sh renew.sh in the kit's folder`,
-      `quorate device list${context.flag} shows the last renewal; a lapsed kit needs a new invitation or sign-in`,
+      `quorate device list${context.flag} shows the last renewal; an expired kit needs a new invitation or sign-in`,
     );
   const { name } = requireUser(plan, String(given.name));
   const request = resolveOptionalPath(given.request);
@@ -60,7 +60,7 @@ export async function userRenewCommand(context: Context, given: Options): Promis
 
 const hourMs = 3_600_000;
 
-/** @param watch renews whenever it is due, until a signal ends it */
+/** @param watch renews whenever it is due, until a signal is received */
 async function renewHere(context: Context, folder: string, portal: PortalAddress, watch: boolean): Promise<ExitCode> {
   const { terminal, signal, now } = context;
   for (;;) {
@@ -69,7 +69,7 @@ async function renewHere(context: Context, folder: string, portal: PortalAddress
         terminal.say(`${folder} is valid until ${(await renewKit(folder, portal)).toISOString()}`);
         await runReloadCommand(folder);
       } catch (error) {
-        // The portal may be down for a while. A user who was removed is told at once.
+        // Retry while the portal is down, but fail immediately if the user was removed.
         if (!watch || !(error instanceof WizardError) || error.code !== 'not-running') throw error;
         terminal.say(`${error.message}; trying again in an hour`);
       }

@@ -1,4 +1,4 @@
-// What images of etcd do, and the options of `docker run`.
+// Models the entry points of etcd images, and the options of `docker run`.
 
 import { isAbsolute, join, posix } from 'node:path';
 import type { EtcdVersion } from '../../../engine/etcd.js';
@@ -21,7 +21,7 @@ export const findContainingMount = <Each extends Pick<Mount, 'target'>>(
     .filter(({ target }) => `${posix.normalize(path)}/`.startsWith(`${posix.normalize(target).replace(/\/$/, '')}/`))
     .sort((a, b) => b.target.length - a.target.length)[0];
 
-/** Parses `SOURCE:TARGET[:OPTIONS]`. A source that is no path is the name of a volume. */
+/** Parses `SOURCE:TARGET[:OPTIONS]`. A source that is not a path is the name of a volume. */
 export function parseMount(text: string, folder: string): Mount {
   const [source = '', target = source] = text.split(':');
   if (!text.includes(':') || !/^[./]/.test(source)) return { target, source: undefined };
@@ -49,7 +49,7 @@ const bitnamiDefaults = {
 
 export interface Container {
   readonly image: string;
-  /** Empty for that of the image. */
+  /** Empty to use the image's default command. */
   readonly command: readonly string[];
   readonly mounts: readonly Mount[];
 }

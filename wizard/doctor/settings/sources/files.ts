@@ -13,7 +13,7 @@ import type { LaunchContext } from './launch.js';
 export interface SourceFile {
   /** For messages. */
   readonly name: string;
-  /** Absolute. Of an embedded file: where it is written to. */
+  /** Absolute. For an embedded file, the path that it is written to. */
   readonly path: string;
   readonly text: string;
   readonly format: SourceFormat;
@@ -46,7 +46,7 @@ async function readSource(path: string): Promise<SourceFile> {
 }
 
 export class SourceFiles {
-  /** Mistakes in the syntax of the files. */
+  /** Errors in the syntax of the files. */
   readonly findings: DoctorFinding[] = [];
   readonly #given: SourceFile[];
   readonly #used = new Set<SourceFile>();
@@ -125,7 +125,8 @@ export class SourceFiles {
   }
 
   async #readLocal(path: string): Promise<SourceFile | ReadFailure> {
-    if (this.#read.size >= maxFiles) return { isMissing: false, reason: `is not read after ${maxFiles} other files` };
+    if (this.#read.size >= maxFiles)
+      return { isMissing: false, reason: `was skipped: the limit of ${maxFiles} files was reached` };
     try {
       if (!(await stat(path)).isFile()) return { isMissing: false, reason: 'is not a regular file' };
       const file = await readSource(path);
@@ -146,7 +147,7 @@ export class SourceFiles {
 
 export interface ReadFailure {
   readonly isMissing: boolean;
-  /** Follows the path in a sentence. */
+  /** Phrased to follow the path in a message. */
   readonly reason: string;
 }
 

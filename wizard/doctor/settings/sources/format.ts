@@ -26,7 +26,7 @@ function isConfiguration(text: string, name: string): boolean {
   );
 }
 
-/** Whether every statement is one assignment. Those of scripts are followed by commands. */
+/** Whether every statement is a single assignment. In scripts, assignments are followed by commands. */
 function isEnvironment(text: string): boolean {
   const statements = text
     .replace(/\\\n/g, ' ')

@@ -20,7 +20,7 @@ export interface LaunchContext {
   /** The file, and the service or container if it can have several. */
   readonly where: string;
   readonly environment: Environment;
-  /** Why there may be more settings than were read. */
+  /** Why some settings could not be read. */
   readonly gaps: readonly string[];
   /** Where a path that the process opens is on this machine; undefined if it is in an image or a volume. */
   readonly locate: (path: string) => string | undefined;
@@ -31,7 +31,7 @@ export interface LaunchContext {
   readonly pod?: PodContainer;
   /** Values that the entry point of an image gives to flags that are not set. */
   readonly defaults?: Readonly<Record<string, string>>;
-  /** How many scripts and shells lead to it. */
+  /** The nesting depth of the scripts and shells that start it. */
   readonly depth: number;
 }
 

@@ -61,7 +61,10 @@ function withContainerVariables(
   return { ...context, environment };
 }
 
-/** Nothing in a manifest says so. Static pods are in the kubelet's folder, or need the network or priority of the node. */
+/**
+ * A heuristic, since manifests have no such field: static pods are in the kubelet's folder, or use the node's network
+ * or priority.
+ */
 const isStaticPod = ({ kind, spec }: YamlMapping, path: string): boolean =>
   kind === 'Pod' &&
   (path.includes('/kubernetes/manifests/') ||

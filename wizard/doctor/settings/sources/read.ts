@@ -19,7 +19,9 @@ const contextOf = ({ name, path, gaps }: SourceFile): LaunchContext => ({
   depth: 0,
 });
 
-/** An environment file without its unit is taken for all settings of a member, unless it obviously lacks some. */
+/**
+ * An environment file without its unit is assumed to hold all of a member's settings, unless it obviously lacks some.
+ */
 async function launchesOfEnvironment(file: SourceFile, files: SourceFiles): Promise<ProcessLaunch[]> {
   readEnvironmentFile(file, files);
   const { variables } = parseEnvironmentFile(file.text.replace(/^[ \t]*export[ \t]/gm, ''));

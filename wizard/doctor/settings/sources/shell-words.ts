@@ -44,11 +44,11 @@ function expandPart(part: WordPart, lookup: VariableLookup, splits: boolean): st
 export const expandParts = (parts: readonly WordPart[], lookup: VariableLookup, splits: boolean): string =>
   parts.reduce((text, part) => limitValueLength(text + expandPart(part, lookup, splits)), '');
 
-/** As in an assignment: one text. */
+/** Expands a word to a single string, as in an assignment. */
 export const expandText = ({ parts, value }: Word, lookup: VariableLookup): string =>
   parts === undefined ? value : expandParts(parts, lookup, false);
 
-/** As in a command: any number of words. */
+/** Expands a word with field splitting, as in a command. */
 export function expandWord({ parts, value, text }: Word, lookup: VariableLookup): string[] {
   if (parts === undefined) return [value];
   const expanded = expandParts(parts, lookup, true);

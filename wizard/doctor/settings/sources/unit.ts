@@ -126,7 +126,8 @@ function expand(words: readonly string[], { environment, gaps }: LaunchContext):
       return splitWords(environment.get(whole) ?? (gaps.length > 0 ? unresolvedMarker(whole) : '')) ?? [];
     return word.replace(/\$\$|\$\{(\w+)\}/g, (_, name?: string) => {
       if (name === undefined) return '$';
-      // systemd puts in nothing. In an address that is never meant: the file was written for envsubst.
+      // systemd expands an unset variable to nothing. In a URL that is never intended: the file is an envsubst
+      // template.
       const unset = word.includes('://') ? placeholderMarker(name) : '';
       return environment.get(name) ?? (gaps.length > 0 ? unresolvedMarker(name) : unset);
     });

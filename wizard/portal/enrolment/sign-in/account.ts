@@ -10,7 +10,9 @@ import { type Claims, claimAt, claimValues } from '../claims.js';
 /** Where the provider sends browsers back to: a part of the portal's address that is registered there. */
 export const callbackPath = '/sign-in/callback';
 
-/** Begins the state of a sign-in for `quorate portal check`, which the portal leaves to that command. */
+/**
+ * The prefix of the OAuth `state` used by `quorate portal check`. The portal leaves those callbacks to that command.
+ */
 export const checkStatePrefix = 'check-';
 
 /** What the provider says about a user who has signed in. */
@@ -32,12 +34,12 @@ export const claimsOf = ({ idToken, userInfo }: OidcAccount): Claims => ({ ...id
 export const noAccessError = (
   reason: string,
   what = "your account can't get access here",
-  hint = 'ask the administrator of the cluster, who finds the reason in the log of the portal',
+  hint = 'ask the cluster administrator to check the portal log for the reason',
 ): WizardError => new WizardError('not-invited', what, { reason, hint });
 
 /** Why a certificate is not renewed. @param reason for the log */
 export const signedOutError = (reason: string): WizardError =>
-  new WizardError('signed-out', 'your account gives no access any more, or you have to sign in again', { reason });
+  new WizardError('signed-out', 'your account no longer has access, or you have to sign in again', { reason });
 
 /** The user name of an account. @throws WizardError `not-invited` */
 export function userNameFromClaims(
@@ -83,7 +85,8 @@ const hasOverage = (claims: Claims, path: string): boolean =>
   valueAt(claims, '_claim_names', path) !== undefined || (path === 'groups' && claims.hasgroups !== undefined);
 
 /**
- * Many providers omit the claim for a user without groups. So a missing claim means none, unless the place where it belongs is missing.
+ * Many providers omit the claim for a user without groups, so a missing claim means no groups, unless its source (ID
+ * token or userinfo) is missing too.
  * @param lastFrom where the groups were the last time
  * @returns the groups, or why they are unknown
  */

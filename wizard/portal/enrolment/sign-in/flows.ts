@@ -11,9 +11,9 @@ import type { AuthorizationChecks, OidcProvider } from './provider.js';
 /** How long a user may take to sign in, and then to create the key. */
 export const signInLifetimeMs = 10 * 60_000;
 const maxBrowsers = 10_000;
-/** The portal asks the provider every few seconds for each. */
+/** Limits concurrent terminal sign-ins, because the portal polls the provider for each. */
 const maxTerminals = 100;
-/** How long a terminal waits for one response. */
+/** The duration of one long poll by a terminal. */
 const waitMs = 15_000;
 
 export const terminalSignInPath = '/sign-in/terminal';
@@ -80,7 +80,7 @@ export class SignInFlows {
     if (terminal === undefined)
       throw noAccessError(
         'an unknown code of a terminal',
-        'no terminal waits with this code',
+        'no sign-in is pending for this code',
         'check it, or run the command again',
       );
     return this.start(false, terminal);
@@ -107,7 +107,7 @@ export class SignInFlows {
     const stop = new AbortController();
     const { hasDeviceFlow } = await this.#provider.discover();
     const { entry, ...shown } = await (hasDeviceFlow ? this.#atProvider(stop.signal) : this.#atPortal());
-    // The terminal may never ask for it.
+    // Avoids an unhandled rejection: the terminal may never poll for the result.
     entry.catch(() => {});
     return { ...shown, ticket: this.#terminals.add({ entry, stop }, this.#context.now()) };
   }
@@ -122,7 +122,7 @@ export class SignInFlows {
     return found;
   }
 
-  /** RFC 8628. A client may not be allowed to use it, although the provider has it. */
+  /** Uses the provider's device flow (RFC 8628), which it may support but not allow for this client. */
   async #atProvider(stop: AbortSignal): Promise<{ address: string; code: string; entry: Promise<AdmissionCode> }> {
     try {
       const { account, ...shown } = await this.#provider.startDevice(
@@ -136,7 +136,7 @@ export class SignInFlows {
     }
   }
 
-  /** The same steps with a page of the portal, which leads to the sign-in for browsers. */
+  /** Emulates the device flow with a portal page that leads to the browser sign-in. */
   #atPortal(): { address: string; code: string; entry: Promise<AdmissionCode> } {
     const code = generateInvitationCode();
     const entry = new Promise<AdmissionCode>((resolve) =>

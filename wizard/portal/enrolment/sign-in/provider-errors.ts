@@ -1,4 +1,4 @@
-// Tells a provider's refusal of a user from a failure of the provider or of our configuration.
+// Distinguishes a provider's rejection of a user from a provider failure or a misconfiguration.
 
 import * as oidc from 'openid-client';
 import { WizardError } from '../../../errors.js';
@@ -38,7 +38,7 @@ export async function describeProviderError(error: unknown): Promise<string> {
   }
   const { message, cause } = error instanceof Error ? error : new Error(String(error));
   if (valueAt(cause, 'attribute') === 'issuer')
-    return `the provider calls itself ${valueAt(cause, 'body', 'issuer')}, and portal.signIn.issuer is ${valueAt(cause, 'expected')}`.slice(
+    return `the provider reports the issuer ${valueAt(cause, 'body', 'issuer')}, and portal.signIn.issuer is ${valueAt(cause, 'expected')}`.slice(
       0,
       maxReasonLength,
     );
@@ -47,7 +47,7 @@ export async function describeProviderError(error: unknown): Promise<string> {
   return `${message}${cause instanceof Error ? `: ${cause.message}` : ''}`.slice(0, maxReasonLength);
 }
 
-/** What providers answer for a refresh token that has ended: Dex says `invalid_request`. */
+/** The error codes for an expired or revoked refresh token. Dex returns `invalid_request`. */
 const refusals = [
   'invalid_grant',
   'invalid_request',
@@ -57,7 +57,10 @@ const refusals = [
   'interaction_required',
 ];
 
-/** Whether the provider has rejected a refresh token. An error page of a proxy, or a wrong client secret, is no verdict on the user. */
+/**
+ * Whether the provider has rejected a refresh token. An error page of a proxy, or a wrong client secret, does not
+ * count.
+ */
 export async function isTokenRejected(error: unknown): Promise<boolean> {
   const oauth = await oauthErrorOf(error);
   if (oauth !== undefined) return refusals.includes(oauth.code);
@@ -67,12 +70,12 @@ export async function isTokenRejected(error: unknown): Promise<boolean> {
 }
 
 export const providerFailedError = async (error: unknown): Promise<WizardError> =>
-  new WizardError('not-running', 'the sign-in provider does not answer as it should', {
+  new WizardError('not-running', 'the sign-in provider is unavailable or sent an invalid response', {
     reason: await describeProviderError(error),
     hint: 'try again in a moment',
   });
 
-/** Whether a response arrived that does not sign in: a refusal, a wrong state, a nonce of another sign-in. */
+/** Whether the provider's response was a failed sign-in: a denial, a wrong state, or a wrong nonce. */
 const isRefusal = (error: unknown): boolean =>
   error instanceof oidc.ClientError &&
   ['OAUTH_INVALID_RESPONSE', 'OAUTH_JWT_CLAIM_COMPARISON_FAILED'].includes(error.code ?? '');

@@ -75,7 +75,7 @@ export class OidcProvider {
     this.#options = options;
   }
 
-  /** Reads the provider's metadata. @returns the scopes that are requested, and whether it has a sign-in for terminals */
+  /** Reads the provider's metadata. @returns the scopes that are requested, and whether it has the device flow */
   async discover(): Promise<{ readonly scope: string; readonly hasDeviceFlow: boolean }> {
     const configuration = await this.#configured();
     const hasDeviceFlow = configuration.serverMetadata().device_authorization_endpoint !== undefined;
@@ -138,7 +138,7 @@ export class OidcProvider {
   }
 
   /**
-   * Asks again about an account.
+   * Refreshes an account's claims.
    * @param keep records the next refresh token, because the old one may work only once
    * @returns undefined if the provider does not know the account any more, has disabled it, or has ended the sign-in
    */
@@ -178,7 +178,7 @@ export class OidcProvider {
     return this.#configuration;
   }
 
-  /** Those of the plan, or else what the provider publishes of names, groups and a refresh token. */
+  /** The plan's scopes, or else those that the provider supports for names, groups and refresh tokens. */
   #scopeOf(configuration: oidc.Configuration): string {
     const { scopes, groups } = this.#options.settings;
     const usual = ['profile', 'email', 'offline_access'];

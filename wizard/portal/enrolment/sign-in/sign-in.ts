@@ -37,11 +37,11 @@ export class SignInMethod implements EnrolmentMethod<OidcAccount> {
   readonly provider: OidcProvider;
   readonly #context: PortalContext;
   readonly #settings: SignInSettings;
-  /** The last refresh of each user that is under way. */
+  /** The latest pending refresh of each user. */
   readonly #refreshes = new Map<string, Promise<void>>();
   readonly #checkedAt = new Map<string, number>();
 
-  /** Create a new one when the settings change. */
+  /** Create a new instance whenever the settings change. */
   constructor(context: PortalContext, settings: SignInSettings) {
     const { contact, signInSecret: secret, providerCas } = context.files;
     this.#context = context;
@@ -70,7 +70,7 @@ export class SignInMethod implements EnrolmentMethod<OidcAccount> {
     const roles = rolesOfGroups(name, groups, settings);
     const at = timeAfterRemoval(name, await context.register.revocations(), context.now());
     const person = { name, issuer: settings.issuer, subject, at, roles, groups: [...groups], groupsFrom, refreshToken };
-    // A user without access is recorded only if they had some.
+    // Record a user without roles only if a record already exists.
     if (roles.length > 0 || known !== undefined) await applyRoles(context, person);
     if (roles.length === 0) {
       const what = `none of your groups has access to ${context.files.settings.cluster}`;
@@ -95,7 +95,8 @@ export class SignInMethod implements EnrolmentMethod<OidcAccount> {
   }
 
   /**
-   * Asks the provider again about a user, and changes their roles. One at a time for each, because a refresh token may work only once.
+   * Refreshes a user's claims from the provider, and updates their roles. Serialized per user, because a refresh token
+   * may work only once.
    * @throws WizardError `signed-out`, `not-running`
    */
   async refresh(name: string): Promise<void> {
@@ -149,7 +150,7 @@ export class SignInMethod implements EnrolmentMethod<OidcAccount> {
     if ('unknown' in told) {
       const reason = `the groups of ${name} are unknown: ${told.unknown}`;
       if (account.userInfoFailure !== undefined && person.groupsFrom !== 'idToken')
-        throw new WizardError('not-running', 'the sign-in provider does not answer as it should', {
+        throw new WizardError('not-running', 'the sign-in provider is unavailable or sent an invalid response', {
           reason,
           hint: 'try again in a moment',
         });
@@ -162,7 +163,10 @@ export class SignInMethod implements EnrolmentMethod<OidcAccount> {
     await applyRoles(context, { ...next, roles });
   }
 
-  /** The refresh token is kept, so that the next attempt ends the same way, and completes an interrupted one. */
+  /**
+   * Revokes the user's roles. The refresh token is kept, so that a retry has the same result and completes an
+   * interrupted run.
+   */
   async #end(person: PortalUser, reason: string, groups: string[] = []): Promise<never> {
     await applyRoles(this.#context, { ...person, roles: [], groups }, reason);
     if (person.roles.length > 0) this.#context.log('lost access', { name: person.name, had: person.roles, reason });

@@ -1,4 +1,4 @@
-// The users of single sign-on in the store: whose name is whose, and which roles they have.
+// SSO users in the store: which account owns which name, and their roles.
 
 import { isDeepStrictEqual } from 'node:util';
 import { ClusterError } from '#cluster';
@@ -44,7 +44,8 @@ export async function resolveAccountUser(
   }
   if (files.settings.jobs?.some(({ user }) => user === name) || approvedUsers(history.events).has(name))
     throw nameTakenError(name, `${name} is a user already`);
-  // A restore, or a deletion of keys, may have taken the user's record from the store. Their certificates would sign in as the new user.
+  // A restore or a key deletion may have removed a former user's record. Their certificates would authenticate as the
+  // new user.
   const certificates = await register.validOf(name);
   if (certificates.some((each) => each.account !== accountKey({ issuer, subject })))
     throw noAccessError(`another user named ${name} has valid certificates: quorate user remove ${name} revokes them`);
@@ -57,11 +58,14 @@ export async function resolveAccountUser(
   return name;
 }
 
-/** Records a person, and gives the user in the store exactly their roles. Safe to repeat. @param reason for the history */
+/**
+ * Saves a portal user's record, and gives the user in the store exactly their roles. Safe to repeat.
+ * @param reason for the history
+ */
 export async function applyRoles(context: PortalContext, person: PortalUser, reason?: string): Promise<void> {
   const { store } = await context.connection();
   const { name: user, roles } = person;
-  // First, so that the user is not taken for one of the plan when the rest fails.
+  // Save the record first, so that the user is not mistaken for a plan user if the rest fails.
   if (!isDeepStrictEqual(await findPortalUser(store, user), JSON.parse(JSON.stringify(person))))
     await savePortalUser(store, person);
   const { auth } = store.client;
