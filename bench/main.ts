@@ -70,6 +70,8 @@ async function measureServingAndRest(clusters: readonly Cluster[]): Promise<Sect
   const rest = await measure(clusters, 1, {
     'memory of an idle member': async ({ pids }) => ({ MB: memoryMegabytes(pids).now }),
   });
+  // V8 compiles a member's code while it serves its first requests.
+  await measureServing(clusters, chosenLoads, 1, seconds);
   return sectionOf(rest, await measureServing(clusters, chosenLoads, rounds, seconds));
 }
 
@@ -83,7 +85,7 @@ const sections: Readonly<Record<string, readonly [how: string, work: () => Promi
     async () => measureDelivery(await beginBoth('delivery', 23_200), rounds, seconds),
   ],
   serving: [
-    `Medians of ${rounds} rounds of ${seconds} s`,
+    `Medians of ${rounds} rounds of ${seconds} s, after one that is not counted`,
     async () => measureServingAndRest(await beginBoth('serving', 23_400)),
   ],
   values: [

@@ -60,7 +60,7 @@ async function measureAlgorithms(): Promise<void> {
 }
 
 async function measureStore(): Promise<void> {
-  await using backend = await Backend.open({ path: join(folder, 'state.mdb'), inline: true });
+  const backend = await Backend.open({ path: join(folder, 'state.mdb'), inline: true });
   const kv = new Kv(backend.table);
   const stem = 's'.repeat(100_000);
   await time('300 puts of keys of 100 KB', () =>
@@ -70,6 +70,7 @@ async function measureStore(): Promise<void> {
   await backend.commit();
   const maintenance = new Maintenance({ view: () => backend.view(), term: () => term(1), folder });
   await growth('memory for writing a snapshot of 90 MB', async () => (await maintenance.snapshot()).close());
+  await backend.close();
 }
 
 async function measureTransfer(): Promise<void> {
