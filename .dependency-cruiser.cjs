@@ -1,4 +1,4 @@
-// The house's import directions (docs/architecture.md). `npm run check` fails on any arrow that points up.
+// The import directions (docs/architecture.md). `npm run check` fails on any arrow that points up.
 const room = (path) => ({ path });
 const only = (name, from, allowed, comment) => ({
   name,
@@ -8,7 +8,7 @@ const only = (name, from, allowed, comment) => ({
   to: { path: '^(pki|cluster|wizard|templates|test|bench)/', pathNot: allowed },
 });
 
-/** What is in a folder, the top floor first. Each may import what is below it; on the lowest floor, also what is beside it. */
+/** What is in a folder, the top layer first. Each may import what is below it; in the lowest layer, also what is beside it. */
 const houses = {
   cluster: [
     ['server', 'settings', 'snapshots'],
@@ -77,6 +77,7 @@ const houses = {
       'cached',
       'errors',
       'find-in-path',
+      'node-flag',
       'finding',
       'future',
       'input',

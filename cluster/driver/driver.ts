@@ -75,7 +75,7 @@ export class Driver {
       this.#turns.wake();
     });
     network.onStopped((id) => {
-      // Behind the messages that it sent before, which would make this member follow it again.
+      // Handled after the peer's queued messages, which would otherwise make this member follow it again.
       this.#stoppedPeers.push(id);
       this.#turns.wake();
     });
@@ -86,7 +86,7 @@ export class Driver {
     });
     const tick = () => {
       this.#noticeLateTick();
-      // Ticks are not counted during an installation, because messages are not handled either.
+      // Ticks are not counted during a snapshot installation, because messages are not handled either.
       if (!this.#installing) this.#ticks += 1;
       this.#turns.wake();
     };
@@ -115,13 +115,13 @@ export class Driver {
     this.#log.warn(lateHeartbeat, fields, lateHeartbeat);
   }
 
-  /** Queues the proposal until a turn in which the log is free and there is a leader. */
+  /** Queues the proposal until a turn in which no log write is in flight and there is a leader. */
   propose(proposal: Proposal): void {
     this.#backlog.add(proposal);
     this.#turns.wake();
   }
 
-  /** Call after a read was added to the waiting ones. */
+  /** Call after a linearizable read was queued. */
   readWaits(): void {
     this.#turns.wake();
   }
@@ -188,12 +188,12 @@ export class Driver {
     this.#feedReads();
   }
 
-  /** Raft can't resolve this: the member neither accepts the leader's entries nor gives up its own. */
+  /** Warns when the leader's log conflicts with entries committed here. Raft cannot resolve this. */
   #noticeContradiction({ from, term, prevIndex, prevTerm }: Extract<Message, { kind: 'append' }>): void {
     const { raft, log } = this.#parts;
     if (term < raft.term || prevIndex > raft.commit || (log.term(prevIndex) ?? prevTerm) === prevTerm) return;
     const hint =
-      'a majority has lost acknowledged writes, as when data folders are set back to older copies. Only this member has them: copy its data before you replace it';
+      'a majority has lost acknowledged writes, for example because data folders were restored from older copies. Only this member has them: copy its data before you replace it';
     this.#log.warn(contradiction, { leader: from, index: prevIndex, hint }, contradiction);
   }
 

@@ -7,7 +7,7 @@ import { type Preallocation, type Segment, zeros } from './segment.js';
 // Distinguishes a torn tail from damage, by what follows the last complete record.
 //
 // Batches are written one at a time: a batch is written only once the previous one is durable, and before that no caller
-// gets an answer. Each record stores where its batch starts. So a complete record whose batch starts after a bad place is a
+// gets a response. Each record stores where its batch starts. So a complete record whose batch starts after a bad place is a
 // witness: the bad place was durable once, and may have been acknowledged. Without a witness the bad place belongs to the
 // last batch written.
 //
@@ -44,7 +44,7 @@ export async function repairTail(
   if (witness !== undefined)
     throw logDamagedError(
       path,
-      `the record at offset ${end} is damaged: a later one, at ${witness}, proves that it was durable`,
+      `the record at offset ${end} is damaged: a later record, at ${witness}, shows that it had been synced to disk`,
       {
         offset: end,
         witness,
@@ -74,7 +74,7 @@ function endOfData({ file, end }: Segment): number {
   return dirtyEnd;
 }
 
-/** Records at the end of a segment that another one follows, so that a missing segment is detected. */
+/** Appends a record that says another segment follows, so that a missing segment is detected. */
 export async function writeContinuationRecord(segment: Segment): Promise<void> {
   const batch = new RecordBatch(pageBytes).begin(segment.end, segment.salt);
   batch.add(recordKinds.continued, new Uint8Array());

@@ -123,7 +123,11 @@ export class TlsAdmissionControl {
       return { reason, hint, ...describe(certificate) };
     }
     if (isMemberChain(chain, authorities)) return undefined;
-    return { reason: 'its certificate is not from a CA that may certify members', hint, ...describe(certificate) };
+    return {
+      reason: 'its certificate was issued by a CA that is not trusted for peer certificates',
+      hint,
+      ...describe(certificate),
+    };
   }
 
   #forbidden(certificate: X509Certificate): CertificateRejection | undefined {

@@ -15,7 +15,7 @@ export interface TlsPair {
   readonly context: SecureContext;
   /** Undefined when no revocation list is configured. */
   readonly revocation: CrlSet | undefined;
-  /** Compares the contents: equal texts mean equal contents. */
+  /** For change detection: equal strings mean equal file contents. */
   readonly content: string;
 }
 
@@ -69,7 +69,7 @@ function revocationOf(file: string | undefined, content: string, authorities: re
   }
 }
 
-/** Size of a revocation list with a million entries, which is more than any other file needs. */
+/** File size limit: enough for a revocation list with a million entries. */
 const bytesMax = 64 * 1024 ** 2;
 
 function read(files: TlsFiles, part: Part): string {
@@ -89,7 +89,11 @@ function certificatesOf(file: string, pem: string): readonly [X509Certificate, .
   const blocks = pem.match(/-----BEGIN (?:TRUSTED |X509 )?CERTIFICATE-----[^-]*-----END [A-Z0-9 ]+-----/g) ?? [];
   const begun = pem.match(/-----BEGIN /g)?.length ?? 0;
   if (blocks.length < begun)
-    throw refuse(file, 'contains something other than complete certificates', 'replace the file in one step');
+    throw refuse(
+      file,
+      'contains something other than complete certificates',
+      'replace the file atomically: write a temporary file, then rename it',
+    );
   const [first, ...rest] = blocks.map((block) => certificateOf(file, block));
   if (first === undefined)
     throw refuse(file, 'contains no certificate', 'a PEM certificate starts with BEGIN CERTIFICATE');

@@ -28,7 +28,7 @@ import { keyProblems } from '../x509/keys.js';
 interface ForeignAuthority {
   /** The signing certificate, then its issuers up to the root, in any order. */
   readonly certificates: readonly [Certificate, ...Certificate[]];
-  /** The CA's key, or its public half. */
+  /** The CA's key, or its public key. */
   readonly key: KeyObject;
   readonly now: Date;
 }
@@ -61,7 +61,7 @@ const nameOf = ({ commonName, serial }: Certificate): string => (commonName === 
 
 /** @param below the number of CAs between this one and a leaf */
 function reasonsAgainst(certificate: Certificate, below: number, now: Date): string[] {
-  // The signing key must have one of the types that we generate, which keyReasons has checked.
+  // The signing key must have one of the types that we generate, which keyProblems has checked.
   const strength = strengthFindings(certificate, nameOf(certificate));
   const reasons = strength.filter(({ code }) => below > 0 || code !== 'weak-key').map(({ message }) => message);
   if (!certificate.isAuthority) reasons.push('it is not a CA (basicConstraints CA:TRUE)');
@@ -79,15 +79,15 @@ function reasonsAgainst(certificate: Certificate, below: number, now: Date): str
   }
 }
 
-/** Without a key usage everything is allowed, as for the CAs of keytool and plain openssl. */
+/** A certificate without the keyUsage extension allows every usage. CAs from keytool and plain openssl have none. */
 const mayUse = (fields: CertificateFields, usage: UsageBit): boolean => keyUsages(fields)?.includes(usage) ?? true;
 
-/** Whether programs that check signatures accept the CA's revocation lists. Many CAs, as of kubeadm, lack cRLSign. */
+/** Whether verifiers accept revocation lists signed by this CA. Many CAs, such as kubeadm's, lack cRLSign. */
 export const canSignCrls = (certificate: Certificate): boolean => mayUse(certificateFieldsOf(certificate), 'cRLSign');
 
 function fieldReasons(fields: CertificateFields): string[] {
   const reasons = fields.version === 3 ? [] : [`it has version ${fields.version}, and only version 3 has extensions`];
-  if (!mayUse(fields, 'keyCertSign')) reasons.push('it must not sign certificates (keyCertSign is missing)');
+  if (!mayUse(fields, 'keyCertSign')) reasons.push('it is not allowed to sign certificates (keyCertSign is missing)');
   const allowed = extendedUsages(fields);
   const wanted = [serverAuth, clientAuth];
   if (allowed && !allowed.includes(anyExtendedKeyUsage) && !wanted.every((each) => allowed.includes(each))) {

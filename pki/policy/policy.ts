@@ -45,7 +45,7 @@ export interface Validity {
 /** X.520's upper bounds for a common name and an organisation (RFC 5280 appendix A.1). */
 const attributeLengthMax = 64;
 export const maxSubjectAltNames = 100;
-/** Clocks differ, so certificates are valid from a little before their creation, but not before their CA is. */
+/** Certificates are backdated by this much to tolerate clock skew, but never to before the CA's notBefore. */
 const backdatedMs = 5 * 60_000;
 
 export function requestFindings(
@@ -68,7 +68,7 @@ export function requestFindings(
   ];
 }
 
-/** These reasons, which are all about one field. */
+/** Converts reasons to findings about one field. */
 export const fieldFindings = (
   field: FieldFinding['field'],
   reasons: readonly string[],
@@ -76,8 +76,8 @@ export const fieldFindings = (
 ): FieldFinding[] => reasons.map((reason) => (hint === undefined ? { field, reason } : { field, reason, hint }));
 
 /**
- * Replaces mail addresses and URIs by their hosts. Verifiers would accept them whatever domains a CA is limited to, but the
- * limit is meant for them as well.
+ * Maps email and URI names to their hosts, so that a CA's DNS name constraints apply to them too. Verifiers would not
+ * enforce this.
  */
 function withHost(name: SubjectName): SubjectName {
   if (name.kind === 'email') return { kind: 'dns', value: name.value.slice(name.value.lastIndexOf('@') + 1) };
@@ -152,7 +152,7 @@ export const intermediateCaFindings = (
   ...fieldFindings(
     'authority',
     authority.signsAuthorities ? [] : ['its path length does not allow another CA below it'],
-    'quorate cert rotate-ca makes a CA that may sign one for the portal',
+    'quorate cert rotate-ca creates a CA that can sign an intermediate CA for the portal',
   ),
 ];
 

@@ -18,7 +18,7 @@ export const findingImpacts = {
   'chain-order':
     'servers present the first certificate as their own, and in TLS 1.2 each must certify the one before it',
   'chain-surplus': 'it is sent in every handshake, but never used',
-  'chain-too-long': 'verifiers reject certificates of a CA that its issuer does not allow',
+  'chain-too-long': 'clients and servers reject a chain in which a CA violates the constraints of its issuer',
   'outside-authority': 'the CA has name constraints, and certificates with other names are rejected',
   'outlives-authority': 'it becomes invalid when its CA expires',
   expired: 'new connections fail; open connections hide this until a restart',

@@ -35,7 +35,7 @@ export function checkName(text: string): NameCheckResult {
   if (reasons.length > 0) return refuse(...reasons);
   if (/^[a-z][a-z0-9+.-]*:\/\//i.test(text)) return checkUri(text);
   if (text.includes('@')) return checkEmail(text);
-  if (text.includes('/')) return refuse('it contains "/", which paths and address ranges have, but not names');
+  if (text.includes('/')) return refuse('it contains "/": paths and address ranges are not allowed');
   if (text.includes(':') || text.startsWith('[')) return checkIpv6(text);
   if (endsInNumber(text)) return checkIpv4(text);
   return checkDns(text);
@@ -66,9 +66,7 @@ function checkIpv6(text: string): NameCheckResult {
   if (text.startsWith('[')) return refuse('write IPv6 addresses without brackets and port');
   if (text.includes('%')) return refuse('a zone ("%") is only valid on one host');
   if (!isIPv6(text)) {
-    return /^[^:]*:\d+$/.test(text)
-      ? refuse('it ends in a port, which names do not have')
-      : refuse('it is not an IPv6 address');
+    return /^[^:]*:\d+$/.test(text) ? refuse('it must not include a port') : refuse('it is not an IPv6 address');
   }
   const normal = new URL(`http://[${text}]`).hostname.slice(1, -1);
   if (normal === '::') return refuse('the unspecified address is not a host');

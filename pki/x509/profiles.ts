@@ -53,7 +53,9 @@ export type ProfileChoice = LeafProfile | CustomProfile;
  */
 export const peerName = 'peer.quorate.internal';
 
-/** Names that only the CA itself may give: etcd takes a certificate with `peerName`, or a wildcard for it, for a member's. */
+/**
+ * Names reserved for members: etcd treats any certificate with `peerName`, or a wildcard matching it, as a member's.
+ */
 export const reservedMemberNames = [{ kind: 'dns', value: 'quorate.internal' }] as const;
 
 /** Go matches a host by its name, by a wildcard for the first label, and before 1.15 by the common name. */
@@ -72,21 +74,18 @@ const leaf = {
 
 const both: readonly ExtendedUsage[] = ['serverAuth', 'clientAuth'];
 /**
- * Client certificates without names: on https metrics URLs etcd compares the names of a client's certificate with its
- * address, and accepts certificates without names.
+ * Client certificates without SANs: on https metrics URLs, etcd checks a client's SANs against its address, but accepts
+ * certificates that have none.
  */
 const namelessClient = { ...leaf, extendedUsages: ['clientAuth'], nameKinds: [], namesRequired: false } as const;
-/**
- * The maximum for programs, which renew their certificates automatically: three years, in case that nobody maintains
- * them.
- */
+/** Maximum validity for machine clients, which renew automatically: three years, in case they go unmaintained. */
 const machineDaysMax = 1095;
 
 export const profiles: Readonly<Record<'root' | 'intermediate' | LeafProfile, Profile>> = {
   root: {
     keyUsages: ['keyCertSign', 'cRLSign'],
     extendedUsages: [],
-    // Allows an intermediate below it, and that one a CA for the portal.
+    // Allows an intermediate, and below that the portal's CA.
     pathLength: 2,
     nameKinds: [],
     namesRequired: false,
@@ -180,7 +179,8 @@ export function profileProblems(profile: CustomProfile): string[] {
     reasons.push('with serverAuth it needs names of the kind dns or ip, for clients to verify');
   }
   if (namesRequired && nameKinds.length === 0) reasons.push('it requires names, but allows no kind of name');
-  if (commonName === 'absent' && !namesRequired) reasons.push('without a common name it needs names');
+  if (commonName === 'absent' && !namesRequired)
+    reasons.push('without a common name it must require subject alternative names');
   if (!isDays(daysMax, leafDaysMax)) reasons.push(`its daysMax is not a whole number from 1 to ${leafDaysMax}`);
   else if (!isDays(daysDefault, daysMax)) reasons.push(`its days are not a whole number from 1 to ${daysMax}`);
   return reasons;

@@ -167,7 +167,7 @@ etcd.serial('a member of no plan is restored by the flags that it is started wit
 etcd.serial('half of an option, and a plan that is not there, are wrong usage or refused', async (t) => {
   const half = await quorate(['snapshot', 'restore', file('back.db'), '--bump-revision', '5', '--dir', ours.dir]);
   t.is(half.code, 2);
-  t.regex(half.stderr, /--bump-revision and --mark-compacted need each other/);
+  t.regex(half.stderr, /--bump-revision and --mark-compacted must be used together/);
   const none = await quorate(['snapshot', 'restore', file('back.db'), '--dir', file('nowhere')]);
   t.is(none.code, 1);
   t.regex(none.stderr, /no plan at/);

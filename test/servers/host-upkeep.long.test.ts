@@ -34,13 +34,13 @@ upkeep: { onHosts: true, backups: { keep: 1, hostFolder: /mnt/backups, command: 
   t.is(await host.run('ls /mnt/backups'), `${old}\n`);
 
   await host.run('umount /mnt/backups');
-  t.regex(await upkeep(), /the command of the plan ended with exit code[\s\S]*exit 1/);
+  t.regex(await upkeep(), /upkeep\.backups\.command exited with code[\s\S]*exit 1/);
   const saved = await host.run('ls /mnt/backups');
   t.notRegex(await upkeep(), /saved/);
   const failing = await quorate('status');
   t.regex(failing.stdout, /last good backup: none yet/);
-  t.regex(failing.stderr, /upkeep on the host of m1: the command of the plan/);
-  t.regex((await quorate('doctor')).stdout, /m1.*the command of the plan/);
+  t.regex(failing.stderr, /upkeep on the host of m1: upkeep\.backups\.command/);
+  t.regex((await quorate('doctor')).stdout, /m1.*upkeep\.backups\.command/);
 
   await host.run('mkdir /mnt/remote');
   t.regex(await upkeep(), /copied .*\nexit 0/);

@@ -53,7 +53,7 @@ for (const engine of engineNames)
     const { dir, quorate, done } = await adminOf(t, servers, engine);
     const [h1, h2, h3] = servers.servers;
     await done('deploy', '--yes', ...programOf(engine));
-    t.regex(await done('invite', 'ann', '--role', 'writer'), /the portal has to run: quorate deploy/);
+    t.regex(await done('invite', 'ann', '--role', 'writer'), /the portal must be running: quorate deploy/);
     await done('deploy', '--yes');
     t.regex(await done('deploy'), /m1 \(10\.78\.0\.11\): up to date\n/);
     const { link, code } = JSON.parse((await quorate('invite', 'ann', '--json')).stdout);

@@ -41,12 +41,13 @@ async function alterValue(engine: string, path: string): Promise<void> {
     Buffer.from(Buffer.from(bytes).toString('latin1').replaceAll('original', 'modified'), 'latin1');
   if (engine === 'etcd') return writeFile(path, altered(await readFile(path)));
   // The included store would notice a wrong checksum.
-  await using backend = await Backend.open({ path });
+  const backend = await Backend.open({ path });
   const table = backend.table('revisions');
   backend.transact(backend.appliedIndex, () => {
     for (const [key, row] of [...table.range()]) table.put(key, altered(row));
   });
   await backend.commit();
+  await backend.close();
 }
 
 const firstThree = ({ servers: [h1, h2, h3], ...rest }: Servers<5>): Servers<3> => ({ ...rest, servers: [h1, h2, h3] });

@@ -110,5 +110,8 @@ const next = judge('etcd-3.5');
     t.regex(await server.run('/proc/$(pidof etcd)/exe --version'), /^etcd Version: 3\.5\./);
   const back = await quorate('deploy', '--yes', '--etcd', older);
   t.is(back.code, 1);
-  t.regex(back.stderr, /m1: it can't go back from etcd 3\.5\.\d+ to 3\.4\.\d+, which does not read the newer data/);
+  t.regex(
+    back.stderr,
+    /m1: it can't be downgraded from etcd 3\.5\.\d+ to 3\.4\.\d+: the older version can't read the newer data/,
+  );
 });

@@ -35,11 +35,11 @@ const tmux = judge('tmux');
       /Passphrase/,
       /Passphrase[\s\S]*\n\? /,
       /over SSH now/,
-      /Take these steps over SSH, as root\?/,
+      /Run these steps over SSH, as root\?/,
     );
     const screen = await pane.shows(/ended with/);
     const seconds = (performance.now() - from) / 1000;
     t.log(`${seconds.toFixed(1)} s`);
-    t.regex(screen, /demo is healthy: m1, m2, m3\n[\s\S]*without permission\n[\s\S]*ended with 0/);
+    t.regex(screen, /demo is healthy: m1, m2, m3\n[\s\S]*as are unauthorized requests by \S+\n[\s\S]*ended with 0/);
   },
 );

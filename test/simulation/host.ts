@@ -117,8 +117,10 @@ export class SimulatedHost {
   /** The end of the log of a member that is stopped. */
   async lastEntry(): Promise<{ readonly term: number; readonly index: number }> {
     await this.#ending;
-    await using log = await Log.open(this.disk.boot(), this.#dir.log);
-    return { term: log.term(log.lastIndex()) ?? 0, index: log.lastIndex() };
+    const log = await Log.open(this.disk.boot(), this.#dir.log);
+    const last = { term: log.term(log.lastIndex()) ?? 0, index: log.lastIndex() };
+    await log.close();
+    return last;
   }
 
   /** Stops the member for good. */

@@ -103,7 +103,7 @@ export const maintenanceFlags = {
   'corrupt-check-time': durationFlag(
     '1h',
     0,
-    'time between comparisons of all data with other members; 0 disables them, and the one after a start',
+    'time between comparisons of all data with other members; 0 disables them, including the check at startup',
   ),
   'compact-hash-check-time': durationFlag('1m', 1, 'time between comparisons of compacted history with other members'),
   'downgrade-check-time': markIgnored(durationFlag('5s', 1, 'there is no older version to downgrade to')),
@@ -115,13 +115,13 @@ export const maintenanceFlags = {
     'free space at which the store is defragmented at start; 0 disables this',
   ),
   'feature-gates': defineFlag(parseFeatureGates, '', 'NAME=BOOL,…', `enables or disables ${gateNames}`),
-  metrics: enumFlag(['basic', 'extensive'], 'extensive adds histograms of calls'),
+  metrics: enumFlag(['basic', 'extensive'], 'level of detail; extensive adds gRPC latency histograms'),
   'warning-apply-duration': durationFlag('100ms', 0, 'requests that take longer to apply are logged as slow'),
   'warning-unary-request-duration': durationFlag('300ms', 0, 'requests that take longer to answer are logged as slow'),
 
   // not in etcd
   'audit-log': stringFlag('', 'FILE', 'file for the audit log: changes and refused requests, one JSON object per line'),
-  'audit-log-level': enumFlag(['changes', 'all'], 'all also records reads'),
+  'audit-log-level': enumFlag(['changes', 'all'], 'what to record; the value all includes reads'),
   'audit-log-max-size': integerFlag(
     100,
     0,

@@ -28,7 +28,7 @@ export const clientTlsFlags = {
   'auto-tls': unsupportedFlag(
     'false',
     '',
-    'certificates that members create themselves prove nothing, and stay in use after they expire',
+    'self-signed certificates prove no identity, and stay in use after they expire',
     'issue certificates with `quorate init` and use --cert-file, --key-file and --trusted-ca-file',
   ),
 } as const satisfies Record<string, Flag<unknown>>;
@@ -79,7 +79,7 @@ export const httpFlags = {
 } as const satisfies Record<string, Flag<unknown>>;
 
 export const loggingFlags = {
-  logger: enumFlag(['zap', 'capnslog'], 'structured logs with either value'),
+  logger: enumFlag(['zap', 'capnslog'], 'accepted for compatibility; both values write structured logs'),
   'log-level': enumFlag(['info', 'debug', 'warn', 'error', 'panic', 'fatal'], 'minimum level of log messages'),
   'log-format': enumFlag(['json', 'console'], 'one JSON object per line, or readable text'),
   'log-outputs': listFlag('default', 'PLACE,…', 'stderr (default), stdout, or files'),

@@ -182,7 +182,7 @@ const refused = test.macro({
 test(
   refused,
   ['--auto-tls'],
-  '--auto-tls: certificates that members create themselves prove nothing, and stay in use after they expire',
+  '--auto-tls: self-signed certificates prove no identity, and stay in use after they expire',
 );
 test(
   refused,

@@ -14,7 +14,7 @@ const sources = [
   ...['serve.ts'].map((file) => `${serve}../wizard/cli/commands/${file}`),
 ].map((path) => readFileSync(path, 'utf8'));
 
-/** Set to another value than its own, a warning says that it changes nothing (see the flags that are `idle`). */
+/** Set to another value than its own, a warning says that it changes nothing (see the flags that are `markIgnored`). */
 const idle: readonly string[] = ['preVote', 'downgradeCheckMs'];
 
 for (const field of Object.keys(readMemberConfig([], {}).config))

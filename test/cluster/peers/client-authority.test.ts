@@ -60,7 +60,9 @@ for (const withDecoy of [false, true]) {
     await eventually('a member with an ordinary intermediate CA is heard', () => contexts(one.heard).includes(1));
     forged.network.send([heartbeat(forged, one, 2)]);
     await eventually('the forged member is rejected', () =>
-      one.logger.lines.some(({ fields }) => /^its certificate is not from a CA that may/.test(String(fields.reason))),
+      one.logger.lines.some(({ fields }) =>
+        /^its certificate was issued by a CA that is not trusted for peer/.test(String(fields.reason)),
+      ),
     );
     t.deepEqual(contexts(one.heard), [1]);
   });

@@ -95,5 +95,5 @@ test('the self-check does not sign in with a revoked certificate', async (t) => 
   await run('cert', 'revoke', 'app', '--yes');
   t.regex(await run('bootstrap'), /^verified: requests without a certificate are rejected$/m);
   await run('user', 'add', 'bob', '--role', 'writer');
-  t.regex(await run('bootstrap'), /and those of bob without permission/);
+  t.regex(await run('bootstrap'), /as are unauthorized requests by bob/);
 });

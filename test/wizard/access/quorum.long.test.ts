@@ -42,7 +42,7 @@ const isBrokenOff = (engine: 'included' | 'etcd') => async (t: ExecutionContext)
   );
   const without = await cluster.run(['access', 'plan', '--file', file]);
   t.is(without.code, 1);
-  t.notRegex(without.stderr, /mistake in quorate itself/);
+  t.notRegex(without.stderr, /bug in quorate/);
 
   t.is((await cluster.run(['up', '-d'])).code, 0);
   const left = await cluster.run(['access', 'plan', '--file', file, '--json']);

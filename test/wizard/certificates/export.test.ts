@@ -279,7 +279,7 @@ tmux.test('a person types the password twice, and sees none of it', async (t) =>
   await pane.shows(/The same again/);
   pane.type('battery stable');
   pane.press('Enter');
-  await pane.shows(/that is not the same/);
+  await pane.shows(/the entries do not match/);
   pane.press('C-u');
   pane.type('battery staple');
   pane.press('Enter');

@@ -132,7 +132,7 @@ test(
   refuses,
   'to take over an etcd whose log is elsewhere',
   'foreign /srv/etcd\nforeign-version 3.5.32\nforeign-log elsewhere\n',
-  /write-ahead log is in a folder of its own/,
+  /write-ahead log is in a separate folder/,
   takeOver,
 );
 test(upgrade, '3.6.4', '3.7.1', /needs 3\.6\.11 or later/);

@@ -88,6 +88,6 @@ test('a secret key in the plan is refused without being shown', async (t) => {
   writeFileSync(path, readFileSync(path, 'utf8').replace(/age1\w+/, identity));
   const { code, stderr } = await run('apply');
   t.is(code, 1);
-  t.regex(stderr, /is not a public key of age/);
+  t.regex(stderr, /is not an age public key/);
   t.false(stderr.includes(identity));
 });

@@ -74,7 +74,7 @@ for (const [what, calls, said] of strangers)
     t.true(code === 1 || code === 2, `${code} ${stdout} ${stderr}`);
     t.regex(stdout + stderr, said);
     t.false(obeyed.test(stdout + stderr), JSON.stringify(stdout + stderr).slice(0, 2_000));
-    t.notRegex(stderr, /mistake in quorate itself/);
+    t.notRegex(stderr, /bug in quorate/);
     t.true(stdout.length < 20_000);
   });
 

@@ -140,7 +140,7 @@ const refusals: readonly (readonly [title: string, text: string, findings: reado
   [
     'a no-break space',
     'version:\u00a01\nmembers: []\n',
-    ['1:1: invalid YAML: a no-break space (U+00A0), as web pages have them; type a space instead'],
+    ['1:1: invalid YAML: a no-break space (U+00A0), probably pasted from a web page; type a space instead'],
   ],
   [
     'two documents',

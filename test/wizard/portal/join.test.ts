@@ -108,5 +108,5 @@ judge('etcdctl').test('an invitation is good for one key, of one person, and end
   t.false(existsSync(join(portal.home, 'elsewhere')));
   const { link } = invitation;
   const impostor = await joining(portal, { ...invitation, link: link.replace(/#.{5}/, '#AAAAA') });
-  t.regex(impostor.stderr, /is not the portal of this link: it has another key/);
+  t.regex(impostor.stderr, /is not the portal of this link: its key does not match/);
 });

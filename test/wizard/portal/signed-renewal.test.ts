@@ -226,7 +226,9 @@ judge(...tools).test(
     const { certificate, key } = localCertificate(cluster.dir, 'web');
     cluster.writePlan((text) => text.replace('"host"', `"certificate":"${certificate}","key":"${key}","host"`));
     const [, names, line] =
-      /old renew\.sh.*: (.*)\nhint: they run in the kit's folder: (.*)/.exec(await done(t, cluster, 'apply')) ?? [];
+      /old renew\.sh.*: (.*)\nhint: they must run this in the kit's folder: (.*)/.exec(
+        await done(t, cluster, 'apply'),
+      ) ?? [];
     t.is(names, 'old');
     await eventually('the portal has its new certificate', async () => !(await renews(old)) || undefined);
     t.true(await renews(ann));

@@ -52,7 +52,7 @@ const damages: readonly (readonly [title: string, damage: (data: string) => void
   [
     'a log that is damaged in the middle',
     (data) => overwrite(join(data, log), 9000, Buffer.alloc(64, 'X')),
-    /\.segment: the record at offset \d+ is damaged: a later one, at \d+, proves that it was durable\nhint: do not repair the file/,
+    /\.segment: the record at offset \d+ is damaged: a later record, at \d+, shows that it had been synced to disk\nhint: do not repair the file/,
   ],
   [
     'a log that was cut short',

@@ -148,7 +148,7 @@ test('what is not in force after all is said: users of somebody else, and a stor
   const { signal } = new AbortController();
   const seen = () => verifyAccess(client, plan, cluster.dir, signal);
   t.deepEqual(await seen(), [
-    'verified: requests without a certificate are rejected, and those of app without permission',
+    'verified: requests without a certificate are rejected, as are unauthorized requests by app',
   ]);
   await client.auth.userAdd('mallory', undefined);
   t.regex((await seen())[1] ?? '', /users that are not in the plan: mallory/);
@@ -156,7 +156,7 @@ test('what is not in force after all is said: users of somebody else, and a stor
   await t.throwsAsync(seen(), {
     instanceOf: WizardError,
     code: 'unverified',
-    message: /lacks something that the plan grants to user app/,
+    message: /is missing permissions that the plan grants to user app/,
   });
   await client.auth.userGrantRole('app', 'writer');
   await client.auth.disable();

@@ -55,7 +55,7 @@ test('status says that members ended with a restart of the machine, and what sta
   t.true(killed.stderr.endsWith(`hint: quorate up --detach --dir ${cluster.dir}\n`), killed.stderr);
   rewritePid(cluster, 'm1', 2, (started) => started.replace(/^[^:]+/, 'an-earlier-boot'));
   const restarted = await cluster.run(['status']);
-  t.regex(restarted.stdout, /m1 +not running .* ended when this machine was restarted\n/);
+  t.regex(restarted.stdout, /m1 +not running .* exited when this machine was restarted\n/);
   const line = /^@reboot (.* up --detach --dir .*)$/m.exec(restarted.stderr)?.[1] ?? '';
   t.true(line.startsWith(process.execPath));
 });

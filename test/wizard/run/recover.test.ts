@@ -101,7 +101,7 @@ test('recover refuses a bad backup without touching the data, and restores a goo
     ['cut.db', good.subarray(0, good.length / 2), /cut\.db/],
     ['no-checksum.db', good.subarray(0, -32), /truncated/],
     ['tampered.db', tampered, /SHA-256|checksum/],
-    [name.replace('demo', 'other'), good, /another cluster than demo/],
+    [name.replace('demo', 'other'), good, /a cluster other than demo/],
     [`${name}.age`, good, /add --identity/],
   ] as const) {
     writeFileSync(cluster.at(file), content);

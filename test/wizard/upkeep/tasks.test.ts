@@ -165,7 +165,7 @@ test('a command gets each backup, and one that failed is made again', async (t) 
   );
   const failed = await cluster.run(['upkeep']);
   t.is(failed.code, 1);
-  t.regex(failed.stderr, /error: backups: the command of the plan ended with exit code 3: full$/m);
+  t.regex(failed.stderr, /error: backups: upkeep\.backups\.command exited with code 3: full$/m);
   cluster.writePlan((text) => text.replace(' && echo full >&2 && exit 3', ''));
   const done = await cluster.run(['upkeep']);
   t.is(done.code, 0, done.stderr);

@@ -186,13 +186,13 @@ test('a kit whose settings do more than set, or that is of somebody else, is ref
   await t.throwsAsync(installKitKey(await findKit(others), undefined), { message: /is for "root", not for app/ });
 });
 
-test('settings saved with the line ends of Windows are refused with the command that corrects them', async (t) => {
+test('settings saved with the Windows line endings are refused with the command that corrects them', async (t) => {
   const cluster = await appliedCluster(t);
   const folder = cluster.at('users/app');
   const file = join(folder, 'app.env');
   const settings = readFileSync(file, 'utf8');
   writeFileSync(file, settings.replaceAll('\n', '\r\n'));
-  const error = await t.throwsAsync(findKit(folder), { instanceOf: WizardError, message: /line ends of Windows/ });
+  const error = await t.throwsAsync(findKit(folder), { instanceOf: WizardError, message: /Windows line endings/ });
   execFileSync('sh', ['-c', error?.hint ?? '']);
   t.is(readFileSync(file, 'utf8'), settings);
   t.is((await findKit(folder)).name, 'app');

@@ -32,7 +32,7 @@ judges.test(
     const adopted = await run('adopt', '--endpoints', endpoints[0] ?? '', ...asRoot);
     t.is(adopted.code, 0, adopted.stdout + adopted.stderr);
     t.regex(adopted.stderr, /wrote a plan with 3 members, 1 role, 2 users; nothing was changed on the cluster\n/);
-    t.regex(adopted.stderr, /no names like \*\.example\.net: add those that clients use/);
+    t.regex(adopted.stderr, /will not include \*\.example\.net: if clients use these names/);
     const { plan } = parsePlanText(await readFile(join(dir, 'quorate.yaml'), 'utf8'), 'quorate.yaml');
     t.deepEqual(
       plan.members

@@ -25,7 +25,7 @@ test('Ctrl-C ends what is under way with 130 and says how to go on; the same com
       await Promise.race([delay(ms), running.ended]);
       running.kill('SIGINT');
       const { code: ended, stderr } = await running.ended;
-      t.notRegex(stderr, /mistake in quorate itself|Node\.js v/, what);
+      t.notRegex(stderr, /bug in quorate|Node\.js v/, what);
       // Null: it had not come so far as to listen to signals.
       if (ended === null || ended === code) continue;
       t.is(ended, 130, `${what}: ${stderr}`);

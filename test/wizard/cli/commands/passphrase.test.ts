@@ -136,7 +136,7 @@ terminal.test(
     answer('correct horse');
     await pane.shows(/The same again/);
     answer('correct house');
-    await pane.shows(/that is not the same/);
+    await pane.shows(/the entries do not match/);
     pane.press('C-u');
     answer('correct horse');
     await pane.shows(/\? Create it in/);

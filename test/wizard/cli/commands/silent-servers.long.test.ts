@@ -40,7 +40,7 @@ async function ends(t: ExecutionContext, cluster: TestCluster, words: string): P
   const timer = setTimeout(() => run.kill('SIGKILL'), endsMs);
   const { code, stderr } = await run.ended.finally(() => clearTimeout(timer));
   t.log(`${Math.round((performance.now() - began) / 1000)} s, code ${code}: ${words}`);
-  t.true(code !== null && !stderr.includes('mistake in quorate itself'), `${words}: ${code} ${stderr}`);
+  t.true(code !== null && !stderr.includes('bug in quorate'), `${words}: ${code} ${stderr}`);
 }
 
 /** What accepts connections and is no member. */

@@ -98,6 +98,8 @@ terminal.test(
     await select(pane, 'stop trusting the old CA');
     await pane.shows(/Run it\?/);
     pane.press('Enter');
+    await pane.shows(/Stop trusting the old CA\?/);
+    answer(pane, 'y');
     await take('the old CA is dropped', ended);
     await again();
 

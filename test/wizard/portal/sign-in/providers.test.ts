@@ -81,7 +81,7 @@ test('settings adapt the sign-in to each kind of provider', async (t) => {
   await use(state.behaviour, { issuer: settings.issuer.replace('127.0.0.1', 'localhost') });
   t.regex(
     await refusal(),
-    /the provider calls itself https:\/\/127\.0\.0\.1:\d+, and portal\.signIn\.issuer is https:\/\/localhost/,
+    /the provider reports the issuer https:\/\/127\.0\.0\.1:\d+, and portal\.signIn\.issuer is https:\/\/localhost/,
   );
 });
 
@@ -178,7 +178,7 @@ test('a sign-in works in two tabs, under another name of the portal, for a termi
   for await (const line of createInterface(joining.stderr)) {
     const [, page, code] = /account at (\S+), with the code (\S+)/.exec(line) ?? [];
     if (page === undefined) continue;
-    t.regex(await curl(`-d code=AAAA-AAAA ${page}`), /no terminal waits/);
+    t.regex(await curl(`-d code=AAAA-AAAA ${page}`), /no sign-in is pending/);
     const [, next = ''] = /class="button" href="([^"]+)"/.exec(await curl(`-d code=${code} ${page}`)) ?? [];
     t.regex(await curl(`-L '${next.replaceAll('&amp;', '&')}'`), /Continue in your terminal/);
   }

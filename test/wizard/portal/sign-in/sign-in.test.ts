@@ -79,7 +79,7 @@ for (const engine of ['included', 'etcd'] as const) {
       directory.set('17', { name: 'ann', groups: ['staff'] });
       const refused = await quorate(['user', 'renew', kit]);
       t.is(refused.code, 1);
-      t.regex(refused.stderr, /your account gives no access any more/);
+      t.regex(refused.stderr, /your account no longer has access/);
       t.regex((await inKit(kit, 'ann', 'etcdctl get /app/hello')).stderr, /permission denied/);
       await signInAtPortal(page, portal, '17');
       t.regex((await page.textContent('[role=alert]')) ?? '', /none of your groups has access to demo/);
@@ -114,7 +114,7 @@ for (const engine of ['included', 'etcd'] as const) {
     // Nobody loses anything because the provider is down.
     await toggle();
     const unanswered = await quorate(['user', 'renew', kit]);
-    t.regex(unanswered.stderr, /the sign-in provider does not answer/);
+    t.regex(unanswered.stderr, /the sign-in provider is unavailable/);
     t.is((await inKit(kit, 'ben', 'etcdctl get --print-value-only /app/hello')).stdout, 'world\n');
     await toggle();
     directory.delete('ben');
