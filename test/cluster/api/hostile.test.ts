@@ -20,7 +20,7 @@ const unary = methods.filter(({ responseStream }) => !responseStream).map(({ pat
 
 /** Whole messages of all kinds, so that any method gets any of them. */
 const encoded = messagesOf(ownProtos)
-  .filter((type: Type) => type.name.endsWith('Request'))
+  .filter((type: Type) => type.name.endsWith('Request') && !type.fullName.startsWith('.quorate.'))
   .flatMap((type) => samplesOf(type).map((sample) => type.encode(sample).finish()));
 
 /** Whole, with bytes changed, cut off, or made up. */

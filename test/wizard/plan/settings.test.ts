@@ -59,7 +59,7 @@ test(refused, 'settings: { log-level: [debug] }', /must be text, a number, true 
 test(refused, 'settings: { log-level: "info\\nETCD_NAME=x" }', /control character/);
 test(refused, 'engine: etcd, settings: { audit-log: stderr }', /etcd does not have this setting/);
 test(refused, 'settings: { audit-log: /srv/audit.log }', /can't write \/srv\/audit\.log on its host/);
-test(refused, 'dataDir: data', /not an absolute path/);
+test(refused, 'dataDir: data', /must be an absolute path/);
 test(refused, 'dataDir: /var/lib', /top-level or system folder/);
 test(refused, 'dataDir: /home/ann/data', /a service can't keep data/);
 test(refused, 'instance: portal', /reserved/);
