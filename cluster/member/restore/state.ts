@@ -27,7 +27,8 @@ export interface RestoredState {
 /** The applied index of a new restored cluster: the state counts as the result of its first entry. */
 export const restoredIndex = index(1);
 
-const pendingBytesMax = 32 << 20;
+/** A commit takes several times as much memory. */
+const pendingBytesMax = 4 << 20;
 const sweepBudget = 500;
 
 /**
