@@ -35,7 +35,7 @@ test('a release has the notices, the licenses of Node.js and of its packages, an
   await promisify(execFile)('tar', ['-xzf', 'q.tar.gz'], { cwd: folder });
   const home = join(folder, 'opt/quorate', version());
   t.regex(read(home, 'THIRD_PARTY_NOTICES.txt'), /^zod /m);
-  t.regex(read(home, 'LICENSE.node'), /Node\.js/);
+  t.regex(read(home, 'NODE_LICENSE.txt'), /Node\.js/);
   t.true(existsSync(join(home, 'node_modules/node-addon-api/LICENSE.md')));
   const components = componentsIn(join(home, 'sbom.cdx.json'));
   for (const name of ['node', 'lmdb', 'zod'])

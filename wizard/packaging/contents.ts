@@ -29,7 +29,7 @@ const mainPath = 'dist/bundle/main.js';
 const carried = ['package.json', 'LICENSE', 'CHANGELOG.md', 'dist/man/quorate.1'];
 
 /** In a release, beside Quorate's own `LICENSE`. */
-export const nodeLicensePath = 'LICENSE.node';
+export const nodeLicensePath = 'NODE_LICENSE.txt';
 
 /** For a Node.js that was installed without its license. */
 export const nodeLicenseLink = (version: string): string =>

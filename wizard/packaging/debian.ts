@@ -25,7 +25,7 @@ const architectures: Readonly<Record<string, string>> = {
 const maintainer = 'Quorate <quorate@localhost>';
 
 const copyright = `Quorate is under the Apache License 2.0: /usr/share/common-licenses/Apache-2.0
-Copyright: the authors of Quorate
+Copyright 2026 the authors of Quorate
 
 ${home}/bin/node is Node.js, under the MIT license and others: ${home}/${nodeLicensePath}
 The licenses of the bundled packages are in ${home}/${noticesName}
@@ -36,7 +36,12 @@ const lintianOverrides = `# Node.js is included as its project builds it, so tha
 quorate: embedded-library *
 quorate: unstripped-binary-or-object *
 quorate: hardening-no-pie *
-quorate: unusual-interpreter *
+quorate: missing-dep-for-interpreter *
+quorate: wrong-path-for-interpreter *
+# Scripts that are sent to other hosts, and npm packages as they are published.
+quorate: script-not-executable *
+quorate: windows-devel-file-in-package *
+quorate: syntax-error-in-debian-changelog *
 # The package is built by its user, and has no maintainer to write to.
 quorate: bogus-mail-host *
 `;
