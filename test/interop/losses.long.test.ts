@@ -4,8 +4,10 @@ import { spawn } from 'node:child_process';
 import { cp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
+import { Backend, Kv } from '../../cluster/store/index.js';
 import type { Member } from '../../wizard/plan/plan.js';
 import { buildLaunchCommand } from '../../wizard/runtime/local/launch.js';
+import { put } from '../cluster/store/operations.js';
 import { judge } from '../judges.js';
 import { freePorts } from '../ports.js';
 import { LocalCluster } from './local-cluster.js';
@@ -85,6 +87,45 @@ serial('a member with writes that the others have lost says so, or raises CORRUP
   await until('status fails', async () => (await cluster.quorate('status')).code === 1);
   t.log(/contradicts/.test(cluster.log('m1')) ? 'contradiction' : 'CORRUPT');
   t.is((await cluster.quorate('recover', '--replace', 'm1', '--yes')).code, 0);
+});
+
+serial('status fails when members have applied the same entries and differ in revision', async (t) => {
+  const cluster = await three(t);
+  await cluster.kill(cluster.members, 'SIGTERM');
+  const backend = await Backend.open({ path: join(cluster.dir, 'data/m3/store/data.mdb') });
+  const kv = new Kv((name) => backend.table(name));
+  backend.transact(backend.appliedIndex, () => kv.apply(put('/app/only-here', 'value')));
+  await backend.commit();
+  await backend.close();
+  // Without the members' own comparison there is no alarm that status could report instead.
+  for (const name of cluster.members) await cluster.startMember(name, { ETCD_CORRUPT_CHECK_TIME: '0' });
+  await until('all serve', () => puts(cluster, ['m3']));
+  await until('status finds it', async () =>
+    /"isDiverged": ?true/.test((await cluster.quorate('status', '--json')).stdout),
+  );
+  const { code, stdout, stderr } = await cluster.quorate('status');
+  t.is(code, 1);
+  t.regex(stdout + stderr, /members with the same APPLIED have different revisions/);
+  t.is((await cluster.shell('root', 'etcdctl alarm list')).stdout, '');
+});
+
+serial('a member that was set back while the others run exits without saying that it is ready', async (t) => {
+  const cluster = await three(t);
+  const leader = await leaderOf(cluster);
+  const follower = cluster.members.find((name) => name !== leader) as string;
+  const [data, copy] = [join(cluster.dir, 'data', follower), join(cluster.dir, 'copy')];
+  await cluster.kill([follower], 'SIGTERM');
+  await cp(data, copy, { recursive: true });
+  await cluster.startMember(follower, {});
+  for (let count = 0; count < 6; count += 1) await until('it serves', () => puts(cluster, [follower]));
+  await cluster.kill([follower], 'SIGTERM');
+  await rm(data, { recursive: true });
+  await cp(copy, data, { recursive: true });
+  await cluster.startMember(follower, {});
+  await logs(cluster, follower, /^error: .*lost data/m);
+  const log = cluster.log(follower);
+  t.regex(log, /stopping after an error/);
+  t.notRegex(log.slice(log.indexOf('stopping after an error')), /ready to serve|published local member/);
 });
 
 serial('a second process with the data of a member is reported', async (t) => {

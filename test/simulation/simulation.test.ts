@@ -78,6 +78,12 @@ test.serial('the same while members are added, promoted and removed, including t
       t.true(sum >= Math.floor(changingSeeds.length / 4), `${name}: ${sum}`);
 });
 
+test.serial('no acknowledged write is lost when every founding member has lost its disk in turn', async (t) => {
+  const { faults, met } = await simulate(41_295, true);
+  t.true(met.allFoundersLost, 'the seed no longer produces this case: look for another one');
+  t.deepEqual(faults, []);
+});
+
 test.serial('the checks detect a member that takes part after losing its data', async (t) => {
   const { faults } = await simulate(forgetting, false, true);
   t.regex(faults.join(), /has this member lost data it once acknowledged/);

@@ -1,8 +1,9 @@
 import test from 'ava';
 import { ClusterError } from '../../../cluster/errors.js';
 import { index, memberId, noMember, term } from '../../../cluster/numbers.js';
+import type { Message } from '../../../cluster/raft/types.js';
 import { put } from '../store/operations.js';
-import { codeOf, defaults, heartbeat, leaderRig, lonelyRig } from './rig.js';
+import { codeOf, defaults, heartbeat, leaderRig, lonelyRig, self } from './rig.js';
 
 const propose = ({ consensus }: { consensus: Awaited<ReturnType<typeof lonelyRig>>['consensus'] }, value = 'v') =>
   consensus.propose(put('k', value), undefined);
@@ -63,6 +64,41 @@ test('changes that were sent shortly before a new leader was elected fail with a
   }
   t.is(await early, 'timeout');
   t.deepEqual(await Promise.all(waiting), ['timeout-leader-failure', 'timeout']);
+});
+
+/** The append with which the leader of a term starts it, in an empty log. */
+const firstAppend = (leaderTerm: number): Extract<Message, { kind: 'append' }> => ({
+  kind: 'append',
+  from: memberId(3n),
+  to: self,
+  term: term(leaderTerm),
+  prevIndex: index(0),
+  prevTerm: term(0),
+  entries: [{ index: index(1), term: term(leaderTerm), kind: 'empty', data: new Uint8Array() }],
+  commit: index(1),
+});
+
+test('a change that was lost with its leader fails when the next term begins, before its deadline', async (t) => {
+  const rig = await lonelyRig(t, { requestTimeoutMs: 60_000 });
+  await rig.receive(heartbeat);
+  const lost = codeOf(propose(rig));
+  await rig.pass(10);
+  await rig.receive(firstAppend(2));
+  const sentToNewLeader = codeOf(propose(rig));
+  await rig.pass(100);
+  t.is(await Promise.race([lost, 'pending']), 'timeout-leader-failure');
+  t.is(await Promise.race([sentToNewLeader, 'pending']), 'pending');
+});
+
+test("a warning says when the leader's log contradicts a committed entry", async (t) => {
+  const rig = await lonelyRig(t);
+  await rig.receive(firstAppend(2));
+  await rig.pass(100);
+  const next = { ...firstAppend(3), prevIndex: index(1), entries: [] };
+  await rig.receive({ ...next, prevTerm: term(2) });
+  t.deepEqual(rig.warnings, []);
+  await rig.receive({ ...next, prevTerm: term(3) });
+  t.deepEqual(rig.warnings, ["the leader's log contradicts an entry that is committed here"]);
 });
 
 test('changes that were sent over a lost connection fail with an error about the connection', async (t) => {

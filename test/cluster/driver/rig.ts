@@ -39,6 +39,7 @@ export interface Rig {
   readonly disk: SimulatedDisk;
   readonly sent: Message[];
   readonly failures: ClusterError[];
+  readonly warnings: string[];
   receive(message: Message): Promise<void>;
   /** Lets so much time pass. */
   pass(ms: number): Promise<void>;
@@ -69,6 +70,7 @@ export async function buildRig(
   const reads = new LinearizableReads(0, 200);
   const sent: Message[] = [];
   const failures: ClusterError[] = [];
+  const warnings: string[] = [];
   let connectedMs = Number.POSITIVE_INFINITY;
   let receive: (messages: readonly Message[]) => void = () => {};
   const network: PeerNetwork = {
@@ -120,7 +122,7 @@ export async function buildRig(
       snapshots: new SnapshotFiles(join(dir.snapshots), state, log),
       reads,
       clock,
-      logger: silentLogger,
+      logger: { ...silentLogger, warn: (message) => void warnings.push(message) },
       metrics: new Metrics(),
       onSlowApply: () => {},
       awaited: (id) => proposals.has(id),
@@ -157,6 +159,7 @@ export async function buildRig(
     disk,
     sent,
     failures,
+    warnings,
     pass,
     disconnect: () => {
       connectedMs = 0;
