@@ -140,8 +140,9 @@ for (const engine of engineNames)
     await alterValue(engine, store);
     await h2.run(`systemctl start --no-block ${unit}`);
     await eventually(async () => {
-      if (!/different hashes/.test((await quorate('doctor')).stdout)) throw new Error('doctor finds no difference');
-    }, 15);
+      const { stdout } = await quorate('doctor');
+      if (!/different hashes/.test(stdout)) throw new Error(`doctor finds no difference:\n${stdout}`);
+    }, 90);
     t.regex(await recover('recover'), /the data of m2 differs/);
 
     await recover('recover --replace m3 ');

@@ -162,7 +162,7 @@ const advice: Readonly<Partial<Record<DoctorCode, string>>> = {
   'even-voters': 'add or remove one',
   'plain-url': 'use https:// in --advertise-client-urls and --initial-advertise-peer-urls',
   'dead-address': 'set --advertise-client-urls to an address that others can reach and that its certificate contains',
-  'hashes-differ': 'quorate recover replaces the members that differ from the majority',
+  'hashes-differ': 'quorate recover',
   'access-differs': 'quorate access apply',
   'disk-low': 'free some disk space',
   'metrics-guarded': 'use http://127.0.0.1:2381',
@@ -175,7 +175,7 @@ const advice: Readonly<Partial<Record<DoctorCode, string>>> = {
   'no-settings':
     'use the systemd unit, environment file, configuration file, Compose file, manifest or script that starts etcd',
   'settings-incomplete': 'add the missing files to the command, and render templates first',
-  'values-unknown': 'quorate doctor --endpoints URL checks the running member',
+  'values-unknown': 'check the running member: quorate doctor --endpoints URL',
   'files-elsewhere': "run quorate doctor on the member's host",
   'version-unsupported': 'upgrade one minor version at a time',
   'yaml-invalid': 'fix the YAML',
