@@ -36,6 +36,16 @@ const { outputFiles: pageScripts, metafile: pageMetafile } = await build({
   target: 'es2022',
 });
 
+/** Shortens the local names in other projects' larger files, to keep the package small. Top-level names stay. */
+const shortenLocals = {
+  name: 'shorten-locals',
+  setup: (bundler) =>
+    bundler.onLoad({ filter: /node_modules.*\.[cm]?js$/ }, async ({ path }) => {
+      const source = readFileSync(path, 'utf8');
+      return { contents: source.length < 8192 ? source : (await transform(source, { minifyIdentifiers: true })).code };
+    }),
+};
+
 const { outputFiles: parts, metafile } = await build({
   entryPoints: {
     process: 'dist/wizard/cli/process.js',
@@ -54,6 +64,7 @@ const { outputFiles: parts, metafile } = await build({
   minifySyntax: true,
   minifyWhitespace: true,
   lineLimit: 200,
+  plugins: [shortenLocals],
   // Native, loaded only where the program waits for a person, or not at all.
   external: ['lmdb', 'bcrypt', '@node-rs/crc32-*', '*.node', 'inquirer', '@grpc/proto-loader'],
   // Bundled CommonJS packages ask for Node's own modules with require().

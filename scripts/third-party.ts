@@ -16,7 +16,7 @@ function bundledFolders(metafiles: readonly Metafile[]): readonly string[] {
   return [...new Set(inputs.flatMap((path) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(path) ?? []))].sort();
 }
 
-function noticeOf(folder: string): string {
+function noticeOf(folder: string): { readonly title: string; readonly text: string } {
   const { name, version, license, author } = readManifest(folder);
   const texts = readdirSync(folder)
     .filter((file) => /^(licen[cs]e|copying|notice|copyright)/i.test(file))
@@ -26,7 +26,15 @@ function noticeOf(folder: string): string {
   const holder = typeof author === 'object' ? author.name : (author ?? `the authors of ${name}`);
   const text =
     texts.join('\n\n') || `Copyright: ${holder}. The package names its license, but has no file with the text.`;
-  return `${name} ${version} (${license ?? 'see below'})\n\n${text}\n`;
+  return { title: `${name} ${version} (${license ?? 'see below'})`, text };
+}
+
+/** Each license text once, below the packages that have it. */
+function noticesOf(folders: readonly string[]): readonly string[] {
+  const titles = new Map<string, Set<string>>();
+  for (const { title, text } of folders.map(noticeOf))
+    titles.set(text, (titles.get(text) ?? new Set<string>()).add(title));
+  return [...titles].map(([text, packages]) => `${[...packages].join('\n')}\n\n${text}\n`);
 }
 
 /** Their contents by name. */
@@ -35,7 +43,7 @@ export function thirdPartyFiles(metafiles: readonly Metafile[]): Readonly<Record
   const introduction =
     'The files in dist/bundle contain code of these packages. Those in node_modules have their own license files.\n';
   return {
-    [noticesName]: [introduction, ...new Set(folders.map(noticeOf))].join(`\n${'='.repeat(80)}\n\n`),
+    [noticesName]: [introduction, ...noticesOf(folders)].join(`\n${'='.repeat(80)}\n\n`),
     [sbomName]: formatSbom(
       readManifest('.'),
       folders.map((folder) => npmComponent(readManifest(folder))),
