@@ -40,7 +40,7 @@ async function alterValue(engine: string, path: string): Promise<void> {
   const altered = (bytes: Uint8Array): Buffer =>
     Buffer.from(Buffer.from(bytes).toString('latin1').replaceAll('original', 'modified'), 'latin1');
   if (engine === 'etcd') return writeFile(path, altered(await readFile(path)));
-  // The included store would notice a wrong checksum.
+  // The included store would notice a wrong checksum. This also leaves a lock file of root, which the member must replace.
   const backend = await Backend.open({ path });
   const table = backend.table('revisions');
   backend.transact(backend.appliedIndex, () => {

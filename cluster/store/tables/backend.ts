@@ -66,6 +66,7 @@ export class Backend {
   static async open(options: BackendOptions): Promise<Backend> {
     const fresh = !existsSync(options.path) || statSync(options.path).size === 0;
     await removeDefragCopy(options.path);
+    await file.prepareLockFile(options.path);
     const contents = fresh ? nothing : await verifyStoreFile(options.path);
     const root = file.openLmdb(options.path, { noSync: options.inline ?? false });
     try {

@@ -1,4 +1,4 @@
-import { rm } from 'node:fs/promises';
+import { access, constants, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { open, type RootDatabase, type Transaction } from 'lmdb';
 import { syncPath } from '../../disk.js';
@@ -128,6 +128,16 @@ export function readAppliedIndex(rows: LmdbTable, options?: { readonly transacti
 /** Also records the row format and the sums of all other tables. */
 export const writeAppliedRecord = (rows: LmdbTable, applied: Index, sums: TableChecksums): void =>
   void rows.put(appliedIndexKey, encodeAppliedRecord(applied, sums));
+
+/**
+ * lmdb-js crashes if it can neither open nor create its lock file, for example after root ran a tool on the folder. The
+ * lock file holds no data, so one that is in the way is removed. @throws EACCES if the folder is not writable
+ */
+export async function prepareLockFile(path: string): Promise<void> {
+  const lock = `${path}-lock`;
+  await access(dirname(path), constants.W_OK);
+  await access(lock, constants.R_OK | constants.W_OK).catch(() => rm(lock, { force: true }));
+}
 
 /** Removes the file, if it exists, and LMDB's lock file. */
 export async function removeLmdbFiles(path: string): Promise<void> {
