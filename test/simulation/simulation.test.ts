@@ -84,6 +84,12 @@ test.serial('no acknowledged write is lost when every founding member has lost i
   t.deepEqual(faults, []);
 });
 
+test.serial('no acknowledged write is lost on the way out of the documented standstill', async (t) => {
+  const { faults, met } = await simulate(930_791, true);
+  t.true(met.standstill, 'the seed no longer produces this case: look for another one');
+  t.deepEqual(faults, []);
+});
+
 test.serial('the checks detect a member that takes part after losing its data', async (t) => {
   const { faults } = await simulate(forgetting, false, true);
   t.regex(faults.join(), /has this member lost data it once acknowledged/);

@@ -104,7 +104,8 @@ test('a member on damaged data does not start and says what, where and what to d
     damage(data);
     const { code, stdout, stderr } = await up(cluster);
     t.deepEqual([code, stdout], [1, ''], title);
-    t.regex(stderr, /^error: member m1 ended with code [12]: /, title);
+    // Some damage is found before the member is started.
+    t.regex(stderr, /^error: (member m1 ended with code [12]|0 of 1 members can run.*\n +m1): /, title);
     t.regex(stderr, said, title);
     rmSync(data, { recursive: true });
     cpSync(whole, data, { recursive: true });
