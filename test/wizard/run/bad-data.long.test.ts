@@ -107,10 +107,29 @@ test('a member on damaged data does not start and says what, where and what to d
     // Some damage is found before the member is started.
     t.regex(stderr, /^error: (member m1 ended with code [12]|0 of 1 members can run.*\n +m1): /, title);
     t.regex(stderr, said, title);
+    t.notRegex(stderr, /quorate member replace/, `${title}: a single member has no others to copy from`);
     rmSync(data, { recursive: true });
     cpSync(whole, data, { recursive: true });
   }
   t.is((await up(cluster)).code, 0);
+  t.deepEqual(await missing(cluster), []);
+});
+
+test('a single member whose log is truncated points to recover, which restores a backup', async (t) => {
+  t.timeout(120_000);
+  const cluster = await appliedCluster(t);
+  t.is((await up(cluster)).code, 0);
+  await put(cluster);
+  const backup = cluster.at('../saved.db');
+  t.is((await cluster.run(['snapshot', 'save', backup])).code, 0);
+  t.is((await cluster.run(['down'])).code, 0);
+  truncateSync(cluster.at(`data/m1/${log}`), 20_000);
+  t.is((await up(cluster)).code, 1);
+  const status = await cluster.run(['status']);
+  t.regex(status.stdout + status.stderr, /^hint: quorate recover --dir /m);
+  t.regex((await cluster.run(['recover', '--yes'])).stderr, /\nhint: .*quorate recover --backup /);
+  const { code, stderr } = await cluster.run(['recover', '--yes', '--backup', backup]);
+  t.is(code, 0, stderr);
   t.deepEqual(await missing(cluster), []);
 });
 

@@ -6,7 +6,7 @@ import type { Member, Plan } from '../../plan/plan.js';
 import { quorumSize } from '../../plan/plan.js';
 import { allDataLostError } from '../../runtime/local/checks.js';
 import { readLastRaftEntry } from '../../runtime/local/member-data.js';
-import { diagnoseMembers, memberReplaceCommand } from '../../runtime/local/member-faults.js';
+import { diagnoseMembers, lostDataCommand, memberReplaceCommand } from '../../runtime/local/member-faults.js';
 import { stopMembers } from '../../runtime/local/member-process.js';
 import type { MemberFault } from '../../runtime/runtime.js';
 import type { Workspace } from '../../workspace/workspace.js';
@@ -28,7 +28,7 @@ export interface Survivor {
 export async function findSurvivor(plan: Plan, dir: string, replaced: string): Promise<Survivor | undefined> {
   const { members } = plan;
   const faults = await diagnoseMembers(plan, dir, members);
-  const lost = faults.filter(({ name, next }) => next === memberReplaceCommand(name, dir));
+  const lost = faults.filter(({ name, next }) => next === lostDataCommand(plan, name, dir));
   if (members.length - lost.length >= quorumSize(members.length)) return undefined;
   await stopMembers(
     dir,

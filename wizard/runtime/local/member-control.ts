@@ -3,7 +3,7 @@ import { basename } from 'node:path';
 import type { Member, Plan } from '../../plan/plan.js';
 import type { MemberControl } from '../member-control.js';
 import { buildLaunchCommand, localDataFolder } from './launch.js';
-import { diagnoseMembers, memberReplaceCommand } from './member-faults.js';
+import { diagnoseMembers, lostDataCommand } from './member-faults.js';
 import { readLogTail } from './member-log.js';
 import { startMember, stopMember } from './member-process.js';
 
@@ -17,7 +17,7 @@ export function localMemberControl(plan: Plan, dir: string): MemberControl {
     restoresInPlace: true,
     async inspect(member) {
       const [fault] = await diagnoseMembers(plan, dir, [member]);
-      return fault?.next === memberReplaceCommand(member.name, dir)
+      return fault?.next === lostDataCommand(plan, member.name, dir)
         ? { state: 'lost', why: fault.why }
         : { state: 'present' };
     },

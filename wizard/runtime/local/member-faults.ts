@@ -13,6 +13,10 @@ import { readLogStartOffset, readMemberPid, uncleanExitReason } from './pid-file
 export const memberReplaceCommand = (name: string, dir: string): string =>
   `quorate member replace ${name} --dir ${quoteShellIfNeeded(dir)}`;
 
+/** The command for a member whose data is lost. A single member has no others to copy it from, and needs a backup. */
+export const lostDataCommand = ({ members }: Plan, name: string, dir: string): string =>
+  members.length > 1 ? memberReplaceCommand(name, dir) : `quorate recover --dir ${quoteShellIfNeeded(dir)}`;
+
 /** Checks the data of a member before it is started: without it, the member could vote a second time. */
 export async function dataFault(plan: Plan, dir: string, member: Member): Promise<MemberFault | undefined> {
   const { name } = member;
@@ -27,7 +31,7 @@ export async function dataFault(plan: Plan, dir: string, member: Member): Promis
     };
   }
   if (!(await wasMember(dir, name))) return undefined;
-  return { name, why: 'its data is missing, although it was a member before', next: memberReplaceCommand(name, dir) };
+  return { name, why: 'its data is missing, although it was a member before', next: lostDataCommand(plan, name, dir) };
 }
 
 /** Diagnoses unavailable members from their data and logs. */
@@ -46,8 +50,8 @@ export async function diagnoseMembers(
     const cluster = clusters.get(name);
     if (usual !== undefined && cluster !== undefined && cluster !== usual) return foreign(name, cluster, usual, dir);
     const pid = await readMemberPid(dir, name);
-    if (pid !== undefined) return loggedFault(dir, name);
-    return (await dataFault(plan, dir, member)) ?? (await errorFault(dir, name));
+    if (pid !== undefined) return loggedFault(plan, dir, name);
+    return (await dataFault(plan, dir, member)) ?? (await errorFault(plan, dir, name));
   });
   return (await Promise.all(found)).filter((fault) => fault !== undefined);
 }
@@ -64,14 +68,14 @@ function mostFrequent(ids: readonly (string | undefined)[]): string | undefined 
 }
 
 /** Diagnoses a running member from its log, since its data may not exist yet. */
-async function loggedFault(dir: string, name: string): Promise<MemberFault | undefined> {
+async function loggedFault(plan: Plan, dir: string, name: string): Promise<MemberFault | undefined> {
   const why = await readIsolationReason(dir, name, (await readLogStartOffset(dir, name)) ?? 0);
-  return why === undefined ? undefined : { name, why, next: memberReplaceCommand(name, dir) };
+  return why === undefined ? undefined : { name, why, next: lostDataCommand(plan, name, dir) };
 }
 
-async function errorFault(dir: string, name: string): Promise<MemberFault | undefined> {
+async function errorFault(plan: Plan, dir: string, name: string): Promise<MemberFault | undefined> {
   const error = await readLastLoggedError(dir, name);
-  return error === undefined ? undefined : faultOfWords(dir, name, error);
+  return error === undefined ? undefined : faultFromExitReason(plan, dir, name, error);
 }
 
 /** Members start within this time, unless the store is huge. */
@@ -108,17 +112,22 @@ export async function diagnoseUnresponsive(
 const withCommand = (hint: string | undefined, dir: string): string | undefined =>
   hint?.includes('start the member again') === true ? `${hint}: ${upCommandLine(dir)}` : hint;
 
-function faultOfWords(dir: string, name: string, { text, hint }: ExitReason): MemberFault {
+function faultFromExitReason(plan: Plan, dir: string, name: string, { text, hint }: ExitReason): MemberFault {
   const isLost = lostDataPattern.test(text) || hint?.includes('member replace') === true;
   const next = isLost
-    ? memberReplaceCommand(name, dir)
+    ? lostDataCommand(plan, name, dir)
     : (withCommand(hint, dir) ?? `look at its log: ${logPath(dir, name)}`);
   return { name, why: text.replace(/\s*\n\s*/g, ' '), next };
 }
 
 /** For a member that exited, or could not be started. */
-export const faultFromError = (dir: string, name: string, { message, hint, details }: WizardError): MemberFault =>
-  faultOfWords(dir, name, {
+export const faultFromError = (
+  plan: Plan,
+  dir: string,
+  name: string,
+  { message, hint, details }: WizardError,
+): MemberFault =>
+  faultFromExitReason(plan, dir, name, {
     text: typeof details.text === 'string' ? details.text : message,
     ...(typeof details.memberHint === 'string' ? { hint: details.memberHint } : hint === undefined ? {} : { hint }),
   });

@@ -113,7 +113,7 @@ export class StartupWaiter {
     this.#faults.set(
       name,
       error instanceof WizardError
-        ? faultFromError(this.#options.dir, name, error)
+        ? faultFromError(this.#options.plan, this.#options.dir, name, error)
         : { name, why: error.message, next: 'quorate doctor' },
     );
   }
