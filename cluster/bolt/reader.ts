@@ -71,10 +71,23 @@ export class BoltReader {
   }
 
   /** Rows in key order; none when the bucket does not exist. The bytes are views into their page. */
-  *rows(name: string): Generator<Row> {
+  rows(name: string): Generator<Row> {
+    return this.#rows(name, this.#tree());
+  }
+
+  /** Like `rows`, but all pages share one buffer: a row is valid only until the next one is read. */
+  scan(name: string): Generator<Row> {
+    let buffer = Buffer.alloc(0);
+    const tree = new TreeReader(this.path, this.meta, (position, length) => {
+      if (buffer.length < length) buffer = Buffer.allocUnsafe(length);
+      return this.read(position, length, buffer);
+    });
+    return this.#rows(name, tree);
+  }
+
+  *#rows(name: string, tree: TreeReader): Generator<Row> {
     const bucket = this.#buckets.get(name);
     if (bucket === undefined) return;
-    const tree = this.#tree();
     const elements = 'inline' in bucket ? tree.leaf(bucket.inline, `bucket "${name}"`) : tree.elements(bucket.root);
     for (const { key, value, flags } of elements) {
       if (flags !== 0) throw snapshotDamagedError(this.path, `bucket "${name}" holds another bucket`);

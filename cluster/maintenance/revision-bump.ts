@@ -31,13 +31,10 @@ export async function summarizeSnapshot(
     const wanted = Buffer.from(prefix);
     let latest = Math.max(1, snapshot.compaction.compacted ?? 0);
     let hasPrefix = false;
-    for (const portion of snapshot.changes()) {
-      for (const { changeId, key } of portion) {
-        latest = Math.max(latest, changeId.main);
-        hasPrefix ||= wanted.equals(key.subarray(0, wanted.length));
-      }
-      await yieldToEventLoop(signal);
-    }
+    await snapshot.scanChanges(({ changeId, key }) => {
+      latest = Math.max(latest, changeId.main);
+      hasPrefix ||= wanted.equals(key.subarray(0, wanted.length));
+    }, signal);
     return { revision: revision(latest), hasPrefix, hasDigest: !missing };
   } finally {
     snapshot.close();

@@ -96,6 +96,24 @@ export class SnapshotReader {
     for (const portion of batchRows(this.file.rows('key'))) yield portion.map((row) => this.#change(row));
   }
 
+  /** Visits each row without allocating its bytes, which `visit` must not keep. @throws ClusterError cancelled */
+  async scan(bucket: string, visit: (row: Row) => void, signal?: AbortSignal): Promise<void> {
+    let [rows, bytes] = [0, 0];
+    for (const row of this.file.scan(bucket)) {
+      visit(row);
+      rows += 1;
+      bytes += row[0].length + row[1].length;
+      if (rows < portionMax && bytes < portionBytesMax) continue;
+      [rows, bytes] = [0, 0];
+      await yieldToEventLoop(signal);
+    }
+  }
+
+  /** Like `scan`, for the changes in their order. */
+  scanChanges(visit: (change: SnapshotChange) => void, signal?: AbortSignal): Promise<void> {
+    return this.scan('key', (row) => visit(this.#change(row)), signal);
+  }
+
   leases(): readonly SnapshotLease[] {
     return [...this.file.rows('lease')].map(([, value]) => {
       const { ID, TTL, RemainingTTL } = this.#decoded('a lease', () => leasepb.Lease.decode(value));
@@ -184,13 +202,13 @@ export async function snapshotStatus(path: string, reading: SnapshotReadOptions 
     const { file, version } = snapshot;
     const { revision, keys } = await countKeys(snapshot, reading);
     let [hash, rows] = [0, 0];
+    const add = ([key, value]: Row): void => {
+      hash = crc32c(value, crc32c(key, hash));
+      rows += 1;
+    };
     for (const bucket of file.buckets) {
       hash = crc32c(bucket, hash);
-      for (const portion of batchRows(file.rows(bucket))) {
-        for (const [key, value] of portion) hash = crc32c(value, crc32c(key, hash));
-        rows += portion.length;
-        await yieldToEventLoop(reading.signal);
-      }
+      await snapshot.scan(bucket, add, reading.signal);
     }
     return { hash, revision, keys, rows, size: file.bytes, version, hasDigest: !missing };
   } finally {
@@ -201,15 +219,12 @@ export async function snapshotStatus(path: string, reading: SnapshotReadOptions 
 async function countKeys(snapshot: SnapshotReader, { signal }: SnapshotReadOptions) {
   const there = new Set<string>();
   let revision = 0;
-  for (const portion of snapshot.changes()) {
-    for (const { changeId, key, tombstone } of portion) {
-      revision = changeId.main;
-      if (key.length === 0) continue;
-      const name = Buffer.from(key).toString('latin1');
-      if (tombstone) there.delete(name);
-      else there.add(name);
-    }
-    await yieldToEventLoop(signal);
-  }
+  await snapshot.scanChanges(({ changeId, key, tombstone }) => {
+    revision = changeId.main;
+    if (key.length === 0) return;
+    const name = Buffer.from(key).toString('latin1');
+    if (tombstone) there.delete(name);
+    else there.add(name);
+  }, signal);
   return { revision, keys: there.size };
 }

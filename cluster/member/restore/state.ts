@@ -92,14 +92,11 @@ async function importHistory(snapshot: SnapshotReader, backend: Backend, bump: n
  */
 async function latestOf(snapshot: SnapshotReader, { signal }: SnapshotReadOptions) {
   let [latest, marked, changes] = [1, 0, 0];
-  for (const portion of snapshot.changes()) {
-    for (const { changeId, key } of portion) {
-      latest = changeId.main;
-      if (key.length === 0) marked = changeId.main;
-    }
-    changes += portion.length;
-    await yieldToEventLoop(signal);
-  }
+  await snapshot.scanChanges(({ changeId, key }) => {
+    latest = changeId.main;
+    if (key.length === 0) marked = changeId.main;
+    changes += 1;
+  }, signal);
   return { revision: Math.max(latest, snapshot.compaction.compacted ?? 0), marked, changes };
 }
 

@@ -43,7 +43,9 @@ for (const [what, content] of Object.entries(contents)) {
       name,
       rows.map((each) => each.map((bytes) => Buffer.from(bytes).toString('latin1'))),
     ]);
-    t.deepEqual(readAll(await boltFile(t, content)), Object.fromEntries(expected));
+    const path = await boltFile(t, content);
+    t.deepEqual(readAll(path), Object.fromEntries(expected));
+    t.deepEqual(readAll(path, 'scan'), Object.fromEntries(expected));
   });
   // etcdctl reads rows of the bucket `key` as revisions.
   if (content.key !== undefined) continue;
@@ -105,11 +107,15 @@ test('with any byte of a file changed, reading ends with a proper error or with 
     const bytes = Buffer.from(sound);
     bytes[at] = (bytes[at] ?? 0) ^ (1 << (at % 8));
     await writeFile(damagedPath, bytes);
-    try {
-      readAll(damagedPath);
-    } catch (error) {
-      said.push(refusal(error));
-    }
+    const [read, scanned] = (['rows', 'scan'] as const).map((method) => {
+      try {
+        return readAll(damagedPath, method);
+      } catch (error) {
+        return refusal(error);
+      }
+    });
+    t.deepEqual(scanned, read);
+    if (typeof read === 'string') said.push(read);
   }
   t.true(said.length > 100, String(said.length));
   t.deepEqual(

@@ -23,12 +23,15 @@ export async function boltFile(t: ExecutionContext, content: Content, pageBytes?
 }
 
 /** Everything in the file, keys and values as latin1 text. @throws ClusterError what the reader throws */
-export function readAll(path: string): Record<string, [string, string][]> {
+export function readAll(path: string, method: 'rows' | 'scan' = 'rows'): Record<string, [string, string][]> {
   const reader = BoltReader.open(path);
   const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString('latin1');
   try {
     return Object.fromEntries(
-      reader.buckets.map((name) => [name, [...reader.rows(name)].map(([key, value]) => [text(key), text(value)])]),
+      reader.buckets.map((name) => [
+        name,
+        Array.from(reader[method](name), ([key, value]): [string, string] => [text(key), text(value)]),
+      ]),
     );
   } finally {
     reader.close();
