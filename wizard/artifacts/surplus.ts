@@ -84,7 +84,7 @@ function otherwiseNeeded(plan: Plan, member: Member, dir: string): Candidate[] {
     runModes.flatMap((run) =>
       clusters.map((cluster) => ({
         ...plan,
-        upkeep: { onHosts: run === 'systemd' },
+        upkeep: { onHosts: true },
         cluster: { ...cluster, engine, run },
       })),
     ),
