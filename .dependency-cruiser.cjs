@@ -77,7 +77,7 @@ const houses = {
       'cached',
       'errors',
       'find-in-path',
-      'node-flag',
+      'v8-flags',
       'finding',
       'future',
       'input',

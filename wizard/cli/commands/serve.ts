@@ -1,4 +1,3 @@
-import { setFlagsFromString } from 'node:v8';
 import {
   ClusterError,
   etcdVersion,
@@ -12,6 +11,7 @@ import {
   readMemberConfig,
 } from '#cluster/server';
 import { type ExitCode, exitCodes } from '../../errors.js';
+import { tuneGarbageCollector } from '../../v8-flags.js';
 import { version } from '../../version.js';
 import { abortOnSignals, untilAborted } from './end-signal.js';
 
@@ -42,8 +42,7 @@ export async function serveCommand(args: readonly string[]): Promise<ExitCode> {
     process.stdout.write(`etcd Version: ${etcdVersion}\nQuorate Version: ${version()}\n`);
     return exitCodes.done;
   }
-  // By default V8 lets garbage grow to three times the live heap, and node:http2 leaves much of it.
-  setFlagsFromString('--heap-growing-percent=60');
+  tuneGarbageCollector();
   const file = await loadConfigFile(args, process.env);
   const { config, warnings } = readMemberConfig(args, process.env, file);
   const { logger, close } = openLogger(config);
