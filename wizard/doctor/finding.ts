@@ -135,7 +135,7 @@ const ownReasons = {
   placeholder: 'the file was copied from a template and not filled in',
   'pod-forgets': 'the data is lost with the container, and the cluster rejects the empty member',
   'pod-refers': "static pods can't use API objects: the kubelet does not start the pod",
-  'pod-unreadable': 'the kubelet ignores invalid manifests',
+  'pod-unreadable': 'the kubelet ignores an invalid manifest, and the API server rejects it',
   'pod-files': 'the files do not exist in the container: etcd does not start',
   'pod-network': 'the pod gets its own IP address, not the one that the member advertises',
   'probe-refused': 'the kubelet has no client certificate: the probe fails, and healthy members are restarted',

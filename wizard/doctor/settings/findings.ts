@@ -54,6 +54,7 @@ const fatalCodes: readonly DoctorCode[] = [
   'flags-exclude',
   'pod-files',
   'pod-refers',
+  'pod-unreadable',
   'certificate-missing',
   'certificate-unreadable',
   'authority-unreadable',

@@ -7,6 +7,7 @@ import { type ConfiguredMember, requiresClientCertificate, type SettingsRule, tl
 import { findContainingMount } from './sources/container.js';
 import type { PodContainer } from './sources/launch.js';
 import { mountsOf } from './sources/manifest.js';
+import { asMappingList } from './sources/yaml.js';
 import { loadsCertificates } from './start.js';
 import { isResolved } from './values.js';
 
@@ -57,6 +58,20 @@ const probes: PodRule = ({ container }, member) =>
       ),
     );
 
+/** Kubernetes does not convert numbers and booleans to strings. */
+const unquotedValues: PodRule = ({ container }, { where }) => {
+  const isUnquoted = (value: unknown): boolean => typeof value === 'number' || typeof value === 'boolean';
+  const fields = [
+    ...['command', 'args']
+      .filter((field) => [container[field]].flat().some(isUnquoted))
+      .map((field) => `an item of ${field}`),
+    ...asMappingList(container.env).flatMap(({ name, value }) => (isUnquoted(value) ? [`the value of ${name}`] : [])),
+  ];
+  return fields.map((field) =>
+    doctorErrorFinding('pod-unreadable', where, `${field} is not a string`, 'put it in quotes'),
+  );
+};
+
 const apiObjects: PodRule = ({ spec, volumes }, { where }) => {
   const written = JSON.stringify(spec);
   const referred = [
@@ -87,5 +102,5 @@ export const podRule: SettingsRule = (member) => {
   const { pod } = member.launch;
   if (pod === undefined) return [];
   const staticRules = pod.isStatic ? [apiObjects, network, supervision] : [];
-  return [data, certificateFiles, probes, ...staticRules].flatMap((rule) => rule(pod, member));
+  return [unquotedValues, data, certificateFiles, probes, ...staticRules].flatMap((rule) => rule(pod, member));
 };

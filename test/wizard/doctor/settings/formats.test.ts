@@ -183,6 +183,24 @@ test('a StatefulSet needs a volume claim, and no settings of a static pod', asyn
   t.deepEqual(problemsOf(await examine(t, `${set}  volumeClaimTemplates: [{ metadata: { name: d } }]\n`)), []);
 });
 
+for (const unquoted of [
+  'env: [{ name: ETCD_ENABLE_PPROF, value: yes }]',
+  'env: [{ name: A, value: 1 }]',
+  'args: [--snapshot-count, 100]',
+])
+  test(`a pod with ${unquoted} does not start`, async (t) => {
+    const report = await examine(t, deployment(`command: [etcd]\n${unquoted}`));
+    t.like(report.members, [{ starts: false }]);
+    t.true(problemsOf(report).includes('pod-unreadable'));
+  });
+
+test('in a Compose file, yes stays a word that etcd refuses, and merge keys work', async (t) => {
+  const compose = (value: string): string =>
+    `x-all: &all\n  ETCD_ENABLE_PPROF: ${value}\nservices:\n  a:\n    image: ${image}\n    environment:\n      <<: *all\n`;
+  t.like((await examine(t, compose('yes'))).members, [{ starts: false }]);
+  t.like((await examine(t, compose('true'))).members, [{ starts: true }]);
+});
+
 test('of an API server, only the connection to etcd is checked', async (t) => {
   const server = (url: string): string =>
     deployment(`command: [kube-apiserver, --proxy-client-cert-file=a, "--etcd-servers=${url}"]`);

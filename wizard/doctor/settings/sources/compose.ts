@@ -66,7 +66,7 @@ async function launchesOfService(
 }
 
 export async function findLaunchesInCompose(file: SourceFile, files: SourceFiles): Promise<ProcessLaunch[]> {
-  const [document = {}] = readYamlDocuments(file, files, 'yaml-invalid') ?? [];
+  const [document = {}] = readYamlDocuments(file, files, 'yaml-invalid', '1.2') ?? [];
   const folder = dirname(file.path);
   const dotenv = variablesOf((await files.at(join(folder, '.env')))?.text ?? '');
   const launches: ProcessLaunch[] = [];

@@ -8,16 +8,18 @@ import type { YamlMapping } from './launch.js';
 const maxAliasCount = 200;
 
 /**
- * Parses all documents as Go programs do: YAML 1.1, where the last of two equal keys counts.
+ * Parses all documents as Go programs do: the last of two equal keys counts.
+ * @param version etcd and Kubernetes read 1.1, in which `yes` is a boolean; Docker Compose reads 1.2
  * @returns undefined if the file is invalid, which is reported with this code
  */
 export function readYamlDocuments(
   file: SourceFile,
   files: SourceFiles,
   code: DoctorCode,
+  version: '1.1' | '1.2' = '1.1',
 ): readonly YamlMapping[] | undefined {
   try {
-    const documents = parseAllDocuments(file.text, { version: '1.1', uniqueKeys: false, logLevel: 'error' });
+    const documents = parseAllDocuments(file.text, { version, merge: true, uniqueKeys: false, logLevel: 'error' });
     const [broken] = documents.flatMap(({ errors }) => errors);
     if (broken !== undefined) throw broken;
     return documents.map((document) => asRecord(document.toJS({ maxAliasCount })));
