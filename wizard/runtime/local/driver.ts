@@ -95,12 +95,11 @@ export class LocalDriver implements RolloutDriver {
     const dir = this.#dir;
     for (const { kind, member: name } of steps) {
       assert(kind === 'start' || kind === 'restart', `members on this machine need no ${kind}`);
-      const { member } = this.#find(name);
+      const { member, host } = this.#find(name);
       const launch = await buildLaunchCommand(this.#plan, member, dir);
-      if (kind === 'restart') {
-        await replaceFile(restartRecord(dir), name, privateMode);
-        await stopMember(dir, name);
-      }
+      if (kind === 'restart') await replaceFile(restartRecord(dir), name, privateMode);
+      // A member that an interrupted command has started gets another `start` if it has not joined yet.
+      if (kind === 'restart' || host?.isRunning === true) await stopMember(dir, name);
       this.started.set(name, await startMember(dir, name, launch));
       if (kind === 'restart') await rememberMembers(dir, [member]);
       await rm(restartRecord(dir), { force: true });
