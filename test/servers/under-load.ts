@@ -8,7 +8,13 @@ import type { Servers } from './servers.js';
 
 const loadProgram = fileURLToPath(new URL('load.js', import.meta.url));
 
-/** Does this while a retrying client writes and reads. None of its requests may fail. @param dir the cluster's */
+/** What systemd has logged when it restarted a unit that had exited by itself. */
+const unplannedRestarts = `journalctl --no-pager -q -o cat _PID=1 | grep -E '^(quorate|etcd).*Scheduled restart' || true`;
+
+/**
+ * Does this while a retrying client writes and reads. No request may fail, and systemd may not have to restart a member.
+ * @param dir the cluster's
+ */
 export async function underLoad(
   t: ExecutionContext,
   { servers, admin }: Servers<3>,
@@ -29,4 +35,8 @@ export async function underLoad(
   t.log(`${requests} requests, ${retried} of them sent again`);
   t.deepEqual(failures, []);
   t.true(requests > 100);
+  for (const server of servers) {
+    t.regex(await server.run('journalctl --no-pager -q -o cat _PID=1'), /Started/, 'the journal is readable');
+    t.is(await server.run(unplannedRestarts), '', server.address);
+  }
 }
