@@ -34,6 +34,22 @@ const plainProgressMs = 5_000;
 /** Some terminals report no width, or 0. */
 const columnsOf = ({ columns }: NodeJS.WriteStream): number => columns || 80;
 
+type Cells = readonly (readonly TableCell[])[];
+
+const columnGap = '  ';
+
+const columnWidths = (rows: Cells): number[] =>
+  rows[0]?.map((_, column) => Math.max(...rows.map((row) => row[column]?.text.length ?? 0))) ?? [];
+
+const tableWidth = (rows: Cells): number =>
+  columnWidths(rows)
+    .map((width) => 'x'.repeat(width))
+    .join(columnGap)
+    .trimEnd().length;
+
+const withoutColumns = (rows: Cells, headings: readonly string[]): Cells =>
+  rows.map((row) => row.filter((_, column) => !headings.includes(rows[0]?.[column]?.text ?? '')));
+
 /** A command's output streams. */
 export class Terminal {
   readonly #options: TerminalOptions;
@@ -89,16 +105,22 @@ export class Terminal {
     this.bytes(`${escapeInvisibleInJson(JSON.stringify(value, undefined, 2))}\n`);
   }
 
-  /** Rows in aligned columns; the last one is not padded. */
-  table(rows: readonly (readonly (string | TableCell)[])[]): void {
-    const cells = rows.map((row) => row.map((cell): TableCell => (typeof cell === 'string' ? { text: cell } : cell)));
-    const widths = cells[0]?.map((_, column) => Math.max(...cells.map((row) => row[column]?.text.length ?? 0))) ?? [];
+  /**
+   * Rows in aligned columns; the last one is not padded.
+   *
+   * @param optional headings of the columns to omit on a terminal that is too narrow for the table
+   */
+  table(rows: readonly (readonly (string | TableCell)[])[], optional: readonly string[] = []): void {
+    const all = rows.map((row) => row.map((cell): TableCell => (typeof cell === 'string' ? { text: cell } : cell)));
+    const fits = !this.stdoutIsTerminal || tableWidth(all) <= this.columns;
+    const cells = fits ? all : withoutColumns(all, optional);
+    const widths = columnWidths(cells);
     for (const row of cells) {
       const padded = row.map(({ text, style }, column) => {
         const wide = text.padEnd(column === row.length - 1 ? 0 : (widths[column] ?? 0));
         return style === undefined ? wide : this.paint(style, wide);
       });
-      this.result(padded.join('  ').trimEnd());
+      this.result(padded.join(columnGap).trimEnd());
     }
   }
 

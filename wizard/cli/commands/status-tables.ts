@@ -89,7 +89,8 @@ export async function sayTables(terminal: Terminal, report: StatusReport, { dir,
   const { cluster, engine, members, certificates } = report;
   terminal.result(`${cluster} (${engine}): ${healthOf(report, terminal)}`);
   terminal.result('');
-  terminal.table(memberRows(members, true));
+  // Raft's counters matter only when something is wrong.
+  terminal.table(memberRows(members, true), report.healthy ? ['TERM', 'APPLIED'] : []);
   terminal.result('');
   terminal.table([['CERTIFICATE', 'VALID', 'FILE', ''], ...certificates.map(certificateRow)]);
   const due = certificates.filter((certificate) => isRenewalDue(certificate, now())).length;

@@ -19,7 +19,7 @@ export interface Film {
 /** What differs from run to run where members run: what they are given, and when. */
 export const withoutChances = (screen: string): string =>
   screen
-    .replace(/(?:leader|follower) +(https:\S+) +\d+ +\d+ +\d+ +\d+ +[\d.]+ MB/g, 'LEADER OR NOT  $1  AND SO ON')
+    .replace(/(?:leader|follower) +(https:\S+)(?: +\d+)+ +[\d.]+ MB/g, 'LEADER OR NOT  $1  AND SO ON')
     .replaceAll(`  ${version()}`, '  VERSION')
     .replace(/\b[0-9a-f]{32}\b/g, 'SERIAL')
     .replace(/pki-[0-9a-f]{16}/g, 'pki-NUMBER')
