@@ -31,7 +31,7 @@ const frees = (engine: 'included' | 'etcd', count: number) => async (t: Executio
   const leader = before.findIndex(({ leader, header }) => leader === header.memberId);
   t.true(before.every(({ dbSize }) => dbSize > 100 * megabyte.length));
 
-  if (count > 1) await refusesWithout(t, cluster, `m${((leader + 1) % count) + 1}`);
+  if (count > 1) await refusesWithout(t, cluster, (leader + 1) % count);
   const { code, stdout, stderr } = await cluster.run(['upkeep']);
   t.is(code, 0, stderr);
   const order = [...stdout.matchAll(/^defragmented (m\d): 1\d\d MB freed$/gm)].map(([, name]) => name);
@@ -42,14 +42,15 @@ const frees = (engine: 'included' | 'etcd', count: number) => async (t: Executio
 };
 
 /** A member that is defragmented does not serve: with another one down, the cluster could lose its majority. */
-async function refusesWithout(t: ExecutionContext, cluster: TestCluster, name: string): Promise<void> {
-  const pid = cluster.pid(name);
+async function refusesWithout(t: ExecutionContext, cluster: TestCluster, position: number): Promise<void> {
+  const pid = cluster.pid(`m${position + 1}`);
   t.truthy(pid);
   process.kill(Number(pid), 'SIGKILL');
   const { code, stdout, stderr } = await cluster.run(['upkeep']);
   t.is(code, 1);
   t.notRegex(stdout, /defragmented/);
-  t.regex(stderr, new RegExp(`^error: defragmentation: not healthy after \\d+ s: ${name} `, 'm'));
+  const unhealthy = /^error: defragmentation: .* all have to be healthy; these are not: (.*)$/m.exec(stderr)?.[1];
+  t.is(unhealthy, rootClient(t, cluster).endpoints[position], stderr);
   t.is((await cluster.run(['up', '-d'])).code, 0);
 }
 
