@@ -58,7 +58,7 @@ onServers.test('renewed certificates reach hosts or are reported, and a timer sa
   t.is(other.code, 1);
   t.regex(
     other.stderr,
-    /^error: hosts: m1 does not use its renewed certificate yet\nhint: quorate deploy m1, or copy /m,
+    /^error: hosts: m1 does not use its renewed certificate yet\nhint: quorate deploy m1 --dir \S+, or copy \S+\/members\/m1 to /m,
   );
 
   // The host has the program now.

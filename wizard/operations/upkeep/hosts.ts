@@ -88,7 +88,10 @@ async function isOutdated({ context }: UpkeepJob, { name, host, clientPort }: Me
   return served !== undefined && served.toString() !== filed.pem;
 }
 
-function notCopied({ context, plan }: UpkeepJob, { name }: Member): WizardError {
-  const hint = runtimeFor(plan).texts.deliver(context.dir, ` --dir ${quoteShellIfNeeded(context.dir)}`);
+function notCopied({ context: { dir }, plan }: UpkeepJob, member: Member): WizardError {
+  const { name } = member;
+  const { texts } = runtimeFor(plan);
+  const flag = ` --dir ${quoteShellIfNeeded(dir)}`;
+  const hint = texts.deliverTo?.(member, dir, flag) ?? texts.deliver(dir, flag);
   return new WizardError('plan-differs', `${name} does not use its renewed certificate yet`, { name, hint });
 }

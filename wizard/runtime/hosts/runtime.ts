@@ -22,6 +22,8 @@ const textsOf = (layout: HostLayout): RuntimeTexts => ({
     'quorate deploy, or copy members/NAME to their hosts and restart one member at a time; then run the same command again',
   addToStore: (flag, reason) => `start the cluster, then run quorate bootstrap${flag} (${reason})`,
   deliver: (_dir, flag) => `quorate deploy${flag}`,
+  deliverTo: ({ name, host }, dir, flag) =>
+    `quorate deploy ${name}${flag}, or copy ${quoteShellIfNeeded(join(dir, memberTree(name)))} to ${host}`,
   whenUploaded: ' once they are on their hosts',
   reachability: [],
   adoption: () => [],
