@@ -31,6 +31,8 @@ interface InboundOptions {
   /** Handles accepted streams, by path. */
   readonly methods: Readonly<Record<string, (stream: PeerStream, peer: Peer) => void>>;
   readonly onPeer: (peer: Peer) => void;
+  /** Called when a peer presents another certificate than on its previous message stream. */
+  readonly onNewCertificate: (peer: Peer) => void;
   readonly onStranger: (stranger: Peer) => void;
 }
 
@@ -40,6 +42,7 @@ export class InboundStreams {
   readonly #log: RateLimitedLog;
   readonly #streams = new Map<Socket, Peer>();
   readonly #messageSockets = new Map<MemberId, Socket>();
+  readonly #fingerprints = new Map<MemberId, string | undefined>();
 
   constructor(options: InboundOptions) {
     this.#options = options;
@@ -57,16 +60,25 @@ export class InboundStreams {
       const serve = this.#method(request);
       const peers = this.#options.peers();
       if (peers === undefined) throw new ClusterError('stopped', 'this member is still starting');
-      const peer = authenticatePeer(request.headers, identity, peers, certificateIn(socket), isRemoved);
+      const certificate = certificateIn(socket);
+      const peer = authenticatePeer(request.headers, identity, peers, certificate, isRemoved);
       this.#streams.set(socket, peer);
       socket.once('close', () => this.#streams.delete(socket));
       acceptUpgrade(socket, head);
       serve(new PeerStream(socket, 'accepted', limits), peer);
       onPeer(peer);
-      if (request.url === messagesPath) this.#watchForClone(socket, peer);
+      if (request.url !== messagesPath) return;
+      this.#watchForClone(socket, peer);
+      this.#noteCertificate(peer, certificate?.fingerprint256);
     } catch (error) {
       this.#refuse(request, socket, error);
     }
+  }
+
+  #noteCertificate(peer: Peer, fingerprint: string | undefined): void {
+    const previous = this.#fingerprints.get(peer.id);
+    this.#fingerprints.set(peer.id, fingerprint);
+    if (previous !== undefined && previous !== fingerprint) this.#options.onNewCertificate(peer);
   }
 
   /** Detects two processes with the same member id. After a normal reconnect, the old stream would time out. */

@@ -4,7 +4,7 @@ import { PeerMetrics } from '../metrics.js';
 import { formatHexId } from '../numbers.js';
 import type { Message } from '../raft/types.js';
 import { encodeBatch } from './codec.js';
-import { type DialOptions, dial } from './dial.js';
+import { type DialOptions, dial, dialAny } from './dial.js';
 import { SendQueue } from './limits.js';
 import type { Peer } from './network.js';
 import type { PeerStream } from './peer-stream.js';
@@ -44,6 +44,8 @@ export class PeerLink {
   #connectedSince: number | undefined;
   #wake: () => void = () => {};
   #stream: PeerStream | undefined;
+  #onStreamClosed: () => void = () => {};
+  #renewals = 0;
   #retryMs: number;
   #disconnectedSince = performance.now();
   #toldUnreachable = false;
@@ -85,6 +87,30 @@ export class PeerLink {
     this.#wake();
   }
 
+  /**
+   * Replaces the connection after a certificate has changed. The old one would be closed when its certificate expires,
+   * is revoked or loses its CA, and the proposals in transit would be lost. It stays in use until the new one works.
+   */
+  async renew(): Promise<void> {
+    if (this.#stream === undefined) return;
+    const renewal = ++this.#renewals;
+    const fields = { 'remote-peer-id': this.peer.id, name: this.peer.name };
+    try {
+      const next = await dialAny(this.#dialing, this.peer, messagesPath, this.#stop);
+      const old = this.#stream;
+      if (renewal !== this.#renewals || !old?.isOpen) return next.destroy();
+      old.end();
+      this.#use(next);
+      this.#logger.info('replaced the connection to peer after a certificate changed', fields);
+    } catch (error) {
+      if (this.#stop.aborted || this.#stream === undefined) return;
+      this.#log.warn('cannot connect to peer with the new certificate, keeping the old connection', {
+        ...fields,
+        error,
+      });
+    }
+  }
+
   async #run(): Promise<void> {
     for (let attempt = 0; !this.#stop.aborted; attempt++) {
       const url = this.peer.urls[attempt % this.peer.urls.length] ?? '';
@@ -106,11 +132,13 @@ export class PeerLink {
     const stream = await dial(this.#dialing, this.peer, url, messagesPath, this.#stop);
     const began = performance.now();
     try {
-      this.#connected(stream, url);
       // The reason does not matter, because the stream is opened again.
-      await stream.closed;
+      await new Promise<void>((resolve) => {
+        this.#onStreamClosed = resolve;
+        this.#connected(stream, url);
+      });
     } finally {
-      stream.destroy();
+      this.#stream?.destroy();
       this.#stream = undefined;
       this.#connectedSince = undefined;
       this.#metrics.connected = false;
@@ -127,14 +155,21 @@ export class PeerLink {
   #connected(stream: PeerStream, url: string): void {
     this.#metrics.connected = true;
     this.#connectedSince = performance.now();
-    this.#stream = stream;
     this.#wasConnected = true;
-    stream.onRoom(() => this.#flush());
-    // The peer sends only pings here.
-    stream.read(() => {});
     this.#retryMs = this.#dialing.limits.retryMinMs;
     this.#toldUnreachable = false;
     this.#logger.info('connected to peer', { 'remote-peer-id': this.peer.id, name: this.peer.name, url });
+    this.#use(stream);
+  }
+
+  #use(stream: PeerStream): void {
+    this.#stream = stream;
+    void stream.closed.then(() => {
+      if (this.#stream === stream) this.#onStreamClosed();
+    });
+    stream.onRoom(() => this.#flush());
+    // The peer sends only pings here.
+    stream.read(() => {});
     this.#flush();
   }
 

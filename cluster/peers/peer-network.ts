@@ -63,6 +63,7 @@ export class TcpPeerNetwork implements PeerNetwork {
   readonly #admission: TlsAdmissionControl | undefined;
   readonly #inbound: InboundStreams;
   readonly #metrics: Metrics;
+  readonly #stopRenewing: (() => void) | undefined;
   readonly #connections = new Map<MemberId, Connections>();
   readonly #topics = new Map<string, RpcHandler>();
   readonly #receiving = new Map<MemberId, PeerStream>();
@@ -119,7 +120,11 @@ export class TcpPeerNetwork implements PeerNetwork {
         [snapshotPath]: (stream, peer) => void this.#receiveSnapshot(stream, peer),
       },
       onPeer: (peer) => this.#connections.get(peer.id)?.link.retryNow(),
+      onNewCertificate: (peer) => void this.#connections.get(peer.id)?.link.renew(),
       onStranger: (stranger) => this.#onStranger(stranger),
+    });
+    this.#stopRenewing = this.#dialing.material?.onNewCertificate(() => {
+      for (const { link } of this.#connections.values()) void link.renew();
     });
   }
 
@@ -216,6 +221,7 @@ export class TcpPeerNetwork implements PeerNetwork {
     const reason = new ClusterError('stopped', 'this member is stopping');
     this.#closed = true;
     for (const peer of this.#peers?.values() ?? []) this.#forget(peer, reason);
+    this.#stopRenewing?.();
     this.#inbound.close();
     this.#admission?.close();
     await Promise.all(this.#listeners.map((listener) => listener.close()));

@@ -74,6 +74,16 @@ export class TlsMaterial {
     return () => void this.#listeners.delete(listener);
   }
 
+  /** Like `onChange`, but only if the certificate itself has changed. */
+  onNewCertificate(listener: () => void): () => void {
+    let known = this.#pair.certificate.fingerprint256;
+    return this.onChange(() => {
+      const previous = known;
+      known = this.#pair.certificate.fingerprint256;
+      if (known !== previous) listener();
+    });
+  }
+
   /**
    * Loads the files if they have changed and are valid. Costs one `stat` per file, which is cheap enough for every
    * handshake.

@@ -1,5 +1,5 @@
 import { X509Certificate } from 'node:crypto';
-import { readFileSync } from 'node:fs';
+import { copyFileSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { mayBeMemberCertificate } from '../../../cluster/tls/certificate-id.js';
@@ -55,6 +55,58 @@ test('no messages are exchanged with a member once its certificate is revoked', 
     one.logger.warnings().some((line) => line.startsWith('rejected connection')),
   );
   t.deepEqual([one.heard.length, two.heard.length], [before, heardByTwo]);
+});
+
+test('no message is lost when a certificate is renewed and the old one is revoked', async (t) => {
+  const { folder, revocations, crl, certificate } = certified(t);
+  const one = await openMember(t, { id: 1n, files: certificate('m1') });
+  const files = certificate('m2');
+  const two = await openMember(t, { id: 2n, files });
+  introduce(one, two);
+  await hears(one, two, 0);
+  await hears(two, one, 0);
+  // The first attempts to connect may have failed.
+  for (const { unreachable } of [one, two]) unreachable.length = 0;
+  let sent = 0;
+  const sending = setInterval(() => {
+    sent += 1;
+    one.network.send([heartbeat(one, two, sent)]);
+    two.network.send([heartbeat(two, one, sent)]);
+  }, 1);
+  t.teardown(() => clearInterval(sending));
+  const logged = (pattern: RegExp) =>
+    eventually(`both logging ${pattern.source}`, () =>
+      [one, two].every(({ logger }) => logger.lines.some(({ message }) => pattern.test(message))),
+    );
+
+  const old = join(folder, 'old.crt');
+  copyFileSync(files.cert, old);
+  certificate('m2');
+  await logged(/^replaced the connection to peer/);
+  revocations.revoke(old);
+  revocations.write(crl);
+  await eventually('both reading the list', () =>
+    [one, two].every(({ material }) => material?.pair.revocation?.size === 1),
+  );
+  clearInterval(sending);
+  await hears(one, two, sent + 1);
+  await hears(two, one, sent + 1);
+  for (const { heard, unreachable, logger } of [one, two]) {
+    t.is(new Set(contexts(heard)).size, sent + 2);
+    t.deepEqual(unreachable, []);
+    t.false(logger.warnings().some((line) => line.startsWith('lost connection')));
+  }
+});
+
+test('a connection stays in use if the new certificate is refused', async (t) => {
+  const { folder, certificate } = certified(t);
+  const one = await openMember(t, { id: 1n, files: certificate('m1') });
+  const two = await openMember(t, { id: 2n, files: certificate('m2') });
+  introduce(one, two);
+  await hears(two, one, 1);
+  issue(folder, makeAuthority(folder, 'other'), { name: 'm2' });
+  await eventually('the warning', () => two.logger.warnings().some((line) => /keeping the old connection/.test(line)));
+  t.true(await hears(two, one, 2));
 });
 
 test('members whose CN is not allowed are refused in both directions', async (t) => {

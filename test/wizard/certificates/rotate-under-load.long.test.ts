@@ -1,3 +1,4 @@
+import { readFile } from 'node:fs/promises';
 import test, { type ExecutionContext } from 'ava';
 import { judge } from '../../judges.js';
 import { load, RetryingClient } from '../../retrying-client.js';
@@ -26,6 +27,10 @@ const underLoad = (engine: 'included' | 'etcd') => async (t: ExecutionContext) =
   t.true(requests > 20, `${requests} requests`);
   t.log(`${requests} requests, ${retried} of them sent again, none failed`);
   t.is((await cluster.run(['status'])).code, 0);
+  if (engine === 'etcd') return;
+  // A write that is forwarded on such a connection times out, and not every client retries.
+  for (const { name } of cluster.members)
+    t.notRegex(await readFile(cluster.at(`run/${name}.log`), 'utf8'), /lost connection to peer/, name);
 };
 
 test('the CA is rotated while three included members serve, without a failed request', underLoad('included'));
