@@ -62,7 +62,9 @@ const installLine = (dir: string, member: string, host: string, unit: string): s
   `tar -cC ${dir}/members/${member} etc | ssh root@${host} 'tar -xC / --no-same-owner && systemctl daemon-reload && systemctl enable --now ${unit}'`;
 
 /** Type=exec: a unit is active before the member serves. */
-const serving = "timeout 30 sh -c 'until ss -Hltn sport = 2379 | grep -q .; do sleep 0.1; done'";
+const servingOn = (port: number): string =>
+  `timeout 30 sh -c 'until ss -Hltn sport = ${port} | grep -q .; do sleep 0.1; done'`;
+const serving = servingOn(2379);
 
 const serialIn = (path: string): string => new X509Certificate(readFileSync(path)).serialNumber;
 const requests = fileURLToPath(new URL('requests.js', import.meta.url));
@@ -89,6 +91,7 @@ for (const engine of engineNames) {
       const lines = hosts.map((host, index) => installLine(dir, `m${index + 1}`, host, unit));
       await execute(...admin('sh', '-ec', lines.join('\n')));
       if (engine === 'etcd') await execute(...admin(process.execPath, main, 'bootstrap', '--dir', dir));
+      await h1.run(servingOn(443));
 
       await execute(process.execPath, [main, 'cert', 'renew', 'm1', '--new-key', '--dir', dir]);
       const serial = serialIn(join(dir, 'members/m1/etc/quorate/server.crt'));
@@ -100,6 +103,7 @@ for (const engine of engineNames) {
 
       await h1.stop();
       await h1.boot();
+      await h1.run(servingOn(443));
       const after = await execute(
         ...admin(process.execPath, requests, 'h1-ipv6', '443', join(dir, 'users/root'), serial),
       );
