@@ -4,7 +4,7 @@ import assert from 'node:assert';
 import { setTimeout as delay } from 'node:timers/promises';
 import { mapConcurrent } from '../concurrent.js';
 import { WizardError } from '../errors.js';
-import { type Member, quorumSize } from '../plan/plan.js';
+import type { Member } from '../plan/plan.js';
 import type { HostStep, MemberFacts, RolloutDriver, RolloutStep } from '../runtime/driver.js';
 import { withRootClient } from '../store/client.js';
 import { notHealthyError, pollHealth } from '../store/health.js';
@@ -12,13 +12,20 @@ import { promoteLearner, updatePeerUrls } from '../store/membership.js';
 import type { Workspace } from '../workspace/workspace.js';
 import { progressText } from './describe.js';
 import { observeCluster } from './observe.js';
-import { canRestart, type ObservedState, type Rollout } from './planner.js';
+import { canRestart, hasQuorum, type ObservedState, type Rollout } from './planner.js';
 
 /** The client is recreated after this time, because the route to members may be known only once they listen. */
 const reconnectMs = 3_000;
 /** A member that served a moment ago may be in an election. */
 const quorumTimeoutMs = 20_000;
 const quorumPollMs = 250;
+
+function quorumAtRiskError(name: string, observed: ObservedState): WizardError {
+  const down = observed.flatMap((each) => (each.role === 'voter' && !each.isServing ? each.name : [])).join(', ');
+  return new WizardError('unhealthy', `${name} was not restarted: without ${down}, the cluster would lose its quorum`, {
+    hint: `start ${down}, then run the same command again`,
+  });
+}
 
 export class RolloutExecutor {
   /** The steps that have been performed. */
@@ -29,6 +36,7 @@ export class RolloutExecutor {
   readonly #addresses: Map<string, Member>;
   /** The members that are restarted one at a time. */
   readonly #serving: Set<string>;
+  readonly #hadQuorum: boolean;
 
   constructor(workspace: Workspace, driver: RolloutDriver, facts: readonly MemberFacts[], observed: ObservedState) {
     this.#workspace = workspace;
@@ -37,6 +45,7 @@ export class RolloutExecutor {
       [...workspace.plan.members, ...facts.map(({ present }) => present)].map((member) => [member.name, member]),
     );
     this.#serving = new Set(observed.filter(({ isServing }) => isServing).map(({ name }) => name));
+    this.#hadQuorum = hasQuorum(observed);
   }
 
   /** @throws WizardError `unhealthy`, `host-failed`, `host-unfit` · ClusterError */
@@ -106,11 +115,13 @@ export class RolloutExecutor {
   async #checkQuorum([name, ...others]: readonly string[]): Promise<void> {
     if (name === undefined || others.length > 0 || this.#serving.size === 0) return;
     const deadline = performance.now() + quorumTimeoutMs;
-    while (!canRestart(await this.#observe(), name)) {
-      if (performance.now() > deadline) {
-        const hint = 'start the members that are down, then run the same command again';
-        throw new WizardError('unhealthy', `${name} was not restarted: the cluster would lose its quorum`, { hint });
-      }
+    for (;;) {
+      const observed = await this.#observe();
+      const isLate = performance.now() > deadline;
+      // During an election no member serves, so it is unknown which ones the quorum needs.
+      const mayBeElecting = this.#hadQuorum && !hasQuorum(observed) && !isLate;
+      if (!mayBeElecting && canRestart(observed, name)) return;
+      if (isLate) throw quorumAtRiskError(name, observed);
       await delay(quorumPollMs, undefined, { signal: this.#workspace.signal });
     }
   }
@@ -153,9 +164,7 @@ export class RolloutExecutor {
       this.done.some((step) => step.member === name && step.kind === 'switch-release' && step.canRollBack),
     );
     if (upgraded.length > 0) throw await this.#rollBack(upgraded, error);
-    const voters = observed.filter(({ role }) => role === 'voter');
-    const hasQuorum = voters.filter(({ isServing }) => isServing).length >= quorumSize(voters.length);
-    const isReplaceable = hasQuorum && failed.length > 0 && error.code === 'unhealthy';
+    const isReplaceable = hasQuorum(observed) && failed.length > 0 && error.code === 'unhealthy';
     const hint =
       cause ??
       (isReplaceable

@@ -245,6 +245,8 @@ class Quorum {
   }
 }
 
+export const hasQuorum = (observed: ObservedState): boolean => new Quorum(observed).exists;
+
 /** Whether the quorum survives if a member that serves is restarted now. The executor asks again before each restart. */
 export function canRestart(observed: ObservedState, name: string): boolean {
   const quorum = new Quorum(observed);
