@@ -66,7 +66,7 @@ export const removeMember = (workspace: Workspace, name: string, options: Member
   });
 
 export const describeMemberRemoval = (name: string, { wasLive, revoked, data }: Eviction): readonly string[] => [
-  wasLive ? `removed ${name} from the cluster` : `${name} was not in the cluster`,
+  wasLive ? `removed ${name} from the cluster` : `${name} is no longer in the cluster`,
   ...(revoked.length === 0 ? [] : [`revoked ${revoked.join(', ')}`]),
   ...(data === undefined ? [] : [`moved its data to ${data}; you can delete it`]),
 ];

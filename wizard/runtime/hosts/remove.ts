@@ -66,6 +66,6 @@ export async function clearHost(context: HostContext, member: Member): Promise<v
     say(`stopped ${member.name} on its host; its data is still in ${layout.dataFolder(member)} there`);
   } catch (error) {
     if (!(error instanceof WizardError && ['host-failed', 'host-unfit'].includes(error.code))) throw error;
-    say(`the host of ${member.name} can't be cleared: ${error.message}`);
+    say(`can't uninstall ${member.name} from its host: ${error.message}`);
   }
 }
