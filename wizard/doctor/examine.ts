@@ -56,6 +56,8 @@ import { hashFindings, membershipFindings, statusFailureFinding, statusFindings 
 import { diskFindings, quotaFindings, scrapeMetrics } from './metrics.js';
 
 const timeoutMs = 4_000;
+/** Users and roles are read one by one, and on etcd each read goes through Raft. */
+const accessTimeoutMs = 60_000;
 
 export interface DoctorContext extends Pick<Session, 'dir' | 'now' | 'signal'> {
   /** ` --dir DIR` where it is needed. */
@@ -283,7 +285,10 @@ async function examineLive(
     const access = asFarAsAllowed(around.signal, late, async () => {
       const { enabled } = await client.auth.status({ signal: late });
       const isKubernetes = !enabled && (await servesKubernetes(client, late));
-      return [...authFindings(enabled, plan, isKubernetes), ...(await ofAccess(await readAccess(client, late)))];
+      const found = await withTimeout(accessTimeoutMs, around.signal, (later) =>
+        asFarAsAllowed(around.signal, later, async () => ofAccess(await readAccess(client, later)), accessTimeoutMs),
+      );
+      return [...authFindings(enabled, plan, isKubernetes), ...found];
     });
     return { seen, found: [...found, ...(await Promise.all([members, access])).flat()] };
   });
@@ -319,6 +324,7 @@ async function asFarAsAllowed(
   signal: AbortSignal,
   late: AbortSignal,
   look: () => Promise<DoctorFinding[]>,
+  limitMs = timeoutMs,
 ): Promise<DoctorFinding[]> {
   try {
     return await look();
@@ -327,7 +333,7 @@ async function asFarAsAllowed(
     if (!(cause instanceof ClusterError)) throw cause;
     if (isAuthError(cause))
       return [doctorWarningFinding('not-let-in', 'the cluster', cause.message, storeErrorHint(cause))];
-    const what = late.aborted ? `no response within ${timeoutMs / 1000} s` : cause.message;
+    const what = late.aborted ? `no response within ${limitMs / 1000} s` : cause.message;
     const hint = storeErrorHint(cause) ?? 'quorate status';
     return [doctorErrorFinding('store-unreachable', 'the cluster', what, hint)];
   }

@@ -1,3 +1,4 @@
+import { setTimeout as delay } from 'node:timers/promises';
 import { Server, ServerCredentials, type ServiceDefinition } from '@grpc/grpc-js';
 import test, { type ExecutionContext } from 'ava';
 import { etcdserverpb } from '../../../cluster/wire/generated/messages.js';
@@ -77,6 +78,24 @@ for (const [what, calls, said] of strangers)
     t.notRegex(stderr, /bug in quorate/);
     t.true(stdout.length < 20_000);
   });
+
+test('a cluster whose users take long to read is not reported as unreachable', async (t) => {
+  const empty: Answerer = async () => new Uint8Array();
+  let usersRead = 0;
+  const endpoint = await serving(t, {
+    [status]: says({}),
+    [members]: empty,
+    '/etcdserverpb.KV/Range': empty,
+    '/etcdserverpb.Auth/AuthStatus': async () => etcdserverpb.AuthStatusResponse.encode({ enabled: true }).finish(),
+    '/etcdserverpb.Auth/RoleList': empty,
+    '/etcdserverpb.Auth/UserList': () =>
+      delay(2_500, etcdserverpb.AuthUserListResponse.encode({ users: ['ann'] }).finish()),
+    '/etcdserverpb.Auth/UserGet': () => delay(2_500, new Uint8Array()).finally(() => usersRead++),
+  });
+  const { stdout } = await quorate(['doctor', '--endpoints', endpoint]);
+  t.notRegex(stdout, /no response within/);
+  t.is(usersRead, 1);
+});
 
 test('what is not looked at is said', async (t) => {
   const plain = await quorate(['doctor', '--endpoints', await serving(t, { [status]: says({}) })]);
