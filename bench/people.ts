@@ -2,6 +2,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
 import { type Cluster, quorate } from './clusters.js';
 import { secondsOf } from './processes.js';
 import { measure, type Section, sectionOf } from './section.js';
@@ -30,8 +31,9 @@ ${lines(users, (n) => `    - { name: u${n}, roles: [r${n % roles}, r${(7 * n + 1
 /** @param codes accepted exit codes */
 const runIn = async (dir: string, args: readonly string[], codes: readonly number[] = [0]): Promise<number> =>
   secondsOf(async () => {
-    const [code] = await once(spawn(process.execPath, [quorate, ...args, '--dir', dir], { stdio: 'ignore' }), 'exit');
-    if (!codes.includes(code)) throw new Error(`${args.join(' ')} ended with ${code}`);
+    const child = spawn(process.execPath, [quorate, ...args, '--dir', dir], { stdio: ['ignore', 'pipe', 'pipe'] });
+    const [[code], ...output] = await Promise.all([once(child, 'exit'), text(child.stdout), text(child.stderr)]);
+    if (!codes.includes(code)) throw new Error(`${args.join(' ')} ended with ${code}:\n${output.join('')}`);
   });
 
 /** Measures the seconds for each command, with three members of each engine. */
