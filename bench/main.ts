@@ -101,7 +101,7 @@ const sections: Readonly<Record<string, readonly [how: string, work: () => Promi
   history: ['Medians of 5 runs', async () => measureHistory(await beginBoth('history', 24_200))],
   backup: ['One run', () => measureBackup(folder)],
   large: [
-    `One filling; medians of ${rounds} rounds`,
+    rounds === 1 ? 'One run' : `One filling; medians of ${rounds} rounds`,
     async () => measureLarge(await beginBoth('large', 23_600), Number(options.keys), rounds),
   ],
 };
