@@ -60,6 +60,9 @@ onServers.test('renewed certificates reach hosts or are reported, and a timer sa
     other.stderr,
     /^error: hosts: m1 does not use its renewed certificate yet\nhint: quorate deploy m1 --dir \S+, or copy \S+\/members\/m1 to /m,
   );
+  const deployed = await quorate('deploy', 'm1', '--yes');
+  t.is(deployed.code, 0, deployed.stderr);
+  await eventually('the certificate is served after following the hint', isServed);
 
   // The host has the program now.
   await runsByTimer(t, server);

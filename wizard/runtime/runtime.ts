@@ -59,10 +59,11 @@ export interface RuntimeTexts {
   readonly reloadHint: string;
   /** How a user who was added while the cluster was down gets into the store. */
   addToStore(flag: string, reason: string): string;
-  /** The command that uploads changed files of DIR to the members; undefined if there is none. */
-  deliver(dir: string, flag: string): string | undefined;
-  /** How to bring changed files to one member that Quorate did not install, where `deliver` is not the only way. */
-  deliverTo?(member: Member, dir: string, flag: string): string;
+  /**
+   * The command that uploads changed files of DIR to the members; undefined if there is none.
+   * @param unmanaged a member that Quorate did not install, whose files can also be copied by hand
+   */
+  deliver(dir: string, flag: string, unmanaged?: Member): string | undefined;
   /** The suffix of the message `members reload them automatically`. */
   readonly whenUploaded: string;
   /** Warnings about where a Kubernetes control plane can reach the members from. */

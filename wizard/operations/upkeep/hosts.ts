@@ -90,8 +90,6 @@ async function isOutdated({ context }: UpkeepJob, { name, host, clientPort }: Me
 
 function notCopied({ context: { dir }, plan }: UpkeepJob, member: Member): WizardError {
   const { name } = member;
-  const { texts } = runtimeFor(plan);
-  const flag = ` --dir ${quoteShellIfNeeded(dir)}`;
-  const hint = texts.deliverTo?.(member, dir, flag) ?? texts.deliver(dir, flag);
+  const hint = runtimeFor(plan).texts.deliver(dir, ` --dir ${quoteShellIfNeeded(dir)}`, member);
   return new WizardError('plan-differs', `${name} does not use its renewed certificate yet`, { name, hint });
 }

@@ -21,9 +21,11 @@ const textsOf = (layout: HostLayout): RuntimeTexts => ({
   reloadHint:
     'quorate deploy, or copy members/NAME to their hosts and restart one member at a time; then run the same command again',
   addToStore: (flag, reason) => `start the cluster, then run quorate bootstrap${flag} (${reason})`,
-  deliver: (_dir, flag) => `quorate deploy${flag}`,
-  deliverTo: ({ name, host }, dir, flag) =>
-    `quorate deploy ${name}${flag}, or copy ${quoteShellIfNeeded(join(dir, memberTree(name)))} to ${host}`,
+  deliver(dir, flag, unmanaged) {
+    if (unmanaged === undefined) return `quorate deploy${flag}`;
+    const { name, host } = unmanaged;
+    return `quorate deploy ${name}${flag}, or copy ${quoteShellIfNeeded(join(dir, memberTree(name)))} to ${host}`;
+  },
   whenUploaded: ' once they are on their hosts',
   reachability: [],
   adoption: () => [],
