@@ -31,6 +31,11 @@ for (const engine of ['included', 'etcd'])
     `new keys end the certificates that the previous release left unrecorded: ${engine}`,
     `${engine} 1 portal released: renew-kit bob; restore; revoke bob unspecified; upgrade; rotate new-keys; finish`,
   );
+replay(
+  'servers',
+  'certificates and the CA change while members run different releases',
+  'included 3 released: install; replace-member m2 here; renew all; rotate; finish; upgrade',
+);
 replay('local', 'settings outlast a restore', 'included 3: configure 100000; restore; configure 200000');
 replay('servers', 'DIR/run is not needed', 'etcd 3: configure 100000; delete-run; revoke ann unspecified; deploy');
 replay('servers', 'one of two members can be replaced', 'etcd 2: replace-member m1 here');

@@ -23,11 +23,15 @@ test('a restart is refused if the leader has failed since it was planned, and th
   ) as [string, string];
   const pid = cluster.pid(next);
   process.kill(Number(cluster.pid(leader)), 'SIGKILL');
-  await t.throwsAsync(
-    executor.run({ phases: [[{ kind: 'restart', member: next, scope: 'settings' }]], deferred: [] }),
-    {
-      message: `${next} was not restarted: without ${leader}, the cluster would lose its quorum`,
-    },
-  );
+  const restart = () =>
+    executor.run({ phases: [[{ kind: 'restart', member: next, scope: 'settings' }]], deferred: [] });
+  await t.throwsAsync(restart, {
+    message: `${next} was not restarted: without ${leader}, the cluster would lose its quorum`,
+  });
   t.is(cluster.pid(next), pid);
+
+  // As the hint says.
+  t.is((await cluster.run(['up', '-d'])).code, 0);
+  await restart();
+  t.not(cluster.pid(next), pid);
 });
