@@ -54,6 +54,7 @@ onServers.test('renewed certificates reach hosts or are reported, and a timer sa
   // Installed by other means than `quorate deploy`.
   t.is((await quorate('cert', 'renew', '--all')).code, 0);
   for (const section of ['hosts', 'lineage']) writeState(dir, section, undefined);
+  await server.run('rm /etc/quorate/deployment');
   const other = await quorate('upkeep');
   t.is(other.code, 1);
   t.regex(
