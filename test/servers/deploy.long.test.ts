@@ -90,10 +90,21 @@ onServers.test(
     t.is(status.code, 0, status.stderr);
 
     // Another machine at the same address: ssh refuses it, and nothing is sent there.
-    const [h1] = booted.servers;
-    await h1.run('rm /etc/ssh/ssh_host_*; ssh-keygen -A >/dev/null; systemctl restart ssh');
+    const [h1, ...others] = booted.servers;
+    const replaceMachine =
+      'systemctl stop quorate; rm /etc/ssh/ssh_host_*; ssh-keygen -A >/dev/null; systemctl restart ssh';
+    await h1.run(replaceMachine);
     const changed = await quorate('deploy', '--yes', '--dir', folder);
     t.is(changed.code, 1);
     t.regex(changed.stderr, /m1: the host key of .* has changed/);
+
+    // Other commands give the same remedy, and do not take the member's data for lost.
+    const renewed = await quorate('cert', 'renew', 'm1', '--yes', '--dir', folder);
+    for (const { stderr } of [changed, renewed])
+      t.regex(stderr, /^hint: .*ssh-keygen -R .*; then run the same command again/m);
+    for (const server of others) await server.run(replaceMachine);
+    const recovery = await quorate('recover', '--yes', '--dir', folder);
+    t.regex(recovery.stderr, /^hint: .*ssh-keygen -R .*\. If the hosts are permanently lost/m);
+    t.regex(recovery.stdout + recovery.stderr, /no member with usable data can be reached/);
   },
 );

@@ -4,7 +4,7 @@ import { quoteShellIfNeeded } from '#templates';
 import type { ReleaseOptions } from '../packaging/release.js';
 import type { ChangeScope } from '../runtime/driver.js';
 import type { Workspace } from '../workspace/workspace.js';
-import { blockedSteps, incompleteRolloutError, type PlannedRollout, rollOut } from './rollout.js';
+import { blockedSteps, incompleteRolloutError, type PlannedRollout, retryHint, rollOut } from './rollout.js';
 
 /**
  * Delivers the changes in these scopes to the members that Quorate manages. Unreachable hosts do not block the others.
@@ -28,7 +28,7 @@ export async function deliverChanges(
   const flag = ` --dir ${quoteShellIfNeeded(dir)}`;
   const hint = blocked.some(({ reason }) => reason === 'scope')
     ? `${runtime.texts.start}${flag}, then run the same command again`
-    : `once all members are up, run the same command again; quorate upkeep and quorate deploy --certificates${flag} also deliver certificates`;
+    : `${retryHint(failed)}; quorate upkeep and quorate deploy --certificates${flag} also deliver certificates`;
   const error = incompleteRolloutError(failed, blocked, hint);
   if (error !== undefined) throw error;
   return rollout;

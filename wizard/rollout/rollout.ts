@@ -93,6 +93,12 @@ async function planAndExecute(
 export const blockedSteps = ({ deferred }: Rollout, scopes: ReadonlySet<ChangeScope>): readonly DeferredStep[] =>
   deferred.filter(({ step }) => scopes.has(step.scope));
 
+/** How to complete a rollout, beginning with the remedy for the first host that could not be used. */
+export function retryHint(failed: readonly MemberFacts[]): string {
+  const remedy = failed[0]?.failure?.hint;
+  return `${remedy === undefined ? 'once all members are up,' : `${remedy}; then`} run the same command again`;
+}
+
 /** @param failed the hosts that could not be used @returns the error to report; undefined if nothing is left */
 export function incompleteRolloutError(
   failed: readonly MemberFacts[],

@@ -4,6 +4,8 @@ export interface DataFacts {
   /** `unreachable`: its host does not respond. `lost`: it had data, which is missing or unusable now. */
   readonly state: 'present' | 'lost' | 'unreachable';
   readonly why?: string;
+  /** How to make an unreachable host usable again. */
+  readonly hint?: string | undefined;
 }
 
 /** Works on single members without asking the cluster, which may have no quorum. Methods throw WizardError. */

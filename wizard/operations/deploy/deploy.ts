@@ -8,6 +8,7 @@ import {
   incompleteRolloutError,
   type PlannedRollout,
   type RolloutOptions,
+  retryHint,
   rollOut,
 } from '../../rollout/rollout.js';
 import type { ChangeScope } from '../../runtime/driver.js';
@@ -55,16 +56,7 @@ export async function deploy(workspace: Workspace, options: DeployOptions): Prom
   const request = { members, scopes, release, restore, replaceCa, restart, isDeployment: !onlyCertificates } as const;
   const rollout = await rollOut(workspace, request, { review, dryRun: options.dryRun === true });
   const failed = rollout.facts.filter(({ failure }) => failure !== undefined);
-  const again = 'once all members are up, run the same command again';
-  const cause = failed[0]?.failure?.hint;
-  return {
-    ...rollout,
-    error: incompleteRolloutError(
-      failed,
-      blockedSteps(rollout, scopes),
-      cause === undefined ? again : `${cause} Then run the same command again`,
-    ),
-  };
+  return { ...rollout, error: incompleteRolloutError(failed, blockedSteps(rollout, scopes), retryHint(failed)) };
 }
 
 /** Members with old data and members with restored data would form separate clusters. */

@@ -25,7 +25,7 @@ export function hostMemberControl(context: HostContext): MemberControl {
     const host = new Host(context, member);
     const facts = (await connectAll([host], signal, false)).get(host) ?? (await host.inspect().catch(asHostError));
     if (facts instanceof WizardError)
-      return { state: 'unreachable', why: facts.message.replace(`${member.name}: `, '') };
+      return { state: 'unreachable', why: facts.message.replace(`${member.name}: `, ''), hint: facts.hint };
     const [judged] = await detectConflicts([{ member, installation: facts.installation }], context);
     // Never touch a host that now belongs to another cluster.
     if (judged?.conflict !== undefined) return { state: 'unreachable', why: judged.conflict.what };

@@ -302,5 +302,8 @@ function sshProblem(said: string, destination: string): Finding {
       .trim()
       .split(/\r?\n/)
       .findLast((line) => line.trim() !== '') ?? 'the connection was lost';
-  return { what: escapeInvisible(last.replace(/^ssh: /, '')), hint: `does ssh ${typed} work?` };
+  return {
+    what: escapeInvisible(last.replace(/^ssh: /, '')),
+    hint: `check that the host is up and that ssh ${typed} works`,
+  };
 }

@@ -61,8 +61,10 @@ export function describeProblem(problem: ClusterProblem): readonly string[] {
       return [`certificates have expired: ${problem.names.join(', ')}`];
     case 'stopped':
       return [`members have their data, but do not serve: ${namesOf(problem.members)}`];
-    case 'all-lost':
-      return ['no member has usable data', ...reasons];
+    case 'all-lost': {
+      const isKnown = problem.lost.every(({ state }) => state === 'lost');
+      return [isKnown ? 'no member has usable data' : 'no member with usable data can be reached', ...reasons];
+    }
     case 'majority-lost':
       return [`a majority of the members is lost; these are left: ${namesOf(problem.survivors)}`, ...reasons];
     case 'minority-lost':

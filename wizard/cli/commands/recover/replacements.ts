@@ -35,10 +35,11 @@ export function replacementsFor(lost: readonly LostMember[], given: MemberReplac
       state === 'unreachable' && (!given.has(member.name) || given.get(member.name)?.host === member.host),
   );
   const names = undecided.map(({ member }) => member.name);
+  const remedy = undecided[0]?.hint ?? 'restart or reconnect them';
   if (names.length > 0)
     throw usageError(
       `the hosts of ${names.join(', ')} can't be used; nothing was changed`,
-      `restart or reconnect them. If they are permanently lost: quorate recover --replace ${names.map((name) => `${name}=ADDRESS`).join(' ')}, or --drop ${names.join(' ')}`,
+      `${remedy}. If the hosts are permanently lost: quorate recover --replace ${names.map((name) => `${name}=ADDRESS`).join(' ')}, or --drop ${names.join(' ')}`,
     );
   return new Map(lost.map(({ member }) => [member.name, given.has(member.name) ? given.get(member.name) : member]));
 }
