@@ -17,13 +17,14 @@ inspect() {
   echo "architecture $(uname -m)"
   used_data | sed 's/^/data /'
   if [ -s "$due" ]; then sed 's/^/restart /' "$due"; elif [ -e "$due" ]; then echo "restart settings"; fi
-  listening_sockets | sed 's/^/port /'
   file_facts "$etc" "$etc-crl"
   text_fact "$etc/portal/portal.json"
   # The settings of a member that is there come last, and count.
   [ ! -r "$left" ] || sed 's/^/setting /' "$left"
   runtime_facts
   process
+  # After its state: the ports of a member that exits meanwhile would seem to be another program's.
+  listening_sockets | sed 's/^/port /'
   identify
   if [ ! -e "$unstarted" ] && is_enabled; then echo "started before"; fi
   if is_upgrading; then echo "upgrade unconfirmed"; fi
