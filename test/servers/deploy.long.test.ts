@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { copyFile, mkdir, rename } from 'node:fs/promises';
+import { copyFile, mkdir, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { serviceName } from '../../wizard/plan/plan.js';
@@ -108,3 +108,19 @@ onServers.test(
     t.regex(recovery.stdout + recovery.stderr, /no member with usable data can be reached/);
   },
 );
+
+onServers.test('a member that exits while its host is inspected is not taken for another program', async (t) => {
+  t.timeout(300_000);
+  const booted = await bootServers(t, 3);
+  const { done } = await adminOf(t, booted, 'included');
+  await done('deploy', '--yes');
+  const [h1] = booted.servers;
+  // Stops the member just before its state is read, once.
+  const wrapper = `#!/bin/sh
+if [ "$*" = 'is-active quorate' ]; then rm "$0"; /usr/bin/systemctl stop quorate; fi
+exec /usr/bin/systemctl "$@"
+`;
+  await writeFile(join(h1.disk, 'usr/local/sbin/systemctl'), wrapper, { mode: 0o755 });
+  t.regex(await done('deploy', '--yes'), /m1: .*start/);
+  await done('status');
+});
