@@ -16,7 +16,7 @@ test('a restart is refused if the leader has failed since it was planned, and th
   const workspace = openWorkspace({ ...session, say: () => {}, progress: () => {}, confirm: async () => true }, plan);
   const { members: observed } = await observeCluster(workspace, plan.members, []);
   const driver = new LocalDriver(workspace, plan, { members: plan.members, scopes: new Set(['settings']) });
-  const executor = new RolloutExecutor(workspace, driver, [], observed);
+  const executor = new RolloutExecutor(workspace, driver, await driver.inspect(), observed);
 
   const [leader, next] = [true, false].map(
     (leads) => observed.find(({ isLeader }) => isLeader === leads)?.name ?? '',
