@@ -16,7 +16,7 @@ export interface EditablePlan {
   portal?: { readonly member?: string | undefined; readonly host?: string; readonly requests?: object };
   access: {
     roles: { name: string; permissions: object[] }[];
-    users: { name: string; roles: string[] }[];
+    users: { name: string; roles: string[]; until?: Record<string, string> }[];
   };
 }
 

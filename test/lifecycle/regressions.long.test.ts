@@ -36,6 +36,11 @@ replay(
   'certificates and the CA change while members run different releases',
   'included 3 released: install; replace-member m2 here; renew all; rotate; finish; upgrade',
 );
+replay(
+  'local',
+  'a role that has expired can be granted permanently',
+  'etcd 1 portal: grant-until ann; set-role ann root access-apply',
+);
 replay('local', 'settings outlast a restore', 'included 3: configure 100000; restore; configure 200000');
 replay('servers', 'DIR/run is not needed', 'etcd 3: configure 100000; delete-run; revoke ann unspecified; deploy');
 replay('servers', 'one of two members can be replaced', 'etcd 2: replace-member m1 here');

@@ -71,7 +71,10 @@ export const userOperations = {
     next: (model, [name = '', role]) => withUser(model, name, { role: role as Role }),
     async run(world, [name = '', role = '', way = '']) {
       await world.operator.editPlan(({ access }) => {
-        for (const user of access.users) if (user.name === name) user.roles = [role];
+        for (const user of access.users.filter((each) => each.name === name)) {
+          user.roles = [role];
+          delete user.until;
+        }
       });
       await applyAccess(world, way);
     },
