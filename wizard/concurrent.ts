@@ -25,3 +25,13 @@ export async function mapConcurrent<Item, Result>(
   for (const ended of await Promise.allSettled(workers)) if (ended.status === 'rejected') throw ended.reason;
   return results;
 }
+
+/** The results of the requests that succeed. Rejects after an abort, because a cancelled request says nothing about its server. */
+export async function successfulResults<Result>(
+  requests: readonly Promise<Result>[],
+  signal: AbortSignal,
+): Promise<Result[]> {
+  const settled = await Promise.allSettled(requests);
+  signal.throwIfAborted();
+  return settled.flatMap((each) => (each.status === 'fulfilled' ? [each.value] : []));
+}

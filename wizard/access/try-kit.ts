@@ -23,7 +23,7 @@ export async function testKit(client: EtcdClient, name: string, signal: AbortSig
   try {
     roles = await client.auth.userGet(name, { signal, ...timeout });
   } catch (error) {
-    if (!(error instanceof ClusterError)) throw error;
+    if (signal.aborted || !(error instanceof ClusterError)) throw error;
     return [noIdentity(error, name)];
   }
   const connection = ok('connection', `connected to ${client.endpoints.join(', ')} with mutual TLS`);
@@ -74,7 +74,7 @@ async function tryAllowed(client: EtcdClient, rights: EffectivePermissions, sign
     await read(client, first, signal);
     return ok('allowed', `your permissions: ${permissions}; reading ${formatKeyInterval(first)} works`);
   } catch (error) {
-    if (!(error instanceof ClusterError)) throw error;
+    if (signal.aborted || !(error instanceof ClusterError)) throw error;
     return failed('allowed', `reading ${formatKeyInterval(first)} should be allowed, but failed: ${error.message}`);
   }
 }
@@ -96,7 +96,7 @@ export async function testDeniedRead(
       `reading ${formatKeyInterval(one)} works without permission: tell the administrator, auth may be disabled`,
     );
   } catch (error) {
-    if (!(error instanceof ClusterError)) throw error;
+    if (signal.aborted || !(error instanceof ClusterError)) throw error;
     if (error.code === 'permission-denied') return ok('refused', 'reading other keys is rejected, as it should be');
     return failed('refused', error.message);
   }

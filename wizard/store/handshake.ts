@@ -47,10 +47,20 @@ const optionsOf = ({ endpoint, credentials, version }: ConnectionAttempt): Conne
   ca: [],
 });
 
+/** A timeout is a result of the attempt, but an abort rejects. */
+async function runAttempt<Result>(
+  { signal }: ConnectionAttempt,
+  work: (late: AbortSignal) => Promise<Result>,
+): Promise<Result> {
+  const result = await withTimeout(timeoutMs, signal, work);
+  signal.throwIfAborted();
+  return result;
+}
+
 /** Performs a TLS handshake and disconnects. */
 export async function tlsHandshake(attempt: ConnectionAttempt): Promise<HandshakeResult> {
   const path = await currentTransport().socketFor(attempt.endpoint.host, attempt.endpoint.port);
-  return withTimeout(timeoutMs, attempt.signal, (late) => handshakeUntil(attempt, path, late));
+  return runAttempt(attempt, (late) => handshakeUntil(attempt, path, late));
 }
 
 function handshakeUntil(
@@ -96,7 +106,7 @@ export interface HealthResponse {
 /** Requests /health. */
 export async function requestHealth(attempt: ConnectionAttempt): Promise<HealthResponse> {
   const tunnel = await tunnelOption(attempt.endpoint.host, attempt.endpoint.port);
-  return withTimeout(timeoutMs, attempt.signal, (late) => askUntil(attempt, tunnel, late));
+  return runAttempt(attempt, (late) => askUntil(attempt, tunnel, late));
 }
 
 function askUntil(

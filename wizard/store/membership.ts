@@ -1,5 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { ClusterError, type ClusterErrorCode, type EtcdClient, type MemberInfo } from '#cluster';
+import { successfulResults } from '../concurrent.js';
 import { WizardError } from '../errors.js';
 import type { Member } from '../plan/plan.js';
 import { peerUrl, quorumSize } from '../plan/plan.js';
@@ -15,8 +16,7 @@ export async function findLeader(client: EtcdClient, signal: AbortSignal): Promi
     const { leader, header } = await client.status(endpoint, { signal, timeoutMs: responseTimeoutMs });
     return leader === header.memberId ? endpoint : undefined;
   });
-  const found = (await Promise.allSettled(asked)).map((each) => (each.status === 'fulfilled' ? each.value : undefined));
-  return found.find((endpoint) => endpoint !== undefined);
+  return (await successfulResults(asked, signal)).find((endpoint) => endpoint !== undefined);
 }
 
 /**
@@ -34,9 +34,7 @@ export async function checkQuorumWithout(
     throw new WizardError('unhealthy', "can't remove the last voter", { hint: 'add another member first' });
   if (learner) return;
   const asked = client.endpoints.map((endpoint) => client.status(endpoint, { signal, timeoutMs: responseTimeoutMs }));
-  const responding = (await Promise.allSettled(asked)).flatMap((each) =>
-    each.status === 'fulfilled' ? [each.value.header.memberId] : [],
-  );
+  const responding = (await successfulResults(asked, signal)).map(({ header }) => header.memberId);
   const healthy = rest.filter((each) => responding.includes(each.id)).length;
   const needed = quorumSize(rest.length);
   if (healthy >= needed) return;

@@ -71,6 +71,7 @@ export async function chooseBackup(
       hint: 'name a backup, or a folder with backups: quorate recover --backup PATH',
     });
   return verify(workspace, path, identity).catch((error: unknown) => {
+    workspace.signal.throwIfAborted();
     if (!(error instanceof ClusterError || (error instanceof WizardError && error.hint === undefined))) throw error;
     const hint = older === undefined ? 'name another backup' : `use the one before: quorate recover --backup ${older}`;
     throw new WizardError('files-refused', error.message.replace(decryptedPath(workspace.dir), path), {

@@ -3,7 +3,7 @@
 import { type EtcdClient, revision } from '#cluster';
 import { fetchServedCertificates } from '../../certificates/in-use.js';
 import { readManagedCertificates } from '../../certificates/renew/held.js';
-import { mapConcurrent } from '../../concurrent.js';
+import { mapConcurrent, successfulResults } from '../../concurrent.js';
 import { WizardError } from '../../errors.js';
 import { clientUrl, type Member, type Plan, quorumSize, rootUserAndRole } from '../../plan/plan.js';
 import type { DataFacts, MemberControl } from '../../runtime/member-control.js';
@@ -80,10 +80,10 @@ async function divergedMembers(
 ): Promise<readonly Member[]> {
   const at = revision(Math.min(...serving.map(({ status }) => status.header.revision)));
   // A member that is compacting has no hash for that revision.
-  const asked = await Promise.allSettled(
+  const hashes = await successfulResults(
     serving.map(async ({ endpoint }) => ({ endpoint, ...(await client.hashKeys(endpoint, at, { signal })) })),
+    signal,
   );
-  const hashes = asked.flatMap((each) => (each.status === 'fulfilled' ? [each.value] : []));
   const comparable = new Set(hashes.map(({ compactRevision }) => compactRevision)).size === 1;
   const agreeing = (hash: number): number => hashes.filter((each) => each.hash === hash).length;
   const odd = comparable ? hashes.filter(({ hash }) => agreeing(hash) < hashes.length) : [];
@@ -110,12 +110,9 @@ async function divergedMembers(
  */
 async function refuseIfCutOff(client: EtcdClient, lost: readonly LostMember[], signal: AbortSignal): Promise<void> {
   const names = lost.filter(({ state }) => state === 'unreachable').map(({ member }) => member.name);
-  const hasQuorum = (): Promise<boolean> =>
-    client.get('quorate/recover', { signal, timeoutMs: responseTimeoutMs }).then(
-      () => true,
-      () => false,
-    );
-  if (names.length > 0 && (await hasQuorum()))
+  if (names.length === 0) return;
+  const read = client.get('quorate/recover', { signal, timeoutMs: responseTimeoutMs });
+  if ((await successfulResults([read], signal)).length > 0)
     throw new WizardError('host-failed', `the cluster has a quorum, but this machine can't reach ${names.join(', ')}`, {
       hint: 'check the network to their hosts',
     });
