@@ -67,11 +67,13 @@ export class DataIdCheck {
     const began = clock.now();
     let toldAt = began + quietMs;
     for (let againMs = againMsMin; ; againMs = Math.min(2 * againMs, againMsMax)) {
-      const others = await this.#others(againMs === againMsMax);
+      const isLate = againMs === againMsMax;
+      const others = await this.#others(isLate);
       const missing = others.filter(({ id }) => this.#acceptedWith.get(id) !== dataIds.members);
       const isAccepted = this.#isFounder ? missing.length === 0 : 2 * missing.length < others.length;
       if (isAccepted || dataIds.isConfirmed) return dataIds.confirm();
-      for (const member of missing) void this.#askMember(member);
+      // A founder that has accepted this one may have started since. Its answer then suffices, even if a missing one is gone.
+      for (const member of isLate && this.#isBeginning ? others : missing) void this.#askMember(member);
       await new Promise<void>((resolve) => void clock.after(againMs, resolve));
       if (this.#refusal !== undefined) throw this.#refusal;
       if (this.#isOver) return new Promise(() => {});

@@ -59,9 +59,11 @@ test.serial(
 const removing: readonly number[] = [6153, 40_660];
 /** Lose a disk while the cluster begins: before anybody takes part, and while one member has yet to. */
 const beginning: readonly number[] = [30_461, 30_798];
+/** Remove a founder that another one is still waiting for, while the rest of the cluster runs. */
+const waiting: readonly number[] = [1_050_479, 1_050_885];
 /** Fewer seeds: each of them is about as much. */
 const changingSeeds =
-  process.env.SIMULATION_SEEDS === undefined ? [...seeds.slice(0, 8), ...removing, ...beginning] : seeds;
+  process.env.SIMULATION_SEEDS === undefined ? [...seeds.slice(0, 8), ...removing, ...beginning, ...waiting] : seeds;
 
 test.serial('the same while members are added, promoted and removed, including the leader', async (t) => {
   t.timeout(300_000);
