@@ -43,16 +43,22 @@ export async function portalFilesStamp(folder: string, settings: PortalFile): Pr
   return (await Promise.all(paths.map(stampOf))).join();
 }
 
+/** @throws WizardError `busy` while only one of the two files has been replaced */
+function checkKeyPair({ cert, key }: PortalFiles['server'], certificateFile: string, keyFile: string): void {
+  if (new X509Certificate(cert).checkPrivateKey(createPrivateKey(key))) return;
+  const hint = 'quorate apply completes the files of the portal';
+  throw new WizardError('busy', `${keyFile} is not the key of ${certificateFile}`, { hint });
+}
+
 /** @throws PkiError if a file is missing or unreadable · WizardError `busy` while a key pair is half replaced */
 export async function readPortalFiles(folder: string): Promise<PortalFiles> {
   const read = (file: keyof typeof portalFiles): Promise<string> => readText(join(folder, portalFiles[file]));
   const settings = await readPortalFile(folder);
   const [certificate, key] = [await read('authority'), await read('authorityKey')];
   const authority = new ClientAuthority(certificate, key);
-  if (!new X509Certificate(certificate).checkPrivateKey(createPrivateKey(key))) {
-    const what = `${portalFiles.authorityKey} is not the key of ${portalFiles.authority}`;
-    throw new WizardError('busy', what, { hint: 'quorate apply completes the files of the portal' });
-  }
+  checkKeyPair({ cert: certificate, key }, portalFiles.authority, portalFiles.authorityKey);
+  const server = { cert: await read('certificate'), key: await read('key') };
+  checkKeyPair(server, portalFiles.certificate, portalFiles.key);
   const list = listOf(folder, settings);
   const { revoked = [] } = list === undefined || (await stampOf(list)) === '' ? {} : await readRevocationList(list);
   const seal = await deriveRecordKey(folder);
@@ -66,7 +72,7 @@ export async function readPortalFiles(folder: string): Promise<PortalFiles> {
     providerCas: new Map(await Promise.all(oidcCaFiles(settings).map(readCa))),
     trust: await read('ca'),
     trusts: (await readCertificates(join(folder, portalFiles.ca))).map(({ fingerprint }) => fingerprint),
-    server: { cert: await read('certificate'), key: await read('key') },
+    server,
     signInSecret: settings.signIn?.secretFile === undefined ? undefined : (await read('signInSecret')).trim(),
     revoked: new Set(revoked.map(({ serial }) => serial)),
   };

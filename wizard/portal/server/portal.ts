@@ -62,6 +62,8 @@ export class Portal implements PortalContext {
   /** Set only if the plan configures them. */
   signIn: SignInMethod | undefined;
   jobs: TokenMethod | undefined;
+  /** Called with new files before any request uses them. If it throws, the reload fails. */
+  onReload: ((files: PortalFiles) => void) | undefined;
   readonly #folder: string;
   readonly #store = new StoreConnection();
   readonly #reloading = pLimit(1);
@@ -111,8 +113,10 @@ export class Portal implements PortalContext {
       const stamp = await portalFilesStamp(this.#folder, this.#files.settings);
       if (stamp === this.#stamp) return;
       const before = this.#files;
-      this.#files = await readPortalFiles(this.#folder);
-      if (!isDeepStrictEqual(providersPart(before), providersPart(this.#files))) await this.#openProviders();
+      const files = await readPortalFiles(this.#folder);
+      this.onReload?.(files);
+      this.#files = files;
+      if (!isDeepStrictEqual(providersPart(before), providersPart(files))) await this.#openProviders();
       this.#stamp = stamp;
     });
   }

@@ -14,7 +14,7 @@ const requestTimeoutMs = 20_000;
 const handshakeTimeoutMs = 10_000;
 /** Generous, because many users may share an address, and all do behind a reverse proxy. */
 const maxConnectionsPerAddress = 100;
-/** How often it checks whether its certificate or address has changed. Other changes count from the next request. */
+/** How often it checks whether its files have changed. Each request checks that too. */
 const followMs = 1_000;
 const maintainMs = 60_000;
 
@@ -83,7 +83,6 @@ function repeat(intervalMs: number, work: () => Promise<void>, failed: (reason: 
 export async function servePortal(portal: Portal): Promise<() => void> {
   const { log } = portal;
   const handler = new RequestHandler(portal);
-  let material = materialOf(portal.files);
   let address = listenAddressOf(portal.files.settings);
   const options = {
     requestCert: true,
@@ -92,21 +91,22 @@ export async function servePortal(portal: Portal): Promise<() => void> {
     headersTimeout: requestTimeoutMs,
     handshakeTimeout: handshakeTimeoutMs,
   };
-  const server = createServer({ ...material, ...options }, (request, response) => {
+  const server = createServer({ ...materialOf(portal.files), ...options }, (request, response) => {
     handler.handle(request, response).catch((error: unknown) => {
       log('failed', { reason: String(error) });
       response.destroy();
     });
   });
+  // Pages and kits contain the pin of the key, so both change together.
+  portal.onReload = (files) => {
+    if (!isDeepStrictEqual(materialOf(files), materialOf(portal.files))) server.setSecureContext(materialOf(files));
+  };
   server.maxConnections = maxConnections;
   limitEach(server, () => (portal.files.settings.url === undefined ? maxConnectionsPerAddress : maxConnections));
   await listen(server, address);
   let isStopped = false;
   const follow = async (): Promise<void> => {
     await portal.reload();
-    const next = materialOf(portal.files);
-    if (!isDeepStrictEqual(next, material)) server.setSecureContext(next);
-    material = next;
     if (isStopped || (server.listening && isDeepStrictEqual(address, listenAddressOf(portal.files.settings)))) return;
     address = listenAddressOf(portal.files.settings);
     server.close();
