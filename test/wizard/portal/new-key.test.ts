@@ -4,6 +4,7 @@ import { curlOptions } from '../../../wizard/portal/script.js';
 import { judge } from '../../judges.js';
 import { shell } from '../../shell.js';
 import { type PortalHere, portalHere } from './here.js';
+import { done } from './kits.js';
 
 const { test } = judge('curl', 'openssl');
 
@@ -50,6 +51,13 @@ for (const [first, second] of [
     t.is(await statusWith(here, before), '503');
     t.true(here.events.some(({ reason }) => reason?.includes('server.key is not the key of server.crt')));
     install(second);
+    t.is(await statusWith(here, await shownPin(here)), '200');
+  });
+
+  test(`apply repairs a key pair of which only ${first} was replaced`, async (t) => {
+    const here = await portalHere(t);
+    (await newKeyPair(t, here))(first);
+    await done(t, here.cluster, 'apply');
     t.is(await statusWith(here, await shownPin(here)), '200');
   });
 }
