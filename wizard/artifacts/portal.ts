@@ -8,6 +8,7 @@ import { commonLayout, hostCrlPath, unprivilegedPortMin } from '../runtime/hosts
 import { runtimeFor } from '../runtime/runtimes.js';
 import { memberTree, portalFiles, portalFolder, providerCaFile } from '../workspace/layout.js';
 import { privateFolderMode } from './artifact.js';
+import type { CopiedKeyPair } from './kinds/copy.js';
 import type { Artifact } from './kinds.js';
 
 /** What the portal knows of the plan: portal.json. */
@@ -30,6 +31,11 @@ export const oidcCaFiles = ({ signIn, jobs = [] }: PortalSettings): readonly str
 ];
 
 const authorityDays = 365;
+
+const ownKeyPair = (keyPair: CopiedKeyPair): Artifact[] => [
+  { kind: 'copy', ...keyPair.certificate, title: 'certificate of the portal', keyPair },
+  { kind: 'copy', ...keyPair.key, title: 'key of the portal', keyPair },
+];
 
 /** The files of the portal; none without one in the plan. */
 export function portalArtifacts(plan: Plan): Artifact[] {
@@ -57,15 +63,10 @@ export function portalArtifacts(plan: Plan): Artifact[] {
       days: authorityDays,
     },
     ...(portal.certificate !== undefined && portal.key !== undefined
-      ? [
-          {
-            kind: 'copy',
-            path: at('certificate'),
-            from: portal.certificate,
-            title: 'certificate of the portal',
-          } as const,
-          { kind: 'copy', path: at('key'), from: portal.key, title: 'key of the portal' } as const,
-        ]
+      ? ownKeyPair({
+          certificate: { path: at('certificate'), from: portal.certificate },
+          key: { path: at('key'), from: portal.key },
+        })
       : [
           {
             kind: 'key-pair',

@@ -1,10 +1,10 @@
-import { renameSync } from 'node:fs';
+import { copyFileSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
 import { curlOptions } from '../../../wizard/portal/script.js';
 import { judge } from '../../judges.js';
 import { shell } from '../../shell.js';
 import { type PortalHere, portalHere } from './here.js';
-import { done } from './kits.js';
+import { done, fails } from './kits.js';
 
 const { test } = judge('curl', 'openssl');
 
@@ -61,3 +61,30 @@ for (const [first, second] of [
     t.is(await statusWith(here, await shownPin(here)), '200');
   });
 }
+
+test("apply refuses the plan's certificate without its key, and the portal keeps serving", async (t) => {
+  const here = await portalHere(t);
+  const { cluster, home } = here;
+  const provide = (file: string): void => copyFileSync(`${home}/${file}`, cluster.at(file));
+  const status = async () => (await shell(`curl -sk -o /dev/null -w '%{http_code}' ${here.url}/`)).stdout;
+  const refusal = /server\.key is not the key of \S+server\.crt\n/;
+  await newKeyPair(t, here);
+  provide('server.crt');
+  provide('server.key');
+  await here.configure({ certificate: 'server.crt', key: 'server.key' });
+
+  await newKeyPair(t, here);
+  provide('server.crt');
+  t.regex(await fails(t, cluster, 'apply'), refusal);
+  writeFileSync(cluster.at('server.key'), 'not a key');
+  t.regex(await fails(t, cluster, 'apply'), refusal);
+  // Without the original, the earlier copy would remain.
+  rmSync(cluster.at('server.key'));
+  t.regex(await fails(t, cluster, 'apply'), refusal);
+  t.is(await status(), '200');
+
+  provide('server.key');
+  await done(t, cluster, 'apply');
+  t.is(await status(), '200');
+  t.is(here.portal.files.server.cert, readFileSync(`${home}/server.crt`, 'utf8'));
+});

@@ -1,3 +1,4 @@
+import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { join, resolve } from 'node:path';
 import { privateMode, readTextIfPresent, replaceFile } from '#pki';
 import { WizardError } from '../../errors.js';
@@ -10,6 +11,34 @@ export interface CopyArtifact {
   /** The original, relative to DIR. It may be deleted once it was copied. */
   readonly from: string;
   readonly title: string;
+  /** If the file is half of a key pair: neither half is copied unless they match. */
+  readonly keyPair?: CopiedKeyPair;
+}
+
+type CopiedFile = Pick<CopyArtifact, 'path' | 'from'>;
+
+export interface CopiedKeyPair {
+  readonly certificate: CopiedFile;
+  readonly key: CopiedFile;
+}
+
+function isKeyPair(certificate: string, key: string): boolean {
+  try {
+    return new X509Certificate(certificate).checkPrivateKey(createPrivateKey(key));
+  } catch {
+    return false;
+  }
+}
+
+/** A missing file is reported when it is copied. @throws WizardError `files-refused` */
+async function checkKeyPair(dir: string, pair: CopiedKeyPair): Promise<void> {
+  const read = async ({ from, path }: CopiedFile) =>
+    (await readTextIfPresent(resolve(dir, from))) ?? readTextIfPresent(join(dir, path));
+  const [certificate, key] = [await read(pair.certificate), await read(pair.key)];
+  if (certificate === undefined || key === undefined || isKeyPair(certificate, key)) return;
+  const what = `${resolve(dir, pair.key.from)} is not the key of ${resolve(dir, pair.certificate.from)}`;
+  const hint = 'write the certificate and its unencrypted key there, both in PEM, then run the same command again';
+  throw new WizardError('files-refused', what, { hint });
 }
 
 interface Seen {
@@ -30,13 +59,14 @@ export const copyKind: ArtifactKind<CopyArtifact, Seen> = {
     seen.original === undefined || seen.original === seen.copy
       ? undefined
       : { action: 'replace', because: 'the original has changed' },
-  make: async ({ dir }, { path, from, title }) => {
+  make: async ({ dir }, { path, from, title, keyPair }) => {
     const original = resolve(dir, from);
     const text = await readTextIfPresent(original);
     if (text === undefined) {
       const hint = 'write it there, with mode 0600, or correct the path in the plan';
       throw new WizardError('files-refused', `there is no ${title}: ${original}`, { hint });
     }
+    if (keyPair !== undefined) await checkKeyPair(dir, keyPair);
     await replaceFile(join(dir, path), text, privateMode);
     return [];
   },
