@@ -1,6 +1,7 @@
 import test from 'ava';
+import fc from 'fast-check';
 import type { Answer, Call, Operation } from './history.js';
-import { isLinearizable } from './linearizability.js';
+import { agree, effect, isLinearizable } from './linearizability.js';
 
 // The checker must find what is wrong: each of these histories differs from a right one in a single place.
 
@@ -16,9 +17,9 @@ const put = (began: number, ended: number, value: string) =>
   operation(began, ended, { kind: 'put', value }, ended === never ? undefined : {});
 const get = (began: number, ended: number, value: string | undefined) =>
   operation(began, ended, { kind: 'get' }, { value });
-const remove = (began: number, ended: number, changed: boolean) =>
-  operation(began, ended, { kind: 'delete' }, { changed });
-const swap = (began: number, ended: number, expected: string | undefined, value: string, answer: Answer) =>
+const remove = (began: number, ended: number, changed?: boolean) =>
+  operation(began, ended, { kind: 'delete' }, changed === undefined ? undefined : { changed });
+const swap = (began: number, ended: number, expected: string | undefined, value: string, answer?: Answer) =>
   operation(began, ended, { kind: 'swap', expected, value }, answer);
 
 const verdict = test.macro({
@@ -87,3 +88,57 @@ test(
   [put(1, 2, 'a'), swap(3, 4, 'a', 'b', { changed: false, value: 'a' })],
   false,
 );
+test(
+  'a read sees the last of three dependent writes without a response',
+  verdict,
+  [put(1, never, 'x'), put(2, never, 'a'), swap(3, never, 'b', 'c'), swap(4, never, 'a', 'b'), get(5, 6, 'c')],
+  true,
+);
+
+const repeat = (count: number, make: (at: number) => readonly Operation[]): Operation[] =>
+  Array.from({ length: count }, (_, at) => make(at)).flat();
+const outage = repeat(40, (at) => [put(1, never, `lost-${at}`), remove(1, never)]);
+const deletions = (count: number) => repeat(count, (at) => [remove(2 + 2 * at, 3 + 2 * at, true)]);
+
+test('40 deletions find a value after 40 puts without a response', verdict, [...outage, ...deletions(40)], true);
+test('41 deletions find a value after 40 puts without a response', verdict, [...outage, ...deletions(41)], false);
+test(
+  'a stale read follows many writes without a response',
+  verdict,
+  [...outage, put(2, 3, 'a'), put(4, 5, 'b'), get(6, 7, 'a')],
+  false,
+);
+
+/** The definition of linearizability, without any pruning. */
+function hasValidOrder(operations: readonly Operation[], value?: string): boolean {
+  if (operations.every(({ answer }) => answer === undefined)) return true;
+  return operations.some((next) => {
+    const rest = operations.filter((each) => each !== next);
+    if (rest.some(({ ended }) => ended < next.began)) return false;
+    const [after, expected] = effect(value, next.call);
+    return (next.answer === undefined || agree(next.answer, expected)) && hasValidOrder(rest, after);
+  });
+}
+
+test('the verdict on random histories is that of trying every order', (t) => {
+  const value = fc.constantFrom('a', 'b', 'c');
+  const state = fc.constantFrom('a', 'b', 'c', undefined);
+  const anyCall: fc.Arbitrary<Call> = fc.oneof(
+    fc.record({ kind: fc.constantFrom('get', 'delete') }),
+    fc.record({ kind: fc.constant('put'), value }),
+    fc.record({ kind: fc.constant('swap'), expected: state, value }),
+  );
+  const anyOperation = fc
+    .tuple(fc.nat(8), fc.nat(3), anyCall, state, fc.boolean())
+    .map(([began, duration, call, found, isAnswered]) =>
+      isAnswered ? operation(began, began + duration, call, effect(found, call)[1]) : operation(began, never, call),
+    );
+  const verdicts = new Set<boolean>();
+  const agreement = fc.property(fc.array(anyOperation, { minLength: 3, maxLength: 7 }), (history) => {
+    const expected = hasValidOrder(history);
+    verdicts.add(expected);
+    return isLinearizable(history) === expected;
+  });
+  fc.assert(agreement, { numRuns: 10_000 });
+  t.is(verdicts.size, 2);
+});

@@ -1,9 +1,12 @@
 import type { Answer, Call, Operation } from './history.js';
 
 type Value = string | undefined;
+type Answered = Operation & { readonly answer: Answer };
+
+const maxDeadEnds = 2_000_000;
 
 /** What the call does to a key that has `value`, and what it answers. */
-function effect(value: Value, call: Call): readonly [after: Value, answer: Answer] {
+export function effect(value: Value, call: Call): readonly [after: Value, answer: Answer] {
   switch (call.kind) {
     case 'get':
       return [value, { value }];
@@ -16,7 +19,7 @@ function effect(value: Value, call: Call): readonly [after: Value, answer: Answe
   }
 }
 
-const agree = (said: Answer, expected: Answer): boolean =>
+export const agree = (said: Answer, expected: Answer): boolean =>
   said.changed === expected.changed && (!('value' in expected) || said.value === expected.value);
 
 /**
@@ -29,16 +32,23 @@ export function isLinearizable(operations: readonly Operation[]): boolean {
 }
 
 class Search {
-  readonly #answered: readonly Operation[];
+  readonly #answered: readonly Answered[];
   readonly #unanswered: readonly Operation[];
+  /** The values that an answer contains or a swap expects. */
+  readonly #observed: ReadonlySet<Value>;
   readonly #taken: boolean[];
   readonly #used: boolean[];
   readonly #deadEnds = new Set<string>();
 
   constructor(operations: readonly Operation[]) {
     const inOrder = [...operations].sort((a, b) => a.began - b.began);
-    this.#answered = inOrder.filter(({ answer }) => answer !== undefined);
+    this.#answered = inOrder.filter((operation): operation is Answered => operation.answer !== undefined);
     this.#unanswered = inOrder.filter(({ answer, call }) => answer === undefined && call.kind !== 'get');
+    this.#observed = new Set(
+      operations.flatMap(({ call, answer }) =>
+        call.kind === 'swap' ? [answer?.value, call.expected] : [answer?.value],
+      ),
+    );
     this.#taken = this.#answered.map(() => false);
     this.#used = this.#unanswered.map(() => false);
   }
@@ -55,35 +65,41 @@ class Search {
     const configuration = this.#configuration(low, value);
     if (this.#deadEnds.has(configuration)) return false;
     const firstEnd = this.#firstEnd(low);
-    const found = this.#takesAnswered(low, value, firstEnd) || this.#takesUnanswered(low, value, firstEnd);
-    if (!found) this.#deadEnds.add(configuration);
-    return found;
-  }
-
-  #takesAnswered(low: number, value: Value, firstEnd: number): boolean {
     for (let at = low; at < this.#answered.length; at += 1) {
       const operation = this.#answered[at];
-      if (operation === undefined || operation.began > firstEnd) return false;
+      if (operation === undefined || operation.began > firstEnd) break;
       if (this.#taken[at]) continue;
-      const [after, expected] = effect(value, operation.call);
-      if (operation.answer === undefined || !agree(operation.answer, expected)) continue;
       this.#taken[at] = true;
-      if (this.#continues(low, after)) return true;
+      for (const after of this.#outcomes(operation, value, firstEnd)) if (this.#continues(low, after)) return true;
       this.#taken[at] = false;
     }
+    this.#deadEnds.add(configuration);
+    if (this.#deadEnds.size > maxDeadEnds)
+      throw new Error(`linearizability is undecided after ${maxDeadEnds} dead ends`);
     return false;
   }
 
-  #takesUnanswered(low: number, value: Value, firstEnd: number): boolean {
-    return this.#unanswered.some((operation, at) => {
-      if (this.#used[at] || operation.began > firstEnd) return false;
-      const [after] = effect(value, operation.call);
-      if (after === value) return false;
+  /**
+   * Yields the value after `operation`, once for each sequence of unanswered writes that explains its answer. They are marked
+   * as used meanwhile. If `value` explains the answer, none is tried: the result would be the same, with fewer writes left.
+   */
+  *#outcomes(operation: Answered, value: Value, firstEnd: number, isFirstWrite = true): Generator<Value> {
+    const [after, expected] = effect(value, operation.call);
+    if (agree(operation.answer, expected)) return yield after;
+    const tried = new Set<string>();
+    for (const [at, { call, began }] of this.#unanswered.entries()) {
+      if (began > firstEnd) return;
+      // A put or delete would overwrite the earlier writes of the sequence.
+      if (this.#used[at] || !(isFirstWrite || call.kind === 'swap')) continue;
+      const [written] = effect(value, call);
+      // Writes of one kind are interchangeable if no operation can tell their values apart.
+      const signature = JSON.stringify([call.kind, this.#observed.has(written) && written]);
+      if (written === value || tried.has(signature)) continue;
+      tried.add(signature);
       this.#used[at] = true;
-      const found = this.#continues(low, after);
+      yield* this.#outcomes(operation, written, firstEnd, false);
       this.#used[at] = false;
-      return found;
-    });
+    }
   }
 
   /** Nothing that began after this moment can come next. */

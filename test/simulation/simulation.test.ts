@@ -10,8 +10,8 @@ import { Simulation, type SimulationResult } from './simulation.js';
 //   SIMULATION_SEEDS=42 npx ava dist/test/simulation/simulation.test.js          one seed, with everything that happened
 
 const fixed = { first: 1, last: 24 };
-/** 52 notices when a leader that stood still serves reads without asking a quorum. */
-const telling: readonly number[] = [52];
+/** 52 detects a paused leader that serves reads without asking a quorum. 1080237 leaves 27 writes to one key unanswered. */
+const regressions: readonly number[] = [52, 1_080_237];
 /** Loses a disk of which others remember something. */
 const forgetting = 2;
 
@@ -36,7 +36,7 @@ test.serial(
   async (t) => {
     t.timeout(300_000);
     const sums: Record<string, number> = {};
-    for (const seed of process.env.SIMULATION_SEEDS === undefined ? [...seeds, ...telling] : seeds) {
+    for (const seed of process.env.SIMULATION_SEEDS === undefined ? [...seeds, ...regressions] : seeds) {
       const { faults, trace, figures } = await simulate(seed);
       for (const [name, figure] of Object.entries(figures)) sums[name] = (sums[name] ?? 0) + figure;
       if (isReplay) t.log(trace.join('\n'));
