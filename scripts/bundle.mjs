@@ -122,18 +122,24 @@ for (const { path, contents, mode = 0o644 } of files) {
   renameSync(`${path}.new`, path);
 }
 
+/** @param {string} pid @param {number} inode of the file @returns {boolean} */
+function hasFileArgument(pid, inode) {
+  try {
+    return readFileSync(join('/proc', pid, 'cmdline'), 'utf8')
+      .split('\0')
+      .map((arg) => resolve('/proc', pid, 'cwd', arg))
+      .some((path) => existsSync(path) && statSync(path).ino === inode);
+  } catch {
+    // The process has just exited, or is hidden from this user.
+    return false;
+  }
+}
+
 /** Whether a program may run from here: it loads some of its files when it first needs them. Only /proc can tell that none does. */
 function isInUse() {
   if (!existsSync('/proc/self')) return true;
   const { ino } = statSync(bin);
-  return readdirSync('/proc').some((pid) => {
-    const commandLine = join('/proc', pid, 'cmdline');
-    if (!/^\d+$/.test(pid) || !existsSync(commandLine)) return false;
-    return readFileSync(commandLine, 'utf8')
-      .split('\0')
-      .map((arg) => resolve('/proc', pid, 'cwd', arg))
-      .some((path) => existsSync(path) && statSync(path).ino === ino);
-  });
+  return readdirSync('/proc').some((pid) => /^\d+$/.test(pid) && hasFileArgument(pid, ino));
 }
 
 const written = new Set(files.map(({ path }) => path));

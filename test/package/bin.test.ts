@@ -13,7 +13,7 @@ import {
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import test from 'ava';
+import test, { type ExecutionContext } from 'ava';
 import { version } from '../../wizard/version.js';
 import { temporaryFolder } from '../certificates.js';
 import { judge } from '../judges.js';
@@ -39,13 +39,38 @@ test('an older Node.js gets a sentence that names the oldest one that works', as
   t.regex(stderr, /^error: Quorate needs Node\.js 20\.19 or later, and this is v[\d.]+\n$/);
 });
 
-test('a build keeps the files of the last one while a program runs from them', async (t) => {
+/** A copy of the project that can be built. */
+async function copyProject(t: ExecutionContext): Promise<string> {
   const folder = await temporaryFolder(t);
   for (const path of ['pki', 'cluster', 'wizard', 'templates', 'scripts', 'dist/cluster/wire', 'dist/bundle'])
     cpSync(join(top, path), join(folder, path), { recursive: true });
   for (const path of ['test', 'bench']) mkdirSync(join(folder, path));
   copyFileSync(join(top, 'package.json'), join(folder, 'package.json'));
   symlinkSync(join(top, 'node_modules'), join(folder, 'node_modules'));
+  return folder;
+}
+
+test('a build succeeds when other processes exit while it looks for running members', async (t) => {
+  const folder = await copyProject(t);
+  // What Linux reports for a process that exits between the opening and the reading of its file.
+  const exiting = `
+    import fs from 'node:fs';
+    import { syncBuiltinESMExports } from 'node:module';
+    const { readFileSync } = fs;
+    fs.readFileSync = (path, options) => {
+      if (String(path).endsWith('/cmdline')) throw Object.assign(new Error('no such process'), { code: 'ESRCH' });
+      return readFileSync(path, options);
+    };
+    syncBuiltinESMExports();`;
+  const stale = join(folder, 'dist/bundle/stale.js');
+  writeFileSync(stale, '');
+  const flags = ['--import', `data:text/javascript,${encodeURIComponent(exiting)}`];
+  await run(process.execPath, [...flags, 'scripts/bundle.mjs'], { cwd: folder });
+  t.false(existsSync(stale));
+});
+
+test('a build keeps the files of the last one while a program runs from them', async (t) => {
+  const folder = await copyProject(t);
   const bin = join(folder, 'dist/bundle/main.js');
   const loadedLater = readdirSync(dirname(bin)).find((file) => file.startsWith('status-')) ?? '';
   const build = () => run(process.execPath, ['scripts/bundle.mjs'], { cwd: folder });
