@@ -49,6 +49,8 @@ export interface UserRemoval extends Omit<RevocationResult, 'result'> {
   readonly leases: readonly LeaseInfo[];
   /** The number of leases that were not checked. */
   readonly leasesUnseen: number;
+  /** Why the leases could not be listed. */
+  readonly leasesError: string | undefined;
   /** Where the client kit was moved. */
   readonly kit: string | undefined;
   readonly plan: Plan;
@@ -87,6 +89,7 @@ async function remove(options: RemoveUserOptions, plan: Plan): Promise<UserRemov
     authIsOn = true,
     leases,
     unseen,
+    leasesError,
   } = await removeFromStore(options, plan, wasRequested);
   if (hasCa && store === 'not-there' && !wasKnown && revoked.length === 0) await deleteRemovalRecord(job, name);
   // After an interrupted removal the user may be gone from the store, but still have open watches.
@@ -110,6 +113,7 @@ async function remove(options: RemoveUserOptions, plan: Plan): Promise<UserRemov
     watchesEnded,
     leases,
     leasesUnseen: unseen,
+    leasesError,
     kit,
     plan: next,
   };
@@ -131,12 +135,14 @@ async function closeConnections(workspace: Workspace): Promise<boolean> {
 
 const noLeases: LeaseSearchResult = { leases: [], unseen: 0 };
 
-function ignoreClusterError(error: unknown): LeaseSearchResult {
-  if (error instanceof ClusterError) return noLeases;
+function failedLeaseSearch(error: unknown): LeaseSearchResult & Pick<UserRemoval, 'leasesError'> {
+  if (error instanceof ClusterError) return { ...noLeases, leasesError: error.message };
   throw error;
 }
 
-type FromStore = Pick<UserRemoval, 'store'> & Partial<Pick<UserRemoval, 'signedIn' | 'authIsOn'>> & LeaseSearchResult;
+type FromStore = Pick<UserRemoval, 'store'> &
+  Partial<Pick<UserRemoval, 'signedIn' | 'authIsOn' | 'leasesError'>> &
+  LeaseSearchResult;
 
 /** Removes the user from the store, which invalidates their tokens. */
 async function removeFromStore(
@@ -154,7 +160,7 @@ async function removeFromStore(
     const rights = await readRolePermissions(client, roles, late);
     await deleteUser(client.auth, name, late);
     // The user is removed even if the leases can't be listed.
-    const found = await findWritableLeases(client, rights, late).catch(ignoreClusterError);
+    const found = await findWritableLeases(client, rights, late).catch(failedLeaseSearch);
     return { store: 'removed', signedIn, authIsOn, ...found };
   };
   try {

@@ -56,11 +56,16 @@ export async function userRemoveCommand(context: Context, given: Options): Promi
     const what = `there is no user ${name} in the plan, the ledger or the store`;
     throw new WizardError('no-such-user', what, { hint: 'quorate user list shows all users' });
   }
-  const { revoked, later, store, watchesEnded, kit, leases, leasesUnseen } = removal;
+  const { revoked, later, store, watchesEnded, kit, leases, leasesUnseen, leasesError } = removal;
   const result = { name, revoked, refusedLater: later, store, watchesEnded, kit };
   const { admittedBy, complete } = removal;
-  if (given.json === true) terminal.json({ ...result, leases: leases.map(leaseJson), leasesUnseen, admittedBy });
+  if (given.json === true)
+    terminal.json({ ...result, leases: leases.map(leaseJson), leasesUnseen, leasesError, admittedBy });
   else for (const line of await lines(name, dir, removal)) terminal.say(line);
+  if (leasesError !== undefined) {
+    terminal.warn(`leases of ${name} may remain, but could not be listed: ${leasesError}`);
+    terminal.hint('etcdctl lease list shows all leases');
+  }
   if (!complete) terminal.warn(portalUnreachableWarning(context.flag));
   if (admittedBy.length > 0) {
     const where = `auth is disabled, and the revocation list is not in force on ${admittedBy.join(', ')}`;
