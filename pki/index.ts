@@ -126,6 +126,7 @@ export {
   type AuthorityChain,
   dayMs,
   intermediatesOf,
+  isKeyPair,
   isRoot,
   isSignedBy,
   keyMatchesCertificate,

@@ -1,7 +1,7 @@
 // Parses certificates with Node's own parser (OpenSSL). It needs no further library, and is independent of the one that
 // signs.
 
-import { type KeyObject, X509Certificate } from 'node:crypto';
+import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { PkiError } from '../errors.js';
 import { publicKeyDer } from './keys.js';
 import { checkName, type NameKind, type SubjectName } from './names.js';
@@ -165,6 +165,15 @@ export function publicKeyOf({ pem }: Pick<Certificate, 'pem'>): KeyObject | unde
 export function keyMatchesCertificate(key: KeyObject, certificate: Pick<Certificate, 'pem'>): boolean {
   const own = publicKeyOf(certificate);
   return own !== undefined && publicKeyDer(own).equals(publicKeyDer(key));
+}
+
+/** Whether two PEM texts are a certificate and its unencrypted private key. False if either can't be parsed. */
+export function isKeyPair(certificatePem: string, keyPem: string): boolean {
+  try {
+    return new X509Certificate(certificatePem).checkPrivateKey(createPrivateKey(keyPem));
+  } catch {
+    return false;
+  }
 }
 
 // Finds the issuers of a certificate, up to the root.

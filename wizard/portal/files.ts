@@ -1,7 +1,7 @@
-import { createPrivateKey, X509Certificate } from 'node:crypto';
+import { createPrivateKey } from 'node:crypto';
 import { stat } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { ClientAuthority, readCertificates, readRevocationList, readText } from '#pki';
+import { ClientAuthority, isKeyPair, readCertificates, readRevocationList, readText } from '#pki';
 import { oidcCaFiles, type PortalFile, readPortalFile } from '../artifacts/portal.js';
 import { WizardError } from '../errors.js';
 import { portalFiles, providerCaFile } from '../workspace/layout.js';
@@ -45,7 +45,7 @@ export async function portalFilesStamp(folder: string, settings: PortalFile): Pr
 
 /** @throws WizardError `busy` while only one of the two files has been replaced */
 function checkKeyPair({ cert, key }: PortalFiles['server'], certificateFile: string, keyFile: string): void {
-  if (new X509Certificate(cert).checkPrivateKey(createPrivateKey(key))) return;
+  if (isKeyPair(cert, key)) return;
   const hint = 'quorate apply completes the files of the portal';
   throw new WizardError('busy', `${keyFile} is not the key of ${certificateFile}`, { hint });
 }

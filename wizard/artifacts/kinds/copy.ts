@@ -1,6 +1,5 @@
-import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { join, resolve } from 'node:path';
-import { privateMode, readTextIfPresent, replaceFile } from '#pki';
+import { isKeyPair, privateMode, readTextIfPresent, replaceFile } from '#pki';
 import { WizardError } from '../../errors.js';
 import { type ArtifactKind, artifactPhases } from '../artifact.js';
 
@@ -20,14 +19,6 @@ type CopiedFile = Pick<CopyArtifact, 'path' | 'from'>;
 export interface CopiedKeyPair {
   readonly certificate: CopiedFile;
   readonly key: CopiedFile;
-}
-
-function isKeyPair(certificate: string, key: string): boolean {
-  try {
-    return new X509Certificate(certificate).checkPrivateKey(createPrivateKey(key));
-  } catch {
-    return false;
-  }
 }
 
 /** A missing file is reported when it is copied. @throws WizardError `files-refused` */
