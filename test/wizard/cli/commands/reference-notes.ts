@@ -2,8 +2,7 @@
 
 export const introduction = `# Commands
 
-Written from \`wizard/cli/commands/catalogue.ts\`; do not edit it. After a change there, \`npm run build\` and
-\`npm run test:update\` rewrite it.
+<!-- Generated from wizard/cli/commands/catalogue.ts by \`npm run test:update\`. Do not edit. -->
 
 In a clone, type \`npm start -- COMMAND\` for \`quorate COMMAND\`. \`--help\` on each command says the same as this page.
 
@@ -13,6 +12,7 @@ In a clone, type \`npm start -- COMMAND\` for \`quorate COMMAND\`. \`--help\` on
 | --- | --- |
 | \`--dir DIR\` | folder of the cluster. Default: \`QUORATE_DIR\`, else \`./quorate\` |
 | \`--plain\` | asks line by line and redraws nothing, for screen readers; \`QUORATE_PLAIN=1\` does the same |
+| \`--debug\` | prints every remote command and request, without secrets |
 | \`--no-color\` | no colours; \`NO_COLOR\` does the same |
 | \`--ca-passphrase-fd N\` | reads the [passphrase](#passphrases) of the CA key from this file descriptor |
 | \`--json\` | the result as JSON, where a command lists or reports something |
@@ -38,21 +38,26 @@ interface Section {
   readonly has: (command: string) => boolean;
 }
 
-/** With which users get access by themselves. */
-const ofUsers = ['invite', 'portal', 'join'];
+/** @param words the first words of its commands */
+const group = (title: string, ...words: readonly string[]): Section => ({
+  title,
+  has: (command) => words.includes(command.split(' ')[0] ?? ''),
+});
 
-const groupOf = (command: string): string | undefined =>
-  ofUsers.includes(command) ? 'user' : command.includes(' ') ? command.split(' ')[0] : undefined;
-const group = (title: string, name: string | undefined): Section => ({ title, has: (of) => groupOf(of) === name });
-
-export const sections: readonly Section[] = [
-  group('Cluster', undefined),
+const groups: readonly Section[] = [
   group('Certificates', 'cert'),
   group('Users', 'user'),
+  group('Roles', 'role'),
+  group('Portal', 'invite', 'join', 'portal', 'device'),
   group('Members', 'member'),
   group('Access as code', 'access'),
   group('Keys', 'kv'),
   group('Snapshots', 'snapshot'),
+];
+
+export const sections: readonly Section[] = [
+  { title: 'Cluster', has: (command) => !groups.some(({ has }) => has(command)) },
+  ...groups,
 ];
 
 const notes: Readonly<Record<string, string>> = {
@@ -61,17 +66,16 @@ const notes: Readonly<Record<string, string>> = {
   apply:
     'Never replaces a key. If it is interrupted, run it again. Files that the plan no longer needs are moved to `DIR/retired/`: [plan file](plan-file.md).',
   up: 'Waits until the members are healthy. Ctrl-C stops those that it started.',
-  adopt:
-    'What the plan can do with it, and how `quorate deploy` takes over the members: [take over a running etcd](adopting.md).',
+  adopt: 'See [take over a running etcd](adopting.md).',
   doctor: 'Works for both engines, and for clusters that Quorate did not set up: [troubleshooting](doctor.md).',
   bootstrap:
     'Applies users and roles first and enables auth last. Then it reads everything back, and checks that two requests without permission are rejected.',
   serve: 'Also reads a configuration file in the format of etcd (`--config-file`).',
-  invite: 'What the user does with it, and what the portal can do: [users](people.md#invite-a-user).',
+  invite: 'See [invite a user](people.md#invite-a-user).',
   kubeadm:
-    'Safe to repeat, and to be repeated after the certificate was renewed. Prints what to do next: [Kubernetes](kubernetes.md).',
+    'Safe to repeat. Without `controlPlane` in the plan, run it again after each renewal. Prints what to do next: [Kubernetes](kubernetes.md).',
   program:
-    'The file is for hosts with the processor architecture of this machine and glibc 2.34 or later (Debian 12, Ubuntu 22.04, RHEL 9). For another architecture, run the command on a machine that has it. The archive puts each version into a folder of its own below `/opt/quorate`; `quorate` is a link to one of them, so the printed `ln` with an older version goes back to that one.',
+    'See [what hosts need](servers.md#what-hosts-need). The archive installs each version in its own folder below `/opt/quorate`, and `quorate` is a symbolic link to one of them. To downgrade, run the printed `ln` command with the older version.',
   'cert issue': 'The request (`--csr`) may come from any tool, in PEM or DER.',
   'cert export': 'Formats and their files: [certificates](certificates.md#export-a-certificate).',
   'cert revoke':
@@ -93,9 +97,9 @@ const notes: Readonly<Record<string, string>> = {
   'kv get':
     "Works on any etcd v3 endpoint. Without `--endpoints` it takes the settings of `etcdctl` from the environment (`ETCDCTL_*`, as a client kit's `NAME.env` sets them), and without those the cluster in DIR. With `--json`, a key or value that is not UTF-8 is in `keyBase64` or `valueBase64`.",
   'kv watch':
-    'Continues at another member when its own one stops. To continue later without a gap, pass the revision after the last change with `--rev`.',
+    'Reconnects to another member if its member stops. To continue later without a gap, pass the revision after the last change with `--rev`.',
   'snapshot save':
-    "The file has the format of etcd's own tools, and each engine restores the other's. It is written completely or not at all: [backup and restore](backup.md).",
+    "The file has the format of etcd's own tools, and each engine restores the other's. It is written atomically: [backup and restore](backup.md).",
 };
 
 export const noteOn = (command: string): string | undefined => notes[command];

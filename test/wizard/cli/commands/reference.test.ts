@@ -19,3 +19,8 @@ test('every note of the reference is about a command that exists', (t) => {
     [],
   );
 });
+
+test('the reference describes every command once', (t) => {
+  const described = [...commandReference(commands).matchAll(/^### quorate (.+)$/gm)].map(([, name]) => name);
+  t.deepEqual(described.toSorted(), commands.map(({ name }) => name).toSorted());
+});
