@@ -105,8 +105,8 @@ const hashesIn = (found: InitialAccess | undefined): ReadonlyMap<string, string>
   new Map(found?.users.map(({ name, passwordHash }) => [name, passwordHash]));
 
 /**
- * Whether a password was not changed since the hashes were written. Hashing and comparing take 50 ms for each. If the clock was set
- * back in between, `up` and `apply` still notice another password when they sign in.
+ * Whether a password file is older than its stored hash, which saves a bcrypt comparison of 50 ms. If a clock change hides
+ * a new password, `up` and `apply` still detect it when they authenticate.
  */
 async function isOlder(passwordPath: string, writtenMs = 0): Promise<boolean> {
   const changedMs = await changeTimeOf(passwordPath);

@@ -32,7 +32,7 @@ export function applyDecisions(
     const decision = decisions.get(invitationDigest(each.id));
     if (decision === undefined) return [each];
     if (decision !== 'approved') return [];
-    // The key of a request never changes, unlike that of an invitation.
+    // Only requests get their approval back: an invitation may now have a different public key than the approved one.
     return each.request !== undefined && each.state === 'waiting' ? [{ ...each, state: 'approved' as const }] : [each];
   });
 }

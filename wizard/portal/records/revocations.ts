@@ -31,7 +31,7 @@ export function mergeRevocations(all: readonly Revocations[], now: Date): Revoca
   };
 }
 
-/** An invitation, a sign-in, or a certificate that derives from one. */
+/** The user and times of an invitation, sign-in or certificate. A renewed certificate keeps its `enrolledAt`. */
 interface Enrolment {
   readonly name: string;
   readonly at: string;

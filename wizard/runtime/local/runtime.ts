@@ -110,7 +110,7 @@ async function archiveInPlace(folder: string, now: Date): Promise<string | undef
   return archive;
 }
 
-/** @param isInDir whether one command can move the data of all members away */
+/** Refuses to restore into a folder with data. @param isInDir whether it is in DIR/data, which the hint then moves as a whole */
 async function refuseData(folder: string, isInDir: boolean, flag: string): Promise<void> {
   if ((await listFolder(folder)).length === 0) return;
   // A mount point can't be moved: its own hint follows.
