@@ -10,8 +10,20 @@ const interop = [
   tests('{interop,differential,servers,package,wizard/portal,wizard/program}/**/*'),
   tests('lifecycle/seeds'),
 ];
+// Files that would be in the main suite, but take about ten seconds or more each.
+const slow = [
+  'cluster/{api/grpc/small-frames,bolt/files,store/defragment,store/model,tls/admission}',
+  'fuzz/{fuzz,gateway}',
+  'lifecycle/etcdctl',
+  'pki/{csr,csr-hostile,csr-key-types,handshake,inspect,intermediate,interrupted}',
+  'pki/{issue,ledger,lint,matrix,passphrase,pkcs12}',
+  'simulation/simulation',
+  'wizard/{apply/interrupted,monitoring,plan/large}',
+].map(tests);
 const suites = {
-  main: [all, ...except([cli, ...interop, long])],
+  main: [all, ...except([...slow, cli, ...interop, long])],
+  slow,
+  coverage: [all, ...except([cli, ...interop, long])],
   cli: [cli, ...except([long])],
   interop: [...interop, ...except([long])],
   long: [long, '!dist/test/servers/**'],
@@ -32,13 +44,13 @@ const suites = {
 if (!Object.hasOwn(suites, TESTS)) throw new Error(`there is no suite ${TESTS}: use ${Object.keys(suites).join(', ')}`);
 
 /** These take minutes each, so they start first. */
-const isSlow = (file) => /\/test\/(lifecycle|servers|simulation)\//.test(file);
+const startsFirst = (file) => /\/test\/(lifecycle|servers|simulation)\//.test(file);
 
 // biome-ignore lint/style/noDefaultExport: AVA reads it
 export default {
   files: suites[TESTS],
   require: ['./dist/test/leftovers.js'],
-  sortTestFiles: (a, b) => isSlow(b) - isSlow(a),
+  sortTestFiles: (a, b) => startsFirst(b) - startsFirst(a),
   timeout: '2m',
   workerThreads: false,
   ...(TESTS === 'servers' ? { concurrency: 1, serial: true } : {}),

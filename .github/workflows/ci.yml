@@ -25,6 +25,7 @@ jobs:
           cache: npm
       - run: npm ci
       - run: npm test
+      - run: npm run test:slow
 
   # All suites that a change has to pass, with the reference tools. At night also the long ones.
   full:

@@ -54,7 +54,7 @@ function bootable(): Judge {
   return why === undefined ? programs : unavailable(`servers can't be booted here: ${why}`);
 }
 
-/** Tests that boot servers. `npm test` has a short one; `npm run test:servers` runs all. */
+/** Tests that boot servers. `npm run test:interop` has the short ones; `npm run test:servers` runs all. */
 export const onServers: Judge = bootable();
 
 export interface Server {

@@ -6,8 +6,8 @@ import { Simulation, type SimulationResult } from './simulation.js';
 
 // Whole members over a simulated disk, network and clock. SIMULATION_SEEDS runs others than the fixed seeds:
 //
-//   SIMULATION_SEEDS=1-500 npx ava dist/test/simulation/simulation.test.js --timeout=30m
-//   SIMULATION_SEEDS=42 npx ava dist/test/simulation/simulation.test.js          one seed, with everything that happened
+//   SIMULATION_SEEDS=1-500 npm test -- test/simulation/simulation.test.ts --timeout=30m
+//   SIMULATION_SEEDS=42 npm test -- test/simulation/simulation.test.ts          one seed, with everything that happened
 
 const fixed = { first: 1, last: 24 };
 /** 52 detects a paused leader that serves reads without asking a quorum. 1080237 leaves 27 writes to one key unanswered. */
@@ -43,7 +43,7 @@ test.serial(
       t.deepEqual(
         faults,
         [],
-        `seed ${seed}; to see what happened: SIMULATION_SEEDS=${seed} npx ava dist/test/simulation/simulation.test.js`,
+        `seed ${seed}; to see what happened: SIMULATION_SEEDS=${seed} npm test -- test/simulation/simulation.test.ts`,
       );
     }
     t.log(sums);
