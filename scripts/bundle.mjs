@@ -1,28 +1,12 @@
-// Compiles each module, on which tests and benchmarks run, and bundles them, so that a program loads a few files instead of some four
-// hundred modules: a member, of which three start at once, needs two thirds of the CPU until it serves. `npm run check` checks the types.
+// Bundles the compiled modules, so that a program loads a few files instead of some four
+// hundred modules: a member, of which three start at once, needs two thirds of the CPU until it serves.
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { build, transform } from 'esbuild';
-import { sourceFolders } from './folders.mjs';
 
 const outdir = resolve('dist/bundle');
 const bin = join(outdir, 'main.js');
 const { version, engines, dependencies } = JSON.parse(readFileSync('package.json', 'utf8'));
-const sources = sourceFolders.flatMap((folder) =>
-  readdirSync(folder, { recursive: true }).map((path) => join(folder, path)),
-);
-
-/** Scripts of pages, for browsers. */
-const isForBrowsers = (path) => /[\\/]browser[\\/]/.test(path);
-
-await build({
-  entryPoints: sources.filter((path) => path.endsWith('.ts') && !path.endsWith('.d.ts') && !isForBrowsers(path)),
-  outdir: 'dist',
-  outbase: '.',
-  format: 'esm',
-  target: 'es2023',
-  sourcemap: true,
-});
 
 const { outputFiles: pageScripts, metafile: pageMetafile } = await build({
   entryPoints: { 'browser/join': 'wizard/portal/browser/join.ts', 'browser/admin': 'wizard/portal/browser/admin.ts' },
@@ -96,7 +80,6 @@ const externals = {
   contents: JSON.stringify([...new Set(imported.filter(isNeeded))].sort()),
 };
 
-// After the modules are compiled.
 const { manualPage } = await import('../dist/wizard/cli/manual-page.js');
 mkdirSync('dist/man', { recursive: true });
 writeFileSync('dist/man/quorate.1', manualPage(version));

@@ -24,7 +24,7 @@ const suite = files.length > 0 ? 'any' : (args.findLast((arg) => arg.startsWith(
 
 // The tests of the package compile a program against its types.
 const needsTypes = suite === 'interop' || files.some((file) => file.includes('/package/'));
-node(['scripts/build.mjs', ...(needsTypes ? ['--types'] : [])]);
+node(['scripts/build.mjs', ...(needsTypes ? ['--types'] : []), ...(files.length > 0 ? ['--incremental'] : [])]);
 if (suite === 'main') node(['scripts/check.mjs']);
 node([binOf('ava'), ...files, ...options], {
   TESTS: suite,

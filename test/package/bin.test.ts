@@ -45,7 +45,8 @@ async function copyProject(t: ExecutionContext): Promise<string> {
   for (const path of ['pki', 'cluster', 'wizard', 'templates', 'scripts', 'dist/cluster/wire', 'dist/bundle'])
     cpSync(join(top, path), join(folder, path), { recursive: true });
   for (const path of ['test', 'bench']) mkdirSync(join(folder, path));
-  copyFileSync(join(top, 'package.json'), join(folder, 'package.json'));
+  for (const path of ['package.json', 'package-lock.json', 'tsconfig.json'])
+    copyFileSync(join(top, path), join(folder, path));
   symlinkSync(join(top, 'node_modules'), join(folder, 'node_modules'));
   return folder;
 }
@@ -65,7 +66,7 @@ test('a build succeeds when other processes exit while it looks for running memb
   const stale = join(folder, 'dist/bundle/stale.js');
   writeFileSync(stale, '');
   const flags = ['--import', `data:text/javascript,${encodeURIComponent(exiting)}`];
-  await run(process.execPath, [...flags, 'scripts/bundle.mjs'], { cwd: folder });
+  await run(process.execPath, [...flags, 'scripts/build.mjs'], { cwd: folder });
   t.false(existsSync(stale));
 });
 
@@ -73,7 +74,7 @@ test('a build keeps the files of the last one while a program runs from them', a
   const folder = await copyProject(t);
   const bin = join(folder, 'dist/bundle/main.js');
   const loadedLater = readdirSync(dirname(bin)).find((file) => file.startsWith('status-')) ?? '';
-  const build = () => run(process.execPath, ['scripts/bundle.mjs'], { cwd: folder });
+  const build = () => run(process.execPath, ['scripts/build.mjs'], { cwd: folder });
   const status = join(folder, 'wizard/cli/commands/status.ts');
   writeFileSync(status, `${readFileSync(status, 'utf8')}\nexport const changed = true;\n`);
 

@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process';
-import { cp, readFile, symlink, writeFile } from 'node:fs/promises';
+import { cp, readFile, rm, stat, symlink, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import test from 'ava';
@@ -24,6 +24,14 @@ test('npm test runs one file on the source as it is, not on the previous build',
   const broken = await npmTest('test/wizard/cli/wrap.test.ts');
   t.is(broken.code, 1, broken.printed);
   t.regex(broken.printed, /3 tests failed/);
+
+  const compiledAt = async () => (await stat(join(clone, 'dist/test/wizard/cli/wrap.test.js'))).mtimeMs;
+  const before = await compiledAt();
+  await cp('wizard/cli/wrap.ts', source, { preserveTimestamps: true });
+  await rm(join(clone, 'dist/wizard/index.js'));
+  const restored = await npmTest('test/wizard/cli/wrap.test.ts');
+  t.is(restored.code, 0, restored.printed);
+  t.is(await compiledAt(), before, 'an unchanged file keeps its output');
 
   const missing = await npmTest('test/wizard/cli/warp.test.ts');
   t.is(missing.code, 2);
