@@ -11,6 +11,8 @@ import { recordsOf, runningPortal } from './portal.js';
 const people = 100;
 const atOnce = 5;
 const code = 'ABCD-EFGH';
+// Hashing blocks the event loop: one hash per invitation would use up the deadlines of the requests in flight.
+const codeHash = hashCode(code);
 
 test('100 people join, several at a time', async (t) => {
   t.timeout(180_000);
@@ -28,7 +30,7 @@ test('100 people join, several at a time', async (t) => {
       await client.auth.userGrantRole(name, 'writer');
       const times = { at: new Date().toISOString(), ends };
       const state = { approve: false, tries: 0, state: 'open' } as const;
-      await records.invite(id, { name, by: 'a test', code: hashCode(code), ...times, ...state });
+      await records.invite(id, { name, by: 'a test', code: codeHash, ...times, ...state });
       return { name, id };
     }),
   );
