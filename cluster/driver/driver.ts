@@ -29,6 +29,8 @@ export class Driver {
   #stoppedPeers: MemberId[] = [];
   #ticks = 0;
   #writesUnderWay = 0;
+  /** Whether a log write has finished since the last turn. */
+  #hasFinishedWrite = false;
   #lastWrite: Promise<void> = Promise.resolve();
   #installing = false;
   #stopped = false;
@@ -115,7 +117,7 @@ export class Driver {
     this.#log.warn(lateHeartbeat, fields, lateHeartbeat);
   }
 
-  /** Queues the proposal until a turn in which no log write is in flight and there is a leader. */
+  /** Queues the proposal until there is a leader. On the leader, it also waits for at most one log sync. */
   propose(proposal: Proposal): void {
     this.#backlog.add(proposal);
     this.#turns.wake();
@@ -184,7 +186,9 @@ export class Driver {
     }
     while (this.#stoppedPeers.length > 0) raft.reportStopped(this.#stoppedPeers.pop() as MemberId);
     // While the leader syncs its log, proposals collect into fewer, larger appends (about 1.1 x the throughput).
-    this.#backlog.feed(this.#writesUnderWay === 0 || this.#leadership.role !== 'leader');
+    // They must not wait for an idle log: proposals forwarded by followers can keep it busy indefinitely.
+    this.#backlog.feed(this.#writesUnderWay === 0 || this.#hasFinishedWrite || this.#leadership.role !== 'leader');
+    this.#hasFinishedWrite = false;
     this.#feedReads();
   }
 
@@ -251,6 +255,7 @@ export class Driver {
     this.#writesUnderWay += 1;
     const done = () => {
       this.#writesUnderWay -= 1;
+      this.#hasFinishedWrite = true;
       if (this.#stopped) return;
       if (afterDurable.length > 0) network.send(afterDurable);
       if (last !== undefined) raft.durable(last.index, last.term);

@@ -1,9 +1,10 @@
 import test from 'ava';
+import { encodeCommand } from '../../../cluster/apply/command.js';
 import { ClusterError } from '../../../cluster/errors.js';
 import { index, memberId, noMember, term } from '../../../cluster/numbers.js';
 import type { Message } from '../../../cluster/raft/types.js';
 import { put } from '../store/operations.js';
-import { codeOf, defaults, heartbeat, leaderRig, lonelyRig, self } from './rig.js';
+import { codeOf, defaults, heartbeat, leaderRig, lonelyRig, peer, self } from './rig.js';
 
 const propose = ({ consensus }: { consensus: Awaited<ReturnType<typeof lonelyRig>>['consensus'] }, value = 'v') =>
   consensus.propose(put('k', value), undefined);
@@ -199,3 +200,24 @@ test('a violated invariant stops the member', async (t) => {
   );
   t.is(await codeOf(propose(rig)), 'store-damaged');
 });
+
+for (const syncMs of [2, 10, 30])
+  test(`forwarded proposals do not starve the leader's own clients when a sync takes ${syncMs} ms`, async (t) => {
+    const rig = await leaderRig(t);
+    rig.delaySyncs(syncMs);
+    let sequence = 0;
+    /** One for each simulated millisecond, so that the log is never idle. */
+    async function forwardFor(ms: number): Promise<void> {
+      for (const end = sequence + ms; sequence < end; sequence += 1) {
+        const command = { proposal: { proposer: peer, sequence }, caller: undefined, action: put('other', 'v') };
+        await rig.receive({ kind: 'propose', from: peer, to: self, term: term(0), data: [encodeCommand(command)] });
+      }
+    }
+    await forwardFor(2 * syncMs);
+    for (let round = 0; round < 5; round += 1) {
+      const outcome = codeOf(propose(rig));
+      // The sync in progress, the one that is queued behind it, and the proposal's own.
+      await forwardFor(3 * syncMs + 1);
+      t.is(await Promise.race([outcome, 'waiting']), 'resolved');
+    }
+  });

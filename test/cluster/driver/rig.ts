@@ -22,6 +22,7 @@ import { temporaryFolder } from '../../certificates.js';
 import { SimulatedClock } from '../../simulation/clock.js';
 import { SimulatedDisk } from '../../simulation/disk.js';
 import { Schedule } from '../../simulation/schedule.js';
+import { SlowDisk } from '../../simulation/slow-disk.js';
 import { seededRandom } from '../raft/seeded-random.js';
 
 export const self = memberId(1n);
@@ -43,6 +44,8 @@ export interface Rig {
   receive(message: Message): Promise<void>;
   /** Lets so much time pass. */
   pass(ms: number): Promise<void>;
+  /** From now on, each sync of the log takes this much simulated time. */
+  delaySyncs(ms: number): void;
   /** From all others. */
   disconnect(): void;
 }
@@ -64,6 +67,8 @@ export async function buildRig(
   const clock = new SimulatedClock(schedule, 0);
   const random = seededRandom(1);
   const disk = new SimulatedDisk(random);
+  let syncMs = 0;
+  const slowDisk = new SlowDisk(disk, (done) => schedule.at(0, syncMs, done));
   const dir = dataDir(await temporaryFolder(t));
   await mkdir(dir.store, { recursive: true });
   const proposals = new PendingProposals(self, 0);
@@ -100,7 +105,7 @@ export async function buildRig(
   });
   t.teardown(() => state.close());
   const membership = { voters, outgoing: [], learners: [] };
-  const log = await Log.create(disk, '/log', Uint8Array.of(1), { index: index(0), term: term(0), membership });
+  const log = await Log.create(slowDisk, '/log', Uint8Array.of(1), { index: index(0), term: term(0), membership });
   const raft = new Raft({
     id: self,
     log,
@@ -161,6 +166,10 @@ export async function buildRig(
     failures,
     warnings,
     pass,
+    delaySyncs: (ms) => {
+      syncMs = ms;
+      slowDisk.slowDown();
+    },
     disconnect: () => {
       connectedMs = 0;
     },
