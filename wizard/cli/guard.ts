@@ -18,6 +18,7 @@ import type { Context, ParsedCommand } from './commands/command.js';
 import { deliverBundles, readBundleState, uploadCertificates } from './commands/hosts.js';
 import type { Options } from './commands/options.js';
 import { readSecretFromEnv, sudoPasswordVariable } from './given-secrets.js';
+import { whilePrompting } from './prompting.js';
 
 type Effects = Pick<ParsedCommand, 'name' | 'changesDir' | 'changesCluster' | 'changesLedger' | 'hosts'>;
 
@@ -26,12 +27,12 @@ function poolOptions({ terminal, environment, signal }: Context, { debug }: Opti
   return {
     signal,
     isInteractive: terminal.interactive,
+    whilePrompting,
     warn: (text) => terminal.warn(text),
     debug: debug === true ? (text) => terminal.say(terminal.paint('dim', `debug: ${text}`)) : undefined,
     async sudoPassword(destination, mayAsk) {
       password ??= readSecretFromEnv(environment, sudoPasswordVariable);
       if (password !== undefined || !mayAsk) return password;
-      terminal.endProgress();
       password = await (await import('./questions/ask.js')).askExistingSecret(
         `Password for sudo on ${destination} and the other hosts`,
       );

@@ -64,7 +64,6 @@ export class Passphrases implements PassphraseSource {
     const given = await this.#readGiven();
     const { terminal, askForNew } = this.#given;
     if (given !== undefined || !askForNew || !terminal.interactive) return given;
-    terminal.endProgress();
     const passphrase = await askNewPassphrase('Passphrase for the CA key (Enter for none)');
     return passphrase === '' ? undefined : passphrase;
   }
@@ -83,8 +82,6 @@ export class Passphrases implements PassphraseSource {
 
   async #ask<T>(use: (passphrase?: string) => Promise<T>, what: string): Promise<T> {
     for (let attempt = 1; ; attempt += 1) {
-      // Clears the progress line, which would be in the way of the question.
-      this.#given.terminal.endProgress();
       const passphrase = await askExistingSecret(`Enter the ${what}`);
       try {
         return await this.#remember(use, passphrase);

@@ -1,6 +1,7 @@
 import { styleText } from 'node:util';
 import type { Ora } from 'ora';
 import { escapeInvisible, escapeInvisibleInJson, escapeInvisibleKeepColors } from '../shown.js';
+import { isPrompting, watchPrompts } from './prompting.js';
 import { wrapAdvice, wrapText } from './wrap.js';
 
 // Results go to stdout, messages to stderr.
@@ -163,11 +164,14 @@ export class Terminal {
 
   /** Shows progress on one line that is updated in place, or else prints a line every few seconds. */
   readonly progress = (text: string): void => {
-    if (!this.#colors || this.#options.plain || this.#options.stderr.isTTY !== true) {
+    const { plain, stderr } = this.#options;
+    // With a width of 0, the spinner would erase an infinite number of lines.
+    if (!this.#colors || plain || stderr.isTTY !== true || !stderr.columns) {
       this.#sayProgress(text);
       return;
     }
     this.#working = escapeInvisible(text);
+    watchPrompts(() => (isPrompting() ? this.#spinner?.stop() : void this.#spin()));
     void this.#spin();
   };
 
@@ -180,7 +184,7 @@ export class Terminal {
   /** Starts the spinner, whose library is loaded only for slow operations. */
   async #spin(): Promise<void> {
     const { default: ora } = await import('ora');
-    if (this.#working === undefined) return;
+    if (this.#working === undefined || isPrompting()) return;
     const { stderr } = this.#options;
     const text = this.#working.slice(0, Math.max(20, stderr.columns - 3));
     // Leave stdin and the cursor alone, because the CLI handles Ctrl-C itself.
@@ -192,7 +196,7 @@ export class Terminal {
   #sayProgress(text: string): void {
     const now = performance.now();
     this.#saidAt ??= now;
-    if (now - this.#saidAt < plainProgressMs) return;
+    if (now - this.#saidAt < plainProgressMs || isPrompting()) return;
     this.#saidAt = now;
     this.#options.stderr.write(`${escapeInvisible(text)}\n`);
   }

@@ -1,6 +1,7 @@
 import type { DistinctQuestion } from 'inquirer';
 import { WizardError } from '../../errors.js';
 import type { Finding } from '../../finding.js';
+import { whilePrompting } from '../prompting.js';
 import { questionColumns, wrapQuestion } from '../wrap.js';
 import { askWithPlainPrompt, EndOfInputError, findingText, usesPlainPrompts } from './plain.js';
 import {
@@ -132,7 +133,7 @@ export const prompter: Prompter = {
   async ask(question, mayGoBack) {
     const plain = usesPlainPrompts() && question.kind !== 'secret';
     try {
-      return await (plain ? askWithPlainPrompt(question, mayGoBack) : askOnScreen(question, mayGoBack));
+      return await whilePrompting(() => (plain ? askWithPlainPrompt : askOnScreen)(question, mayGoBack));
     } catch (error) {
       if (!isExit(error) && !(error instanceof EndOfInputError)) throw error;
       throw cancelled(question, error);

@@ -27,6 +27,8 @@ export interface RunOptions {
 export interface SshOptions {
   /** Prints a line for `--debug`. */
   readonly debug?: ((text: string) => void) | undefined;
+  /** Suspends progress output while ssh may prompt. */
+  readonly whilePrompting?: <Result>(work: () => Promise<Result>) => Promise<Result>;
   /** The password for sudo, if there is one. @param mayAsk whether it may be asked for at the terminal */
   readonly sudoPassword?: (destination: string, mayAsk: boolean) => Promise<string | undefined>;
 }
@@ -102,8 +104,10 @@ export class SshConnection {
 
   /** Connects once: a host that is down costs a command one timeout. @returns the user id there @throws WizardError `host-failed` */
   login(signal: AbortSignal): Promise<string> {
+    // BatchMode does not apply to a jump host or a ProxyCommand, which can prompt on /dev/tty.
+    const attempt = () => this.#whilePrompting(() => this.#runScript('', 'id -u', [], { signal }));
     // A busy sshd, or one under a brute-force attack, drops some new connections (MaxStartups).
-    this.#login ??= pRetry(() => this.#runScript('', 'id -u', [], { signal }), {
+    this.#login ??= pRetry(attempt, {
       retries: 4,
       factor: 1,
       signal,
@@ -124,12 +128,18 @@ export class SshConnection {
   /** After `connect` has failed: lets ssh ask for a password, a passphrase or a host key, and asks for the password of sudo. */
   async connectAsking(signal: AbortSignal, refused: WizardError): Promise<void> {
     if (!this.#isOpen) {
-      const [code] = await once(this.#spawn(['true'], option('BatchMode=no'), 'inherit', signal), 'exit');
+      const [code] = await this.#whilePrompting(() =>
+        once(this.#spawn(['true'], option('BatchMode=no'), 'inherit', signal), 'exit'),
+      );
       if (code !== 0) throw refused;
       this.#login = undefined;
     }
     this.#root = this.#becomeRoot(signal, true);
     return this.#root;
+  }
+
+  #whilePrompting<Result>(work: () => Promise<Result>): Promise<Result> {
+    return this.#options.whilePrompting?.(work) ?? work();
   }
 
   async #becomeRoot(signal: AbortSignal, mayAsk: boolean): Promise<void> {
