@@ -2,7 +2,7 @@
 
 export { templateFile } from './files.js';
 export { type HostScript, hostScript } from './host-scripts.js';
-export { dailyRenewalCommands, type Kit, kitEnvironment, kitPowerShell, kitReadme } from './kit.js';
+export { dailyRenewalCommands, type Kit, kitEnvironment, kitPowerShell, kitReadme, kitTestCommand } from './kit.js';
 export {
   type ExternalEtcd,
   isNamespaceName,

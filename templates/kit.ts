@@ -18,8 +18,8 @@ export interface Kit {
   readonly isRoot: boolean;
   /** Whether the kit includes the scripts that renew it through the portal. */
   readonly renews?: boolean;
-  /** A key for the example commands. */
-  readonly example?: { readonly key: string; readonly readable: boolean; readonly writable: boolean };
+  /** A key or prefix that the user may read, for the test command. */
+  readonly example?: { readonly key: string; readonly isPrefix: boolean };
 }
 
 const oneLine = (text: string): string => text.replace(/\p{Cc}/gu, ' ');
@@ -79,6 +79,18 @@ In PowerShell:
 ${commands(...powerShellLines(kit))}`;
 }
 
+/** The command with which a user tests a kit. It never writes, because any key may be in use, and prints no values. */
+export function kitTestCommand(example: Kit['example']): string {
+  if (example === undefined) return 'etcdctl endpoint health';
+  const { key, isPrefix } = example;
+  const options = [
+    '--keys-only',
+    ...(isPrefix ? ['--limit=5', '--prefix'] : []),
+    ...(key.startsWith('-') ? ['--'] : []),
+  ];
+  return `etcdctl get ${options.join(' ')} ${quoteShellIfNeeded(key)}`;
+}
+
 function exampleCommands({ example, isRoot, endpoints: [endpoint = ''] }: Kit): string {
   if (isRoot) {
     const save = 'etcdctl snapshot save backup.db';
@@ -92,12 +104,11 @@ In PowerShell, where it stays set:
 
 ${commands(`$env:ETCDCTL_ENDPOINTS = ${quotePowerShell(endpoint)}; ${save}`)}`;
   }
-  if (example === undefined) return commands('etcdctl endpoint health');
-  const key = quoteShellIfNeeded(example.key);
-  return commands(
-    ...(example.writable ? [`etcdctl put ${key} hello`] : []),
-    ...(example.readable ? [`etcdctl get ${key}`] : []),
-  );
+  const note =
+    example === undefined
+      ? ''
+      : '\n\nThe kit works if this prints no error. The output is empty if there are no such keys yet.';
+  return commands(kitTestCommand(example)) + note;
 }
 
 const keyRow = ({ keyFile, keyIsElsewhere }: Kit): string =>

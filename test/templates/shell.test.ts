@@ -32,7 +32,7 @@ const kitAt = (folder: string): Kit => ({
   permissions: ['read all keys with the prefix `/app/`'],
   keyIsElsewhere: false,
   isRoot: false,
-  example: { key: '/app/hello', readable: true, writable: true },
+  example: { key: '/app/', isPrefix: true },
 });
 
 for (const shell of ['sh', 'dash', 'bash'] as const) {

@@ -1,6 +1,8 @@
 import { join } from 'node:path';
 import { privateMode } from '#pki';
 import { type Kit, kitEnvironment, kitReadme, markdownCode } from '#templates';
+import { readableExample } from '../access/example.js';
+import { fromPlanPermission, toEffectivePermissions } from '../access/rights.js';
 import type { PlanPermission } from '../plan/permissions.js';
 import { clientUrl, type Plan, rootUserAndRole, type User } from '../plan/plan.js';
 import { kitFiles, kitFolder } from '../workspace/layout.js';
@@ -24,23 +26,13 @@ function words(permission: PlanPermission): string {
   return `${verb} the keys from ${from} up to, but not including, ${markdownCode(permission.end)}`;
 }
 
-/** A key for the example commands, without invisible characters. */
-function exampleOf(permissions: readonly PlanPermission[]): Kit['example'] {
-  const keyOf = (permission: PlanPermission): string =>
-    'prefix' in permission ? `${permission.prefix}hello` : permission.key;
-  const typable = permissions.filter((permission) => !/\p{C}/u.test(keyOf(permission)));
-  const permission = typable.find(({ access }) => access === 'readwrite') ?? typable[0];
-  if (permission === undefined) return undefined;
-  return { key: keyOf(permission), readable: permission.access !== 'write', writable: permission.access !== 'read' };
-}
-
 function kitOf(plan: Plan, user: User, dir: string): Kit {
   const files = kitFiles(user.name);
   const permissions = plan.access.roles
     .filter(({ name }) => user.roles.includes(name))
     .flatMap((role) => role.permissions);
   const isRoot = user.roles.includes(rootUserAndRole);
-  const example = isRoot ? undefined : exampleOf(permissions);
+  const example = isRoot ? undefined : readableExample(toEffectivePermissions(permissions.map(fromPlanPermission)));
   return {
     user: user.name,
     cluster: plan.cluster.name,

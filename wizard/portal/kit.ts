@@ -1,5 +1,5 @@
-import { type Interval, keyFromLatin1 } from '#cluster';
-import { type Kit, kitEnvironment, kitPowerShell, kitReadme, quoteShellIfNeeded, templateFile } from '#templates';
+import { type Kit, kitEnvironment, kitPowerShell, kitReadme, kitTestCommand, templateFile } from '#templates';
+import { readableExample } from '../access/example.js';
 import type { EffectivePermissions } from '../access/rights.js';
 import { formatPermissions } from '../access/words.js';
 import { portalLink } from './contact.js';
@@ -13,36 +13,18 @@ interface Holder {
   readonly renews: boolean;
 }
 
-const isPrefix = ({ from, to }: Interval): boolean => to !== `${from}\0`;
-
-/** A key that the user may write, or else read, for the first command. */
-export function exampleForPermissions({ read, write }: EffectivePermissions): Kit['example'] {
-  const typable = ({ from }: Interval): boolean => !/\p{C}/u.test(from);
-  const [written, shown] = [write.find(typable), read.find(typable)];
-  const interval = written ?? shown;
-  if (interval === undefined) return undefined;
-  const key = keyFromLatin1(interval.from).toString() + (isPrefix(interval) ? 'hello' : '');
-  return { key, readable: shown !== undefined, writable: written !== undefined };
-}
-
 /** `read and write keys that begin with /app/` */
 export const describePermissions = (rights: EffectivePermissions): readonly string[] =>
   formatPermissions(rights).map((line) =>
     line.replace(/^readwrite /, 'read and write ').replace(/ prefix /, ' keys that begin with '),
   );
 
-function commandOf(example: Kit['example']): string {
-  if (example === undefined) return 'etcdctl endpoint health';
-  const key = quoteShellIfNeeded(example.key);
-  return example.writable ? `etcdctl put ${key} world` : `etcdctl get ${key}`;
-}
-
 /** The texts of a client kit that works in the folder where it is unpacked. Without the key, which only its user has. */
 export function renderKitFiles(
   { settings, contact, signingKey }: PortalFiles,
   { name, isRoot, rights, renews }: Holder,
 ) {
-  const example = isRoot ? undefined : exampleForPermissions(rights);
+  const example = isRoot ? undefined : readableExample(rights);
   const kit: Kit = {
     user: name,
     cluster: settings.cluster,
@@ -65,7 +47,7 @@ export function renderKitFiles(
     [`${name}.ps1`]: kitPowerShell(kit),
     'README.md': kitReadme(kit),
   };
-  return { texts, example: commandOf(example) };
+  return { texts, example: kitTestCommand(example) };
 }
 
 export const renewalScripts = () => ({

@@ -4,7 +4,7 @@ import type { ExecutionContext } from 'ava';
 import type { BrowserContext, Page } from 'playwright-core';
 import { browserWindow } from '../../chromium.js';
 import { judge } from '../../judges.js';
-import { runPageLines } from './kits.js';
+import { done, runPageLines, writes } from './kits.js';
 import { type Invitation, runningPortal, type TestPortal } from './portal.js';
 
 /** Opens the link, and types the code, by keyboard alone. */
@@ -41,8 +41,10 @@ for (const engine of ['included', 'etcd'] as const) {
       const page = await enter(await browserWindow(t), invitation);
       t.regex((await page.textContent('[data-access]')) ?? '', /read and write keys that begin with \/app\//);
       const lines = await download(t, page, portal, 'ann');
+      await done(t, portal.cluster, 'kv', 'put', '/app/first', 'value');
       const { stdout, stderr } = await runPageLines(portal, lines);
-      t.regex(stdout, /^OK\nrenewed ann\.crt/m, stderr);
+      t.regex(stdout, /^\/app\/first\n+renewed ann\.crt/m, stderr);
+      t.true(await writes({ name: 'ann', folder: join(portal.home, 'ann') }));
       // Nothing is wider than a phone.
       t.true(await page.evaluate('document.documentElement.scrollWidth <= innerWidth'));
     },

@@ -59,6 +59,12 @@ for (const [engine, slash] of [
 
       const admin = await window.newPage();
       t.is((await admin.goto(`${url}people`))?.status(), 403);
+      const expired = await jsonOf<{ link: string }>(t, cluster, 'portal', 'admin');
+      here.clock.aheadMs = 5 * 60_000;
+      await admin.goto(expired.link);
+      await admin.getByText('this link was used, or has expired').waitFor();
+      here.clock.aheadMs = 0;
+      t.is((await admin.goto(`${url}people`))?.status(), 403);
       const { link } = await jsonOf<{ link: string }>(t, cluster, 'portal', 'admin');
       await admin.goto(link);
       await admin.getByText(fingerprint).waitFor();
@@ -73,8 +79,10 @@ for (const [engine, slash] of [
       await page.getByRole('heading', { name: 'You have access' }).waitFor();
       await checkLayout(t, page);
       t.is(await page.evaluate('localStorage.length'), 0);
+      await done(t, cluster, 'kv', 'put', '/app/first', 'value');
       const { stdout, stderr } = await runPageLines(here, (await page.textContent('[data-lines=sh]')) ?? '');
-      t.regex(stdout, /^OK\nrenewed ann\.crt/m, stderr);
+      t.regex(stdout, /^\/app\/first\n+renewed ann\.crt/m, stderr);
+      t.true(await writes({ name: 'ann', folder: join(home, 'ann') }));
 
       await admin.getByRole('link', { name: 'History' }).click();
       await admin.getByRole('searchbox').fill('ann granted');

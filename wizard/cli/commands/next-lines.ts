@@ -1,37 +1,50 @@
 import { join } from 'node:path';
 import { quoteShellIfNeeded } from '#templates';
 import { findInPath } from '../../find-in-path.js';
-import { type Plan, rootUserAndRole, usersOf } from '../../plan/plan.js';
+import type { PlanPermission } from '../../plan/permissions.js';
+import { kitUsersOf, type Plan, rootUserAndRole, type User } from '../../plan/plan.js';
 import { kitFiles } from '../../workspace/layout.js';
 import { cliInvocationName } from '../typed.js';
 import type { Context } from './command.js';
 
 // Suggested next commands.
 
-/** A key that the user may write, when there is one. */
-function writableKey(plan: Plan, roles: readonly string[]): string | undefined {
-  const permissions = plan.access.roles.filter(({ name }) => roles.includes(name)).flatMap((role) => role.permissions);
-  const writable = permissions.find(({ access }) => access !== 'read');
-  if (writable === undefined) return undefined;
-  return 'prefix' in writable ? `${writable.prefix}hello` : writable.key;
-}
+const writePermissions = ({ access }: Plan, { roles }: Pick<User, 'roles'>): readonly PlanPermission[] =>
+  access.roles
+    .flatMap(({ name, permissions }) => (roles.includes(name) ? permissions : []))
+    .filter((permission) => permission.access !== 'read');
 
 /** The user for example commands: the first one with a key in DIR and write permission, or else root. */
-export function exampleUser(plan: Plan): { readonly name: string; readonly key: string } {
-  for (const user of usersOf(plan)) {
-    const key = user.name === rootUserAndRole || user.key === 'elsewhere' ? undefined : writableKey(plan, user.roles);
-    if (key !== undefined) return { name: user.name, key };
-  }
-  return { name: rootUserAndRole, key: 'hello' };
+export const exampleUser = (plan: Plan): Pick<User, 'name' | 'roles'> =>
+  kitUsersOf(plan).find(
+    (user) => user.name !== rootUserAndRole && user.key !== 'elsewhere' && writePermissions(plan, user).length > 0,
+  ) ?? { name: rootUserAndRole, roles: [rootUserAndRole] };
+
+/** A key for a first put. Never one that a permission names, because an application uses that. */
+function exampleKey(plan: Plan, user: Pick<User, 'name' | 'roles'>): string | undefined {
+  const named = plan.access.roles.flatMap(({ permissions }) =>
+    permissions.map((each) => ('prefix' in each ? each.prefix : each.key)),
+  );
+  const prefixes =
+    user.name === rootUserAndRole
+      ? ['']
+      : writePermissions(plan, user).flatMap((each) => ('prefix' in each ? each.prefix : []));
+  return prefixes.map((prefix) => `${prefix}hello`).find((key) => !named.includes(key));
 }
 
 /** Example commands for a running cluster, using etcdctl if it is installed. */
 export async function exampleCommandLines(plan: Plan, { dir, flag }: Context): Promise<readonly string[]> {
-  const { name, key } = exampleUser(plan);
-  const put = (await findInPath('etcdctl'))
-    ? [`. ${quoteShellIfNeeded(join(dir, kitFiles(name).environment))}`, `etcdctl put ${quoteShellIfNeeded(key)} world`]
-    : [`${cliInvocationName()} kv put ${quoteShellIfNeeded(key)} world${flag}`];
-  return [...put, `${cliInvocationName()} status${flag}`];
+  const user = exampleUser(plan);
+  const key = exampleKey(plan, user);
+  const put = key === undefined ? undefined : `put ${quoteShellIfNeeded(key)} world`;
+  const status = `${cliInvocationName()} status${flag}`;
+  if (await findInPath('etcdctl'))
+    return [
+      `. ${quoteShellIfNeeded(join(dir, kitFiles(user.name).environment))}`,
+      `etcdctl ${put ?? 'endpoint health'}`,
+      status,
+    ];
+  return put === undefined ? [status] : [`${cliInvocationName()} kv ${put}${flag}`, status];
 }
 
 /** Suggests `quorate upkeep` when all members were started, unless it has run or has a timer. */
