@@ -5,7 +5,7 @@ import * as z from 'zod';
 import { WizardError } from '../errors.js';
 import { parseJson } from '../input.js';
 import { imageName, version } from '../version.js';
-import { nativeRequirements, placeAtInstallPath, releaseFiles } from './contents.js';
+import { nativeRequirements, type Platform, placeAtInstallPath, releaseFiles } from './contents.js';
 import { readVerified } from './downloads.js';
 import { readElfArchitecture } from './elf.js';
 import { buildContainerImage, imageArchitectures, packImage, sharedLibraryEntries } from './image.js';
@@ -29,20 +29,30 @@ interface Build {
   readonly files: readonly TarEntry[];
 }
 
+/** Packing takes seconds, and a command such as `recover` asks for the release in each of its rollouts. */
+let lastBuilt:
+  | { readonly platform: Platform; readonly service: string; readonly release: Promise<Release> }
+  | undefined;
+
 /** For members that systemd runs. @throws WizardError `engine-missing` */
 export async function includedRelease(request: ReleaseRequest): Promise<Release> {
-  const { files, ...build } = await (request.program === undefined ? buildHere(request) : readBuild(request.program));
-  const id = `/opt/${request.service}/${build.version}-${await buildHash(files)}`;
+  const { program, service } = request;
+  if (program !== undefined) return toRelease(await readBuild(program), service);
+  const platform = await choosePlatform(request);
+  if (lastBuilt?.platform !== platform || lastBuilt.service !== service) {
+    const build = { version: version(), architecture: platform.architecture, files: releaseFiles(platform) };
+    lastBuilt = { platform, service, release: toRelease(build, service) };
+  }
+  return lastBuilt.release;
+}
+
+async function toRelease({ files, ...build }: Build, service: string): Promise<Release> {
+  const id = `/opt/${service}/${build.version}-${await buildHash(files)}`;
   const entries = placeAtInstallPath(id, files);
   const archive = memoizeArchive(() =>
     packCompressedTar([...parentFolderEntries(entries.map(({ path }) => path)), ...entries]),
   );
   return { ...build, id, requirements: nativeRequirements(files), archive };
-}
-
-async function buildHere(request: ReleaseRequest): Promise<Build> {
-  const platform = await choosePlatform(request);
-  return { version: version(), architecture: platform.architecture, files: releaseFiles(platform) };
 }
 
 function notARelease(path: string, ending: string, cause?: unknown): WizardError {

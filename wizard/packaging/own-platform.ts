@@ -92,8 +92,15 @@ function ownNodeLicense(): string {
   return texts.find((text) => text.includes('Node.js')) ?? nodeLicenseLink(process.versions.node);
 }
 
+let cached: Platform | undefined;
+
 /** Call `checkOwnNode` first. */
 export function ownPlatform(): Platform {
+  cached ??= readOwnPlatform();
+  return cached;
+}
+
+function readOwnPlatform(): Platform {
   const loaded = loadNativeModules();
   const packages = resolveDependencies(packageRoot).flatMap(({ folder, destination }) => {
     const files = listFileEntries(folder).flatMap(({ path, mode, source = '' }): TarEntry[] => {
