@@ -220,10 +220,10 @@ export class EtcdClient implements AsyncDisposable {
     return ttlSeconds < 0 ? undefined : { id, ttlSeconds, keys: response.keys };
   }
 
-  async memberList(options?: CallOptions): Promise<readonly MemberInfo[]> {
+  async memberList(options?: CallOptions & { readonly serializable?: boolean }): Promise<readonly MemberInfo[]> {
     const response = await this.#calls.anywhere(
       clusterMethods.memberList,
-      { linearizable: true },
+      { linearizable: options?.serializable !== true },
       'repeatable',
       options,
     );

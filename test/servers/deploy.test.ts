@@ -33,6 +33,14 @@ onServers.test('deploy brings a cluster to three servers, and later changes, and
   await done('cert', 'renew', '--all', '--yes');
   await until('m1 uses its renewed certificate', async () => (await servedSerial(servers, h1.address)) !== before);
 
+  // Two hosts are unreachable from this machine only: a recovery would split the cluster.
+  const route = (verb: string) => execute(...servers.admin('ip', 'route', verb, 'unreachable', '10.78.0.12/31'));
+  await route('add');
+  const cutOff = await quorate('recover', '--drop', 'm2', 'm3', '--yes');
+  t.is(cutOff.code, 1);
+  t.regex(cutOff.stderr, /the cluster has a quorum, but this machine can't reach m2, m3/);
+  await route('delete');
+
   t.regex(await done('member', 'replace', 'm2', '--yes'), /m2 has joined the cluster as a voter/);
   const snapshot = join(dir, 'backup.db');
   await done('snapshot', 'save', snapshot);

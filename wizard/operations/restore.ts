@@ -8,7 +8,8 @@ import { dataStateAt } from '../runtime/local/member-data.js';
 import { runtimeFor } from '../runtime/runtimes.js';
 import type { Session } from '../session.js';
 import { withLock } from '../workspace/lock.js';
-import { readRestoreRecord, writeRestoreRecord } from '../workspace/restore-record.js';
+import { rebuildStateSection } from '../workspace/rebuild-record.js';
+import { hasRestoredAccess, readRestoreRecord, writeRestoreRecord } from '../workspace/restore-record.js';
 
 export interface RestoreOptions
   extends Pick<SnapshotRestoreOptions, 'file' | 'skipHashCheck'>,
@@ -94,6 +95,8 @@ export async function restoreAllMembers(plan: Plan, options: PlanRestoreOptions)
       await writeRestoreRecord(dir, before);
       throw error;
     });
+    // Data that is only staged supersedes an unfinished rebuild when it is deployed.
+    if (await hasRestoredAccess(dir)) await rebuildStateSection.write(dir, undefined);
     // The restored cluster has the plan's addresses, whatever the previous one had.
     for (const member of members) if (await knownAddress(dir, member.name)) await rememberMembers(dir, [member]);
     return result;

@@ -20,6 +20,7 @@ import { quorateVersions } from '../store/versions.js';
 import { adminFiles } from '../workspace/admin-files.js';
 import { pkiFolder } from '../workspace/layout.js';
 import { trustBundlePath } from '../workspace/rotation-stage.js';
+import { findUnplannedMembers } from './members/unplanned.js';
 import { certificatePaths, type HostInstallation } from './on-host/installation.js';
 
 export interface MemberReport {
@@ -78,6 +79,8 @@ export interface StatusReport {
   readonly healthy: boolean;
   readonly members: readonly MemberReport[];
   readonly certificates: readonly CertificateReport[];
+  /** The names of members that the plan lacks; absent if there are none. */
+  readonly unplannedMembers?: readonly string[];
   /** With `upkeep.onHosts`. */
   readonly hostUpkeep?: { readonly lastBackup?: string; readonly errors: readonly string[] };
 }
@@ -240,7 +243,7 @@ export async function collectClusterStatus(
   const files = await certificateFilesOf(plan, dir);
   const revoked = await readCrlSerials(join(dir, pkiFolder, authorityFiles.crlPem));
   return withRootClient(plan, dir, async (client) => {
-    const [answered, versions, reported, inUse] = await Promise.all([
+    const [answered, versions, reported, inUse, unplanned] = await Promise.all([
       Promise.all(
         plan.members.map(async (member) =>
           reportMember(client, {
@@ -253,6 +256,7 @@ export async function collectClusterStatus(
       quorateVersions(plan, dir, signal),
       mapConcurrent(files, (each) => reportCertificate(each, dir, now, revoked)),
       certificatesInUse(plan, dir, signal),
+      findUnplannedMembers(client, plan, signal),
     ]);
     const releases = await deployedReleases(dir);
     const members = (await withFaults(plan, dir, await withDivergence(client, answered))).map((member) => {
@@ -273,6 +277,7 @@ export async function collectClusterStatus(
       healthy,
       members,
       certificates,
+      ...(unplanned.length > 0 && { unplannedMembers: unplanned.map(({ name }) => name) }),
       ...(hostUpkeep && { hostUpkeep }),
     };
   });

@@ -15,7 +15,7 @@ export const responseTimeoutMs = 2_000;
 
 /** Tries a plain TCP connection, which puts no load on a starting member and fails fast. */
 export async function acceptsConnections(
-  { host, clientPort: port }: Member,
+  { host, clientPort: port }: Pick<Member, 'host' | 'clientPort'>,
   timeoutMs = responseTimeoutMs,
 ): Promise<boolean> {
   const path = await currentTransport().socketFor(host, port);

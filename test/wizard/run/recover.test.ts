@@ -2,21 +2,12 @@
 
 import { randomBytes } from 'node:crypto';
 import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import test, { type ExecutionContext } from 'ava';
+import test from 'ava';
 import { dayMs } from '#pki';
 import { judge } from '../../judges.js';
-import { appliedCluster, type ClusterOptions, rootClient } from './cluster.js';
-
-async function prepared(t: ExecutionContext, options: ClusterOptions) {
-  const cluster = await appliedCluster(t, options);
-  const run = (line: string) => cluster.run(line.split(' '));
-  const done = async (line: string): Promise<string> => {
-    const { code, stdout, stderr } = await run(line);
-    t.is(code, 0, `${line}: ${stdout}${stderr}`);
-    return stdout + stderr;
-  };
-  return { cluster, run, done };
-}
+import { inKit } from '../../shell.js';
+import { rootClient } from './cluster.js';
+import { prepared } from './prepared.js';
 
 for (const engine of ['included', 'etcd'] as const) {
   const check = (engine === 'etcd' ? judge('etcd') : judge()).test;
@@ -87,7 +78,7 @@ for (const engine of ['included', 'etcd'] as const) {
   });
 }
 
-test('recover refuses a bad backup without touching the data, and restores a good one', async (t) => {
+judge('etcdctl').test('recover refuses a bad backup without touching the data, and restores a good one', async (t) => {
   const { cluster, run, done } = await prepared(t, {});
   await done('up -d');
   await done('kv put /app/a old');
@@ -118,7 +109,7 @@ test('recover refuses a bad backup without touching the data, and restores a goo
   rmSync(cluster.at('data'), { recursive: true });
   t.regex(await done('recover --yes'), /no member has usable data[\s\S]*all writes since that backup/);
   t.is(await done('kv get /app/a'), '/app/a\nold\n');
-  t.notRegex(await done('user list'), /^app /m);
+  t.is((await inKit(cluster.at('users/root'), 'root', 'etcdctl user list')).stdout, 'root\n');
 });
 
 test('recover renews expired certificates, and starts the members', async (t) => {

@@ -5,10 +5,11 @@ import { recordDeclaredAccess } from '../../access/ever-declared.js';
 import { examineUnmanagedCluster } from '../../doctor/examine.js';
 import { dedupeAndSortFindings, findingJson } from '../../doctor/finding.js';
 import { type ExitCode, exitCodes, WizardError } from '../../errors.js';
-import { buildAdoptionPlan } from '../../operations/adopt/adopted-plan.js';
+import { buildAdoptionPlan, toPlanMembers } from '../../operations/adopt/adopted-plan.js';
 import { discoverClientCertificates } from '../../operations/adopt/clients.js';
-import { inspectRunningCluster, openPeerPortFindings } from '../../operations/adopt/look.js';
+import { inspectRunningCluster, inspectRunningMembers, openPeerPortFindings } from '../../operations/adopt/look.js';
 import { detectExternalManager } from '../../operations/adopt/owner.js';
+import { refreshAdoptedMembers } from '../../operations/adopt/refresh.js';
 import { parsePlanText } from '../../plan/parse.js';
 import { type Plan, rootUserAndRole } from '../../plan/plan.js';
 import { printPlan } from '../../plan/print.js';
@@ -24,13 +25,15 @@ import type { Context } from './command.js';
 import { printDoctorFindings, withAllEndpoints } from './doctor.js';
 import type { Options } from './options.js';
 import { findPlan } from './plan-file.js';
-import { parseEndpointsOption, type StoreHandle } from './store-connection.js';
+import { parseEndpointsOption, type StoreHandle, withClient } from './store-connection.js';
 
 /** `quorate adopt`: writes to DIR only. Exit code 2 if something there is unsafe. */
 export async function adoptCommand(context: Context, given: Options): Promise<ExitCode> {
   const { dir, terminal, signal } = context;
+  const existing = await findPlan(context);
+  if (existing !== undefined && !runtimeFor(existing).hasMemberFiles) return refresh(context, given, existing);
   if (parseEndpointsOption(given).length === 0) throw usageError('which cluster?', 'add --endpoints https://HOST:2379');
-  if ((await findPlan(context)) !== undefined) {
+  if (existing !== undefined) {
     const hint = 'choose another folder with --dir';
     throw new WizardError('plan-differs', `${join(dir, planFile)} already exists`, { hint });
   }
@@ -66,6 +69,22 @@ export async function adoptCommand(context: Context, given: Options): Promise<Ex
     for (const line of runtime.texts.adoption(dir)) terminal.say(line);
     return unsafe.some(({ severity }) => severity !== 'info') ? exitCodes.pending : exitCodes.done;
   });
+}
+
+/** Follows the membership changes that another tool has made. */
+async function refresh(context: Context, given: Options, plan: Plan): Promise<ExitCode> {
+  const { dir, terminal, signal } = context;
+  const members = toPlanMembers(await withClient(context, given, (client) => inspectRunningMembers(client, signal)));
+  const { added, removed } = await refreshAdoptedMembers(plan, dir, members);
+  const path = join(dir, planFile);
+  if (given.json === true) terminal.json({ plan: path, added, removed });
+  else terminal.result(path);
+  if (removed.length > 0) terminal.say(`removed from the plan: ${removed.join(', ')}`);
+  if (added.length > 0) terminal.say(`added to the plan: ${added.join(', ')}`);
+  terminal.say(
+    `the plan has the ${pluralize(members.length, 'member')} of the cluster; nothing was changed on the cluster`,
+  );
+  return exitCodes.done;
 }
 
 async function writePlan({ dir, terminal }: Context, plan: Plan, { client }: StoreHandle): Promise<string> {

@@ -37,14 +37,19 @@ interface AdoptedPlan {
 }
 
 /** @throws WizardError `host-unfit` if a plan can't describe a member */
-export function buildAdoptionPlan({ name, engine, members, access, external }: RunningCluster): AdoptedPlan {
+export function toPlanMembers(members: readonly RunningMember[]): Member[] {
   const all = members.map(memberOf);
   const hosts = all.map(({ host }) => host);
   // Members may share one certificate, with the addresses of all.
-  const found = all.map((member) => ({
+  return all.map((member) => ({
     ...member,
     addresses: member.addresses.filter((each) => !hosts.includes(each)),
   }));
+}
+
+/** @throws like `toPlanMembers` */
+export function buildAdoptionPlan({ name, engine, members, access, external }: RunningCluster): AdoptedPlan {
+  const found = toPlanMembers(members);
   const allHere = found.length > 1 && found.every(({ host }) => isLoopback(host));
   const { declared } = toAccessDeclaration(access);
   const roles = declared.roles.filter((role) => isWhole(role, access));

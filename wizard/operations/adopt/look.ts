@@ -19,20 +19,27 @@ export async function inspectRunningCluster(
   signal: AbortSignal,
 ): Promise<Omit<RunningCluster, 'name'>> {
   const [members, access, engine] = await Promise.all([
-    client.memberList({ signal }),
+    inspectRunningMembers(client, signal),
     readAccess(client, signal),
     engineOf(client, tls, signal),
   ]);
+  return { engine, members, access };
+}
+
+export async function inspectRunningMembers(
+  client: EtcdClient,
+  signal: AbortSignal,
+): Promise<readonly RunningMember[]> {
+  const members = await client.memberList({ signal, serializable: true });
   // A member that never started has no name and no client URLs.
   const started = members.filter(({ name }) => name !== '');
-  const found = await mapConcurrent(started, async (member): Promise<RunningMember> => {
+  return mapConcurrent(started, async (member): Promise<RunningMember> => {
     const [endpoint] = secured(member.clientUrls);
     if (endpoint === undefined) return { ...member, served: undefined };
     const { chain } = await tlsHandshake({ endpoint, signal });
     const ders = chain.map(({ raw }) => raw);
     return { ...member, served: ders.length === 0 ? undefined : parseServedChain(ders, endpointText(endpoint))[0] };
   });
-  return { engine, members: found, access };
 }
 
 const secured = (urls: readonly string[]): readonly Endpoint[] =>

@@ -19,7 +19,9 @@ import { withSshPool } from '../../runtime/hosts/ssh-pool.js';
 import { usageError } from '../../usage.js';
 import { adoptedMembers } from '../../workspace/adoption.js';
 import { withLock } from '../../workspace/lock.js';
+import { rebuildStateSection } from '../../workspace/rebuild-record.js';
 import type { Workspace } from '../../workspace/workspace.js';
+import { requireAllMembersPlanned } from '../members/unplanned.js';
 import { checkRestoredEngine } from '../restore.js';
 
 export interface DeployOptions extends Omit<RolloutOptions, 'driver'> {
@@ -46,18 +48,24 @@ const allScopes: readonly ChangeScope[] = ['certificates', 'settings', 'version'
 export async function deploy(workspace: Workspace, options: DeployOptions): Promise<Deployment> {
   const { plan, dir } = workspace;
   const { members, release = {}, restore = false, replaceCa = false, onlyCertificates = false } = options;
-  if (restore) await checkRestoredEngine(plan, dir);
+  if (restore) {
+    await checkRestoredEngine(plan, dir);
+    await requireAllMembersPlanned(plan, workspace);
+  }
   const scopes = new Set<ChangeScope>(onlyCertificates ? ['certificates'] : allScopes);
   const restart = options.restart === true ? 'settings' : undefined;
   const review = async (rollout: PlannedRollout): Promise<void> => {
     if (!onlyCertificates) rejectPartialRestore(rollout);
     await options.review?.(rollout);
+    if (replacesData(rollout) && options.dryRun !== true) await rebuildStateSection.write(dir, undefined);
   };
   const request = { members, scopes, release, restore, replaceCa, restart, isDeployment: !onlyCertificates } as const;
   const rollout = await rollOut(workspace, request, { review, dryRun: options.dryRun === true });
   const failed = rollout.facts.filter(({ failure }) => failure !== undefined);
   return { ...rollout, error: incompleteRolloutError(failed, blockedSteps(rollout, scopes), retryHint(failed)) };
 }
+
+const replacesData = ({ phases }: PlannedRollout): boolean => phases.flat().some(({ kind }) => kind === 'replace-data');
 
 /** Members with old data and members with restored data would form separate clusters. */
 function rejectPartialRestore({ deferred, facts }: PlannedRollout): void {

@@ -1,30 +1,17 @@
 // After the loss of a majority: one member removes all others from its cluster, and they join again without data.
 
 import assert from 'node:assert';
-import * as z from 'zod';
+import { successfulResults } from '../../concurrent.js';
 import { withPortalMember } from '../../plan/edit-text.js';
 import type { Member, NewMember } from '../../plan/plan.js';
 import { memberSchema } from '../../plan/schema.js';
 import { withRootClient } from '../../store/client.js';
-import { waitUntilHealthy } from '../../store/health.js';
+import { responseTimeoutMs, waitUntilHealthy } from '../../store/health.js';
 import { editPlan, previewPlanEdit } from '../../workspace/plan-store.js';
-import { StateSection } from '../../workspace/state.js';
+import { rebuildStateSection } from '../../workspace/rebuild-record.js';
 import { openWorkspace, type Workspace } from '../../workspace/workspace.js';
 import { addMember, type MembershipOptions } from './add.js';
 import { decommissionMember, describeMemberRemoval } from './remove.js';
-
-const rebuildSchema = z.object({
-  survivor: z.string(),
-  /** The members that will rejoin. They are temporarily removed from the plan. */
-  joining: z.array(memberSchema),
-  /** The members whose hosts may return with their old data. */
-  unreachable: z.array(z.string()),
-  /** The member that will host the portal again afterwards. */
-  portal: z.string().exactOptional(),
-  stage: z.enum(['start', 'remove', 'add']),
-});
-
-export const rebuildStateSection = new StateSection('rebuild', rebuildSchema);
 
 export interface RebuildRequest {
   readonly survivor: Member;
@@ -39,16 +26,42 @@ export async function rebuildFromSurvivor(
   options: MembershipOptions,
 ): Promise<void> {
   const { plan, dir } = workspace;
-  const portal = plan.members.find(({ name }) => name === plan.portal?.member);
-  const keepsPortal = wanted.joining.some(({ name, host }) => name === portal?.name && host === portal.host);
+  const earlier = await rebuildStateSection.read(dir);
+  // An interrupted rebuild has taken these out of the plan.
+  const waiting = (earlier === undefined || earlier.stage === 'start' ? [] : earlier.joining).filter(
+    ({ name }) => !plan.members.some((member) => member.name === name),
+  );
+  const joining = [...wanted.joining, ...waiting];
+  const portal = [...plan.members, ...waiting].find(({ name }) => name === (earlier?.portal ?? plan.portal?.member));
+  const keepsPortal = joining.some(({ name, host }) => name === portal?.name && host === portal.host);
   await rebuildStateSection.write(dir, {
     survivor: wanted.survivor.name,
-    joining: wanted.joining.map((member) => memberSchema.parse(member)),
+    joining: joining.map((member) => memberSchema.parse(member)),
     unreachable: [...wanted.unreachable],
     ...(keepsPortal && portal && { portal: portal.name }),
     stage: 'start',
   });
   await continueRebuild(workspace, options);
+}
+
+/**
+ * Whether a recorded rebuild still fits the cluster. If the members were restored or restarted since, the survivor may
+ * lack writes that the others have, and the cluster has to be diagnosed again.
+ */
+export async function canContinueRebuild({ plan, dir, signal }: Workspace): Promise<boolean> {
+  const record = await rebuildStateSection.read(dir);
+  const survivor = plan.members.find(({ name }) => name === record?.survivor);
+  if (record === undefined || survivor === undefined) return false;
+  const [live] = await withRootClient({ ...plan, members: [survivor] }, dir, (client) =>
+    successfulResults([client.memberList({ signal, timeoutMs: responseTimeoutMs })], signal),
+  );
+  // Adding members discards nothing. The earlier stages discard all others, which must have left the cluster already.
+  return live !== undefined && (record.stage === 'add' || live.length === 1);
+}
+
+/** Call when the cluster is healthy. Needs DIR's lock. */
+export async function forgetObsoleteRebuild(workspace: Workspace): Promise<void> {
+  if (!(await canContinueRebuild(workspace))) await rebuildStateSection.write(workspace.dir, undefined);
 }
 
 /** Needs DIR's lock. @throws WizardError `host-failed`, `host-unfit`, `unhealthy` · ClusterError · PkiError */

@@ -43,7 +43,7 @@ export function externalRuntime(plan: Plan): Runtime {
     requireOwnMembers(action) {
       throw usageError(
         `Quorate can't ${action}: another tool runs the members (run: external)`,
-        'use that tool, then adopt the cluster again',
+        'use that tool, then update the plan with quorate adopt',
       );
     },
     describeCrlCopies: async (dir) => [

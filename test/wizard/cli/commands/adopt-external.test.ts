@@ -10,6 +10,7 @@ import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
 import { temporaryFolder } from '../../../certificates.js';
 import { opensslFiles } from '../../../hand-made-etcd.js';
+import { until } from '../../../interop/until.js';
 import { judge } from '../../../judges.js';
 import { freePorts } from '../../../ports.js';
 import { runHere } from './quorate.js';
@@ -17,6 +18,8 @@ import { runHere } from './quorate.js';
 const execute = promisify(execFile);
 const judges = judge('etcd', 'etcdctl', 'openssl');
 const ownNames = 'DNS:node1,DNS:localhost,IP:127.0.0.1';
+
+const freeUrls = async (): Promise<string[]> => (await freePorts(2)).map((port) => `https://127.0.0.1:${port}`);
 
 /** One etcd with kubeadm's layout. @param isK3s peers have a CA of their own, and the member's certificate has k3s's name */
 async function startMember(t: ExecutionContext, isK3s: boolean) {
@@ -33,18 +36,23 @@ async function startMember(t: ExecutionContext, isK3s: boolean) {
     await rename(join(pki, `health.${end}`), join(pki, `healthcheck-client.${end}`));
     await rename(join(pki, `api.${end}`), join(pki, `../apiserver-etcd-client.${end}`));
   }
-  const [endpoint, peerUrl] = (await freePorts(2)).map((port) => `https://127.0.0.1:${port}`);
-  const flags = `--name node1 --data-dir ${folder}/data --initial-cluster node1=${peerUrl}
-    --listen-client-urls ${endpoint} --advertise-client-urls ${endpoint}
-    --listen-peer-urls ${peerUrl} --initial-advertise-peer-urls ${peerUrl}
-    --cert-file server.crt --key-file server.key --trusted-ca-file ca.crt --client-cert-auth
-    --peer-cert-file peer.crt --peer-key-file peer.key --peer-trusted-ca-file ${isK3s ? peerCa : pki}/ca.crt --peer-client-cert-auth`;
-  const member = spawn('etcd', flags.split(/\s+/), { cwd: pki, stdio: 'ignore' });
-  const ended = once(member, 'exit');
-  t.teardown(async () => {
-    member.kill('SIGKILL');
-    await ended;
-  });
+  const [endpoint = '', peerUrl = ''] = await freeUrls();
+  function startEtcd(node: string, clientUrl: string, ownPeerUrl: string, initial: string): () => Promise<void> {
+    const flags = `--name ${node} --data-dir ${folder}/${node} ${initial}
+      --listen-client-urls ${clientUrl} --advertise-client-urls ${clientUrl}
+      --listen-peer-urls ${ownPeerUrl} --initial-advertise-peer-urls ${ownPeerUrl}
+      --cert-file server.crt --key-file server.key --trusted-ca-file ca.crt --client-cert-auth
+      --peer-cert-file peer.crt --peer-key-file peer.key --peer-trusted-ca-file ${isK3s ? peerCa : pki}/ca.crt --peer-client-cert-auth`;
+    const member = spawn('etcd', flags.split(/\s+/), { cwd: pki, stdio: 'ignore' });
+    const ended = once(member, 'exit');
+    const stop = async (): Promise<void> => {
+      member.kill('SIGKILL');
+      await ended;
+    };
+    t.teardown(stop);
+    return stop;
+  }
+  const stop = startEtcd('node1', endpoint, peerUrl, `--initial-cluster node1=${peerUrl}`);
   const as = (client: string): string[] =>
     `--endpoints ${endpoint} --cacert ${pki}/ca.crt --cert ${pki}/${client}.crt --key ${pki}/${client}.key`.split(' ');
   const etcdctl = (client: string, ...args: string[]) =>
@@ -57,7 +65,21 @@ async function startMember(t: ExecutionContext, isK3s: boolean) {
     t.is(code, 0, `${line}: ${stdout}${stderr}`);
     return stdout + stderr;
   };
-  return { pki, dir, run, done, etcdctl, adopt: `adopt ${as('healthcheck-client').join(' ')}` };
+  /** As `kubeadm join` does. */
+  async function joinSecondMember(): Promise<void> {
+    const [clientUrl = '', ownPeerUrl = ''] = await freeUrls();
+    await etcdctl('healthcheck-client', 'member', 'add', 'node2', `--peer-urls=${ownPeerUrl}`);
+    startEtcd(
+      'node2',
+      clientUrl,
+      ownPeerUrl,
+      `--initial-cluster node1=${peerUrl},node2=${ownPeerUrl} --initial-cluster-state existing`,
+    );
+    await until('node2 has joined', async () =>
+      (await etcdctl('healthcheck-client', 'member', 'list', '--command-timeout=30s')).stdout.includes(clientUrl),
+    );
+  }
+  return { pki, dir, stop, joinSecondMember, run, done, etcdctl, adopt: `adopt ${as('healthcheck-client').join(' ')}` };
 }
 
 judges.test('status, backups and access work without the CA key, and no CA is created', async (t) => {
@@ -118,4 +140,36 @@ judges.test("kubeadm's certificates are renewed in its folder, with their keys a
   const due = await run('upkeep', 90);
   t.regex(due.stdout + due.stderr, /renewed the certificates on the host of node1/);
   t.false(serials().some((serial) => second.includes(serial)));
+});
+
+judges.test('a restore is refused while the cluster has members that joined after the adoption', async (t) => {
+  t.timeout(120_000);
+  const [{ dir, run, done, adopt, joinSecondMember }, other] = await Promise.all([
+    startMember(t, false),
+    startMember(t, false),
+  ]);
+  await run(adopt);
+  await done(`snapshot save ${dir}/saved.db`);
+  await done(`snapshot restore ${dir}/saved.db`);
+  await joinSecondMember();
+  for (const line of [`snapshot restore ${dir}/saved.db --yes`, 'deploy --restore --yes']) {
+    const { code, stderr } = await run(line);
+    t.is(code, 1);
+    t.regex(stderr, /members that the plan lacks: node2\..*\nhint: update the plan with quorate adopt/, line);
+  }
+  t.regex(await done('status'), /warning: the cluster has members that the plan lacks: node2/);
+
+  t.regex((await run(other.adopt)).stderr, /has none of the members of the plan/);
+  t.regex(await done('adopt'), /added to the plan: node2\n/);
+  t.notRegex(await done(adopt), /added|removed/);
+  t.regex(await done('status'), /^node2 +(follower|leader)/m);
+  await done(`snapshot restore ${dir}/saved.db`);
+  t.deepEqual(readdirSync(join(dir, 'restored')), ['node1', 'node2']);
+
+  await other.run(other.adopt);
+  await other.stop();
+  t.regex(
+    await other.done(`snapshot restore ${dir}/saved.db`),
+    /warning: no member responds.*Only node1 will be restored/,
+  );
 });

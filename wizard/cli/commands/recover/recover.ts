@@ -1,6 +1,6 @@
 import { ClusterError } from '#cluster';
 import { type ExitCode, exitCodes, WizardError } from '../../../errors.js';
-import { rebuildStateSection } from '../../../operations/members/rebuild.js';
+import { canContinueRebuild, forgetObsoleteRebuild } from '../../../operations/members/rebuild.js';
 import { removeDecryptedBackup } from '../../../operations/recovery/backup.js';
 import { type ClusterProblem, diagnoseCluster } from '../../../operations/recovery/diagnose.js';
 import { clientUrl, type Plan } from '../../../plan/plan.js';
@@ -24,7 +24,10 @@ export async function recoverCommand(context: Context, given: Options): Promise<
   if (given.json === true) terminal.json({ problems: repaired, isRepaired: given.dryRun !== true });
   if (given.dryRun === true && repaired.length > 0) return exitCodes.pending;
   const plan = await readPlan(context);
-  if (given.dryRun !== true) await verifyWrites(plan, { dir, signal, progress }).catch(explainQuota);
+  if (given.dryRun !== true) {
+    await verifyWrites(plan, { dir, signal, progress }).catch(explainQuota);
+    await forgetObsoleteRebuild(openWorkspace(context, plan));
+  }
   terminal.say(
     `${plan.cluster.name} ${repaired.length === 0 ? 'needs no recovery' : 'is healthy, and accepts writes'}`,
   );
@@ -55,10 +58,10 @@ async function repairAll(context: Context, given: Options, before: Plan): Promis
   const found: ClusterProblem['kind'][] = [];
   for (;;) {
     const workspace = openWorkspace(agreed, found.length === 0 ? before : await readPlan(context));
-    const { plan, runtime, dir } = workspace;
+    const { plan, runtime } = workspace;
     const control = await runtime.openControl(workspace);
-    const isSettled =
-      found.some((kind) => losses.includes(kind)) || (await rebuildStateSection.read(dir)) !== undefined;
+    const isInterrupted = await canContinueRebuild(workspace);
+    const isSettled = isInterrupted || found.some((kind) => losses.includes(kind));
     const replacements: MemberReplacements = isSettled ? new Map() : parseReplacements(plan, given);
     const usesBackup = !isSettled && given.backup !== undefined;
     if (control === undefined && (usesBackup || replacements.size > 0))
@@ -67,7 +70,9 @@ async function repairAll(context: Context, given: Options, before: Plan): Promis
         'quorate snapshot restore FILE creates their data',
       );
     const givenUp = usesBackup ? plan.members.map(({ name }) => name) : [...replacements.keys()];
-    const problem = await diagnoseCluster(workspace, { control, givenUp });
+    const problem: ClusterProblem | undefined = isInterrupted
+      ? { kind: 'interrupted' }
+      : await diagnoseCluster(workspace, { control, givenUp });
     if (problem === undefined) return found;
     const [summary, ...details] = describeProblem(problem);
     if (found.includes(problem.kind))

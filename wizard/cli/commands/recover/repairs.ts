@@ -7,6 +7,7 @@ import { addMember, deployMembershipChange, type MembershipOptions } from '../..
 import { continueRebuild, rebuildFromSurvivor } from '../../../operations/members/rebuild.js';
 import { removeMember } from '../../../operations/members/remove.js';
 import { replaceMember } from '../../../operations/members/replace.js';
+import { requireAllMembersPlanned } from '../../../operations/members/unplanned.js';
 import { chooseBackup } from '../../../operations/recovery/backup.js';
 import type { ClusterProblem, LostMember } from '../../../operations/recovery/diagnose.js';
 import {
@@ -209,6 +210,8 @@ export async function planRepair(problem: ClusterProblem, recovery: RecoveryCont
       run: () => saveSafetySnapshot(workspace).then(() => reclaimDatabaseSpace(workspace)),
     };
   assert(control, 'only a full store is found without it');
+  if (problem.kind === 'all-lost' || problem.kind === 'majority-lost')
+    await requireAllMembersPlanned(workspace.plan, recovery.context);
   switch (problem.kind) {
     case 'interrupted':
       return { steps: ['continue it'], loss: 'nothing more', run: () => continueRebuild(workspace, options) };

@@ -2,6 +2,7 @@ import { resolve } from 'node:path';
 import { formatHexId } from '#cluster';
 import { readMemberDataConfig, type SnapshotRestoreResult } from '#cluster/snapshots';
 import { type ExitCode, exitCodes } from '../../../errors.js';
+import { requireAllMembersPlanned } from '../../../operations/members/unplanned.js';
 import {
   type RestoreLayout,
   type RestoreResult,
@@ -42,6 +43,11 @@ export async function snapshotRestoreCommand(context: Context, given: Options): 
   const plan = await readPlan(context);
   if ((engineOf(given) ?? plan.cluster.engine) !== plan.cluster.engine)
     throw usageError(`the plan says engine: ${plan.cluster.engine}`, 'omit --engine, or change the engine in the plan');
+  const wasCompared = await requireAllMembersPlanned(plan, context);
+  if (!wasCompared && !runtimeFor(plan).hasMemberFiles)
+    terminal.warn(
+      `no member responds, so the member list was not checked. Only ${plan.members.map(({ name }) => name).join(', ')} will be restored: add any other member to the plan first, or stop it`,
+    );
   sayRestored(terminal, given, await restoreAllMembers(plan, { ...options, dir, flag }));
   const hasHosts = runtimeFor(plan).kubeadmPki !== undefined || (await isDeployed(dir));
   if ((given.yes === true || terminal.interactive) && hasHosts)

@@ -1,0 +1,95 @@
+// `quorate recover` never discards the newest data without being told to.
+
+import { cpSync, rmSync } from 'node:fs';
+import { stopMember } from '../../../wizard/runtime/local/member-process.js';
+import { rebuildStateSection } from '../../../wizard/workspace/rebuild-record.js';
+import { judge } from '../../judges.js';
+import { inKit } from '../../shell.js';
+import { eventually, rootClient, type TestCluster } from './cluster.js';
+import { prepared } from './prepared.js';
+
+const storedValue = async ({ at }: TestCluster, key: string): Promise<string> =>
+  (await inKit(at('users/root'), 'root', `etcdctl get --command-timeout=30s --print-value-only ${key}`)).stdout.trim();
+
+function loseData({ at }: TestCluster, ...names: readonly string[]): void {
+  for (const name of names) rmSync(at(`data/${name}`), { recursive: true });
+}
+
+for (const engine of ['included', 'etcd'] as const) {
+  const { test } = judge('etcdctl', ...(engine === 'etcd' ? ['etcd'] : []));
+
+  test(`an abandoned recovery is not resumed on a cluster that has accepted writes since: ${engine}`, async (t) => {
+    t.timeout(240_000);
+    const { cluster, done } = await prepared(t, { engine, count: 3 });
+    await done('up -d');
+    await done(`snapshot save ${cluster.at('start.db')}`);
+    await done('down');
+    loseData(cluster, 'm2', 'm3');
+    const recovery = cluster.start(['recover', '--yes']);
+    await eventually('m1 is being started', () => cluster.pid('m1'));
+    recovery.kill('SIGKILL');
+    await recovery.ended;
+    const record = await rebuildStateSection.read(cluster.dir);
+    t.like(record, { survivor: 'm1', stage: 'start' });
+    await done('down');
+    loseData(cluster, 'm1');
+    await done(`snapshot restore ${cluster.at('start.db')}`);
+    t.is(await rebuildStateSection.read(cluster.dir), undefined);
+    await done('up -d');
+
+    for (const others of ['running', 'stopped']) {
+      // A restore with 0.2.0 left the record behind.
+      await rebuildStateSection.write(cluster.dir, record);
+      await stopMember(cluster.dir, 'm1');
+      await done(`kv put /app/a ${others}`);
+      if (others === 'stopped') await done('down');
+      t.notRegex(await done('recover --yes'), /interrupted|new cluster/);
+      t.is(await storedValue(cluster, '/app/a'), others);
+      t.is(await rebuildStateSection.read(cluster.dir), undefined);
+    }
+  });
+}
+
+judge('etcdctl').test('of two survivors, the one with the newer log is kept', async (t) => {
+  t.timeout(240_000);
+  const { cluster, done } = await prepared(t, { count: 4 });
+  await done('up -d');
+  await stopMember(cluster.dir, 'm1');
+  await done('kv put /app/a late');
+  await done('down');
+  loseData(cluster, 'm3', 'm4');
+  t.regex(await done('recover --yes --drop m3 m4'), /created a new cluster from the data of m2/);
+  t.is(await storedValue(cluster, '/app/a'), 'late');
+});
+
+judge('etcdctl').test(
+  'a member that has more writes than the majority is not replaced without a decision',
+  async (t) => {
+    t.timeout(240_000);
+    const { cluster, run, done } = await prepared(t, { count: 3 });
+    const client = rootClient(t, cluster, cluster.members.slice(2));
+    await done('up -d');
+    await done('down');
+    cpSync(cluster.at('data'), cluster.at('earlier'), { recursive: true });
+    await done('up -d');
+    for (const value of ['first', 'acknowledged']) await client.put('/app/a', value);
+    await done('down');
+    cpSync(cluster.at('data/m3/store'), cluster.at('ahead'), { recursive: true });
+    // The disks are rolled back. The new log grows longer than the lost one, but has fewer writes.
+    rmSync(cluster.at('data'), { recursive: true });
+    cpSync(cluster.at('earlier'), cluster.at('data'), { recursive: true });
+    await done('up -d');
+    await done('kv put /app/a other');
+    for (let entry = 0; entry < 10; entry += 1) await done('kv del /app/absent');
+    await done('down');
+    cpSync(cluster.at('ahead'), cluster.at('data/m3/store'), { recursive: true });
+
+    const { code, stderr } = await run('recover --yes');
+    t.is(code, 1, stderr);
+    const [, hinted = ''] =
+      /the data of m3 differs, and has more writes.*\nhint: to keep its data: quorate (.*?);/.exec(stderr) ?? [];
+    t.regex(hinted, /^recover --replace m1 m2/, stderr);
+    await done(`${hinted} --yes`);
+    t.is(await storedValue(cluster, '/app/a'), 'acknowledged');
+  },
+);

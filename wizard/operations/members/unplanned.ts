@@ -1,0 +1,72 @@
+// Members that the cluster has and the plan lacks: another tool added them, or the plan is an older revision.
+
+import type { EtcdClient, MemberInfo } from '#cluster';
+import { mapConcurrent, successfulResults } from '../../concurrent.js';
+import { WizardError } from '../../errors.js';
+import { hostOfUrl, httpsPortOf } from '../../plan/address.js';
+import { type Plan, peerUrl } from '../../plan/plan.js';
+import { runtimeFor } from '../../runtime/runtimes.js';
+import { withRootClient } from '../../store/client.js';
+import { acceptsConnections, responseTimeoutMs } from '../../store/health.js';
+import { respondingMembers } from '../../store/maintenance.js';
+
+/** Needs no quorum. Omits members that never started, and returns none if no member responds. */
+export async function findUnplannedMembers(
+  client: EtcdClient,
+  plan: Plan,
+  signal: AbortSignal,
+): Promise<readonly MemberInfo[]> {
+  const [live = []] = await successfulResults(
+    [client.memberList({ signal, serializable: true, timeoutMs: responseTimeoutMs })],
+    signal,
+  );
+  return live.filter(
+    ({ name, peerUrls }) =>
+      name !== '' && !plan.members.some((member) => member.name === name || peerUrls.includes(peerUrl(member))),
+  );
+}
+
+export const describeUnplannedMembers = (names: readonly string[]): string =>
+  `the cluster has members that the plan lacks: ${names.join(', ')}`;
+
+export const unplannedMembersHint = (plan: Plan, flag: string): string =>
+  runtimeFor(plan).hasMemberFiles
+    ? `add them to the plan, or remove each with quorate member remove NAME${flag}`
+    : `update the plan with quorate adopt${flag}`;
+
+async function isAnyListening(members: readonly Parameters<typeof acceptsConnections>[0][]): Promise<boolean> {
+  return (await mapConcurrent(members, (member) => acceptsConnections(member))).includes(true);
+}
+
+/**
+ * Call before the plan's members become a new cluster. Any other member would keep serving the old one.
+ * @returns false if no member responds, so that nothing could be compared
+ * @throws WizardError `plan-differs`
+ */
+export async function requireAllMembersPlanned(
+  plan: Plan,
+  { dir, signal, flag = '' }: { readonly dir: string; readonly signal: AbortSignal; readonly flag?: string },
+): Promise<boolean> {
+  if (!(await isAnyListening(plan.members))) return false;
+  return withRootClient(plan, dir, async (client) => {
+    const [responses, unplanned] = await Promise.all([
+      respondingMembers(client, signal),
+      findUnplannedMembers(client, plan, signal),
+    ]);
+    if (unplanned.length === 0) return responses.length > 0;
+    const urls = unplanned.flatMap(({ clientUrls }) => clientUrls).map((url) => new URL(url));
+    const mayServe =
+      responses.some(({ status }) => status.leader !== 0n) ||
+      (await isAnyListening(urls.map((url) => ({ host: hostOfUrl(url), clientPort: httpsPortOf(url) }))));
+    // Without a quorum, lost members can only be deleted from the plan, and not from the cluster.
+    if (!mayServe) return true;
+    const what = describeUnplannedMembers(unplanned.map(({ name }) => name));
+    throw new WizardError(
+      'plan-differs',
+      `${what}. They would keep the old data as a second cluster; nothing was changed`,
+      {
+        hint: `${unplannedMembersHint(plan, flag)}, then run this command again`,
+      },
+    );
+  });
+}
