@@ -31,6 +31,8 @@ export interface ApplyOptions extends ArtifactRunOptions {
   readonly users?: readonly string[] | undefined;
   /** Keeps files that the plan no longer needs; otherwise they are moved to DIR/retired. */
   readonly keepSurplus?: boolean;
+  /** Keeps the client kits and the portal that the plan no longer has. */
+  readonly keepUserFiles?: boolean;
   /** Stops the run between two steps. */
   readonly signal: AbortSignal;
   /** Prints a note for the user. */
@@ -55,10 +57,10 @@ export async function computePendingChanges(plan: Plan, dir: string, now: Date):
 export const computePendingSteps = async (plan: Plan, dir: string, now: Date): Promise<readonly ApplyStep[]> =>
   (await computePendingChanges(plan, dir, now)).steps;
 
-async function artifactsOf(plan: Plan, dir: string, keepSurplus = false, users?: readonly string[]) {
+async function artifactsOf(plan: Plan, dir: string, { keepSurplus, keepUserFiles, users }: Partial<ApplyOptions> = {}) {
   if (await needsCaImport(plan, dir)) return [];
   const desired = desiredArtifacts(plan, dir, users && (await changedUsers(plan, dir, users)));
-  return keepSurplus ? desired : [...desired, ...(await findSurplusArtifacts(plan, dir, desired))];
+  return keepSurplus ? desired : [...desired, ...(await findSurplusArtifacts(plan, dir, desired, keepUserFiles))];
 }
 
 /** Adds the users without a client kit: the plan may have been edited. */
@@ -123,7 +125,7 @@ async function work(options: ApplyOptions, interruptedPid: number | undefined): 
   await finishCaSwap(dir);
   // After an interrupted run, any user's files may be incomplete.
   const users = interruptedPid === undefined ? options.users : undefined;
-  const artifacts = await artifactsOf(plan, dir, options.keepSurplus, users);
+  const artifacts = await artifactsOf(plan, dir, { ...options, users });
   const swept = await sweep(dir, artifacts);
   const steps = await stepsFor(artifacts, dir, now());
   if (interruptedPid !== undefined || swept > 0) say(resumption(interruptedPid, steps.length));

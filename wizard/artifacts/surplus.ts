@@ -33,12 +33,13 @@ export async function findSurplusArtifacts(
   plan: Plan,
   dir: string,
   desired: readonly Artifact[],
+  keepUserFiles = false,
 ): Promise<SurplusArtifact[]> {
   const wanted = new Set(desired.map(({ path }) => path));
   const candidates = [
-    ...(await kitsOfOthers(plan, dir)),
+    ...(keepUserFiles ? [] : await kitsOfOthers(plan, dir)),
     ...(await treesOfOthers(plan, dir)),
-    ...portalsElsewhere(plan),
+    ...(keepUserFiles && plan.portal === undefined ? [] : portalsElsewhere(plan)),
     ...plan.members.flatMap((member) => otherwiseNeeded(plan, member, dir)),
   ].filter(({ path }) => !wanted.has(path));
   const found = await mapConcurrent(candidates, async ({ mark, ...surplus }): Promise<SurplusArtifact[]> => {

@@ -17,7 +17,8 @@ import type { Context } from './command.js';
 import type { Options } from './options.js';
 import { readPlan } from './plan-file.js';
 import { readPortalTarget, warnOfStrandedKits } from './portal/changes.js';
-import { reconcileUsersAndReport, revokeDeletedUsers } from './user/reconcile.js';
+import { confirmMissingUsers, updateRoster, warnOfMissingUsers } from './user/missing.js';
+import { reconcileUsersAndReport } from './user/reconcile.js';
 
 const keyNotEncrypted = 'the CA key is not encrypted; quorate cert passphrase encrypts it';
 
@@ -28,25 +29,33 @@ const rootAside = (dir: string): string =>
 export const createsAuthority = (steps: readonly ApplyStep[]): boolean =>
   steps.some(({ action, artifact }) => artifact.kind === 'authority' && action === 'create');
 
-type MatchOptions = Partial<Pick<ApplyOptions, 'passwords' | 'keepSurplus' | 'users'>>;
+interface MatchOptions extends Partial<Pick<ApplyOptions, 'passwords' | 'keepSurplus' | 'users'>> {
+  /** Set if the command applies the whole plan: the missing users whose revocation was confirmed. */
+  readonly revoke?: readonly string[];
+}
 
-/** Makes DIR match the plan, and shows the progress. @returns the steps taken */
+/**
+ * Makes DIR match the plan, and shows the progress. Users whom the command does not name keep their access.
+ * @returns the steps taken
+ */
 export async function applyPlanFiles(
   context: Context,
   plan: Plan,
-  options: MatchOptions = {},
+  { revoke, ...options }: MatchOptions = {},
 ): Promise<readonly ApplyStep[]> {
   const { terminal, dir, signal, now, passphrases } = context;
   try {
     const steps = await withLock(dir, { signal }, async () => {
       const contact = await readPortalTarget(plan, dir);
       await migratePortalKeys(plan, dir);
-      await revokeDeletedUsers(context, plan);
+      await updateRoster(context, plan, revoke ?? options.users ?? []);
+      await warnOfMissingUsers(context, plan);
       const taken = await applyPlan({
         plan,
         dir,
         now,
         ...options,
+        keepUserFiles: revoke === undefined,
         passphrases,
         signal,
         say: terminal.say,
@@ -68,6 +77,15 @@ export async function applyPlanFiles(
   }
 }
 
+/** Like `applyPlanFiles`, and revokes the users who are missing from the plan. @throws WizardError `cancelled` */
+export const applyWholePlan = async (
+  context: Context,
+  plan: Plan,
+  given: Options,
+  options: MatchOptions = {},
+): Promise<readonly ApplyStep[]> =>
+  applyPlanFiles(context, plan, { ...options, revoke: await confirmMissingUsers(context, plan, given) });
+
 /** Builds the options of plan-editing operations from a command's context. */
 export const createPlanEditOptions = (context: Context) => ({
   ...context,
@@ -75,12 +93,12 @@ export const createPlanEditOptions = (context: Context) => ({
   match: (plan: Plan, users?: readonly string[]) => applyPlanFiles(context, plan, { users }),
 });
 
-export async function applyCommand(context: Context, { json }: Options): Promise<void> {
+export async function applyCommand(context: Context, given: Options): Promise<void> {
   const { terminal, dir, flag, signal } = context;
   const plan = await readPlan(context);
   await requireCa(plan, dir);
-  const steps = await applyPlanFiles(context, plan);
-  if (json === true) terminal.json({ dir, steps: steps.map(stepJson) });
+  const steps = await applyWholePlan(context, plan, given);
+  if (given.json === true) terminal.json({ dir, steps: steps.map(stepJson) });
   terminal.say(`${dir} is up to date${steps.length === 0 ? '' : ` (${pluralize(steps.length, 'change')})`}`);
   const runtime = runtimeFor(plan);
   const install = runtime.texts.deliver(dir, flag);

@@ -48,6 +48,7 @@ const catalogue: CommandCatalogue = {
     examples: {
       'quorate adopt --endpoints https://10.0.0.1:2379 --cacert ca.crt --cert root.crt --key root.key':
         'one endpoint is enough; exit code 2 if something is unsafe',
+      'quorate adopt': 'updates the members in the plan after kubeadm or another tool has changed them',
     },
     load: async () => (await import('./adopt.js')).adoptCommand,
   },
@@ -62,7 +63,11 @@ const catalogue: CommandCatalogue = {
   },
   apply: {
     summary: 'generate the files that DIR/quorate.yaml describes: certificates, units, manifests, client kits',
-    options: { '-y, --yes': 'do not ask for a passphrase for a new CA key', ...jsonOption },
+    options: {
+      '-y, --yes':
+        'revoke users who were deleted from the plan without asking, and create a CA key without a passphrase',
+      ...jsonOption,
+    },
     examples: { 'quorate apply': 'applies what quorate plan shows; safe to repeat' },
     changesDir: true,
     load: async () => (await import('./apply.js')).applyCommand,

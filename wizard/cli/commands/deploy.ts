@@ -21,7 +21,7 @@ import { adoptedMembers } from '../../workspace/adoption.js';
 import { openWorkspace, type Workspace } from '../../workspace/workspace.js';
 import { confirmChange } from '../questions/ask.js';
 import { printPendingAccess } from './access/pending.js';
-import { applyPlanFiles } from './apply.js';
+import { applyPlanFiles, applyWholePlan } from './apply.js';
 import { bootstrapAuth } from './bootstrap.js';
 import { type Context, parseReleaseOptions } from './command.js';
 import { requireConfirmation } from './confirm.js';
@@ -30,6 +30,7 @@ import { printPendingHostChanges } from './hosts.js';
 import type { Options } from './options.js';
 import { readPlan } from './plan-file.js';
 import { rolloutJson } from './rollout-json.js';
+import { warnOfMissingUsers } from './user/missing.js';
 import { reconcileUsersAndReport } from './user/reconcile.js';
 
 export async function deployCommand(context: Context, given: Options): Promise<void> {
@@ -52,11 +53,13 @@ export async function deployCommand(context: Context, given: Options): Promise<v
     given.replaceCa === true,
     given.certificates === true,
   ];
-  if (!dryRun && !onlyCertificates) await applyPlanFiles(context, plan);
+  if (!dryRun && !onlyCertificates)
+    await (given.restore === true ? applyPlanFiles(context, plan) : applyWholePlan(context, plan, given));
   else if (!onlyCertificates && (await computePendingSteps(plan, dir, now())).length > 0)
     throw new WizardError('plan-differs', `files in ${dir} differ from the plan`, {
       hint: 'quorate apply writes them',
     });
+  await warnOfMissingUsers(context, plan);
   if (typeof given.script === 'string') return writeScripts(context, given, workspace, members);
   if (replaceCa && !dryRun) await importOtherCaRevocations(workspace);
   const deployment = await deployMembers(workspace, {

@@ -17,7 +17,7 @@ import { canDeployOverSsh, installInstructions, runsLocally, shouldEncryptCaKey 
 import { summarizePlan } from '../questions/summary.js';
 import { wrapQuestion } from '../wrap.js';
 import { type AnsweredPlan, type AnswerSource, fixedAnswerSource, openAnswerSource } from './answers-source.js';
-import { applyPlanFiles, createsAuthority, formatApplySteps, stepSummary } from './apply.js';
+import { applyWholePlan, createsAuthority, formatApplySteps, stepSummary } from './apply.js';
 import type { Context } from './command.js';
 import { exampleCommandLines, suggestUpkeep } from './next-lines.js';
 import type { Options } from './options.js';
@@ -85,7 +85,7 @@ async function make(session: Session, { plan, passwords }: AnsweredPlan): Promis
   if (session.existing === undefined) warnIfNodeOutdated(terminal, now());
   const made = await withLock(dir, { command: 'init', signal }, async () => {
     const current = await currentPlan(session, plan);
-    await applyPlanFiles(session.context, current, { passwords });
+    await applyWholePlan(session.context, current, { yes: !session.ask }, { passwords });
     return current;
   });
   terminal.say(session.existing === undefined ? `created ${dir}` : `${dir} is up to date`);

@@ -1,9 +1,11 @@
 import { detectAccessDrift, isDrifted } from '../../access/drift.js';
 import { type ApplyStep, computePendingChanges } from '../../apply/apply.js';
 import { type ExitCode, exitCodes } from '../../errors.js';
+import { usersMissingFromPlan } from '../../portal/records/roster.js';
+import { pluralize, quoteIfNeeded } from '../../shown.js';
 import type { Style, Terminal } from '../terminal.js';
 import { showDrift } from './access/show.js';
-import { formatApplySteps, formatChangeCount, stepJson } from './apply.js';
+import { formatApplySteps, stepJson } from './apply.js';
 import type { Context } from './command.js';
 import type { Options } from './options.js';
 import { readPlan } from './plan-file.js';
@@ -24,17 +26,20 @@ function showSteps(terminal: Terminal, steps: readonly ApplyStep[]): void {
 export async function planCommand(context: Context, { json, offline }: Options): Promise<ExitCode> {
   const { terminal, dir, now, signal } = context;
   const wanted = await readPlan(context);
-  const [{ steps, kept }, drift] = await Promise.all([
+  const [{ steps, kept }, revocations, drift] = await Promise.all([
     computePendingChanges(wanted, dir, now()),
+    usersMissingFromPlan(wanted, dir, now()),
     offline === true ? undefined : detectAccessDrift(wanted, dir, signal),
   ]);
-  if (json === true) terminal.json({ dir, steps: steps.map(stepJson), kept, access: drift ?? null });
+  if (json === true) terminal.json({ dir, steps: steps.map(stepJson), kept, revocations, access: drift ?? null });
   else {
     showSteps(terminal, steps);
+    for (const name of revocations)
+      terminal.result(`revoke   all certificates of ${quoteIfNeeded(name)}, permanently (not in the plan)`);
     showDrift(terminal, drift);
   }
-  if (steps.length > 0)
-    terminal.say(`${formatChangeCount(steps)}, ${kept} up to date; quorate apply makes the changes`);
+  const changes = steps.length + revocations.length;
+  if (changes > 0) terminal.say(`${pluralize(changes, 'change')}, ${kept} up to date; quorate apply makes the changes`);
   else terminal.say(`${dir} is up to date`);
-  return steps.length > 0 || isDrifted(drift) ? exitCodes.pending : exitCodes.done;
+  return changes > 0 || isDrifted(drift) ? exitCodes.pending : exitCodes.done;
 }

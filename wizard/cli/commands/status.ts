@@ -2,6 +2,7 @@ import { privateMode } from '#pki';
 import { buildAccessMatrix } from '../../access/matrix.js';
 import { toUsersAndRoles } from '../../access/users-and-roles.js';
 import { type ExitCode, exitCodes } from '../../errors.js';
+import { describeUnplannedMembers, unplannedMembersHint } from '../../operations/members/unplanned.js';
 import type { HostInstallation } from '../../operations/on-host/installation.js';
 import { collectClusterStatus, collectEndpointStatus, type StatusReport } from '../../operations/status.js';
 import { backupSettings, hasHostUpkeep, type Plan } from '../../plan/plan.js';
@@ -20,6 +21,7 @@ import type { Options } from './options.js';
 import { readPlan } from './plan-file.js';
 import { certificateRow, healthOf, memberRows, sayAlarms, sayBackup, sayTables } from './status-tables.js';
 import { withClient } from './store-connection.js';
+import { warnOfMissingUsers } from './user/missing.js';
 
 async function writePage(
   { terminal, dir, signal, now }: Context,
@@ -103,6 +105,11 @@ export async function statusCommand(context: Context, given: Options): Promise<E
     await sayTables(terminal, report, context);
     sayBackup(context, report, lastBackup, backupSettings(plan).everyHours);
     if (fingerprint !== undefined) terminal.result(`fingerprint for quorate pull: ${fingerprint}`);
+    if (report.unplannedMembers !== undefined)
+      terminal.warn(
+        `${describeUnplannedMembers(report.unplannedMembers)}; ${unplannedMembersHint(plan, context.flag)}`,
+      );
+    await warnOfMissingUsers(context, plan);
     await printPendingHostChanges(context, plan);
     if (report.healthy) await printPendingAccess(context, plan);
     for (const late of await overdueTasks(plan, dir, now()))

@@ -218,7 +218,7 @@ async function updateFiles({
   progress,
 }: RotateOptions): Promise<readonly ApplyStep[]> {
   const report = (done: number, all: number): void => progress(`[${done}/${all}] files`);
-  return applyArtifacts({ plan, dir, now, passphrases, signal, say, progress: report });
+  return applyArtifacts({ plan, dir, now, passphrases, signal, say, progress: report, keepUserFiles: true });
 }
 
 function replacedText(steps: readonly ApplyStep[]): string {

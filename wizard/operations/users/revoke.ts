@@ -13,15 +13,16 @@ import {
   readRoster,
   recordedRoster,
   type UserRoster,
+  usersMissingFromPlan,
   writeRoster,
 } from '../../portal/records/roster.js';
 import { type PortalView, synchronizePortal } from '../../portal/records/synchronize.js';
 import { type AuthorityContext, withDirLedger } from '../../workspace/authority.js';
 import { pkiFolder } from '../../workspace/layout.js';
 import { withLock } from '../../workspace/lock.js';
-import { previewPlanEdit } from '../../workspace/plan-store.js';
 import { secondTrustedCaDir } from '../../workspace/rotation-stage.js';
 import { certificatesIssuedTo, validUserCertificates } from './certificates.js';
+import { nameOwnedError, ownersOutsidePlan } from './name-owner.js';
 
 // All user removals go through here: they are recorded in DIR and sent to the portal, and the certificates are revoked.
 
@@ -163,32 +164,37 @@ export async function readmitUsers(job: UserJob, names: readonly string[]): Prom
 export const deleteRemovalRecord = (job: UserJob, name: string): Promise<void> =>
   changeRoster(job, (roster) => ({ ...roster, removed: without(roster.removed, [name]) }));
 
-/**
- * Revokes the users whose lines were deleted from the plan since it was last applied, and records the present ones.
- * @returns undefined if there are none
- */
-export async function revokeUsersDeletedFromPlan(job: UserJob): Promise<RevokedUsers | undefined> {
-  const { dir, now } = job;
-  if (isDeepStrictEqual((await recordedRoster(dir))?.users, plannedUsers(job.plan))) return undefined;
-  return withLock(dir, {}, async () => {
-    const { users } = await readRoster(job.plan, dir, now);
-    const deletedFrom = (plan: Plan): string[] => {
-      const planned = new Set(plannedUsers(plan).map(({ name }) => name));
-      return users.map(({ name }) => name).filter((name) => !planned.has(name));
-    };
-    // Read again under the lock: another command may have added a user since.
-    const plan = deletedFrom(job.plan).length === 0 ? job.plan : await previewPlanEdit(dir, (text) => text);
-    const names = deletedFrom(plan);
-    const revoked = names.length === 0 ? undefined : await revokeUsers({ ...job, plan }, names, false);
-    await changeRoster(job, (roster) => ({ ...roster, users: plannedUsers(plan) }));
-    return revoked;
-  });
+/** Records the plan's users. Those whose entries are missing stay recorded until they are revoked. Needs DIR's lock. */
+export async function recordPlannedUsers({ plan, dir, now }: UserJob): Promise<void> {
+  const roster = await readRoster(plan, dir, now);
+  const planned = plannedUsers(plan);
+  const users = [
+    ...planned,
+    ...without(
+      roster.users,
+      planned.map(({ name }) => name),
+    ),
+  ];
+  if (!isDeepStrictEqual((await recordedRoster(dir))?.users, users)) await writeRoster(dir, { ...roster, users });
 }
 
 /**
- * Before names are given to new users: revokes the valid certificates that others still hold for them. Names in the plan, and of
- * users who have signed in, are not new.
+ * Revokes those of these users whose entries were deleted from the plan. Needs DIR's lock.
+ * @returns undefined if there are none
+ */
+export async function revokeUsersDeletedFromPlan(
+  job: UserJob,
+  among: readonly string[],
+): Promise<RevokedUsers | undefined> {
+  const names = (await usersMissingFromPlan(job.plan, job.dir, job.now)).filter((name) => among.includes(name));
+  return names.length === 0 ? undefined : revokeUsers(job, names, false);
+}
+
+/**
+ * Before names are given to new users: revokes the valid certificates that others still hold for them. Names in the
+ * plan are not new.
  * @param issuedBy `portal` keeps those of `quorate cert issue`, which may have been issued for the new user
+ * @throws WizardError `answer-refused` for a name that single sign-on or an approved request owns
  */
 export async function revokeFormerHolders(
   job: UserJob,
@@ -201,16 +207,17 @@ export async function revokeFormerHolders(
     usersOf(plan).map(({ name }) => name),
   );
   if (fresh.length === 0 || (await authorityState(join(dir, pkiFolder))).state !== 'whole') return [];
-  // A line may have been deleted from the plan without `quorate apply`.
-  const deleted = await revokeUsersDeletedFromPlan(job);
   const view = await synchronizePortal(plan, dir, now);
-  const people = (view.store?.people ?? []).filter((each) => !predatesRemoval(each, view.revocations));
+  for (const [name, owner] of ownersOutsidePlan(plan, view))
+    if (names.includes(name)) throw nameOwnedError(name, owner);
+  // A line may have been deleted from the plan without `quorate apply`.
+  const deleted = await revokeUsersDeletedFromPlan(job, names);
   const ofPortal = new Set(view.issued.map(({ serial }) => serial));
   const isHeld = (ledger: Ledger, name: string): boolean =>
     view.renewable.some((each) => each.name === name) ||
     validUserCertificates(ledger, { name, plan }, now).some(({ serial }) => issuedBy === 'any' || ofPortal.has(serial));
   const held = await withDirLedger(job, (ledger) =>
-    fresh.map(({ name }) => name).filter((name) => !people.some((each) => each.name === name) && isHeld(ledger, name)),
+    fresh.map(({ name }) => name).filter((name) => !deleted?.names.includes(name) && isHeld(ledger, name)),
   );
   const revoked = held.length === 0 ? undefined : await revokeUsers(job, held, false);
   return [deleted, revoked].filter((each) => each !== undefined);

@@ -11,7 +11,7 @@ import { StateSection } from '../../workspace/state.js';
 const userSchema = z.object({ name: z.string(), roles: z.array(z.string()), password: z.boolean() });
 
 const rosterSchema = z.object({
-  /** The users of the plan when it was last applied. */
+  /** The users that the plan has had, and that were not revoked since. */
   users: z.array(userSchema),
   removed: z.array(
     userSchema.extend({
@@ -49,6 +49,12 @@ export async function readRoster(plan: Plan, dir: string, now: Date): Promise<Us
   }
   const removed = await withDirLedger({ dir }, (ledger) => removedInLedger(ledger, now));
   return { users, removed: removed.filter(({ name }) => !planned.has(name)) };
+}
+
+/** Users whose entries were deleted from the plan. They keep their access until the whole plan is applied. */
+export async function usersMissingFromPlan(plan: Plan, dir: string, now: Date): Promise<readonly string[]> {
+  const planned = new Set(usersOf(plan).map(({ name }) => name));
+  return (await readRoster(plan, dir, now)).users.flatMap(({ name }) => (planned.has(name) ? [] : name));
 }
 
 /** `quorate user remove` revokes all certificates of a name, with this reason. */

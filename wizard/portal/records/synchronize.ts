@@ -201,6 +201,7 @@ async function synchronize(plan: Plan, portal: PortalSettings, dir: string, now:
   if (report !== undefined && (events.length > 0 || !isDeepStrictEqual(report.revocations, revocations)))
     await exchangeRecords(seal, portal, { revocations, events, historyDigest: historyDigest(history) });
   const [revoked, lost] = [new Set(revocations.certificates.map(({ serial }) => serial)), new Set(revocations.devices)];
+  const { users: recorded } = await readRoster(plan, dir, now);
   const invitations =
     stored &&
     (await withPortalRecords(plan, dir, async (records, store) => {
@@ -211,7 +212,7 @@ async function synchronize(plan: Plan, portal: PortalSettings, dir: string, now:
         ...obsoleteRecords(stored.issued, portal, now),
       ]);
       return applyDecisions(
-        await withdrawObsolete(records, [...plan.access.users, ...people], revocations, now),
+        await withdrawObsolete(records, [...plan.access.users, ...recorded, ...people], revocations, now),
         history,
       );
     }).catch(unlessStoreFails));

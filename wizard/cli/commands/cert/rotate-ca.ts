@@ -14,7 +14,7 @@ import { confirmChange } from '../../questions/ask.js';
 import type { Context } from '../command.js';
 import type { Options } from '../options.js';
 import { readPlan } from '../plan-file.js';
-import { revokeDeletedUsers } from '../user/reconcile.js';
+import { requireNoMissingUsers } from '../user/missing.js';
 import {
   afterLeakLines,
   clientRotationInstructions,
@@ -35,8 +35,8 @@ export async function rotateCa(context: Context, given: Options): Promise<ExitCo
   const { terminal, dir, now } = context;
   const plan = await readPlan(context);
   if (given.status === true) return showStatus(context, given, plan);
-  // The rotation would otherwise move their kits away, and leave their certificates valid.
-  await revokeDeletedUsers(context, plan);
+  // They would get no certificate from the new CA, and lose their access.
+  await requireNoMissingUsers(context, plan);
   const hadNewKeys = await rotationReplacesKeys(dir);
   let lockedOut: Lockouts['clients'] | undefined;
   const over = await runCaRotation({

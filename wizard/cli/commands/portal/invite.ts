@@ -15,6 +15,7 @@ import { curlOptions } from '../../../portal/script.js';
 import { pluralize } from '../../../shown.js';
 import { usageError } from '../../../usage.js';
 import { portalFolder } from '../../../workspace/layout.js';
+import { previewPlanEdit } from '../../../workspace/plan-store.js';
 import type { Context } from '../command.js';
 import type { Options } from '../options.js';
 import { requirePlanFile } from '../plan-file.js';
@@ -47,7 +48,9 @@ export async function inviteCommand(context: Context, given: Options): Promise<v
   const invitees = await inviteesOf(given, context.now());
   await requirePlanFile(context);
   const options = createAddUserOptions(context);
-  await checkInvitees(dir, invitees);
+  // A rejected invitation must not add a portal to the plan.
+  if ((await previewPlanEdit(dir, (text) => text)).portal === undefined)
+    await checkInvitees(dir, invitees, options.now);
   const plan = await addPortal(options);
   const { portal } = plan;
   if (portal === undefined) throw new Error('the plan has no portal');

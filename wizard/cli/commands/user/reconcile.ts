@@ -1,10 +1,5 @@
 import { reconcileUsers, type UserReconcileResult } from '../../../operations/users/reconcile.js';
-import {
-  type RevokedUsers,
-  readmitUsers,
-  revokeUsers,
-  revokeUsersDeletedFromPlan,
-} from '../../../operations/users/revoke.js';
+import { type RevokedUsers, readmitUsers, revokeUsers } from '../../../operations/users/revoke.js';
 import { type Plan, usersOf } from '../../../plan/plan.js';
 import { pluralize, quoteIfNeeded } from '../../../shown.js';
 import { describeCrlDistribution } from '../cert/revoke.js';
@@ -13,7 +8,7 @@ import { uploadCertificates } from '../hosts.js';
 
 // User maintenance steps that several commands run, with their output.
 
-const userJob = ({ dir, now, signal, passphrases }: Context, plan: Plan) => ({
+export const userJob = ({ dir, now, signal, passphrases }: Context, plan: Plan) => ({
   dir,
   plan,
   now: now(),
@@ -23,7 +18,7 @@ const userJob = ({ dir, now, signal, passphrases }: Context, plan: Plan) => ({
 
 const maxShown = 20;
 
-function listed(names: readonly string[]): string {
+export function formatNames(names: readonly string[]): string {
   const more = names.length > maxShown ? ` and ${names.length - maxShown} more` : '';
   return names.slice(0, maxShown).map(quoteIfNeeded).join(', ') + more;
 }
@@ -36,7 +31,7 @@ export async function reconcileUsersAndReport(context: Context, plan: Plan): Pro
   const result = await reconcileUsers(userJob(context, plan));
   const { groupRoles, list } = result;
   const say = (names: readonly string[], line: (names: string) => string): void => {
-    if (names.length > 0) terminal.say(line(listed(names)));
+    if (names.length > 0) terminal.say(line(formatNames(names)));
   };
   if (result.unchecked)
     terminal.warn(`the store could not be checked for removed users; once it is healthy: quorate apply${flag}`);
@@ -74,14 +69,6 @@ export async function reconcileUsersAndReport(context: Context, plan: Plan): Pro
   return result;
 }
 
-/** Revokes the certificates of users whose lines were deleted from the plan. Call before the plan is applied. */
-export async function revokeDeletedUsers(context: Context, plan: Plan): Promise<void> {
-  const revoked = await revokeUsersDeletedFromPlan(userJob(context, plan));
-  if (revoked === undefined) return;
-  await printRevokedUsers(context, plan, revoked, 'not in the plan any more');
-  context.terminal.say(`to delete them from the store too: quorate access apply --prune${context.flag}`);
-}
-
 /**
  * Revokes the certificates of users who are about to be deleted from the store, unless the plan still has them.
  * @param declared the users that `--file` declares, who may have been removed before
@@ -108,7 +95,7 @@ export async function printRevokedUsers(
   revoked: RevokedUsers,
   reason: string,
 ): Promise<void> {
-  terminal.say(`${reason}: ${listed(revoked.names)}; revoked ${pluralize(revoked.result.length, 'certificate')}`);
+  terminal.say(`${reason}: ${formatNames(revoked.names)}; revoked ${pluralize(revoked.result.length, 'certificate')}`);
   for (const line of await describeCrlDistribution(plan, dir, revoked)) terminal.say(line);
   if (!revoked.complete) terminal.warn(portalUnreachableWarning(flag));
 }

@@ -1,0 +1,44 @@
+// A user name has one owner: the plan, single sign-on or an approved request. Two owners would share one user's roles.
+
+import { quoteShellIfNeeded } from '#templates';
+import { activeGrants, approvedUsers } from '../../access/history/grants.js';
+import { WizardError } from '../../errors.js';
+import { type Plan, usersOf } from '../../plan/plan.js';
+import { isFromAccessRequest } from '../../portal/records/people.js';
+import { predatesRemoval } from '../../portal/records/revocations.js';
+import type { PortalView } from '../../portal/records/synchronize.js';
+
+type Owner = 'sign-in' | 'request';
+
+/** Reads the history and the portal's certificates too, because the store may be down or restored. */
+export function ownersOutsidePlan(plan: Plan, view: PortalView): ReadonlyMap<string, Owner> {
+  const { store, history, renewable, revocations } = view;
+  const signedIn = [
+    ...(store?.people ?? []).filter((person) => !isFromAccessRequest(person)),
+    ...renewable.filter(({ account }) => account !== undefined),
+    ...activeGrants(history).flatMap(({ user, from, source }) =>
+      source === 'sign-in' ? { name: user, at: from } : [],
+    ),
+  ];
+  const approved = [...approvedUsers(history).values()].map(({ user, at }) => ({ name: user, at }));
+  const planned = new Set(usersOf(plan).map(({ name }) => name));
+  const owned = (users: typeof approved, owner: Owner) =>
+    users
+      .filter((user) => !planned.has(user.name) && !predatesRemoval(user, revocations))
+      .map(({ name }) => [name, owner] as const);
+  return new Map([...owned(signedIn, 'sign-in'), ...owned(approved, 'request')]);
+}
+
+export function nameOwnedError(name: string, owner: Owner): WizardError {
+  const typed = quoteShellIfNeeded(name);
+  const [user, remedy] =
+    owner === 'sign-in'
+      ? ['a user of single sign-on', `For another device, ${name} signs in at the portal again`]
+      : [
+          'a user whose access request was approved',
+          `For another device: quorate invite ${typed}; for another role: quorate user grant ${typed} ROLE`,
+        ];
+  return new WizardError('answer-refused', `the name ${name} belongs to ${user}; nothing was changed`, {
+    hint: `for another person, choose another name. ${remedy}`,
+  });
+}
