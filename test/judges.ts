@@ -45,6 +45,10 @@ export function judge(...programs: readonly string[]): Judge {
   return unavailable(`not on PATH: ${missing}`, optional.includes(missing));
 }
 
+/** Like `judge`, for tests that also need root. */
+export const asRoot = (...programs: readonly string[]): Judge =>
+  process.getuid?.() === 0 ? judge(...programs) : unavailable('this needs root');
+
 /** For tests that can't run on this machine: they are skipped and listed, or fail if they are required. */
 export function unavailable(reason: string, isOptional = false): Judge {
   const leaveOut = (title: string): void => {
@@ -52,7 +56,7 @@ export function unavailable(reason: string, isOptional = false): Judge {
       test(title, (t) => t.fail(`QUORATE_JUDGES=required, but ${reason}`));
       return;
     }
-    process.stderr.write(`left out, ${reason} — ${title}\n`);
+    process.stderr.write(`skipped, ${reason} — ${title}\n`);
     test.skip(title, (t) => t.pass());
   };
   return { present: false, test: leaveOut, serial: leaveOut };

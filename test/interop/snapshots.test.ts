@@ -1,4 +1,4 @@
-import { execFile, spawnSync } from 'node:child_process';
+import { execFile } from 'node:child_process';
 import { mkdtemp, readdir, readFile, rename, rm, stat, truncate, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -6,7 +6,8 @@ import { promisify } from 'node:util';
 import test, { type ExecutionContext } from 'ava';
 import { everything } from '#cluster';
 import { judge } from '../judges.js';
-import { type Ended, main, quorate, start } from '../wizard/cli/commands/quorate.js';
+import { mountNamespace, withMountNamespace } from '../mounts.js';
+import { type Ended, main, runHere, start } from '../wizard/cli/commands/quorate.js';
 import { LocalCluster } from './local-cluster.js';
 
 // conformance: Maintenance.Snapshot Maintenance.HashKV
@@ -70,10 +71,10 @@ etcd.serial('save says the file that it has written, for its owner only, and sta
   const path = file('ours.db');
   t.is(succeeded(t, await ours.quorate('snapshot', 'save', path)), `${path}\n`);
   t.is((await stat(path)).mode & 0o777, 0o600);
-  const status = JSON.parse(succeeded(t, await quorate(['snapshot', 'status', path, '--json'])));
+  const status = JSON.parse(succeeded(t, await runHere(['snapshot', 'status', path, '--json'])));
   t.like(status, { revision: (await kept(ours)).revision, totalKey: 4, version: '3.6.0', checksum: 'verified' });
   t.regex(
-    succeeded(t, await quorate(['snapshot', 'status', path])),
+    succeeded(t, await runHere(['snapshot', 'status', path])),
     /^hash {7}[0-9a-f]{8}\nrevision {3}\d+\nkeys {7}4, /,
   );
   t.deepEqual(await readdir(folder), ['ours.db'], 'nothing else is left');
@@ -124,7 +125,7 @@ etcd.serial('what a real etcd had, ours has: from the same command', async (t) =
   await fill(theirs, 'theirs');
   const path = file('theirs.db');
   succeeded(t, await theirs.quorate('snapshot', 'save', path));
-  t.like(JSON.parse(succeeded(t, await quorate(['snapshot', 'status', path, '--json']))), { version: '', totalKey: 4 });
+  t.like(JSON.parse(succeeded(t, await runHere(['snapshot', 'status', path, '--json']))), { version: '', totalKey: 4 });
   await replaceBy(t, ours, path);
   t.deepEqual(await kept(ours), await kept(theirs));
 });
@@ -144,7 +145,7 @@ etcd.serial('a member of no plan is restored by the flags that it is started wit
   const walDir = file('elsewhere.log');
   const own = ['--initial-advertise-peer-urls=https://b:2380', `--data-dir=${dataDir}`, `--wal-dir=${walDir}`];
   const where = [...flags, ...own];
-  const said = JSON.parse(succeeded(t, await quorate(['snapshot', 'restore', file('back.db'), ...where, '--json'])));
+  const said = JSON.parse(succeeded(t, await runHere(['snapshot', 'restore', file('back.db'), ...where, '--json'])));
   t.like(said, { authEnabled: true, restored: [{ name: 'm2', dataDir }] });
   t.deepEqual(
     said.members.map(({ name }: { name: string }) => name),
@@ -152,7 +153,7 @@ etcd.serial('a member of no plan is restored by the flags that it is started wit
   );
   t.deepEqual((await readdir(dataDir)).sort(), ['member', 'restored.json', 'snapshots', 'store']);
   t.true((await readdir(walDir)).length > 0);
-  const wrong = await quorate([
+  const wrong = await runHere([
     'snapshot',
     'restore',
     file('back.db'),
@@ -165,10 +166,10 @@ etcd.serial('a member of no plan is restored by the flags that it is started wit
 });
 
 etcd.serial('half of an option, and a plan that is not there, are wrong usage or refused', async (t) => {
-  const half = await quorate(['snapshot', 'restore', file('back.db'), '--bump-revision', '5', '--dir', ours.dir]);
+  const half = await runHere(['snapshot', 'restore', file('back.db'), '--bump-revision', '5', '--dir', ours.dir]);
   t.is(half.code, 2);
   t.regex(half.stderr, /--bump-revision and --mark-compacted must be used together/);
-  const none = await quorate(['snapshot', 'restore', file('back.db'), '--dir', file('nowhere')]);
+  const none = await runHere(['snapshot', 'restore', file('back.db'), '--dir', file('nowhere')]);
   t.is(none.code, 1);
   t.regex(none.stderr, /no plan at/);
 });
@@ -177,7 +178,7 @@ etcd.serial('a damaged snapshot is named by status, with exit code 1', async (t)
   const path = file('damaged.db');
   await writeFile(path, await readFile(file('back.db')));
   await truncate(path, 9000);
-  const { code, stderr } = await quorate(['snapshot', 'status', path]);
+  const { code, stderr } = await runHere(['snapshot', 'status', path]);
   t.is(code, 1);
   t.regex(stderr, /damaged\.db is not a valid snapshot: it has 9000 bytes instead of \d+\nhint: copy the file again/);
 });
@@ -196,11 +197,7 @@ etcd.serial('Ctrl-C leaves no part of a snapshot behind', async (t) => {
   t.deepEqual(await readdir(folder), names);
 });
 
-// A mount of one's own needs no rights where users may have namespaces of their own.
-const namespace = process.getuid?.() === 0 ? ['--mount'] : ['--mount', '--map-root-user'];
-const mayMount = spawnSync('unshare', [...namespace, 'mount', '-t', 'tmpfs', 'tmpfs', '/tmp']).status === 0;
-
-judge(...(mayMount ? ['unshare', 'etcd'] : ['the right to mount'])).serial(
+withMountNamespace('etcd').serial(
   'a full disk is said by save and by restore, and nothing is left there',
   async (t) => {
     const small = await mkdtemp(join(folder, 'small-'));
@@ -208,7 +205,7 @@ judge(...(mayMount ? ['unshare', 'etcd'] : ['the right to mount'])).serial(
       "$1" "$2" snapshot save "$0/x.db" --dir "$3"; echo "save: $?"
       "$1" "$2" snapshot restore "$4" --data-dir "$0/data" >&2; echo "restore: $?"
       ls -A "$0"`;
-    const args = [...namespace, 'sh', '-c', script, small, process.execPath, main, ours.dir, file('back.db')];
+    const args = [...mountNamespace, 'sh', '-c', script, small, process.execPath, main, ours.dir, file('back.db')];
     const { stdout, stderr } = await promisify(execFile)('unshare', args);
     t.is(stdout, 'save: 1\nrestore: 1\n', stderr);
     t.regex(stderr, /error: .*x\.db can't be written: no space left on the device\nhint: free some/);

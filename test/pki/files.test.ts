@@ -1,6 +1,5 @@
 import { spawnSync } from 'node:child_process';
 import { chmod, chown, lstat, mkdir, readdir, readFile, stat, symlink, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import test, { type ExecutionContext } from 'ava';
@@ -14,6 +13,7 @@ import {
   writeNewFile,
 } from '#pki';
 import { writeNewFiles } from '../../pki/files/write-files.js';
+import { mountNamespace, withMountNamespace } from '../mounts.js';
 import { ask, freshFolder, now } from './setting.js';
 
 // Serial: some of these change who this process is.
@@ -111,36 +111,26 @@ test.serial('temporary files of killed processes are removed, those of running p
 });
 
 const script = fileURLToPath(new URL('write-there.js', import.meta.url));
-const namespace = process.getuid?.() === 0 ? ['--mount'] : ['--mount', '--map-root-user'];
-const mayMount = spawnSync('unshare', [...namespace, 'mount', '-t', 'tmpfs', 'tmpfs', tmpdir()]).status === 0;
-// Where all judges are demanded these run, and fail.
-const leftOut = !mayMount && process.env.QUORATE_JUDGES !== 'required';
-if (leftOut) {
-  process.stderr.write('left out, this user may not mount a file system: writing to a full and a read-only one\n');
-}
-const onMount = leftOut ? test.serial.skip : test.serial;
+const mounts = withMountNamespace();
 
-/** Writes to a file system of its own, and prints what came of it and what is there then. */
-const mounted = test.macro<[string, string, number, string]>({
-  title: (_, what) => what,
-  async exec(t, _, options, size, expected) {
+/** Writes to a file system of its own, and compares the result and the files that are left. */
+function onMount(title: string, options: string, size: number, expected: string): void {
+  mounts.serial(title, async (t) => {
     const folder = await freshFolder(t);
     const commands = `mount -t tmpfs -o ${options} tmpfs "$0" && "$1" "$2" "$0/key" ${size}; ls -A "$0"`;
-    const answer = await ask('unshare', ...namespace, 'sh', '-c', commands, folder, process.execPath, script);
+    const answer = await ask('unshare', ...mountNamespace, 'sh', '-c', commands, folder, process.execPath, script);
     t.is(answer, expected.replaceAll('PATH', join(folder, 'key')));
-  },
-});
+  });
+}
 
-onMount(mounted, 'a small file fits on a small disk', 'size=32k', 10, 'writtenkey\n');
+onMount('a small file fits on a small disk', 'size=32k', 10, 'writtenkey\n');
 onMount(
-  mounted,
   'a full disk is said to be full, and no half of the file stays',
   'size=32k',
   100_000,
   'disk-full: cannot write PATH: no space left on the device (free some space and try again)',
 );
 onMount(
-  mounted,
   'a read-only file system is said to be one',
   'ro',
   10,

@@ -11,12 +11,12 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import test from 'ava';
 import { Ledger, type LedgerEntry, openAuthority, type PkiError } from '#pki';
+import { mountNamespace, withMountNamespace } from '../mounts.js';
 import { bench, freshFolder, now } from './setting.js';
 
 const script = fileURLToPath(new URL('issue-there.js', import.meta.url));
@@ -132,11 +132,7 @@ test('a ledger behind a symbolic link is used in its place, with its own lock', 
   t.false(existsSync(path('pki/ledger.mdb-lock')));
 });
 
-const namespace = process.getuid?.() === 0 ? ['--mount'] : ['--mount', '--map-root-user'];
-const mayMount = spawnSync('unshare', [...namespace, 'mount', '-t', 'tmpfs', 'tmpfs', tmpdir()]).status === 0;
-const onMount = mayMount || process.env.QUORATE_JUDGES === 'required' ? test : test.skip;
-
-onMount(
+withMountNamespace().test(
   'on a full disk nothing is issued, with words, and all that was issued is there when there is room',
   async (t) => {
     const { path } = await bench(t);
@@ -148,7 +144,7 @@ onMount(
       'rm "$0/pki/ledger.mdb-lock"; head -c 1M /dev/zero >"$0/fill" 2>/dev/null; "$2" "$3" "$0/pki" 1',
       'rm "$0/other"; "$2" "$3" "$0/pki" 1; cp "$0/pki/ledger.mdb" "$1/../grown.mdb"',
     ];
-    const words = ['--', ...namespace, 'sh', '-c', steps.join('\n'), place, path('pki'), process.execPath, script];
+    const words = ['--', ...mountNamespace, 'sh', '-c', steps.join('\n'), place, path('pki'), process.execPath, script];
     const { stdout, stderr } = spawnSync('unshare', words.slice(1), { encoding: 'utf8' });
     const lines = stdout.trimEnd().split('\n');
     const serials = lines.filter((line) => /^[0-9a-f]{32}$/.test(line));

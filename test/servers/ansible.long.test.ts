@@ -5,15 +5,12 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { engineNames } from '../../wizard/plan/values.js';
-import { judge } from '../judges.js';
 import { main } from '../wizard/cli/commands/quorate.js';
 import { adminOf, programOf } from './quorate.js';
-import { bootServers, onServers } from './servers.js';
-
-const ansible = judge('ansible-playbook');
+import { bootServers, onServersWith } from './servers.js';
 
 for (const engine of engineNames)
-  (ansible.present ? onServers : ansible).test(
+  onServersWith('ansible-playbook').test(
     `the manual's playbook installs and updates a cluster: ${engine}`,
     async (t) => {
       t.timeout(600_000);

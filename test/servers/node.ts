@@ -10,8 +10,7 @@ import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
 import pRetry from 'p-retry';
 import { quoteShellIfNeeded } from '#templates';
-import { judge } from '../judges.js';
-import { onServers, type Servers } from './servers.js';
+import { onServersWith, type Servers } from './servers.js';
 
 const execute = promisify(execFile);
 const script = fileURLToPath(new URL('../../../test/servers/kubelet.sh', import.meta.url));
@@ -37,10 +36,18 @@ export async function startKubelet(t: ExecutionContext, { admin, sshConfig }: Ne
 }
 
 const components = ['kubeadm', 'kubectl', 'kube-apiserver', 'kube-controller-manager', 'kube-scheduler'];
-const programs = judge('kubelet', 'containerd', 'ctr', 'runc', 'etcd-3.5', 'coredns', 'busybox', ...components);
 
 /** Also needs the CNI plugins in /usr/lib/cni: Debian's containernetworking-plugins. */
-export const onKubernetes = programs.present ? onServers : programs;
+export const onKubernetes = onServersWith(
+  'kubelet',
+  'containerd',
+  'ctr',
+  'runc',
+  'etcd-3.5',
+  'coredns',
+  'busybox',
+  ...components,
+);
 
 export interface KubernetesNode {
   /** Runs a shell command as root on the node. */

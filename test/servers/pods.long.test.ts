@@ -3,17 +3,15 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { releasedMain } from '../interop/released.js';
-import { judge } from '../judges.js';
 import { nodeAddress as address, startKubelet } from './node.js';
 import { adminAt, adminIn } from './quorate.js';
-import { bootServers, onServers } from './servers.js';
+import { bootServers, onServersWith } from './servers.js';
 import { refused } from './site.js';
 
 const execute = promisify(execFile);
 
 /** The etcd in PATH is 3.4, without the /readyz that the kubelet asks for. */
-const programs = judge('kubelet', 'containerd', 'ctr', 'runc', 'etcd-3.5');
-const onKubelet = programs.present ? onServers : programs;
+const onKubelet = onServersWith('kubelet', 'containerd', 'ctr', 'runc', 'etcd-3.5');
 
 for (const cluster of ['engine: included', 'engine: etcd, image: localhost/etcd:3.5']) {
   onKubelet.test(`deploy brings a static pod, which the kubelet runs: ${cluster}`, async (t) => {

@@ -1,6 +1,5 @@
-import { judge } from '../judges.js';
 import { adminOf, programOf } from './quorate.js';
-import { bootServers, onServers, type Server } from './servers.js';
+import { bootServers, onServers, onServersWith, type Server } from './servers.js';
 import { refused } from './site.js';
 
 const onAll = (servers: readonly Server[], command: string) => Promise.all(servers.map((each) => each.run(command)));
@@ -36,8 +35,9 @@ for (const engine of ['included', 'etcd'] as const) {
     t.notRegex((await admin.quorate('doctor', '--json')).stdout, /host-outdated/);
   });
 
-  if (judge('busybox').present)
-    onServers.serial(`hosts may have BusyBox, a talkative shell, and sudo with a password: ${engine}`, async (t) => {
+  onServersWith('busybox').serial(
+    `hosts may have BusyBox, a talkative shell, and sudo with a password: ${engine}`,
+    async (t) => {
       t.timeout(600_000);
       const booted = await bootServers(t, 3);
       const [h1] = booted.servers;
@@ -65,5 +65,6 @@ for (const engine of ['included', 'etcd'] as const) {
       await admin.done('snapshot', 'restore', snapshot, '--yes');
       await admin.done('deploy', '--remove', '--data', '--yes');
       t.is(await h1.run('ls -A /opt'), '');
-    });
+    },
+  );
 }

@@ -12,16 +12,14 @@ import { applyArtifacts } from '../../wizard/apply/apply.js';
 import { parsePlanText } from '../../wizard/plan/parse.js';
 import { engineNames } from '../../wizard/plan/values.js';
 import { temporaryFolder } from '../certificates.js';
-import { judge } from '../judges.js';
 import { eventually } from './node.js';
 import { adminAt, adminOf, programOf } from './quorate.js';
-import { bootServers, onServers, type Servers } from './servers.js';
+import { bootServers, onServers, onServersWith, type Servers } from './servers.js';
 
 const execute = promisify(execFile);
 // Debian's rclone does not start with it.
 delete process.env.AWS_CA_BUNDLE;
-const programs = judge('weed', 'rclone', 'age', 'age-keygen');
-const onServersWithS3 = programs.present ? onServers : programs;
+const onServersWithS3 = onServersWith('weed', 'rclone', 'age', 'age-keygen');
 
 /** The command of the runbook that matches, with these words replaced. */
 async function fromRunbook(start: string, values: Readonly<Record<string, string>> = {}): Promise<string[]> {

@@ -57,6 +57,12 @@ function bootable(): Judge {
 /** Tests that boot servers. `npm run test:interop` has the short ones; `npm run test:servers` runs all. */
 export const onServers: Judge = bootable();
 
+/** Like `onServers`, for tests that need more programs. */
+export function onServersWith(...names: readonly string[]): Judge {
+  const more = judge(...names);
+  return more.present ? onServers : more;
+}
+
 export interface Server {
   /** Also its host name: h1, h2, … */
   readonly name: string;
@@ -103,6 +109,8 @@ const sshConfig = (folder: string): string => `Host *
   StrictHostKeyChecking yes
   BatchMode yes
   ConnectTimeout 5
+  # The default key exchange takes several times as long.
+  KexAlgorithms curve25519-sha256
 `;
 
 /** The namespaces of the admin's machine. They exist until the process is told to end. */

@@ -8,9 +8,8 @@ import { releaseInstallPath, writeReleaseFile } from '../../wizard/packaging/arc
 import { ownPlatform } from '../../wizard/packaging/own-platform.js';
 import { version } from '../../wizard/version.js';
 import { temporaryFolder } from '../certificates.js';
-import { judge } from '../judges.js';
 import { adminOf } from './quorate.js';
-import { bootServers, onServers, type Server } from './servers.js';
+import { bootServers, onServers, onServersWith, type Server } from './servers.js';
 import { underLoad } from './under-load.js';
 
 const execute = promisify(execFile);
@@ -95,9 +94,7 @@ onServers.test('Quorate is upgraded under load, and goes back, one member at a t
 });
 
 /** The etcd in PATH is 3.4. This is the next one. */
-const next = judge('etcd-3.5');
-
-(next.present ? onServers : next).test('etcd is upgraded by one minor version under load, and not back', async (t) => {
+onServersWith('etcd-3.5').test('etcd is upgraded by one minor version under load, and not back', async (t) => {
   t.timeout(600_000);
   const servers = await bootServers(t, 3);
   const { dir, quorate, done } = await adminOf(t, servers, 'etcd');

@@ -10,6 +10,7 @@ import { ClusterError } from '../../../cluster/errors.js';
 import { Log } from '../../../cluster/log/log.js';
 import { nodeDisk } from '../../../cluster/log/node-disk.js';
 import { index as toIndex } from '../../../cluster/numbers.js';
+import { withMounts } from '../../mounts.js';
 import { contents, entriesFrom, entryAt, identity, markAt, smallSegments, stateAt } from './fixtures.js';
 
 async function newFolder(t: ExecutionContext): Promise<string> {
@@ -93,16 +94,10 @@ test('a process that is killed while it appends loses no acknowledged entries', 
   }
 });
 
-test('a full file system stops the log with disk-full, and acknowledged entries are kept', async (t) => {
+withMounts().test('a full file system stops the log with disk-full, and acknowledged entries are kept', async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'quorate-log-'));
   t.teardown(() => rm(folder, { recursive: true }));
-  try {
-    execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=4m', 'tmpfs', folder], { stdio: 'ignore' });
-  } catch {
-    t.log('left out: a file system can not be mounted here');
-    t.not(process.env.QUORATE_JUDGES, 'required', 'this check is demanded, and mounting is not permitted');
-    return;
-  }
+  execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=4m', 'tmpfs', folder]);
   try {
     const inside = join(folder, 'log');
     const log = await create(inside, {});

@@ -8,6 +8,7 @@ import type { ClusterError } from '../../../cluster/errors.js';
 import { index } from '../../../cluster/numbers.js';
 import { Backend } from '../../../cluster/store/index.js';
 import { openBackendTable, openLmdb } from '../../../cluster/store/tables/data-file.js';
+import { withMounts } from '../../mounts.js';
 import { freshFolder, openBackend } from './folder.js';
 import { killAfter } from './killing.js';
 import { rowCount, rowKey } from './writer.js';
@@ -239,16 +240,10 @@ test('a missing or invalid snapshot is refused, and the store does not change', 
   t.is((await openBackend(t, path)).appliedIndex, index(1));
 });
 
-test('a full disk fails the commit without losing anything: the next commit writes it all', async (t) => {
+withMounts().test('a full disk fails the commit without losing anything: the next commit writes it all', async (t) => {
   const folder = join(await freshFolder(t), 'small');
   await mkdir(folder);
-  try {
-    await run('mount', ['-t', 'tmpfs', '-o', 'size=4m', 'tmpfs', folder]);
-  } catch {
-    t.log('needs the right to mount a small file system');
-    t.not(process.env.QUORATE_JUDGES, 'required', 'this check is demanded, and mounting is not permitted');
-    return;
-  }
+  await run('mount', ['-t', 'tmpfs', '-o', 'size=4m', 'tmpfs', folder]);
   t.teardown(() => run('umount', ['-l', folder]));
   const path = join(folder, 'state.mdb');
   const ballast = await open(join(folder, 'ballast'), 'w');

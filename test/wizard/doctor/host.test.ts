@@ -3,7 +3,8 @@ import { chmodSync, chownSync, utimesSync } from 'node:fs';
 import { createServer } from 'node:net';
 import test, { type ExecutionContext } from 'ava';
 import type { DoctorFinding } from '../../../wizard/doctor/finding.js';
-import { judge } from '../../judges.js';
+import { asRoot, judge } from '../../judges.js';
+import { mountNamespace, withMountNamespace } from '../../mounts.js';
 import { main } from '../cli/commands/quorate.js';
 import { appliedCluster, plannedCluster, type TestCluster } from '../run/cluster.js';
 
@@ -35,7 +36,7 @@ test('a port that somebody else has, and a mode that lets others in', async (t) 
   ]);
 });
 
-judge(process.getuid?.() === 0 ? 'sh' : 'the right to change owners').test('a plan of another user', async (t) => {
+asRoot().test('a plan of another user', async (t) => {
   const cluster = await appliedCluster(t);
   chownSync(cluster.at('quorate.yaml'), 65_534, 65_534);
   t.true((await look(cluster)).includes(`writable ${cluster.at('quorate.yaml')}`));
@@ -50,15 +51,12 @@ judge('etcd').test('an etcd that was started before its authority was changed', 
   t.deepEqual(await look(cluster), ['authority-unread m1']);
 });
 
-// Mounts of one's own need no rights where users may have namespaces of their own.
-const namespace = process.getuid?.() === 0 ? ['--mount'] : ['--mount', '--map-root-user'];
-const mayMount = spawnSync('unshare', [...namespace, 'mount', '-t', 'tmpfs', 'tmpfs', '/tmp']).status === 0;
-const mounting = judge(mayMount ? 'unshare' : 'the right to mount');
+const mounting = withMountNamespace();
 
 /** After a shell's lines, which find DIR in $0 and may mount what only they see. */
 function lookAfter(t: ExecutionContext, cluster: TestCluster, lines: string): string[] {
   const script = `set -e; ${lines}\n"$1" "$2" doctor --json --dir "$0" || test $? -le 2`;
-  const all = [...namespace, 'sh', '-c', script, cluster.dir, process.execPath, main];
+  const all = [...mountNamespace, 'sh', '-c', script, cluster.dir, process.execPath, main];
   const { status, stdout, stderr } = spawnSync('unshare', all, { encoding: 'utf8' });
   t.is(status, 0, stderr);
   // This machine may have any version of etcd.

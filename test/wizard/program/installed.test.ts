@@ -7,7 +7,7 @@ import type { ExecutionContext } from 'ava';
 import { version } from '../../../wizard/version.js';
 import { temporaryFolder } from '../../certificates.js';
 import { until } from '../../interop/until.js';
-import { judge } from '../../judges.js';
+import { asRoot } from '../../judges.js';
 import { freePorts } from '../../ports.js';
 import { quorate } from '../cli/commands/quorate.js';
 
@@ -15,7 +15,6 @@ import { quorate } from '../cli/commands/quorate.js';
 
 const run = promisify(execFile);
 const imageBytesMax = 120_000_000;
-const isRoot = process.getuid?.() === 0;
 
 async function written(t: ExecutionContext, name: string): Promise<string> {
   const path = join(await temporaryFolder(t), name);
@@ -25,33 +24,30 @@ async function written(t: ExecutionContext, name: string): Promise<string> {
   return path;
 }
 
-judge(isRoot ? 'dpkg' : 'the right to install packages').test(
-  'dpkg installs the package, checks its files, and leaves nothing when it removes it',
-  async (t) => {
-    const root = await temporaryFolder(t);
-    const dpkg = (...args: string[]) => run('dpkg', [`--root=${root}`, '--force-depends', ...args]);
-    for (const folder of ['updates', 'info']) mkdirSync(join(root, 'var/lib/dpkg', folder), { recursive: true });
-    writeFileSync(join(root, 'var/lib/dpkg/status'), '');
-    await dpkg('--install', await written(t, 'quorate.deb'));
-    t.is((await dpkg('--verify', 'quorate')).stdout, '');
-    for (const path of ['share/man/man1/quorate.1.gz', 'share/bash-completion/completions/quorate'])
-      t.true(readFileSync(join(root, 'usr', path)).length > 0, path);
-    const home = join(root, 'usr/lib/quorate');
-    const { stdout } = await run(join(home, 'bin/node'), [join(home, 'bin/quorate'), 'serve', '--version'], {
-      env: {},
-    });
-    t.regex(stdout, new RegExp(`^Quorate Version: ${version()}$`, 'm'));
-    await dpkg('--purge', 'quorate');
-    t.deepEqual(readdirSync(root), ['var']);
-  },
-);
+asRoot('dpkg').test('dpkg installs the package, checks its files, and leaves nothing when it removes it', async (t) => {
+  const root = await temporaryFolder(t);
+  const dpkg = (...args: string[]) => run('dpkg', [`--root=${root}`, '--force-depends', ...args]);
+  for (const folder of ['updates', 'info']) mkdirSync(join(root, 'var/lib/dpkg', folder), { recursive: true });
+  writeFileSync(join(root, 'var/lib/dpkg/status'), '');
+  await dpkg('--install', await written(t, 'quorate.deb'));
+  t.is((await dpkg('--verify', 'quorate')).stdout, '');
+  for (const path of ['share/man/man1/quorate.1.gz', 'share/bash-completion/completions/quorate'])
+    t.true(readFileSync(join(root, 'usr', path)).length > 0, path);
+  const home = join(root, 'usr/lib/quorate');
+  const { stdout } = await run(join(home, 'bin/node'), [join(home, 'bin/quorate'), 'serve', '--version'], {
+    env: {},
+  });
+  t.regex(stdout, new RegExp(`^Quorate Version: ${version()}$`, 'm'));
+  await dpkg('--purge', 'quorate');
+  t.deepEqual(readdirSync(root), ['var']);
+});
 
 /** As the kubelet does, but in folders of the test instead of the host's. */
 function manifestIn(host: string, manifest: string): string {
   return readFileSync(manifest, 'utf8').replace(/(hostPath:\s+path: )/g, `$1${host}`);
 }
 
-judge(...(isRoot ? ['podman', 'runc'] : ['the right to run containers'])).test(
+asRoot('podman', 'runc').test(
   'podman runs the manifest of a static pod with the image, also on data of another user',
   async (t) => {
     const folder = await temporaryFolder(t);

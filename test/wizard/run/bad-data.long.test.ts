@@ -1,4 +1,4 @@
-import { execFile, spawnSync } from 'node:child_process';
+import { execFile } from 'node:child_process';
 import { cpSync, mkdirSync, openSync, readFileSync, rmSync, truncateSync, writeFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -6,7 +6,7 @@ import { promisify } from 'node:util';
 import test, { type ExecutionContext } from 'ava';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
 import { connectAsRoot } from '../../../wizard/store/client.js';
-import { judge } from '../../judges.js';
+import { mountNamespace, withMountNamespace } from '../../mounts.js';
 import { temporaryFolder } from '../apply/folder.js';
 import { main, quorate } from '../cli/commands/quorate.js';
 import { appliedCluster, type TestCluster } from './cluster.js';
@@ -254,12 +254,9 @@ function dirOfFiles(t: ExecutionContext): string {
   return folder;
 }
 
-// A mount of one's own needs no rights where users may have namespaces of their own.
-const namespace = process.getuid?.() === 0 ? ['--mount'] : ['--mount', '--map-root-user'];
-const mayMount = spawnSync('unshare', [...namespace, 'mount', '-t', 'tmpfs', 'tmpfs', '/tmp']).status === 0;
 const fill = fileURLToPath(new URL('fill-disk.js', import.meta.url));
 
-judge(mayMount ? 'unshare' : 'the right to mount').test(
+withMountNamespace().test(
   'a member whose disk fills while it serves stops with the reason, and with room again it has all that was acknowledged',
   async (t) => {
     t.timeout(120_000);
@@ -273,7 +270,7 @@ judge(mayMount ? 'unshare' : 'the right to mount').test(
       "$1" "$2" up --detach --dir "$0" >&2; echo "again: $?"
       "$1" "$3" check "$0" "$count"; echo "all there: $?"
       "$1" "$2" down --dir "$0" >&2`;
-    const args = [...namespace, 'sh', '-c', script, cluster.dir, process.execPath, main, fill];
+    const args = [...mountNamespace, 'sh', '-c', script, cluster.dir, process.execPath, main, fill];
     const { stdout, stderr } = await promisify(execFile)('unshare', args);
     t.regex(stdout, /^up: 0\nacknowledged: [1-9]\d*\nagain: 0\nall there: 0\n$/, stderr);
     t.regex(

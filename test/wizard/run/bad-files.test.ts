@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { copyFileSync, cpSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { createServer } from 'node:net';
 import test from 'ava';
-import { judge } from '../../judges.js';
+import { mountNamespace, withMountNamespace } from '../../mounts.js';
 import { keysBelow } from '../apply/folder.js';
 import { main } from '../cli/commands/quorate.js';
 import { appliedCluster, plannedCluster, type TestCluster } from './cluster.js';
@@ -99,18 +99,14 @@ for (const which of ['clientPort', 'peerPort'] as const) {
   });
 }
 
-// A mount of one's own needs no rights where users may have namespaces of their own.
-const namespace = process.getuid?.() === 0 ? ['--mount'] : ['--mount', '--map-root-user'];
-const mayMount = spawnSync('unshare', [...namespace, 'mount', '-t', 'tmpfs', 'tmpfs', '/tmp']).status === 0;
-
-judge(mayMount ? 'unshare' : 'the right to mount').test(
+withMountNamespace().test(
   'a folder that can not be written to is named by apply and by up, and is not changed',
   async (t) => {
     const cluster = await plannedCluster(t);
     const script = `mount --bind "$0" "$0" && mount -o remount,ro,bind "$0" || exit 99
       node="$1"; main="$2"; shift 2; "$node" "$main" "$@" --dir "$0"`;
     const readOnly = (...args: readonly string[]) => {
-      const all = [...namespace, 'sh', '-c', script, cluster.dir, process.execPath, main, ...args];
+      const all = [...mountNamespace, 'sh', '-c', script, cluster.dir, process.execPath, main, ...args];
       return spawnSync('unshare', all, { encoding: 'utf8' });
     };
     const apply = readOnly('apply');

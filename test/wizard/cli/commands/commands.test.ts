@@ -1,7 +1,6 @@
-import { execFile, spawnSync } from 'node:child_process';
+import { execFile } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
@@ -11,8 +10,11 @@ import { parsePlanText } from '../../../../wizard/plan/parse.js';
 import { defaultPlan } from '../../../../wizard/plan/plan.js';
 import { version } from '../../../../wizard/version.js';
 import { judge } from '../../../judges.js';
+import { mountNamespace, withMountNamespace } from '../../../mounts.js';
+import { shell } from '../../../shell.js';
 import { filesBelow, temporaryFolder } from '../../apply/folder.js';
-import { main, quorate, start } from './quorate.js';
+import { plannedCluster } from '../../run/cluster.js';
+import { main, quorate, runHere, start } from './quorate.js';
 
 const systemdPlan = `version: 1
 cluster: { name: demo, engine: etcd, run: systemd }
@@ -155,7 +157,7 @@ test('help and version go to stdout, and every command has examples', async (t) 
   for (const { name, kind } of commands) {
     t.true(help.stdout.includes(`\n  ${name.split(' ')[0]} `), name);
     if (kind === 'passed') continue;
-    const own = await quorate([...name.split(' '), '--help']);
+    const own = await runHere([...name.split(' '), '--help']);
     t.deepEqual([own.code, own.stderr], [0, '']);
     t.regex(own.stdout, /\nExamples:\n {2}\S/);
     // A word, or a text in quotes, may be longer than a line.
@@ -167,7 +169,7 @@ test('help and version go to stdout, and every command has examples', async (t) 
 test('--yes is taken by every command', async (t) => {
   const dir = temporaryFolder(t);
   for (const command of [['apply'], ['access', 'apply'], ['up'], ['cert', 'renew'], ['status']]) {
-    const { code, stderr } = await quorate([...command, '--yes', '--dir', dir]);
+    const { code, stderr } = await runHere([...command, '--yes', '--dir', dir]);
     t.deepEqual([code, /^error: there is no plan /.test(stderr)], [1, true], stderr);
   }
 });
@@ -203,11 +205,7 @@ test("a folder that a run without rights can't write to is named with the reason
   t.regex(stderr, /^error: .*\/users.*\nhint: /);
 });
 
-// A mount of one's own needs no rights where users may have namespaces of their own.
-const namespace = process.getuid?.() === 0 ? ['--mount'] : ['--mount', '--map-root-user'];
-const mayMount = spawnSync('unshare', [...namespace, 'mount', '-t', 'tmpfs', 'tmpfs', tmpdir()]).status === 0;
-
-judge(mayMount ? 'unshare' : 'the right to mount').test(
+withMountNamespace().test(
   'a disk that fills up stops apply with what and where, and it goes on when there is room',
   async (t) => {
     const script = `mount -t tmpfs -o size=4096k tmpfs "$0" && head -c 4032k /dev/zero > "$0/other" && printf %s "$3" > "$0/quorate.yaml" || exit 99
@@ -216,7 +214,7 @@ judge(mayMount ? 'unshare' : 'the right to mount').test(
       "$1" "$2" apply --dir "$0"; echo "then: $?"
       "$1" "$2" plan --dir "$0"; echo "left: $?"`;
     const args = ['sh', '-c', script, temporaryFolder(t), process.execPath, main, systemdPlan];
-    const { stdout, stderr } = await promisify(execFile)('unshare', [...namespace, ...args]);
+    const { stdout, stderr } = await promisify(execFile)('unshare', [...mountNamespace, ...args]);
     t.is(stdout, 'full: 1\nthen: 0\nleft: 0\n');
     t.regex(stderr, /^error: .*no space left on the device\nhint: free some space/);
   },
@@ -229,4 +227,15 @@ test('of 10,000 unknown roles the first are shown, and how many more', async (t)
   const { stderr } = await quorate(['plan', '--dir', dir]);
   t.is(stderr.match(/unknown role/g)?.length, 50);
   t.regex(stderr, /\nand 9950 more\nerror: 10000 mistakes in /);
+});
+
+judge('script').test('a command finishes on a terminal that reports no size', async (t) => {
+  const { dir } = await plannedCluster(t);
+  const line = `stty size; ${process.execPath} ${main} apply --yes --dir ${dir}`;
+  const { failed, stdout } = await shell(`timeout -s KILL 60 script -qec '${line}' /dev/null`, {
+    TERM: 'xterm',
+    NO_COLOR: '',
+  });
+  t.false(failed);
+  t.regex(stdout.slice(0, 2_000), /^0 0\r\n.*is up to date/s);
 });

@@ -28,7 +28,7 @@ function clusterFolder(t: ExecutionContext): string {
   return dir;
 }
 
-terminal.test(
+judge('tmux', 'etcdctl').test(
   'three times Enter makes a running three-member cluster on this machine, and says how to try it',
   async (t) => {
     t.timeout(120_000);
@@ -48,10 +48,8 @@ terminal.test(
     end();
     const { plan } = parsePlanText(readFileSync(join(dir, 'quorate.yaml'), 'utf8'), 'quorate.yaml');
     t.deepEqual<unknown, unknown>(withUsualPorts(plan), defaultPlan);
-    if (judge('etcdctl').present) {
-      const put = `. '${dir}/users/app/app.env' && etcdctl put /app/hello world`;
-      t.is(execFileSync('sh', ['-c', put], { encoding: 'utf8' }), 'OK\n');
-    }
+    const put = `. '${dir}/users/app/app.env' && etcdctl put /app/hello world`;
+    t.is(execFileSync('sh', ['-c', put], { encoding: 'utf8' }), 'OK\n');
     t.is((await quorate(['plan', '--dir', dir])).code, 0);
   },
 );
