@@ -1,11 +1,11 @@
 import { join } from 'node:path';
-import { programOf } from './quorate.js';
+import { programOf, withCommandHost } from './quorate.js';
 import { bootServers, onServers } from './servers.js';
 import { copyInstaller, copyOf, folderWithPlan } from './site.js';
 
 onServers.test('installers continue from an older or a new folder only on request', async (t) => {
   t.timeout(300_000);
-  const network = await bootServers(t, 1);
+  const network = withCommandHost(t, await bootServers(t, 1));
   const [host] = network.servers;
   const admin = await folderWithPlan(t, network, { engine: 'etcd' });
   await copyInstaller(admin, host, 'install.sh', ...programOf('etcd'));

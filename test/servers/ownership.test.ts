@@ -6,10 +6,9 @@ import { serviceName } from '../../wizard/plan/plan.js';
 import { engineNames } from '../../wizard/plan/values.js';
 import { releasedMain } from '../interop/released.js';
 import { until } from '../interop/until.js';
-import { judge } from '../judges.js';
 import { readState, writeState } from '../wizard/state.js';
-import { type Admin, adminAt, programOf } from './quorate.js';
-import { bootServers, onServers, type Server, type Servers } from './servers.js';
+import { type Admin, adminAt, programOf, withCommandHost } from './quorate.js';
+import { bootServers, onServersWith, type Server, type Servers } from './servers.js';
 import { clientOf, copyInstaller, copyOf, enginesOr, folderWithPlan, refused, stateOf } from './site.js';
 
 // The checks of each engine share one server, and follow each other.
@@ -24,7 +23,6 @@ interface Site {
 }
 
 const outdated = /is an outdated copy: .*nothing was changed/;
-const needs = judge('tcsh', 'strace', 'etcdctl');
 
 async function otherClustersAreRefused({ t, engine, network, host }: Site): Promise<void> {
   const before = await stateOf(host);
@@ -177,11 +175,11 @@ async function dataIsNeitherReplacedNorDeletedByMistake({ t, engine, network, ho
 }
 
 for (const engine of enginesOr('etcd')) {
-  (needs.present ? onServers : needs).test(
+  onServersWith('tcsh', 'strace', 'etcdctl').test(
     `only the newest copy of its own folder changes a host: ${engine}`,
     async (t) => {
       t.timeout(900_000);
-      const network = await bootServers(t, 1);
+      const network = withCommandHost(t, await bootServers(t, 1));
       const admin = await folderWithPlan(t, network, { engine });
       const site: Site = { t, engine, network, host: network.servers[0], admin };
       const released = adminAt(t, network, admin.dir, await releasedMain('c15eedb'));

@@ -1,12 +1,12 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { until } from '../interop/until.js';
-import { adminIn } from './quorate.js';
+import { adminIn, withCommandHost } from './quorate.js';
 import { bootServers, onServers } from './servers.js';
 
 onServers.test('a portal beside a member knows after a restore who was removed, and who joined', async (t) => {
   t.timeout(450_000);
-  const booted = await bootServers(t, 1);
+  const booted = withCommandHost(t, await bootServers(t, 1));
   const [h1] = booted.servers;
   const { dir, quorate, done } = await adminIn(t, booted);
   await writeFile(

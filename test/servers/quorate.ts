@@ -1,6 +1,9 @@
-import { execFile } from 'node:child_process';
+import { execFile, spawn } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
+import { EventEmitter, once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
 import type { EngineName } from '../../wizard/plan/plan.js';
@@ -20,6 +23,33 @@ export interface Admin {
   quorate(...args: readonly string[]): Promise<Output>;
   /** The same, which has to succeed. @returns what it says on stderr */
   done(...args: readonly string[]): Promise<string>;
+}
+
+export interface AdminMachine extends Pick<Servers<0>, 'admin'> {
+  /** Runs a command of the current build without starting a process. */
+  readonly runCommand?: (args: readonly string[], environment?: NodeJS.ProcessEnv) => Promise<Output>;
+}
+
+/** Like `runHere`: all commands share one process on the administrator's machine, which also packs the release only once. */
+export function withCommandHost<Network extends AdminMachine>(
+  t: ExecutionContext,
+  network: Network,
+): Network & Required<AdminMachine> {
+  const script = fileURLToPath(new URL('command-host.js', import.meta.url));
+  const host = spawn(...network.admin(process.execPath, script), { stdio: ['ignore', 'inherit', 'inherit', 'ipc'] });
+  const replies = new EventEmitter();
+  const exited = new AbortController();
+  host.on('message', ({ id, output }: { id: string; output: Output }) => replies.emit(id, output));
+  host.on('exit', (code) => exited.abort(new Error(`the command host exited with ${code}`)));
+  t.teardown(() => void host.kill());
+  return {
+    ...network,
+    async runCommand(args, environment) {
+      const id = randomUUID();
+      host.send({ id, args, environment: { ...process.env, QUORATE_DIR: '', ...environment } });
+      return (await once(replies, id, { signal: exited.signal }))[0];
+    },
+  };
 }
 
 /** What brings the engine to servers, which have no etcd. */
@@ -47,8 +77,9 @@ export const adminIn = async (t: ExecutionContext, servers: Pick<Servers<0>, 'ad
   adminAt(t, servers, await temporaryFolder(t));
 
 /** @param bin the release of Quorate to run */
-export function adminAt(t: ExecutionContext, { admin }: Pick<Servers<0>, 'admin'>, dir: string, bin = main): Admin {
+export function adminAt(t: ExecutionContext, { admin, runCommand }: AdminMachine, dir: string, bin = main): Admin {
   const quorate = async (...args: readonly string[]): Promise<Output> => {
+    if (runCommand !== undefined && bin === main) return runCommand(['--dir', dir, ...args]);
     const [program, words] = admin(process.execPath, bin, '--dir', dir, ...args);
     return promisify(execFile)(program, words).then(
       ({ stdout, stderr }) => ({ code: 0, stdout, stderr }),

@@ -88,4 +88,4 @@ export const stateOf = (server: Server): Promise<string> =>
 
 /** Both engines. `npm run test:interop` has to fit into CI's time, so its longest tests use only this one. */
 export const enginesOr = (inCi: EngineName): readonly EngineName[] =>
-  process.env.TESTS === 'interop' ? [inCi] : engineNames;
+  ['interop', 'ci'].includes(process.env.TESTS ?? '') ? [inCi] : engineNames;

@@ -4,11 +4,12 @@ import { dirname, join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { judge } from '../../judges.js';
 import { temporaryFolder } from '../apply/folder.js';
-import { quorate } from '../cli/commands/quorate.js';
+import { runHere } from '../cli/commands/quorate.js';
 
 // Each export is opened by the program that it is for.
 
 const password = 'changeit';
+process.env.P12 = password;
 
 /** Exports from a new cluster. @returns the file or folder */
 async function exported(
@@ -23,7 +24,7 @@ async function exported(
     'version: 1\ncluster: { name: demo }\nmembers: [{ name: m1, host: localhost }]\n',
   );
   for (const words of [['apply'], ['cert', 'export', what, '--format', format, '--out', out, ...more]]) {
-    const { code, stderr } = await quorate([...words, '--dir', dir], '', { P12: password });
+    const { code, stderr } = await runHere([...words, '--dir', dir]);
     t.is(code, 0, stderr);
   }
   return out;

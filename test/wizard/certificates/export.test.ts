@@ -19,7 +19,7 @@ import { readSecret, type SecretInput } from '../../../wizard/cli/secret-input.j
 import { Terminal } from '../../../wizard/cli/terminal.js';
 import { judge } from '../../judges.js';
 import { filesBelow, temporaryFolder } from '../apply/folder.js';
-import { type Ended, main, quorate } from '../cli/commands/quorate.js';
+import { type Ended, main, quorate, runHere } from '../cli/commands/quorate.js';
 import { openPane } from '../cli/commands/tmux.js';
 
 const openssl = judge('openssl');
@@ -46,7 +46,7 @@ test.before(async (t) => {
   dir = join(folder, 'quorate');
   mkdirSync(dir);
   writeFileSync(join(dir, 'quorate.yaml'), plan);
-  const made = await quorate(['apply', '--dir', dir]);
+  const made = await runHere(['apply', '--dir', dir]);
   t.is(made.code, 0, made.stderr);
 });
 
@@ -55,7 +55,7 @@ test.after.always(() => rmSync(join(dir, '..'), { recursive: true, force: true }
 const setting = (t: ExecutionContext): Setting => ({
   dir,
   out: join(temporaryFolder(t), 'out'),
-  run: (...args) => quorate(['cert', ...args, '--dir', dir]),
+  run: (...args) => runHere(['cert', ...args, '--dir', dir]),
 });
 
 const text = (...path: readonly string[]): string => readFileSync(join(...path), 'utf8');

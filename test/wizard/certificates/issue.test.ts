@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { judge } from '../../judges.js';
 import { filesBelow, serialsIn, temporaryFolder } from '../apply/folder.js';
-import { type Ended, quorate } from '../cli/commands/quorate.js';
+import { type Ended, runHere } from '../cli/commands/quorate.js';
 
 const openssl = judge('openssl');
 
@@ -25,11 +25,11 @@ async function setting(t: ExecutionContext, more = ''): Promise<Setting> {
   const dir = join(temporaryFolder(t), 'quorate');
   mkdirSync(dir);
   writeFileSync(join(dir, 'quorate.yaml'), plan + more);
-  const made = await quorate(['apply', '--dir', dir]);
+  const made = await runHere(['apply', '--dir', dir]);
   t.is(made.code, 0, made.stderr);
   return {
     dir,
-    issue: (...args) => quorate(['cert', 'issue', ...args, '--dir', dir]),
+    issue: (...args) => runHere(['cert', 'issue', ...args, '--dir', dir]),
     ledger: () => serialsIn(dir),
   };
 }

@@ -4,7 +4,7 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { temporaryFolder } from '../apply/folder.js';
-import { type Ended, quorate } from '../cli/commands/quorate.js';
+import { type Ended, runHere } from '../cli/commands/quorate.js';
 
 const plan = `version: 1
 cluster: { name: demo, engine: etcd, run: systemd }
@@ -16,8 +16,8 @@ async function setting(t: ExecutionContext) {
   const dir = join(temporaryFolder(t), 'quorate');
   mkdirSync(dir);
   writeFileSync(join(dir, 'quorate.yaml'), plan);
-  const cert = (...args: readonly string[]): Promise<Ended> => quorate(['cert', ...args, '--dir', dir]);
-  const made = await quorate(['apply', '--dir', dir]);
+  const cert = (...args: readonly string[]): Promise<Ended> => runHere(['cert', ...args, '--dir', dir]);
+  const made = await runHere(['apply', '--dir', dir]);
   t.is(made.code, 0, made.stderr);
   for (const [name, days] of [
     ['ops', '5'],

@@ -17,7 +17,7 @@ import { computePendingSteps } from '../../../wizard/apply/apply.js';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
 import { judge } from '../../judges.js';
 import { temporaryFolder } from '../apply/folder.js';
-import { type Ended, quorate, start } from '../cli/commands/quorate.js';
+import { type Ended, quorate, runHere, start } from '../cli/commands/quorate.js';
 
 const openssl = judge('openssl');
 
@@ -32,10 +32,10 @@ async function setting(t: ExecutionContext) {
   const dir = join(temporaryFolder(t), 'quorate');
   mkdirSync(dir);
   writeFileSync(join(dir, 'quorate.yaml'), plan);
-  const made = await quorate(['apply', '--dir', dir]);
+  const made = await runHere(['apply', '--dir', dir]);
   t.is(made.code, 0, made.stderr);
   const at = (path: string): string => join(dir, path);
-  const cert = (...args: readonly string[]): Promise<Ended> => quorate(['cert', ...args, '--dir', dir]);
+  const cert = (...args: readonly string[]): Promise<Ended> => runHere(['cert', ...args, '--dir', dir]);
   const serialOf = (path: string): string =>
     execFileSync('openssl', ['x509', '-noout', '-serial', '-in', at(path)], { encoding: 'utf8' })
       .trim()
@@ -78,7 +78,7 @@ openssl.test(
     };
     t.regex(check('users/app/app.crt'), /certificate revoked/);
     t.regex(check('users/ops/ops.crt'), /: OK/);
-    t.is((await quorate(['plan', '--dir', at('')])).code, 0, 'nothing is left for apply');
+    t.is((await runHere(['plan', '--dir', at('')])).code, 0, 'nothing is left for apply');
 
     // In another tool's spelling, with a reason that is none for the list (RFC 5280 5.3.1).
     t.is((await cert('revoke', ops.match(/../g)?.join(':') ?? '', '-y')).code, 0);
@@ -131,7 +131,7 @@ openssl.test(
     const { dir, at, cert, serialOf, listText } = await setting(t);
     const serials = ['users/app/app.crt', 'users/ops/ops.crt', 'members/m1/etc/quorate/peer.crt'].map(serialOf);
     const [app = '', ops = '', peer = ''] = serials;
-    const both = await Promise.all([cert('revoke', app, '-y'), cert('revoke', ops, '-y')]);
+    const both = await Promise.all([app, ops].map((serial) => quorate(['cert', 'revoke', serial, '-y', '--dir', dir])));
     t.deepEqual(
       both.map(({ code }) => code),
       [0, 0],

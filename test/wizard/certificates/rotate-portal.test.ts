@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { judge } from '../../judges.js';
-import { quorate } from '../cli/commands/quorate.js';
+import { quorate, runHere } from '../cli/commands/quorate.js';
 import { runningPortal, type TestPortal } from '../portal/portal.js';
 import { canWrite, exits, type KitCopy, kitIn } from './kit-copies.js';
 
@@ -27,7 +27,7 @@ for (const engine of ['included', 'etcd'] as const)
     const { stderr } = await exits(t, cluster, 2, ...rotateCa);
     t.regex(stderr, /^send the new client kits in users\/ to: root, app$/m);
     t.regex(stderr, /^invited users have to renew .*: ann, bob$/m);
-    const renewed = await quorate(['user', 'renew', join(home, 'ann')]);
+    const renewed = await runHere(['user', 'renew', join(home, 'ann')]);
     t.is(renewed.code, 0, renewed.stderr);
     t.deepEqual([await canWrite(cluster, ann), await canWrite(cluster, bob)], [true, true]);
     t.deepEqual(lockedOut(await exits(t, cluster, 0, ...rotateCa, '--finish', '--json')), ['bob']);
@@ -40,11 +40,11 @@ tools.serial('with --new-keys, invited users keep access until --finish, and enr
   const old = await enrol(t, portal, 'ann');
   t.regex((await exits(t, cluster, 2, ...rotateCa, '--new-keys')).stderr, /every invited user needs a new invitation/);
   t.true(await canWrite(cluster, old));
-  t.is((await quorate(['user', 'renew', join(home, 'ann')])).code, 1);
+  t.is((await runHere(['user', 'renew', join(home, 'ann')])).code, 1);
   t.deepEqual(lockedOut(await exits(t, cluster, 0, ...rotateCa, '--status', '--json')), ['ann']);
   const next = await enrol(t, portal, 'ann', 'ann-again');
   t.deepEqual(lockedOut(await exits(t, cluster, 0, ...rotateCa, '--finish', '--json')), []);
   t.deepEqual([await canWrite(cluster, next), await canWrite(cluster, old)], [true, false]);
-  const renewed = await quorate(['user', 'renew', join(home, 'ann-again')]);
+  const renewed = await runHere(['user', 'renew', join(home, 'ann-again')]);
   t.is(renewed.code, 0, renewed.stderr);
 });

@@ -9,14 +9,14 @@ import { judge } from '../../judges.js';
 import { authority, ec, workshop } from '../../pki/workshop.js';
 import { freePort } from '../../ports.js';
 import { temporaryFolder } from '../apply/folder.js';
-import { quorate } from '../cli/commands/quorate.js';
+import { runHere } from '../cli/commands/quorate.js';
 
 const execute = promisify(execFile);
 const openssl = (...args: string[]): Buffer => execFileSync('openssl', args, { stdio: 'pipe' });
 
 function emptyDir(t: ExecutionContext) {
   const dir = join(temporaryFolder(t), 'quorate');
-  const run = (...args: string[]) => quorate([...args, '--dir', dir]);
+  const run = (...args: string[]) => runHere([...args, '--dir', dir]);
   const done = async (...args: string[]) => {
     const result = await run(...args);
     t.is(result.code, 0, result.stderr + result.stdout);

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { judge } from '../../judges.js';
 import { temporaryFolder } from '../apply/folder.js';
-import { type Ended, main, quorate } from '../cli/commands/quorate.js';
+import { type Ended, main, quorate, runHere } from '../cli/commands/quorate.js';
 
 const plan = `version: 1
 cluster: { name: demo, engine: etcd, run: systemd }
@@ -18,9 +18,9 @@ let made = '';
 test.before(async (t) => {
   made = mkdtempSync(join(tmpdir(), 'quorate-test-'));
   writeFileSync(join(made, 'quorate.yaml'), plan);
-  const applied = await quorate(['apply', '--dir', made]);
+  const applied = await runHere(['apply', '--dir', made]);
   t.is(applied.code, 0, applied.stderr);
-  await quorate(['cert', 'issue', 'server', 'lb', '--san', 'lb.example', '--dir', made]);
+  await runHere(['cert', 'issue', 'server', 'lb', '--san', 'lb.example', '--dir', made]);
 });
 
 test.after.always(() => rmSync(made, { recursive: true, force: true }));
@@ -35,7 +35,7 @@ function setting(t: ExecutionContext): Setting {
   cpSync(made, dir, { recursive: true });
   return {
     at: (...path) => join(dir, ...path),
-    verify: (...args) => quorate(['cert', 'verify', ...args, '--dir', dir]),
+    verify: (...args) => runHere(['cert', 'verify', ...args, '--dir', dir]),
   };
 }
 
@@ -120,13 +120,13 @@ test('a path of the plan is held to the plan, a path from elsewhere to what is b
   mkdirSync(folder);
   for (const name of ['ca.crt', 'ops.crt', 'ops.key']) cpSync(at('users/ops', name), join(folder, name));
   cpSync(at('pki/ca.crl'), join(folder, 'ca.crl'));
-  const fine = await quorate(['cert', 'verify', folder, '--dir', join(folder, 'none'), '--ca', join(folder, 'ca.crt')]);
+  const fine = await runHere(['cert', 'verify', folder, '--dir', join(folder, 'none'), '--ca', join(folder, 'ca.crt')]);
   t.is(fine.code, 0, fine.stdout);
   t.regex(fine.stderr, /^3 checked: 0 errors, 0 warnings\n/);
   chmodSync(join(folder, 'ops.key'), 0o604);
   const warned = ['cert', 'verify', folder, '--dir', join(folder, 'none'), '--ca', join(folder, 'ca.crt')];
   t.is((await quorate(warned)).code, 0);
-  t.is((await quorate([...warned, '--strict'])).code, 1);
+  t.is((await runHere([...warned, '--strict'])).code, 1);
 });
 
 test('files that are none, and places where nothing is, are findings and no stumbling', async (t) => {
@@ -188,26 +188,26 @@ test('under a root that signs an intermediate, everything is in order too', asyn
   const dir = join(temporaryFolder(t), 'quorate');
   mkdirSync(dir);
   writeFileSync(join(dir, 'quorate.yaml'), `${plan}pki: { authority: intermediate }\n`);
-  t.is((await quorate(['apply', '--dir', dir])).code, 0);
-  const { code, stdout, stderr } = await quorate(['cert', 'verify', '--dir', dir]);
+  t.is((await runHere(['apply', '--dir', dir])).code, 0);
+  const { code, stdout, stderr } = await runHere(['cert', 'verify', '--dir', dir]);
   t.is(code, 0, stdout);
   t.regex(stderr, /7 checked: 0 errors, 0 warnings/);
   const served = join(dir, 'members/m1/etc/quorate/server.crt');
   writeFileSync(served, readFileSync(served, 'utf8').replace(/(-----END CERTIFICATE-----\n)[\s\S]*/, '$1'));
   t.deepEqual(
-    found(await quorate(['cert', 'verify', served, '--json', '--dir', dir])).map((each) => each.code),
+    found(await runHere(['cert', 'verify', served, '--json', '--dir', dir])).map((each) => each.code),
     ['chain-incomplete'],
   );
-  const again = await quorate(['apply', '--dir', dir]);
+  const again = await runHere(['apply', '--dir', dir]);
   t.is(again.code, 0, again.stderr);
-  t.is((await quorate(['cert', 'verify', '--dir', dir])).code, 0);
+  t.is((await runHere(['cert', 'verify', '--dir', dir])).code, 0);
 });
 
 judge('openssl').test('revoked, weak, without usages, outdated: what is next mends each of them', async (t) => {
   const { at, verify } = setting(t);
   const list = at('members/m1/etc/quorate-crl/ca.crl.der');
   const old = readFileSync(list);
-  const revoked = await quorate(['cert', 'revoke', 'ops', '--yes', '--dir', at()]);
+  const revoked = await runHere(['cert', 'revoke', 'ops', '--yes', '--dir', at()]);
   t.is(revoked.code, 0, revoked.stderr);
   writeFileSync(list, old);
   // Signed by the authority all the same, as somebody with openssl does it.

@@ -70,7 +70,7 @@ export async function snapshotOf(t: ExecutionContext, cluster: TestCluster): Pro
 }
 
 /** Signs in at the test provider with curl, as a browser would. @returns the last page of the portal */
-export async function signInPage({ home, url }: TestPortal, account: string): Promise<string> {
+export async function signInPage({ home, url }: Pick<TestPortal, 'home' | 'url'>, account: string): Promise<string> {
   count += 1;
   const jar = join(home, `cookies${count}`);
   const curl = async (words: string) => (await shell(`curl -skL -b ${jar} -c ${jar} ${words}`)).stdout;
@@ -85,15 +85,23 @@ export async function signInPage({ home, url }: TestPortal, account: string): Pr
 }
 
 /** The digest of the portal's key, as its start page shows it. */
-export const shownPin = async ({ url }: TestPortal): Promise<string | undefined> =>
+export const shownPin = async ({ url }: Pick<TestPortal, 'url'>): Promise<string | undefined> =>
   /#([\w-]{43})/.exec((await shell(`curl -sk ${url}/`)).stdout.split('<main')[1] ?? '')?.[1];
 
-export async function signedIn(t: ExecutionContext, portal: TestPortal, name: string): Promise<Kit> {
-  const page = await signInPage(portal, name);
+/** Signs in at the test provider. @returns what `quorate join` needs */
+export async function signInLink(
+  portal: Pick<TestPortal, 'home' | 'url'>,
+  account: string,
+): Promise<{ link: string; code: string }> {
+  const page = await signInPage(portal, account);
   const [, id, code = ''] = /data-id="([^"]+)".*?name="code" value="([^"]+)"/s.exec(page) ?? [];
-  t.truthy(id, page.slice(-600));
-  const pin = await shownPin(portal);
-  return { name, folder: await joinWith(t, portal, `${portal.url}/join/${id}#${pin}`, code) };
+  assert(id, page.slice(-600));
+  return { link: `${portal.url}/join/${id}#${await shownPin(portal)}`, code };
+}
+
+export async function signedIn(t: ExecutionContext, portal: TestPortal, name: string): Promise<Kit> {
+  const { link, code } = await signInLink(portal, name);
+  return { name, folder: await joinWith(t, portal, link, code) };
 }
 
 export const fileOf = ({ folder }: Kit, file: string): string => readFileSync(join(folder, file), 'utf8');

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { judge } from '../../judges.js';
 import { workshop } from '../../pki/workshop.js';
 import { shell } from '../../shell.js';
-import { quorate } from '../cli/commands/quorate.js';
+import { quorate, runHere } from '../cli/commands/quorate.js';
 import { runningPortal } from './portal.js';
 
 // A user has the same name for the portal and for commands as for the store: the last common name, as it is written.
@@ -14,7 +14,7 @@ judge('openssl', 'curl').test(
     const { link, code } = await invite('ann+work');
     const joined = await quorate(['join', link, '--code-env', 'CODE', '--out', join(home, 'ann')], '', { CODE: code });
     t.is(joined.code, 0, joined.stderr);
-    const renewed = await quorate(['user', 'renew', join(home, 'ann')]);
+    const renewed = await runHere(['user', 'renew', join(home, 'ann')]);
     t.is(renewed.code, 0, renewed.stderr);
 
     const { make } = await workshop(t);

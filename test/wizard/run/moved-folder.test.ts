@@ -2,7 +2,7 @@ import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import test from 'ava';
 import { stopAllMembers } from '../../../wizard/runtime/local/member-process.js';
 import { readProcessEnv } from '../../../wizard/workspace/process-identity.js';
-import { quorate } from '../cli/commands/quorate.js';
+import { runHere } from '../cli/commands/quorate.js';
 import { appliedCluster, eventually, isAlive, type TestCluster } from './cluster.js';
 
 /** Changes a line of a pid file: 1 is the host, 2 the boot and the tick of the start. */
@@ -19,22 +19,22 @@ test('after DIR was moved, up restarts the members in the new folder, and kits n
   t.is((await cluster.run(['up', '-d'])).code, 0);
   renameSync(cluster.dir, dir);
   t.regex(
-    (await quorate(['status', '--dir', dir])).stderr,
+    (await runHere(['status', '--dir', dir])).stderr,
     /hint: this folder was moved; .*: quorate up --detach --dir .*-moved\n/,
   );
-  const { found } = JSON.parse((await quorate(['doctor', '--json', '--dir', dir])).stdout);
+  const { found } = JSON.parse((await runHere(['doctor', '--json', '--dir', dir])).stdout);
   t.deepEqual(
     found.map(({ code, what }: Record<string, string>) => [code, what]),
     [['folder-moved', `moved from ${cluster.dir}, and its files still refer to that folder`]],
   );
-  const up = await quorate(['up', '-d', '--dir', dir]);
+  const up = await runHere(['up', '-d', '--dir', dir]);
   t.is(up.code, 0, up.stderr);
   t.regex(up.stderr, /restarted with their present settings: m1\n/);
   const pid = Number(readFileSync(`${dir}/run/m1.pid`, 'utf8').split('\n')[0]);
   t.is(readProcessEnv(pid, 'ETCD_DATA_DIR'), `${dir}/data/m1`);
   t.regex(readFileSync(`${dir}/users/app/app.env`, 'utf8'), new RegExp(`ETCDCTL_KEY=.*${dir}/users/app/app.key`));
-  t.is((await quorate(['plan', '--dir', dir])).code, 0);
-  t.notRegex((await quorate(['up', '-d', '--dir', dir])).stderr, /restarted/);
+  t.is((await runHere(['plan', '--dir', dir])).code, 0);
+  t.notRegex((await runHere(['up', '-d', '--dir', dir])).stderr, /restarted/);
 });
 
 test('a member that runs is still known after its host was renamed', async (t) => {

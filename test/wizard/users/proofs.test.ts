@@ -3,13 +3,13 @@ import { copyFileSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
 import { filesBelow, temporaryFolder } from '../apply/folder.js';
-import { quorate } from '../cli/commands/quorate.js';
+import { runHere } from '../cli/commands/quorate.js';
 import { appliedCluster } from '../run/cluster.js';
 
 // Whose key it is: compared when access is given, shown again when it is renewed.
 
 const request = (folder: string, name: string, ...more: readonly string[]) =>
-  quorate(['user', 'request', name, '--out', folder, '--json', ...more]);
+  runHere(['user', 'request', name, '--out', folder, '--json', ...more]);
 
 test('a renewal may ask for a request that the old key signed now, and takes no other', async (t) => {
   const [cluster, own, other] = [await appliedCluster(t), temporaryFolder(t), temporaryFolder(t)];
@@ -21,7 +21,7 @@ test('a renewal may ask for a request that the old key signed now, and takes no 
 
   rmSync(join(own, 'ann.csr'));
   const key = join(own, 'ann.key');
-  const asked = await quorate(['user', 'request', 'ann', '--out', own, '--key', key]);
+  const asked = await runHere(['user', 'request', 'ann', '--out', own, '--key', key]);
   t.is(asked.code, 0, asked.stderr);
   t.regex(asked.stderr, /who runs: quorate user renew ann --request ann\.csr\n/);
   t.deepEqual(filesBelow(own), ['ann.csr', 'ann.key']);
@@ -54,7 +54,7 @@ test('a request is made under a key that is there, and nothing else is done with
     [temporaryFolder(t), ['--key', join(folder, 'nothing')], 1, /nothing/],
     [temporaryFolder(t), ['--key', join(folder, 'ann.csr')], 1, /ann\.csr contains no readable private key/],
   ] as const) {
-    const ended = await quorate(['user', 'request', 'ann', '--out', out, ...more]);
+    const ended = await runHere(['user', 'request', 'ann', '--out', out, ...more]);
     t.is(ended.code, code, ended.stderr);
     t.regex(ended.stderr, said);
   }

@@ -6,14 +6,14 @@ import { promisify } from 'node:util';
 import test from 'ava';
 import { judge } from '../../judges.js';
 import { filesBelow, temporaryFolder } from '../apply/folder.js';
-import { quorate } from '../cli/commands/quorate.js';
+import { runHere } from '../cli/commands/quorate.js';
 import { appliedCluster, type TestCluster } from '../run/cluster.js';
 
 const openssl = judge('openssl');
 const run = promisify(execFile);
 
 const request = async (folder: string, name: string, ...more: readonly string[]) =>
-  quorate(['user', 'request', name, '--out', folder, ...more]);
+  runHere(['user', 'request', name, '--out', folder, ...more]);
 
 openssl.test(
   'a request is made without any DIR: a key for its owner only, and a request that openssl verifies',

@@ -8,7 +8,7 @@ import { startEtcd } from '../../../etcd.js';
 import { handMadeEtcd } from '../../../hand-made-etcd.js';
 import { judge } from '../../../judges.js';
 import { appliedCluster, plannedCluster } from '../../run/cluster.js';
-import { quorate, runHere } from './quorate.js';
+import { runHere } from './quorate.js';
 
 const execute = promisify(execFile);
 const judges = judge('etcd', 'etcdctl', 'openssl');
@@ -63,7 +63,7 @@ judges.test(
     // As the command says at its end.
     await stop();
     for (const at of [0, 1, 2]) await rename(join(folder, `data${at}/member`), join(dir, `data/n${at}/member`));
-    const up = await quorate(['up', '--detach', '--dir', dir]);
+    const up = await runHere(['up', '--detach', '--dir', dir]);
     t.teardown(() => run('down'));
     t.is(up.code, 0, up.stderr);
     t.is(await etcdctl('--user', 'old:secret', 'get', '/app/x'), '/app/x\ny\n');
@@ -112,7 +112,7 @@ judges.test('a member of the included store is adopted as well', async (t) => {
   const endpoint = `https://127.0.0.1:${cluster.members[0]?.clientPort}`;
   const dir = join(await temporaryFolder(t), 'dir');
   const tls = ['--cacert', ca, '--cert', certificate, '--key', key];
-  const { code, stderr } = await quorate(['adopt', '--endpoints', endpoint, ...tls, '--dir', dir]);
+  const { code, stderr } = await runHere(['adopt', '--endpoints', endpoint, ...tls, '--dir', dir]);
   t.is(code, 0, stderr);
   const { plan } = parsePlanText(await readFile(join(dir, 'quorate.yaml'), 'utf8'), 'quorate.yaml');
   t.is(plan.cluster.engine, 'included');

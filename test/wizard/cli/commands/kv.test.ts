@@ -6,7 +6,7 @@ import { keysWithPrefix, revision } from '#cluster';
 import { engineNames } from '../../../../wizard/plan/values.js';
 import { judge } from '../../../judges.js';
 import { appliedCluster, eventually, rootClient, type TestCluster } from '../../run/cluster.js';
-import { main, quorate } from './quorate.js';
+import { main, quorate, runHere } from './quorate.js';
 
 const judges = judge('etcd', 'etcdctl');
 
@@ -47,7 +47,8 @@ for (const engine of engineNames) {
     const env = { ...process.env, ...settingsOf(cluster, 'app') };
     const etcdctl = (...args: string[]): string => execFileSync('etcdctl', args, { env, encoding: 'latin1' });
     const kv = async (args: readonly string[], input?: Buffer): Promise<string> => {
-      const { code, stdout, stderr } = await quorate(['kv', ...args, '--dir', cluster.dir], input);
+      const line = ['kv', ...args, '--dir', cluster.dir];
+      const { code, stdout, stderr } = await (input === undefined ? runHere(line) : quorate(line, input));
       t.deepEqual([code, stderr], [0, ''], args.join(' '));
       return stdout;
     };

@@ -3,7 +3,7 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { judge } from '../../../judges.js';
 import { authority, ec, workshop } from '../../../pki/workshop.js';
-import { quorate, start } from './quorate.js';
+import { quorate, runHere, start } from './quorate.js';
 
 const openssl = judge('openssl');
 const plan = `version: 1
@@ -16,7 +16,7 @@ openssl.test('apply makes a request, says what it waits for, and goes on once th
   const { make, path } = await workshop(t);
   const root = make('root', { extensions: authority, key: ec });
   const dir = path('quorate');
-  const run = (...args: string[]) => quorate([...args, '--dir', dir], '', words);
+  const run = (...args: string[]) => runHere([...args, '--dir', dir], 0, words);
   const waits = /error: the CA in .* is waiting for its certificate\nhint: let the root CA sign .*\/pki\/ca\.csr as a/;
   const answers = `${plan}pki: { authority: offline-root }\n`;
   const init = await quorate(['init', '--answers', '-', '--yes', '--dir', dir], answers, words);

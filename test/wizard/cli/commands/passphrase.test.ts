@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { judge } from '../../../judges.js';
 import { temporaryFolder } from '../../apply/folder.js';
-import { main, quorate, start } from './quorate.js';
+import { main, quorate, runHere, start } from './quorate.js';
 import { openPane } from './tmux.js';
 
 const terminal = judge('tmux');
@@ -41,8 +41,8 @@ test('with a passphrase in the environment the key is encrypted under it, and it
   const dir = await made(t, 'correct horse');
   t.false(allOf(dir).includes('correct horse'));
   rmSync(join(dir, 'users/root/root.crt'));
-  t.is((await quorate(['plan', '--dir', dir])).code, 2);
-  const refused = await quorate(['apply', '--dir', dir]);
+  t.is((await runHere(['plan', '--dir', dir])).code, 2);
+  const refused = await runHere(['apply', '--dir', dir]);
   t.is(refused.code, 1);
   t.regex(refused.stderr, /ca\.key is encrypted, and there is no passphrase\nhint: .*--ca-passphrase-fd N/);
   const wrong = await quorate(['apply', '--dir', dir], '', variable('another horse'));
@@ -52,7 +52,7 @@ test('with a passphrase in the environment the key is encrypted under it, and it
   t.false(existsSync(join(dir, 'users/root/root.crt')));
   const done = await quorate(['apply', '--dir', dir, '--ca-passphrase-fd', '0'], 'correct horse\n');
   t.is(done.code, 0, done.stderr);
-  t.is((await quorate(['plan', '--dir', dir])).code, 0);
+  t.is((await runHere(['plan', '--dir', dir])).code, 0);
 });
 
 shell.test('cert passphrase sets, changes and removes it, by file descriptors', async (t) => {

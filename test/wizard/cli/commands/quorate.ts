@@ -58,11 +58,16 @@ function gathered(): { readonly stream: NodeJS.WriteStream; readonly text: () =>
 }
 
 /**
- * Runs a command in this process, which takes a fraction of the time of a new one: for what leads up to the thing that a test is about.
- * The program is the same but for its `main.ts`.
+ * Runs a command in this process, which takes a fraction of the time of a new one.
+ * Tests of signals, standard input, locks between processes and the bundle need `quorate` instead.
  * @param daysAhead moves the command's clock; members and TLS keep the real one
+ * @param environment QUORATE_ variables; it does not change `process.env`
  */
-export async function runHere(args: readonly string[], daysAhead = 0): Promise<Ended> {
+export async function runHere(
+  args: readonly string[],
+  daysAhead = 0,
+  environment: NodeJS.ProcessEnv = {},
+): Promise<Ended> {
   const [stdout, stderr] = [gathered(), gathered()];
   const terminal = new Terminal({
     stdout: stdout.stream,
@@ -76,7 +81,7 @@ export async function runHere(args: readonly string[], daysAhead = 0): Promise<E
   setMaxListeners(0, signal);
   const code = await runCli({
     args,
-    environment: withoutTerminal(),
+    environment: withoutTerminal(environment),
     terminal,
     signal,
     now: () => new Date(Date.now() + daysAhead * 86_400_000),

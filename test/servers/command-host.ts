@@ -1,0 +1,11 @@
+// Runs the commands of `withCommandHost`, on the administrator's machine.
+import { runHere } from '../wizard/cli/commands/quorate.js';
+
+process.on(
+  'message',
+  async ({ id, args, environment }: { id: string; args: string[]; environment: NodeJS.ProcessEnv }) => {
+    Object.assign(process.env, environment);
+    process.send?.({ id, output: await runHere(args, 0, environment) });
+  },
+);
+process.on('disconnect', () => process.exit());
