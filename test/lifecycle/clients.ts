@@ -30,6 +30,8 @@ export async function credentialsOf({ user, folder }: Pick<Kit, 'user' | 'folder
 export class Clients {
   readonly current = new Map<string, Kit>();
   readonly ended: EndedKit[] = [];
+  /** The passwords that were handed out, and whether their users were removed since. */
+  readonly passwords: { readonly user: string; readonly password: string; hasEnded: boolean }[] = [];
   readonly #home: string;
   readonly #dir: string;
   #superseded: Kit[] = [];
@@ -57,6 +59,20 @@ export class Clients {
     const folder = this.newFolder(user);
     await cp(join(this.#dir, 'users', user), folder, { recursive: true });
     this.use({ user, folder, invited: false });
+    const password = (await readFile(join(folder, `${user}.password`), 'utf8').catch(() => '')).trim();
+    if (password === '' || this.passwords.some((each) => each.password === password)) return;
+    this.#endPasswords(user);
+    this.passwords.push({ user, password, hasEnded: false });
+  }
+
+  #endPasswords(user: string): void {
+    for (const each of this.passwords) if (each.user === user) each.hasEnded = true;
+  }
+
+  /** Unlike a revocation, a removal also ends the password. */
+  remove(user: string): void {
+    this.end(user);
+    this.#endPasswords(user);
   }
 
   /** A copy of the kit that can be changed in place. */

@@ -7,6 +7,8 @@ export interface Credentials {
   readonly certificate: string;
   readonly key: string;
   readonly endpoints: readonly string[];
+  /** `NAME:PASSWORD`, which takes precedence over the certificate's name. */
+  readonly login?: string;
 }
 
 /** `denied`: by RBAC. `rejected`: in the TLS handshake, by either side. `unavailable`: no response in time. */
@@ -16,7 +18,8 @@ export interface Response extends Output {
   readonly outcome: Outcome;
 }
 
-const deniedPattern = /etcdserver: (permission denied|user name not found|user name is empty)/;
+const deniedPattern =
+  /etcdserver: (permission denied|user name not found|user name is empty|authentication failed)|authentication failed, password was given/;
 
 const count = (pattern: RegExp, text: string): number => text.match(pattern)?.length ?? 0;
 
@@ -40,7 +43,7 @@ function outcomeOf({ code, stderr }: Output): Outcome {
 /** Sends one request on a new connection. */
 export async function etcdctl(
   site: Pick<Site, 'onAdminMachine'>,
-  { ca, certificate, key, endpoints }: Credentials,
+  { ca, certificate, key, endpoints, login }: Credentials,
   args: readonly string[],
   timeoutSeconds = 2,
 ): Promise<Response> {
@@ -53,7 +56,10 @@ export async function etcdctl(
     `--dial-timeout=${timeoutSeconds}s`,
     `--command-timeout=${timeoutSeconds}s`,
   ];
-  const output = await execute(site.onAdminMachine('etcdctl', ...flags, ...args), { ETCDCTL_API: '3' });
+  const output = await execute(site.onAdminMachine('etcdctl', ...flags, ...args), {
+    ETCDCTL_API: '3',
+    ETCDCTL_USER: login,
+  });
   return { ...output, outcome: outcomeOf(output) };
 }
 

@@ -2,7 +2,8 @@ import test from 'ava';
 import fc from 'fast-check';
 import { SequenceArbitrary } from './generator.js';
 import { hintOf, kitsToRenew, kitsToSend } from './instructions.js';
-import { formatSequence, operationNames, parseSequence, type Sequence } from './sequence.js';
+import { formatSequence, operationsOn, parseSequence, type Sequence } from './sequence.js';
+import { writtenSequences } from './written.js';
 
 const sequences = new SequenceArbitrary({ engine: 'etcd', site: 'servers', length: 12, upgrades: true });
 const namesIn = ({ steps }: Sequence): string[] => steps.map(({ name }) => name);
@@ -14,9 +15,17 @@ test('a generated sequence has all its steps, and can be replayed from its text'
   }
 });
 
-test('a hundred sequences contain every operation', (t) => {
-  const generated = new Set(fc.sample(sequences, { seed: 1, numRuns: 100 }).flatMap(namesIn));
-  t.deepEqual([...generated].toSorted(), operationNames.toSorted());
+for (const site of ['local', 'servers'] as const)
+  test(`random sequences contain every operation: ${site}`, (t) => {
+    const arbitrary = new SequenceArbitrary({ engine: 'etcd', site, length: 12, upgrades: true });
+    const generated = new Set(fc.sample(arbitrary, { seed: 1, numRuns: 300 }).flatMap(namesIn));
+    t.deepEqual([...generated].toSorted(), operationsOn(site).toSorted());
+  });
+
+test('the written sequences contain every local operation on three members', (t) => {
+  const written = [...writtenSequences.included, ...writtenSequences.etcd].map(({ text }) => parseSequence(text));
+  const covered = new Set(written.filter(({ setup }) => setup.members === 3).flatMap(namesIn));
+  t.deepEqual([...covered].toSorted(), operationsOn('local').toSorted());
 });
 
 test('a failing sequence shrinks to the steps that matter', (t) => {

@@ -58,8 +58,15 @@ export class SequenceArbitrary extends Arbitrary<Sequence> {
 
   generate(random: Random): Value<Sequence> {
     const { engine, site, length, upgrades, without = [] } = this.#options;
-    const members = pick(random, [1, 2, 3, 3, 3]);
-    const setup = { engine, members, portal: chance(random, 0.5), released: chance(random, 0.2) && upgrades };
+    const members = pick(random, [1, 2, 3, 3, 3, 5]);
+    const [portal, released] = [chance(random, 0.5), chance(random, 0.2) && upgrades];
+    const setup = {
+      engine,
+      members,
+      portal,
+      sso: portal && !released && site === 'local' && chance(random, 0.6),
+      released,
+    };
     const favoured = new Set(operationsOn(site).filter(() => chance(random, 1 / 3)));
     const steps: Step[] = [];
     // Each use halves the weight, so that no operation fills a sequence.

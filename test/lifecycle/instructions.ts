@@ -18,6 +18,9 @@ export const usersToInvite = (output: string): readonly string[] =>
     ? userNames
     : [...names(/quorate invite (\w+)/g, output), ...names(/of (\w+(?:, \w+)*); for each: quorate invite/g, output)];
 
+/** SSO users who have to sign in again. */
+export const usersToSignIn = (output: string): string[] => names(/have to sign in again: (\w+(?:, \w+)*)/g, output);
+
 const commandNames = commands.map(({ name }) => name).toSorted((a, b) => b.length - a.length);
 const operands: readonly string[] = [...memberNames, ...userNames];
 const isArgument = (word: string): boolean => /^(--[a-z]|\/|\d+\.\d+\.)/.test(word) || operands.includes(word);

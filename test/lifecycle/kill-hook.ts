@@ -1,5 +1,6 @@
 // `node --import kill-hook.js`: kills the process before its Nth side effect, N being KILL_AT. Side effects are renames and links, by
 // which files are written, child processes, and requests to the store. Counting hits the same place in a replay, as a timer would not.
+// With KILL_AFTER, kills it once it has printed that text.
 import childProcess from 'node:child_process';
 import fs from 'node:fs';
 import http2 from 'node:http2';
@@ -7,6 +8,8 @@ import { syncBuiltinESMExports } from 'node:module';
 
 const killAt = Number(process.env.KILL_AT);
 delete process.env.KILL_AT;
+const killAfter = process.env.KILL_AFTER;
+delete process.env.KILL_AFTER;
 let effects = 0;
 
 function counted<Args extends unknown[], Result>(original: (...args: Args) => Result): (...args: Args) => Result {
@@ -31,3 +34,9 @@ if (killAt > 0) {
   syncBuiltinESMExports();
   process.on('exit', () => fs.writeSync(2, `side effects: ${effects}\n`));
 }
+
+if (killAfter)
+  process.stderr.write = (text: string): boolean => {
+    fs.writeSync(2, text);
+    return !text.includes(killAfter) || process.kill(process.pid, 'SIGKILL');
+  };

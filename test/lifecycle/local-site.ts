@@ -2,8 +2,8 @@ import { mkdir, readdir, readFile, readlink, rm, stat, writeFile } from 'node:fs
 import { join } from 'node:path';
 import { until } from '../interop/until.js';
 import { freePorts } from '../ports.js';
-import { hostCount } from './model.js';
-import { type CommandLine, digest, readTree } from './processes.js';
+import { runHere } from '../wizard/cli/commands/quorate.js';
+import { type CommandLine, digest, type Output, readTree } from './processes.js';
 import type { Installation, Site } from './site.js';
 
 const readOrEmpty = (path: string): Promise<string> => readFile(path, 'utf8').catch(() => '');
@@ -12,13 +12,14 @@ const readOrEmpty = (path: string): Promise<string> => readFile(path, 'utf8').ca
 export class LocalSite implements Site {
   readonly kind = 'local';
   readonly clusterFields = {};
-  readonly portalFields: object;
+  readonly portalFields: Site['portalFields'];
   readonly deployArgs = ['up', '--detach'];
   readonly releaseArgs = [];
   readonly removeArgs = ['down'];
   readonly #folder: string;
   readonly #dir: string;
   readonly #ports: readonly number[];
+  #suspended: number | undefined;
 
   private constructor(folder: string, dir: string, ports: readonly number[]) {
     this.#folder = folder;
@@ -27,7 +28,7 @@ export class LocalSite implements Site {
     this.portalFields = { host: '127.0.0.1', port: ports.at(-1) };
   }
 
-  static async create(folder: string, dir: string): Promise<LocalSite> {
+  static async create(folder: string, dir: string, hostCount: number): Promise<LocalSite> {
     await mkdir(join(dir, 'notes'), { recursive: true });
     await writeFile(join(dir, 'notes', 'runbook.txt'), 'a file of the administrator\n');
     for (;;) {
@@ -49,6 +50,7 @@ export class LocalSite implements Site {
   address = (host: number): string => `127.0.0.1:${this.#clientPort(host)}`;
   endpoint = (host: number): string => `https://${this.address(host)}`;
   onAdminMachine = (program: string, ...args: readonly string[]): CommandLine => [program, args];
+  runCommand = (args: readonly string[], dir: string): Promise<Output> => runHere(args, 0, { QUORATE_DIR: dir });
 
   /** The processes that commands of this site have started, also from copies of DIR: those that log into its folder. */
   async #processes(): Promise<{ pid: number; log: string }[]> {
@@ -69,13 +71,23 @@ export class LocalSite implements Site {
     await until(`${member} has exited`, async () => !(await this.isRunning(member)));
   }
 
-  bootHosts = async (): Promise<void> => {};
+  async partition(member: string): Promise<void> {
+    const pid = await this.#pidOf(member);
+    if (pid === undefined) throw new Error(`${member} is not running`);
+    process.kill(pid, 'SIGSTOP');
+    this.#suspended = pid;
+  }
+
+  async bootHosts(): Promise<void> {
+    for (const { pid } of await this.#processes()) if (pid === this.#suspended) process.kill(pid, 'SIGCONT');
+    this.#suspended = undefined;
+  }
 
   isRunning = async (member: string): Promise<boolean> => (await this.#pidOf(member)) !== undefined;
 
   async loseDisk(member: string): Promise<void> {
     await this.stopHost(member);
-    await rm(join(this.#dir, 'data', member), { recursive: true });
+    await rm(join(this.#dir, 'data', member), { recursive: true, force: true });
   }
 
   async installation(member: string): Promise<Installation | undefined> {

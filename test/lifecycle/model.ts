@@ -6,9 +6,11 @@ export type Engine = 'included' | 'etcd';
 export const roles = ['writer', 'reader', 'editor', 'root'] as const;
 export type Role = (typeof roles)[number];
 
+/** The roles that the portal gives out. Unlike `editor`, they are never removed. */
+export const portalRoles = roles.filter((role) => role !== 'editor');
+
 export const userNames = ['ann', 'bob', 'cy'] as const;
-export const memberNames = ['m1', 'm2', 'm3', 'm4'] as const;
-export const hostCount = memberNames.length;
+export const memberNames = ['m1', 'm2', 'm3', 'm4', 'm5', 'm6'] as const;
 
 /** A user of the plan whom no step removes, and who connects while commands run. */
 export const bystander = 'service';
@@ -16,8 +18,8 @@ export const bystander = 'service';
 export interface User {
   readonly role: Role;
   readonly invited: boolean;
-  /** Got access by a request, and so may not be in the plan. */
-  readonly requested?: boolean;
+  /** Absent for users of the plan. */
+  readonly owner?: 'request' | 'sso';
   /** Still a user of the store, but without a valid certificate. */
   readonly revoked: boolean;
 }
@@ -28,33 +30,46 @@ export interface Setup {
   readonly members: number;
   /** Whether there is a portal from the start, by which bob has joined. */
   readonly portal: boolean;
+  /** Whether the portal also has single sign-on. */
+  readonly sso: boolean;
   /** Whether the previous release sets up the cluster, and runs the steps before `install`. */
   readonly released: boolean;
 }
 
 export interface Model {
   readonly users: Readonly<Record<string, User>>;
-  readonly editorAccess: 'read' | 'readwrite';
+  /** Users whose SSO account was deleted. The store may keep them, without roles. */
+  readonly leavers: readonly string[];
+  readonly hasSso: boolean;
+  readonly editorAccess: 'read' | 'readwrite' | 'removed';
+  /** How many hosts there are, including spare ones. */
+  readonly hosts: number;
   /** The number of each member's host. */
   readonly members: Readonly<Record<string, number>>;
   readonly rotation: 'none' | 'begun' | 'begun-with-new-keys';
+  /** Whether the CA is still the one from the setup, which is some days old. */
+  readonly hasFirstCa: boolean;
   /** The copy of DIR is `old` once users, certificates or members have changed. */
   readonly copy: 'current' | 'old';
   /** `installed`: the administrator has the current build, and members may still run the previous release. */
   readonly version: 'released' | 'installed' | 'current';
-  /** Whether a step has stopped a host or lost a disk. A later step may have had to repair that. */
+  /** Whether a step has broken a member. A later step may have had to repair that. */
   readonly hadOutage: boolean;
 }
 
-export const initialModel = ({ members, portal, released }: Setup): Model => ({
+export const initialModel = ({ members, portal, sso, released }: Setup): Model => ({
   users: {
     ann: { role: 'editor', invited: false, revoked: false },
     ...(portal ? { bob: { role: 'root', invited: true, revoked: false } } : {}),
     [bystander]: { role: 'writer', invited: false, revoked: false },
   },
+  leavers: [],
+  hasSso: sso,
   editorAccess: 'readwrite',
+  hosts: Math.max(4, members + 1),
   members: Object.fromEntries(memberNames.slice(0, members).map((name, host) => [name, host])),
   rotation: 'none',
+  hasFirstCa: !released,
   copy: 'current',
   version: released ? 'released' : 'current',
   hadOutage: false,
@@ -72,11 +87,16 @@ export function withUser(model: Model, name: string, change: Partial<User>): Mod
   return { ...model, users: { ...model.users, [name]: user }, copy: 'old' };
 }
 
+export const rolesOf = (model: Model): readonly Role[] => (model.editorAccess === 'removed' ? portalRoles : roles);
+
+/** The previous release lacks many commands. */
+export const hasCommands = (model: Model): boolean => model.version !== 'released';
+
 export const mayWrite = (model: Model, role: Role): boolean =>
   role === 'editor' ? model.editorAccess === 'readwrite' : role !== 'reader';
 
 export const hostsWithoutMember = (model: Model): number[] =>
-  memberNames.map((_, host) => host).filter((host) => !Object.values(model.members).includes(host));
+  [...Array(model.hosts).keys()].filter((host) => !Object.values(model.members).includes(host));
 
 /** The host that the next new or moved member gets. */
 export const spareHost = (model: Model): number | undefined => hostsWithoutMember(model)[0];

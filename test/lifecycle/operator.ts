@@ -1,6 +1,7 @@
 import { createPrivateKey } from 'node:crypto';
 import { readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join, relative } from 'node:path';
+import test from 'ava';
 import { parse, stringify } from 'yaml';
 import { main, runHere } from '../wizard/cli/commands/quorate.js';
 import { hintOf, pendingCommand } from './instructions.js';
@@ -13,7 +14,12 @@ export interface EditablePlan {
   cluster: { settings?: object };
   admins?: readonly object[];
   upkeep?: object;
-  portal?: { readonly member?: string | undefined; readonly host?: string; readonly requests?: object };
+  portal?: {
+    readonly member?: string | undefined;
+    readonly host?: string;
+    readonly requests?: object;
+    readonly signIn?: object;
+  };
   access: {
     roles: { name: string; permissions: object[] }[];
     users: { name: string; roles: string[]; until?: Record<string, string> }[];
@@ -23,17 +29,24 @@ export interface EditablePlan {
 export interface OperatorListener {
   /** Called with everything that a command in DIR has printed. */
   printed(output: string): void;
-  /** Called when a command has failed or was killed. @returns whether something was repaired that may have been the reason */
-  failed(output: Output): Promise<boolean>;
+  /**
+   * Called when a command has failed or was killed.
+   * @returns `repaired` if its cause may be gone, `partial` if it has done all that is possible during an outage
+   */
+  failed(output: Output): Promise<'repaired' | 'partial' | 'failed'>;
 }
 
 interface RunOptions {
   readonly dir?: string;
   readonly environment?: NodeJS.ProcessEnv;
   readonly killable?: boolean;
+  /** Kills the command once it has printed this. */
+  readonly killAfter?: string;
 }
 
 const killHook = new URL('kill-hook.js', import.meta.url).href;
+/** Sharing a process is several times faster, but hides what a command leaves to its exit. */
+const alwaysStartsProcess = test.meta.file.includes('.long.');
 const maxAttempts = 4;
 /** Members' data and logs change while no command runs. */
 const volatilePaths = /\/(data|run)$|-lock$/;
@@ -58,15 +71,22 @@ export class Operator {
   }
 
   /** Runs a command once, whatever its result. */
-  async run(args: readonly string[], { dir = this.dir, environment, killable }: RunOptions = {}): Promise<Output> {
+  async run(
+    args: readonly string[],
+    { dir = this.dir, environment, killable, killAfter }: RunOptions = {},
+  ): Promise<Output> {
     const killAt = killable === true ? this.killAt : undefined;
-    const node = killAt === undefined ? [] : ['--import', killHook];
+    const node = (killAt ?? killAfter) === undefined ? [] : ['--import', killHook];
     const began = performance.now();
-    const output = await execute(this.#site.onAdminMachine(process.execPath, ...node, this.main, ...args), {
-      ...environment,
-      QUORATE_DIR: dir,
-      KILL_AT: String(killAt ?? ''),
-    });
+    const needsProcess = this.main !== main || node.length > 0 || environment !== undefined || alwaysStartsProcess;
+    const output = !needsProcess
+      ? await this.#site.runCommand(args, dir)
+      : await execute(this.#site.onAdminMachine(process.execPath, ...node, this.main, ...args), {
+          ...environment,
+          QUORATE_DIR: dir,
+          KILL_AFTER: killAfter,
+          KILL_AT: String(killAt ?? ''),
+        });
     const { code, stdout, stderr } = output;
     const where = dir === this.dir ? '' : ` (in ${relative(join(this.dir, '..'), dir)})`;
     const seconds = ((performance.now() - began) / 1000).toFixed(1);
@@ -78,21 +98,38 @@ export class Operator {
     return output;
   }
 
-  /** Runs after every step, so in this process where that is possible: it takes a fifth of the time. */
-  status(): Promise<Output> {
-    return this.#site.kind === 'local' && this.main === main
-      ? runHere(['status', '--dir', this.dir])
-      : this.run(['status']);
+  /** A report with `--json`. These run after every step, so they share a process where possible. */
+  report(...command: readonly string[]): Promise<Output> {
+    const args = [...command, '--json', '--dir', this.dir];
+    return this.main === main
+      ? this.#site.runCommand(args, this.dir)
+      : execute(this.#site.onAdminMachine(process.execPath, this.main, ...args));
+  }
+
+  /** Runs a command of the current build with a clock that is behind. Only for members on this machine. */
+  async runInPast(days: number, args: readonly string[]): Promise<void> {
+    const { code, stderr } = await runHere([...args, '--dir', this.dir], -days);
+    this.transcript.push(`$ quorate ${args.join(' ')} (${days} days ago)\n${stderr}[exit ${code}]`);
+    if (code !== 0) throw new Error(stderr);
+  }
+
+  /** @throws Violation unless the command fails with an error and a hint */
+  async expectRefusal(args: readonly string[], options: RunOptions = {}): Promise<void> {
+    const output = await this.run(args, options);
+    if (output.code === 0)
+      throw new Violation('honesty', `quorate ${args.join(' ')} exits with 0, but has to be refused`);
+    if (hintOf(output.stderr).text === '')
+      throw new Violation('hints', `quorate ${args.join(' ')} fails without a hint: ${lastLines(output)}`);
   }
 
   /**
-   * Runs a command until it succeeds. It may fail while a member is broken, or with a hint that helps.
+   * Runs a command until it succeeds. It may fail as the step allows during an outage, or with a hint that helps.
    * @throws Violation `hints` if it does not get there
    */
-  async complete(args: readonly string[], successCode = 0, environment: NodeJS.ProcessEnv = {}): Promise<Output> {
+  async complete(args: readonly string[], successCode = 0): Promise<Output> {
     for (let failures = 0; ; ) {
       const wasToBeKilled = this.killAt !== undefined;
-      const output = await this.run(args, { environment, killable: true });
+      const output = await this.run(args, { killable: true });
       // Usage errors also exit with 2.
       if (output.code === successCode && (successCode === 0 || !/^error: /m.test(output.stderr))) {
         const pending = pendingCommand(output.stderr);
@@ -101,8 +138,9 @@ export class Operator {
       }
       const wasKilled = output.code === null && wasToBeKilled;
       if (wasKilled) this.kills += 1;
-      const wasRepaired = await this.#listener.failed(output);
-      if (wasKilled || wasRepaired) continue;
+      const verdict = await this.#listener.failed(output);
+      if (verdict === 'partial') return output;
+      if (wasKilled || verdict === 'repaired') continue;
       failures += 1;
       if (failures === maxAttempts || !(await this.#followHint(output)))
         throw new Violation('hints', `quorate ${args.join(' ')} does not succeed: ${lastLines(output)}`);

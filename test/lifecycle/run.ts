@@ -1,20 +1,14 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { throwUnlessExpected } from './expected-failures.js';
-import {
-  checkAfterFailure,
-  checkContinuously,
-  checkNotRejected,
-  checkState,
-  type Footprint,
-  footprintOf,
-  footprintViolations,
-} from './invariants.js';
+import { excuse } from './expected-failures.js';
+import { checkFootprint, type Footprint, footprintOf } from './footprint.js';
+import { checkAfterFailure, checkContinuously, checkNotRejected, checkState } from './invariants.js';
 import { LocalSite } from './local-site.js';
+import { initialModel } from './model.js';
 import { formatStep, operations, type Sequence, type Step } from './sequence.js';
 import type { Site, SiteKind } from './site.js';
-import { type Invariant, Violation } from './violation.js';
+import { allChecks, type Invariant, Violation } from './violation.js';
 import { type Builds, World } from './world.js';
 
 export interface Failure {
@@ -42,32 +36,46 @@ async function perform(world: World, { name, args, killAt }: Step, isJudged: boo
   const watching = isJudged && operation.hasDowntime !== true ? checkContinuously(world, done.signal) : undefined;
   world.operator.killAt = killAt;
   const running = operation.run(world, args).finally(() => done.abort());
-  for (const result of await Promise.allSettled([watching, running]))
-    if (result.status === 'rejected') throw result.reason;
-  world.operator.killAt = undefined;
+  await allChecks([watching, running]).finally(() => {
+    world.operator.killAt = undefined;
+  });
+}
+
+/** Repeats a check after each expected failure. One that remains after its workaround counts as a violation. */
+async function checkWithExcuses(world: World, step: Step, check: () => Promise<void>): Promise<void> {
+  for (const seen = new Set<string>(); ; ) {
+    try {
+      return await check();
+    } catch (error) {
+      if (!(error instanceof Violation) || seen.has(error.message)) throw error;
+      seen.add(error.message);
+      await excuse(error, step, world);
+    }
+  }
 }
 
 async function runStep(world: World, step: Step, before: Footprint | undefined) {
   const operation = operations[step.name];
   world.operator.transcript.push(`\n# ${formatStep(step)}`);
-  world.target = operation.next(world.model, step.args);
-  world.hasRepaired = false;
+  world.beginStep(operation.next(world.model, step.args), operation.duringOutage === 'may-wait');
   const isJudged = world.model.version !== 'released';
   await perform(world, step, isJudged).catch(async (error: unknown) => {
-    if (isJudged || !(error instanceof Violation) || !(await world.leavePreviousRelease())) throw error;
-    world.excused.push('the previous release failed, and the current build repeated the step');
+    if (!(error instanceof Violation)) throw error;
+    if (isJudged) return excuse(error, step, world);
+    if (!(await world.leavePreviousRelease())) throw error;
+    world.excused.push('previous-release-failed');
     return perform(world, step, false);
   });
   if (isJudged && world.hasInstructions()) await checkNotRejected(world, 'until the new kit arrives');
   world.model = world.target;
-  await world.followInstructions();
-  await world.noticeRecovery();
+  await checkWithExcuses(world, step, async () => {
+    await world.followInstructions();
+    await world.noticeRecovery();
+    if (world.model.version !== 'released') await checkState(world);
+  });
   if (world.model.version === 'released') return undefined;
-  await checkState(world);
   const after = await footprintOf(world);
-  const repairs = world.hasRepaired ? (['membership', 'version', 'settings'] as const) : [];
-  for (const violation of footprintViolations(before ?? after, after, [...(operation.scope ?? []), ...repairs]))
-    throwUnlessExpected(violation, world);
+  checkFootprint(before ?? after, after, operation.scope ?? [], world.repaired);
   return after;
 }
 
@@ -83,9 +91,10 @@ async function failureOf(error: unknown, world: World): Promise<Failure> {
 }
 
 async function createSite(kind: SiteKind, folder: string, dir: string, { setup }: Sequence): Promise<Site> {
-  if (kind === 'local') return LocalSite.create(folder, dir);
+  const { hosts } = initialModel(setup);
+  if (kind === 'local') return LocalSite.create(folder, dir, hosts);
   // Importing it boots a container, to see whether that is possible.
-  return (await import('./server-site.js')).ServerSite.create(setup.engine);
+  return (await import('./server-site.js')).ServerSite.create(setup.engine, hosts);
 }
 
 /** Sets up a cluster, takes the steps, and checks the invariants after each. */
@@ -108,7 +117,7 @@ export async function runSequence(sequence: Sequence, kind: SiteKind, builds: Bu
   } catch (error) {
     return { stepsRun, kills: world.operator.kills, excused, failure: await failureOf(error, world) };
   } finally {
-    await world.stopPortal();
+    await world.portal.close();
     await site.close();
     await rm(folder, { recursive: true, force: true });
   }

@@ -5,14 +5,18 @@ import { grantOperations } from './operations/grants.js';
 import { lostDirOperations } from './operations/lost-dir.js';
 import { maintenanceOperations } from './operations/maintenance.js';
 import { memberOperations } from './operations/members.js';
+import { mistakes } from './operations/mistakes.js';
 import type { Args, Operation } from './operations/operation.js';
 import { recoveryOperations } from './operations/recovery.js';
+import { ssoOperations } from './operations/sso.js';
 import { userOperations } from './operations/users.js';
 import type { SiteKind } from './site.js';
 
 const table = {
   ...userOperations,
   ...grantOperations,
+  ...ssoOperations,
+  ...mistakes,
   ...certificateOperations,
   ...memberOperations,
   ...maintenanceOperations,
@@ -26,7 +30,7 @@ export const operations: Readonly<Record<OperationName, Operation>> = table;
 export const operationNames = Object.keys(operations) as OperationName[];
 
 export const operationsOn = (site: SiteKind): OperationName[] =>
-  operationNames.filter((name) => site === 'servers' || operations[name].needsServers !== true);
+  operationNames.filter((name) => (operations[name].site ?? site) === site);
 
 export interface Step {
   readonly name: OperationName;
@@ -45,7 +49,7 @@ export const formatStep = ({ name, args, killAt }: Step): string =>
 
 /** `etcd 3: invite bob root; save; remove-user bob kill@4; restore` */
 export const formatSequence = ({ setup, steps }: Sequence): string =>
-  `${setup.engine} ${setup.members}${setup.portal ? ' portal' : ''}${setup.released ? ' released' : ''}: ${steps.map(formatStep).join('; ')}`;
+  `${setup.engine} ${setup.members}${setup.portal ? ' portal' : ''}${setup.sso ? ' sso' : ''}${setup.released ? ' released' : ''}: ${steps.map(formatStep).join('; ')}`;
 
 function parseStep(text: string): Step {
   const [, words = '', killAt] = /^(.*?)(?: kill@(\d+))?$/.exec(text.trim()) ?? [];
@@ -57,13 +61,14 @@ function parseStep(text: string): Step {
 
 /** Reads what `formatSequence` writes. */
 export function parseSequence(text: string): Sequence {
-  const [, engine, members, portal, released, rest] =
-    /^(included|etcd) ([1-4])( portal)?( released)?:(.*)$/s.exec(text.trim()) ?? [];
+  const [, engine, members, portal, sso, released, rest] =
+    /^(included|etcd) ([1-5])( portal( sso)?)?( released)?:(.*)$/s.exec(text.trim()) ?? [];
   if (rest === undefined) throw new Error(`"${text}" is not a sequence such as "etcd 3: save; restore"`);
   const setup = {
     engine: engine as Engine,
     members: Number(members),
     portal: portal !== undefined,
+    sso: sso !== undefined,
     released: released !== undefined,
   };
   const steps = rest

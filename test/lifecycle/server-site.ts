@@ -1,31 +1,34 @@
 import { mkdir, readFile, readlink, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { programOf } from '../servers/quorate.js';
+import { type AdminMachine, programOf, withCommandHost } from '../servers/quorate.js';
 import { bootServers, type Server, type Servers } from '../servers/servers.js';
-import { type Engine, hostCount } from './model.js';
-import { type CommandLine, digests, readTree } from './processes.js';
+import type { Engine } from './model.js';
+import { type CommandLine, digests, type Output, readTree } from './processes.js';
 import type { Installation, Site } from './site.js';
 
 const adminAddress = '10.78.0.1';
 const sharedFolders = ['etc', 'etc/systemd', 'etc/systemd/system', 'opt', 'usr/local/bin', 'var/lib'];
 const foreignFiles = ['etc/neighbour/key', 'var/lib/neighbour/data', 'etc/systemd/system/neighbour.service'];
 
+type Booted = Omit<Servers<0>, 'servers'> & Required<AdminMachine> & { readonly servers: readonly Server[] };
+
 /** Members as systemd units on booted servers. */
 export class ServerSite implements Site {
   readonly kind = 'servers';
   readonly clusterFields: object;
-  readonly portalFields: object | undefined;
+  readonly portalFields: Site['portalFields'];
   readonly deployArgs: readonly string[];
   readonly releaseArgs: readonly string[];
   readonly removeArgs = ['deploy', '--remove', '--data', '--yes'];
-  readonly #booted: Servers<typeof hostCount>;
+  readonly #booted: Booted;
   readonly #teardowns: readonly (() => unknown)[];
   /** The name of the unit, the program and the data folder. */
   readonly #service: string;
   readonly #stopped = new Set<Server>();
+  readonly #partitioned = new Set<Server>();
 
-  private constructor(engine: Engine, booted: Servers<typeof hostCount>, teardowns: readonly (() => unknown)[]) {
+  private constructor(engine: Engine, booted: Booted, teardowns: readonly (() => unknown)[]) {
     this.#booted = booted;
     this.#teardowns = teardowns;
     this.#service = engine === 'etcd' ? 'etcd' : 'quorate';
@@ -35,10 +38,10 @@ export class ServerSite implements Site {
     this.deployArgs = ['deploy', '--yes', ...this.releaseArgs];
   }
 
-  static async create(engine: Engine): Promise<ServerSite> {
+  static async create(engine: Engine, hostCount: number): Promise<ServerSite> {
     const teardowns: (() => unknown)[] = [];
-    const owner = { teardown: (teardown: () => unknown) => teardowns.unshift(teardown) };
-    const booted = await bootServers(owner as unknown as ExecutionContext, hostCount);
+    const owner = { teardown: (teardown: () => unknown) => teardowns.unshift(teardown) } as unknown as ExecutionContext;
+    const booted: Booted = withCommandHost(owner, await bootServers(owner, hostCount));
     for (const { disk } of booted.servers)
       for (const file of foreignFiles) {
         await mkdir(join(disk, file, '..'), { recursive: true });
@@ -57,13 +60,25 @@ export class ServerSite implements Site {
   address = (host: number): string => this.#server(host).address;
   endpoint = (host: number): string => `https://${this.address(host)}:2379`;
   onAdminMachine = (program: string, ...args: readonly string[]): CommandLine => this.#booted.admin(program, ...args);
+  runCommand = (args: readonly string[], dir: string): Promise<Output> =>
+    this.#booted.runCommand(args, { QUORATE_DIR: dir });
 
   async stopHost(_member: string, host: number): Promise<void> {
+    this.#partitioned.delete(this.#server(host));
     this.#stopped.add(this.#server(host));
     await this.#server(host).stop();
   }
 
+  async partition(_member: string, host: number): Promise<void> {
+    const server = this.#server(host);
+    const others = this.#booted.servers.filter((each) => each !== server);
+    await server.run(others.map(({ address }) => `ip route add blackhole ${address}`).join(' && '));
+    this.#partitioned.add(server);
+  }
+
   async bootHosts(): Promise<void> {
+    for (const server of this.#partitioned) await server.run('ip route flush type blackhole');
+    this.#partitioned.clear();
     await Promise.all([...this.#stopped].map((server) => server.boot()));
     this.#stopped.clear();
   }

@@ -1,4 +1,4 @@
-import type { CommandLine } from './processes.js';
+import type { CommandLine, Output } from './processes.js';
 
 export type SiteKind = 'local' | 'servers';
 
@@ -14,7 +14,7 @@ export interface Site {
   /** Fields of the plan's `cluster`. */
   readonly clusterFields: object;
   /** Fields of a portal on the administrator's machine; undefined if the first invitation puts it beside a member. */
-  readonly portalFields: object | undefined;
+  readonly portalFields: { readonly host: string; readonly port?: number | undefined } | undefined;
   /** The command that starts or updates the members, and the one that takes them away. */
   readonly deployArgs: readonly string[];
   readonly removeArgs: readonly string[];
@@ -27,9 +27,13 @@ export interface Site {
   endpoint(host: number): string;
   /** Runs a program on the administrator's machine, where clients run too. */
   onAdminMachine(program: string, ...args: readonly string[]): CommandLine;
+  /** Runs a command of the current build there, in a process that is already running. */
+  runCommand(args: readonly string[], dir: string): Promise<Output>;
   /** Like a power cut. */
   stopHost(member: string, host: number): Promise<void>;
-  /** Powers on the hosts that are off. On servers, that starts their members. */
+  /** Cuts a member off without closing its connections: a server from the other servers, a local process from everything. */
+  partition(member: string, host: number): Promise<void>;
+  /** Ends partitions, and powers on the hosts that are off. On servers, that starts their members. */
   bootHosts(): Promise<void>;
   /** Whether the member's process exists. */
   isRunning(member: string, host: number): Promise<boolean>;

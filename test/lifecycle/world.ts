@@ -1,17 +1,15 @@
-import { type ChildProcess, spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { mkdir, open, readFile, writeFile } from 'node:fs/promises';
+import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { stringify } from 'yaml';
-import { until } from '../interop/until.js';
 import { Clients, credentialsOf, type Kit } from './clients.js';
-import { etcdctl } from './etcdctl.js';
-import { hintOf, kitsToRenew, kitsToSend, usersToInvite } from './instructions.js';
+import { type Credentials, describeResponse, etcdctl, etcdctlWithRetries } from './etcdctl.js';
+import { hintOf, kitsToRenew, kitsToSend, usersToInvite, usersToSignIn } from './instructions.js';
 import { bystander, initialModel, type Model, type Setup, spareHost } from './model.js';
-import { Operator } from './operator.js';
-import { childEnvironment, copyFolder, execute, type Output } from './processes.js';
+import { Operator, type OperatorListener } from './operator.js';
+import { Portal } from './portal.js';
+import { copyFolder, type Output } from './processes.js';
 import type { Site } from './site.js';
-import { Violation } from './violation.js';
+import { type Invariant, Violation } from './violation.js';
 
 /** Bins of the versions. */
 export interface Builds {
@@ -19,10 +17,12 @@ export interface Builds {
   readonly released: string;
 }
 
-interface Outage {
+export interface Outage {
   readonly member: string;
   readonly host: number;
-  readonly kind: 'host' | 'disk';
+  readonly kind: 'host' | 'disk' | 'partition';
+  /** The acknowledged writes that the member had. */
+  readonly written: ReadonlySet<string>;
 }
 
 /** A cluster with its administrator and its users. */
@@ -33,13 +33,21 @@ export class World {
   readonly site: Site;
   readonly operator: Operator;
   readonly clients: Clients;
+  readonly portal: Portal = new Portal(this);
   /** The model before the present step, and after it. */
   model: Model;
   target: Model;
   /** At most one member is broken at a time, so that a quorum remains. */
   outage: Outage | undefined;
-  /** Whether the present step has repaired a member, which may change more than the step itself. */
-  hasRepaired = false;
+  /** Whether the present step may fail until the outage is repaired. */
+  #mayWaitForRepair = false;
+  /** The outages that the present step has repaired, which may change more than the step itself. */
+  repaired: Outage[] = [];
+  /** Whether the present step has to leave the store with the data of the snapshot. */
+  isRestoring = false;
+  /** Whether a restore or a recovery has discarded acknowledged writes: in the present step, and ever. */
+  hasRolledBack = false;
+  wasRolledBack = false;
   /** The keys whose writes were acknowledged. */
   written = new Set<string>();
   /** Keys that the snapshot must have, and keys that it may have: those written while it was saved. */
@@ -56,8 +64,8 @@ export class World {
   /** Called whenever a command has failed or was killed. */
   checkAfterFailure: () => Promise<void> = async () => {};
   readonly #builds: Builds;
-  #portal: ChildProcess | undefined;
-  #hasPortal = false;
+  /** Whether a command has left certificates pending for the host that is down. */
+  #hasPendingUpload = false;
   #unread = '';
   #keyCount = 0;
 
@@ -101,12 +109,23 @@ export class World {
     await mkdir(operator.dir, { recursive: true });
     await mkdir(join(this.folder, 'home'));
     await writeFile(join(operator.dir, 'quorate.yaml'), stringify(plan));
-    await operator.complete(['apply', '--yes']);
+    // An older CA can issue certificates that have expired by now.
+    if (site.kind === 'local' && operator.main !== this.#builds.released)
+      await operator.runInPast(3, ['apply', '--yes']);
+    else await operator.complete(['apply', '--yes']);
     await operator.complete(site.deployArgs);
     for (const [name, user] of users)
-      await (user.invited ? this.invite(name, user.role) : this.clients.receiveKit(name));
+      await (user.invited ? this.portal.invite(name, user.role) : this.clients.receiveKit(name));
     await this.saveSnapshot();
     await this.copyDir();
+  }
+
+  beginStep(target: Model, mayWaitForRepair: boolean): void {
+    this.target = target;
+    this.#mayWaitForRepair = mayWaitForRepair;
+    this.repaired = [];
+    this.isRestoring = false;
+    this.hasRolledBack = false;
   }
 
   async saveSnapshot(): Promise<void> {
@@ -115,6 +134,14 @@ export class World {
     this.inSnapshot = acknowledged;
     this.certificatesInSnapshot = await this.clients.certificatesFromPortal();
     this.lastKeyOfSnapshot = this.#keyCount;
+  }
+
+  /** Call it when the store has gone back to an earlier state, which has these keys. By default that is the snapshot. */
+  rollBack(written = this.inSnapshot): void {
+    this.isRestoring = written === this.inSnapshot;
+    this.hasRolledBack = true;
+    this.wasRolledBack = true;
+    this.written = new Set(written);
   }
 
   newKey(): string {
@@ -131,31 +158,35 @@ export class World {
   async followInstructions(): Promise<void> {
     const { clients } = this;
     const output = this.#unread;
-    this.#unread = '';
     const isInvited = (name: string): boolean => clients.current.get(name)?.invited === true;
-    const toInvite = new Set(usersToInvite(output).filter(isInvited));
+    const toInvite = new Set([...usersToInvite(output), ...usersToSignIn(output)].filter(isInvited));
     for (const name of new Set(kitsToSend(output)))
       if (clients.current.has(name) && !isInvited(name)) await clients.receiveKit(name);
-    for (const name of toInvite) await this.invite(name, this.target.users[name]?.role ?? '');
+    for (const name of toInvite) await this.enrol(name);
     const [, moved] = /renew\.sh --portal '(.*)'/.exec(output) ?? [];
     if (moved !== undefined)
       for (const name of [...clients.current.keys()].filter((each) => isInvited(each) && !toInvite.has(each)))
-        await this.renewKit(name, 'quorate', '--portal', moved);
+        await this.portal.renewKit(name, 'quorate', '--portal', moved);
     for (const name of new Set(kitsToRenew(output)))
-      if (isInvited(name) && !toInvite.has(name)) await this.renewKit(name, 'quorate');
+      if (isInvited(name) && !toInvite.has(name)) await this.portal.renewKit(name, 'quorate');
     // What these commands printed is not for others.
     this.#unread = '';
   }
 
-  async #afterFailure({ code, stderr }: Output): Promise<boolean> {
+  async #afterFailure({ code, stderr }: Output): ReturnType<OperatorListener['failed']> {
     if (this.model.version !== 'released') await this.checkAfterFailure();
-    if (code === null) return false;
-    const hint = hintOf(stderr).text;
-    if (hint.includes('set portal.member')) await this.#movePortal();
-    else if (hint.includes('To free a host')) await this.#freeNewHost(stderr);
-    else if (this.outage !== undefined) await this.repair();
-    else return false;
-    return true;
+    if (code === null) return 'failed';
+    const hint = hintOf(stderr);
+    if (hint.text.includes('set portal.member')) await this.portal.move();
+    else if (hint.text.includes('To free a host')) await this.#freeNewHost(stderr);
+    // After an upgrade, DIR's files have to be written again.
+    else if (this.outage === undefined || hint.command?.[0] === 'apply') return 'failed';
+    else if (this.#mayWaitForRepair) await this.repair();
+    else if (stderr.includes(`changes stay pending for ${this.outage.member}\n`)) {
+      this.#hasPendingUpload = true;
+      return 'partial';
+    } else throw new Violation('hints', `the outage of ${this.outage.member} blocks the step: ${stderr.trim()}`);
+    return 'repaired';
   }
 
   async #freeNewHost(refusal: string): Promise<void> {
@@ -164,95 +195,12 @@ export class World {
     await this.site.freeHost?.(host);
   }
 
-  // Invited users.
-
-  /** Without a role, the user keeps theirs. */
-  async invite(name: string, role?: string): Promise<void> {
-    const { operator, site, clients } = this;
-    // The previous release can't deploy a portal beside etcd.
-    const portalFields = this.model.version === 'released' || site.kind === 'local' ? site.portalFields : undefined;
-    if (!this.#hasPortal && portalFields !== undefined)
-      await operator.editPlan((plan) => {
-        plan.portal = portalFields;
-      });
-    const { stdout, stderr } = await operator.complete([
-      'invite',
-      name,
-      ...(role === undefined ? [] : ['--role', role]),
-      '--yes',
-    ]);
-    if (!this.#hasPortal) await (portalFields === undefined ? operator.complete(site.deployArgs) : this.#startPortal());
-    this.#hasPortal = true;
-    const [link = ''] = /^https:\S+/m.exec(stdout) ?? [];
-    const [, code] = /^code: (\S+)/m.exec(stderr) ?? [];
-    const folder = clients.newFolder(name);
-    const joining = ['join', link, '--code-env', 'CODE', '--out', folder];
-    await this.usePortal(`${name} can't join`, () => operator.run(joining, { environment: { CODE: code } }));
-    clients.use({ user: name, folder, invited: true });
-  }
-
-  /** Renews a copy, so that the kit as it was can be tried later. */
-  async renewKit(name: string, by: 'script' | 'quorate' = 'script', ...options: readonly string[]): Promise<void> {
-    const kit = await this.clients.duplicate(this.clients.current.get(name) as Kit);
-    await this.usePortal(`${name} can't renew`, () =>
-      by === 'script' ? this.runRenewalScript(kit) : this.operator.run(['user', 'renew', kit.folder, ...options]),
-    );
-    this.clients.use(kit);
-  }
-
-  runRenewalScript = (kit: Kit): Promise<Output> =>
-    execute(this.site.onAdminMachine('sh', join(kit.folder, 'renew.sh')));
-
-  /** The portal may be on the host that is down, or be starting. */
-  async usePortal(failure: string, request: () => Promise<Output>): Promise<Output> {
-    let output = await request();
-    for (let attempt = 0; output.code !== 0 && attempt < 3; attempt += 1) {
-      await this.repair();
-      await new Promise((resolve) => setTimeout(resolve, 2_000));
-      output = await request();
-    }
-    if (output.code !== 0) throw new Violation('access', `${failure}: ${output.stderr.trim()} ${output.stdout}`);
-    return output;
-  }
-
-  async #startPortal(): Promise<void> {
-    const path = join(this.folder, 'portal.log');
-    const log = await open(path, 'w');
-    const args = [this.operator.main, 'portal', '--dir', this.operator.dir];
-    const portal = spawn(...this.site.onAdminMachine(process.execPath, ...args), {
-      env: childEnvironment(),
-      stdio: ['ignore', log.fd, log.fd],
-    });
-    this.#portal = portal;
-    await log.close();
-    await until('the portal has started', async () => {
-      const printed = await readFile(path, 'utf8');
-      if (portal.exitCode !== null) throw new Violation('restart', `the portal does not start: ${printed}`);
-      return printed.includes('https://');
-    });
-  }
-
-  /** Of a portal on the administrator's machine. */
-  async stopPortal(): Promise<void> {
-    const portal = this.#portal;
-    if (portal?.exitCode === null && portal.kill('SIGKILL')) await once(portal, 'exit');
-  }
-
-  async restartPortal(): Promise<void> {
-    if (this.#portal === undefined) return;
-    await this.stopPortal();
-    await this.#startPortal();
-  }
-
-  /** Follows the hint of a command that would give up the portal's host. */
-  async #movePortal(): Promise<void> {
-    const { operator, site, model } = this;
-    await this.repair();
-    await operator.editPlan((plan) => {
-      const [member, host = 0] = Object.entries(model.members).find(([name]) => name !== plan.portal?.member) ?? [];
-      plan.portal = { ...plan.portal, member, host: site.address(host) };
-    });
-    await operator.complete(site.deployArgs);
+  /** Gives a user of the portal a new kit, in the way that their kind allows. */
+  enrol(name: string): Promise<void> {
+    const { owner, role } = this.target.users[name] ?? {};
+    return owner === 'sso'
+      ? this.portal.signIn(name)
+      : this.portal.invite(name, owner === 'request' ? undefined : role);
   }
 
   /** Also makes up for the faults of the previous release, so that only the build under test is judged. */
@@ -267,7 +215,7 @@ export class World {
   async leavePreviousRelease(): Promise<boolean> {
     if (this.operator.main === this.#builds.underTest) return false;
     this.operator.main = this.#builds.underTest;
-    await this.restartPortal();
+    await this.portal.restart();
     return true;
   }
 
@@ -276,14 +224,17 @@ export class World {
   async beginOutage(member: string, kind: Outage['kind']): Promise<void> {
     await this.repair();
     const host = this.model.members[member] ?? 0;
-    await (kind === 'host' ? this.site.stopHost(member, host) : this.site.loseDisk(member, host));
-    this.outage = { member, host, kind };
+    const written = await this.keysOf(member);
+    const action = ({ host: 'stopHost', disk: 'loseDisk', partition: 'partition' } as const)[kind];
+    await this.site[action](member, host);
+    this.outage = { member, host, kind, written };
   }
 
   /** A command may have started a member on this machine again, and etcd may have rejoined without its data. */
   async noticeRecovery(): Promise<void> {
     const { outage, site } = this;
-    if (outage === undefined || !(await site.isRunning(outage.member, outage.host))) return;
+    if (outage === undefined || outage.kind === 'partition' || !(await site.isRunning(outage.member, outage.host)))
+      return;
     const client = { ...(await credentialsOf(this.bystanderKit())), endpoints: [site.endpoint(outage.host)] };
     if (outage.kind === 'host' || (await etcdctl(site, client, ['get', '/app/'])).outcome === 'allowed')
       this.outage = undefined;
@@ -305,9 +256,8 @@ export class World {
     const { killAt } = operator;
     operator.killAt = undefined;
     this.outage = undefined;
-    this.hasRepaired = true;
-    if (outage.kind === 'host') await this.#powerOn();
-    else await this.#replaceAfterDiskLoss(outage.member);
+    this.repaired.push(outage);
+    await (outage.kind === 'disk' ? this.#replaceAfterDiskLoss(outage.member) : this.#powerOn());
     operator.killAt = killAt;
   }
 
@@ -327,19 +277,47 @@ export class World {
   async restartEverything(): Promise<void> {
     const { site, model } = this;
     await Promise.all(Object.entries(model.members).map(([member, host]) => site.stopHost(member, host)));
-    if (this.outage?.kind === 'host') this.outage = undefined;
+    if (this.outage?.kind !== 'disk') this.outage = undefined;
     await this.#powerOn();
-    await this.restartPortal();
+    await this.portal.restart();
   }
 
   async #powerOn(): Promise<void> {
     await this.site.bootHosts();
     if (this.site.kind === 'local') await this.operator.startMembers();
+    else if (this.#hasPendingUpload) await this.operator.complete(['deploy', '--certificates', '--yes']);
+    this.#hasPendingUpload = false;
   }
 
   /** The members that should be serving, with their hosts. */
   servingMembers = (model = this.model): [string, number][] =>
     Object.entries(model.members).filter(([name]) => name !== this.outage?.member);
+
+  /** A kit's settings, as a client uses them that has noticed the partitioned member. */
+  async credentials(kit: Kit): Promise<Credentials> {
+    const { endpoints, ...files } = await credentialsOf(kit);
+    const cutOff = this.outage?.kind === 'partition' ? this.site.endpoint(this.outage.host) : undefined;
+    return { ...files, endpoints: endpoints.filter((endpoint) => endpoint !== cutOff) };
+  }
+
+  async rootCredentials(members = this.servingMembers()): Promise<Credentials> {
+    const root = await credentialsOf({ user: 'root', folder: join(this.operator.dir, 'users', 'root') });
+    return { ...root, endpoints: members.map(([, host]) => this.site.endpoint(host)) };
+  }
+
+  /** Runs etcdctl. @returns the lines of the response @throws Violation of this invariant if there is none */
+  async askAsRoot(invariant: Invariant, args: readonly string[], members = this.servingMembers()): Promise<string[]> {
+    const response = await etcdctlWithRetries(this.site, await this.rootCredentials(members), args);
+    if (response.outcome === 'allowed') return response.stdout.split('\n').filter((line) => line !== '');
+    const asked = members.map(([name]) => name).join(', ');
+    throw new Violation(invariant, `etcdctl ${args[0]} as root at ${asked}: ${describeResponse(response)}`);
+  }
+
+  /** The keys of clients that a member has. */
+  async keysOf(member: string, unavailable: Invariant = 'honesty'): Promise<ReadonlySet<string>> {
+    const members = this.servingMembers().filter(([name]) => name === member);
+    return new Set(await this.askAsRoot(unavailable, ['get', '--prefix', '--keys-only', '/app/'], members));
+  }
 
   bystanderKit = (): Kit => this.clients.current.get(bystander) as Kit;
 }

@@ -6,6 +6,7 @@ export const certificateOperations = {
   /** Renews all certificates, those of a member, or a user's with a new key. */
   renew: {
     weight: 3,
+    duringOutage: 'takes-effect',
     choices: (model) =>
       combine(['all', ...Object.keys(model.members).slice(0, 1), ...usersWhere(model, (user) => !user.invited)]),
     next: (model, [name = '']) =>
@@ -19,16 +20,18 @@ export const certificateOperations = {
   /** What the daily timer of an invited user does. */
   'renew-kit': {
     weight: 2,
+    duringOutage: 'takes-effect',
     choices: (model) => combine(usersWhere(model, (user) => user.invited && !user.revoked)),
     next: (model) => model,
-    run: (world, [name = '']) => world.renewKit(name),
+    run: (world, [name = '']) => world.portal.renewKit(name),
   },
 
   revoke: {
     weight: 2,
+    duringOutage: 'takes-effect',
     choices: (model) =>
       combine(
-        usersWhere(model, (user) => !user.revoked),
+        usersWhere(model, (user) => !user.revoked && user.owner !== 'sso'),
         ['unspecified', 'key-compromise'],
       ),
     next: (model, [name = '']) => withUser(model, name, { revoked: true }),
@@ -38,12 +41,34 @@ export const certificateOperations = {
     },
   },
 
+  /** The members' certificates have expired while the cluster was stopped. */
+  expire: {
+    weight: 1,
+    duringOutage: 'may-wait',
+    site: 'local',
+    isEvent: true,
+    hasDowntime: true,
+    scope: ['membership', 'settings'],
+    choices: (model) => when(model.hasFirstCa),
+    next: (model) => ({ ...model, copy: 'old' }),
+    async run(world) {
+      const { operator, model } = world;
+      await world.forgetOutage();
+      await operator.complete(['down']);
+      await operator.runInPast(2, ['cert', 'renew', ...Object.keys(model.members), '--days', '1', '--yes']);
+      await operator.expectRefusal(world.site.deployArgs);
+      await operator.complete(['recover', '--yes']);
+    },
+  },
+
   rotate: {
     weight: 3,
+    duringOutage: 'may-wait',
     choices: (model) => when(model.rotation === 'none', model.version === 'released' ? [[]] : [[], [], ['new-keys']]),
     next: (model, [keys]) => ({
       ...model,
       rotation: keys === undefined ? 'begun' : 'begun-with-new-keys',
+      hasFirstCa: false,
       copy: 'old',
     }),
     async run(world, [keys]) {
@@ -55,6 +80,7 @@ export const certificateOperations = {
 
   finish: {
     weight: 4,
+    duringOutage: 'may-wait',
     choices: (model) => when(model.rotation !== 'none'),
     next: (model) => ({ ...model, rotation: 'none', copy: 'old' }),
     async run({ operator, clients, model, keysBeforeRotation, unrecordedCertificates }) {

@@ -22,6 +22,7 @@ const commandsOfOldCopy: Readonly<Record<string, (world: World) => readonly stri
 export const events = {
   restart: {
     weight: 2,
+    duringOutage: 'takes-effect',
     isEvent: true,
     hasDowntime: true,
     // Members on this machine start with the build that is installed.
@@ -36,6 +37,7 @@ export const events = {
 
   'stop-host': {
     weight: 3,
+    duringOutage: 'takes-effect',
     isEvent: true,
     choices: expendable,
     next: (model) => ({ ...model, hadOutage: true }),
@@ -44,14 +46,25 @@ export const events = {
 
   'lose-disk': {
     weight: 2,
+    duringOutage: 'takes-effect',
     isEvent: true,
     choices: expendable,
     next: (model) => ({ ...model, hadOutage: true }),
     run: (world, [name = '']) => world.beginOutage(name, 'disk'),
   },
 
+  partition: {
+    weight: 2,
+    duringOutage: 'takes-effect',
+    isEvent: true,
+    choices: expendable,
+    next: (model) => ({ ...model, hadOutage: true }),
+    run: (world, [name = '']) => world.beginOutage(name, 'partition'),
+  },
+
   repair: {
     weight: 2,
+    duringOutage: 'takes-effect',
     isEvent: true,
     choices: (model) => when(model.hadOutage),
     next: (model) => ({ ...model, hadOutage: false }),
@@ -61,28 +74,33 @@ export const events = {
   /** Replaces the copy that was taken when the cluster was set up. */
   'copy-dir': {
     weight: 1,
+    duringOutage: 'takes-effect',
     isEvent: true,
     choices: (model) => when(model.copy === 'old'),
     next: (model) => ({ ...model, copy: 'current' }),
     run: (world) => world.copyDir(),
   },
 
-  /** The command may be refused or have no effect: the model stays as it is. */
+  /** The model stays as it is, so a command that asks for a change has to be refused. */
   'old-copy': {
     weight: 3,
+    duringOutage: 'takes-effect',
     isEvent: true,
     choices: (model) => when(model.copy === 'old', combine(Object.keys(commandsOfOldCopy))),
     next: unchanged,
     async run(world, [command = '']) {
       const dir = join(world.folder, 'colleague');
       await copyFolder(world.copyOfDir, dir);
-      await world.operator.run(commandsOfOldCopy[command]?.(world) ?? [], { dir });
+      const args = commandsOfOldCopy[command]?.(world) ?? [];
+      const asksForChange = ['renew', 'add-user', 'grant-role'].includes(command);
+      await (asksForChange ? world.operator.expectRefusal(args, { dir }) : world.operator.run(args, { dir }));
     },
   },
 
   /** Deploys another cluster to the same addresses, and removes it again. Both must leave ours alone. */
   'other-cluster': {
     weight: 1,
+    duringOutage: 'takes-effect',
     isEvent: true,
     choices: () => combine(['same-name', 'other-name']),
     next: unchanged,

@@ -1,21 +1,21 @@
 // Commands for roles, grants, requests and devices. The previous release has none of them.
 
 import { setTimeout as delay } from 'node:timers/promises';
-import { type Model, type Role, roles, usersWhere, withUser } from '../model.js';
+import { hasCommands, type Model, portalRoles, type Role, rolesOf, usersWhere, withUser } from '../model.js';
 import { execute } from '../processes.js';
 import { Violation } from '../violation.js';
 import type { World } from '../world.js';
 import { combine, type Operation, when } from './operation.js';
 import { freeNames } from './users.js';
 
-const hasCommands = (model: Model): boolean => model.version !== 'released';
-const withDevices = (model: Model): string[] => usersWhere(model, (user) => user.invited && !user.revoked);
+const withDevices = (model: Model): string[] =>
+  usersWhere(model, (user) => user.invited && !user.revoked && user.owner !== 'sso');
 
 /** Asks for a role as the portal's page does, and unpacks the kit once the administrator has approved it. */
 async function requestAccess(world: World, name: string, role: string): Promise<void> {
   const { operator, site, clients } = world;
   await operator.editPlan((plan) => {
-    plan.portal = { ...plan.portal, requests: { roles } };
+    plan.portal = { ...plan.portal, requests: { roles: portalRoles } };
   });
   await operator.complete(['apply', '--yes']);
   await operator.complete(site.deployArgs);
@@ -25,14 +25,16 @@ async function requestAccess(world: World, name: string, role: string): Promise<
   const asUser = (lines: string) => () =>
     execute(site.onAdminMachine('sh', '-ec', `mkdir -p ${folder}; cd ${folder}; ${lines}`));
   const newKey = `openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256 -out ${name}.key; openssl pkey -in ${name}.key -pubout -out public`;
-  const asked = await world.usePortal(
-    `${name} can't ask`,
+  const asked = await world.portal.use(
+    name,
+    'ask',
     asUser(`${newKey}; ${post}/request -d name=${name} -d role=${role} -d reason=work`),
   );
   const { id, ticket } = JSON.parse(asked.stdout);
   await operator.complete(['user', 'approve', name, '--yes']);
-  await world.usePortal(
-    `${name} gets no kit`,
+  await world.portal.use(
+    name,
+    'fetch the kit',
     asUser(`${post}/join/${id}/kit -d ticket=${ticket} -o kit; tar -xf kit --strip-components=1`),
   );
   clients.use({ user: name, folder, invited: true });
@@ -42,10 +44,14 @@ export const grantOperations = {
   /** Gives a user another role with `user grant` and `user revoke`. */
   grant: {
     weight: 3,
+    duringOutage: 'takes-effect',
     choices: (model) =>
       when(
         hasCommands(model),
-        combine(usersWhere(model), roles).filter(([name = '', role]) => model.users[name]?.role !== role),
+        combine(
+          usersWhere(model, (user) => user.owner !== 'sso'),
+          rolesOf(model),
+        ).filter(([name = '', role]) => model.users[name]?.role !== role),
       ),
     next: (model, [name = '', role]) => withUser(model, name, { role: role as Role }),
     async run({ operator, model }, [name = '', role = '']) {
@@ -63,7 +69,9 @@ export const grantOperations = {
   /** Makes a user root for some seconds, and saves a snapshot meanwhile. */
   'grant-until': {
     weight: 2,
-    choices: (model) => when(hasCommands(model), combine(usersWhere(model, (user) => user.role !== 'root'))),
+    duringOutage: 'takes-effect',
+    choices: (model) =>
+      when(hasCommands(model), combine(usersWhere(model, (user) => user.role !== 'root' && user.owner !== 'sso'))),
     next: (model) => ({ ...model, copy: 'old' }),
     async run(world, [name = '']) {
       const { stdout } = await world.operator.complete([
@@ -78,38 +86,71 @@ export const grantOperations = {
       ]);
       await world.saveSnapshot();
       await delay(Date.parse(JSON.parse(stdout).until) - Date.now());
-      await world.operator.complete(['upkeep']);
+      // Other tasks of upkeep may fail during an outage.
+      await (world.outage === undefined ? world.operator.complete(['upkeep']) : world.operator.run(['upkeep']));
     },
   },
 
   /** Changes what the role `editor` may do with `role grant` or `role revoke`. */
   'change-role': {
     weight: 2,
-    choices: (model) => when(hasCommands(model), [[model.editorAccess === 'read' ? 'grant' : 'revoke']]),
+    duringOutage: 'takes-effect',
+    choices: (model) =>
+      when(hasCommands(model) && model.editorAccess !== 'removed', [
+        [model.editorAccess === 'read' ? 'grant' : 'revoke'],
+      ]),
     next: (model, [verb]) => ({ ...model, editorAccess: verb === 'grant' ? 'readwrite' : 'read', copy: 'old' }),
     async run({ operator }, [verb = '']) {
       await operator.complete(['role', verb, 'editor', '--write', '/app/', '--yes']);
     },
   },
 
+  'remove-role': {
+    weight: 4,
+    duringOutage: 'takes-effect',
+    choices: (model) =>
+      when(
+        hasCommands(model) &&
+          model.editorAccess !== 'removed' &&
+          usersWhere(model, (user) => user.role === 'editor').length === 0,
+      ),
+    next: (model) => ({ ...model, editorAccess: 'removed', copy: 'old' }),
+    async run({ operator }) {
+      await operator.complete(['role', 'remove', 'editor', '--yes']);
+    },
+  },
+
+  /** Creates the removed role again. */
+  'add-role': {
+    weight: 4,
+    duringOutage: 'takes-effect',
+    choices: (model) => when(model.editorAccess === 'removed', combine(['read', 'readwrite'])),
+    next: (model, [access]) => ({ ...model, editorAccess: access as Model['editorAccess'], copy: 'old' }),
+    async run({ operator }, [access]) {
+      await operator.complete(['role', 'add', 'editor', `--${access}`, '/app/', '--yes']);
+    },
+  },
+
   request: {
     weight: 4,
+    duringOutage: 'may-wait',
     scope: ['version', 'settings'],
     choices: (model) =>
-      when(model.version === 'current' && withDevices(model).length > 0, combine(freeNames(model), roles)),
-    next: (model, [name = '', role]) => withUser(model, name, { role: role as Role, invited: true, requested: true }),
+      when(model.version === 'current' && withDevices(model).length > 0, combine(freeNames(model), portalRoles)),
+    next: (model, [name = '', role]) => withUser(model, name, { role: role as Role, invited: true, owner: 'request' }),
     run: (world, [name = '', role = '']) => requestAccess(world, name, role),
   },
 
   /** A user joins on another device, and the earlier ones are revoked. */
   'replace-device': {
     weight: 3,
+    duringOutage: 'takes-effect',
     choices: (model) => when(hasCommands(model), combine(withDevices(model))),
     next: (model) => ({ ...model, copy: 'old' }),
     async run(world, [name = '']) {
       const { operator, clients } = world;
       const { devices } = JSON.parse((await operator.complete(['device', 'list', '--user', name, '--json'])).stdout);
-      await world.invite(name);
+      await world.portal.invite(name);
       for (const { id } of devices) await operator.complete(['device', 'revoke', id, '--yes']);
       clients.endEarlier(name);
     },

@@ -1,9 +1,9 @@
-// DIR is lost, and the administrator follows docs/servers.md. Members on this machine would lose their data with it.
+// DIR is lost or outdated, and the administrator follows docs/servers.md. Members on this machine would lose their data with it.
 
-import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { copyFile, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { generateX25519Identity, identityToRecipient } from 'age-encryption';
-import { hostsWithoutMember, type Model, usersWhere, withUser } from '../model.js';
+import { hostsWithoutMember, type Model, usersWhere, without, withUser } from '../model.js';
 import { copyFolder } from '../processes.js';
 import type { World } from '../world.js';
 import { combine, type Operation, when } from './operation.js';
@@ -15,46 +15,77 @@ const withNewCa = (model: Model): Model => ({
   copy: 'old',
 });
 
-/** Makes the plan name an administrator. @returns the file with their age key and the cluster's fingerprint */
-async function shareDir({ folder, operator, site }: World): Promise<string> {
-  const identity = await generateX25519Identity();
-  const key = await identityToRecipient(identity);
+const keyFile = ({ folder }: World, admin: string): string => join(folder, `${admin}-key.txt`);
+
+/** Makes the plan name two administrators, whose key files also get the cluster's fingerprint. */
+async function shareDir(world: World): Promise<void> {
+  const { operator, site } = world;
+  const admins = await Promise.all(
+    ['ops', 'colleague'].map(async (name) => {
+      const identity = await generateX25519Identity();
+      return { name, identity, key: await identityToRecipient(identity) };
+    }),
+  );
   await operator.editPlan((plan) => {
-    plan.admins = [{ name: 'ops', key }];
+    plan.admins = admins.map(({ name, key }) => ({ name, key }));
   });
   await operator.complete(site.deployArgs);
-  const { fingerprint } = JSON.parse((await operator.run(['status', '--json'])).stdout);
-  const file = join(folder, 'key.txt');
-  await writeFile(file, `${identity}\n# demo ${fingerprint}\n`, { mode: 0o600 });
-  return file;
+  const { fingerprint } = JSON.parse((await operator.report('status')).stdout);
+  for (const { name, identity } of admins)
+    await writeFile(keyFile(world, name), `${identity}\n# demo ${fingerprint}\n`, { mode: 0o600 });
 }
 
 export const lostDirOperations = {
   /** Continues from the copy on the hosts. */
   pull: {
     weight: 2,
-    needsServers: true,
+    duringOutage: 'may-wait',
+    site: 'servers',
     scope: ['version', 'settings'],
     choices: (model) => when(model.version === 'current'),
     next: (model) => ({ ...model, copy: 'old' }),
     async run(world) {
       const { operator, site } = world;
       await world.repair();
-      const identity = await shareDir(world);
-      await world.stopPortal();
+      await shareDir(world);
+      await world.portal.stop();
       // The plan is in version control, and says how to reach the hosts.
       for (const name of await readdir(operator.dir))
         if (name !== 'quorate.yaml') await rm(join(operator.dir, name), { recursive: true });
-      await operator.complete(['pull', '--identity', identity, '--yes']);
+      await operator.complete(['pull', '--identity', keyFile(world, 'ops'), '--yes']);
       await operator.complete(site.deployArgs);
-      await world.restartPortal();
+      await world.portal.restart();
+    },
+  },
+
+  /** A colleague pulls DIR and removes a user. The first administrator then tries to make that user root. */
+  'second-admin': {
+    weight: 3,
+    duringOutage: 'may-wait',
+    site: 'servers',
+    scope: ['version', 'settings'],
+    choices: (model) => when(model.version === 'current', combine(usersWhere(model))),
+    next: (model, [name = '']) => ({ ...model, users: without(model.users, name), copy: 'old' }),
+    async run(world, [name = '']) {
+      const { operator, clients } = world;
+      await shareDir(world);
+      const dir = join(world.folder, 'second-admin');
+      await mkdir(dir, { recursive: true });
+      await copyFile(join(operator.dir, 'quorate.yaml'), join(dir, 'quorate.yaml'));
+      await operator.complete(['pull', '--identity', keyFile(world, 'colleague'), '--yes', '--dir', dir]);
+      await operator.complete(['user', 'remove', name, '--yes', '--dir', dir]);
+      clients.remove(name);
+      await operator.expectRefusal(['user', 'grant', name, 'root', '--yes']);
+      await operator.complete(['pull', '--identity', keyFile(world, 'ops'), '--yes']);
+      await world.portal.restart();
     },
   },
 
   /** Continues from a copy that lacks the last revocation. */
   recover: {
     weight: 2,
-    needsServers: true,
+    duringOutage: 'may-wait',
+    site: 'servers',
     scope: ['version', 'settings'],
     choices: (model) => when(model.version !== 'released', combine(usersWhere(model, (user) => !user.revoked))),
     next: (model, [name = '']) => withUser(model, name, { revoked: true }),
@@ -65,18 +96,19 @@ export const lostDirOperations = {
       await world.copyDir();
       await operator.complete(['cert', 'revoke', name, '--yes']);
       clients.end(name);
-      await world.stopPortal();
+      await world.portal.stop();
       await copyFolder(world.copyOfDir, operator.dir);
       await operator.complete(['deploy', '--recover', '--yes']);
       await operator.complete(site.deployArgs);
-      await world.restartPortal();
+      await world.portal.restart();
     },
   },
 
   /** Continues from the plan alone. */
   'replace-ca': {
     weight: 2,
-    needsServers: true,
+    duringOutage: 'may-wait',
+    site: 'servers',
     isEvent: true,
     hasDowntime: true,
     scope: ['version', 'settings'],
@@ -85,7 +117,7 @@ export const lostDirOperations = {
     async run(world) {
       const { operator, site, clients, target } = world;
       if (world.outage?.kind === 'disk') await world.repair();
-      await world.stopPortal();
+      await world.portal.stop();
       const planFile = join(operator.dir, 'quorate.yaml');
       const plan = await readFile(planFile);
       await rm(operator.dir, { recursive: true });
@@ -98,11 +130,11 @@ export const lostDirOperations = {
       if (world.outage !== undefined) await operator.run(command);
       await world.repair();
       await operator.complete(command);
-      await world.restartPortal();
+      await world.portal.restart();
       clients.endKitsOfOldCa();
       world.unrecordedCertificates.clear();
-      for (const [name, { invited, revoked, role }] of Object.entries(target.users))
-        if (!revoked) await (invited ? world.invite(name, role) : clients.receiveKit(name));
+      for (const [name, { invited, revoked }] of Object.entries(target.users))
+        if (!revoked) await (invited ? world.enrol(name) : clients.receiveKit(name));
       // The record of removed users is lost too, so an older snapshot would restore them.
       await world.saveSnapshot();
     },

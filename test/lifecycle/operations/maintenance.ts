@@ -1,6 +1,6 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { checkRequestLimit, checkRestored } from '../invariants.js';
+import { checkRequestLimit } from '../invariants.js';
 import { Violation } from '../violation.js';
 import type { World } from '../world.js';
 import { always, type Operation, unchanged, when } from './operation.js';
@@ -18,12 +18,13 @@ async function upgrade(world: World): Promise<void> {
       await operator.complete(site.deployArgs);
     }
   }
-  await world.restartPortal();
+  await world.portal.restart();
 }
 
 export const maintenanceOperations = {
   save: {
     weight: 2,
+    duringOutage: 'takes-effect',
     choices: always,
     next: unchanged,
     run: (world) => world.saveSnapshot(),
@@ -32,6 +33,7 @@ export const maintenanceOperations = {
   /** Changes a setting of all members. */
   configure: {
     weight: 2,
+    duringOutage: 'may-wait',
     scope: ['version', 'settings'],
     choices: (model) => when(model.version !== 'released', [['100000'], ['200000']]),
     next: (model) => ({ ...model, copy: 'old' }),
@@ -50,40 +52,17 @@ export const maintenanceOperations = {
   /** As when DIR is restored from a backup that leaves it out. */
   'delete-run': {
     weight: 1,
-    needsServers: true,
+    duringOutage: 'takes-effect',
+    site: 'servers',
     isEvent: true,
     choices: (model) => when(model.version === 'current'),
     next: unchanged,
     run: ({ operator }) => rm(join(operator.dir, 'run'), { recursive: true, force: true }),
   },
 
-  /** Follows docs/backup.md. */
-  restore: {
-    weight: 4,
-    scope: ['membership', 'version', 'settings'],
-    hasDowntime: true,
-    choices: always,
-    next: unchanged,
-    async run(world) {
-      const { operator, site } = world;
-      if (site.kind === 'local') {
-        await operator.complete(['down']);
-        await rm(join(operator.dir, 'data'), { recursive: true });
-        await world.forgetOutage();
-      }
-      await operator.complete(['snapshot', 'restore', world.snapshot, '--yes']);
-      if (site.kind === 'local') await operator.complete(site.deployArgs);
-      world.written = new Set(world.inSnapshot);
-      if (world.model.version === 'released')
-        for (const certificate of await world.clients.certificatesFromPortal())
-          if (!world.certificatesInSnapshot.includes(certificate)) world.unrecordedCertificates.add(certificate);
-      await world.forgetOutage();
-      await checkRestored(world);
-    },
-  },
-
   upkeep: {
     weight: 2,
+    duringOutage: 'may-wait',
     choices: always,
     next: unchanged,
     async run({ operator }) {
@@ -94,7 +73,8 @@ export const maintenanceOperations = {
   /** The hosts back up without the administrator, also while one is down. */
   'host-upkeep': {
     weight: 2,
-    needsServers: true,
+    duringOutage: 'may-wait',
+    site: 'servers',
     scope: ['version', 'settings'],
     choices: (model) => when(model.version === 'current'),
     next: (model) => ({ ...model, copy: 'old' }),
@@ -113,6 +93,7 @@ export const maintenanceOperations = {
 
   deploy: {
     weight: 2,
+    duringOutage: 'may-wait',
     scope: ['version', 'settings'],
     choices: always,
     next: unchanged,
@@ -123,6 +104,7 @@ export const maintenanceOperations = {
 
   'dry-run': {
     weight: 1,
+    duringOutage: 'takes-effect',
     choices: always,
     next: unchanged,
     async run({ operator, site }) {
@@ -141,16 +123,18 @@ export const maintenanceOperations = {
   /** The administrator installs the current build, and does not upgrade the members yet. */
   install: {
     weight: 3,
+    duringOutage: 'takes-effect',
     choices: (model) => when(model.version === 'released'),
     next: (model) => ({ ...model, version: 'installed' }),
     async run(world) {
       await world.installCurrentBuild();
-      await world.restartPortal();
+      await world.portal.restart();
     },
   },
 
   upgrade: {
     weight: 6,
+    duringOutage: 'may-wait',
     scope: ['version', 'settings'],
     choices: (model) => when(model.version !== 'current'),
     next: (model) => ({ ...model, version: 'current' }),

@@ -14,8 +14,9 @@ const scope = ['membership', 'settings'] as const;
 export const memberOperations = {
   'add-member': {
     weight: 3,
+    duringOutage: 'may-wait',
     scope,
-    choices: (model) => combine(memberNames.filter((name) => !(name in model.members))),
+    choices: (model) => combine(memberNames.slice(0, model.hosts).filter((name) => !(name in model.members))),
     next: (model, [name = '']) => onSpareHost(model, name),
     async run({ operator, site, target, releaseArgs }, [name = '']) {
       await operator.complete([
@@ -31,6 +32,7 @@ export const memberOperations = {
 
   'remove-member': {
     weight: 2,
+    duringOutage: 'may-wait',
     scope,
     choices: (model) => when(names(model).length > 1, combine(names(model))),
     next: (model, [name = '']) => ({ ...model, members: without(model.members, name), copy: 'old' }),
@@ -42,6 +44,7 @@ export const memberOperations = {
 
   'replace-member': {
     weight: 2,
+    duringOutage: 'may-wait',
     scope,
     choices: (model) =>
       when(

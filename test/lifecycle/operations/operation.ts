@@ -1,4 +1,5 @@
 import type { Model } from '../model.js';
+import type { SiteKind } from '../site.js';
 import type { World } from '../world.js';
 
 export type Args = readonly string[];
@@ -13,8 +14,14 @@ export interface Operation {
   readonly scope?: readonly Scope[];
   /** An event is not a command: it can't be killed, and the previous release is not tested with it. */
   readonly isEvent?: boolean;
-  readonly needsServers?: boolean;
-  /** Whether the cluster stops serving during the step. */
+  /** Absent if it runs on both. */
+  readonly site?: SiteKind;
+  /**
+   * While a member is broken, an operation either has to take effect on the others, or may fail until that member is
+   * repaired.
+   */
+  readonly duringOutage: 'takes-effect' | 'may-wait';
+  /** Whether the cluster may stop serving during the step. Otherwise clients wait for an election or a restart at most. */
   readonly hasDowntime?: boolean;
   /** Every list of arguments that is possible now. */
   choices(model: Model): readonly Args[];

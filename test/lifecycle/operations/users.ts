@@ -1,10 +1,11 @@
-import { type Model, type Role, roles, userNames, usersWhere, without, withUser } from '../model.js';
+import { hasCommands, type Model, type Role, rolesOf, userNames, usersWhere, without, withUser } from '../model.js';
 import type { World } from '../world.js';
-import { combine, type Operation } from './operation.js';
+import { combine, type Operation, when } from './operation.js';
 
-const inPlan = (model: Model): string[] => usersWhere(model, (user) => user.requested !== true);
+const inPlan = (model: Model): string[] => usersWhere(model, (user) => user.owner === undefined);
 
-export const freeNames = (model: Model): string[] => userNames.filter((name) => !(name in model.users));
+export const freeNames = (model: Model): string[] =>
+  userNames.filter((name) => !(name in model.users || model.leavers.includes(name)));
 
 const removed = (model: Model, name: string): Model => ({ ...model, users: without(model.users, name), copy: 'old' });
 
@@ -19,39 +20,54 @@ async function applyAccess({ operator, site }: World, way: string, ...options: r
 export const userOperations = {
   'add-user': {
     weight: 3,
-    choices: (model) => combine(freeNames(model), roles),
+    duringOutage: 'takes-effect',
+    choices: (model) => [
+      ...combine(freeNames(model), rolesOf(model)),
+      ...when(hasCommands(model), combine(freeNames(model), rolesOf(model), ['password'])),
+    ],
     next: (model, [name = '', role]) => withUser(model, name, { role: role as Role }),
-    async run({ operator, clients }, [name = '', role = '']) {
-      await operator.complete(['user', 'add', name, '--role', role, '--yes']);
+    async run({ operator, clients }, [name = '', role = '', password]) {
+      await operator.complete([
+        'user',
+        'add',
+        name,
+        '--role',
+        role,
+        ...(password === undefined ? [] : ['--password']),
+        '--yes',
+      ]);
       await clients.receiveKit(name);
     },
   },
 
   invite: {
     weight: 4,
+    duringOutage: 'takes-effect',
     choices: (model) => [
-      ...combine(freeNames(model), roles),
+      ...combine(freeNames(model), rolesOf(model)),
       ...Object.entries(model.users).flatMap(([name, user]) =>
         user.invited && user.revoked ? [[name, user.role]] : [],
       ),
     ],
     next: (model, [name = '', role]) => withUser(model, name, { role: role as Role, invited: true, revoked: false }),
-    run: (world, [name = '', role = '']) => world.invite(name, role),
+    run: (world, [name = '']) => world.enrol(name),
   },
 
   'remove-user': {
     weight: 4,
+    duringOutage: 'takes-effect',
     choices: (model) => combine(usersWhere(model)),
     next: (model, [name = '']) => removed(model, name),
     async run({ operator, clients }, [name = '']) {
       await operator.complete(['user', 'remove', name, '--yes']);
-      clients.end(name);
+      clients.remove(name);
     },
   },
 
   /** Deletes the user's entry from the plan. */
   'prune-user': {
     weight: 1,
+    duringOutage: 'takes-effect',
     choices: (model) => combine(inPlan(model)),
     next: (model, [name = '']) => removed(model, name),
     async run(world, [name = '']) {
@@ -59,15 +75,16 @@ export const userOperations = {
         access.users = access.users.filter((user) => user.name !== name);
       });
       await applyAccess(world, 'access-apply', '--prune');
-      world.clients.end(name);
+      world.clients.remove(name);
     },
   },
 
   'set-role': {
     weight: 2,
+    duringOutage: 'takes-effect',
     scope: ['version', 'settings'],
     choices: (model) =>
-      combine(inPlan(model), roles, ways).filter(([name = '', role]) => model.users[name]?.role !== role),
+      combine(inPlan(model), rolesOf(model), ways).filter(([name = '', role]) => model.users[name]?.role !== role),
     next: (model, [name = '', role]) => withUser(model, name, { role: role as Role }),
     async run(world, [name = '', role = '', way = '']) {
       await world.operator.editPlan(({ access }) => {
@@ -83,8 +100,10 @@ export const userOperations = {
   /** Changes what the role `editor` may do. */
   'set-permission': {
     weight: 1,
+    duringOutage: 'takes-effect',
     scope: ['version', 'settings'],
-    choices: (model) => combine([model.editorAccess === 'read' ? 'readwrite' : 'read'], ways),
+    choices: (model) =>
+      when(model.editorAccess !== 'removed', combine([model.editorAccess === 'read' ? 'readwrite' : 'read'], ways)),
     next: (model, [access]) => ({ ...model, editorAccess: access as Model['editorAccess'], copy: 'old' }),
     async run(world, [permitted = '', way = '']) {
       await world.operator.editPlan(({ access }) => {

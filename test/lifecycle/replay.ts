@@ -1,0 +1,18 @@
+import type { Judge } from '../judges.js';
+import { runSequence } from './run.js';
+import { currentBuilds, describeFailure } from './search.js';
+import { parseSequence } from './sequence.js';
+import type { SiteKind } from './site.js';
+import type { WrittenSequence } from './written.js';
+
+export function testSequence(needs: Judge, site: SiteKind, { title, text, expected = [] }: WrittenSequence): void {
+  needs.serial(title, async (t) => {
+    t.timeout(1_200_000);
+    const sequence = parseSequence(text);
+    const result = await runSequence(sequence, site, await currentBuilds());
+    if (result.failure !== undefined) t.log(result.failure.transcript);
+    t.is(result.failure?.kind, undefined, describeFailure({ sequence, result }, site));
+    t.deepEqual(new Set(result.excused), new Set<string>(expected));
+    for (const name of expected) t.log(`expected failure: ${name}`);
+  });
+}

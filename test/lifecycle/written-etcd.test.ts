@@ -1,0 +1,6 @@
+import { judge } from '../judges.js';
+import { testSequence } from './replay.js';
+import { writtenSequences } from './written.js';
+
+for (const sequence of writtenSequences.etcd)
+  testSequence(judge('etcd', 'etcdctl', 'curl', 'openssl'), 'local', sequence);

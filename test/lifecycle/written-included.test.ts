@@ -1,0 +1,5 @@
+import { judge } from '../judges.js';
+import { testSequence } from './replay.js';
+import { writtenSequences } from './written.js';
+
+for (const sequence of writtenSequences.included) testSequence(judge('etcdctl', 'curl', 'openssl'), 'local', sequence);

@@ -1,0 +1,60 @@
+// The sequences that CI runs. generator.test.ts checks that they contain every local operation.
+import type { ExpectedFailureName } from './expected-failures.js';
+
+export interface WrittenSequence {
+  readonly title: string;
+  readonly text: string;
+  /** Each of these has to occur, so that a fixed one is noticed and deleted. */
+  readonly expected?: readonly ExpectedFailureName[];
+}
+
+export const writtenSequences: Readonly<Record<'included' | 'etcd' | 'servers', readonly WrittenSequence[]>> = {
+  included: [
+    {
+      title: 'users of the portal and of single sign-on, with a member down and after a restore',
+      text: `included 3 portal sso: sign-in cy root; save kill@5; grant-until ann; take-name cy invite; stop-host m2; change-group cy reader;
+        replace-device bob; leave cy; prune-user ann; restore; request ann writer; take-name ann add`,
+      expected: ['sso-state-rolled-back'],
+    },
+    {
+      title: 'changes of mind during a recovery',
+      text: 'included 3: grant ann reader kill@2; restore recover kill@3; abandon-recovery m1 backup; expire; other-cluster same-name',
+      expected: ['recover-starts-without-applying-access', 'unfinished-recovery-ignores-options'],
+    },
+    {
+      title: 'an upgrade, followed by membership changes',
+      text: `included 3 released: install; renew all; upgrade; replace-member m2 moved kill@14; partition m1;
+        revoke ann key-compromise; repair; configure 100000`,
+    },
+  ],
+  etcd: [
+    {
+      title: 'access changes while a member is down, and only that member survives',
+      text: `etcd 3: add-user cy writer password kill@25; old-plan; stop-host m3; remove-user cy kill@6; change-role revoke;
+        lose-majority m3; set-permission readwrite deploy; set-role ann reader access-apply; remove-role; lose-all;
+        add-role read; add-user cy editor password`,
+      expected: ['lagging-survivor-keeps-old-access', 'restore-brings-back-removed-role'],
+    },
+    {
+      title: 'maintenance and a CA rotation',
+      text: `etcd 3: invite bob writer kill@3; copy-dir; abandon-user 12; rotate new-keys kill@20; renew-kit bob; finish; old-copy add-user;
+        dry-run; upkeep; free-space; abandon-member 18; lose-disk m2; remove-member m2; add-member m4; deploy; restart`,
+    },
+    {
+      title: 'of five members two survive, and one of them lags',
+      text: 'etcd 5: stop-host m1; grant ann reader; lose-majority m1 m2 kill@2',
+    },
+  ],
+  servers: [
+    {
+      title: 'revocations with a host down, during a partition, and by a second administrator',
+      text: `included 3: add-user bob writer; add-user cy root; stop-host m2; revoke ann unspecified; partition m3;
+        remove-user bob; repair; second-admin cy`,
+    },
+    {
+      title: 'a portal on a host, and the loss of DIR',
+      text: `included 1 portal: renew-kit bob; add-member m4; add-member m3; remove-member m3; pull kill@42;
+        replace-device bob; restore; upkeep; replace-ca; rotate new-keys kill@8`,
+    },
+  ],
+};
