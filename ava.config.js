@@ -1,4 +1,7 @@
 // The suites, which `npm test -- --suite=NAME` chooses: CONTRIBUTING.md.
+import { availableParallelism } from 'node:os';
+import { savedDurations, testName } from './scripts/durations.mjs';
+
 const { TESTS = 'main' } = process.env;
 const tests = (pattern) => `dist/test/${pattern}.test.js`;
 const except = (patterns) => patterns.map((pattern) => `!${pattern}`);
@@ -6,10 +9,16 @@ const except = (patterns) => patterns.map((pattern) => `!${pattern}`);
 const all = tests('**/*');
 const long = tests('**/*.long');
 const cli = tests('wizard/{access,certificates,cli,dir,doctor,members,restore,run,upkeep,users}/**/*');
-const interop = [
-  tests('{interop,differential,servers,package,wizard/portal,wizard/program}/**/*'),
-  tests('lifecycle/seeds'),
+const interopPrefixes = [
+  'interop/',
+  'differential/',
+  'servers/',
+  'package/',
+  'wizard/portal/',
+  'wizard/program/',
+  'lifecycle/written-',
 ];
+const interop = interopPrefixes.map((prefix) => tests(prefix.endsWith('/') ? `${prefix}**/*` : `${prefix}*`));
 // Files that would be in the main suite, but take about ten seconds or more each.
 const slow = [
   'cluster/{api/grpc/small-frames,bolt/files,store/defragment,store/model,tls/admission}',
@@ -23,9 +32,11 @@ const slow = [
 const suites = {
   main: [all, ...except([...slow, cli, ...interop, long])],
   slow,
-  coverage: [all, ...except([cli, ...interop, long])],
   cli: [cli, ...except([long])],
   interop: [...interop, ...except([long])],
+  // The four above, in one queue.
+  ci: [all, ...except([long])],
+  coverage: [all, ...except([cli, ...interop, long])],
   long: [long, '!dist/test/servers/**'],
   servers: [tests('servers/**/*')],
   // The tests that compare with files which they can also write.
@@ -43,14 +54,16 @@ const suites = {
 };
 if (!Object.hasOwn(suites, TESTS)) throw new Error(`there is no suite ${TESTS}: use ${Object.keys(suites).join(', ')}`);
 
-/** These take minutes each, so they start first. */
-const startsFirst = (file) => /\/test\/(lifecycle|servers|simulation)\//.test(file);
+const durations = savedDurations();
+const secondsOf = (file) => durations[testName(file)] ?? 0;
 
 // biome-ignore lint/style/noDefaultExport: AVA reads it
 export default {
   files: suites[TESTS],
-  require: ['./dist/test/leftovers.js'],
-  sortTestFiles: (a, b) => startsFirst(b) - startsFirst(a),
+  require: [['./dist/test/worker.js', { interop: interopPrefixes }]],
+  sortTestFiles: (a, b) => secondsOf(b) - secondsOf(a),
+  // Most of the longer files spend part of their time waiting for elections and timeouts.
+  concurrency: availableParallelism() + (TESTS === 'long' ? 0 : 1),
   timeout: '2m',
   workerThreads: false,
   ...(TESTS === 'servers' ? { concurrency: 1, serial: true } : {}),

@@ -1,8 +1,10 @@
 // `npm test [-- FILE.test.ts… AVA-OPTIONS]`: builds the source, then runs the given test files, or lints and runs the main suite.
-// --suite=NAME runs another suite of ava.config.js.
-import { existsSync } from 'node:fs';
+// --suite=NAME runs another suite of ava.config.js. CONTRIBUTING.md describes --suite=release, --resume and --save-durations.
+import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { relative, resolve } from 'node:path';
-import { binOf, node } from './tools.mjs';
+import { recordedDurations, recordedFile, saveDurations } from './durations.mjs';
+import { runFileByFile } from './file-by-file.mjs';
+import { binOf, exitCodeOf, node } from './tools.mjs';
 
 /** AVA runs the compiled file: `test/a.test.ts` -> `dist/test/a.test.js`, which is accepted too. */
 function compiledPath(file) {
@@ -19,16 +21,38 @@ function compiledPath(file) {
 const isTestFile = (arg) => !arg.startsWith('-') && /\.test\.[jt]s$/.test(arg);
 const args = process.argv.slice(2);
 const files = args.filter(isTestFile).map(compiledPath);
-const options = args.filter((arg) => !isTestFile(arg) && !arg.startsWith('--suite='));
-const suite = files.length > 0 ? 'any' : (args.findLast((arg) => arg.startsWith('--suite='))?.split('=')[1] ?? 'main');
+const options = args.filter((arg) => !isTestFile(arg) && !/^--(suite=.*|resume|save-durations)$/.test(arg));
+const named = args.findLast((arg) => arg.startsWith('--suite='))?.split('=')[1] ?? 'main';
+const suite = files.length > 0 || named === 'release' ? 'any' : named;
+
+/** @param {readonly string[]} words @returns {number} the exit code */
+const ava = (words) =>
+  exitCodeOf([binOf('ava'), ...words, ...options], {
+    TESTS: suite,
+    // Tests start thousands of processes. From Node.js 22 on, these then reuse the compiled code.
+    NODE_COMPILE_CACHE: resolve('dist/test/compile-cache'),
+    ...(suite === 'update' && { QUORATE_UPDATE: '1' }),
+  });
+
+/** @returns {string[]} the long files, and those that boot servers */
+const releaseFiles = () =>
+  readdirSync('test', { recursive: true })
+    .filter((path) => /(^servers\/.*|\.long)\.test\.ts$/.test(path))
+    .sort()
+    .map((path) => compiledPath(`test/${path}`));
 
 // The tests of the package compile a program against its types.
-const needsTypes = suite === 'interop' || files.some((file) => file.includes('/package/'));
+const needsTypes = ['interop', 'ci'].includes(suite) || files.some((file) => file.includes('/package/'));
 node(['scripts/build.mjs', ...(needsTypes ? ['--types'] : []), ...(files.length > 0 ? ['--incremental'] : [])]);
-if (suite === 'main') node(['scripts/check.mjs']);
-node([binOf('ava'), ...files, ...options], {
-  TESTS: suite,
-  // Tests start thousands of processes. From Node.js 22 on, these then reuse the compiled code.
-  NODE_COMPILE_CACHE: resolve('dist/test/compile-cache'),
-  ...(suite === 'update' && { QUORATE_UPDATE: '1' }),
-});
+if (['main', 'ci'].includes(suite)) node(['scripts/check.mjs']);
+rmSync(recordedFile, { force: true });
+process.exitCode =
+  named === 'release'
+    ? runFileByFile(files.length > 0 ? files : releaseFiles(), args.includes('--resume'), (file) =>
+        ava([file, ...(file.includes('/servers/') ? ['--serial'] : [])]),
+      )
+    : ava(files);
+if (args.includes('--save-durations')) saveDurations();
+if (suite === 'ci')
+  for (const [name, seconds] of recordedDurations().slice(0, 10))
+    process.stdout.write(`${String(seconds).padStart(5)} s  ${name}\n`);

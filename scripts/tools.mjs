@@ -3,16 +3,22 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 /**
- * Runs a script with this Node.js. If it fails, so does this process, with the same exit code.
+ * Runs a script with this Node.js.
  * @param {readonly string[]} args
  * @param {Record<string, string>} [environment]
- * @returns {void}
+ * @returns {number} its exit code
  */
-export function node(args, environment = {}) {
+export function exitCodeOf(args, environment = {}) {
   const options = { stdio: 'inherit', env: { ...process.env, ...environment } };
   const { status, error } = spawnSync(process.execPath, args, options);
   if (error !== undefined) throw error;
-  if (status !== 0) process.exit(status ?? 1);
+  return status ?? 1;
+}
+
+/** Runs a script. If it fails, so does this process, with the same exit code. @param {readonly string[]} args @returns {void} */
+export function node(args) {
+  const code = exitCodeOf(args);
+  if (code !== 0) process.exit(code);
 }
 
 /**

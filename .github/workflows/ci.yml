@@ -30,7 +30,7 @@ jobs:
   # All suites that a change has to pass, with the reference tools. At night also the long ones.
   full:
     runs-on: ubuntu-24.04
-    timeout-minutes: 240
+    timeout-minutes: 360
     container:
       image: node:24-bookworm
       # The tests boot servers in containers of their own.
@@ -43,4 +43,10 @@ jobs:
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: .ci/run
       - if: github.event_name == 'schedule'
-        run: npm run test:long && npm run test:servers
+        uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+      - if: github.event_name == 'schedule'
+        run: .ci/install --long && PATH="$PATH:/opt/quorate-tools/bin" npm run test:release
+        env:
+          QUORATE_JUDGES: required

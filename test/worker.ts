@@ -1,0 +1,37 @@
+// AVA loads this into the process of every test file.
+
+import { appendFileSync } from 'node:fs';
+import { delimiter, dirname } from 'node:path';
+import test, { registerCompletionHandler } from 'ava';
+
+/** How long the sockets and child processes of a test file may stay open after its last test. */
+const graceMs = 20_000;
+
+/** A worker exits once nothing is open, so a forgotten socket would keep the suite waiting. */
+function failOnLeftovers(): void {
+  registerCompletionHandler(() => {
+    setTimeout(() => {
+      process.stderr.write(`still open after the last test: ${process.getActiveResourcesInfo().join(', ')}\n`);
+      process.exit(1);
+    }, graceMs).unref();
+  });
+}
+
+/** Makes the commands, members and portals that this file starts run on another Node.js. */
+function startProgramsWith(node: string): void {
+  process.execPath = node;
+  process.env.PATH = `${dirname(node)}${delimiter}${process.env.PATH}`;
+}
+
+/** @param interop how the paths of that suite's files begin */
+// biome-ignore lint/style/noDefaultExport: AVA calls it
+export default function setUpWorker({ interop }: { readonly interop: readonly string[] }): void {
+  const { file } = test.meta;
+  const node = process.env.QUORATE_INTEROP_NODE;
+  if (node && interop.some((prefix) => file.includes(`/dist/test/${prefix}`))) startProgramsWith(node);
+  failOnLeftovers();
+  // scripts/durations.mjs reads it.
+  process.on('exit', () =>
+    appendFileSync(new URL('durations.tsv', import.meta.url), `${file}\t${process.uptime().toFixed(1)}\n`),
+  );
+}
