@@ -1,4 +1,5 @@
 import type { Judge } from '../judges.js';
+import { main } from '../wizard/cli/commands/quorate.js';
 import { runSequence } from './run.js';
 import { currentBuilds, describeFailure } from './search.js';
 import { parseSequence } from './sequence.js';
@@ -9,7 +10,9 @@ export function testSequence(needs: Judge, site: SiteKind, { title, text, expect
   needs.serial(title, async (t) => {
     t.timeout(1_200_000);
     const sequence = parseSequence(text);
-    const result = await runSequence(sequence, site, await currentBuilds());
+    // The previous release has to be built first.
+    const builds = sequence.setup.released ? await currentBuilds() : { underTest: main, released: '' };
+    const result = await runSequence(sequence, site, builds);
     if (result.failure !== undefined) t.log(result.failure.transcript);
     t.is(result.failure?.kind, undefined, describeFailure({ sequence, result }, site));
     t.deepEqual(new Set(result.excused), new Set<string>(expected));

@@ -4,6 +4,7 @@ import type { ExecutionContext } from 'ava';
 import type { BrowserContext, Page } from 'playwright-core';
 import { browserWindow } from '../../chromium.js';
 import { judge } from '../../judges.js';
+import { shared } from '../../shared.js';
 import { done, runPageLines, writes } from './kits.js';
 import { type Invitation, runningPortal, type TestPortal } from './portal.js';
 
@@ -51,8 +52,10 @@ for (const engine of ['included', 'etcd'] as const) {
   );
 }
 
+const sharedPortal = shared(runningPortal);
+
 judge('chromium', 'etcdctl').test('a wrong code is told, and a used link gives nothing to somebody else', async (t) => {
-  const portal = await runningPortal(t);
+  const portal = await sharedPortal(t);
   const invitation = await portal.invite('ann');
   const window = await browserWindow(t);
   const page = await window.newPage();
@@ -106,8 +109,7 @@ judge('chromium').test('an administrator approves a key on the page of people; o
 });
 
 judge('chromium').test('a page of another site can do nothing with the certificate of a browser', async (t) => {
-  const portal = await runningPortal(t);
-  const { link } = await portal.invite('ann');
+  const portal = await sharedPortal(t);
   const kit = portal.cluster.at('users/root/root');
   const answer = execFileSync(
     'curl',
@@ -121,7 +123,7 @@ judge('chromium').test('a page of another site can do nothing with the certifica
       'origin: https://elsewhere.example',
       '-d',
       'id=a&key=b',
-    ].concat(new URL('/people', link).href),
+    ].concat(`${portal.url}/people`),
     { encoding: 'utf8' },
   );
   t.regex(answer, /from another site/);

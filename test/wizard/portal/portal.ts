@@ -1,3 +1,4 @@
+import assert from 'node:assert';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync } from 'node:fs';
@@ -85,7 +86,7 @@ export async function runningPortal(
     url: `https://localhost:${port}`,
     invite: async (name, ...more) => {
       const { code, stdout, stderr } = await cluster.run(['invite', name, '--role', 'writer', '--json', ...more]);
-      t.is(code, 0, stderr);
+      assert.equal(code, 0, stderr);
       return JSON.parse(stdout);
     },
     pid: () => running.pid,

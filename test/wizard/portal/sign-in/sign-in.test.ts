@@ -7,10 +7,11 @@ import test, { type ExecutionContext } from 'ava';
 import { unzipSync } from 'fflate';
 import type { Page } from 'playwright-core';
 import { Sessions } from '../../../../wizard/portal/sessions.js';
+import { browserPage } from '../../../chromium.js';
 import { judge } from '../../../judges.js';
+import { shared } from '../../../shared.js';
 import { inKit } from '../../../shell.js';
-import { main, quorate } from '../../cli/commands/quorate.js';
-import { browserPage } from '../browser.js';
+import { main, quorate, runHere } from '../../cli/commands/quorate.js';
 import { runningPortal, type TestPortal } from '../portal.js';
 import { runningProvider } from '../provider.js';
 
@@ -48,14 +49,15 @@ async function withProvider(t: ExecutionContext, engine: 'included' | 'etcd') {
   return { ...provider, portal: await runningPortal(t, { engine, signIn: provider.signIn }) };
 }
 
-// One after the other: each runs a cluster, a provider and a browser.
+const portals = { included: shared((t) => withProvider(t, 'included')), etcd: shared((t) => withProvider(t, 'etcd')) };
+
 for (const engine of ['included', 'etcd'] as const) {
   const programs = ['chromium', 'openssl', 'etcdctl', ...(engine === 'etcd' ? ['etcd'] : [])];
 
   judge(...programs).serial(
     `${engine}: an employee signs in with a browser, and loses access with the group`,
     async (t) => {
-      const { portal, directory } = await withProvider(t, engine);
+      const { portal, directory } = await portals[engine](t);
       const { cluster, home } = portal;
       directory.set('17', { name: 'ann', groups: ['dev', 'staff'] });
       const page = await browserPage(t);
@@ -77,7 +79,7 @@ for (const engine of ['included', 'etcd'] as const) {
         t.is(renewed.code, 0, renewed.stderr);
       t.is((await inKit(kit, 'ann', 'etcdctl get --print-value-only /app/hello')).stdout, 'world\n');
       directory.set('17', { name: 'ann', groups: ['staff'] });
-      const refused = await quorate(['user', 'renew', kit]);
+      const refused = await runHere(['user', 'renew', kit]);
       t.is(refused.code, 1);
       t.regex(refused.stderr, /your account no longer has access/);
       t.regex((await inKit(kit, 'ann', 'etcdctl get /app/hello')).stderr, /permission denied/);
@@ -89,7 +91,7 @@ for (const engine of ['included', 'etcd'] as const) {
   );
 
   judge(...programs).serial(`${engine}: quorate join signs in, and a disabled account loses access`, async (t) => {
-    const { portal, directory, toggle } = await withProvider(t, engine);
+    const { portal, directory, toggle } = await portals[engine](t);
     directory.set('ben', { groups: ['dev'] });
     const page = await browserPage(t);
     await page.goto(portal.url);
@@ -113,22 +115,24 @@ for (const engine of ['included', 'etcd'] as const) {
 
     // Nobody loses anything because the provider is down.
     await toggle();
-    const unanswered = await quorate(['user', 'renew', kit]);
+    const unanswered = await runHere(['user', 'renew', kit]);
     t.regex(unanswered.stderr, /the sign-in provider is unavailable/);
     t.is((await inKit(kit, 'ben', 'etcdctl get --print-value-only /app/hello')).stdout, 'world\n');
     await toggle();
     directory.delete('ben');
-    const refused = await quorate(['user', 'renew', kit]);
+    const refused = await runHere(['user', 'renew', kit]);
     t.is(refused.code, 1);
-    t.is(portal.events.find(({ event }) => event === 'refused')?.reason, 'ben was disabled or signed out');
+    t.is(portal.events.findLast(({ event }) => event === 'refused')?.reason, 'ben was disabled or signed out');
     t.regex((await inKit(kit, 'ben', 'etcdctl get /app/hello')).stderr, /permission denied/);
   });
 
   judge(...programs).serial(
     `${engine}: nobody signs in under another name, or with the answer to another sign-in`,
     async (t) => {
-      const { portal, directory, signIn } = await withProvider(t, engine);
+      const { portal, directory, signIn } = await portals[engine](t);
       const page = await browserPage(t);
+      const listUsers = async () => JSON.parse((await portal.cluster.run(['user', 'list', '--json'])).stdout).users;
+      const before = await listUsers();
       const names = {
         '<b onclick=alert(1)>ann</b>': /not a valid user name/,
         root: /root is the administrator/,
@@ -147,22 +151,18 @@ for (const engine of ['included', 'etcd'] as const) {
       await page.goto(`${portal.url}/sign-in/callback?code=stolen&state=wrong&iss=${signIn.settings.issuer}`);
       t.regex((await page.textContent('[role=alert]')) ?? '', /you are not signed in/);
       t.regex(portal.events.at(-1)?.reason ?? '', /state/);
-      const { users } = JSON.parse((await portal.cluster.run(['user', 'list', '--json'])).stdout);
-      t.deepEqual(
-        users.map(({ name }: { readonly name: string }) => name),
-        ['root', 'app'],
-      );
+      t.deepEqual(await listUsers(), before);
     },
   );
 }
 
 judge('chromium', 'openssl', 'etcdctl').serial('without a refresh token, renewal asks to sign in again', async (t) => {
-  const { portal, directory } = await withProvider(t, 'included');
+  const { portal, directory } = await portals.included(t);
   directory.set('eve', { groups: ['dev'], once: true });
   const page = await browserPage(t);
   await signInAtPortal(page, portal, 'eve');
   const kit = await downloadedKit(page, portal.home, 'eve');
-  const refused = await quorate(['user', 'renew', kit]);
+  const refused = await runHere(['user', 'renew', kit]);
   t.is(refused.code, 1);
   t.regex(refused.stderr, /you have to sign in again\nhint: quorate join 'https:\/\/localhost:\d+\/#[\w-]{43}'/);
   t.is((await inKit(kit, 'eve', 'etcdctl put /app/hello world')).stdout, 'OK\n');
