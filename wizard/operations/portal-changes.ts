@@ -1,17 +1,10 @@
 // What a change to the plan's portal means for existing kits.
 
 import { join } from 'node:path';
-import { ensureFolder, listFolder, pathExists, privateMode, publicMode, readTextIfPresent, replaceFile } from '#pki';
+import { ensureFolder, privateMode, publicMode, readTextIfPresent, replaceFile } from '#pki';
 import type { Plan } from '../plan/plan.js';
-import { membersFolder, portalFiles, portalFolder } from '../workspace/layout.js';
-
-/** The folder in DIR that has the portal's keys. It differs from the planned one while the portal is being moved. */
-export async function findExistingPortalFolder({ portal }: Plan, dir: string): Promise<string | undefined> {
-  const members = await listFolder(join(dir, membersFolder));
-  for (const folder of [portal?.member, undefined, ...members].map((member) => join(dir, portalFolder(member))))
-    if (await pathExists(join(folder, portalFiles.authorityKey))) return folder;
-  return undefined;
-}
+import { findExistingPortalFolder } from '../portal/records/existing-portal.js';
+import { portalFiles, portalFolder } from '../workspace/layout.js';
 
 /** Copies the portal's keys to its new place, so that its records stay readable and kits keep renewing. Needs DIR's lock. */
 export async function migratePortalKeys(plan: Plan, dir: string): Promise<void> {

@@ -1,4 +1,5 @@
 import { cpSync, readFileSync } from 'node:fs';
+import { withoutUser } from '../../../wizard/plan/edit-text.js';
 import { judge } from '../../judges.js';
 import { main } from '../cli/commands/quorate.js';
 import { answer, openPane } from '../cli/commands/tmux.js';
@@ -63,5 +64,21 @@ judge('etcdctl', 'curl', 'openssl', 'tmux').test(
     cluster.writePlan(() => older);
     await applyAtTerminal('y', 0);
     t.deepEqual(await Promise.all(kits.map(isRejected)), [true, true, true]);
+  },
+);
+
+judge('etcdctl').test(
+  'certificates that only the portal has recorded are revoked although the plan lacks the portal',
+  async (t) => {
+    t.timeout(180_000);
+    const portal = await runningPortal(t);
+    const { cluster } = portal;
+    const invitations = [await portal.invite('ann'), await portal.invite('bob')];
+    const kits = await Promise.all(
+      invitations.map(async ({ name, link, code }) => ({ name, folder: await joinWith(t, portal, link, code) })),
+    );
+    cluster.writePlan((text) => withoutUser(withoutUser(text, 'ann'), 'bob').replace(/^portal: .*\n/m, ''));
+    t.regex(await done(t, cluster, 'apply'), /not in the plan any more: ann, bob; revoked 2 certificates/);
+    t.deepEqual(await Promise.all(kits.map(isRejected)), [true, true]);
   },
 );

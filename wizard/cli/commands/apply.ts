@@ -8,6 +8,7 @@ import { artifactTitle, handlerOf } from '../../artifacts/kinds.js';
 import { requireCa } from '../../artifacts/missing-ca.js';
 import { migratePortalKeys } from '../../operations/portal-changes.js';
 import type { Plan } from '../../plan/plan.js';
+import { synchronizePortal } from '../../portal/records/synchronize.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
 import { pluralize } from '../../shown.js';
 import { withRootClient } from '../../store/client.js';
@@ -48,6 +49,8 @@ export async function applyPlanFiles(
     const steps = await withLock(dir, { signal }, async () => {
       const contact = await readPortalTarget(plan, dir);
       await migratePortalKeys(plan, dir);
+      // A portal's certificates can only be revoked later if they are in the ledger before its keys are retired.
+      if (revoke !== undefined && plan.portal === undefined) await synchronizePortal(plan, dir, now());
       await updateRoster(context, plan, revoke ?? options.users ?? []);
       await warnOfMissingUsers(context, plan);
       const taken = await applyPlan({

@@ -10,6 +10,7 @@ import { portalFiles, portalFolder } from '../../workspace/layout.js';
 import { applyDecisions } from './decisions.js';
 import { certificateDeviceId, type Device, listDevices, obsoleteRecords, renewableUntil } from './devices.js';
 import { exchangeRecords, historyDigest, signInDigest } from './exchange.js';
+import { withExistingPortal } from './existing-portal.js';
 import { exchangeEvents, storeEvents } from './history.js';
 import { type InvitationWithId, type IssuedCertificate, PortalRecords } from './invitations.js';
 import { Journal, journalFolderIn } from './journal.js';
@@ -134,7 +135,8 @@ export async function readPortalUsers(plan: Plan, dir: string): Promise<UsersVie
 /**
  * Records the portal's certificates in the ledger, and sends revocations and removed users to the store and the portal.
  */
-export async function synchronizePortal(plan: Plan, dir: string, now: Date): Promise<PortalView> {
+export async function synchronizePortal(given: Plan, dir: string, now: Date): Promise<PortalView> {
+  const plan = await withExistingPortal(given, dir);
   if (plan.portal === undefined || !(await hasPortal(plan, dir)))
     return { ...withoutPortal, history: await openHistoryFile(dir).read() };
   return synchronize(plan, plan.portal, dir, now);

@@ -1,7 +1,7 @@
 import { readPortalFile } from '../../../artifacts/portal.js';
-import { findExistingPortalFolder } from '../../../operations/portal-changes.js';
 import type { Plan } from '../../../plan/plan.js';
 import { type PortalAddress, portalLink, readPortalEndpoint } from '../../../portal/contact.js';
+import { findExistingPortalFolder } from '../../../portal/records/existing-portal.js';
 import { synchronizePortal } from '../../../portal/records/synchronize.js';
 import { scriptUpgradeCommand } from '../../../portal/script.js';
 import type { Context } from '../command.js';

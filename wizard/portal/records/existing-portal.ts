@@ -1,0 +1,21 @@
+// The portal that DIR has files for, which may differ from the plan's.
+
+import { join } from 'node:path';
+import { listFolder, pathExists, readTextIfPresent } from '#pki';
+import type { Plan, PortalSettings } from '../../plan/plan.js';
+import { membersFolder, portalFiles, portalFolder } from '../../workspace/layout.js';
+
+/** The folder in DIR that has the portal's keys. It differs from the planned one while the portal is being moved. */
+export async function findExistingPortalFolder({ portal }: Plan, dir: string): Promise<string | undefined> {
+  const members = await listFolder(join(dir, membersFolder));
+  for (const folder of [portal?.member, undefined, ...members].map((member) => join(dir, portalFolder(member))))
+    if (await pathExists(join(folder, portalFiles.authorityKey))) return folder;
+  return undefined;
+}
+
+/** Adds a portal that was deleted from the plan, but not from DIR yet. Its users and their certificates still exist. */
+export async function withExistingPortal(plan: Plan, dir: string): Promise<Plan> {
+  const folder = plan.portal === undefined ? await findExistingPortalFolder(plan, dir) : undefined;
+  const settings = folder && (await readTextIfPresent(join(folder, portalFiles.settings)));
+  return settings ? { ...plan, portal: JSON.parse(settings) as PortalSettings } : plan;
+}
