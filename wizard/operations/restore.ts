@@ -8,7 +8,7 @@ import { dataStateAt } from '../runtime/local/member-data.js';
 import { runtimeFor } from '../runtime/runtimes.js';
 import type { Session } from '../session.js';
 import { withLock } from '../workspace/lock.js';
-import { rebuildStateSection } from '../workspace/rebuild-record.js';
+import { supersedeRebuild } from '../workspace/rebuild-record.js';
 import { hasRestoredAccess, readRestoreRecord, writeRestoreRecord } from '../workspace/restore-record.js';
 
 export interface RestoreOptions
@@ -96,7 +96,7 @@ export async function restoreAllMembers(plan: Plan, options: PlanRestoreOptions)
       throw error;
     });
     // Data that is only staged supersedes an unfinished rebuild when it is deployed.
-    if (await hasRestoredAccess(dir)) await rebuildStateSection.write(dir, undefined);
+    if (await hasRestoredAccess(dir)) await supersedeRebuild(plan, dir);
     // The restored cluster has the plan's addresses, whatever the previous one had.
     for (const member of members) if (await knownAddress(dir, member.name)) await rememberMembers(dir, [member]);
     return result;

@@ -1,6 +1,7 @@
 // A rebuild from one member's data that has not finished. Other commands may have changed the cluster since.
 
 import * as z from 'zod';
+import type { Plan } from '../plan/plan.js';
 import { memberSchema } from '../plan/schema.js';
 import { StateSection } from './state.js';
 
@@ -16,3 +17,18 @@ const rebuildSchema = z.object({
 });
 
 export const rebuildStateSection = new StateSection('rebuild', rebuildSchema);
+
+/** The members that a rebuild has taken out of the plan, and not added again yet. */
+export async function membersAwaitingRebuild({ members }: Plan, dir: string): Promise<z.infer<typeof memberSchema>[]> {
+  const record = await rebuildStateSection.read(dir);
+  if (record === undefined || record.stage === 'start') return [];
+  return record.joining.filter(({ name }) => !members.some((member) => member.name === name));
+}
+
+/** After a restore, all that is left of a rebuild is to add the members that the plan lacks. Needs DIR's lock. */
+export async function supersedeRebuild(plan: Plan, dir: string): Promise<void> {
+  const joining = await membersAwaitingRebuild(plan, dir);
+  await rebuildStateSection.update(dir, (record) =>
+    record && joining.length > 0 ? { ...record, joining, stage: 'add' } : undefined,
+  );
+}

@@ -50,6 +50,26 @@ for (const engine of ['included', 'etcd'] as const) {
   });
 }
 
+judge('etcdctl').test('members that an abandoned recovery took out of the plan return after a restore', async (t) => {
+  t.timeout(240_000);
+  const { cluster, run, done } = await prepared(t, { count: 2 });
+  await done('up -d');
+  await done(`snapshot save ${cluster.at('start.db')}`);
+  await done('down');
+  loseData(cluster, 'm2');
+  const killHook = new URL('../../lifecycle/kill-hook.js', import.meta.url);
+  await cluster.run(['recover', '--yes'], { NODE_OPTIONS: `--import=${killHook}`, KILL_AFTER: 'moved members/m2' });
+  await done('down');
+  rmSync(cluster.at('data'), { recursive: true });
+  await done(`snapshot restore ${cluster.at('start.db')}`);
+  t.regex((await run('status')).stderr, /has taken m2 out of the plan; to finish it: quorate recover/);
+  // A later interruption leaves a member in the plan without its files.
+  rmSync(cluster.at('members/m1'), { recursive: true });
+  await done('recover --yes');
+  t.regex((await inKit(cluster.at('users/root'), 'root', 'etcdctl member list')).stdout, /started, m2, .*false/);
+  t.notRegex(await done('status'), /interrupted/);
+});
+
 judge('etcdctl').test('of two survivors, the one with the newer log is kept', async (t) => {
   t.timeout(240_000);
   const { cluster, done } = await prepared(t, { count: 4 });

@@ -19,6 +19,7 @@ import { printPendingHostChanges } from './hosts.js';
 import { findHostInstallation } from './on-host.js';
 import type { Options } from './options.js';
 import { readPlan } from './plan-file.js';
+import { warnOfUnfinishedRecovery } from './recover/unfinished.js';
 import { certificateRow, healthOf, memberRows, sayAlarms, sayBackup, sayTables } from './status-tables.js';
 import { withClient } from './store-connection.js';
 import { warnOfMissingUsers } from './user/missing.js';
@@ -109,6 +110,7 @@ export async function statusCommand(context: Context, given: Options): Promise<E
       terminal.warn(
         `${describeUnplannedMembers(report.unplannedMembers)}; ${unplannedMembersHint(plan, context.flag)}`,
       );
+    await warnOfUnfinishedRecovery(context, plan);
     await warnOfMissingUsers(context, plan);
     await printPendingHostChanges(context, plan);
     if (report.healthy) await printPendingAccess(context, plan);

@@ -12,6 +12,8 @@ import { abortOnSignals, untilAborted } from './end-signal.js';
 import { exampleCommandLines, suggestUpkeep } from './next-lines.js';
 import type { Options } from './options.js';
 import { readPlan, requirePlanFile } from './plan-file.js';
+import { warnOfUnfinishedRecovery } from './recover/unfinished.js';
+import { warnOfMissingUsers } from './user/missing.js';
 import { reconcileUsersAndReport } from './user/reconcile.js';
 
 /**
@@ -42,6 +44,8 @@ export async function startLocalCluster(
   try {
     await reconcileUsersAndReport(context, plan);
     await printPendingAccess(context, plan);
+    await warnOfUnfinishedRecovery(context, plan);
+    await warnOfMissingUsers(context, plan);
   } catch (error) {
     // After Ctrl-C the caller still needs the members, to stop them.
     if (!signal.aborted) throw error;

@@ -19,7 +19,7 @@ import { withSshPool } from '../../runtime/hosts/ssh-pool.js';
 import { usageError } from '../../usage.js';
 import { adoptedMembers } from '../../workspace/adoption.js';
 import { withLock } from '../../workspace/lock.js';
-import { rebuildStateSection } from '../../workspace/rebuild-record.js';
+import { supersedeRebuild } from '../../workspace/rebuild-record.js';
 import type { Workspace } from '../../workspace/workspace.js';
 import { requireAllMembersPlanned } from '../members/unplanned.js';
 import { checkRestoredEngine } from '../restore.js';
@@ -57,7 +57,7 @@ export async function deploy(workspace: Workspace, options: DeployOptions): Prom
   const review = async (rollout: PlannedRollout): Promise<void> => {
     if (!onlyCertificates) rejectPartialRestore(rollout);
     await options.review?.(rollout);
-    if (replacesData(rollout) && options.dryRun !== true) await rebuildStateSection.write(dir, undefined);
+    if (replacesData(rollout) && options.dryRun !== true) await supersedeRebuild(plan, dir);
   };
   const request = { members, scopes, release, restore, replaceCa, restart, isDeployment: !onlyCertificates } as const;
   const rollout = await rollOut(workspace, request, { review, dryRun: options.dryRun === true });

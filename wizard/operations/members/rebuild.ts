@@ -8,7 +8,7 @@ import { memberSchema } from '../../plan/schema.js';
 import { withRootClient } from '../../store/client.js';
 import { responseTimeoutMs, waitUntilHealthy } from '../../store/health.js';
 import { editPlan, previewPlanEdit } from '../../workspace/plan-store.js';
-import { rebuildStateSection } from '../../workspace/rebuild-record.js';
+import { membersAwaitingRebuild, rebuildStateSection } from '../../workspace/rebuild-record.js';
 import { openWorkspace, type Workspace } from '../../workspace/workspace.js';
 import { addMember, type MembershipOptions } from './add.js';
 import { decommissionMember, describeMemberRemoval } from './remove.js';
@@ -27,10 +27,7 @@ export async function rebuildFromSurvivor(
 ): Promise<void> {
   const { plan, dir } = workspace;
   const earlier = await rebuildStateSection.read(dir);
-  // An interrupted rebuild has taken these out of the plan.
-  const waiting = (earlier === undefined || earlier.stage === 'start' ? [] : earlier.joining).filter(
-    ({ name }) => !plan.members.some((member) => member.name === name),
-  );
+  const waiting = await membersAwaitingRebuild(plan, dir);
   const joining = [...wanted.joining, ...waiting];
   const portal = [...plan.members, ...waiting].find(({ name }) => name === (earlier?.portal ?? plan.portal?.member));
   const keepsPortal = joining.some(({ name, host }) => name === portal?.name && host === portal.host);

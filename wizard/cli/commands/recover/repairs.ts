@@ -14,6 +14,7 @@ import {
   abandonLostMembers,
   clearAlarms,
   findMostUpToDateMember,
+  lacksMemberFiles,
   reclaimDatabaseSpace,
   renewExpiredCertificates,
   restartUnresponsiveMembers,
@@ -225,7 +226,11 @@ export async function planRepair(problem: ClusterProblem, recovery: RecoveryCont
       return {
         steps: ['restart them'],
         loss: 'nothing',
-        run: () => restartUnresponsiveMembers(workspace, control, problem.members),
+        async run() {
+          // An interrupted membership change may have left a member without its files.
+          if (await lacksMemberFiles(workspace, problem.members)) await options.applyPlan(workspace.plan);
+          await restartUnresponsiveMembers(workspace, control, problem.members);
+        },
       };
     case 'all-lost':
       return fromBackup(recovery, control, problem.lost);
