@@ -1,4 +1,4 @@
-// Measures the commands that read users and their history, after a year in which 1,000 invited users have renewed every day.
+// Measures the commands that read users and their history, after a year in which invited users have renewed every day.
 
 import { spawn } from 'node:child_process';
 import { createPublicKey, generateKeyPairSync } from 'node:crypto';
@@ -20,13 +20,12 @@ import { median } from './figures.js';
 import { run, secondsOf } from './processes.js';
 import { measure, type Section, sectionOf } from './section.js';
 
-const [users, days, validDays] = [1_000, 365, 7];
-const names = Array.from({ length: users }, (_, n) => `u${n}`);
+const [days, validDays] = [365, 7];
 
 const command = (dir: string, ...args: readonly string[]) => run(process.execPath, [quorate, ...args, '--dir', dir]);
 
 /** The portal issues the certificates that are still valid, all today: its CA is new. The expired ones are only rows of the ledger, with one of them as content. */
-async function recordYear(dir: string): Promise<void> {
+async function recordYear(dir: string, names: readonly string[]): Promise<void> {
   const now = new Date();
   const portal = await Portal.open({
     folder: join(dir, 'portal'),
@@ -85,14 +84,15 @@ async function recordYear(dir: string): Promise<void> {
   await openHistoryFile(dir).record(events, now);
 }
 
-async function measureCluster({ dir, engine }: Cluster): Promise<Record<string, number>> {
+async function measureCluster({ dir, engine }: Cluster, users: number): Promise<Record<string, number>> {
+  const names = Array.from({ length: users }, (_, n) => `u${n}`);
   const plan = join(dir, 'quorate.yaml');
   const lines = names.map((name) => `    - { name: ${name}, roles: [app-writer], key: portal }\n`).join('');
   writeFileSync(plan, readFileSync(plan, 'utf8').replace(/^ {4}- \{ name: backup/m, `${lines}$&`));
   appendFileSync(plan, `portal: { host: localhost, port: ${engine === 'etcd' ? 24_491 : 24_490}, graceDays: 30 }\n`);
   await command(dir, 'apply');
   await command(dir, 'access', 'apply');
-  await recordYear(dir);
+  await recordYear(dir, names);
   const portal = spawn(process.execPath, [quorate, 'portal', '--dir', dir], { stdio: ['ignore', 'ignore', 'pipe'] });
   try {
     for await (const line of createInterface(portal.stderr)) if (line.includes(' is open')) break;
@@ -114,5 +114,9 @@ async function measureCluster({ dir, engine }: Cluster): Promise<Record<string, 
   }
 }
 
-export const measureHistory = async (clusters: readonly Cluster[]): Promise<Section> =>
-  sectionOf(await measure(clusters, 1, { [`${users} users, ${users * days} certificates`]: measureCluster }));
+export const measureHistory = async (clusters: readonly Cluster[], users: number): Promise<Section> =>
+  sectionOf(
+    await measure(clusters, 1, {
+      [`${users} users, ${users * days} certificates`]: (cluster) => measureCluster(cluster, users),
+    }),
+  );

@@ -7,10 +7,13 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { measureBackup } from './backup.js';
 import { begin, type Cluster, down, engines, project } from './clusters.js';
+import { measureDisks } from './disks.js';
 import { measureFailover } from './failover.js';
 import { measureHistory } from './history.js';
 import { measureIssuing } from './issuing.js';
+import { measureJoining } from './joining.js';
 import { measureLarge } from './large.js';
+import { measureLists } from './lists.js';
 import { measureNeighbours } from './neighbours.js';
 import { measurePeople } from './people.js';
 import { memoryMegabytes, say } from './processes.js';
@@ -30,6 +33,12 @@ const { values: options } = parseArgs({
     seconds: { type: 'string', default: '4' },
     starts: { type: 'string', default: '5' },
     keys: { type: 'string', default: '1000000' },
+    /** The amount of data in the sections `lists` and `joining`. */
+    megabytes: { type: 'string', default: '500' },
+    /** For the section `history`. */
+    users: { type: 'string', default: '1000' },
+    /** Sections that start a cluster of each engine start only this one. */
+    engine: { type: 'string' },
     /** Puts the tables into bench/README.md. */
     write: { type: 'boolean', default: false },
     help: { type: 'boolean', default: false },
@@ -47,6 +56,7 @@ const running: string[] = [];
 async function beginBoth(name: string, basePort: number): Promise<readonly Cluster[]> {
   const clusters: Cluster[] = [];
   for (const [n, engine] of engines.entries()) {
+    if (engine !== (options.engine ?? engine)) continue;
     const dir = join(folder, `${name}-${engine}`);
     running.push(dir);
     clusters.push(await begin(engine, dir, basePort + n * 100));
@@ -97,8 +107,14 @@ const sections: Readonly<Record<string, readonly [how: string, work: () => Promi
     `One round of ${seconds} s each`,
     async () => measureNeighbours(await beginBoth('neighbours', 23_800), seconds),
   ],
+  disks: [
+    `Medians of ${rounds} rounds of ${seconds} s; one hang`,
+    async () => measureDisks(await beginFresh(), rounds, seconds),
+  ],
+  lists: ['One run', () => measureLists(beginFresh, Number(options.megabytes))],
+  joining: ['One run', async () => measureJoining(await beginFresh(), Number(options.megabytes))],
   people: ['One run', async () => measurePeople(await beginBoth('people', 24_000))],
-  history: ['Medians of 5 runs', async () => measureHistory(await beginBoth('history', 24_200))],
+  history: ['Medians of 5 runs', async () => measureHistory(await beginBoth('history', 24_200), Number(options.users))],
   backup: ['One run', () => measureBackup(folder)],
   large: [
     rounds === 1 ? 'One run' : `One filling; medians of ${rounds} rounds`,
@@ -106,7 +122,7 @@ const sections: Readonly<Record<string, readonly [how: string, work: () => Promi
   ],
 };
 
-const usage = `npm run bench -- [--sections ${Object.keys(sections).join(',')}] [--loads WORD,…] [--rounds 5] [--seconds 4] [--starts 5] [--keys 1000000] [--write]
+const usage = `npm run bench -- [--sections ${Object.keys(sections).join(',')}] [--loads WORD,…] [--rounds 5] [--seconds 4] [--starts 5] [--keys 1000000] [--megabytes 500] [--users 1000] [--engine included] [--write]
 loads: ${Object.keys(loads).join('; ')}
 `;
 

@@ -41,6 +41,7 @@ export type {
 } from './operations/kv.js';
 export {
   type Bytes,
+  deleteOperation,
   everything,
   keysWithPrefix,
   putOperation,

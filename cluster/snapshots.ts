@@ -2,22 +2,23 @@
 // (`#cluster/snapshots`).
 export { type MemberDataConfig, readMemberDataConfig } from './config/index.js';
 export {
+  readSnapshotRange,
   type SnapshotReadOptions,
   type SnapshotStatus,
   type SnapshotSummary,
   snapshotStatus,
   summarizeSnapshot,
-  writeBumpedSnapshot,
 } from './maintenance/index.js';
+export { readSnapshotMembers, type SnapshotMember } from './maintenance/snapshot-members.js';
 export {
   type LastEntry,
   readDataDirClusterId,
   readDataDirLastEntry,
   snapshotDataDir,
 } from './member/data/inspection.js';
-export { checkTargetsEmpty, populateDataDirs } from './member/restore/folders.js';
+export { readEtcdStorageVersion, restoreEtcdSnapshot } from './member/restore/etcd.js';
+export { encodeEtcdHardState } from './member/restore/etcd-raft-files.js';
 export {
-  missingDigestError,
   restoreSnapshot,
   type SnapshotRestoreOptions,
   type SnapshotRestoreResult,

@@ -1,9 +1,10 @@
 import { once } from 'node:events';
 import { TLSSocket } from 'node:tls';
 import { DeadlineTimer } from '../deadline.js';
-import { grpcCodes } from '../errors.js';
+import { ClusterError, grpcCodes } from '../errors.js';
 import { lastCommonName } from '../tls/certificate-rules.js';
 import type { EncodedChunks, RequestOf, ResponseOf } from '../wire/method.js';
+import type { RangeBudget } from './flow/range-budget.js';
 import { minTrackedResponseBytes, type UnreadResponses } from './flow/unread-responses.js';
 import { parseGrpcTimeoutMs, type Status } from './grpc-headers.js';
 
@@ -28,12 +29,19 @@ export interface CallContext {
   readonly unread: UnreadResponses;
   /** Whether the call has ended: the status was sent, or the client has disconnected. */
   readonly over: boolean;
+  /** The size of the request message; 0 for a stream of requests. */
+  readonly requestBytes: number;
   /** The identified user, for the audit log. */
   user?: string | undefined;
   /**
    * Counts the bytes of a unary response as unread, from before it is sent until the client reads it or disconnects.
    */
   hold(bytes: number): void;
+  /**
+   * Counts the response in the budget for ranges instead, and returns that budget. The reservation ends with the call.
+   * @throws ClusterError cancelled if the call has ended
+   */
+  useRangeBudget(): RangeBudget;
 }
 
 /** The server side of a call. Subclasses for gRPC and JSON send the responses. */
@@ -47,12 +55,15 @@ export abstract class ServerCall implements CallContext {
   /** The connection's certificate. Does not identify the caller on calls through the gateway. */
   abstract readonly certificate: ClientCertificate | undefined;
   user: string | undefined = undefined;
+  requestBytes = 0;
   /** The HTTP/2 stream or HTTP response; the call ends when it closes. */
   readonly #transport: NodeJS.EventEmitter;
   #controller: AbortController | undefined;
   #deadline: DeadlineTimer | undefined;
   #code: number | undefined;
+  /** Bytes of the unary response that are counted as unread. */
   #held = 0;
+  #rangeBudget: RangeBudget | undefined;
 
   constructor(transport: NodeJS.EventEmitter) {
     this.#transport = transport;
@@ -97,16 +108,18 @@ export abstract class ServerCall implements CallContext {
     return this.#code ?? grpcCodes.CANCELLED;
   }
 
-  /** Bytes of the response that are counted as unread. */
-  get held(): number {
-    return this.#held;
-  }
-
   hold(bytes: number): void {
     if (this.over) return;
     if (this.#held === 0) this.#transport.once('close', () => this.release(this.#held));
-    this.#held += bytes;
-    this.unread.hold(bytes, 'answer');
+    this.#setHeld(this.#held + bytes);
+  }
+
+  useRangeBudget(): RangeBudget {
+    if (this.over) throw new ClusterError('cancelled', 'the call ended while its range was being read');
+    const { ranges } = this.unread;
+    if (this.#rangeBudget === undefined) this.#transport.once('close', () => ranges.release(this));
+    this.#rangeBudget = ranges;
+    return ranges;
   }
 
   /** Ends the call while its handler is running; the handler's result is dropped. */
@@ -117,9 +130,20 @@ export abstract class ServerCall implements CallContext {
 
   /** The client has read this many bytes, or has disconnected. */
   protected release(bytes: number): void {
-    const released = Math.min(bytes, this.#held);
-    this.#held -= released;
-    if (released > 0) this.unread.release(released, 'answer');
+    if (this.#held > 0) this.#setHeld(Math.max(0, this.#held - bytes));
+  }
+
+  /** Counts the complete unary response as unread, just before it is sent. */
+  protected offer(bytes: number): void {
+    const isTracked = bytes >= minTrackedResponseBytes || this.#rangeBudget !== undefined;
+    if (isTracked && bytes > this.#held) this.hold(bytes - this.#held);
+  }
+
+  #setHeld(bytes: number): void {
+    const before = this.#held;
+    this.#held = bytes;
+    if (this.#rangeBudget === undefined) this.unread.resizeAnswer(before, bytes);
+    else this.#rangeBudget.sending(this, bytes);
   }
 
   /** Backpressure: counts a response of this size as unread, and resolves when the next one can be sent. */
@@ -135,6 +159,7 @@ export abstract class ServerCall implements CallContext {
     this.#deadline?.clear();
     if (this.over) return false;
     this.#code = code;
+    if (code !== grpcCodes.OK) this.#rangeBudget?.release(this);
     return true;
   }
 

@@ -3,7 +3,7 @@ import type { Index } from '../numbers.js';
 import type { Caller } from '../operations/action.js';
 import type { Auth } from './auth.js';
 import type { SignedTokenProvider } from './jwt-options.js';
-import type { PasswordHasher } from './passwords.js';
+import type { PasswordHasher, PasswordRequest } from './passwords.js';
 import { type SimpleTokenStore, tokenIndex } from './tokens.js';
 
 export interface Credentials {
@@ -60,13 +60,13 @@ export class Authenticator {
   /**
    * Checks a password. The returned caller is proposed with `authenticate`; if users or roles change before that is
    * applied, it is refused with auth-old-revision, and the password must be checked again. Rejects with ClusterError:
-   * auth-not-enabled, auth-failed, too-many-requests.
+   * auth-not-enabled, auth-failed, too-many-requests, cancelled.
    */
-  async signIn(user: string, password: string): Promise<Caller> {
+  async signIn(user: string, password: string, request?: PasswordRequest): Promise<Caller> {
     const { auth, passwords } = this.#options;
     if (!auth.enabled) throw new ClusterError('auth-not-enabled', 'auth is disabled');
     const caller = this.#caller(user);
-    if (await passwords.check(auth.user(user), password)) return caller;
+    if (await passwords.check(auth.user(user), password, request)) return caller;
     throw new ClusterError('auth-failed', 'wrong user name or password', { user });
   }
 

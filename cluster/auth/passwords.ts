@@ -1,12 +1,20 @@
 import { ClusterError } from '../errors.js';
+import { type Cancellable, Semaphore } from '../operations/semaphore.js';
 
 // bcrypt runs on libuv's threads, which the log's fsyncs need as well: at cost 10, one comparison occupies a thread for
-// 60 ms. So only a few run at a time, and too many sign-ins are refused. Loaded on first use, because most clusters
+// 60 ms. So only a few run at a time, and the others wait in a queue. Loaded on first use, because most clusters
 // have no passwords.
 const bcrypt = () => import('bcrypt');
 
 const runningMax = 2;
-const waitingMax = 100;
+/** The queue holds 10,000 ordinary requests, and fewer large ones: their senders are not authenticated yet. */
+const minRequestBytes = 4096;
+const maxPendingBytes = 10_000 * minRequestBytes;
+
+/** The call that needs a password hashed or checked. It leaves the queue when its signal aborts. */
+export interface PasswordRequest extends Cancellable {
+  readonly requestBytes?: number;
+}
 
 /**
  * bcrypt ignores all further bytes. Longer passwords are refused, so that two different ones are never treated as
@@ -24,52 +32,44 @@ export class PasswordHasher {
   readonly #cost: number;
   /** A valid hash of the same cost that matches no password. */
   readonly #decoy: string;
-  readonly #waiting: (() => void)[] = [];
-  #running = 0;
+  readonly #threads = new Semaphore(runningMax);
+  #pendingBytes = 0;
 
   constructor(cost = 10) {
     this.#cost = cost;
     this.#decoy = `$2b$${String(cost).padStart(2, '0')}$${'.'.repeat(53)}`;
   }
 
-  /** Rejects with ClusterError: invalid-argument (longer than `passwordBytesMax`), too-many-requests. */
-  async hash(password: string): Promise<string> {
+  /** Rejects with ClusterError: invalid-argument (longer than `passwordBytesMax`), too-many-requests, cancelled. */
+  async hash(password: string, request: PasswordRequest = {}): Promise<string> {
     const bytes = Buffer.byteLength(password);
     if (bytes > passwordBytesMax) {
       throw new ClusterError('invalid-argument', `the password has ${bytes} bytes; the limit is ${passwordBytesMax}`);
     }
-    return this.#inTurn(async () => (await bcrypt()).hash(password, this.#cost));
+    return this.#inTurn(request, async () => (await bcrypt()).hash(password, this.#cost));
   }
 
   /**
    * Checks an account's password. Takes the same time when the account does not exist or has no password, so that the
-   * time does not reveal which names exist. Rejects with ClusterError: too-many-requests.
+   * time does not reveal which names exist. Rejects with ClusterError: too-many-requests, cancelled.
    */
-  async check(account: Account | undefined, password: string): Promise<boolean> {
+  async check(account: Account | undefined, password: string, request: PasswordRequest = {}): Promise<boolean> {
     const known = account !== undefined && !account.noPassword && account.passwordHash !== '';
-    const matches = await this.#inTurn(async () =>
+    const matches = await this.#inTurn(request, async () =>
       (await bcrypt()).compare(password, known ? account.passwordHash : this.#decoy),
     );
     return known && matches;
   }
 
-  async #inTurn<T>(work: () => Promise<T>): Promise<T> {
-    if (this.#running >= runningMax) await this.#turn();
-    else this.#running += 1;
+  async #inTurn<T>(request: PasswordRequest, work: () => Promise<T>): Promise<T> {
+    if (this.#pendingBytes >= maxPendingBytes)
+      throw new ClusterError('too-many-requests', 'too many passwords are waiting to be checked');
+    const bytes = Math.max(minRequestBytes, request.requestBytes ?? 0);
+    this.#pendingBytes += bytes;
     try {
-      return await work();
+      return await this.#threads.run(1, request, work);
     } finally {
-      const next = this.#waiting.shift();
-      if (next === undefined) this.#running -= 1;
-      else next();
+      this.#pendingBytes -= bytes;
     }
-  }
-
-  /** Resolves when a running check has finished. */
-  #turn(): Promise<void> {
-    if (this.#waiting.length >= waitingMax) {
-      throw new ClusterError('too-many-requests', `${waitingMax} passwords are waiting to be checked`);
-    }
-    return new Promise((resolve) => this.#waiting.push(resolve));
   }
 }

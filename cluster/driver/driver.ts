@@ -6,10 +6,12 @@ import type { Entry, Message, RaftStatus, Ready, SnapshotMetadata } from '../raf
 import { ProposalBacklog } from './backlog.js';
 import { installSnapshot } from './installation.js';
 import type { DriverDependencies, DriverOptions, Leadership, Proposal } from './parts.js';
+import { sendSnapshot } from './snapshot-sending.js';
 import { StateCommitter } from './state-commits.js';
 import { TurnScheduler } from './turns.js';
 
 const contradiction = "the leader's log contradicts an entry that is committed here";
+const stalledDisk = "transferring leadership because this member's disk has stalled";
 const lateHeartbeat =
   'leader failed to send out heartbeat on time; took too long, leader is overloaded likely from slow disk';
 
@@ -177,7 +179,9 @@ export class Driver {
 
   #feedRaft(): void {
     const { raft } = this.#parts;
+    const { diskStalls } = raft;
     for (; this.#ticks > 0; this.#ticks -= 1) raft.tick();
+    if (raft.diskStalls > diskStalls) this.#log.warn(stalledDisk, { 'local-member-id': raft.id }, stalledDisk);
     const messages = this.#inbox;
     this.#inbox = [];
     for (const message of messages) {
@@ -265,22 +269,10 @@ export class Driver {
   }
 
   #sendSnapshot(to: MemberId): void {
-    const { raft, network, snapshots, logger } = this.#parts;
-    const report = (result: 'sent' | 'failed') => {
-      raft.reportSnapshot(to, result);
+    void sendSnapshot(this.#parts, to).then((result) => {
+      this.#parts.raft.reportSnapshot(to, result);
       this.#turns.wake();
-    };
-    logger.info('sending a snapshot', { to });
-    snapshots.send(to, network).then(
-      () => {
-        logger.info('sent a snapshot', { to });
-        report('sent');
-      },
-      (error: unknown) => {
-        logger.warn('failed to send a snapshot', { to, error });
-        report('failed');
-      },
-    );
+    });
   }
 
   #install(ready: Ready, mark: SnapshotMetadata): void {

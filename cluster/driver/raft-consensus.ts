@@ -6,6 +6,7 @@ import { majorityOf } from '../members/reconfiguration.js';
 import { Metrics } from '../metrics.js';
 import { type ClusterId, formatHexId, type MemberId, noMember } from '../numbers.js';
 import { type Action, type ActionOutcome, type Caller, entryKindOf } from '../operations/action.js';
+import { maxReplicatedEntryBytes } from '../peers/limits.js';
 import type { PendingProposals } from '../proposals.js';
 import type { Driver } from './driver.js';
 import type { StateMachine } from './machine.js';
@@ -59,6 +60,7 @@ export class RaftConsensus implements Consensus {
     this.#admit(proposals.size);
     const id = proposals.nextId();
     const data = encodeCommand({ proposal: id, caller, action });
+    this.#checkReplicable(data);
     const outcome = proposals.wait(id, clock.now() + this.#limits.requestTimeoutMs, signal);
     driver.propose({ kind: entryKindOf(action), id, data });
     return outcome;
@@ -133,6 +135,16 @@ export class RaftConsensus implements Consensus {
         },
       );
     }
+  }
+
+  /** An entry that peers reject would block all later ones. */
+  #checkReplicable({ length }: Uint8Array): void {
+    if (length <= maxReplicatedEntryBytes) return;
+    const { voters, learners } = this.#parts.driver.status().membership;
+    if (voters.length + learners.length === 1) return;
+    throw new ClusterError('request-too-large', `replicated writes are limited to ${maxReplicatedEntryBytes} bytes`, {
+      length,
+    });
   }
 
   #sweep(): void {

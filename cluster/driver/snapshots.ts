@@ -1,10 +1,11 @@
 import { mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { ClusterError } from '../errors.js';
+import { unreadableFileError } from '../log/failures.js';
 import type { Log } from '../log/log.js';
 import { nodeDisk } from '../log/node-disk.js';
 import { index, type MemberId, memberId, noMember, term } from '../numbers.js';
-import type { PeerNetwork } from '../peers/network.js';
+import type { OnSnapshotProgress, PeerNetwork } from '../peers/network.js';
 import type { HardState, SnapshotMetadata } from '../raft/types.js';
 import type { StateMachine } from './machine.js';
 
@@ -38,7 +39,7 @@ export class SnapshotFiles {
     return this.#underWay;
   }
 
-  async send(to: MemberId, network: PeerNetwork): Promise<void> {
+  async send(to: MemberId, network: PeerNetwork, onProgress?: OnSnapshotProgress): Promise<void> {
     this.#copies += 1;
     this.#underWay += 1;
     const file = join(this.#outgoing, `${this.#copies}.db`);
@@ -49,7 +50,7 @@ export class SnapshotFiles {
       if (atTerm === undefined)
         throw new ClusterError('snapshot-damaged', `the log no longer knows the term of entry ${at}`, { index: at });
       const membership = this.#machine.membershipAt(at);
-      await network.sendSnapshot(to, { index: at, term: atTerm, membership }, file);
+      await network.sendSnapshot(to, { index: at, term: atTerm, membership }, file, onProgress);
     } finally {
       this.#underWay -= 1;
       await rm(file, { force: true });
@@ -91,11 +92,12 @@ export class SnapshotFiles {
   }
 
   async #interrupted(): Promise<SnapshotMetadata | undefined> {
+    const path = join(this.#incoming, markFile);
     try {
-      return decodeMark(await readFile(join(this.#incoming, markFile), 'utf8'));
+      return decodeMark(await readFile(path, 'utf8'));
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
-      throw error;
+      throw unreadableFileError(path, error);
     }
   }
 
@@ -124,6 +126,7 @@ function decodeMark(text: string): SnapshotMetadata {
     term: atTerm,
     ...membership
   } = JSON.parse(text) as Record<string, number> & Record<'voters' | 'outgoing' | 'learners', string[]>;
+  if (![at, atTerm].every(Number.isSafeInteger)) throw new TypeError('the index or term is missing');
   const ids = (texts: readonly string[]) => texts.map((id) => memberId(BigInt(id)));
   return {
     index: index(Number(at)),

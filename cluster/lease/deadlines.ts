@@ -15,6 +15,8 @@ interface Timer {
   checkpointAt: number;
   /** Whether the log has a checkpoint of the lease, or one is being proposed. */
   checkpointed: boolean;
+  /** Whether `due` has returned it. Its revocation may be in the log, so it must never be extended. */
+  isExpired: boolean;
   /** The sort key in the heap; never later than `deadline` and `checkpointAt`. */
   wakesAt: number;
 }
@@ -47,6 +49,15 @@ export class LeaseDeadlines implements LeaseObserver {
     this.follow();
     this.#leading = true;
     for (const lease of leases) this.#add(lease, extendMs);
+  }
+
+  /** Gives all leases back `ms`, in which they could not be renewed. No lease gets more than its TTL from now. */
+  extend(ms: number): void {
+    const now = this.#now();
+    for (const timer of this.#timers.values()) {
+      if (timer.isExpired) continue;
+      timer.deadline = Math.max(timer.deadline, Math.min(timer.deadline + ms, now + timer.seconds * 1000));
+    }
   }
 
   follow(): void {
@@ -122,7 +133,8 @@ export class LeaseDeadlines implements LeaseObserver {
       if (timer === undefined || timer.wakesAt > now) break;
       this.#heap.pop();
       if (this.#timers.get(timer.id) !== timer) continue;
-      if (timer.deadline <= now) expired.push(timer.id);
+      timer.isExpired = timer.deadline <= now;
+      if (timer.isExpired) expired.push(timer.id);
       else {
         if (timer.checkpointAt <= now) checkpoints.push(this.#checkpoint(timer, now));
         this.#push(timer);
@@ -143,7 +155,15 @@ export class LeaseDeadlines implements LeaseObserver {
 
   #add({ id, seconds, remainingSeconds }: Lease, extendMs: number): void {
     const left = remainingSeconds > 0 ? remainingSeconds : seconds;
-    const timer = { id, seconds, deadline: 0, checkpointAt: 0, checkpointed: remainingSeconds > 0, wakesAt: 0 };
+    const timer = {
+      id,
+      seconds,
+      deadline: 0,
+      checkpointAt: 0,
+      checkpointed: remainingSeconds > 0,
+      isExpired: false,
+      wakesAt: 0,
+    };
     this.#begin(timer, left * 1000 + extendMs);
     this.#timers.set(id, timer);
     this.#push(timer);

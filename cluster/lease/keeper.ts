@@ -58,6 +58,8 @@ const passing: ReadonlySet<ClusterErrorCode> = new Set<ClusterErrorCode>([
 export class LeaseKeeper {
   readonly #parts: KeeperParts;
   readonly #leadership: ConfirmedLeadership;
+  /** Rejects each batch that is waiting for a leader's response, with the leader that it was sent to. */
+  readonly #unanswered = new Map<(error: ClusterError) => void, MemberId>();
   #queue: Waiter[] = [];
   #waiting = 0;
   #sendIsDue = false;
@@ -92,6 +94,13 @@ export class LeaseKeeper {
   /** Answers requests from another member that considers this one the leader. @throws ClusterError not-leader */
   async answer(requests: Uint8Array): Promise<Uint8Array> {
     return encodeLeaseResponses(await this.#asLeader(decodeLeaseRequests(requests)));
+  }
+
+  /** Call on every leader change. Repeats the batches sent to another leader, which may hang until the leases expire. */
+  leaderIs(leader: MemberId): void {
+    if (leader === noMember) return;
+    for (const [reject, sentTo] of this.#unanswered)
+      if (sentTo !== leader) reject(new ClusterError('leader-changed', 'the leader has changed'));
   }
 
   /** Rejects all new requests at once, and waiting ones when they are next processed. */
@@ -173,13 +182,20 @@ export class LeaseKeeper {
     const { consensus, ask } = this.#parts;
     const { leader, memberId } = consensus.status();
     if (leader === noMember) throw new ClusterError('no-leader', 'there is no leader');
-    if (leader === memberId) return this.#asLeader(requests);
-    const answers = decodeLeaseResponses(await ask(leader, encodeLeaseRequests(requests)));
+    if (leader === memberId) return this.#whileLeading(leader, this.#asLeader(requests));
+    const answers = decodeLeaseResponses(await this.#whileLeading(leader, ask(leader, encodeLeaseRequests(requests))));
     // The caller must be identified again here, so this member first applies the user and role changes that the leader
     // has applied.
     const isStale = answers.some((answer) => answer.kind === 'refused' && answer.error.code === 'auth-old-revision');
     if (isStale) await consensus.linearize();
     return answers;
+  }
+
+  #whileLeading<Response>(leader: MemberId, response: Promise<Response>): Promise<Response> {
+    return new Promise((resolve, reject) => {
+      this.#unanswered.set(reject, leader);
+      void response.then(resolve, reject).then(() => this.#unanswered.delete(reject));
+    });
   }
 
   #asLeader(requests: readonly LeaseRequest[]) {

@@ -6,6 +6,7 @@ import type { LeaseId, Term } from '../numbers.js';
 import type { LeaseAction } from '../operations/action.js';
 import type { LeaseDeadlines } from './deadlines.js';
 import type { Leases } from './leases.js';
+import { type ApplyProgress, OutageDetector } from './outages.js';
 
 interface LessorParts {
   readonly leases: Leases;
@@ -15,6 +16,7 @@ interface LessorParts {
   /** Resolves once the action is applied here. */
   readonly propose: (action: LeaseAction) => Promise<unknown>;
   readonly linearize: () => Promise<void>;
+  readonly progress: () => ApplyProgress;
   readonly clock: Clock;
   readonly logger: Logger;
   /** Time by which a new leader extends every lease. */
@@ -32,6 +34,7 @@ const retryMs = 1000;
 /** Revokes expired leases and writes checkpoints of long ones, while this member leads. */
 export class Lessor {
   readonly #parts: LessorParts;
+  readonly #outages: OutageDetector;
   readonly #stop: Cancel;
   /** The term in which this member was elected, and the one in which this lessor is ready. */
   #elected: Term | undefined;
@@ -40,6 +43,7 @@ export class Lessor {
 
   constructor(parts: LessorParts) {
     this.#parts = parts;
+    this.#outages = new OutageDetector(lookMs, parts.clock.now());
     this.#stop = parts.clock.every(lookMs, () => void this.#look());
   }
 
@@ -111,10 +115,10 @@ export class Lessor {
   async #look(): Promise<void> {
     const { deadlines } = this.#parts;
     const term = this.#term;
-    if (term === undefined || this.#busy) return;
+    if (!this.#compensateOutage() || term === undefined || this.#busy) return;
     this.#busy = true;
     try {
-      while (this.#term === term) {
+      do {
         const { expired, checkpoints } = deadlines.due(leasesMax);
         if (expired.length === 0 && checkpoints.length === 0) return;
         if (checkpoints.length > 0)
@@ -122,10 +126,19 @@ export class Lessor {
         for (const ids of this.#batches(expired))
           if (await this.#propose({ kind: 'lease-expire', ids, term }, () => deadlines.postpone(ids, retryMs)))
             this.#expired(ids);
-      }
+      } while (this.#term === term && this.#compensateOutage());
     } finally {
       this.#busy = false;
     }
+  }
+
+  /** Extends the leases after a period in which renewals could not be served. Returns false while it lasts. */
+  #compensateOutage(): boolean {
+    const { clock, deadlines, progress } = this.#parts;
+    const outageMs = this.#outages.check(clock.now(), progress());
+    if (outageMs === 'ongoing') return false;
+    if (outageMs > 0) deadlines.extend(outageMs);
+    return true;
   }
 
   #expired({ length }: readonly LeaseId[]): void {

@@ -13,6 +13,14 @@ export const logDamagedError = (
 const errnoOf = (cause: unknown): string | undefined =>
   cause instanceof Error && 'code' in cause && typeof cause.code === 'string' ? cause.code : undefined;
 
+/** A file that the log depends on cannot be opened, or its content is invalid. */
+export function unreadableFileError(path: string, cause: unknown): ClusterError {
+  const errno = errnoOf(cause);
+  if (errno === undefined) return logDamagedError(path, 'the file is damaged', { cause });
+  const hint = "check the file's owner and permissions, and the disk, then start the member again";
+  return new ClusterError('log-damaged', `${path}: cannot be read (${errno})`, { path, errno, hint, cause });
+}
+
 /** Converts an error of the disk into the error that the member stops with. */
 function diskFailure(cause: unknown, path: string, doing: string, bytes: number): ClusterError {
   if (cause instanceof ClusterError) return cause;

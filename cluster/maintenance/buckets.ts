@@ -30,6 +30,7 @@ const nothing = new Uint8Array();
 export const metaKeys = {
   index: 'consistent_index',
   term: 'term',
+  confState: 'confState',
   scheduled: 'scheduledCompactRev',
   finished: 'finishedCompactRev',
   version: 'storageVersion',
@@ -97,18 +98,18 @@ function leaseRows({ table }: ReadView): readonly Row[] {
 }
 
 /** etcd stores members as JSON, with the id as a 64-bit number. */
-const memberRows = (members: readonly Member[]): readonly Row[] =>
-  members
-    .map(({ id, name, peerUrls, clientUrls, isLearner }): Row => {
-      const fields = {
-        peerURLs: peerUrls,
-        ...(isLearner ? { isLearner } : {}),
-        ...(name === '' ? {} : { name }),
-        ...(clientUrls.length === 0 ? {} : { clientURLs: clientUrls }),
-      };
-      return [text(formatHexId(id)), text(`{"id":${BigInt.asUintN(64, id)},${JSON.stringify(fields).slice(1)}`)];
-    })
-    .sort(byKey);
+export function memberJson({ id, name, peerUrls, clientUrls, isLearner }: Member): Buffer {
+  const fields = {
+    peerURLs: peerUrls,
+    ...(isLearner ? { isLearner } : {}),
+    ...(name === '' ? {} : { name }),
+    ...(clientUrls.length === 0 ? {} : { clientURLs: clientUrls }),
+  };
+  return text(`{"id":${BigInt.asUintN(64, id)},${JSON.stringify(fields).slice(1)}`);
+}
+
+export const memberRows = (members: readonly Member[]): readonly Row[] =>
+  members.map((member): Row => [text(formatHexId(member.id)), memberJson(member)]).sort(byKey);
 
 /** Ids of removed members, which are never reused. */
 const removedRows = (ids: ReadonlySet<MemberId>): readonly Row[] =>
@@ -128,4 +129,4 @@ function metaRows(view: ReadView, term: Term): readonly Row[] {
 /** etcd treats 0 as unknown. */
 const indexOf = (index: Index): number => Math.max(1, index);
 
-const byKey = ([a]: Row, [b]: Row): number => Buffer.compare(a, b);
+export const byKey = ([a]: Row, [b]: Row): number => Buffer.compare(a, b);

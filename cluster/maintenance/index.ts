@@ -1,8 +1,10 @@
 export { AutoCompactor, type Retention } from './auto-compaction.js';
-export { storageVersion } from './buckets.js';
+export { memberJson, storageVersion } from './buckets.js';
 export { CorruptionChecker, HashKvResponder } from './corruption.js';
+export { type EtcdRaftState, writeEtcdDatabase } from './etcd-database.js';
 export type { KvHash } from './hash-kv.js';
 export { Maintenance } from './maintenance.js';
-export { type SnapshotSummary, summarizeSnapshot, writeBumpedSnapshot } from './revision-bump.js';
+export { readSnapshotRange } from './snapshot-range.js';
 export { SnapshotReader, type SnapshotReadOptions, type SnapshotStatus, snapshotStatus } from './snapshot-reader.js';
+export { type SnapshotSummary, summarizeSnapshot } from './snapshot-summary.js';
 export { yieldToEventLoop } from './view.js';

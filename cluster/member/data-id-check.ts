@@ -128,7 +128,7 @@ export class DataIdCheck {
     const former = (await lookUpAnyCluster?.([member]))?.find(
       (one) => one.name === self.name && hasStarted(one) && one.peerUrls.some((url) => ownUrls.includes(url)),
     );
-    return former === undefined ? undefined : dataLost(former, member);
+    return former === undefined ? undefined : knownToOtherCluster(former, member);
   }
 
   async #isAcceptedBy(member: Member): Promise<boolean> {
@@ -209,6 +209,18 @@ const dataLost = ({ id, name }: Pick<Member, 'id' | 'name'>, by: Member): Cluste
     'data-dir-refused',
     `the data of ${name} is lost: member ${formatHexId(id)} has already been bootstrapped, according to ${by.name || formatHexId(by.id)}`,
     { id: formatHexId(id), name, hint: `start it with its previous data folder, or replace it: ${replace(name)}` },
+  );
+
+/** A lost data folder cannot be told apart from a cluster that is being rebuilt in place, so the hint covers both. */
+const knownToOtherCluster = ({ id, name }: Member, by: Member): ClusterError =>
+  new ClusterError(
+    'data-dir-refused',
+    `the data of ${name} is lost: ${by.name || formatHexId(by.id)} belongs to another cluster than these flags would create, and ${name} has already been bootstrapped there as member ${formatHexId(id)}`,
+    {
+      id: formatHexId(id),
+      name,
+      hint: `to create a new cluster, stop all members of the old one first. To rejoin the old one, start with the previous data folder, or run: ${replace(name)}`,
+    },
   );
 
 const encode = (content: Readonly<Record<string, unknown>>): Uint8Array => Buffer.from(JSON.stringify(content));

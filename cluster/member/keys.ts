@@ -6,7 +6,7 @@ import type { TableSource } from '../tables.js';
 export class KvProxy {
   readonly #options: KvOptions;
   #kv: Kv;
-  readonly range: Kv['range'] = (range) => this.#kv.range(range);
+  readonly range: Kv['range'] = (range, maxBytes) => this.#kv.range(range, maxBytes);
   readonly changes: Kv['changes'] = (from) => this.#kv.changes(from);
   readonly apply = ((operation: Parameters<Kv['apply']>[0]) => this.#kv.apply(operation)) as Kv['apply'];
   readonly keysOf: Kv['keysOf'] = (lease) => this.#kv.keysOf(lease);

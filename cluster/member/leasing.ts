@@ -25,6 +25,7 @@ export function createLeaseServices(parts: LeasingParts): { readonly lessor: Les
     countKeysOf: (lease, max) => keys.countKeysOf(lease, max),
     propose: (action) => consensus.propose(action, undefined),
     linearize: () => consensus.linearize(),
+    progress: () => consensus.status(),
     clock,
     logger,
     extendMs: electionMs,

@@ -391,6 +391,7 @@ export class Replica {
       leader: leader === noMember ? 'none' : formatHexId(leader),
     });
     this.consensus.leaderIs(leader);
+    this.leaseKeeper.leaderIs(leader);
     this.#lessor.leadsIn(role === 'leader' ? term : undefined);
     if (role !== 'leader' || this.state.auth.bootstrapped || this.#bootstrapProposed) return;
     this.#bootstrapProposed = true;

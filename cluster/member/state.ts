@@ -193,8 +193,8 @@ export class MemberState implements StateMachine {
 
   async #replaceBy(file: string, mark: SnapshotMetadata): Promise<void> {
     const before = this.#backend;
-    await Backend.install(this.#backendOptions.path, file);
-    this.#backend = await Backend.open(this.#backendOptions);
+    const verified = await Backend.install(this.#backendOptions.path, file);
+    this.#backend = await Backend.open(this.#backendOptions, verified);
     const tables = this.#backend.table;
     this.keys.reload(tables);
     this.leases.reload(tables);

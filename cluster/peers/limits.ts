@@ -42,6 +42,9 @@ export const defaultLimits: PeerLimits = {
   snapshotChunkBytes: 256 * 1024,
 };
 
+/** The largest entry that members of every version accept from a peer. */
+export const maxReplicatedEntryBytes = defaultLimits.frameBytesMax - mebibyte;
+
 interface SendQueueLimits {
   readonly messagesMax: number;
   readonly bytesMax: number;
@@ -89,8 +92,11 @@ export class SendQueue {
   #drop({ messagesMax, bytesMax }: SendQueueLimits, mayGo: (message: Message) => boolean): void {
     let left = this.#messages.length;
     if (left <= messagesMax && this.#bytes <= bytesMax) return;
+    // One message may exceed the limit. Otherwise a large entry could never be replicated, nor any entry after it.
+    const largest = this.#messages.reduce((most, message) => Math.max(most, bytesOfMessage(message)), 0);
+    const allowedBytes = largest > bytesMax / 2 ? bytesMax + largest : bytesMax;
     this.#messages = this.#messages.filter((message) => {
-      if ((left <= messagesMax && this.#bytes <= bytesMax) || !mayGo(message)) return true;
+      if ((left <= messagesMax && this.#bytes <= allowedBytes) || !mayGo(message)) return true;
       left -= 1;
       this.#bytes -= bytesOfMessage(message);
       return false;

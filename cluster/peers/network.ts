@@ -43,7 +43,7 @@ export interface PeerNetwork {
    * resolved. Rejects with ClusterError: connection-failed, snapshot-damaged, stopped, cancelled (the peer was
    * removed). The file must exist until then. The caller reports the result to raft.
    */
-  sendSnapshot(to: MemberId, mark: SnapshotMetadata, file: string): Promise<void>;
+  sendSnapshot(to: MemberId, mark: SnapshotMetadata, file: string, onProgress?: OnSnapshotProgress): Promise<void>;
   /**
    * Calls back with a complete, verified and synced file in the snapshot folder, which the callback takes over. The
    * sender waits for the callback; if it rejects, so does the sender's `sendSnapshot`, and the file is removed if it
@@ -72,3 +72,5 @@ export interface PeerNetwork {
   /** Stops listening and closes all streams, within a bounded time. No callbacks follow. */
   close(): Promise<void>;
 }
+
+export type OnSnapshotProgress = (sentBytes: number, totalBytes: number) => void;

@@ -14,7 +14,13 @@ import type { DialOptions } from './dial.js';
 import type { PeerIdentity } from './handshake.js';
 import { InboundStreams } from './inbound.js';
 import { defaultLimits, type PeerLimits } from './limits.js';
-import { isSamePeerNowNamed, type Peer, type PeerNetwork, type RpcHandler } from './network.js';
+import {
+  isSamePeerNowNamed,
+  type OnSnapshotProgress,
+  type Peer,
+  type PeerNetwork,
+  type RpcHandler,
+} from './network.js';
 import { messagesPath, PeerLink } from './peer-link.js';
 import type { PeerStream } from './peer-stream.js';
 import { encodeRpcError, encodeRpcResponse, RpcClient, rpcPath, serveRpc } from './rpc.js';
@@ -167,9 +173,14 @@ export class TcpPeerNetwork implements PeerNetwork {
     return this.#connections.get(id)?.link.connectedMs ?? 0;
   }
 
-  async sendSnapshot(to: MemberId, mark: SnapshotMetadata, file: string): Promise<void> {
+  async sendSnapshot(
+    to: MemberId,
+    mark: SnapshotMetadata,
+    file: string,
+    onProgress?: OnSnapshotProgress,
+  ): Promise<void> {
     const { link, stop } = this.#connectionsTo(to);
-    await this.#measured(to, () => sendSnapshot(this.#dialing, link.peer, mark, file, stop.signal));
+    await this.#measured(to, () => sendSnapshot(this.#dialing, link.peer, { mark, file, onProgress }, stop.signal));
   }
 
   async #measured(to: MemberId, send: () => Promise<void>): Promise<void> {

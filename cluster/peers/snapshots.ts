@@ -9,27 +9,35 @@ import { int64ToNumber } from '../wire/fields.js';
 import { quorate } from '../wire/generated/messages.js';
 import { snapshotMetadataFromProto, snapshotMetadataToProto } from './codec.js';
 import { type DialOptions, dialAny } from './dial.js';
-import type { Peer } from './network.js';
+import type { OnSnapshotProgress, Peer } from './network.js';
 import type { PeerStream } from './peer-stream.js';
 import { decodeRpcResponse } from './rpc.js';
 
 export const snapshotPath = '/quorate.Peer/Snapshot';
 
+interface OutgoingSnapshot {
+  readonly mark: SnapshotMetadata;
+  readonly file: string;
+  readonly onProgress: OnSnapshotProgress | undefined;
+}
+
 /** Sends a file over its own connection, so that it does not delay messages. See PeerNetwork.sendSnapshot. */
 export async function sendSnapshot(
   dialing: DialOptions,
   peer: Peer,
-  mark: SnapshotMetadata,
-  file: string,
+  snapshot: OutgoingSnapshot,
   stop: AbortSignal,
 ): Promise<void> {
-  const handle = await opened(file);
+  const handle = await opened(snapshot.file);
   try {
     const stream = await dialAny(dialing, peer, snapshotPath, stop);
     try {
       const answer = answerOf(stream, peer);
       // The receiver may refuse the snapshot before everything is sent.
-      await Promise.race([answer, write(stream, handle, mark, dialing.limits.snapshotChunkBytes).then(() => answer)]);
+      await Promise.race([
+        answer,
+        write(stream, handle, snapshot, dialing.limits.snapshotChunkBytes).then(() => answer),
+      ]);
     } catch (error) {
       stop.throwIfAborted();
       throw error;
@@ -49,13 +57,16 @@ async function opened(file: string): Promise<FileHandle> {
   }
 }
 
-async function write(stream: PeerStream, file: FileHandle, mark: SnapshotMetadata, chunkBytes: number) {
+async function write(stream: PeerStream, file: FileHandle, { mark, onProgress }: OutgoingSnapshot, chunkBytes: number) {
   const { size } = await file.stat();
   const hash = createHash('sha256');
   await part(stream, { head: { mark: snapshotMetadataToProto(mark), size } });
+  let sent = 0;
   for await (const chunk of file.createReadStream({ highWaterMark: chunkBytes, autoClose: false })) {
     hash.update(chunk);
     await part(stream, { chunk });
+    sent += chunk.length;
+    onProgress?.(sent, size);
   }
   await part(stream, { sha256: hash.digest() });
 }

@@ -75,6 +75,7 @@ export class RaftCore {
   leader: MemberId = noMember;
   /** The last applied entry; `membership` is the membership as of this entry. */
   applied: Index;
+  diskStalls = 0;
   #term: Term;
   #vote: MemberId;
   #commit: Index;

@@ -1,5 +1,6 @@
 import { type Index, index, type MemberId, noMember } from '../numbers.js';
 import type { ProposeResult, RaftCore, RoleBehaviour, RoleTransitions } from './core.js';
+import { DiskStallDetector } from './disk-stall.js';
 import { Inflights, type Progress } from './progress.js';
 import { ReadIndexQueue } from './reads.js';
 import { Replication } from './replication.js';
@@ -20,6 +21,7 @@ export class Leader implements RoleBehaviour {
   readonly #replication: Replication;
   readonly #reads = new ReadIndexQueue();
   readonly #transfer: LeadershipTransfer;
+  readonly #diskStall: DiskStallDetector;
   readonly #uncommitted = new Inflights();
   readonly #uncommittedBytesMax: number;
   readonly #changes: MembershipChangeQueue;
@@ -32,6 +34,7 @@ export class Leader implements RoleBehaviour {
     this.#transitions = transitions;
     this.#replication = new Replication(core, electedAlone);
     this.#transfer = new LeadershipTransfer(core.options.electionTicks);
+    this.#diskStall = new DiskStallDetector(core);
     this.#uncommittedBytesMax = core.options.uncommittedBytesMax ?? uncommittedBytesMaxDefault;
     // Raft §8: committing an entry of its own term tells a leader which entries are committed.
     this.#append('empty', [noData], 0);
@@ -54,6 +57,7 @@ export class Leader implements RoleBehaviour {
   tick(): void {
     this.#transfer.tick();
     this.#transferIfRemoved();
+    this.#transferIfStalled();
     this.#heartbeatElapsed += 1;
     if (this.#heartbeatElapsed >= this.#core.options.heartbeatTicks) this.#heartbeat();
     this.#core.timer.tick();
@@ -171,6 +175,19 @@ export class Leader implements RoleBehaviour {
    */
   #transferIfRemoved(): void {
     if (this.#core.quorum.includes(this.#core.id) || this.#transfer.isUnderWay) return;
+    this.#transferToMostAdvanced();
+  }
+
+  #transferIfStalled(): void {
+    if (this.#transfer.isUnderWay) return;
+    const action = this.#diskStall.tick();
+    if (action === 'probe') this.#append('empty', [noData], 0);
+    if (action !== 'transfer') return;
+    this.#core.diskStalls += 1;
+    this.#transferToMostAdvanced();
+  }
+
+  #transferToMostAdvanced(): void {
     const successor = this.#replication.mostAdvanced();
     if (successor !== undefined) this.#transfer.begin(successor);
   }

@@ -79,6 +79,11 @@ export class Raft {
     return this.#core.membership;
   }
 
+  /** How often this member has started a leadership transfer because its disk had stalled. */
+  get diskStalls(): number {
+    return this.#core.diskStalls;
+  }
+
   tick(): void {
     this.#behaviour.tick();
   }

@@ -2,7 +2,10 @@ import type { Index, MemberId, Term } from '../numbers.js';
 
 // Types shared by raft, the log, the transport and the driver. For terms and rules see the Raft paper and thesis.
 
-/** `empty`: a new leader's first entry (Raft §8). `membership`: a membership change, encoded by members/. */
+/**
+ * `empty`: a new leader's first entry (Raft §8), or a probe of the followers' disks. `membership`: a membership change,
+ * encoded by members/.
+ */
 export type EntryKind = 'command' | 'empty' | 'membership';
 
 export interface Entry {

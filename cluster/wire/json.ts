@@ -143,7 +143,7 @@ function jsonOf(type: protobuf.Type, message: JsonObject): JsonObject {
 function jsonOfValue({ resolvedType }: protobuf.Field, value: unknown): unknown {
   if (resolvedType instanceof Type) return jsonOf(resolvedType, value as JsonObject);
   if (resolvedType instanceof Enum) return resolvedType.valuesById[value as number] ?? value;
-  if (value instanceof Uint8Array) return Buffer.from(value).toString('base64');
+  if (value instanceof Uint8Array) return Buffer.from(value.buffer, value.byteOffset, value.length).toString('base64');
   return Long.isLong(value) ? value.toString() : value;
 }
 

@@ -51,22 +51,32 @@ const framer =
     return frame;
   };
 
-/** A response that was encoded in parts, including the header. */
+/** A response that was encoded in parts. It can be read once, and frees each part as it is taken. */
 export class EncodedChunks {
-  readonly pieces: readonly Buffer[];
+  /** Includes the frame header. */
   readonly length: number;
+  /** In reverse order. */
+  readonly #parts: Buffer[];
 
   /** @param parts encoded fields of one message, in order */
   constructor(parts: readonly Uint8Array[]) {
-    const bytes = parts.reduce((sum, { length }) => sum + length, 0);
+    this.length = parts.reduce((sum, { length }) => sum + length, frameHeaderBytes);
+    this.#parts = parts.map((part) => Buffer.from(part.buffer, part.byteOffset, part.length)).reverse();
+  }
+
+  *takeFields(): Generator<Buffer> {
+    for (let part = this.#parts.pop(); part !== undefined; part = this.#parts.pop()) yield part;
+  }
+
+  *takeFrame(): Generator<Buffer> {
     const header = Buffer.alloc(frameHeaderBytes);
-    header.writeUInt32BE(bytes, 1);
-    this.length = header.length + bytes;
-    this.pieces = [header, ...parts.map((part) => Buffer.from(part.buffer, part.byteOffset, part.length))];
+    header.writeUInt32BE(this.length - frameHeaderBytes, 1);
+    yield header;
+    yield* this.takeFields();
   }
 
   whole(): Buffer {
-    return Buffer.concat(this.pieces, this.length);
+    return Buffer.concat([...this.takeFrame()], this.length);
   }
 }
 

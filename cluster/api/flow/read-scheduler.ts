@@ -1,6 +1,6 @@
 import { ClusterError } from '../../errors.js';
 import type { CallContext } from '../context.js';
-import type { UnreadResponses } from './unread-responses.js';
+import { type ReadQueue, UnreadResponses } from './unread-responses.js';
 
 /** How long small reads run before other work gets its turn. */
 const turnMs = 10;
@@ -13,15 +13,15 @@ const restMs = 1;
 
 /**
  * Schedules reads, so that hundreds of them at once do not block other work. Large reads run one at a time, with pauses
- * while other work is active. Connections take turns, and each continues its started calls before new ones, so a client
- * with few requests does not wait behind one with many. Connections with too many unread responses must read them
- * first.
+ * while other work is active. Connections take turns, so a client with few requests does not wait behind one with many,
+ * and a connection's new calls alternate with the pages of its started ranges. Connections with too many unread
+ * responses must read them first.
  */
 export class ReadScheduler {
   readonly #now: () => number;
-  /** Connections with waiting calls, by the size of their last read. Connections that are full are in neither set. */
-  readonly #light = new Set<UnreadResponses>();
-  readonly #heavy = new Set<UnreadResponses>();
+  /** Queues with waiting calls, by the size of their last read. Connections that are full are in neither set. */
+  readonly #light = new Set<ReadQueue>();
+  readonly #heavy = new Set<ReadQueue>();
   #spentMs = 0;
   #isScheduled = false;
   /** Whether the pause after a large read is in progress. */
@@ -39,17 +39,16 @@ export class ReadScheduler {
    * @param hasBegun whether this continues an earlier read; it then waits for its turn, but not for unread responses
    */
   wait(context: CallContext, hasBegun = false): Promise<void> | undefined {
-    const { unread } = context;
-    if (this.#isFree(unread) && (hasBegun ? this.#heavy.size === 0 : mayBegin(unread))) return undefined;
+    const queue = queueOf(context, hasBegun);
+    if (this.#isFree(queue) && queue.waiting.length === 0 && (hasBegun ? this.#heavy.size === 0 : !isFull(queue)))
+      return undefined;
     return new Promise((resolve, reject) => {
       const isOver = (): boolean => {
         if (context.over) reject(new ClusterError('cancelled', 'the client disconnected before its turn'));
         return context.over;
       };
-      const call = { resume: resolve, isOver, hasBegun };
-      if (hasBegun) unread.waiting.unshift(call);
-      else unread.waiting.push(call);
-      this.#enqueue(unread);
+      queue.waiting.push({ resume: resolve, isOver });
+      this.#enqueue(queue);
     });
   }
 
@@ -59,7 +58,8 @@ export class ReadScheduler {
     this.take(context, () => undefined);
   }
 
-  take<Result>({ unread }: CallContext, read: () => Result): Result {
+  take<Result>(context: CallContext, read: () => Result, hasBegun = false): Result {
+    const queue = queueOf(context, hasBegun);
     const began = this.#now();
     try {
       return read();
@@ -67,26 +67,25 @@ export class ReadScheduler {
       const ended = this.#now();
       const tookMs = ended - began;
       this.#spentMs += tookMs;
-      unread.readsLarge = tookMs >= largeMs;
-      if (unread.readsLarge) [this.#isResting, this.#restingSince] = [true, ended];
+      queue.readsLarge = tookMs >= largeMs;
+      if (queue.readsLarge) [this.#isResting, this.#restingSince] = [true, ended];
       if (this.#isResting || this.#spentMs >= turnMs) this.#schedule();
       else if (this.#light.size > 0 || this.#heavy.size > 0) this.#release();
     }
   }
 
-  #isFree(unread: UnreadResponses): boolean {
-    return this.#spentMs < turnMs && !(unread.readsLarge && this.#isResting);
+  #isFree(queue: ReadQueue): boolean {
+    return this.#spentMs < turnMs && !(queue.readsLarge && this.#isResting);
   }
 
-  /** Adds a connection with waiting calls to its set, or waits until it has read its responses. */
-  #enqueue(unread: UnreadResponses): void {
-    const [first] = unread.waiting;
-    if (first === undefined) return;
-    if (unread.isFull && !first.hasBegun) {
-      unread.whenSpace(() => this.#enqueue(unread));
+  /** Adds a queue with waiting calls to its set, or waits until its connection has read its responses. */
+  #enqueue(queue: ReadQueue): void {
+    if (queue.waiting.length === 0) return;
+    if (queue instanceof UnreadResponses && queue.isFull) {
+      queue.whenSpace(() => this.#enqueue(queue));
       return;
     }
-    (unread.readsLarge ? this.#heavy : this.#light).add(unread);
+    (queue.readsLarge ? this.#heavy : this.#light).add(queue);
     this.#schedule();
   }
 
@@ -119,22 +118,24 @@ export class ReadScheduler {
   #release(): void {
     while (this.#spentMs < turnMs) {
       const from = !this.#isResting && this.#heavy.size > 0 ? this.#heavy : this.#light;
-      const [unread] = from;
-      if (unread === undefined) return;
-      from.delete(unread);
-      if (this.#resume(unread)) return;
+      const [queue] = from;
+      if (queue === undefined) return;
+      from.delete(queue);
+      if (this.#resume(queue)) return;
     }
   }
 
-  #resume(unread: UnreadResponses): boolean {
+  #resume(queue: ReadQueue): boolean {
     // The connection's state may have changed while it was waiting.
-    const mayGoOn = this.#isFree(unread) && (!unread.isFull || unread.waiting[0]?.hasBegun === true);
-    const call = mayGoOn ? unread.waiting.shift() : undefined;
-    this.#enqueue(unread);
+    const mayGoOn = this.#isFree(queue) && !isFull(queue);
+    const call = mayGoOn ? queue.waiting.shift() : undefined;
+    this.#enqueue(queue);
     if (call === undefined || call.isOver()) return false;
     call.resume();
     return true;
   }
 }
 
-const mayBegin = (unread: UnreadResponses): boolean => unread.waiting.length === 0 && !unread.isFull;
+const queueOf = ({ unread }: CallContext, hasBegun: boolean): ReadQueue => (hasBegun ? unread.pages : unread);
+
+const isFull = (queue: ReadQueue): boolean => queue instanceof UnreadResponses && queue.isFull;

@@ -1,19 +1,33 @@
 import type { Logger } from '../../logger.js';
+import { Semaphore } from '../../operations/semaphore.js';
+import { RangeBudget } from './range-budget.js';
+import { closeStalled, stallRounds, type UnreadResponseLimits } from './stalls.js';
+
+/**
+ * How many keys the proposed writes of one connection may return. The response to an applied write is always sent, so
+ * its memory can only be limited before the proposal.
+ */
+export const maxPendingResultKeys = 256;
 
 /** A call waiting for its turn to read the state. */
 interface WaitingCall {
   readonly resume: () => void;
   readonly isOver: () => boolean;
-  /**
-   * Whether the call has already read something. Such calls come first, so that a connection's responses are completed
-   * one by one.
-   */
-  readonly hasBegun: boolean;
 }
 
-export class UnreadResponses {
+/** Reads that take their turns in order. */
+export interface ReadQueue {
+  readonly waiting: WaitingCall[];
+  /** Whether the last read took long. */
+  readsLarge: boolean;
+}
+
+export class UnreadResponses implements ReadQueue {
   readonly remote: string;
   readonly waiting: WaitingCall[] = [];
+  /** The further pages of started ranges. They have their own queue, so that new calls do not wait behind them. */
+  readonly pages: ReadQueue = { waiting: [], readsLarge: false };
+  readonly pendingResultKeys = new Semaphore(maxPendingResultKeys);
   readsLarge = false;
   /** Number of consecutive checks in which the client had read nothing. */
   stalledRounds = 0;
@@ -31,6 +45,17 @@ export class UnreadResponses {
     this.#end = end;
   }
 
+  get ranges(): RangeBudget {
+    return this.#all.ranges;
+  }
+
+  /** Updates the size of a unary response. One response alone never fills the connection, so other calls pass it. */
+  resizeAnswer(from: number, to: number): void {
+    const maxBytes = this.#all.limits.connectionBytes / 2;
+    const counted = Math.min(to, maxBytes) - Math.min(from, maxBytes);
+    this.#change(to - from, counted);
+  }
+
   get bytes(): number {
     return this.#bytes;
   }
@@ -41,27 +66,22 @@ export class UnreadResponses {
     return this.#answerBytes >= this.#all.limits.connectionBytes || this.#all.exceededBy(this.#bytes);
   }
 
-  /** Whether the connection is far above its limit, so that responses to calls that are already running are refused. */
-  get isOverfull(): boolean {
-    return this.#answerBytes >= 4 * this.#all.limits.connectionBytes || (this.#bytes > 0 && this.isFull);
-  }
-
   /** `as`: whether the bytes belong to a streamed or a unary response. */
   hold(bytes: number, as: 'answer' | 'stream'): void {
-    if (this.#isClosed) return;
-    if (this.#bytes === 0) this.stalledRounds = 0;
-    this.#bytes += bytes;
-    if (as === 'answer') this.#answerBytes += bytes;
-    this.#all.change(this, bytes);
+    this.#change(bytes, as === 'answer' ? bytes : 0);
   }
 
   release(bytes: number, as: 'answer' | 'stream'): void {
+    this.hold(-bytes, as);
+  }
+
+  #change(bytes: number, answerBytes: number): void {
     if (this.#isClosed) return;
-    this.stalledRounds = 0;
-    this.#bytes -= bytes;
-    if (as === 'answer') this.#answerBytes -= bytes;
-    this.#all.change(this, -bytes);
-    this.notifySpace();
+    if (this.#bytes === 0 || bytes < 0) this.stalledRounds = 0;
+    this.#bytes += bytes;
+    this.#answerBytes += answerBytes;
+    this.#all.change(this, bytes);
+    if (bytes < 0) this.notifySpace();
   }
 
   whenSpace(callback: () => void): void {
@@ -97,30 +117,14 @@ export class UnreadResponses {
 /** Smaller responses are not counted, because that would slow down every call. `maxCallsPerConnection` limits them. */
 export const minTrackedResponseBytes = 4 * 1024;
 
-export interface UnreadResponseLimits {
-  /** Per connection; above it, its calls wait until it has read responses. */
-  readonly connectionBytes: number;
-  /**
-   * For all connections together; above it, those that use at least an equal share must wait, and those that do not
-   * read are closed.
-   */
-  readonly allBytes: number;
-  /** How long a connection may read nothing while the total is exceeded. */
-  readonly stallMs: number;
-}
-
-/**
- * Number of checks per `stallMs`. Counting checks instead of time avoids closing connections when this member's own
- * event loop was blocked.
- */
-const rounds = 4;
-
 /** Assumed size for a connection without unread responses when shares are compared: about one large response. */
 const firstAnswerBytes = 1024 ** 2;
 
 /** Large responses that clients have not read yet, on all connections together. */
 export class UnreadResponseBudget {
   readonly limits: UnreadResponseLimits;
+  /** Ranges of several pages are counted here instead. */
+  readonly ranges: RangeBudget;
   readonly #logger: Logger;
   readonly #holders = new Set<UnreadResponses>();
   readonly #waiting = new Set<UnreadResponses>();
@@ -129,6 +133,7 @@ export class UnreadResponseBudget {
 
   constructor(limits: UnreadResponseLimits, logger: Logger) {
     this.limits = limits;
+    this.ranges = new RangeBudget(limits, logger);
     this.#logger = logger;
   }
 
@@ -153,7 +158,8 @@ export class UnreadResponseBudget {
     this.#bytes += bytes;
     if (client.bytes > 0) this.#holders.add(client);
     else this.#holders.delete(client);
-    if (this.#isExceeded) this.#timer ??= setInterval(() => this.#endStalled(), this.limits.stallMs / rounds).unref();
+    if (this.#isExceeded)
+      this.#timer ??= setInterval(() => this.#endStalled(), this.limits.stallMs / stallRounds).unref();
     else if (wasExceeded) this.#notifyWaiting();
   }
 
@@ -178,12 +184,10 @@ export class UnreadResponseBudget {
   /** Closes the connections that have read nothing for the longest time, as many as necessary. */
   #endStalled(): void {
     for (const client of this.#holders) client.stalledRounds += 1;
-    const stalled = [...this.#holders].filter(({ stalledRounds }) => stalledRounds > rounds);
+    const stalled = [...this.#holders].filter(({ stalledRounds }) => stalledRounds > stallRounds);
     for (const client of stalled.sort((a, b) => b.stalledRounds - a.stalledRounds)) {
       if (!this.#isExceeded) return;
-      const fields = { 'remote-addr': client.remote, 'unread-bytes': client.bytes };
-      this.#logger.warn('closed a connection that does not read its answers', fields);
-      client.end();
+      closeStalled(client, client.bytes, this.#logger);
     }
     for (const client of this.#waiting) client.notifySpace();
   }

@@ -3,7 +3,7 @@ import type { Writable } from 'node:stream';
 import { grpcCodes } from '../../errors.js';
 import { EncodedChunks } from '../../wire/method.js';
 import { type ClientCertificate, ServerCall } from '../context.js';
-import { minTrackedResponseBytes, type UnreadResponses } from '../flow/unread-responses.js';
+import type { UnreadResponses } from '../flow/unread-responses.js';
 import { okTrailers, responseHeaders, type Status, trailersOf } from '../grpc-headers.js';
 import { responseChunkBytes } from '../limits.js';
 import type { Connection } from './connection.js';
@@ -26,12 +26,6 @@ function stopSending(stream: ServerHttp2Stream): void {
   stream.resume();
   stream.close(constants.NGHTTP2_NO_ERROR);
 }
-
-/** Sent to a connection that does not read its responses, while all connections together have too many unread ones. */
-const unreadTooMuch: Status = {
-  code: grpcCodes.RESOURCE_EXHAUSTED,
-  text: 'too many unread answers, most of them on this connection',
-};
 
 const expired: Status = { code: grpcCodes.DEADLINE_EXCEEDED, text: 'Deadline exceeded' };
 const invalidTimeout = (text: string): Status => ({
@@ -79,20 +73,13 @@ export class GrpcCall extends ServerCall {
   }
 
   answer(frame: Buffer | EncodedChunks): void {
-    const uncounted = frame.length - this.held;
-    if (frame.length >= minTrackedResponseBytes && uncounted > 0) {
-      if (this.held === 0 && this.unread.isOverfull) {
-        this.end(unreadTooMuch);
-        return;
-      }
-      this.hold(uncounted);
-    }
+    this.offer(frame.length);
     if (!this.settle(grpcCodes.OK)) return;
     this.#stream.on('wantTrailers', sendOk);
     this.#stream.respond(responseHeaders, withTrailers);
     if (frame.length <= responseChunkBytes) this.#stream.end(frame instanceof EncodedChunks ? frame.whole() : frame);
     else
-      writeInSlices(this.#stream, frame instanceof EncodedChunks ? frame.pieces : [frame], (bytes) =>
+      writeInSlices(this.#stream, frame instanceof EncodedChunks ? frame.takeFrame() : [frame], (bytes) =>
         this.release(bytes),
       );
   }
@@ -132,7 +119,7 @@ export class GrpcCall extends ServerCall {
  * and is freed with the stream, and the event loop is not blocked by encrypting everything at once.
  * @param onGone called with the number of bytes written to the connection
  */
-function writeInSlices(stream: Writable, pieces: readonly Buffer[], onGone: (bytes: number) => void): void {
+function writeInSlices(stream: Writable, pieces: Iterable<Buffer>, onGone: (bytes: number) => void): void {
   const slices = slicesOf(pieces);
   const next = (): void => {
     if (stream.destroyed) return;
@@ -151,7 +138,7 @@ function writeInSlices(stream: Writable, pieces: readonly Buffer[], onGone: (byt
 }
 
 /** Joins small pieces and splits large ones. */
-function* slicesOf(pieces: readonly Buffer[]): Generator<Buffer, undefined> {
+function* slicesOf(pieces: Iterable<Buffer>): Generator<Buffer, undefined> {
   let [small, bytes]: [Buffer[], number] = [[], 0];
   for (const piece of pieces) {
     for (let at = 0; at < piece.length; ) {

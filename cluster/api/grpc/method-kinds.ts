@@ -73,6 +73,7 @@ function single<Request extends object, Response>(
       const began = performance.now();
       counted.callStarted();
       counted.messageReceived(message.length);
+      call.requestBytes = message.length;
       let request: Request | undefined;
       try {
         checkSize(message, requestBytesMax);

@@ -13,13 +13,14 @@ import type { Logger } from '../../logger.js';
 import { noMember } from '../../numbers.js';
 import { FrameReader } from '../../wire/grpc-frames.js';
 import type { ServedMethod } from '../context.js';
+import type { UnreadResponseLimits } from '../flow/stalls.js';
 import {
   coalesceChunks,
   PartialRequest,
   requestBufferFullStatus,
   UnfinishedRequests,
 } from '../flow/unfinished-requests.js';
-import { UnreadResponseBudget, type UnreadResponseLimits } from '../flow/unread-responses.js';
+import { UnreadResponseBudget } from '../flow/unread-responses.js';
 import { framingErrorStatus, isCompressed, isGrpc, truncatedRequestStatus } from '../grpc-headers.js';
 import type { Gateway } from '../http/gateway.js';
 import { allowAllOrigins, type OriginOptions } from '../http/origins.js';

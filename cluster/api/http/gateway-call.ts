@@ -5,8 +5,9 @@ import { frameHeaderBytes } from '../../wire/grpc-frames.js';
 import { protoToJson } from '../../wire/json.js';
 import { EncodedChunks } from '../../wire/method.js';
 import { type ClientCertificate, ServerCall, verifiedClientCertificate } from '../context.js';
-import { minTrackedResponseBytes, type UnreadResponses } from '../flow/unread-responses.js';
+import type { UnreadResponses } from '../flow/unread-responses.js';
 import type { Status } from '../grpc-headers.js';
+import { type JsonWriter, jsonSliceBytes } from './json-writer.js';
 import { type HttpRequest, type HttpResponseWriter, sendResponse } from './page.js';
 
 const json = 'application/json';
@@ -20,6 +21,7 @@ interface GatewayCallOptions {
   /** Whether the method returns a stream of responses. */
   readonly lasting: boolean;
   readonly unread: UnreadResponses;
+  readonly writer: JsonWriter;
 }
 
 const expired: Status = { code: grpcCodes.DEADLINE_EXCEEDED, text: 'context deadline exceeded' };
@@ -59,9 +61,19 @@ export class GatewayCall extends ServerCall {
 
   answer(frame: Buffer | EncodedChunks): void {
     if (this.over) return;
-    const body = JSON.stringify(this.#json(frame instanceof EncodedChunks ? frame.whole() : frame));
-    if (body.length >= minTrackedResponseBytes) this.hold(body.length - this.held);
-    if (this.settle(grpcCodes.OK)) sendResponse(this.#options.response, { status: 200, type: json, body });
+    const { response, type, writer } = this.#options;
+    if (frame.length <= jsonSliceBytes) {
+      const body = JSON.stringify(this.#json(frame instanceof EncodedChunks ? frame.whole() : frame));
+      this.offer(body.length);
+      if (this.settle(grpcCodes.OK)) sendResponse(response, { status: 200, type: json, body });
+      return;
+    }
+    this.offer(frame.length);
+    this.settle(grpcCodes.OK);
+    response.writeHead(200, { 'content-type': json });
+    const fields = frame instanceof EncodedChunks ? frame.takeFields() : [frame.subarray(frameHeaderBytes)];
+    // The status has been sent, so only a closed connection can tell the client that the body is incomplete.
+    writer.write(response, type, fields, (bytes) => this.release(bytes)).catch(() => this.unread.end());
   }
 
   write(frame: Buffer): Promise<unknown> | undefined {

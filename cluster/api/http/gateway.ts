@@ -11,6 +11,7 @@ import { maxCallsPerConnection } from '../limits.js';
 import { type BodyLimits, RequestBodyError, readBodyMessages, readFirstBodyMessage } from './gateway-body.js';
 import { errorBody, GatewayCall } from './gateway-call.js';
 import { gatewayPaths } from './gateway-paths.js';
+import { JsonWriter } from './json-writer.js';
 import {
   BodyTimer,
   type HttpRequest,
@@ -33,6 +34,7 @@ interface GatewayOptions {
 export class Gateway {
   readonly #options: GatewayOptions;
   readonly #calls = new Set<GatewayCall>();
+  readonly #writer = new JsonWriter();
   readonly #unread = new WeakMap<Socket, UnreadResponses>();
   readonly #received = new WeakMap<Socket, PartialRequestCounter>();
 
@@ -51,9 +53,19 @@ export class Gateway {
       coalesceChunks(request);
       const lasting = served.kind !== 'unary';
       const unread = this.#unreadOf(request.socket);
-      const call = new GatewayCall({ request, response, path: method, type: types.response, lasting, unread });
+      const call = new GatewayCall({
+        request,
+        response,
+        path: method,
+        type: types.response,
+        lasting,
+        unread,
+        writer: this.#writer,
+      });
       this.#calls.add(call);
-      void this.#work(served, call, request, types.request).finally(() => this.#calls.delete(call));
+      void awaitEarlierResponses(request, response)
+        .then((isOpen) => (isOpen ? this.#work(served, call, request, types.request) : undefined))
+        .finally(() => this.#calls.delete(call));
     }
   }
 
@@ -99,6 +111,19 @@ export class Gateway {
       return undefined;
     }
   }
+}
+
+/**
+ * Delays a pipelined request until its response can be sent. Otherwise it could reserve the memory that an earlier
+ * request is waiting for. Returns false if the connection closes first.
+ */
+async function awaitEarlierResponses(request: HttpRequest, response: HttpResponseWriter): Promise<boolean> {
+  if (response.socket !== null) return true;
+  if (request.destroyed) return false;
+  return new Promise((resolve) => {
+    response.once('socket', () => resolve(true));
+    request.once('close', () => resolve(false));
+  });
 }
 
 /** Converts errors as stream handlers expect them: anything that ends the requests early counts as a disconnect. */

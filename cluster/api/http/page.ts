@@ -13,6 +13,8 @@ export interface HttpRequest extends Readable {
 }
 
 export interface HttpResponseWriter extends NodeJS.EventEmitter {
+  /** Null while earlier responses on an HTTP/1.1 connection are being sent. */
+  readonly socket?: Socket | null;
   readonly headersSent: boolean;
   setHeader(name: string, value: string): unknown;
   writeHead(status: number, headers?: Readonly<Record<string, string | number>>): unknown;

@@ -10,11 +10,12 @@ import type { RequestRunner } from './request-runner.js';
 /** Maximum number of password checks when users or roles changed before the sign-in was applied. */
 const signInMax = 3;
 
-async function signIn(runner: RequestRunner, name: string, password: string, { signal }: CallContext) {
+async function signIn(runner: RequestRunner, name: string, password: string, context: CallContext) {
+  const { signal } = context;
   const { consensus, authenticator } = runner.state;
   await consensus.linearize(signal);
   for (let attempt = 1; ; attempt++) {
-    const caller = await authenticator.signIn(name, password);
+    const caller = await authenticator.signIn(name, password, context);
     try {
       return await makeToken(runner, caller, signal);
     } catch (error) {
@@ -66,7 +67,7 @@ function userHandlers(runner: RequestRunner): Handlers<typeof authMethods, UserM
       await checkAdmin(context);
       if (name === '') throw new ClusterError('user-empty', 'a user needs a name');
       const noPassword = options?.noPassword ?? false;
-      const passwordHash = noPassword ? '' : await passwordHashOf(passwords, { password, hashedPassword });
+      const passwordHash = noPassword ? '' : await passwordHashOf(passwords, { password, hashedPassword }, context);
       return runner.change({ kind: 'user-add', user: name, passwordHash, noPassword }, context);
     },
 
@@ -89,7 +90,7 @@ function userHandlers(runner: RequestRunner): Handlers<typeof authMethods, UserM
 
     async userChangePassword({ name, password, hashedPassword }, context) {
       await checkAdmin(context);
-      const passwordHash = await passwordHashOf(passwords, { password, hashedPassword });
+      const passwordHash = await passwordHashOf(passwords, { password, hashedPassword }, context);
       return runner.change({ kind: 'user-change-password', user: name, passwordHash, noPassword: false }, context);
     },
 
@@ -148,10 +149,14 @@ const bcryptHash = /^\$2[aby]\$\d\d\$[./A-Za-z0-9]{53}$/;
  * deterministic while hashes need random salts.
  * @throws ClusterError invalid-argument, too-many-requests
  */
-async function passwordHashOf(passwords: PasswordHasher, { password, hashedPassword }: Given): Promise<string> {
+async function passwordHashOf(
+  passwords: PasswordHasher,
+  { password, hashedPassword }: Given,
+  context: CallContext,
+): Promise<string> {
   // As in etcd, an empty password is valid: clients older than no_password use it for users that sign in with
   // certificates.
-  if (password !== '' || hashedPassword === '') return passwords.hash(password);
+  if (password !== '' || hashedPassword === '') return passwords.hash(password, context);
   const hash = Buffer.from(hashedPassword, 'base64').toString('latin1');
   if (bcryptHash.test(hash)) return hash;
   throw new ClusterError('invalid-argument', 'the hashed password is not the base64 form of a bcrypt hash');

@@ -1,12 +1,13 @@
 import { revision } from '../../numbers.js';
 import type { Caller } from '../../operations/action.js';
-import type { Operation, Txn } from '../../operations/kv.js';
+import type { DeleteRange, Operation, Put, Txn } from '../../operations/kv.js';
 import { int64ToNumber } from '../../wire/fields.js';
 import { deleteRangeFromProto, putFromProto, txnFromProto } from '../../wire/requests.js';
 import { deleteRangeResponse, putResponse, txnResponse } from '../../wire/responses.js';
 import type { kvMethods } from '../../wire/services.js';
 import type { CallContext, Handlers } from '../context.js';
-import { rangeHandler, trackUnreadTxn } from './range.js';
+import { estimateResultKeys, trackUnread } from '../flow/result-size.js';
+import { rangeHandler } from './range.js';
 import type { RequestRunner } from './request-runner.js';
 import { checkKey, checkPut, checkTxn } from './validation.js';
 
@@ -36,20 +37,34 @@ export function kvHandlers(
     read: (caller: Caller | undefined) => Response,
   ) => (serializable ? runner.read(context, read) : runner.readLinearized(context, read));
 
+  function write<Kind extends 'put' | 'delete-range' | 'txn'>(
+    operation: Put | DeleteRange | Txn,
+    kind: Kind,
+    context: CallContext,
+  ) {
+    const keys = estimateResultKeys(operation);
+    if (keys === 0) return runner.propose(operation, kind, context);
+    return context.unread.pendingResultKeys.run(keys, context, async () => {
+      const outcome = await runner.propose(operation, kind, context);
+      trackUnread(outcome.result, context);
+      return outcome;
+    });
+  }
+
   return {
     range: rangeHandler(runner),
 
     async put(request, context) {
       const put = putFromProto(request);
       checkPut(put);
-      const { result, header } = await runner.propose(put, 'put', context);
+      const { result, header } = await write(put, 'put', context);
       return putResponse(result, header);
     },
 
     async deleteRange(request, context) {
       const operation = deleteRangeFromProto(request);
       checkKey(operation);
-      const { result, header } = await runner.propose(operation, 'delete-range', context);
+      const { result, header } = await write(operation, 'delete-range', context);
       return deleteRangeResponse(result, header);
     },
 
@@ -57,14 +72,14 @@ export function kvHandlers(
       const txn = txnFromProto(request);
       checkTxn(txn, txnOpsMax);
       if (!onlyReads(txn)) {
-        const { result, header } = await runner.propose(txn, 'txn', context);
+        const { result, header } = await write(txn, 'txn', context);
         return txnResponse(result, header);
       }
       return readAs(isSerializable(txn), context, (caller) => {
         alarms.checkRead();
         permissions.checkTxn(caller, txn);
         const result = kv.apply(txn);
-        trackUnreadTxn(result, context);
+        trackUnread(result, context);
         return txnResponse(result, runner.header());
       });
     },

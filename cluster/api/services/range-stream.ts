@@ -7,7 +7,8 @@ import { rangeFromProto } from '../../wire/requests.js';
 import { type Header, keyValueMessage } from '../../wire/responses.js';
 import type { kvMethods } from '../../wire/services.js';
 import type { CallContext, StreamHandler } from '../context.js';
-import { keyValuesBytes, nextKeyAfter, revisionOf } from './range.js';
+import { keyValuesBytes } from '../flow/result-size.js';
+import { nextKeyAfter, revisionOf } from './range-pages.js';
 import type { RequestRunner } from './request-runner.js';
 import { checkKey } from './validation.js';
 

@@ -97,7 +97,7 @@ export class RequestRunner {
     return this.#whileStale(context, async (caller) => {
       const turn = this.#turns.wait(context, hasBegun);
       if (turn !== undefined) await turn;
-      return this.#turns.take(context, () => read(caller));
+      return this.#turns.take(context, () => read(caller), hasBegun);
     });
   }
 

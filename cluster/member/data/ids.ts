@@ -1,5 +1,6 @@
 import { join } from 'node:path';
-import type { Disk } from '../../disk.js';
+import type { Disk, DiskFile } from '../../disk.js';
+import { unreadableFileError } from '../../log/failures.js';
 import { formatHexId, type MemberId, memberId, parseHexId } from '../../numbers.js';
 
 const fileName = 'data-ids.json';
@@ -107,16 +108,24 @@ export const dataIdsFromJson = (json: unknown): DataIdMap =>
 
 async function read(disk: Disk, folder: string): Promise<Content> {
   if (!(await disk.list(folder)).includes(fileName)) return { confirmed: false, members: new Map() };
-  const file = await disk.open(join(folder, fileName), { create: false });
+  const path = join(folder, fileName);
+  let file: DiskFile | undefined;
   try {
-    const { confirmed, members } = JSON.parse(Buffer.from(file.readSync(0, bytesMax)).toString()) as Record<
-      string,
-      unknown
-    >;
-    return { confirmed: confirmed === true, members: dataIdsFromJson(members) };
+    file = await disk.open(path, { create: false });
+    return decode(file.readSync(0, bytesMax));
+  } catch (cause) {
+    throw unreadableFileError(path, cause);
   } finally {
-    await file.close();
+    await file?.close();
   }
+}
+
+function decode(bytes: Uint8Array): Content {
+  const { confirmed, members } = JSON.parse(Buffer.from(bytes).toString()) as Record<string, unknown>;
+  const ids = dataIdsFromJson(members);
+  const isValid = typeof members === 'object' && members !== null && ids.size === Object.keys(members).length;
+  if (typeof confirmed !== 'boolean' || !isValid) throw new TypeError('a field is missing or invalid');
+  return { confirmed, members: ids };
 }
 
 async function replaceFile(disk: Disk, folder: string, bytes: Uint8Array): Promise<void> {

@@ -1,10 +1,12 @@
 import { type PageFile, pageHeaderBytes, readUint64LE, type TreeHeader } from './page-file.js';
-import { hashBytes } from './row-hash.js';
+import { hashBytes, hashOfRow } from './row-hash.js';
 import { checkPageHeader, type LeafPage, nodeOffsets, pageFlags, pageOffsets, type TreeWalk } from './tree-walk.js';
 
 const big = 1;
 /** A leaf's reference to a value stored in its own pages: the first page, a transaction, and the number of pages. */
 const bigAt = { page: 0, pages: 16, end: 24 };
+/** One leaf can refer to hundreds of megabytes, so a step also ends after this many bytes of values. */
+const maxValueBytesPerStep = 1 << 20;
 const windowBytes = 1 << 18;
 /** Gaps of up to this many pages between two leaves are included in a single read. */
 const gapMax = 8;
@@ -20,6 +22,14 @@ const kinds = {
 /** Key and value are only valid during the call. */
 type OnRow = (key: Buffer, value: Buffer) => void;
 
+/** A row whose value is stored in its own pages. */
+interface BigRow {
+  readonly key: Buffer;
+  readonly firstPage: number;
+  readonly pages: number;
+  readonly bytes: number;
+}
+
 /** Totals over the rows of a tree. */
 interface Tally {
   readonly rowFlags: number;
@@ -28,6 +38,8 @@ interface Tally {
   sum: number;
   rows: number;
   overflows: number;
+  /** Rows of the current leaf whose values are still to be read. */
+  readonly bigRows: BigRow[];
 }
 
 /** Reads the rows of trees, combining neighbouring leaves into one read. */
@@ -36,6 +48,8 @@ export class LeafReader {
   readonly #walk: TreeWalk;
   readonly #window: Buffer;
   readonly #view: DataView;
+  #valueBuffer = Buffer.alloc(0);
+  #valueBytesInStep = 0;
 
   constructor(file: PageFile, walk: TreeWalk) {
     this.#file = file;
@@ -50,9 +64,9 @@ export class LeafReader {
   *read(kind: keyof typeof kinds, tree: TreeHeader, onRow?: OnRow): Generator<void, number> {
     const flags = kinds[kind];
     if (tree.flags !== flags.tree) throw this.#file.damaged(tree.root, 'a tree has flags of another kind');
-    const tally: Tally = { rowFlags: flags.row, onRow, sum: 0, rows: 0, overflows: 0 };
+    const tally: Tally = { rowFlags: flags.row, onRow, sum: 0, rows: 0, overflows: 0, bigRows: [] };
     for (const leaves of this.#walk.leavesOf(tree, kind !== 'free')) {
-      this.#readLeaves(leaves, tally);
+      yield* this.#readLeaves(leaves, tally);
       yield;
     }
     if (tally.rows !== tree.rows || tally.overflows !== tree.overflows)
@@ -60,7 +74,7 @@ export class LeafReader {
     return tally.sum;
   }
 
-  #readLeaves(leaves: readonly LeafPage[], tally: Tally): void {
+  *#readLeaves(leaves: readonly LeafPage[], tally: Tally): Generator<void> {
     const { pageSize } = this.#file.meta;
     const inOrder = leaves.toSorted((a, b) => a.page - b.page);
     let [start, end] = [0, 0];
@@ -70,6 +84,7 @@ export class LeafReader {
         end = this.#load(inOrder, position);
       }
       this.#readLeaf(leaf, tally, (leaf.page - start) * pageSize);
+      if (tally.bigRows.length > 0) yield* this.#readBigRows(tally);
     }
   }
 
@@ -110,12 +125,13 @@ export class LeafReader {
     const valueEnd = valueAt + (isBig ? bigAt.end : bytes);
     if (valueEnd > end || !(isBig || flags === tally.rowFlags))
       throw this.#file.damaged(page, 'a row extends beyond its page');
-    const value = isBig ? this.#bigValue(tally, page, valueAt, bytes) : undefined;
+    if (isBig) {
+      tally.bigRows.push(this.#locateBigRow(page, keyAt, valueAt, bytes));
+      return;
+    }
     const seed = hashBytes(this.#window, keyAt, valueAt, 0);
-    const hash =
-      value === undefined ? hashBytes(this.#window, valueAt, valueEnd, seed) : hashBytes(value, 0, bytes, seed);
-    tally.sum = (tally.sum + hash) | 0;
-    tally.onRow?.(this.#window.subarray(keyAt, valueAt), value ?? this.#window.subarray(valueAt, valueEnd));
+    tally.sum = (tally.sum + hashBytes(this.#window, valueAt, valueEnd, seed)) | 0;
+    tally.onRow?.(this.#window.subarray(keyAt, valueAt), this.#window.subarray(valueAt, valueEnd));
   }
 
   /** Compares a key with that of the node whose offset is stored at `position`. */
@@ -125,16 +141,29 @@ export class LeafReader {
     return key.compare(this.#window, keyAt, keyAt + this.#view.getUint16(node + nodeOffsets.keyBytes, true));
   }
 
-  #bigValue(tally: Tally, page: number, at: number, bytes: number): Buffer {
+  #locateBigRow(page: number, keyAt: number, at: number, bytes: number): BigRow {
     const [first, pages] = [readUint64LE(this.#window, at + bigAt.page), readUint64LE(this.#window, at + bigAt.pages)];
     const { pageSize } = this.#file.meta;
     if (pages !== Math.ceil((pageHeaderBytes + bytes) / pageSize))
       throw this.#file.damaged(page, `a value of ${bytes} bytes has ${pages} pages`);
     this.#walk.take(first, pages);
-    const value = Buffer.allocUnsafe(pages * pageSize);
-    this.#file.read(first, value);
-    checkPageHeader(this.#file, value, 0, first, pageFlags.overflow);
-    tally.overflows += pages;
-    return value.subarray(pageHeaderBytes, pageHeaderBytes + bytes);
+    return { key: this.#window.subarray(keyAt, at), firstPage: first, pages, bytes };
+  }
+
+  *#readBigRows(tally: Tally): Generator<void> {
+    for (const { key, firstPage, pages, bytes } of tally.bigRows.splice(0)) {
+      const end = pageHeaderBytes + bytes;
+      if (this.#valueBuffer.length < end) this.#valueBuffer = Buffer.alloc(end);
+      this.#file.read(firstPage, this.#valueBuffer.subarray(0, end));
+      checkPageHeader(this.#file, this.#valueBuffer, 0, firstPage, pageFlags.overflow);
+      const value = this.#valueBuffer.subarray(pageHeaderBytes, end);
+      tally.overflows += pages;
+      tally.sum = (tally.sum + hashOfRow(key, value)) | 0;
+      tally.onRow?.(key, value);
+      this.#valueBytesInStep += bytes;
+      if (this.#valueBytesInStep < maxValueBytesPerStep) continue;
+      this.#valueBytesInStep = 0;
+      yield;
+    }
   }
 }

@@ -8,15 +8,19 @@ import { type Index, index } from '../../numbers.js';
 import { storeDamagedError } from '../failures.js';
 
 const wordBytes = 4;
+/** From this length on, creating a DataView pays off. */
+const minDataViewBytes = 512;
 
 /** `seed`: the hash of the bytes before these. */
 export function hashBytes(bytes: Uint8Array, from: number, to: number, seed: number): number {
   let hash = seed;
   let at = from;
-  for (const last = to - wordBytes; at <= last; at += wordBytes) {
-    hash ^= scrambled(wordAt(bytes, at));
-    hash = (Math.imul((hash << 13) | (hash >>> 19), 5) + 0xe6546b64) | 0;
+  const last = to - wordBytes;
+  if (to - from >= minDataViewBytes) {
+    const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+    for (; at <= last; at += wordBytes) hash = mix(hash, view.getInt32(at, true));
   }
+  for (; at <= last; at += wordBytes) hash = mix(hash, wordAt(bytes, at));
   let rest = 0;
   for (; at < to; at++) rest = (rest << 8) | (bytes[at] as number);
   return finished(hash ^ scrambled(rest) ^ (to - from));
@@ -31,6 +35,11 @@ const wordAt = (bytes: Uint8Array, at: number): number =>
   ((bytes[at + 1] as number) << 8) |
   ((bytes[at + 2] as number) << 16) |
   ((bytes[at + 3] as number) << 24);
+
+function mix(hash: number, word: number): number {
+  const mixed = hash ^ scrambled(word);
+  return (Math.imul((mixed << 13) | (mixed >>> 19), 5) + 0xe6546b64) | 0;
+}
 
 function scrambled(word: number): number {
   const mixed = Math.imul(word, 0xcc9e2d51);

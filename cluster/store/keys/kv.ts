@@ -81,11 +81,14 @@ export class Kv {
     return this.#compaction.revision;
   }
 
-  /** Throws ClusterError compacted, future-revision. */
-  range(op: Range): RangeResult {
+  /**
+   * Throws ClusterError compacted, future-revision.
+   * @param maxBytes ends the result, like a limit, after the key with which it reaches this size
+   */
+  range(op: Range, maxBytes?: number): RangeResult {
     checkRevision(op.revision, this.#revision, this.compactedRevision);
     this.#metrics.ranges += 1;
-    return this.#view.range(op, this.#revision);
+    return this.#view.range(op, this.#revision, true, maxBytes);
   }
 
   /**

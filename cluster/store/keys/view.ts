@@ -25,7 +25,7 @@ export class KvReader {
   }
 
   /** `settled`: whether all changes of revision `latest` are made. */
-  range(op: Range, latest: Revision, settled = true): RangeResult {
+  range(op: Range, latest: Revision, settled = true, maxBytes = Number.POSITIVE_INFINITY): RangeResult {
     const at = op.revision > 0 ? op.revision : latest;
     if (op.countOnly) return { kind: 'range', kvs: [], more: false, count: this.count(op, at, latest) };
     const all = needsFullScan(op);
@@ -35,12 +35,24 @@ export class KvReader {
       if (!all && op.limit > 0 && found.length > op.limit) break;
     }
     const selected = filterAndSort(op, found, (version) => this.#valueOf(version));
-    const more = op.limit > 0 && selected.length > op.limit;
-    const kvs = (more ? selected.slice(0, op.limit) : selected).map((version) => this.keyValue(version, op.keysOnly));
+    const kvs = this.#load(selected, op, maxBytes);
+    const more = kvs.length < selected.length;
     if (all || !more) return { kind: 'range', kvs, more, count: found.length };
     const count =
       settled && isAscendingKeyOrder(op) ? this.#countPage(op, kvs, at, latest) : this.count(op, at, latest);
     return { kind: 'range', kvs, more, count };
+  }
+
+  #load(found: readonly FoundKey[], { limit, keysOnly }: Range, maxBytes: number): KeyValue[] {
+    const kvs: KeyValue[] = [];
+    let bytes = 0;
+    for (const version of found) {
+      const kv = this.keyValue(version, keysOnly);
+      kvs.push(kv);
+      bytes += kv.key.length + kv.value.length;
+      if (kvs.length === limit || bytes >= maxBytes) break;
+    }
+    return kvs;
   }
 
   /** Number of keys in the range at a revision. */

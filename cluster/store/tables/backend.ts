@@ -62,12 +62,15 @@ export class Backend {
     this.#size = file.bytesOfFile(root);
   }
 
-  /** Opens or creates the file. Throws ClusterError: store-damaged, disk-full. */
-  static async open(options: BackendOptions): Promise<Backend> {
+  /**
+   * Opens or creates the file. Throws ClusterError: store-damaged, disk-full.
+   * @param verified the result of `install`, if it has just checked this file
+   */
+  static async open(options: BackendOptions, verified?: StoreChecksums): Promise<Backend> {
     const fresh = !existsSync(options.path) || statSync(options.path).size === 0;
     await removeDefragCopy(options.path);
     await file.prepareLockFile(options.path);
-    const contents = fresh ? nothing : await verifyStoreFile(options.path);
+    const contents = fresh ? nothing : (verified ?? (await verifyStoreFile(options.path)));
     const root = file.openLmdb(options.path, { noSync: options.inline ?? false });
     try {
       const backend = new Backend(root, contents, options);
@@ -82,15 +85,15 @@ export class Backend {
 
   /**
    * Replaces the data file by a snapshot atomically, even if power is lost. The backend must be closed, and both files
-   * must be in the same file system. Returns the snapshot's applied index. Throws ClusterError store-damaged.
+   * must be in the same file system. Returns the snapshot's index and checksums. Throws ClusterError store-damaged.
    */
-  static async install(path: string, snapshotFile: string): Promise<Index> {
-    const { index: applied } = await verifyStoreFile(snapshotFile);
+  static async install(path: string, snapshotFile: string): Promise<StoreChecksums> {
+    const verified = await verifyStoreFile(snapshotFile);
     await syncPath(snapshotFile);
     await rename(snapshotFile, path);
     await rm(`${path}-lock`, { force: true });
     await file.syncFolderOf(path);
-    return applied;
+    return verified;
   }
 
   /** The last entry applied in memory. */
@@ -167,7 +170,8 @@ export class Backend {
   /** Writes a consistent copy of the committed state to a new file in the background, and returns its index. */
   async writeSnapshot(path: string): Promise<{ readonly index: Index }> {
     await this.commit();
-    const copy = copyCommitted(this.#root, path);
+    const isMostlyFree = 2 * this.sizeInUse < this.size;
+    const copy = copyCommitted(this.#root, path, isMostlyFree);
     this.#copies.add(copy);
     try {
       return { index: await copy };

@@ -9,12 +9,13 @@ import * as file from './data-file.js';
 // Copies of the data file. They are complete and durable before they replace anything.
 
 /**
- * Copies the committed state to a new file without free pages, and returns its index. The copy is checked for damage.
+ * Copies the committed state to a new file, and returns its index. The copy is checked for damage.
+ * @param compact omits free pages. Much slower for values above a page, each of which LMDB then writes unbuffered.
  */
-export async function copyCommitted(root: file.LmdbRoot, path: string): Promise<Index> {
+export async function copyCommitted(root: file.LmdbRoot, path: string, compact: boolean): Promise<Index> {
   try {
     await rm(path, { force: true });
-    await root.backup(path, true);
+    await root.backup(path, compact);
     await chmod(path, 0o600);
     await syncPath(path);
     // Another commit may have happened in between, so the index is read from the copy.
@@ -43,7 +44,7 @@ export class DefragCopy {
   }
 
   static async make(path: string, original: file.LmdbRoot, noSync: boolean): Promise<DefragCopy> {
-    const index = await copyCommitted(original, compactFile(path));
+    const index = await copyCommitted(original, compactFile(path), true);
     try {
       return new DefragCopy(path, file.openLmdb(compactFile(path), { noSync }), index);
     } catch (error) {

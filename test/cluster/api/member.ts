@@ -130,6 +130,7 @@ function buildState(t: ExecutionContext, clientCertAuth: boolean) {
     countKeysOf: (lease, max) => kv.countKeysOf(lease, max),
     propose: (action) => log.propose(action, undefined),
     linearize: async () => {},
+    progress: () => log.status(),
     clock: systemClock,
     logger: silentLogger,
     extendMs: 0,

@@ -146,14 +146,28 @@ test('a password that bcrypt would truncate is refused', async (t) => {
   await t.throwsAsync(new PasswordHasher(4).hash('é'.repeat(37)), { code: 'invalid-argument', message: /74 bytes/ });
 });
 
-test('more than a hundred waiting logins are refused', async (t) => {
+test('200 simultaneous logins are all checked', async (t) => {
   const passwords = new PasswordHasher(4);
-  const checks = Array.from({ length: 150 }, () => passwords.check(undefined, 'x'));
-  const results = await Promise.allSettled(checks);
-  t.is(results.filter(({ status }) => status === 'fulfilled').length, 102);
-  t.like(
-    results.find(({ status }) => status === 'rejected'),
-    { reason: { code: 'too-many-requests' } },
-  );
-  t.false(await passwords.check(undefined, 'x'), 'and there is room again afterwards');
+  const account = { passwordHash: await passwords.hash('x'), noPassword: false };
+  const results = await Promise.all(Array.from({ length: 200 }, () => passwords.check(account, 'x')));
+  t.true(results.every(Boolean));
 });
+
+for (const [requestBytes, accepted] of [
+  [20, 10_000],
+  [1024 ** 2, 40],
+] as const)
+  test(`${accepted} logins of ${requestBytes} bytes may be pending, and cancelled ones leave the queue`, async (t) => {
+    const passwords = new PasswordHasher(4);
+    const callers = Array.from({ length: accepted + 1 }, () => new AbortController());
+    const checks = callers.map(({ signal }) =>
+      passwords.check(undefined, 'x', { signal, requestBytes }).catch(({ code }: { code: string }) => code),
+    );
+    for (const caller of callers) caller.abort('deadline');
+    const results = await Promise.all(checks);
+    t.deepEqual(
+      results.filter((result) => result !== 'cancelled'),
+      [false, false, 'too-many-requests'],
+    );
+    t.false(await passwords.check(undefined, 'x'), 'there is room again afterwards');
+  });

@@ -221,3 +221,10 @@ for (const syncMs of [2, 10, 30])
       t.is(await Promise.race([outcome, 'waiting']), 'resolved');
     }
   });
+
+test('a write that is too large for peers is rejected before it is proposed', async (t) => {
+  const rig = await lonelyRig(t);
+  const outcome = codeOf(rig.consensus.propose(put('k', Buffer.alloc(64 << 20)), undefined));
+  await rig.pass(requestTimeoutMs + sweepMs);
+  t.is(await outcome, 'request-too-large');
+});

@@ -1,4 +1,4 @@
-import { copyFile, cp, mkdir, readdir, rm } from 'node:fs/promises';
+import { copyFile, cp, mkdir, readdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { SimpleTokenStore } from '../../../cluster/auth/tokens.js';
@@ -262,4 +262,15 @@ test('watchers continue after a snapshot was installed, and get missed events on
     heard.get(1n)?.map((text) => Number.parseInt(text, 10)),
     expected(3).map((text) => Number.parseInt(text, 10)),
   );
+});
+
+test('a damaged record of an installation is named, with a remedy', async (t) => {
+  const follower = await Follower.make(t);
+  for (const text of ['', '{"index":2', 'null', '{}', '{"voters":[],"outgoing":[],"learners":[]}']) {
+    await writeFile(join(follower.incoming, 'installing.json'), text);
+    await t.throwsAsync(follower.snapshots().finishInterrupted(), {
+      code: 'log-damaged',
+      message: /installing\.json: the file is damaged/,
+    });
+  }
 });

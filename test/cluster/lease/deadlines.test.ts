@@ -144,3 +144,19 @@ test('after any operations exactly the leases past their deadline expire', (t) =
     }),
   );
 });
+
+test('an extension neither revives a lease that is being revoked nor exceeds the TTL', (t) => {
+  let now = 0;
+  const deadlines = new LeaseDeadlines(() => now);
+  const leases = [1, 5, 60].map((seconds) => ({ id: leaseId(BigInt(seconds)), seconds, remainingSeconds: 0 }));
+  deadlines.lead(leases, 0);
+  now = 1000;
+  t.deepEqual(deadlines.due(10).expired, [leaseId(1n)]);
+  now = 11_000;
+  deadlines.renew(leaseId(60n));
+  deadlines.extend(10_500);
+  t.deepEqual(
+    leases.map(({ id }) => deadlines.remainingMs(id)),
+    [-10_000, 4500, 60_000],
+  );
+});

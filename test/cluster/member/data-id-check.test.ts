@@ -20,6 +20,7 @@ interface Started {
   /** One round: the member counts acceptances, and asks the members that are missing. */
   turn(): Promise<void>;
   outcome(): string;
+  readonly admitted: Promise<void>;
 }
 
 /** Members of a new cluster, each of which does something only in its turn. */
@@ -27,7 +28,7 @@ class NewCluster {
   readonly #answers = new Map<MemberId, RpcHandler>();
   readonly #down = new Set<MemberId>();
 
-  async start(id: MemberId, data: string): Promise<Started> {
+  async start(id: MemberId, data: string, { amongOldCluster = false } = {}): Promise<Started> {
     const members = new Members(memoryTables());
     members.initialise(founders);
     let next = (): void => {};
@@ -43,16 +44,18 @@ class NewCluster {
     };
     const dataIds = await DataIdStore.open(new SimulatedDisk(() => 0).boot(), '/log');
     const check = new DataIdCheck({
-      self: { id, name: `${id}` },
+      self: { id, name: members.member(id)?.name ?? '' },
       data,
       dataIds,
       hasRun: false,
       clock,
       state: { members, appliedIndex: index(0), durableIndex: index(0) },
       knownMembers: { findMembers: async () => [], membersOf: async () => [] },
+      lookUpAnyCluster: async () => founders.map((member) => ({ ...member, clientUrls: ['http://old:2379'] })),
       logger: { debug() {}, info() {}, warn() {}, error() {} },
       network: {
         ask: async (to, _, request) => {
+          if (amongOldCluster) throw new ClusterError('wrong-cluster', 'the cluster ids differ');
           const answer = this.#answers.get(to);
           if (answer === undefined || this.#down.has(to)) throw new ClusterError('connection-failed', 'it is down');
           return answer(id, request);
@@ -61,7 +64,8 @@ class NewCluster {
       },
     });
     let outcome = 'waits';
-    check.admitted().then(
+    const admitted = check.admitted();
+    admitted.then(
       () => {
         outcome = 'takes part';
       },
@@ -74,7 +78,7 @@ class NewCluster {
       next();
       await settled();
     };
-    return { dataIds, turn, outcome: () => outcome };
+    return { dataIds, turn, admitted, outcome: () => outcome };
   }
 
   setDown(id: MemberId, isDown: boolean): void {
@@ -131,4 +135,12 @@ test('an acceptance does not count when a member has lost its data since', async
     ['data-dir-refused', 'takes part'],
   );
   t.is(late.dataIds.members.get(m2), 'b');
+});
+
+test('a founder whose peers still run the old cluster reports that, and how to rebuild or rejoin', async (t) => {
+  const founder = await new NewCluster().start(m1, 'a', { amongOldCluster: true });
+  await founder.turn();
+  const error = await t.throwsAsync(founder.admitted, { instanceOf: ClusterError });
+  t.regex(error.message, /m\d belongs to another cluster/);
+  t.regex(error.hint ?? '', /stop all members of the old one.*quorate member replace m\d$/);
 });

@@ -57,3 +57,11 @@ test('above the maximum size large appends are dropped', (t) => {
   t.is(queue.push([append(3, 1000)], limits), 1);
   t.is(shown(queue.take(10_000)), 'h1 a2 a3');
 });
+
+test('one message that exceeds the maximum size is kept, but not two', (t) => {
+  const queue = new SendQueue();
+  const limits = { messagesMax: 100, bytesMax: 2500 };
+  t.is(queue.push([append(1, 5000), heartbeat(1)], limits), 0);
+  t.is(queue.push([append(2, 5000)], limits), 1);
+  t.is(shown(queue.take(10_000)), 'h1 a2');
+});

@@ -3,7 +3,9 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
+import { sendSnapshot } from '../../../cluster/driver/snapshot-sending.js';
 import { ClusterError } from '../../../cluster/errors.js';
+import { silentLogger } from '../../../cluster/logger.js';
 import { snapshotMetadataToProto } from '../../../cluster/peers/codec.js';
 import { dial } from '../../../cluster/peers/dial.js';
 import { defaultLimits } from '../../../cluster/peers/limits.js';
@@ -12,6 +14,8 @@ import { snapshotPath } from '../../../cluster/peers/snapshots.js';
 import type { SnapshotMetadata } from '../../../cluster/raft/types.js';
 import { quorate } from '../../../cluster/wire/generated/messages.js';
 import { eventually } from '../../eventually.js';
+import { SimulatedClock } from '../../simulation/clock.js';
+import { Schedule } from '../../simulation/schedule.js';
 import { folderOf } from '../tls/certificates.js';
 import { certified, contexts, heartbeat, introduce, type Member, mark, openMember } from './peers.js';
 
@@ -172,4 +176,32 @@ test('incomplete snapshots of a stopped member are removed when it starts', asyn
   writeFileSync(join(one.snapshotFolder, 'kept.db'), 'whole');
   await openMember(t, { id: 1n, snapshotFolder: one.snapshotFolder });
   t.deepEqual(leftovers(one), ['kept.db']);
+});
+
+test('a long transfer logs its phase and progress until it ends', async (t) => {
+  const [one, two] = await openPair(t);
+  const file = await makeFile(t, 1);
+  const schedule = new Schedule();
+  const pass = () => schedule.run(schedule.now + 5000);
+  const lines: unknown[] = [];
+  const to = two.peer.id;
+  two.network.onSnapshot(pass);
+  await sendSnapshot(
+    {
+      network: one.network,
+      clock: new SimulatedClock(schedule, 0),
+      logger: { ...silentLogger, info: (message, fields) => void lines.push(fields?.phase ? fields : message) },
+      snapshots: {
+        send: (_, network, onProgress) => pass().then(() => network.sendSnapshot(to, mark, file, onProgress)),
+      },
+    },
+    to,
+  );
+  await pass();
+  t.deepEqual(lines, [
+    'sending a snapshot',
+    { to, phase: 'copying' },
+    { to, phase: 'transferring', 'sent-bytes': megabyte, 'total-bytes': megabyte },
+    'sent a snapshot',
+  ]);
 });

@@ -146,7 +146,7 @@ test('a snapshot has the state of its index, although the original changes', asy
   follower.transact(index(7), () => follower.table('rows').put(bytes('old'), bytes('x')));
   await follower.commit();
   await follower.close();
-  t.is(await Backend.install(other, snapshot), at);
+  t.is((await Backend.install(other, snapshot)).index, at);
   const installed = await openBackend(t, other);
   t.is(installed.appliedIndex, at);
   t.is(installed.durableIndex, at);

@@ -25,7 +25,7 @@ function takingTurns(t: ExecutionContext) {
   const read = async (call: CallContext, ms: number, hasBegun = false): Promise<void> => {
     const turn = turns.wait(call, hasBegun);
     if (turn !== undefined) await turn;
-    turns.take(call, () => busy(ms));
+    turns.take(call, () => busy(ms), hasBegun);
   };
   return { clock, turns, busy, read };
 }
@@ -60,18 +60,17 @@ test('large reads take turns in the event loop, connection by connection, and do
   t.is(at.size, 4);
 });
 
-test('a connection finishes its started reads before it starts others', async (t) => {
+test("a connection's new calls alternate with the pages of its started range", async (t) => {
   const { read } = takingTurns(t);
   const a = callOf(readerOf('a'));
   await read(a, 2);
+  await read(a, 2, true);
   const order: string[] = [];
-  const first = read(a, 2).then(async () => {
-    order.push('first');
-    await read(a, 2, true);
-    order.push('first again');
-  });
-  await Promise.all([first, read(a, 2).then(() => order.push('second'))]);
-  t.deepEqual(order, ['first', 'first again', 'second']);
+  const readPages = async (): Promise<void> => {
+    for (let page = 0; page < 3; page += 1) await read(a, 2, true).then(() => order.push('page'));
+  };
+  await Promise.all([readPages(), ...[1, 2].map(() => read(a, 2).then(() => order.push('call')))]);
+  t.deepEqual(order, ['page', 'call', 'page', 'call', 'page']);
 });
 
 test('waiting small reads all run within a few turns', async (t) => {

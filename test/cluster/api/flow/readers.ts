@@ -1,5 +1,6 @@
+import type { UnreadResponseLimits } from '../../../../cluster/api/flow/stalls.js';
 import type { UnreadResponses } from '../../../../cluster/api/flow/unread-responses.js';
-import { UnreadResponseBudget, type UnreadResponseLimits } from '../../../../cluster/api/flow/unread-responses.js';
+import { UnreadResponseBudget } from '../../../../cluster/api/flow/unread-responses.js';
 import { silentLogger } from '../../../../cluster/logger.js';
 
 const limits: UnreadResponseLimits = { connectionBytes: 1024 ** 2, allBytes: 16 * 1024 ** 2, stallMs: 1000 };

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { parseAddress } from '../../../../cluster/address.js';
 import type { AuditSink } from '../../../../cluster/api/audit.js';
-import type { UnreadResponseLimits } from '../../../../cluster/api/flow/unread-responses.js';
+import type { UnreadResponseLimits } from '../../../../cluster/api/flow/stalls.js';
 import { GrpcServer, type GrpcServerOptions } from '../../../../cluster/api/grpc/server.js';
 import { allowAllOrigins, type OriginOptions } from '../../../../cluster/api/http/origins.js';
 import { Listener } from '../../../../cluster/listener/listener.js';

@@ -1,0 +1,135 @@
+import { ClusterError } from '../../errors.js';
+import type { Logger } from '../../logger.js';
+import { closeStalled, type ResponseClient, stallRounds, type UnreadResponseLimits } from './stalls.js';
+
+/** The bytes reserved by a connection's small ranges, or by its large ones. */
+interface Lane {
+  bytes: number;
+}
+
+interface Reservation {
+  readonly lane: Lane;
+  bytes: number;
+  /** Consecutive checks in which the client has read nothing; undefined while the response is being built. */
+  stalledRounds: number | undefined;
+}
+
+/** Identifies a call and its connection. */
+export interface RangeCall {
+  readonly unread: ResponseClient;
+}
+
+/**
+ * Memory for ranges of several pages, from their first page until the client has read them. A range reserves its
+ * estimated size, or waits without holding anything.
+ *
+ * One range at a time may exceed the budget, in order of arrival. So a range of any size is served eventually, while
+ * those that fit pass it. Each connection has separate limits for small and large ranges, for the same reason.
+ */
+export class RangeBudget {
+  readonly #limits: UnreadResponseLimits;
+  readonly #logger: Logger;
+  readonly #reservations = new Map<RangeCall, Reservation>();
+  readonly #lanes = new WeakMap<ResponseClient, { readonly small: Lane; readonly large: Lane }>();
+  /** Bounded by the limit for calls per connection. */
+  readonly #waiting = new Map<RangeCall, { readonly bytes: number; resolve(): void; reject(error: Error): void }>();
+  /** The sum of all reservations, including `#excess`. */
+  #bytes = 0;
+  /** The reservation that does not fit. */
+  #excess: Reservation | undefined;
+  #stallTimer: NodeJS.Timeout | undefined;
+
+  constructor(limits: UnreadResponseLimits, logger: Logger) {
+    this.#limits = limits;
+    this.#logger = logger;
+  }
+
+  /** Creates or enlarges the call's reservation. Returns false, and changes nothing, if there is no room. */
+  tryReserve(call: RangeCall, bytes: number): boolean {
+    const previous = this.#reservations.get(call);
+    const lane = this.#laneFor(call.unread, bytes);
+    if (lane !== previous?.lane && lane.bytes >= this.#limits.connectionBytes) return false;
+    const otherExcess = this.#excess === previous ? undefined : this.#excess;
+    const fits = this.#bytes - (previous?.bytes ?? 0) - (otherExcess?.bytes ?? 0) + bytes <= this.#limits.allBytes;
+    if (!fits && otherExcess !== undefined) return false;
+    if (previous !== undefined) this.#resize(previous, 0);
+    const reservation = { lane, bytes: 0, stalledRounds: undefined };
+    this.#resize(reservation, bytes);
+    this.#reservations.set(call, reservation);
+    this.#setExcess(fits ? otherExcess : reservation);
+    if (previous !== undefined) this.#admitWaiting();
+    return true;
+  }
+
+  /** Gives up the call's reservation, and waits for a new one. @throws ClusterError cancelled after `release` */
+  reserve(call: RangeCall, bytes: number): Promise<void> {
+    this.release(call);
+    if (this.tryReserve(call, bytes)) return Promise.resolve();
+    return new Promise((resolve, reject) => void this.#waiting.set(call, { bytes, resolve, reject }));
+  }
+
+  /** Reports how much of a complete response is left to send. From the first report on, the client has to read. */
+  sending(call: RangeCall, remainingBytes: number): void {
+    const reservation = this.#reservations.get(call);
+    if (reservation === undefined) return;
+    reservation.stalledRounds = 0;
+    this.#resize(reservation, remainingBytes);
+    this.#admitWaiting();
+  }
+
+  /** Ends the call's reservation or wait, if it has one. */
+  release(call: RangeCall): void {
+    this.#waiting.get(call)?.reject(new ClusterError('cancelled', 'the range was cancelled while it was queued'));
+    this.#waiting.delete(call);
+    const reservation = this.#reservations.get(call);
+    if (reservation === undefined) return;
+    this.#reservations.delete(call);
+    this.#resize(reservation, 0);
+    if (reservation === this.#excess) this.#setExcess(undefined);
+    this.#admitWaiting();
+  }
+
+  #laneFor(client: ResponseClient, bytes: number): Lane {
+    let lanes = this.#lanes.get(client);
+    if (lanes === undefined) {
+      lanes = { small: { bytes: 0 }, large: { bytes: 0 } };
+      this.#lanes.set(client, lanes);
+    }
+    return bytes < this.#limits.connectionBytes ? lanes.small : lanes.large;
+  }
+
+  #resize(reservation: Reservation, bytes: number): void {
+    this.#bytes += bytes - reservation.bytes;
+    reservation.lane.bytes += bytes - reservation.bytes;
+    reservation.bytes = bytes;
+  }
+
+  #admitWaiting(): void {
+    // Moving the excess into the budget would leave no room for small ranges, so it waits until there is plenty.
+    if (this.#bytes <= this.#limits.allBytes / 2) this.#setExcess(undefined);
+    for (const [call, { bytes, resolve }] of this.#waiting) {
+      if (!this.tryReserve(call, bytes)) continue;
+      this.#waiting.delete(call);
+      resolve();
+    }
+  }
+
+  #setExcess(reservation: Reservation | undefined): void {
+    this.#excess = reservation;
+    if (reservation === undefined) return;
+    this.#stallTimer ??= setInterval(() => this.#closeStalled(), this.#limits.stallMs / stallRounds).unref();
+  }
+
+  #closeStalled(): void {
+    for (const [call, reservation] of this.#reservations) {
+      if (this.#excess === undefined || reservation.stalledRounds === undefined) continue;
+      reservation.stalledRounds += 1;
+      if (reservation.stalledRounds <= stallRounds) continue;
+      closeStalled(call.unread, reservation.bytes, this.#logger);
+      this.release(call);
+    }
+    if (this.#excess !== undefined) return;
+    clearInterval(this.#stallTimer);
+    this.#stallTimer = undefined;
+  }
+}

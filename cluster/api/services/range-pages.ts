@@ -1,0 +1,116 @@
+import { strict as assert } from 'node:assert';
+import { type Revision, revision } from '../../numbers.js';
+import type { Range, RangeResult } from '../../operations/kv.js';
+import { etcdserverpb } from '../../wire/generated/messages.js';
+import { EncodedChunks, type ResponseOf } from '../../wire/method.js';
+import { type Header, keyValueMessage, rangeResponse } from '../../wire/responses.js';
+import type { kvMethods } from '../../wire/services.js';
+import type { RequestRunner } from './request-runner.js';
+
+type Response = ResponseOf<typeof kvMethods.range>;
+
+/** Target time for reading one page, after which other work runs. */
+const pageMs = 1;
+/** Ends a page whose values are much larger than those before it. */
+const maxPageBytes = 1024 ** 2;
+/** Also the size of the first page, when the time per key is unknown. */
+const minPageKeys = 25;
+/** The maximum factor between the sizes of consecutive pages. */
+const maxGrowth = 8;
+
+const zero = Buffer.of(0);
+export const nextKeyAfter = (key: Uint8Array): Uint8Array => Buffer.concat([key, zero]);
+
+export const revisionOf = ({ revision: at }: Header): Revision => revision(Number(at));
+
+interface Progress {
+  /** As of the first page. */
+  readonly header: Header;
+  readonly count: number;
+  /** The encoded pages, except for the final one. */
+  readonly parts: Uint8Array[];
+  last: RangeResult;
+  keys: number;
+  bytes: number;
+}
+
+/** Builds the response to a range in key order page by page, all at the revision of the first page. */
+export class RangePages {
+  /** Total time spent on reading and encoding. */
+  tookMs = 0;
+  readonly #runner: RequestRunner;
+  readonly #range: Range;
+  readonly #maxKeys: number;
+  #pageKeys = minPageKeys;
+  #progress: Progress | undefined;
+
+  constructor(runner: RequestRunner, range: Range) {
+    this.#runner = runner;
+    this.#range = range;
+    this.#maxKeys = range.limit > 0 ? range.limit : Number.POSITIVE_INFINITY;
+  }
+
+  get isComplete(): boolean {
+    const { last, keys } = this.#started;
+    return !last.more || keys >= this.#maxKeys;
+  }
+
+  get bytes(): number {
+    return this.#started.bytes;
+  }
+
+  /** The size of the whole response, if the remaining keys resemble those read so far. */
+  get estimatedBytes(): number {
+    const { bytes, keys, count } = this.#started;
+    return (bytes / keys) * Math.min(count, this.#maxKeys);
+  }
+
+  /** @throws ClusterError compacted, future-revision */
+  readNext(): RangeResult {
+    const began = performance.now();
+    const page = this.#runner.state.kv.range(this.#nextRange(), maxPageBytes);
+    this.#progress ??= { header: this.#runner.header(), count: page.count, parts: [], last: page, keys: 0, bytes: 0 };
+    this.#progress.last = page;
+    this.#progress.keys += page.kvs.length;
+    if (!this.isComplete) {
+      const part = encode({ kvs: page.kvs.map(keyValueMessage) });
+      this.#progress.parts.push(part);
+      this.#progress.bytes += part.length;
+    }
+    const tookMs = performance.now() - began;
+    this.tookMs += tookMs;
+    const growth = Math.min(maxGrowth, Math.max(1 / maxGrowth, pageMs / tookMs));
+    this.#pageKeys = Math.max(minPageKeys, Math.round(page.kvs.length * growth));
+    return page;
+  }
+
+  /** Drops the pages that were read. */
+  restart(): void {
+    this.#progress = undefined;
+  }
+
+  takeResponse(): Response | EncodedChunks {
+    const { header, count, parts, last } = this.#started;
+    this.restart();
+    if (parts.length === 0) return rangeResponse(last, header) as Response;
+    const end = encode({ kvs: last.kvs.map(keyValueMessage), more: last.more, count });
+    return new EncodedChunks([encode({ header }), ...parts, end]);
+  }
+
+  get #started(): Progress {
+    assert(this.#progress !== undefined, 'no page was read');
+    return this.#progress;
+  }
+
+  #nextRange(): Range {
+    const range = this.#range;
+    const limit = Math.min(this.#pageKeys, this.#maxKeys - (this.#progress?.keys ?? 0));
+    if (this.#progress === undefined) return { ...range, limit };
+    const { last, header } = this.#progress;
+    const key = nextKeyAfter(last.kvs.at(-1)?.key ?? range.key);
+    return { ...range, key, limit, revision: range.revision > 0 ? range.revision : revisionOf(header) };
+  }
+}
+
+const encode = (fields: etcdserverpb.RangeResponse.$Properties): Uint8Array =>
+  etcdserverpb.RangeResponse.encode(fields).finish();

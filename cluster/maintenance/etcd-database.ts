@@ -1,0 +1,69 @@
+// Converts a snapshot to the database of a new etcd cluster, member/snap/db.
+
+import { open } from 'node:fs/promises';
+import type { Row } from '../bolt/index.js';
+import { encodeUint64 } from '../bytes.js';
+import { revision } from '../numbers.js';
+import type { Member } from '../operations/action.js';
+import { byKey, memberRows, metaKeys } from './buckets.js';
+import { encodeRevision } from './key-value.js';
+import { writeBuckets } from './maintenance.js';
+import { batchRows, type SnapshotReader, type SnapshotReadOptions } from './snapshot-reader.js';
+import { yieldToEventLoop } from './view.js';
+
+/** The Raft state that a restored cluster starts with. */
+export interface EtcdRaftState {
+  /** Sorted by ID. */
+  readonly members: readonly Member[];
+  readonly index: number;
+  readonly term: number;
+}
+
+interface DatabaseOptions extends SnapshotReadOptions {
+  /** Raises the revision to this one and compacts there, like etcdutl's `--bump-revision --mark-compacted`. */
+  readonly raiseTo: number | undefined;
+}
+
+function metaRows(snapshot: SnapshotReader, state: EtcdRaftState, compactAt: Uint8Array | undefined): readonly Row[] {
+  const rows = new Map([...snapshot.file.rows('meta')].map(([key, value]) => [Buffer.from(key).toString(), value]));
+  const voters = state.members.map(({ id }) => id).join(',');
+  rows.set(metaKeys.index, encodeUint64(state.index));
+  rows.set(metaKeys.term, encodeUint64(state.term));
+  rows.set(metaKeys.confState, Buffer.from(`{"voters":[${voters}],"auto_leave":false}`));
+  if (compactAt !== undefined) rows.set(metaKeys.scheduled, compactAt);
+  return [...rows].map(([key, value]): Row => [Buffer.from(key), value]).sort(byKey);
+}
+
+/**
+ * Keeps keys, leases, users and roles. Drops the old cluster's members, alarms, cluster version and pending downgrade.
+ * @throws ClusterError snapshot-damaged, cancelled
+ */
+export async function writeEtcdDatabase(
+  snapshot: SnapshotReader,
+  target: string,
+  state: EtcdRaftState,
+  { raiseTo, signal, progress }: DatabaseOptions,
+): Promise<void> {
+  const raised = raiseTo === undefined ? undefined : encodeRevision({ main: revision(raiseTo), sub: 0 }, false);
+  const replaced = new Map<string, readonly Row[]>([
+    ['alarm', []],
+    ['cluster', []],
+    ['members', memberRows(state.members)],
+    ['members_removed', []],
+    ['meta', metaRows(snapshot, state, raised)],
+  ]);
+  let copiedBytes = 0;
+  async function* rowsOf(bucket: string): AsyncGenerator<readonly Row[]> {
+    for (const batch of batchRows(replaced.get(bucket) ?? snapshot.file.rows(bucket))) {
+      yield batch;
+      for (const [key, value] of batch) copiedBytes += key.length + value.length;
+      progress?.(copiedBytes, snapshot.file.bytes);
+      await yieldToEventLoop(signal);
+    }
+    if (bucket === 'key' && raised !== undefined) yield [[raised, new Uint8Array()]];
+  }
+  const names = new Set([...snapshot.file.buckets, ...replaced.keys(), 'key']);
+  const buckets = [...names].map((name) => ({ name, lots: rowsOf(name) }));
+  const file = await open(target, 'wx', 0o600);
+  await writeBuckets(file, buckets).finally(() => file.close());
+}

@@ -1,0 +1,32 @@
+import { type Revision, revision } from '../numbers.js';
+import { SnapshotReader, type SnapshotReadOptions } from './snapshot-reader.js';
+
+export interface SnapshotSummary {
+  readonly revision: Revision;
+  /** Whether the snapshot's history has a key with the given prefix. */
+  readonly hasPrefix: boolean;
+  /** Whether the file ends with a SHA-256, which was then verified. */
+  readonly hasDigest: boolean;
+}
+
+/** Reads the whole file. @throws ClusterError snapshot-refused, snapshot-damaged, cancelled */
+export async function summarizeSnapshot(
+  path: string,
+  prefix: string,
+  { signal }: SnapshotReadOptions = {},
+): Promise<SnapshotSummary> {
+  const snapshot = SnapshotReader.open(path);
+  try {
+    const { missing } = await snapshot.digest(signal === undefined ? {} : { signal });
+    const wanted = Buffer.from(prefix);
+    let latest = Math.max(1, snapshot.compaction.compacted ?? 0);
+    let hasPrefix = false;
+    await snapshot.scanChanges(({ changeId, key }) => {
+      latest = Math.max(latest, changeId.main);
+      hasPrefix ||= wanted.equals(key.subarray(0, wanted.length));
+    }, signal);
+    return { revision: revision(latest), hasPrefix, hasDigest: !missing };
+  } finally {
+    snapshot.close();
+  }
+}

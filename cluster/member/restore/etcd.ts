@@ -1,0 +1,76 @@
+// Creates data folders for etcd 3.4 to 3.7 from a snapshot.
+
+import { copyFile, mkdir, truncate, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { syncPath } from '../../disk.js';
+import { ClusterError } from '../../errors.js';
+import {
+  type EtcdRaftState,
+  SnapshotReader,
+  type SnapshotReadOptions,
+  type SnapshotSummary,
+  writeEtcdDatabase,
+} from '../../maintenance/index.js';
+import { initialMembers } from '../../members/members.js';
+import { encodeEtcdRaftSnapshot, encodeEtcdWal } from './etcd-raft-files.js';
+import { checkTargetsEmpty, populateDataDirs, type RestoreTarget } from './folders.js';
+import { missingDigestError, type SnapshotRestoreOptions } from './restore.js';
+
+/** etcd recognizes a torn write by the zeros of a preallocated segment. */
+const walSegmentBytes = 64_000_000;
+
+const databasePath = (dataDir: string): string => join(dataDir, 'member', 'snap', 'db');
+const hex = (value: number): string => value.toString(16).padStart(16, '0');
+
+/**
+ * Members get the same IDs as from `etcdutl snapshot restore`, so either can restore any member of one cluster.
+ * @param summary of `order.file`
+ * @throws like `restoreSnapshot`
+ */
+export async function restoreEtcdSnapshot(
+  order: SnapshotRestoreOptions,
+  summary: SnapshotSummary,
+  reading: SnapshotReadOptions = {},
+): Promise<void> {
+  await checkTargetsEmpty(order.targets);
+  if (!summary.hasDigest && !order.skipHashCheck) throw missingDigestError(order.file);
+  const members = initialMembers(order.members, order.token).toSorted((a, b) => Number(a.id - b.id));
+  const state = { members, index: members.length, term: 1 };
+  const raiseTo = order.bump > 0 ? summary.revision + order.bump : undefined;
+  const snapshot = SnapshotReader.open(order.file);
+  await populateDataDirs(order.targets, async (targets) => {
+    let first: string | undefined;
+    for (const target of targets) {
+      const database = databasePath(target.dataDir);
+      await mkdir(dirname(database), { recursive: true, mode: 0o700 });
+      if (first === undefined) await writeEtcdDatabase(snapshot, database, state, { ...reading, raiseTo });
+      else await copyFile(first, database);
+      first ??= database;
+      await syncPath(database);
+      await writeRaftFiles(target, state);
+    }
+  }).finally(() => snapshot.close());
+}
+
+async function writeRaftFiles({ name, dataDir, walDir }: RestoreTarget, state: EtcdRaftState): Promise<void> {
+  const self = state.members.find((member) => member.name === name);
+  if (self === undefined) throw new ClusterError('flag-refused', `--initial-cluster has no member named ${name}`);
+  const folder = join(dataDir, 'member');
+  const wal = join(walDir ?? join(folder, 'wal'), `${hex(0)}-${hex(0)}.wal`);
+  const snap = join(folder, 'snap', `${hex(state.term)}-${hex(state.index)}.snap`);
+  await mkdir(dirname(wal), { recursive: true, mode: 0o700 });
+  await writeFile(wal, encodeEtcdWal(state, self.id), { mode: 0o600 });
+  await truncate(wal, walSegmentBytes);
+  await writeFile(snap, encodeEtcdRaftSnapshot(state), { mode: 0o600 });
+  for (const path of [wal, snap, dirname(wal), dirname(snap), folder, dataDir]) await syncPath(path);
+}
+
+/** '' for data of etcd 3.5 and earlier. @throws ClusterError snapshot-refused, snapshot-damaged */
+export function readEtcdStorageVersion(dataDir: string): string {
+  const database = SnapshotReader.open(databasePath(dataDir));
+  try {
+    return database.version;
+  } finally {
+    database.close();
+  }
+}

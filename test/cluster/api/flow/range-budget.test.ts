@@ -1,0 +1,39 @@
+import test from 'ava';
+import fc from 'fast-check';
+import { eventually } from '../../../eventually.js';
+import { heldAnswers, readerOf } from './readers.js';
+
+const limits = { connectionBytes: 10, allBytes: 100 };
+
+test('ranges of any size are all admitted, and at most one exceeds the budget', async (t) => {
+  const request = fc.record({ bytes: fc.integer({ min: 1, max: 150 }), connection: fc.nat(5), order: fc.nat() });
+  await fc.assert(
+    fc.asyncProperty(fc.array(request, { maxLength: 30 }), async (requests) => {
+      const { ranges } = heldAnswers(limits);
+      const connections = Array.from({ length: 6 }, () => readerOf('client'));
+      const calls = requests.map(({ bytes, connection }) => ({ bytes, unread: connections[connection] ?? t.fail() }));
+      const running: typeof calls = [];
+      for (const call of calls) void ranges.reserve(call, call.bytes).then(() => running.push(call));
+      for (const { order } of requests) {
+        await Promise.resolve();
+        const sizes = running.map(({ bytes }) => bytes);
+        t.true(sizes.reduce((sum, bytes) => sum + bytes, 0) - Math.max(...sizes) <= limits.allBytes);
+        ranges.release(running.splice(order % running.length, 1)[0] ?? t.fail('the remaining ranges wait forever'));
+      }
+    }),
+  );
+});
+
+test('an unread response closes its connection, but one that is still being built does not', async (t) => {
+  const held = heldAnswers({ ...limits, stallMs: 4 });
+  const closed: string[] = [];
+  const callOf = (name: string) => ({ unread: readerOf(name, held, () => void closed.push(name)) });
+  const [building, stalled] = [callOf('building'), callOf('stalled')];
+  t.true(held.ranges.tryReserve(building, 500));
+  t.true(held.ranges.tryReserve(stalled, 80));
+  const waiting = held.ranges.reserve(callOf('waiting'), 80);
+  held.ranges.sending(stalled, 80);
+  await eventually('a connection is closed', () => closed.length > 0);
+  await waiting;
+  t.deepEqual(closed, ['stalled']);
+});
