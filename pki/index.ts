@@ -116,6 +116,7 @@ export { inspectCrl, type LedgerLookup, type ParsedCrl, readRevocationList } fro
 export {
   type Bundle,
   type BundlePaths,
+  parseCertificates,
   parseServedChain,
   readBundle,
   readCertificates,

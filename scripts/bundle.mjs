@@ -20,13 +20,16 @@ const { outputFiles: pageScripts, metafile: pageMetafile } = await build({
   target: 'es2022',
 });
 
-/** Shortens the local names in other projects' larger files, to keep the package small. Top-level names stay. */
+/** The store's own code keeps all its names, for profiles. */
+const shortened = /(node_modules|dist.(wizard|pki|cluster.wire.generated)).*\.[cm]?js$/;
+
+/** Shortens the local names in larger files, to keep the package small. Top-level names stay, for stack traces. */
 const shortenLocals = {
   name: 'shorten-locals',
   setup: (bundler) =>
-    bundler.onLoad({ filter: /node_modules.*\.[cm]?js$/ }, async ({ path }) => {
+    bundler.onLoad({ filter: shortened }, async ({ path }) => {
       const source = readFileSync(path, 'utf8');
-      return { contents: source.length < 8192 ? source : (await transform(source, { minifyIdentifiers: true })).code };
+      return { contents: source.length < 2048 ? source : (await transform(source, { minifyIdentifiers: true })).code };
     }),
 };
 
@@ -44,7 +47,6 @@ const { outputFiles: parts, metafile } = await build({
   format: 'esm',
   platform: 'node',
   target: 'node20',
-  // Names are kept, for stack traces and profiles.
   minifySyntax: true,
   minifyWhitespace: true,
   lineLimit: 200,

@@ -1,28 +1,27 @@
-// `npm run screenshots`: writes the pictures in docs/images/ from the real wizard and portal. Needs tmux and Chromium, and the default ports.
+// `npm run screenshots`: writes the pictures in docs/images/ from the real wizard and portal. Needs Chromium, the default ports, and what the server tests need.
+import assert from 'node:assert';
 import { execFileSync, spawn } from 'node:child_process';
-import { appendFileSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { appendFileSync, existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { copyFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
+import type { ExecutionContext } from 'ava';
 import { type Browser, chromium } from 'playwright-core';
+import { bootServers } from '../test/servers/boot.js';
+import { giveKey, installQuorate, openShell, slowMs } from '../test/servers/workstation.js';
+import { choose } from '../test/wizard/cli/commands/tmux.js';
 import { mainScriptPath } from '../wizard/version.js';
 
 const images = resolve('docs/images');
 const folder = mkdtempSync(join(tmpdir(), 'quorate-'));
-const timeoutMs = 60_000;
 const run = (file: string, ...args: readonly string[]): string =>
   execFileSync(file, args, { cwd: folder, encoding: 'utf8', stdio: 'pipe' });
 const quorate = (...args: readonly string[]): string => run(process.execPath, mainScriptPath, ...args);
-const tmux = (...args: readonly string[]): string =>
-  run('tmux', '-S', join(folder, 'tmux'), '-f', '/dev/null', ...args);
-
-async function waitFor(pattern: RegExp): Promise<void> {
-  const deadline = performance.now() + timeoutMs;
-  while (!pattern.test(tmux('capture-pane', '-p'))) {
-    if (performance.now() > deadline) throw new Error(`the terminal does not show ${pattern}`);
-    await delay(100);
-  }
-}
+const teardowns: (() => unknown)[] = [];
+const owner = {
+  teardown: (teardown: () => unknown) => teardowns.unshift(teardown),
+  is: assert.strictEqual,
+} as unknown as ExecutionContext;
 
 /** By the parameter of their escape sequence (ECMA-48 8.3.117). */
 const styles: Readonly<Record<string, string>> = {
@@ -46,15 +45,21 @@ function toHtml(screen: string): string {
 }
 
 async function captureWizard(browser: Browser): Promise<void> {
-  tmux('new-session', '-d', '-x', '100', '-y', '40', `'${process.execPath}' '${mainScriptPath}'; echo done; sleep 600`);
-  for (const question of [/Where will/, /How many members/, /Create it/]) {
-    await waitFor(question);
-    tmux('send-keys', 'Enter');
-  }
-  await waitFor(/^done$/m);
-  const screen = tmux('capture-pane', '-p', '-e')
-    .replace(/^done$[\s\S]*/m, '')
-    .replaceAll(`${folder}/`, './');
+  const booted = await bootServers(owner, 4);
+  const [h1, h2, h3, laptop] = booted.servers;
+  const addresses = [h1, h2, h3].map(({ address }) => address);
+  await Promise.all([installQuorate(booted, laptop), giveKey(laptop, [h1, h2, h3], '')]);
+  await copyFile(join(booted.sshConfig, '../known_hosts'), join(laptop.disk, 'etc/ssh/ssh_known_hosts'));
+  const shell = openShell(owner, booted, laptop);
+  await shell.start('quorate');
+  await choose(shell, 'Where will', 'on servers with systemd');
+  await choose(shell, 'Engine', 'included');
+  await shell.reply(/after ssh:/, addresses.join(' '));
+  await choose(shell, 'What will use it', 'my own', slowMs);
+  await choose(shell, 'Install it now', 'Install');
+  await shell.ends();
+  // Without the shell's own lines, and the warning that depends on the Node.js of this machine.
+  const screen = shell.colored().replace(/^.*(?:#1$|\[exit 0\]|no security fixes for Node).*\n/gm, '\u001b[0m');
   const page = await browser.newPage({ deviceScaleFactor: 1.5 });
   const style = 'display:inline-block;margin:0;padding:20px;background:#0d1117;color:#e6edf3;font:14px/1.4 monospace';
   await page.setContent(`<pre style="${style}">${toHtml(`$ quorate\n${screen.trimEnd()}`)}</pre>`);
@@ -63,6 +68,7 @@ async function captureWizard(browser: Browser): Promise<void> {
 
 async function capturePortal(browser: Browser): Promise<void> {
   const url = 'https://localhost:8443/';
+  quorate('init', '--yes');
   quorate('role', 'add', 'dns', '--preset', 'coredns', '--yes');
   quorate('user', 'add', 'coredns', '--role', 'dns', '--yes');
   appendFileSync(
@@ -101,7 +107,7 @@ try {
   await capturePortal(browser);
 } finally {
   await browser.close();
-  tmux('kill-server');
-  quorate('down');
+  for (const teardown of teardowns) await teardown();
+  if (existsSync(join(folder, 'quorate'))) quorate('down');
   rmSync(folder, { recursive: true });
 }

@@ -1,5 +1,6 @@
 // The public API of templates/: functions that write files for other programs, with each value quoted for the file's format.
 
+export { corednsSettings, patroniSettings, traefikSettings } from './applications.js';
 export { templateFile } from './files.js';
 export { type HostScript, hostScript } from './host-scripts.js';
 export { dailyRenewalCommands, type Kit, kitEnvironment, kitPowerShell, kitReadme, kitTestCommand } from './kit.js';

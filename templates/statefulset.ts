@@ -20,6 +20,12 @@ export interface StatefulSet {
   readonly volumeFolder: string;
   readonly storage: string;
   readonly storageClass?: string | undefined;
+  readonly pod: {
+    readonly imagePullSecrets?: readonly string[];
+    readonly nodeSelector?: Readonly<Record<string, string>>;
+    readonly tolerations?: readonly object[];
+    readonly priorityClassName?: string;
+  };
 }
 
 type Named = Pick<StatefulSet, 'name' | 'namespace'>;
@@ -69,6 +75,10 @@ function podOf(set: StatefulSet): object {
       fsGroupChangePolicy: 'OnRootMismatch',
       seccompProfile: { type: 'RuntimeDefault' },
     },
+    imagePullSecrets: set.pod.imagePullSecrets?.map((name) => ({ name })),
+    nodeSelector: set.pod.nodeSelector,
+    tolerations: set.pod.tolerations,
+    priorityClassName: set.pod.priorityClassName,
     affinity: {
       podAntiAffinity: {
         preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, podAffinityTerm: otherNodes }],

@@ -9,6 +9,7 @@ const hints: Readonly<Partial<Record<ClusterErrorCode, string>>> = {
   'invalid-auth-token': 'the login has expired: run the command again',
   unhealthy:
     'members refuse changes for 5 s after they connect: run the command again, or quorate doctor if it still fails',
+  'no-space': 'quorate recover frees space and clears the alarm, which stays raised after the quota was increased',
   'too-many-learners':
     'another new member is still a learner: quorate member list shows it; start it, or remove it with etcdctl member remove ID',
 };

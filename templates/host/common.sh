@@ -125,12 +125,12 @@ await_upgrade() {
 run_action() {
   case $action in
     log | identify | process | listens | probe_host | probe_peers | test_release | await_upgrade | await_data) "$action" "$@" ;;
-    lease | end_lease | copy_header) "$action" "$@" ;;
+    lease | end_lease | copy_header | free_kilobytes) "$action" "$@" ;;
     # These take the lock once their input is complete.
     record | upload_release | upload_tools | upload_files | take_over | receive_data | store_copy) "$action" "$@" ;;
-    inspect | set_new_cluster | switch_release | roll_back | confirm | stop) lock; "$action" "$@" ;;
-    remove_portal | remove_upkeep | remove_tools) lock; "$action" ;;
-    retire_data | archive_data | use_data | send_data | start_alone | remove | remove_data) lock; "$action" "$@" ;;
+    inspect | set_new_cluster | set_initial_cluster | switch_release | roll_back | confirm | stop) lock; "$action" "$@" ;;
+    start_portal | remove_portal | remove_upkeep | remove_tools) lock; "$action" ;;
+    retire_data | retire_member | archive_data | use_data | send_data | patch_log | start_alone | remove | remove_data) lock; "$action" "$@" ;;
     start | restart) lock; start "$action"; rm -f "$due" "$left" "$left".* ;;
     *) fail "unknown action: $action" ;;
   esac

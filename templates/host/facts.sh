@@ -19,6 +19,8 @@ inspect() {
   if [ -s "$due" ]; then sed 's/^/restart /' "$due"; elif [ -e "$due" ]; then echo "restart settings"; fi
   file_facts "$etc" "$etc-crl"
   text_fact "$etc/portal/portal.json"
+  # Only the recipients of backups: the backup command may contain a secret.
+  [ ! -r "$etc/upkeep.json" ] || echo "text $etc/upkeep.json $(sed -n '/^ *"age1/p' "$etc/upkeep.json" | base64 | tr -d '\n')"
   # The settings of a member that is there come last, and count.
   [ ! -r "$left" ] || sed 's/^/setting /' "$left"
   runtime_facts
@@ -45,7 +47,7 @@ probe_host() {
   done
   place=$(nearest_folder "$data")
   echo "clock $(($(microseconds) / 1000))"
-  echo "free $(df -Pk "$place" | awk 'NR == 2 {print $4}')"
+  echo "free $(free_kilobytes)"
   echo "sync $(sync_time "$place")"
   [ ! -L "$data" ] || echo "data-link $(readlink "$data")"
   for each in /etc "$data"; do [ -w "$(nearest_folder "$each")" ] || echo "read-only $each"; done

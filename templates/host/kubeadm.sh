@@ -6,10 +6,12 @@ stopped=${4%/*}/etcd.yaml.stopped
 . ./common.sh
 . ./data.sh
 
+# Prints the member's state in one line, and then its manifest. DATA is not known yet.
 inspect() {
   [ -e "$manifest" ] || [ -e "$stopped" ] || fail "kubeadm's manifest $manifest does not exist"
-  grep -qsE -- "--data-dir=$data/?\$" "$manifest" "$stopped" || fail "$manifest does not have --data-dir=$data: set dataDir in the plan"
-  if [ -e "$manifest" ] && listens; then echo running; fi
+  if [ -e "$manifest" ] && listens; then echo running; else echo stopped; fi
+  [ -e "$manifest" ] || manifest=$stopped
+  head -c 1048576 "$manifest"
 }
 
 stop() {

@@ -123,8 +123,7 @@ roll_back() {
 
 install_files() { install_tree "$1"; }
 
-# Lets the member found a cluster, where its settings say that it joins one.
-set_new_cluster() { sed -i '/ETCD_INITIAL_CLUSTER_STATE/ { n; s/existing/new/; }' "$uploaded_manifest"; }
+set_setting() { sed -i "/name: $1\$/ { n; s|value: .*|value: $2|; }" "$uploaded_manifest"; }
 
 start() {
   [ "$1" = start ] || stop

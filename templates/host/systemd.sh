@@ -138,7 +138,8 @@ upload_tools() {
   (command=quorate && test_release "$2")
   ln -sfn "$2" "$tools/current"
   public_folder "$bin"
-  [ -e "$bin/quorate" ] || ln -sf "$tools/current/bin/quorate" "$bin/quorate"
+  # A link in PATH would hide a Quorate that is installed on this host.
+  [ -e "$bin/quorate" ] || { [ -z "$suffix" ] && has_command quorate; } || ln -sf "$tools/current/bin/quorate" "$bin/quorate"
   systemctl try-restart "$portal" 2>/dev/null || true
   for home in "$tools"/*-????????; do [ "$home" = "$2" ] || rm -rf "$home"; done
 }
@@ -146,6 +147,11 @@ upload_tools() {
 remove_tools() {
   case $(readlink "$bin/quorate" || true) in "$tools"/*) rm "$bin/quorate" ;; esac
   rm -rf "$tools"
+}
+
+start_portal() {
+  systemctl reset-failed "$portal" 2>/dev/null || true
+  systemctl enable --quiet --now "$portal"
 }
 
 remove_portal() {
@@ -163,8 +169,7 @@ remove_upkeep() {
   systemctl daemon-reload
 }
 
-# Lets the member found a cluster, where its settings say that it joins one.
-set_new_cluster() { sed -i 's/^\(ETCD_INITIAL_CLUSTER_STATE=\).*/\1new/' "$etc/member.env"; }
+set_setting() { sed -i "s|^$1=.*|$1=$2|" "$etc/member.env"; }
 
 start() {
   if [ -e "$lenient" ]; then
@@ -192,6 +197,8 @@ start_alone() {
 
 launch() {
   systemctl enable --quiet "$unit"
+  # Also resets the count of restarts, so that exits with earlier settings are not blamed on this start.
+  systemctl reset-failed "$unit" 2>/dev/null || true
   systemctl "$1" "$unit" || { log 10 >&2; exit 1; }
 }
 

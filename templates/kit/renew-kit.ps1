@@ -90,8 +90,10 @@ if ($Reload) { [IO.File]::WriteAllText('on-renew.cmd', "$Reload`r`n", $utf8) }
 if (-not $Portal) { $Portal = [IO.File]::ReadAllText('portal.url').Trim() }
 if (-not (Test-Address $Portal)) { throw "the portal's address is invalid; it begins with https://" }
 $url = $Portal.Split('#')[0].TrimEnd('/')
-Install-Update (Get-Update)
+$update = Get-Update
+Install-Update $update
 "renewed $name.crt"
+foreach ($line in $update.access -split "`n" | Where-Object { $_ }) { [Console]::Error.WriteLine("  $line") }
 if ($Daily) {
   # It runs every hour and renews once a day, so that a machine that was off or offline catches up soon.
   $arguments = "-NoProfile -WindowStyle Hidden -ExecutionPolicy Bypass -File `"$PSCommandPath`" -IfDue"

@@ -170,6 +170,7 @@ trap 'exit 1' HUP INT TERM
 fetch_update
 install_update
 echo "renewed $name.crt; it is valid until $(openssl x509 -noout -enddate -in "./$name.crt" | cut -d= -f2)"
+field access | tr -d '\000-\011\013-\037' | awk '{ print "  " $0 }' >&2
 [ -z "$daily" ] || schedule on
 if [ -f on-renew.sh ]; then
   : >.reload-due

@@ -18,9 +18,24 @@ export function prometheusConfiguration(monitored: MonitoredCluster): string {
         static_configs: monitored.members.map(({ name, target }) => ({ targets: [target], labels: { member: name } })),
       },
       { job_name: nodeExporterJobName(monitored), static_configs: [{ targets: monitored.nodes }] },
+      ...portalJobs(monitored),
     ],
   };
   return `${monitoringFileHeader}\n${stringify(configuration, { version: '1.1', lineWidth: 0 })}`;
+}
+
+function portalJobs(monitored: MonitoredCluster): readonly object[] {
+  if (monitored.portal === undefined) return [];
+  const { host, pathname } = new URL(`${monitored.portal.url}/metrics`);
+  return [
+    {
+      job_name: portalJobName(monitored),
+      scheme: 'https',
+      metrics_path: pathname,
+      ...(monitored.portal.usesClusterCa && { tls_config: { ca_file: monitoringFiles.ca } }),
+      static_configs: [{ targets: [host] }],
+    },
+  ];
 }
 
 /** The cluster's details needed to generate the Prometheus and Grafana files. */
@@ -37,6 +52,8 @@ export interface MonitoredCluster {
   readonly backupEveryHours: number;
   /** The systemd unit that runs upkeep on the hosts, if host upkeep is enabled. */
   readonly hostUpkeepUnit?: string;
+  /** `start`: the command that starts it. Without `usesClusterCa`, the system's CAs verify its certificate. */
+  readonly portal?: { readonly url: string; readonly usesClusterCa: boolean; readonly start: string };
   /** When the client certificate of Prometheus expires. */
   readonly accessEnds: Date;
 }
@@ -54,6 +71,7 @@ export const monitoringFiles = {
 /** With `etcd` in the name, because etcd's own rules and dashboards select their jobs by it. */
 export const etcdJobName = ({ cluster }: MonitoredCluster): string => `etcd-${cluster}`;
 export const nodeExporterJobName = ({ cluster }: MonitoredCluster): string => `node-${cluster}`;
+const portalJobName = ({ cluster }: MonitoredCluster): string => `portal-${cluster}`;
 
 /** A PromQL selector: `{job="etcd-demo"}`. PromQL strings use Go's escapes, a superset of JSON's. */
 export const labelSelector = (labels: Readonly<Record<string, string>>): string =>
@@ -246,10 +264,26 @@ function hostAlerts(monitored: MonitoredCluster): readonly Alert[] {
   ];
 }
 
+function portalAlerts(monitored: MonitoredCluster): readonly Alert[] {
+  if (monitored.portal === undefined) return [];
+  return [
+    {
+      name: 'PortalDown',
+      severity: 'warning',
+      lasts: '10m',
+      when: `up${labelSelector({ job: portalJobName(monitored) })} == 0`,
+      summary: "the portal does not respond at {{ $labels.instance }}: its users can't renew their certificates",
+      runbook: plain(monitored.portal.start),
+    },
+  ];
+}
+
 /** Prometheus alert rules. Each has a `runbook` with the commands to run when it fires. */
 export function alertRules(monitored: MonitoredCluster): string {
   const { cluster } = monitored;
-  const alerts = [quorumAlerts, diskAlerts, upkeepAlerts, hostAlerts].flatMap((group) => group(monitored));
+  const alerts = [quorumAlerts, diskAlerts, upkeepAlerts, hostAlerts, portalAlerts].flatMap((group) =>
+    group(monitored),
+  );
   const rules = alerts.map(({ name, severity, lasts, when, summary, runbook }) => ({
     alert: name,
     expr: when,

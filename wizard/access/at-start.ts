@@ -3,33 +3,45 @@ import type { EtcdClient } from '#cluster';
 import { pathExists } from '#pki';
 import { mapConcurrent } from '../concurrent.js';
 import { engineFor } from '../engine/engines.js';
+import { apiServerUser } from '../plan/applications.js';
 import { type Plan, rootUserAndRole } from '../plan/plan.js';
-import type { UpOptions } from '../runtime/local/checks.js';
+import type { Session } from '../session.js';
 import { servesKubernetes } from '../store/client.js';
 import { isAdopted } from '../workspace/adoption.js';
-import { apiServerUser } from '../workspace/control-plane.js';
 import { kitFiles } from '../workspace/layout.js';
 import { hasRestoredAccess } from '../workspace/restore-record.js';
 import { bootstrapUsersAndRoles } from './bootstrap.js';
 
+interface AccessOptions extends Pick<Session, 'dir' | 'signal' | 'progress' | 'say'> {
+  readonly plan: Plan;
+  /** Whether the cluster is new. */
+  readonly begins?: boolean;
+  /** Applies changes of users and roles. Otherwise that is done only for a new or restored cluster. */
+  readonly appliesAccess?: boolean;
+}
+
 /** Applies the plan's users and roles to members that were just started. */
-export async function applyAccessAtStart(client: EtcdClient, options: UpOptions): Promise<void> {
+export async function applyAccessAtStart(client: EtcdClient, options: AccessOptions): Promise<void> {
   const { plan, dir, signal, progress, say } = options;
   const enablesAuth = await shouldEnableAuth(client, options);
   const isRestored = await hasRestoredAccess(dir);
   if (options.appliesAccess !== true && !enablesAuth && !isRestored) return;
   progress(`applying users and roles${enablesAuth ? ', enabling auth' : ''}`);
   // Do not print a line for each user and role of a new cluster.
-  const isQuiet = say === undefined || (enablesAuth && options.begins === true && !isRestored);
+  const isQuiet = enablesAuth && options.begins === true && !isRestored;
   const applicable = await withoutMissingPasswords(plan, dir, client, signal);
   await bootstrapUsersAndRoles(client, applicable, dir, signal, { enablesAuth, announce: isQuiet ? () => {} : say });
 }
+
+/** Whether the command that started the members did not get as far as `applyAccessAtStart`. */
+export const hasPendingAccess = async (client: EtcdClient, options: AccessOptions): Promise<boolean> =>
+  (await hasRestoredAccess(options.dir)) || shouldEnableAuth(client, options);
 
 /**
  * etcd starts with auth disabled; the included store enables it itself. Where this could lock out existing clients, it is left to
  * `quorate bootstrap`, which checks first.
  */
-async function shouldEnableAuth(client: EtcdClient, { plan, dir, signal }: UpOptions): Promise<boolean> {
+async function shouldEnableAuth(client: EtcdClient, { plan, dir, signal }: AccessOptions): Promise<boolean> {
   if (engineFor(plan).readsInitialAccess || (await client.auth.status({ signal })).enabled) return false;
   if (await isAdopted(dir)) return false;
   const hasApiServer = plan.access.users.some(

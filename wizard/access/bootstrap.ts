@@ -3,20 +3,17 @@ import type { EtcdClient } from '#cluster';
 import { quoteShellIfNeeded } from '#templates';
 import { resumeHint, WizardError } from '../errors.js';
 import { readPassword } from '../passwords.js';
-import { type Plan, rootUserAndRole, type User, usersOf } from '../plan/plan.js';
-import { activeRoles } from '../plan/until.js';
+import { type Plan, type User, usersOf } from '../plan/plan.js';
 import { isAdopted } from '../workspace/adoption.js';
 import { kitFiles } from '../workspace/layout.js';
 import { hasRestoredAccess, recordAccessReconciled } from '../workspace/restore-record.js';
+import { planFacts } from './desired/facts.js';
+import { openDirSite } from './dir-site.js';
 import { recordDeclaredAccess } from './ever-declared.js';
-import { readAccess, readUserAccess } from './live.js';
 import { findPasswordDifferences, updatePasswords } from './passwords.js';
-import { applyAccess } from './reconcile.js';
-import { transferUsersToPlan } from './signed-in.js';
 import { describeRestoredAccess, formatAccessSteps } from './step-lines.js';
-import { flattenPhases, planAccessPhases } from './steps.js';
-import { additiveTarget, targetAfterRestore, targetKeepingDirectGrants } from './target.js';
-import { toUsersAndRoles } from './users-and-roles.js';
+import { flattenPhases } from './steps.js';
+import { type AccessChangeSet, applyAccessChange, planAccessChange } from './sync.js';
 
 interface BootstrapOptions {
   /** If false, auth is not enabled. */
@@ -29,7 +26,7 @@ interface BootstrapOptions {
 
 /**
  * Gives the plan's users and roles what it declares, revokes what it no longer declares, then enables auth. Safe to repeat.
- * See access/target.ts for what is kept.
+ * See `AccessFilter` for what is kept.
  * @returns a line for each step that was taken
  */
 export async function bootstrapUsersAndRoles(
@@ -40,26 +37,17 @@ export async function bootstrapUsersAndRoles(
   { enablesAuth = true, announce = () => {} }: BootstrapOptions = {},
 ): Promise<readonly string[]> {
   const { auth } = client;
-  const declared = toUsersAndRoles(plan.access);
-  const history = await recordDeclaredAccess(dir, plan.access);
+  const override = { plan: planFacts(plan.access, await recordDeclaredAccess(dir, plan.access)) };
   const isRestored = await hasRestoredAccess(dir);
-  const live = await readAccess(client, signal);
-  const target = (isRestored && !(await isAdopted(dir)) ? targetAfterRestore : targetKeepingDirectGrants)(
-    live,
-    declared,
-    history,
-  );
-  const phases = planAccessPhases(live, target);
-  const passwords = new Map<string, string | undefined>();
-  for (const user of usersOf(plan))
-    if (!live.users.has(user.name)) passwords.set(user.name, await passwordOf(user, dir));
+  const site = await openDirSite(client, { plan, dir, signal, copies: isRestored ? 'all' : 'store', override });
+  const change = await planAccessChange(site, { level: isRestored && !(await isAdopted(dir)) ? 'restored' : 'update' });
+  const passwords = await passwordsOfNewUsers(plan, dir, change);
   const done = [
-    ...(isRestored ? describeRestoredAccess(live, declared, target) : []),
-    ...formatAccessSteps(flattenPhases(phases), live),
+    ...(isRestored ? describeRestoredAccess(change) : []),
+    ...formatAccessSteps(flattenPhases(change.phases), change.facts.store),
   ];
   for (const line of done) announce(line);
-  await transferUsersToPlan(client, usersOf(plan));
-  await applyAccess({ auth, phases, passwordOf: async (user) => passwords.get(user), progress: () => {}, signal });
+  await applyAccessChange(site, change, passwords);
   const last: string[] = [];
   if (enablesAuth && !(await auth.status({ signal })).enabled) {
     if (signal.aborted) throw new WizardError('cancelled', 'interrupted before auth was enabled', { hint: resumeHint });
@@ -74,26 +62,17 @@ export async function bootstrapUsersAndRoles(
   return [...done, ...last];
 }
 
-/** Adds one user and their roles. Revokes nothing, and leaves auth as it is. @returns a line for each step */
-export async function addUserAccess(
-  client: EtcdClient,
+/** Read before the first step, so that a missing file changes nothing. @throws WizardError `files-refused` */
+export async function passwordsOfNewUsers(
   plan: Plan,
-  user: User,
   dir: string,
-  signal: AbortSignal,
-): Promise<readonly string[]> {
-  const live = await readUserAccess(client, user.name, user.roles, signal);
-  const roles = plan.access.roles.filter(({ name }) => user.roles.includes(name));
-  const { roles: declared } = toUsersAndRoles({ roles, users: [] });
-  const target = additiveTarget(live, {
-    roles: new Map([...declared].filter(([name]) => name !== rootUserAndRole)),
-    users: new Map([[user.name, activeRoles(user, new Date())]]),
-  });
-  const phases = planAccessPhases(live, target);
-  const password = live.users.has(user.name) ? undefined : await passwordOf(user, dir);
-  await applyAccess({ auth: client.auth, phases, passwordOf: async () => password, progress: () => {}, signal });
-  if (plan.access.users.some(({ name }) => name === user.name)) await transferUsersToPlan(client, [user]);
-  return formatAccessSteps(flattenPhases(phases), live);
+  { facts, target }: AccessChangeSet,
+): Promise<ReadonlyMap<string, string | undefined>> {
+  const passwords = new Map<string, string | undefined>();
+  for (const user of usersOf(plan))
+    if (target.users.has(user.name) && !facts.store.users.has(user.name))
+      passwords.set(user.name, await passwordOf(user, dir));
+  return passwords;
 }
 
 async function passwordOf({ name, password }: User, dir: string): Promise<string | undefined> {

@@ -1,21 +1,21 @@
 import { join } from 'node:path';
-import type { EtcdClient } from '#cluster';
 import { PkiError, privateMode, readTextIfPresent, replaceFile, writeNewFile } from '#pki';
 import { WizardError } from '../errors.js';
 import { generatePassword, readPassword } from '../passwords.js';
 import { pluralize } from '../shown.js';
 import { kitFiles } from '../workspace/layout.js';
-import { readAccess } from './live.js';
+import type { NewAccessEvent } from './history/events.js';
 import { addPasswordChanges, findPasswordDifferences, type PasswordDifference, updatePasswords } from './passwords.js';
 import type { AccessChange } from './plan-access.js';
 import { planAccess } from './plan-access.js';
 import { applyAccess, interruptedRunError } from './reconcile.js';
-import { transferUsersToPlan } from './signed-in.js';
 import { type AccessPhase, type AccessStep, flattenPhases } from './steps.js';
+import { type AccessSite, readAccessFacts } from './sync.js';
 import type { DeclaredAccess } from './users-and-roles.js';
 
 interface CompareOptions {
-  readonly client: EtcdClient;
+  /** Its plan is `declared`. */
+  readonly site: AccessSite;
   readonly declared: DeclaredAccess;
   /** Also deletes what is not declared. */
   readonly prune: boolean;
@@ -32,18 +32,19 @@ interface Compared {
   readonly changes: readonly AccessChange[];
   readonly phases: readonly AccessPhase[];
   readonly passwords: readonly PasswordDifference[];
+  readonly decisions: readonly NewAccessEvent[];
 }
 
 /** How users, roles, permissions and passwords of a cluster differ from what is declared. @throws WizardError `locked-out` · ClusterError */
 export async function compareAccess(options: CompareOptions): Promise<Compared> {
-  const { client, declared, prune, operator, signal } = options;
-  const { changes, phases } = planAccess(await readAccess(client, signal), declared, prune, operator);
+  const { site, prune, operator } = options;
+  const { changes, phases, decisions } = planAccess(await readAccessFacts(site), prune, operator);
   const passwords = await passwordsOf(options);
-  return { changes: addPasswordChanges(changes, passwords), phases, passwords };
+  return { changes: addPasswordChanges(changes, passwords), phases, passwords, decisions };
 }
 
-const passwordsOf = ({ client, declared, dir, isOfDir, signal }: CompareOptions) =>
-  findPasswordDifferences(client.auth, isOfDir ? declared.users : [], dir, signal);
+const passwordsOf = ({ site, declared, dir, isOfDir, signal }: CompareOptions) =>
+  findPasswordDifferences(site.client.auth, isOfDir ? declared.users : [], dir, signal);
 
 interface ApplyOptions extends CompareOptions {
   /** Whether the passwords of new users are in the client kits. */
@@ -59,20 +60,20 @@ interface ApplyOptions extends CompareOptions {
  * @returns the number of steps
  * @throws WizardError `plan-differs` if another client changes it at the same time, and like `applyAccess`
  */
-export async function applyDeclaredAccess(options: ApplyOptions, { phases }: Compared): Promise<number> {
-  const { client, declared, prune, operator, dir, signal } = options;
-  const { auth } = client;
+export async function applyDeclaredAccess(options: ApplyOptions, { phases, decisions }: Compared): Promise<number> {
+  const { site, prune, operator, dir, signal } = options;
+  const { auth } = site.client;
   const steps = flattenPhases(phases);
   const passwords = await newPasswords(options, steps);
   const progress = (taken: number, whole: number): void => options.progress(`${taken} of ${whole} steps`);
-  await transferUsersToPlan(client, declared.users);
+  if (decisions.length > 0) await site.record(decisions);
   await applyAccess({ auth, phases, passwordOf: async (user) => passwords.get(user), progress, signal });
   // Compare again, because users were added.
   const changed = await updatePasswords(auth, await passwordsOf(options), dir, signal);
-  const after = await readAccess(client, signal).catch((error: unknown) => {
+  const after = await readAccessFacts(site).catch((error: unknown) => {
     throw interruptedRunError(error, 'all changes were made, but not verified', signal);
   });
-  const { length: left } = flattenPhases(planAccess(after, declared, prune, operator).phases);
+  const { length: left } = flattenPhases(planAccess(after, prune, operator).phases);
   if (left === 0) return steps.length + changed.length;
   const what = `${pluralize(left, 'difference')} left: another client is changing users or roles at the same time`;
   throw new WizardError('plan-differs', what, { hint: 'run the same command again' });

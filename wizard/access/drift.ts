@@ -5,18 +5,18 @@ import type { Plan } from '../plan/plan.js';
 import { withRootClient } from '../store/client.js';
 import { acceptsConnections } from '../store/health.js';
 import { adminFiles } from '../workspace/admin-files.js';
-import { readAccess } from './live.js';
+import type { AccessFacts } from './desired/facts.js';
+import { observeAccess } from './dir-site.js';
 import { addPasswordChanges, findPasswordDifferences, type PasswordDifference } from './passwords.js';
 import type { AccessChange } from './plan-access.js';
 import { planAccess } from './plan-access.js';
-import type { UsersAndRoles } from './users-and-roles.js';
 
 const connectTimeoutMs = 1_000;
 const readTimeoutMs = 5_000;
 
 /** Users and roles of a running cluster, or why they are unknown. */
 export type LiveAccess =
-  | { readonly access: UsersAndRoles; readonly authIsOn: boolean; readonly passwords: readonly PasswordDifference[] }
+  | { readonly facts: AccessFacts; readonly authIsOn: boolean; readonly passwords: readonly PasswordDifference[] }
   | { readonly unknown: string };
 
 /** How users and roles of the running cluster differ from the plan, or why that is unknown. */
@@ -31,12 +31,12 @@ export async function detectAccessDrift(
   signal: AbortSignal,
 ): Promise<AccessDrift | undefined> {
   if (!(await pathExists(join(dir, (await adminFiles(dir)).certificate)))) return undefined;
-  return computeDrift(plan, await readLiveAccess(plan, dir, signal, plan.access.users));
+  return computeDrift(await readLiveAccess(plan, dir, signal, plan.access.users));
 }
 
-export function computeDrift(plan: Plan, live: LiveAccess): AccessDrift {
+export function computeDrift(live: LiveAccess): AccessDrift {
   if ('unknown' in live) return live;
-  const { changes } = planAccess(live.access, plan.access, false, undefined);
+  const { changes } = planAccess(live.facts);
   return { authIsOn: live.authIsOn, changes: addPasswordChanges(changes, live.passwords) };
 }
 
@@ -56,11 +56,11 @@ export async function readLiveAccess(
   if (!reachable.includes(true)) return { unknown: 'no member is reachable' };
   try {
     return await withRootClient(plan, dir, async (client) => {
-      const [{ enabled }, access] = await withTimeout(readTimeoutMs, signal, (late) =>
-        Promise.all([client.auth.status({ signal: late }), readAccess(client, late)]),
+      const [{ enabled }, facts] = await withTimeout(readTimeoutMs, signal, (late) =>
+        Promise.all([client.auth.status({ signal: late }), observeAccess(client, plan, dir, late)]),
       );
       const passwords = await findPasswordDifferences(client.auth, asked, dir, signal);
-      return { authIsOn: enabled, access, passwords };
+      return { authIsOn: enabled, facts, passwords };
     });
   } catch (error) {
     signal.throwIfAborted();

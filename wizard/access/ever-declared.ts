@@ -28,7 +28,7 @@ const fromSaved = (saved: SavedAccess | undefined): UsersAndRoles => ({
   users: new Map(saved?.users.map(({ name, roles }) => [name, roles])),
 });
 
-function merge(before: UsersAndRoles, added: UsersAndRoles): UsersAndRoles {
+export function mergeDeclared(before: UsersAndRoles, added: UsersAndRoles): UsersAndRoles {
   const [roles, users] = [new Map(before.roles), new Map(before.users)];
   for (const [name, granted] of added.roles)
     roles.set(name, mergePermissionsByRange([...(roles.get(name) ?? []), ...granted]));
@@ -39,6 +39,6 @@ function merge(before: UsersAndRoles, added: UsersAndRoles): UsersAndRoles {
 /** Adds what the plan declares to the history. @returns the whole history @throws WizardError `files-refused` */
 export async function recordDeclaredAccess(dir: string, declared: DeclaredAccess): Promise<UsersAndRoles> {
   const withExpired = toUsersAndRoles(declared, new Date(0));
-  await history.update(dir, (saved) => toSaved(merge(fromSaved(saved), withExpired)));
+  await history.update(dir, (saved) => toSaved(mergeDeclared(fromSaved(saved), withExpired)));
   return fromSaved(await history.read(dir));
 }

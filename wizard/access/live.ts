@@ -1,57 +1,43 @@
-import type { EtcdClient } from '#cluster';
+import { ClusterError, type EtcdClient } from '#cluster';
 import { mapConcurrent } from '../concurrent.js';
+import { listPortalUserNames } from '../portal/records/people.js';
 import { fromStoredPermission, type Permission } from './rights.js';
-import { listPortalUserNames } from './signed-in.js';
 import type { UsersAndRoles } from './users-and-roles.js';
 
-/** Looks up each name, several at a time, and returns the results in the order of the names. */
-async function forEach<T>(names: readonly string[], find: (name: string) => Promise<T>): Promise<Map<string, T>> {
-  return new Map(await mapConcurrent(names, async (name) => [name, await find(name)] as const));
+/** Each user and each role takes a request. By default all are read. */
+export interface AccessScope {
+  readonly users?: readonly string[] | undefined;
+  /** The other roles are listed without their permissions. */
+  readonly roles?: readonly string[] | undefined;
 }
 
-/** Reads one user and some roles, if they exist. It is fast also where the store has thousands. */
-export async function readUserAccess(
-  { auth }: EtcdClient,
-  user: string,
-  roles: readonly string[],
+function unlessMissing(error: unknown): undefined {
+  if (error instanceof ClusterError && error.code === 'user-not-found') return undefined;
+  throw error;
+}
+
+/** Reads users and roles of a cluster. @throws ClusterError: `permission-denied` unless the client is root or auth is disabled */
+export async function readAccess(
+  client: EtcdClient,
   signal: AbortSignal,
+  scope: AccessScope = {},
 ): Promise<UsersAndRoles> {
-  const options = { signal };
-  const [knownRoles, knownUsers] = await Promise.all([auth.roleList(options), auth.userList(options)]);
-  return {
-    roles: await forEach(
-      roles.filter((role) => knownRoles.includes(role)),
-      async (role) => (await auth.roleGet(role, options)).map(fromStoredPermission),
-    ),
-    users: await forEach(knownUsers.includes(user) ? [user] : [], (name) => auth.userGet(name, options)),
-  };
-}
-
-/** The roles of the named users, skipping those that do not exist; of all users if no names are given. */
-export async function readRolesOfUsers(
-  { auth }: EtcdClient,
-  names: readonly string[] | undefined,
-  signal: AbortSignal,
-): Promise<ReadonlyMap<string, readonly string[]>> {
-  const wanted = names && new Set(names);
-  const users = (await auth.userList({ signal })).filter((name) => wanted?.has(name) ?? true);
-  return forEach(users, (name) => auth.userGet(name, { signal }));
-}
-
-/** Reads all users and roles of a cluster. @throws ClusterError: `permission-denied` unless the client is root or auth is disabled */
-export async function readAccess(client: EtcdClient, signal: AbortSignal): Promise<UsersAndRoles> {
   const { auth } = client;
   const options = { signal };
   const [roles, users, people] = await Promise.all([
     auth.roleList(options),
-    auth.userList(options),
-    listPortalUserNames(client, signal),
+    scope.users ?? auth.userList(options),
+    listPortalUserNames(client, signal, scope.users),
   ]);
   const permissionsOf = async (role: string): Promise<readonly Permission[]> =>
-    (await auth.roleGet(role, options)).map(fromStoredPermission);
-  const granted = await forEach(users, (user) => auth.userGet(user, options));
+    scope.roles?.includes(role) === false ? [] : (await auth.roleGet(role, options)).map(fromStoredPermission);
+  const found = await mapConcurrent(users, async (user) => {
+    const held = await auth.userGet(user, options).catch(unlessMissing);
+    return held === undefined ? [] : [[user, held] as const];
+  });
+  const granted = new Map(found.flat());
   return {
-    roles: await forEach(roles, permissionsOf),
+    roles: new Map(await mapConcurrent(roles, async (role) => [role, await permissionsOf(role)] as const)),
     users: granted,
     people: new Map(people.map((name) => [name, granted.get(name) ?? []])),
   };

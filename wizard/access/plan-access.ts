@@ -1,42 +1,44 @@
 import { WizardError } from '../errors.js';
 import { rootUserAndRole } from '../plan/plan.js';
 import { quoteIfNeeded } from '../shown.js';
+import { desiredAccess } from './desired/desired.js';
+import type { AccessFacts } from './desired/facts.js';
+import { isOfPortal } from './desired/user.js';
+import type { NewAccessEvent } from './history/events.js';
 import { arePermissionsEqual, subtractPermissions } from './rights.js';
-import type { AccessPhase } from './steps.js';
-import { desiredAccess, planAccessPhases } from './steps.js';
-import {
-  type DeclaredAccess,
-  effectiveRolePermissions,
-  includePortalUsers,
-  toUsersAndRoles,
-  type UsersAndRoles,
-} from './users-and-roles.js';
+import { type AccessPhase, planAccessPhases } from './steps.js';
+import { effectiveRolePermissions, type UsersAndRoles } from './users-and-roles.js';
 import { formatPermissions } from './words.js';
 
 interface AccessPlan {
   readonly changes: readonly AccessChange[];
   readonly phases: readonly AccessPhase[];
+  /** To be logged first. */
+  readonly decisions: readonly NewAccessEvent[];
+  /** The users of the store whom neither the plan nor the portal has. */
+  readonly unowned: readonly string[];
 }
 
 /**
- * Plans the steps that turn `live` into what is declared.
+ * Plans the steps that give the store exactly the desired access.
  * @param operator the user that applies them; undefined if auth is disabled
  * @throws WizardError `locked-out` if that user would lose the role root
  */
-export function planAccess(
-  live: UsersAndRoles,
-  declaration: DeclaredAccess,
-  prune: boolean,
-  operator: string | undefined,
-): AccessPlan {
-  const declared = includePortalUsers(toUsersAndRoles(declaration), live);
-  const wanted = desiredAccess(live, declared, prune);
+export function planAccess(facts: AccessFacts, prune = false, operator?: string): AccessPlan {
+  const { store: live, plan } = facts;
+  const { target: wanted, users, decisions } = desiredAccess(facts, { level: prune ? 'prune' : 'exact' });
+  const owned = new Set(users.flatMap((user) => (isOfPortal(user) || plan?.users.has(user.name) ? user.name : [])));
   if (operator !== undefined && !wanted.users.get(operator)?.includes(rootUserAndRole)) {
     const what = `you are signed in as ${operator}, who would lose the role root`;
     const hint = `add { name: ${operator}, roles: [root] } to the users, or sign in as root`;
     throw new WizardError('locked-out', what, { hint });
   }
-  return { changes: accessChanges(live, declared, wanted), phases: planAccessPhases(live, wanted) };
+  return {
+    changes: accessChanges(live, { roles: new Set(plan?.roles.keys()), users: owned }, wanted),
+    phases: planAccessPhases(live, wanted),
+    decisions,
+    unowned: [...live.users.keys()].filter((name) => !owned.has(name)),
+  };
 }
 
 /** How one role or user differs from the plan. */
@@ -52,8 +54,13 @@ export interface AccessChange {
 const added = (lines: readonly string[]): string[] => lines.map((line) => `+ ${line}`);
 const removed = (lines: readonly string[]): string[] => lines.map((line) => `- ${line}`);
 
+interface Declared {
+  readonly roles: ReadonlySet<string>;
+  readonly users: ReadonlySet<string>;
+}
+
 /** Compares all roles and users of the cluster and of the plan. */
-export function accessChanges(live: UsersAndRoles, declared: UsersAndRoles, wanted: UsersAndRoles): AccessChange[] {
+function accessChanges(live: UsersAndRoles, declared: Declared, wanted: UsersAndRoles): AccessChange[] {
   const roles = [...new Set([...live.roles.keys(), ...wanted.roles.keys()])].filter((role) => role !== rootUserAndRole);
   const users = [...new Set([...live.users.keys(), ...wanted.users.keys()])];
   return [
@@ -62,7 +69,7 @@ export function accessChanges(live: UsersAndRoles, declared: UsersAndRoles, want
   ];
 }
 
-function roleChangeOf(name: string, live: UsersAndRoles, declared: UsersAndRoles, wanted: UsersAndRoles): AccessChange {
+function roleChangeOf(name: string, live: UsersAndRoles, declared: Declared, wanted: UsersAndRoles): AccessChange {
   const [has, goal] = [effectiveRolePermissions(live, name), effectiveRolePermissions(wanted, name)];
   const base = { kind: 'role', name } as const;
   const isLive = live.roles.has(name);
@@ -76,7 +83,7 @@ function roleChangeOf(name: string, live: UsersAndRoles, declared: UsersAndRoles
   return { ...base, action: 'change', because: 'permissions differ from the plan', diff };
 }
 
-function userChangeOf(name: string, live: UsersAndRoles, declared: UsersAndRoles, wanted: UsersAndRoles): AccessChange {
+function userChangeOf(name: string, live: UsersAndRoles, declared: Declared, wanted: UsersAndRoles): AccessChange {
   const [has, goal] = [live.users.get(name) ?? [], wanted.users.get(name) ?? []];
   const base = { kind: 'user', name } as const;
   const roles = (list: readonly string[], others: readonly string[]): string[] =>

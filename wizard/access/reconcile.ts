@@ -60,26 +60,6 @@ export async function applyAccess(options: ApplyAccess): Promise<void> {
   }
 }
 
-/**
- * Gives one user exactly the roles that `choose` returns for those they have. The user is created, without a password, if `create` is set.
- * @returns the steps that were taken @throws ClusterError
- */
-export async function reconcileRoles(
-  auth: Auth,
-  user: string,
-  choose: (held: readonly string[]) => readonly string[],
-  { create = false, signal = AbortSignal.timeout(3 * timeoutMs) }: { create?: boolean; signal?: AbortSignal } = {},
-): Promise<readonly AccessStep[]> {
-  const held = await auth.userGet(user, { signal, timeoutMs }).catch((error: unknown) => {
-    if (error instanceof ClusterError && error.code === 'user-not-found') return undefined;
-    throw error;
-  });
-  if (held === undefined && !create) return [];
-  const steps = planUserSteps(user, held, choose(held ?? []));
-  for (const step of steps) await takeOnce({ auth, signal, passwordOf: async () => undefined }, step);
-  return steps;
-}
-
 /** Deletes a user, which invalidates their tokens. Succeeds if the user is gone already. @throws ClusterError */
 export const deleteUser = (auth: Auth, user: string, signal: AbortSignal): Promise<void> =>
   takeOnce({ auth, signal, passwordOf: async () => undefined }, { does: 'delete-user', user });

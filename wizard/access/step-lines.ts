@@ -1,6 +1,8 @@
 import { quoteIfNeeded } from '../shown.js';
+import { isOfPortal } from './desired/user.js';
 import { type Permission, subtractPermissions, toEffectivePermissions } from './rights.js';
 import type { AccessStep } from './steps.js';
+import type { AccessChangeSet } from './sync.js';
 import { effectiveRolePermissions, type UsersAndRoles } from './users-and-roles.js';
 import { formatPermissions } from './words.js';
 
@@ -35,13 +37,17 @@ export const formatAccessSteps = (steps: readonly AccessStep[], live: UsersAndRo
   ...steps.flatMap((step) => ('user' in step ? [userLine(step)] : [])),
 ];
 
-/** Reports which users a restored snapshot has brought back, and which it lacks. @param live as restored */
-export function describeRestoredAccess(
-  live: UsersAndRoles,
-  declared: UsersAndRoles,
-  target: UsersAndRoles,
-): readonly string[] {
-  const undeclared = [...live.users.keys()].filter((name) => !declared.users.has(name) && !live.people?.has(name));
+/** Reports which users a restored snapshot has brought back, and which it lacks. */
+export function describeRestoredAccess({
+  facts: { store: live, plan },
+  target,
+  users,
+}: AccessChangeSet): readonly string[] {
+  const undeclared = users.flatMap((user) =>
+    live.users.has(user.name) && !plan?.users.has(user.name) && !isOfPortal(user) && !live.people?.has(user.name)
+      ? user.name
+      : [],
+  );
   const line = (text: string, names: readonly string[]): readonly string[] =>
     names.length === 0 ? [] : [`${text}: ${names.map(quoteIfNeeded).join(', ')}`];
   return [
@@ -55,7 +61,7 @@ export function describeRestoredAccess(
     ),
     ...line(
       'users of the plan that are missing from the snapshot',
-      [...declared.users.keys()].filter((name) => !live.users.has(name)),
+      [...(plan?.users.keys() ?? [])].filter((name) => !live.users.has(name)),
     ),
   ];
 }

@@ -9,17 +9,6 @@ import {
 } from './rights.js';
 import { effectiveRolePermissions, effectiveUserPermissions, type UsersAndRoles } from './users-and-roles.js';
 
-/** The access after applying `declared` to `live`. Undeclared users and roles are kept unless `prune` is set; root always is. */
-export function desiredAccess(live: UsersAndRoles, declared: UsersAndRoles, prune: boolean): UsersAndRoles {
-  const roles = new Map(prune ? [] : live.roles);
-  for (const [name, permissions] of declared.roles) roles.set(name, permissions);
-  roles.set(rootUserAndRole, live.roles.get(rootUserAndRole) ?? []);
-  const users = new Map<string, readonly string[]>();
-  for (const [name, held] of live.users) if (!prune) users.set(name, held);
-  for (const [name, wanted] of declared.users) users.set(name, wanted);
-  return { roles, users };
-}
-
 interface Membership {
   readonly user: string;
   readonly role: string;

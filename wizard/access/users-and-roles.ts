@@ -33,16 +33,6 @@ export const toUsersAndRoles = ({ roles, users }: DeclaredAccess, now = new Date
   ]),
 });
 
-/** The declared access, and that of the users whom the portal manages, unless they are declared. */
-export function includePortalUsers(
-  declared: UsersAndRoles,
-  { people = new Map(), users }: UsersAndRoles,
-): UsersAndRoles {
-  const known = [...people].filter(([name]) => users.has(name) && !declared.users.has(name));
-  const given = known.map(([name, roles]) => [name, roles.filter((role) => declared.roles.has(role))] as const);
-  return { ...declared, users: new Map([...declared.users, ...given]) };
-}
-
 /** The permissions of a role. The role root has all of them, whatever it was granted. */
 export const effectiveRolePermissions = ({ roles }: UsersAndRoles, role: string): EffectivePermissions =>
   role === rootUserAndRole ? fullPermissions : toEffectivePermissions(roles.get(role) ?? []);

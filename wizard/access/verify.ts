@@ -10,11 +10,10 @@ import { connectAs, connectToMembers } from '../store/client.js';
 import { adminFiles } from '../workspace/admin-files.js';
 import { withDirLedger } from '../workspace/authority.js';
 import { kitFiles, pkiFolder } from '../workspace/layout.js';
-import { readAccess } from './live.js';
+import { observeAccess } from './dir-site.js';
 import { planAccess } from './plan-access.js';
 import { readRolePermissions } from './rights.js';
 import { testDeniedRead } from './try-kit.js';
-import { includePortalUsers, toUsersAndRoles } from './users-and-roles.js';
 
 const patienceMs = 5_000;
 
@@ -29,10 +28,15 @@ export async function verifyAccess(
   dir: string,
   signal: AbortSignal,
 ): Promise<readonly string[]> {
-  const [live, { enabled }] = await Promise.all([readAccess(client, signal), client.auth.status({ signal })]);
+  const [facts, { enabled }] = await Promise.all([
+    observeAccess(client, plan, dir, signal),
+    client.auth.status({ signal }),
+  ]);
   if (!enabled)
     throw unverified('auth is disabled again', 'quorate bootstrap enables it; was it disabled by someone else?');
-  const { changes } = planAccess(live, plan.access, false, undefined);
+  const { changes: all, unowned: strangers } = planAccess(facts);
+  // Users of the portal are reconciled next.
+  const changes = all.filter(({ kind, name }) => kind === 'role' || facts.plan?.users.has(name));
   const differing = (sign: '+' | '-') =>
     changes.filter(({ action, diff }) => action === 'change' && diff.some((line) => line.startsWith(sign)));
   const lacking = [...changes.filter(({ action }) => action === 'create'), ...differing('+')];
@@ -48,8 +52,6 @@ export async function verifyAccess(
   await client.auth.status({ signal });
   const tried = await checkWithoutPermission(plan, dir, signal);
   const beyond = differing('-').map(({ kind, name }) => `${kind} ${quoteIfNeeded(name)}`);
-  const declared = includePortalUsers(toUsersAndRoles(plan.access), live);
-  const strangers = [...live.users.keys()].filter((user) => !declared.users.has(user));
   return [
     `verified: requests without a certificate are rejected${tried === undefined ? '' : `, as are unauthorized requests by ${quoteIfNeeded(tried)}`}`,
     ...(beyond.length === 0

@@ -150,7 +150,7 @@ async function work(options: ApplyOptions, interruptedPid: number | undefined): 
       if (done < steps.length && signal.aborted) throw cancelled(done, steps.length);
     }
     await updateBundles(plan, dir);
-    if (!runtimeFor(plan).hasMemberFiles)
+    if (!runtimeFor(plan).layout.hasMemberFiles)
       await recordAdoptedMembers(
         dir,
         plan.members.map(({ name }) => name),

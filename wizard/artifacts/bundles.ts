@@ -5,5 +5,5 @@ import { updateKubeadmFiles } from '../workspace/control-plane.js';
 /** Updates the files of DIR that are copies of its certificates. Call it with DIR's lock, after any of them may have changed. */
 export async function updateBundles(plan: Plan, dir: string): Promise<void> {
   await updateKubeadmFiles(dir);
-  await runtimeFor(plan).updateBundle?.(dir);
+  await runtimeFor(plan).driver.updateBundle?.(dir);
 }

@@ -54,11 +54,13 @@ export function desiredArtifacts(plan: Plan, dir: string, changed?: ReadonlySet<
   const runtime = runtimeFor(plan);
   const folders: Artifact[] = [
     { kind: 'folder', path: runFolder, mode: privateFolderMode },
-    ...runtime.dataFolders().map((path) => ({ kind: 'folder', path, mode: privateFolderMode }) as const),
+    ...runtime.layout.dataFolders().map((path) => ({ kind: 'folder', path, mode: privateFolderMode }) as const),
     { kind: 'folder', path: kitsFolder, mode: privateFolderMode },
-    ...(runtime.hasMemberFiles ? [{ kind: 'folder', path: membersFolder, mode: publicFolderMode } as const] : []),
+    ...(runtime.layout.hasMemberFiles
+      ? [{ kind: 'folder', path: membersFolder, mode: publicFolderMode } as const]
+      : []),
   ];
-  const clusterFiles = (runtime.clusterFiles?.() ?? []).flatMap((file): Artifact[] => [
+  const clusterFiles = (runtime.layout.clusterFiles?.() ?? []).flatMap((file): Artifact[] => [
     { kind: 'folder', path: dirname(file.path), mode: privateFolderMode },
     { kind: 'file', ...file },
   ]);

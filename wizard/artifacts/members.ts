@@ -18,7 +18,7 @@ const alwaysCarried: readonly string[] = ['localhost', '127.0.0.1', '::1'];
 export function memberAltNames(plan: Plan, member: Member, profile: 'server' | 'peer'): readonly string[] {
   // It connects to its peers from the address on which it listens.
   const listen = member.listen === undefined || isUnspecified(member.listen) ? [] : [member.listen];
-  const others = profile === 'server' ? (runtimeFor(plan).otherNames?.(member) ?? []) : [];
+  const others = profile === 'server' ? (runtimeFor(plan).layout.otherNames?.(member) ?? []) : [];
   const marks = profile === 'peer' ? engineFor(plan).peerNames : [];
   return [...alwaysCarried, member.name, member.host, ...listen, ...member.addresses, ...others, ...marks];
 }
@@ -99,9 +99,9 @@ function accessFiles(plan: Plan, member: Member): Artifact[] {
 /** @param dir absolute */
 export function memberArtifacts(plan: Plan, member: Member, dir: string): Artifact[] {
   const [engine, runtime] = [engineFor(plan), runtimeFor(plan)];
-  if (!runtime.hasMemberFiles) return [];
-  const files = runtime.files(member, dir).map((file): FileArtifact => ({ kind: 'file', ...file }));
-  const crl = runtime.crlPath(member.name);
+  if (!runtime.layout.hasMemberFiles) return [];
+  const files = runtime.layout.files(member, dir).map((file): FileArtifact => ({ kind: 'file', ...file }));
+  const crl = runtime.layout.crlPath(member.name);
   return [
     ...folders(crl, member, files),
     { kind: 'trust', path: join(memberFolder(member.name), memberFiles.ca), withListSigners: engine.verifiesCrls },

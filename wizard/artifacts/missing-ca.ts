@@ -12,7 +12,7 @@ import { oldPkiFolder, pkiFolder } from '../workspace/layout.js';
 /** Whether DIR has no CA, and may not create one. Commands that issue no certificates still work. */
 export async function needsCaImport(plan: Plan, dir: string): Promise<boolean> {
   if ((await pathExists(join(dir, pkiFolder))) || (await pathExists(join(dir, oldPkiFolder)))) return false;
-  return !runtimeFor(plan).hasMemberFiles || isAdopted(dir);
+  return !runtimeFor(plan).layout.hasMemberFiles || isAdopted(dir);
 }
 
 export const importCaHint = (dir: string): string =>

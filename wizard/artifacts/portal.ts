@@ -4,7 +4,7 @@ import { portalUnit } from '#templates';
 import type { Plan, PortalSettings } from '../plan/plan.js';
 import { clientUrl } from '../plan/plan.js';
 import { listenAddressOf } from '../plan/portal-listen.js';
-import { commonLayout, hostCrlPath, unprivilegedPortMin } from '../runtime/hosts/layout.js';
+import { commonLayout, hostCrlPath, unprivilegedPortMin } from '../runtime/host-layout.js';
 import { runtimeFor } from '../runtime/runtimes.js';
 import { memberTree, portalFiles, portalFolder, providerCaFile } from '../workspace/layout.js';
 import { privateFolderMode } from './artifact.js';
@@ -51,6 +51,14 @@ export function portalArtifacts(plan: Plan): Artifact[] {
     revocationList: revocationListOf(plan, portal),
     ...((pki.nameConstraints ?? false) === false ? {} : { nameConstraints: true }),
   };
+  const server = {
+    kind: 'key-pair',
+    path: at('certificate'),
+    keyPath: at('key'),
+    title: 'certificate of the portal',
+    keyType,
+    request: { profile: 'server', commonName: portal.host, names: [portal.host], days: certDays },
+  } as const;
   return [
     { kind: 'folder', path: folder, mode: privateFolderMode },
     { kind: 'trust', path: at('ca') },
@@ -61,22 +69,14 @@ export function portalArtifacts(plan: Plan): Artifact[] {
       commonName: `${cluster.name} clients CA`,
       keyType,
       days: authorityDays,
+      neighbour: portal.key === undefined ? server : undefined,
     },
     ...(portal.certificate !== undefined && portal.key !== undefined
       ? ownKeyPair({
           certificate: { path: at('certificate'), from: portal.certificate },
           key: { path: at('key'), from: portal.key },
         })
-      : [
-          {
-            kind: 'key-pair',
-            path: at('certificate'),
-            keyPath: at('key'),
-            title: 'certificate of the portal',
-            keyType,
-            request: { profile: 'server', commonName: portal.host, names: [portal.host], days: certDays },
-          } as const,
-        ]),
+      : [server]),
     ...(portal.signIn?.secretFile === undefined
       ? []
       : [{ kind: 'copy', path: at('signInSecret'), from: portal.signIn.secretFile, title: 'client secret' } as const]),
@@ -96,8 +96,8 @@ export function portalArtifacts(plan: Plan): Artifact[] {
 
 function revocationListOf(plan: Plan, { member }: PortalSettings): string {
   const runtime = runtimeFor(plan);
-  if (member !== undefined) return hostCrlPath(runtime.hostLayout());
-  return relative(portalFolder(), runtime.crlPath(plan.members[0]?.name ?? ''));
+  if (member !== undefined) return hostCrlPath(runtime.layout.hostLayout());
+  return relative(portalFolder(), runtime.layout.crlPath(plan.members[0]?.name ?? ''));
 }
 
 /** The unit of a portal that runs beside a member, relative to DIR. */
@@ -109,7 +109,7 @@ function unitOf(plan: Plan, portal: PortalSettings): Artifact[] {
   const { member, signIn } = portal;
   if (member === undefined) return [];
   const { signInSecret, ...files } = portalFiles;
-  const { prefix, etc, portalCommand } = runtimeFor(plan).hostLayout();
+  const { prefix, etc, portalCommand } = runtimeFor(plan).layout.hostLayout();
   const content = portalUnit({
     name: `${prefix}-portal`,
     cluster: plan.cluster.name,

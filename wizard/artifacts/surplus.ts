@@ -3,7 +3,6 @@ import { listFolder, pathExists } from '#pki';
 import { mapConcurrent } from '../concurrent.js';
 import { type Member, type Plan, usersOf } from '../plan/plan.js';
 import { engineNames, runModes } from '../plan/values.js';
-import { readMemberPid } from '../runtime/local/pid-files.js';
 import { quoteIfNeeded } from '../shown.js';
 import {
   kitFiles,
@@ -14,6 +13,7 @@ import {
   memberTree,
   portalFolder,
 } from '../workspace/layout.js';
+import { readMemberPid } from '../workspace/pid-files.js';
 import type { SurplusArtifact } from './kinds/surplus.js';
 import type { Artifact } from './kinds.js';
 import { memberArtifacts } from './members.js';

@@ -71,8 +71,8 @@ export async function certificatesInUse(
   signal: AbortSignal,
 ): Promise<readonly CertificateInUse[]> {
   const runtime = runtimeFor(plan);
-  const [foreign, lacksCa] = [await runtime.foreignMembers(dir), await needsCaImport(plan, dir)];
-  const ownWay = runtime.kubeadmPki === undefined ? runtime.texts.deliver(dir, '') : 'quorate cert renew --yes';
+  const [foreign, lacksCa] = [await runtime.driver.foreignMembers(dir), await needsCaImport(plan, dir)];
+  const ownWay = runtime.layout.kubeadmPki === undefined ? runtime.texts.deliver(dir, '') : 'quorate cert renew --yes';
   const hint = lacksCa || ownWay === undefined ? 'renew it with the tool that issued it' : ownWay;
   const served = await mapConcurrent(
     plan.members.filter(({ name }) => foreign.includes(name)),

@@ -14,7 +14,7 @@ interface Planned extends BundlePaths {
 
 /** The certificates of members, then those of users. Reads none of them. */
 export function plannedCertificates(plan: Plan, dir: string, users = kitUsersOf(plan)): readonly Planned[] {
-  const ofMembers = (runtimeFor(plan).hasMemberFiles ? plan.members : []).flatMap(({ name }) =>
+  const ofMembers = (runtimeFor(plan).layout.hasMemberFiles ? plan.members : []).flatMap(({ name }) =>
     (['server', 'peer'] as const).map((use) => {
       const at = (file: keyof typeof memberFiles): string => join(dir, memberFolder(name), memberFiles[file]);
       const files = { certificate: at(`${use}Certificate`), key: at(`${use}Key`), ca: at('ca') };

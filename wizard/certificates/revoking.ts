@@ -23,11 +23,11 @@ export interface MemberCrlCopy {
 }
 
 export async function inspectCrlCopies(plan: Plan, dir: string): Promise<readonly MemberCrlCopy[]> {
-  if (!runtimeFor(plan).hasMemberFiles) return [];
+  if (!runtimeFor(plan).layout.hasMemberFiles) return [];
   const current = digestOf(await readMemberCrl(dir, plan.cluster.engine));
   return Promise.all(
     plan.members.map(async ({ name }) => {
-      const path = runtimeFor(plan).crlPath(name);
+      const path = runtimeFor(plan).layout.crlPath(name);
       const digest = await digestIfPresent(join(dir, path)).catch(() => 'unreadable');
       if (digest === undefined) return { member: name, path, state: 'missing' };
       return { member: name, path, state: digest === current ? 'current' : 'outdated' };

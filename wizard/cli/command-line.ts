@@ -29,21 +29,26 @@ export interface Invocation {
   readonly terminal: Terminal;
   readonly signal: AbortSignal;
   readonly now: () => Date;
+  /** Those of the command that runs this one, so that nothing is asked twice. */
+  readonly passphrases?: Passphrases;
 }
 
 async function contextOf(invocation: Invocation, given: Options): Promise<Context> {
   const { environment, terminal, signal, now } = invocation;
   const dir = given.dir || undefined;
-  const passphrases = new Passphrases({
-    terminal,
-    environment,
-    descriptor: given.caPassphraseFd,
-    askForNew: given.yes !== true,
-  });
+  if (given.verbose === true) terminal.verbose = true;
+  const passphrases =
+    invocation.passphrases ??
+    new Passphrases({
+      terminal,
+      environment,
+      descriptor: given.caPassphraseFd,
+      askForNew: given.yes !== true,
+    });
   const isInside = !existsSync(defaultDir) && existsSync(planFile) && existsSync(pkiFolder);
   const folder = resolve(dir ?? (environment.QUORATE_DIR || (isInside ? '.' : defaultDir)));
   const run = (words: readonly string[]): Promise<ExitCode> =>
-    parseAndRun({ ...invocation, args: [...words, ...(dir === undefined ? [] : ['--dir', dir])] });
+    parseAndRun({ ...invocation, passphrases, args: [...words, ...(dir === undefined ? [] : ['--dir', dir])] });
   const flag = dir === undefined ? '' : ` --dir ${(await import('#templates')).quoteShellIfNeeded(dir)}`;
   const confirm = async (question: string): Promise<boolean> =>
     given.yes === true || (terminal.interactive && (await import('./questions/ask.js')).confirm(question));
@@ -80,6 +85,9 @@ function addCommand(
   const hasYes = parser.options.some(({ long }) => long === '--yes');
   if (!hasYes) parser.addOption(new Option('-y, --yes').hideHelp());
   parser.action(async () => {
+    // After an option, a mistyped command would be taken for a host of `init`.
+    if (command.isDefault && program.args[0] !== command.name && parser.args.length > 0)
+      throw noCommand(String(parser.args[0]), undefined);
     const given = parser.optsWithGlobals<Options>();
     const options = new Set(parser.options.map((option) => option.attributeName()));
     const named = parser.registeredArguments
@@ -92,6 +100,8 @@ function addCommand(
     } catch (error) {
       const { addMemberStateToError } = await import('./commands/not-running.js');
       throw await addMemberStateToError(error, context, all);
+    } finally {
+      context.terminal.showNextSteps();
     }
   });
 }
@@ -129,12 +139,15 @@ function newProgram({ terminal }: Invocation): Parser {
 }
 
 /** Maps a commander exit to an exit code. Help and version succeed; anything else is a usage error, already printed. */
-function usageCode(error: CommanderError, { terminal }: Invocation): ExitCode {
+function usageCode(error: CommanderError, { terminal, args }: Invocation): ExitCode {
   if (error.exitCode === 0) return exitCodes.done;
-  if (error.code !== 'commander.help')
-    terminal.say(
-      `${terminal.paint('cyan', 'hint:')} quorate --help lists commands, quorate COMMAND --help their options`,
-    );
+  if (error.code === 'commander.help') return exitCodes.usage;
+  const command = commands.findLast(({ name }) => ` ${args.join(' ')} `.startsWith(` ${name} `));
+  if (command === undefined || command.kind === 'passed') terminal.hint('quorate --help lists the commands');
+  else {
+    terminal.say(`usage: ${['quorate', command.name, ...Object.keys(command.arguments ?? {}), '[options]'].join(' ')}`);
+    terminal.hint(`quorate ${command.name} --help lists its options and examples`);
+  }
   return exitCodes.usage;
 }
 

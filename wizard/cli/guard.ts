@@ -4,13 +4,14 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import pLimit from 'p-limit';
 import { readTextIfPresent } from '#pki';
 import { updateBundles } from '../artifacts/bundles.js';
 import { type ExitCode, exitCodes } from '../errors.js';
 import { parsePlanText } from '../plan/parse.js';
 import type { Plan } from '../plan/plan.js';
-import { currentSshPool, type PoolOptions, withSshPool } from '../runtime/hosts/ssh-pool.js';
 import { runtimeFor } from '../runtime/runtimes.js';
+import { currentSshPool, type PoolOptions, withSshPool } from '../runtime/ssh/ssh-pool.js';
 import { planFile } from '../workspace/layout.js';
 import { withLock } from '../workspace/lock.js';
 import { migrateState } from '../workspace/state.js';
@@ -26,17 +27,17 @@ function poolOptions({ terminal, environment, signal }: Context, { debug }: Opti
   let password: string | undefined;
   return {
     signal,
-    isInteractive: terminal.interactive,
+    ...(terminal.interactive && { withTerminal: pLimit(1) }),
     whilePrompting,
     warn: (text) => terminal.warn(text),
     debug: debug === true ? (text) => terminal.say(terminal.paint('dim', `debug: ${text}`)) : undefined,
-    async sudoPassword(destination, mayAsk) {
-      password ??= readSecretFromEnv(environment, sudoPasswordVariable);
-      if (password !== undefined || !mayAsk) return password;
-      password = await (await import('./questions/ask.js')).askExistingSecret(
-        `Password for sudo on ${destination} and the other hosts`,
-      );
-      return password;
+    sudoPassword: {
+      known: () => password ?? readSecretFromEnv(environment, sudoPasswordVariable),
+      async ask(destination, wasRejected) {
+        if (wasRejected) terminal.say(`sudo on ${destination} rejected that password`);
+        password = await (await import('./questions/ask.js')).askExistingSecret(`Password for sudo on ${destination}`);
+        return password;
+      },
     },
   };
 }
@@ -77,9 +78,14 @@ async function fromCurrentDir(
     readPlan: () => validPlan(dir),
   };
   const guarded = (): Promise<ExitCode> =>
-    runtimeFor(plan).guard(options, async () => {
+    runtimeFor(plan).driver.guard(options, async () => {
       // Stopping members has to work with damaged state, too.
-      if (given.dryRun !== true && command.name !== 'down') await migrateState(dir);
+      if (given.dryRun !== true && command.name !== 'down') {
+        await migrateState(dir);
+        // `pull` replaces the plan.
+        if (plan.portal !== undefined && command.name !== 'pull')
+          await (await import('../operations/users/name-owner.js')).refuseTakenNames(plan, dir, context.now());
+      }
       return hosts === 'none' ? run() : checked.run(true, run);
     });
   if (plan.admins === undefined || hosts === 'none') return guarded();

@@ -25,7 +25,7 @@ const isAbout = (error: unknown, code: string): error is PkiError =>
 
 /** The passphrases of one run. */
 export class Passphrases implements PassphraseSource {
-  readonly #given: GivenPassphrases;
+  #given: GivenPassphrases;
   #read: Promise<string | undefined> | undefined;
   /** The passphrase that opened the key, or the one for a new key. */
   #known: string | undefined;
@@ -49,6 +49,11 @@ export class Passphrases implements PassphraseSource {
         ? this.#ask(use, `${error.details.secret ?? 'passphrase'} of ${error.details.where}`)
         : this.#remember(use, given);
     }
+  }
+
+  /** A new key then gets no passphrase, unless one is given. */
+  stopAskingForNew(): void {
+    this.#given = { ...this.#given, askForNew: false };
   }
 
   /** Asked for twice, because the input is hidden. */

@@ -1,12 +1,23 @@
 import { styleText } from 'node:util';
 import type { Ora } from 'ora';
 import { escapeInvisible, escapeInvisibleInJson, escapeInvisibleKeepColors } from '../shown.js';
+import {
+  type Fact,
+  layOutChecklist,
+  layOutFacts,
+  layOutHeading,
+  layOutMessage,
+  layOutNextSteps,
+  layOutSnippet,
+  type NextStep,
+  type Page,
+  type Style,
+  shortenTimes,
+} from './layout.js';
 import { isPrompting, watchPrompts } from './prompting.js';
-import { wrapAdvice, wrapText } from './wrap.js';
+import { wrapText } from './wrap.js';
 
-// Results go to stdout, messages to stderr.
-
-export type Style = Parameters<typeof styleText>[0];
+// Results go to stdout, messages to stderr. A terminal gets a summary; scripts and logs get every line as it is.
 
 /** A table cell with its colour. */
 export interface TableCell {
@@ -53,11 +64,14 @@ const withoutColumns = (rows: Cells, headings: readonly string[]): Cells =>
 
 /** A command's output streams. */
 export class Terminal {
+  /** Set by `--verbose`. */
+  verbose = false;
   readonly #options: TerminalOptions;
   readonly #colors: boolean;
   /** The current progress message, if any. */
   #working: string | undefined;
   #spinner: Ora | undefined;
+  readonly #nextSteps: NextStep[] = [];
   readonly #saidOnce = new Set<string>();
   /** When progress was last printed, or the operation began. */
   #saidAt: number | undefined;
@@ -81,6 +95,22 @@ export class Terminal {
     return this.#options.stdout.isTTY === true;
   }
 
+  /** Whether all output goes to a terminal, so that no program reads it. */
+  get isOnScreen(): boolean {
+    return this.stdoutIsTerminal && this.#options.stderr.isTTY === true;
+  }
+
+  /** Whether details are omitted. */
+  get isBrief(): boolean {
+    return this.isOnScreen && !this.verbose;
+  }
+
+  get #page(): Page {
+    const { stderr } = this.#options;
+    const columns = stderr.isTTY === true ? columnsOf(stderr) : Number.POSITIVE_INFINITY;
+    return { columns, paint: (style, text) => this.paint(style, text) };
+  }
+
   /** How wide a page on stdout may be. */
   get columns(): number {
     return columnsOf(this.#options.stdout);
@@ -93,7 +123,7 @@ export class Terminal {
 
   /** Prints a result in prose: wrapped on a terminal, otherwise on one line. */
   finding(text: string): void {
-    this.result(this.stdoutIsTerminal ? wrapText(text, this.columns, '      ') : text);
+    this.result(this.stdoutIsTerminal ? wrapText(shortenTimes(text), this.columns, '      ') : text);
   }
 
   /** Writes raw output, without adding a newline. */
@@ -110,10 +140,15 @@ export class Terminal {
    * Rows in aligned columns; the last one is not padded.
    *
    * @param optional headings of the columns to omit on a terminal that is too narrow for the table
+   * @returns whether it has all columns
    */
-  table(rows: readonly (readonly (string | TableCell)[])[], optional: readonly string[] = []): void {
-    const all = rows.map((row) => row.map((cell): TableCell => (typeof cell === 'string' ? { text: cell } : cell)));
-    const fits = !this.stdoutIsTerminal || tableWidth(all) <= this.columns;
+  table(rows: readonly (readonly (string | TableCell)[])[], optional: readonly string[] = []): boolean {
+    const all = rows.map((row) =>
+      row.map(
+        (cell): TableCell => (typeof cell === 'string' ? { text: this.isBrief ? shortenTimes(cell) : cell } : cell),
+      ),
+    );
+    const fits = !this.stdoutIsTerminal || this.verbose || tableWidth(all) <= this.columns;
     const cells = fits ? all : withoutColumns(all, optional);
     const widths = columnWidths(cells);
     for (const row of cells) {
@@ -123,15 +158,76 @@ export class Terminal {
       });
       this.result(padded.join(columnGap).trimEnd());
     }
+    return fits || optional.length === 0;
   }
 
   /** Prints a message to stderr, wrapped between words. Like `progress`, it can be passed as a callback. */
   readonly say = (text: string): void => {
-    this.endProgress();
-    const { stderr } = this.#options;
-    const harmless = this.#harmless(this.typed(text));
-    stderr.write(`${stderr.isTTY === true ? wrapAdvice(harmless, columnsOf(stderr)) : harmless}\n`);
+    const typed = this.typed(text);
+    this.#write(this.#options.stderr.isTTY === true ? layOutMessage(typed, this.#page) : typed);
   };
+
+  /** Says what a command has achieved. */
+  done(text: string): void {
+    this.say(this.isOnScreen && !this.plain ? `${this.paint('green', '✔')} ${text}` : text);
+  }
+
+  /** Like `done`, for a command whose output for scripts has no such line. */
+  summarize(text: string): void {
+    if (this.isOnScreen) this.done(text);
+  }
+
+  /** A message that a terminal shows only with `--verbose`. */
+  readonly detail = (text: string): void => {
+    if (!this.isBrief) this.say(text);
+  };
+
+  facts(facts: readonly Fact[]): void {
+    this.#write(`\n${layOutFacts(facts, this.#page)}\n`);
+  }
+
+  heading(title: string): void {
+    this.#write(layOutHeading(title, this.#page));
+  }
+
+  /** A result to copy: commands, settings or a link. */
+  snippet(lines: readonly string[]): void {
+    this.result(this.isOnScreen ? layOutSnippet(lines, this.#page) : lines.join('\n'));
+  }
+
+  /** Commands in a message, one on each line. They are never wrapped. */
+  sayCommands(text: string): void {
+    this.#write(this.isOnScreen ? layOutSnippet(this.typed(text).split('\n'), this.#page) : this.typed(text));
+  }
+
+  /** Instructions, of which none may be omitted. An indented one is a command. */
+  checklist(title: string, items: readonly string[]): void {
+    if (this.isOnScreen)
+      this.#write(
+        layOutChecklist(
+          title,
+          items.map((item) => this.typed(item)),
+          this.#page,
+        ),
+      );
+    else for (const item of items) this.say(item);
+  }
+
+  /** Suggests a step. A terminal shows these together when the command ends, after any warnings. */
+  next(why: string, command?: string): void {
+    if (this.isOnScreen) this.#nextSteps.push({ why, command: command && this.typed(command) });
+    else this.say(command === undefined ? why : `${why}: ${command}`);
+  }
+
+  showNextSteps(): void {
+    const steps = this.#nextSteps.splice(0);
+    if (steps.length > 0) this.#write(layOutNextSteps(steps, this.#page, this.verbose));
+  }
+
+  #write(text: string): void {
+    this.endProgress();
+    this.#options.stderr.write(`${this.#harmless(text)}\n`);
+  }
 
   warn(text: string): void {
     this.say(`${this.paint('yellow', 'warning:')} ${text}`);

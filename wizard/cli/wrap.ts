@@ -18,24 +18,6 @@ export const questionColumns = (): number => process.stderr.columns ?? Number.PO
 /** Breaks a text between words; inquirer would break it inside of them. @param indent how many columns of each line are taken */
 export const wrapQuestion = (text: string, indent = 0): string => wrapText(text, questionColumns() - indent);
 
-/** Matches a command that follows a colon, and ends the line with an option or a path. */
-const commandAtEnd =
-  /(?<=:\S* )(?:quorate|npx quorate|npm start --|mv|rm|sudo|chmod) (?:.* )?(?:--?[a-z][a-z-]*|\S*\/\S*)$/;
-
-/**
- * Like `wrapText`, but a long command at the end of a line gets a line of its own and is not broken, so that it can be
- * copied.
- */
-export const wrapAdvice = (text: string, columns: number): string =>
-  text
-    .split('\n')
-    .map((line) => {
-      const [command] = widthOf(line) <= columns ? [] : (commandAtEnd.exec(line) ?? []);
-      if (command === undefined) return wrapText(line, columns);
-      return `${wrapText(line.slice(0, -command.length).trimEnd(), columns)}\n${command}`;
-    })
-    .join('\n');
-
 function wrapLine(line: string, columns: number, indent: string): readonly string[] {
   if (widthOf(line) <= columns) return [line];
   const [margin = ''] = /^ */.exec(line) ?? [];

@@ -1,12 +1,14 @@
 import type { Ledger } from '#pki';
 import { quoteShellIfNeeded, quoteShellPrintable } from '#templates';
+import type { AccessFacts } from '../access/desired/facts.js';
+import { reportAccess } from '../access/desired/report.js';
 import { planAccess } from '../access/plan-access.js';
 import type { UsersAndRoles } from '../access/users-and-roles.js';
 import { type Plan, rootUserAndRole, usersOf } from '../plan/plan.js';
 import { userNameRule } from '../plan/rules.js';
-import { quoteIfNeeded } from '../shown.js';
+import { formatTimestamp, quoteIfNeeded } from '../shown.js';
 import { missingApiServerUserHint } from '../store/client.js';
-import { type DoctorFinding, doctorErrorFinding, doctorWarningFinding } from './finding.js';
+import { type DoctorFinding, doctorAdvisoryFinding, doctorErrorFinding, doctorWarningFinding } from './finding.js';
 
 // Compares users and roles of the store with the plan and with the issued certificates.
 
@@ -22,13 +24,47 @@ export const authFindings = (authIsOn: boolean, plan: Plan | undefined, isKubern
   return [doctorErrorFinding('auth-off', 'the cluster', 'auth is disabled', `${first}${hint}`)];
 };
 
-export function accessDriftFindings(live: UsersAndRoles, plan: Plan): DoctorFinding[] {
-  const { changes } = planAccess(live, plan.access, false, undefined);
-  return changes
+export function accessDriftFindings(facts: AccessFacts): DoctorFinding[] {
+  const { changes } = planAccess(facts);
+  const differences = changes
     .filter(({ action }) => action !== 'keep')
     .map(({ kind, name, because }) =>
       doctorWarningFinding('access-differs', `${kind} ${quoteIfNeeded(name)}`, because),
     );
+  return [...differences, ...userFindings(facts)];
+}
+
+const owners = {
+  plan: 'the plan',
+  request: 'an approved request',
+  'sign-in': 'single sign-on',
+  store: 'the store',
+} as const;
+
+/** Users who may have access that they should not have, which only an administrator can decide. */
+export function userFindings(facts: AccessFacts): DoctorFinding[] {
+  return reportAccess(facts).flatMap(({ name, owner, grants, failingSince, sharedWith }) => {
+    const [where, remove] = [`user ${quoteIfNeeded(name)}`, `quorate user remove ${quoteShellIfNeeded(name)}`];
+    const findings: DoctorFinding[] = [];
+    if (failingSince !== undefined && grants.length > 0) {
+      const what = `the checks with the provider have failed since ${formatTimestamp(failingSince)} UTC`;
+      findings.push(
+        doctorAdvisoryFinding(
+          'user-unverified',
+          where,
+          what,
+          `the portal's log has the reason; if they have left: ${remove}`,
+        ),
+      );
+    }
+    if (sharedWith !== undefined) {
+      const what = `both ${owners[owner]} and ${owners[sharedWith]} have given out this name, so two people may share its roles`;
+      findings.push(
+        doctorAdvisoryFinding('name-shared', where, what, `${remove}, then add each person under their own name`),
+      );
+    }
+    return findings;
+  });
 }
 
 /** Names that no certificate of this CA can have. */

@@ -9,6 +9,7 @@ import {
   PkiError,
   pathExists,
 } from '#pki';
+import { observeAccess } from '../access/dir-site.js';
 import { readAccess } from '../access/live.js';
 import { importCaHint, needsCaImport } from '../artifacts/missing-ca.js';
 import { memberTlsEndpoints, parseEndpoints, verifyServedCertificates } from '../certificates/verify/endpoints.js';
@@ -102,7 +103,11 @@ async function examineWithoutCa(plan: Plan, around: DoctorContext): Promise<read
   const { dir, flag, now } = around;
   const found = await Promise.all([
     asFarAsReadable(async () => toDoctorFindings(await servedOf(plan, around, undefined))),
-    asFarAsReadable(() => examineOwn(plan, around, async (access) => accessDriftFindings(access, plan))),
+    asFarAsReadable(() =>
+      examineOwn(plan, around, async (client, signal) =>
+        accessDriftFindings(await observeAccess(client, plan, dir, signal)),
+      ),
+    ),
     writablePathFindings(dir),
     upkeepFindings(plan, dir, flag, now()),
     futureBackupFindings(plan, dir, now()),
@@ -133,11 +138,14 @@ function inspectOwn(plan: Plan, around: DoctorContext): Promise<DoctorFinding[]>
     const files = verifyDir(plan, register, { dir, flag, now: now() });
     const down = (await isStopped(plan, dir)) || !(await pathExists(join(dir, kitFiles(rootUserAndRole).certificate)));
     const served = down ? [] : servedOf(plan, around, register);
-    const ofAccess: OfAccess = (access) =>
-      withDirLedger({ dir }, (ledger) => [
-        ...accessDriftFindings(access, plan),
-        ...userCertificateFindings(access, ledger, plan, now()),
-      ]);
+    const ofAccess: OfAccess = (client, signal) =>
+      asFarAsReadable(async () => {
+        const facts = await observeAccess(client, plan, dir, signal);
+        const ofCertificates = await withDirLedger({ dir }, (ledger) =>
+          userCertificateFindings(facts.store, ledger, plan, now()),
+        );
+        return [...accessDriftFindings(facts), ...ofCertificates];
+      });
     const live = down ? examineStopped(plan, around) : examineOwn(plan, around, ofAccess);
     const [ofFiles, ofServed, ofLive] = await Promise.all([files, served, live]);
     return [...toDoctorFindings(ofFiles).map(markFixable).map(renewTogether), ...toDoctorFindings(ofServed), ...ofLive];
@@ -150,7 +158,7 @@ async function servedOf(
   around: DoctorContext,
   register: LedgerLookup | undefined,
 ): Promise<VerificationResult[]> {
-  const foreign = await runtimeFor(plan).foreignMembers(around.dir);
+  const foreign = await runtimeFor(plan).driver.foreignMembers(around.dir);
   const endpointsOf = (isForeign: boolean) =>
     memberTlsEndpoints({ ...plan, members: plan.members.filter(({ name }) => foreign.includes(name) === isForeign) });
   const [own, others] = await Promise.all([
@@ -172,7 +180,7 @@ const isOfOtherCa = ({ code }: Finding): boolean => code === 'wrong-authority' |
 
 async function adoptedFindings(plan: Plan, dir: string): Promise<DoctorFinding[]> {
   const runtime = runtimeFor(plan);
-  const waiting = runtime.hasMemberFiles ? await runtime.foreignMembers(dir) : [];
+  const waiting = runtime.layout.hasMemberFiles ? await runtime.driver.foreignMembers(dir) : [];
   return waiting.map((name) => doctorInfoFinding('member-adopted', name, 'still runs as it was set up by other means'));
 }
 
@@ -232,7 +240,10 @@ export async function examineUnmanagedCluster(
           ca: caPath,
           credentials: cert === undefined || key === undefined ? undefined : { cert, key },
         });
-  const live = examineLive(client, tls, undefined, around, async () => []);
+  const live = examineLive(client, tls, undefined, around, (root, signal) =>
+    // Reports a client that may not read users and roles.
+    readAccess(root, signal).then(() => []),
+  );
   const [ofServed, ofLive, ofClient] = await Promise.all([served, live, clientFindings(paths, around.now())]);
   const unchecked = caPath === undefined ? withTls.map(notChecked) : [];
   return dedupeAndSortFindings([
@@ -259,7 +270,7 @@ const notChecked = (endpoint: string): DoctorFinding =>
 const withoutTls = (endpoint: string): DoctorFinding =>
   doctorErrorFinding('without-tls', endpoint, 'connection without TLS');
 
-type OfAccess = (access: Awaited<ReturnType<typeof readAccess>>) => Promise<DoctorFinding[]>;
+type OfAccess = (client: EtcdClient, signal: AbortSignal) => Promise<DoctorFinding[]>;
 
 async function examineLive(
   client: EtcdClient,
@@ -286,7 +297,7 @@ async function examineLive(
       const { enabled } = await client.auth.status({ signal: late });
       const isKubernetes = !enabled && (await servesKubernetes(client, late));
       const found = await withTimeout(accessTimeoutMs, around.signal, (later) =>
-        asFarAsAllowed(around.signal, later, async () => ofAccess(await readAccess(client, later)), accessTimeoutMs),
+        asFarAsAllowed(around.signal, later, () => ofAccess(client, later), accessTimeoutMs),
       );
       return [...authFindings(enabled, plan, isKubernetes), ...found];
     });

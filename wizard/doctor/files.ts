@@ -10,13 +10,13 @@ import { controlPlaneCertificates } from '../certificates/in-use.js';
 import { engineFor } from '../engine/engines.js';
 import type { Plan } from '../plan/plan.js';
 import { clientUrl, serviceName } from '../plan/plan.js';
-import { unitFolder } from '../runtime/hosts/layout.js';
-import { readMemberPid } from '../runtime/local/pid-files.js';
-import { probeMemberPorts, probePort } from '../runtime/local/ports.js';
+import { unitFolder } from '../runtime/host-layout.js';
+import { probeMemberPorts, probePort } from '../runtime/ports.js';
 import { runtimeFor } from '../runtime/runtimes.js';
 import { futureBackupHint, futureDatedBackups } from '../store/backup-files.js';
 import { outdatedControlPlaneHosts } from '../workspace/control-plane.js';
 import { pkiFolder, planFile } from '../workspace/layout.js';
+import { readMemberPid } from '../workspace/pid-files.js';
 import { startTimeOf } from '../workspace/process-identity.js';
 import { overdueTasks, readUpkeepResults } from '../workspace/upkeep-record.js';
 import { type DoctorFinding, doctorErrorFinding, doctorInfoFinding, doctorWarningFinding } from './finding.js';
@@ -51,7 +51,7 @@ export async function driftFindings(plan: Plan, dir: string, flag: string, now: 
 
 /** Finds hosts that lack changes. Until a host has the revocation list, its member accepts revoked certificates. */
 export async function pendingChangeFindings(plan: Plan, dir: string, flag: string): Promise<DoctorFinding[]> {
-  return (await runtimeFor(plan).pendingChanges(dir)).map(({ member, scope }) =>
+  return (await runtimeFor(plan).driver.pendingChanges(dir)).map(({ member, scope }) =>
     scope === 'certificates'
       ? doctorErrorFinding(
           'host-outdated',
@@ -87,7 +87,7 @@ export async function controlPlaneFindings(plan: Plan, dir: string, flag: string
 
 /** Checks that the ports of stopped members are free. */
 export async function portFindings(plan: Plan, dir: string): Promise<DoctorFinding[]> {
-  const stopped = await runtimeFor(plan).stoppedMembers(dir);
+  const stopped = await runtimeFor(plan).driver.stoppedMembers(dir);
   const looked = plan.members.map(async (member) => {
     if (!stopped.includes(member.name)) return [];
     const finding = await probeMemberPorts(member, probePort);
@@ -106,7 +106,7 @@ export async function memberFaultFindings(
   healthy: readonly string[] = [],
 ): Promise<DoctorFinding[]> {
   const silent = plan.members.filter((member) => !healthy.includes(clientUrl(member)));
-  return (await runtimeFor(plan).diagnose(dir, silent)).map(({ name, why, next }) =>
+  return (await runtimeFor(plan).driver.diagnose(dir, silent)).map(({ name, why, next }) =>
     doctorErrorFinding('member-broken', name, why, next),
   );
 }
@@ -150,7 +150,7 @@ export async function systemdUnitFindings(plan: Plan, dir: string): Promise<Doct
   const text = await readFile(installed, 'utf8').catch(() => undefined);
   if (text === undefined) return [];
   const units = plan.members
-    .flatMap((member) => runtimeFor(plan).files(member, dir))
+    .flatMap((member) => runtimeFor(plan).layout.files(member, dir))
     .filter(({ path }) => path.endsWith(installed));
   const [unit] = units;
   if (unit === undefined || units.some(({ content }) => content === text)) return [];
@@ -164,7 +164,7 @@ export async function staleCaFindings(plan: Plan, dir: string): Promise<DoctorFi
   const looked = plan.members.map(async (member) => {
     const pid = await readMemberPid(dir, member.name);
     const started = pid === undefined ? undefined : startTimeOf(pid);
-    const path = runtimeFor(plan).settings(member, dir).ETCD_TRUSTED_CA_FILE ?? '';
+    const path = runtimeFor(plan).layout.settings(member, dir).ETCD_TRUSTED_CA_FILE ?? '';
     const changed = (await stat(path).catch(() => undefined))?.mtime;
     if (started === undefined || changed === undefined || changed <= started) return [];
     const hint = 'quorate up restarts one member at a time';

@@ -10,6 +10,8 @@ export interface DoctorFinding extends Finding {
   readonly where: string;
   /** Whether `quorate apply` fixes it without removing anything. */
   readonly fixedByApply?: true;
+  /** Set for a warning that does not affect the exit code. */
+  readonly advisory?: true;
 }
 
 const of =
@@ -25,6 +27,11 @@ const of =
 export const doctorErrorFinding = of('error');
 export const doctorWarningFinding = of('warning');
 export const doctorInfoFinding = of('info');
+
+export const doctorAdvisoryFinding: typeof doctorWarningFinding = (...args) => ({
+  ...doctorWarningFinding(...args),
+  advisory: true,
+});
 
 export const explainFinding = ({ code }: DoctorFinding): string => doctorExplanations[code];
 
@@ -62,7 +69,7 @@ const ownReasons = {
   'not-let-in': 'only root can read users, roles and hashes: these were not checked',
   'no-leader': 'without a leader, writes and linearizable reads fail',
   'member-broken': 'until it is fixed, the cluster tolerates one failure less',
-  'host-outdated': 'the member keeps using its old files, and accepts certificates that have since been revoked',
+  'host-outdated': 'the host keeps using its old files, so the change has no effect there',
   'version-flawed': 'users can read more than their roles allow',
   'no-quorum': 'every write needs a majority of the voters',
   'member-unstarted': 'it counts for the quorum but has no vote yet, so the cluster tolerates one failure less',
@@ -113,6 +120,10 @@ const ownReasons = {
   'unit-differs': 'the member on this host does not run as planned',
   'port-taken': "the member can't start while another program uses the port",
   'upkeep-absent': 'unless another tool handles upkeep, certificates expire and there are no backups',
+  'renewal-unscheduled': 'members and clients reject expired certificates, so the cluster stops on that day',
+  'portal-down': 'invitations do not work, kits from the portal expire, and leavers are not detected',
+  'user-unverified': 'a user who has left keeps their roles until the portal suspends them',
+  'name-shared': 'removing or restricting one of them does not affect the other',
   'upkeep-late': 'certificates expire, and the latest backup gets old',
   'backup-in-future': 'a clock is or was wrong; upkeep neither counts this backup nor removes it',
   'disk-low': "a member stops when it can't write",

@@ -1,6 +1,6 @@
 import type { EtcdClient } from '#cluster';
 import { backupSettings, hasHostUpkeep, type Plan } from '../plan/plan.js';
-import { commonLayout } from '../runtime/hosts/layout.js';
+import { commonLayout } from '../runtime/host-layout.js';
 import type { Session } from '../session.js';
 import { escapeInvisible, pluralize } from '../shown.js';
 import { lastBackupTime, readUpkeepReports } from '../store/upkeep-reports.js';

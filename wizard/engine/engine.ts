@@ -24,6 +24,15 @@ export interface VersionChange {
   readonly running: readonly string[];
 }
 
+/** Replaces the end of a file in a member's data folder. */
+export interface LogPatch {
+  readonly path: string;
+  /** Of the file before the change. */
+  readonly sha256: string;
+  readonly offset: number;
+  readonly bytes: Uint8Array;
+}
+
 /** What differs between the included store and etcd. */
 export interface Engine {
   readonly name: EngineName;
@@ -53,6 +62,8 @@ export interface Engine {
   defaultImage(repository: string): string;
   /** Runs a member on this machine. @throws WizardError `engine-missing` */
   executable(): Promise<Executable>;
+  /** The version of `executable`; undefined if it is unknown. */
+  localVersion(): Promise<string | undefined>;
 
   /** The release to install with systemd; undefined if hosts keep what they have. @throws WizardError `engine-missing`, `usage` */
   release(request: ReleaseRequest): Promise<Release | undefined>;
@@ -62,6 +73,8 @@ export interface Engine {
   checkUpgrade(change: VersionChange): readonly Finding[];
   /** Warnings to show before this version change. */
   upgradeWarnings(change: VersionChange): readonly string[];
+  /** Why `version` can't start on restored data with this storage version. */
+  checkRestoredData(storageVersion: string, version: string): readonly Finding[];
   /** Why this version can't run a member at all. */
   checkVersion(version: string): readonly Finding[];
   /** Known flaws in how this version enforces permissions. */
@@ -72,9 +85,15 @@ export interface Engine {
   clusterId(folder: string): Promise<string | undefined>;
   /** The last Raft log entry of a stopped member. @throws if the data is damaged */
   lastEntry(folder: string): Promise<LastEntry | undefined>;
+  /** The IDs of a stopped member's learners, in hexadecimal. Absent if its store is right about them. */
+  learners?(folder: string): Promise<ReadonlySet<string>>;
+  /** What makes --force-new-cluster keep the whole log of a stopped member. Absent if it does anyway. */
+  commitWholeLog?(folder: string): Promise<LogPatch | undefined>;
   /** A snapshot of a stopped member's store. @param scratch a folder for temporary files */
   snapshotOfData(folder: string, scratch: string): AsyncIterable<Uint8Array>;
-  /** @returns a summary of the snapshot, or the path of the tool that restored it */
+  /** The format of restored data; '' if every version reads it. */
+  storageVersion(folder: string): Promise<string>;
+  /** @returns a summary of the snapshot, or the name of the tool that restored it */
   restoreSnapshot(
     order: SnapshotRestoreOptions,
     summary: SnapshotSummary,

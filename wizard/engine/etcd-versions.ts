@@ -4,7 +4,10 @@ import coerce from 'semver/functions/coerce.js';
 import type { Finding } from '../finding.js';
 import type { VersionChange } from './engine.js';
 
-export const installHint = 'add --etcd FILE to install it: an archive from https://github.com/etcd-io/etcd/releases';
+/** For new clusters. */
+export const defaultEtcdVersion = '3.5.33';
+
+export const installHint = 'add --etcd VERSION to download and install it, or --etcd FILE with an official archive';
 
 /** etcd 3.3 and earlier accept any certificate of the CA as a member's. */
 export const checkVersion = (version: string): readonly Finding[] =>
@@ -44,7 +47,7 @@ export function checkUpgrade(change: VersionChange): readonly Finding[] {
   // Until every member runs the new minor version, the cluster and its data stay at the previous one.
   const isUnfinished = to.minor === from.minor - 1 && change.running.some((each) => coerce(each)?.minor === to.minor);
   if (to.minor < from.minor && !isUnfinished) {
-    const hint = 'a snapshot can be restored into a new cluster with the older version';
+    const hint = 'restore a snapshot from before the upgrade: quorate recover --backup FILE, with the older release';
     return [{ what: `it can't be downgraded ${text}: the older version can't read the newer data`, hint }];
   }
   if (to.minor > from.minor + 1) {
@@ -61,11 +64,23 @@ export function checkUpgrade(change: VersionChange): readonly Finding[] {
   ];
 }
 
+/** etcd 3.4 and 3.5 ignore the storage version, and read the format of 3.6. Later versions exit if it is above their own. */
+export function checkRestoredData(storageVersion: string, version: string): readonly Finding[] {
+  const [stored, reader] = [coerce(storageVersion), coerce(version)];
+  if (stored === null || reader?.major !== 3) return [];
+  if (stored.major === 3 && stored.minor <= Math.max(reader.minor, 6)) return [];
+  const needed = `${stored.major}.${stored.minor}`;
+  const hint = `use a snapshot from before the upgrade to ${needed}, or run the members with etcd ${needed}`;
+  return [{ what: `the snapshot is from etcd ${needed}, and etcd ${version} can't read it`, hint }];
+}
+
 const warningsByStep: Readonly<Record<string, string>> = {
   '4 5':
     'etcd does not support a rolling upgrade from 3.4 to 3.5 with auth enabled: save a snapshot first, and change no users or passwords until it is complete',
   '5 6':
     'etcd 3.6 does not start with data of the v2 API: if the cluster ever served it, run etcdutl check v2store first',
+  '6 7':
+    'etcd 3.7 panics if it replays log entries of 3.5: if the members have not restarted since their upgrade to 3.6, first run quorate deploy --restart with 3.6',
 };
 
 export function upgradeWarnings({ from, to }: VersionChange): readonly string[] {

@@ -7,7 +7,7 @@ import { listFolder } from '#pki';
 // whose top byte encodes the padding, and then a record (etcd's walpb) with the type in field 1 and the data in field
 // 3.
 
-const recordTypes = { metadata: 1, entry: 2, state: 3 } as const;
+export const recordTypes = { metadata: 1, entry: 2, state: 3, checksum: 4, snapshot: 5 } as const;
 const headBytes = 4096;
 
 /** The WAL files in order; none if the folder does not exist. */
@@ -26,7 +26,7 @@ export async function readWalClusterId(data: string): Promise<string | undefined
   const file = await open(first);
   try {
     const { buffer, bytesRead } = await file.read(Buffer.alloc(headBytes), { position: 0 });
-    for (const [type, content] of records(buffer.subarray(0, bytesRead)))
+    for (const { type, content } of walRecords(buffer.subarray(0, bytesRead)))
       if (type === recordTypes.metadata) return numberIn(content, 2).toString(16);
     return undefined;
   } finally {
@@ -34,32 +34,67 @@ export async function readWalClusterId(data: string): Promise<string | undefined
   }
 }
 
-/** The last entry in the newest WAL file; undefined if there is none. */
-export async function readLastWalEntry(data: string): Promise<LastEntry | undefined> {
-  for (const path of (await walFiles(data)).reverse()) {
-    let last: LastEntry | undefined;
-    for (const [type, content] of records(await readFile(path)))
-      if (type === recordTypes.entry)
-        last = { term: Number(numberIn(content, 2)), index: Number(numberIn(content, 3)) };
-    if (last !== undefined) return last;
+/** Undefined if there is none. @param until ignores the files from this position on */
+export async function readLastWalEntry(data: string, until?: number): Promise<LastEntry | undefined> {
+  let [entry, snapshot]: (LastEntry | undefined)[] = [];
+  for (const path of (await walFiles(data)).slice(0, until).reverse()) {
+    for (const { type, content } of walRecords(await readFile(path))) {
+      const field = (number: number): number => Number(numberIn(content, number));
+      if (type === recordTypes.entry) entry = { term: field(2), index: field(3) };
+      if (type === recordTypes.snapshot && field(1) > (snapshot?.index ?? 0))
+        snapshot = { term: field(2), index: field(1) };
+    }
+    if (entry !== undefined) break;
   }
-  return undefined;
+  // A snapshot from the leader replaces the log of a member that lagged.
+  return (snapshot?.index ?? 0) > (entry?.index ?? 0) ? snapshot : entry;
+}
+
+const confChangeEntry = 1n;
+const addLearnerNode = 3n;
+
+/** The IDs, in hexadecimal, of the members that the log adds as learners, and does not promote. */
+export async function readWalLearners(data: string): Promise<ReadonlySet<string>> {
+  const learners = new Set<string>();
+  for (const path of await walFiles(data))
+    for (const { type, content } of walRecords(await readFile(path))) {
+      if (type !== recordTypes.entry || numberIn(content, 1) !== confChangeEntry) continue;
+      const change = bytesIn(content, 4);
+      const id = numberIn(change, 3).toString(16);
+      if (numberIn(change, 2) === addLearnerNode) learners.add(id);
+      else learners.delete(id);
+    }
+  return learners;
+}
+
+export interface WalRecord {
+  readonly type: number;
+  /** Of all contents up to this one. */
+  readonly checksum: number;
+  readonly content: Buffer;
+  /** The offset of the next frame. */
+  readonly end: number;
 }
 
 /** Yields records up to the first incomplete frame: WAL files are preallocated with zeros. */
-function* records(file: Buffer): Generator<readonly [type: number, content: Buffer]> {
+export function* walRecords(file: Buffer): Generator<WalRecord> {
   for (let at = 0; at + 8 <= file.length; ) {
     const frame = file.readBigUInt64LE(at);
     const length = Number(frame & 0xff_ffff_ffff_ffffn);
     const padding = frame >> 63n === 1n ? Number((frame >> 56n) & 7n) : 0;
     if (length === 0 || at + 8 + length > file.length) return;
     const record = file.subarray(at + 8, at + 8 + length);
-    yield [Number(numberIn(record, 1)), bytesIn(record, 3)];
     at += 8 + length + padding;
+    yield {
+      type: Number(numberIn(record, 1)),
+      checksum: Number(numberIn(record, 2)),
+      content: bytesIn(record, 3),
+      end: at,
+    };
   }
 }
 
-const numberIn = (message: Buffer, wanted: number): bigint => {
+export const numberIn = (message: Buffer, wanted: number): bigint => {
   for (const [field, value] of fields(message)) if (field === wanted && typeof value === 'bigint') return value;
   return 0n;
 };

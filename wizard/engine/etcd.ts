@@ -5,11 +5,19 @@ import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { peerName } from '#pki';
 import { WizardError } from '../errors.js';
-import { findInPath } from '../find-in-path.js';
 import { usageError } from '../usage.js';
 import type { Engine } from './engine.js';
-import { checkUpgrade, checkVersion, installHint, upgradeWarnings, versionWarnings } from './etcd-versions.js';
-import { readLastWalEntry, readWalClusterId, walFiles } from './etcd-wal.js';
+import { findEtcdTool } from './etcd-tools.js';
+import {
+  checkRestoredData,
+  checkUpgrade,
+  checkVersion,
+  defaultEtcdVersion,
+  installHint,
+  upgradeWarnings,
+  versionWarnings,
+} from './etcd-versions.js';
+import { readLastWalEntry, readWalClusterId, readWalLearners, walFiles } from './etcd-wal.js';
 
 export const etcdEngine: Engine = {
   name: 'etcd',
@@ -27,31 +35,37 @@ export const etcdEngine: Engine = {
 
   // Without this, etcd accepts any certificate of the CA as a peer. The included store checks the profile instead.
   settings: () => ({ ETCD_PEER_CERT_ALLOWED_HOSTNAME: peerName }),
-  defaultImage: () => 'registry.k8s.io/etcd:3.5.33-0',
+  defaultImage: () => `registry.k8s.io/etcd:${defaultEtcdVersion}-0`,
   async executable() {
-    const file = await findInPath('etcd');
+    const file = await findEtcdTool('etcd');
     if (file !== undefined) return { file, args: [], searchPath: [dirname(file)] };
     throw new WizardError('engine-missing', 'the plan says engine: etcd, but there is no etcd in PATH', {
       hint: 'install it (Debian: apt install etcd-server), or set engine: included in the plan',
     });
   },
+  localVersion: async () => (await installedEtcdVersion())?.join('.'),
 
   // Hosts may have etcd from their distribution.
   async release(request) {
     if ((request.program ?? request.node) !== undefined)
       throw usageError('--program and --node are for engine: included', '--etcd FILE installs etcd');
-    if (request.etcd === undefined) return undefined;
-    return (await import('../packaging/etcd.js')).etcdRelease(request.etcd, request);
+    const source = request.etcd ?? (request.peerVersions && (request.peerVersions[0] ?? defaultEtcdVersion));
+    if (source === undefined) return undefined;
+    return (await import('../packaging/etcd.js')).etcdRelease(source, request);
   },
   image: async () => undefined,
   checkUpgrade,
   upgradeWarnings,
+  checkRestoredData,
   checkVersion,
   versionWarnings,
 
   hasData: async (folder) => (await walFiles(folder)).length > 0,
   clusterId: readWalClusterId,
   lastEntry: readLastWalEntry,
+  // Some releases of 3.5 keep a promoted member as a learner in their database.
+  learners: readWalLearners,
+  commitWholeLog: async (folder) => (await import('./etcd-commit.js')).commitWholeLog(folder),
   async *snapshotOfData(folder) {
     const digest = createHash('sha256');
     for await (const chunk of createReadStream(join(folder, 'member/snap/db'))) {
@@ -60,8 +74,11 @@ export const etcdEngine: Engine = {
     }
     yield digest.digest();
   },
-  restoreSnapshot: async (order, summary, { signal }) =>
-    (await import('./etcd-restore.js')).restoreWithEtcd(order, summary, signal),
+  storageVersion: async (folder) => (await import('#cluster/snapshots')).readEtcdStorageVersion(folder),
+  async restoreSnapshot(order, summary, options) {
+    await (await import('#cluster/snapshots')).restoreEtcdSnapshot(order, summary, options);
+    return 'quorate';
+  },
 };
 
 /** An etcd version, such as `[3, 6]`. Without a patch number it means the latest patch release. */
@@ -71,7 +88,7 @@ const versionTimeoutMs = 5_000;
 
 /** Undefined when PATH has none, or its version is unknown. */
 export async function installedEtcdVersion(): Promise<EtcdVersion | undefined> {
-  const file = await findInPath('etcd');
+  const file = await findEtcdTool('etcd');
   if (file === undefined) return undefined;
   const said = promisify(execFile)(file, ['--version'], { timeout: versionTimeoutMs }).catch(() => ({ stdout: '' }));
   const [, major, minor] = /^etcd Version: (\d+)\.(\d+)/m.exec((await said).stdout) ?? [];

@@ -34,12 +34,14 @@ export const includedEngine: Engine = {
   settings: (certificates) => ({ ETCD_INITIAL_ACCESS_FILE: join(certificates, memberFiles.access) }),
   defaultImage: (repository) => imageName(version(), repository),
   executable: async () => ({ file: process.execPath, args: [semiSpaceFlag, mainScriptPath, 'serve'], searchPath: [] }),
+  localVersion: async () => version(),
 
   release: async (request) => (await loadPackaging(request)).includedRelease(request),
   image: async (request) => (await loadPackaging(request)).includedImage(request),
   // Every version opens the data of earlier ones, and works in one cluster with them.
   checkUpgrade: () => [],
   upgradeWarnings: () => [],
+  checkRestoredData: () => [],
   checkVersion: () => [],
   versionWarnings: () => [],
 
@@ -50,5 +52,6 @@ export const includedEngine: Engine = {
   async *snapshotOfData(folder, scratch) {
     yield* (await loadSnapshots()).snapshotDataDir(folder, scratch);
   },
+  storageVersion: async () => '',
   restoreSnapshot: async (order, _summary, options) => (await loadSnapshots()).restoreSnapshot(order, options),
 };

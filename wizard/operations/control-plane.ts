@@ -2,14 +2,14 @@
 
 import { join } from 'node:path';
 import { ensureFolder, readText } from '#pki';
-import { type KubeadmVersion, kubeadmConfiguration } from '#templates';
+import { type KubeadmVersion, kubeadmConfiguration, kubeadmVersions } from '#templates';
 import { WizardError } from '../errors.js';
+import { apiServerUser } from '../plan/applications.js';
 import { clientUrl, type Plan, rootUserAndRole } from '../plan/plan.js';
-import { asHostError } from '../runtime/hosts/host.js';
-import { openRootShell, readHostFiles, writeHostFiles } from '../runtime/hosts/root-shell.js';
+import { asHostError } from '../runtime/ssh/connect.js';
+import { openRootShell, readHostFiles, writeHostFiles } from '../runtime/ssh/root-shell.js';
 import type { Session } from '../session.js';
 import {
-  apiServerUser,
   controlPlaneFiles,
   controlPlaneFolder,
   recordControlPlaneCopy,
@@ -26,6 +26,20 @@ interface ControlPlane extends Pick<AddedUser, 'plan' | 'store'> {
   readonly configuration: string;
 }
 
+/** For `kubeadm init`. */
+export function controlPlaneConfiguration(plan: Plan, apiVersion: KubeadmVersion = kubeadmVersions[0]): string {
+  const [caFile = '', keyFile = '', certFile = ''] = controlPlaneFiles.map(({ name }) =>
+    join(controlPlaneFolder(plan), name),
+  );
+  return kubeadmConfiguration({
+    apiVersion,
+    endpoints: plan.members.map(clientUrl),
+    caFile,
+    certFile,
+    keyFile,
+  });
+}
+
 /** Adds the API server's user, and writes its certificates to DIR/kubeadm. Safe to repeat. @throws like `addUsers` */
 export async function addControlPlane(options: PlanEditOptions, apiVersion: KubeadmVersion): Promise<ControlPlane> {
   const { dir } = options;
@@ -35,16 +49,7 @@ export async function addControlPlane(options: PlanEditOptions, apiVersion: Kube
   const folder = join(dir, kubeadmFolder);
   await ensureFolder(folder);
   await updateKubeadmFiles(dir);
-  const [caFile = '', keyFile = '', certFile = ''] = controlPlaneFiles.map(({ name }) =>
-    join(controlPlaneFolder(plan), name),
-  );
-  const configuration = kubeadmConfiguration({
-    apiVersion,
-    endpoints: plan.members.map(clientUrl),
-    caFile,
-    certFile,
-    keyFile,
-  });
+  const configuration = controlPlaneConfiguration(plan, apiVersion);
   return { plan, store, folder, files: controlPlaneFiles.map(({ name }) => join(folder, name)).sort(), configuration };
 }
 

@@ -15,7 +15,7 @@ import { requireCa } from '../artifacts/missing-ca.js';
 import { fetchServedCertificates } from '../certificates/in-use.js';
 import { WizardError } from '../errors.js';
 import type { Member } from '../plan/plan.js';
-import { openRootShell, readHostFiles, writeHostFiles } from '../runtime/hosts/root-shell.js';
+import { openRootShell, readHostFiles, writeHostFiles } from '../runtime/ssh/root-shell.js';
 import { withDirAuthority } from '../workspace/authority.js';
 import { pkiFolder } from '../workspace/layout.js';
 import type { Workspace } from '../workspace/workspace.js';
@@ -80,7 +80,7 @@ export async function renewKubeadmCertificates(
   days: number,
 ): Promise<readonly RenewedHostCertificate[]> {
   const { plan, dir, runtime, signal } = workspace;
-  const folder = runtime.kubeadmPki;
+  const folder = runtime.layout.kubeadmPki;
   assert(folder, 'kubeadm runs the members');
   await requireCa(plan, dir);
   const shell = await openRootShell(plan, member, workspace);

@@ -1,15 +1,17 @@
+import { join } from 'node:path';
 import { type SnapshotRestoreOptions, type SnapshotRestoreResult, summarizeSnapshot } from '#cluster/snapshots';
+import { dataStateAt } from '../engine/data-state.js';
 import { enginesByName } from '../engine/engines.js';
+import { recordRestoredData, requireReadableData } from '../engine/restored-data.js';
 import { WizardError } from '../errors.js';
-import type { EngineName, Plan } from '../plan/plan.js';
+import type { EngineName, Member, Plan } from '../plan/plan.js';
 import { peerUrl } from '../plan/plan.js';
-import { knownAddress, rememberMembers } from '../runtime/local/known-members.js';
-import { dataStateAt } from '../runtime/local/member-data.js';
 import { runtimeFor } from '../runtime/runtimes.js';
 import type { Session } from '../session.js';
+import { restoredFolder } from '../workspace/layout.js';
 import { withLock } from '../workspace/lock.js';
-import { supersedeRebuild } from '../workspace/rebuild-record.js';
-import { hasRestoredAccess, readRestoreRecord, writeRestoreRecord } from '../workspace/restore-record.js';
+import { readRestoreRecord, writeRestoreRecord } from '../workspace/restore-record.js';
+import { deleteRestoredData, stageData } from '../workspace/staged-data.js';
 
 export interface RestoreOptions
   extends Pick<SnapshotRestoreOptions, 'file' | 'skipHashCheck'>,
@@ -33,6 +35,8 @@ export interface RestoreResult {
   readonly isKubernetes: boolean;
 }
 
+export const kubernetesPrefix = '/registry/';
+
 /** The value in etcd's guide to disaster recovery: more than a week of 1,500 writes a second. */
 const kubernetesBump = 1_000_000_000;
 
@@ -48,7 +52,7 @@ async function prepare(
   usedRevision: number,
 ): Promise<Prepared> {
   const { file, skipHashCheck, signal } = options;
-  const summary = await summarizeSnapshot(file, '/registry/', { signal });
+  const summary = await summarizeSnapshot(file, kubernetesPrefix, { signal });
   const isKubernetes = summary.hasPrefix;
   const bump = options.bump ?? (isKubernetes ? kubernetesBump + Math.max(0, usedRevision - summary.revision) : 0);
   const order = { ...layout, file, skipHashCheck, bump };
@@ -67,46 +71,71 @@ export const restoreMember = async (
   options: RestoreOptions,
 ): Promise<RestoreResult> => (await prepare(engine, layout, options, 0)).run();
 
-interface PlanRestoreOptions extends RestoreOptions, Pick<Session, 'dir'> {
-  /** ` --dir DIR` if needed. */
-  readonly flag: string;
+type PlanRestoreOptions = RestoreOptions & Pick<Session, 'dir'>;
+
+function layoutOf({ cluster, members }: Plan, folderOf: (member: Member) => string): RestoreLayout {
+  return {
+    token: cluster.name,
+    members: members.map((member) => ({ name: member.name, peerUrls: [peerUrl(member)] })),
+    targets: members.map((member) => ({ name: member.name, dataDir: folderOf(member) })),
+  };
+}
+
+/** Restored data never exists without its record, even if this process is killed. */
+async function restoreRecorded(plan: Plan, layout: RestoreLayout, options: PlanRestoreOptions): Promise<RestoreResult> {
+  const { dir } = options;
+  const before = await readRestoreRecord(dir);
+  const used = before?.revision ?? 0;
+  const { revision, run } = await prepare(plan.cluster.engine, layout, options, used);
+  await writeRestoreRecord(dir, {
+    ...before,
+    revision: Math.max(used, revision),
+    restoredRevision: revision,
+    accessPending: true,
+  });
+  return run().catch(async (error: unknown) => {
+    await writeRestoreRecord(dir, before);
+    throw error;
+  });
+}
+
+/** Creates the data of the plan's members in DIR/restored, from where a rollout or a recovery installs it. Needs DIR's lock. */
+export async function stageRestore(plan: Plan, options: PlanRestoreOptions): Promise<RestoreResult> {
+  const layoutIn = (folder: string): RestoreLayout => layoutOf(plan, ({ name }) => join(folder, name));
+  const result = await stageData(options.dir, (folder) => restoreRecorded(plan, layoutIn(folder), options));
+  return { ...result, targets: layoutIn(join(options.dir, restoredFolder)).targets };
 }
 
 /**
- * Creates the data of the plan's members in DIR. Members on this machine use it there; `deploy --restore` uploads it to other hosts.
+ * Creates the data of the plan's members, and starts none: in their empty folders on this machine, or else in DIR/restored.
  * @throws WizardError `files-refused` if there is data · like `restoreMember`
  */
-export async function restoreAllMembers(plan: Plan, options: PlanRestoreOptions): Promise<RestoreResult> {
-  const { cluster, members } = plan;
-  const { dir, signal } = options;
-  const runtime = runtimeFor(plan);
-  const layout = {
-    token: cluster.name,
-    members: members.map((member) => ({ name: member.name, peerUrls: [peerUrl(member)] })),
-    targets: members.map((member) => ({ name: member.name, dataDir: runtime.restoreTarget(member, dir) })),
-  };
-  return withLock(dir, { signal }, async () => {
-    const before = (await readRestoreRecord(dir)) ?? { revision: 0, accessPending: false };
-    const prepared = await prepare(cluster.engine, layout, options, before.revision);
-    await runtime.prepareRestore(dir, options.flag);
-    // First, so that restored data never exists without the record, even if this process is killed.
-    await writeRestoreRecord(dir, { revision: Math.max(before.revision, prepared.revision), accessPending: true });
-    const result = await prepared.run().catch(async (error: unknown) => {
-      await writeRestoreRecord(dir, before);
-      throw error;
-    });
-    // Data that is only staged supersedes an unfinished rebuild when it is deployed.
-    if (await hasRestoredAccess(dir)) await supersedeRebuild(plan, dir);
-    // The restored cluster has the plan's addresses, whatever the previous one had.
-    for (const member of members) if (await knownAddress(dir, member.name)) await rememberMembers(dir, [member]);
+export const restoreAllMembers = (
+  plan: Plan,
+  options: PlanRestoreOptions & Pick<Session, 'now'> & { readonly flag: string },
+): Promise<RestoreResult> =>
+  withLock(options.dir, { signal: options.signal }, async () => {
+    const { dir, flag } = options;
+    const { inPlace } = runtimeFor(plan).driver;
+    if (inPlace === undefined) return stageRestore(plan, options);
+    await inPlace.requireEmpty(dir, flag);
+    const result = await restoreRecorded(
+      plan,
+      layoutOf(plan, (member) => inPlace.folder(member, dir)),
+      options,
+    );
+    const [engine, folder] = [enginesByName[plan.cluster.engine], result.targets[0]?.dataDir ?? ''];
+    await deleteRestoredData(dir);
+    await recordRestoredData({ ...options, engine }, folder);
+    await inPlace.recordAddresses(dir);
+    await requireReadableData(engine, folder, await engine.localVersion());
     return result;
   });
-}
 
 /** The engine may have been changed between `snapshot restore` and `deploy --restore`. @throws WizardError `files-refused` */
 export async function checkRestoredEngine(plan: Plan, dir: string): Promise<void> {
   for (const member of plan.members) {
-    const data = runtimeFor(plan).restoreTarget(member, dir);
+    const data = join(dir, restoredFolder, member.name);
     if ((await dataStateAt(plan, data)) !== "another engine's") continue;
     const what = `${data} was restored for the other engine: the plan says engine: ${plan.cluster.engine}`;
     throw new WizardError('files-refused', what, { hint: 'restore it again: quorate snapshot restore FILE' });

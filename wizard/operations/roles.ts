@@ -1,8 +1,12 @@
 // Creates, changes and removes one role, in the plan and in the store. All of this is safe to repeat, and needs DIR's lock.
 
 import { type EtcdClient, withTimeout } from '#cluster';
+import { currentUsername } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
-import { readAccess, readUserAccess } from '../access/live.js';
+import type { AccessFacts } from '../access/desired/facts.js';
+import { openDirSite } from '../access/dir-site.js';
+import type { NewAccessEvent } from '../access/history/events.js';
+import { readAccess } from '../access/live.js';
 import { applyAccess } from '../access/reconcile.js';
 import {
   arePermissionsEqual,
@@ -14,6 +18,7 @@ import {
   toEffectivePermissions,
 } from '../access/rights.js';
 import { type AccessStep, planRoleSteps } from '../access/steps.js';
+import { readAccessFacts } from '../access/sync.js';
 import { formatPermissions } from '../access/words.js';
 import { WizardError } from '../errors.js';
 import { didYouMean } from '../nearest.js';
@@ -22,7 +27,7 @@ import type { PlanPermission } from '../plan/permissions.js';
 import { type Access, type Plan, type Role, rootUserAndRole } from '../plan/plan.js';
 import { pluralize, quoteIfNeeded, quoteValue } from '../shown.js';
 import { withRootClient } from '../store/client.js';
-import { editPlan, type PlanEdit } from '../workspace/plan-store.js';
+import { editPlan, type PlanEdit, previewPlanEdit } from '../workspace/plan-store.js';
 import { invalidAnswerError, invalidUserError, isUnreachable, type PlanEditOptions } from './users/add.js';
 
 const timeoutMs = 30_000;
@@ -72,7 +77,7 @@ async function changeRole(
   );
   return changeStoreAsRoot(plan, dir, (client) =>
     withTimeout(timeoutMs, signal, async (late) => {
-      const read = async () => (await readUserAccess(client, '', [name], late)).roles.get(name);
+      const read = async () => (await readAccess(client, late, { users: [], roles: [name] })).roles.get(name);
       const held = await read();
       const wanted = held === undefined ? requireRole(plan, name).permissions.map(fromPlanPermission) : change(held);
       const creation = held === undefined ? [{ does: 'add-role', role: name } as const] : [];
@@ -85,8 +90,37 @@ async function changeRole(
 const rightsIn = (permissions: readonly PlanPermission[]): EffectivePermissions =>
   toEffectivePermissions(permissions.map(fromPlanPermission));
 
-/** @throws WizardError `answer-refused` if the plan has it with other permissions, `not-running` */
-export function addRole(options: PlanEditOptions, role: Role): Promise<EffectivePermissions> {
+const maxHoldersShown = 10;
+
+const describeHolders = (holders: readonly string[], role: string): string =>
+  `${pluralize(holders.length, 'user has', 'users have')} the role ${quoteIfNeeded(role)}: ${holders.slice(0, maxHoldersShown).map(quoteIfNeeded).join(', ')}`;
+
+/** Adding a role that only the store has would change what its holders may do. @throws WizardError `answer-refused` */
+async function refuseRoleInUse({ dir, signal }: PlanEditOptions, { name, permissions }: Role): Promise<void> {
+  const plan = await previewPlanEdit(dir, (text) => text);
+  if (name === rootUserAndRole || plan.access.roles.some((role) => role.name === name)) return;
+  const findHolders = async (client: EtcdClient, late: AbortSignal): Promise<readonly string[]> => {
+    const held = (await readAccess(client, late, { users: [], roles: [name] })).roles.get(name);
+    if (held === undefined || arePermissionsEqual(toEffectivePermissions(held), rightsIn(permissions))) return [];
+    const { users } = await readAccess(client, late, { roles: [] });
+    return [...users].flatMap(([user, roles]) => (roles.includes(name) ? user : []));
+  };
+  const holders = await withRootClient(plan, dir, (client) =>
+    withTimeout(timeoutMs, signal, (late) => findHolders(client, late)),
+  ).catch((error: unknown) => {
+    if (signal.aborted || !isUnreachable(error)) throw error;
+    return [];
+  });
+  if (holders.length > 0)
+    throw invalidAnswerError(
+      `the store already has this role with other permissions, and ${describeHolders(holders, name)}; nothing was changed`,
+      'choose another name, or add the role with the permissions that quorate role list shows',
+    );
+}
+
+/** Gives the role exactly these permissions. @throws WizardError `answer-refused` if it exists with others, `not-running` */
+export async function addRole(options: PlanEditOptions, role: Role): Promise<EffectivePermissions> {
+  await refuseRoleInUse(options, role);
   const edit: PlanEdit = (text, { access }) => {
     const known = access.roles.find(({ name }) => name === role.name);
     if (known === undefined) return withRole(text, role);
@@ -96,7 +130,7 @@ export function addRole(options: PlanEditOptions, role: Role): Promise<Effective
       'quorate role grant and quorate role revoke change them',
     );
   };
-  return changeRole(options, role.name, edit, (held) => [...held, ...role.permissions.map(fromPlanPermission)]);
+  return changeRole(options, role.name, edit, () => role.permissions.map(fromPlanPermission));
 }
 
 const isSameRange = (a: Permission, b: Permission): boolean => a.key === b.key && a.end === b.end;
@@ -151,24 +185,54 @@ export function revokePermissions(
   return changeRole(options, name, edit, (held) => without(held, permissions, (each) => each));
 }
 
-/** @throws WizardError `answer-refused` while users have the role, `not-running` */
-export async function removeRole({ dir, signal, match }: PlanEditOptions, before: Plan, name: string): Promise<void> {
-  const live = await withRootClient(before, dir, (client) =>
-    withTimeout(timeoutMs, signal, (late) => readAccess(client, late)),
+const givenByPortal = (name: string): WizardError =>
+  invalidAnswerError(
+    `the portal gives the role ${quoteIfNeeded(name)}`,
+    'first delete it from portal.requests and portal.signIn in the plan, and run quorate apply',
   );
+
+/** Also ends the grants that the store has lost, which a new role of this name must not revive. */
+function removalEvents({ log }: AccessFacts, role: string): readonly NewAccessEvent[] {
+  const by = currentUsername();
+  const holders = [...log.users].filter(([, { open }]) => open.some((grant) => grant.role === role));
+  return [
+    ...holders.map(([user]) => ({ kind: 'revoked', user, role, by }) as const),
+    ...(log.removedRoles.has(role) ? [] : [{ kind: 'role-removed', user: '', role, by } as const]),
+  ];
+}
+
+/** @throws WizardError `answer-refused` while users have the role, `not-running` */
+export async function removeRole(
+  { dir, signal, now, match }: PlanEditOptions,
+  before: Plan,
+  name: string,
+): Promise<void> {
+  const siteOf = (client: EtcdClient, late: AbortSignal) =>
+    openDirSite(client, { plan: before, dir, now, signal: late, copies: 'all' });
+  const facts = await withRootClient(before, dir, (client) =>
+    withTimeout(timeoutMs, signal, async (late) => readAccessFacts(await siteOf(client, late), { roles: [] })),
+  );
+  const { store: live } = facts;
   if (!live.roles.has(name) || name === rootUserAndRole) requireRole(before, name);
+  const edit: PlanEdit = (text) => withoutRole(text, name);
   const users = [...before.access.users.map((user) => [user.name, user.roles] as const), ...live.users];
   const holders = [...new Set(users.flatMap(([user, roles]) => (roles.includes(name) ? [user] : [])))];
-  if (holders.length > 0) {
-    const what = `${pluralize(holders.length, 'user has', 'users have')} the role ${quoteIfNeeded(name)}: ${holders.slice(0, 10).map(quoteIfNeeded).join(', ')}`;
-    throw invalidAnswerError(what, `first, for each: quorate user revoke NAME ${quoteShellIfNeeded(name)}`);
-  }
-  const inPortal = (): WizardError =>
-    invalidAnswerError(
-      `the portal gives the role ${quoteIfNeeded(name)}`,
-      'first delete it from portal.requests and portal.signIn in the plan',
+  if (
+    holders.length > 0 &&
+    Object.values(before.portal?.signIn?.roles ?? {})
+      .flat()
+      .includes(name)
+  )
+    throw givenByPortal(name);
+  if (holders.length > 0)
+    throw invalidAnswerError(
+      describeHolders(holders, name),
+      `first, for each: quorate user revoke NAME ${quoteShellIfNeeded(name)}`,
     );
-  const plan = await editPlan(dir, (text) => withoutRole(text, name), inPortal);
+  const plan = await editPlan(dir, edit, () => givenByPortal(name));
   await match(plan, []);
-  await changeStoreAsRoot(plan, dir, (client) => takeSteps(client, [{ does: 'delete-role', role: name }], signal));
+  await changeStoreAsRoot(plan, dir, async (client) => {
+    await (await siteOf(client, signal)).record(removalEvents(facts, name));
+    await takeSteps(client, [{ does: 'delete-role', role: name }], signal);
+  });
 }

@@ -1,16 +1,16 @@
 import { join } from 'node:path';
 import { type EtcdClient, formatHexId, type MemberStatus, type RaisedAlarm } from '#cluster';
-import { authorityFiles, daysLeft, inspectKeyPair, PkiError, readCertificate, renewalTime } from '#pki';
+import { authorityFiles, daysLeft, inspectKeyPair, PkiError, pathExists, readCertificate, renewalTime } from '#pki';
 import { needsCaImport } from '../artifacts/missing-ca.js';
+import { portalArtifacts } from '../artifacts/portal.js';
 import { readCrlSerials } from '../artifacts/reference.js';
 import { type CertificateInUse, certificatesInUse } from '../certificates/in-use.js';
 import { plannedCertificates } from '../certificates/planned.js';
 import { mapConcurrent } from '../concurrent.js';
 import type { EngineName, Plan } from '../plan/plan.js';
 import { clientUrl, hasHostUpkeep } from '../plan/plan.js';
-import { deployedReleases } from '../runtime/hosts/deployed.js';
-import { readStopReason, type StopReason, stopReasonTexts, upCommandLine } from '../runtime/local/member-faults.js';
-import { readMemberPid } from '../runtime/local/pid-files.js';
+import { upCommandLine } from '../runtime/hints.js';
+import type { StopReason } from '../runtime/runtime.js';
 import { runtimeFor } from '../runtime/runtimes.js';
 import { withRootClient } from '../store/client.js';
 import { responseTimeoutMs } from '../store/health.js';
@@ -19,8 +19,9 @@ import { lastBackupTime, readUpkeepReports } from '../store/upkeep-reports.js';
 import { quorateVersions } from '../store/versions.js';
 import { adminFiles } from '../workspace/admin-files.js';
 import { pkiFolder } from '../workspace/layout.js';
+import { readMemberPid } from '../workspace/pid-files.js';
 import { trustBundlePath } from '../workspace/rotation-stage.js';
-import { findUnplannedMembers } from './members/unplanned.js';
+import { compareMemberLists } from './members/unplanned.js';
 import { certificatePaths, type HostInstallation } from './on-host/installation.js';
 
 export interface MemberReport {
@@ -81,6 +82,8 @@ export interface StatusReport {
   readonly certificates: readonly CertificateReport[];
   /** The names of members that the plan lacks; absent if there are none. */
   readonly unplannedMembers?: readonly string[];
+  /** The members of the plan that the cluster lacks; absent if there are none. */
+  readonly absentMembers?: readonly string[];
   /** With `upkeep.onHosts`. */
   readonly hostUpkeep?: { readonly lastBackup?: string; readonly errors: readonly string[] };
 }
@@ -131,12 +134,15 @@ const authorityPath = join(pkiFolder, authorityFiles.certificate);
 /** Omits the certificates of externally managed members, which do not use them. */
 async function certificateFilesOf(plan: Plan, dir: string): Promise<readonly CertificateFiles[]> {
   if (await needsCaImport(plan, dir)) return [{ name: 'authority', path: (await adminFiles(dir)).ca }];
-  const foreign = await runtimeFor(plan).foreignMembers(dir);
+  const foreign = await runtimeFor(plan).driver.foreignMembers(dir);
   const used = plannedCertificates(plan, '').filter(
     ({ use, commonName }) => use === 'client' || !foreign.includes(commonName),
   );
+  const portalCa = portalArtifacts(plan).find(({ kind }) => kind === 'client-authority')?.path;
+  const hasPortalCa = portalCa !== undefined && (await pathExists(join(dir, portalCa)));
   return [
     { name: 'authority', path: authorityPath },
+    ...(hasPortalCa ? [{ name: 'portal authority', path: portalCa }] : []),
     ...used.map(({ name, commonName, certificate: path, key }) => ({
       name: name === commonName ? `user ${name}` : name.replace('/', ' '),
       path,
@@ -197,15 +203,14 @@ async function reportCertificate(
 /** Explains members that are not healthy by their data, logs and pid files. */
 async function withFaults(plan: Plan, dir: string, members: readonly MemberReport[]): Promise<MemberReport[]> {
   const runtime = runtimeFor(plan);
-  const stopped = await runtime.stoppedMembers(dir);
+  const stopped = await runtime.driver.stoppedMembers(dir);
   const ill = plan.members.filter(({ name }) => members.some((each) => each.name === name && !isWell(each)));
-  const faults = new Map((await runtime.diagnose(dir, ill)).map((fault) => [fault.name, fault]));
+  const faults = new Map((await runtime.driver.diagnose(dir, ill)).map((fault) => [fault.name, fault]));
   const explained = members.map(async (member): Promise<MemberReport> => {
     const fault = faults.get(member.name);
     if (fault !== undefined) return { ...member, reason: fault.why, next: fault.next };
     if (member.state !== 'unreachable' || !stopped.includes(member.name)) return member;
-    const ended = await readStopReason(dir, member.name);
-    return { ...member, ended, reason: stopReasonTexts[ended], next: upCommandLine(dir) };
+    return { ...member, ...(await runtime.driver.stopReason?.(dir, member.name)), next: upCommandLine(dir) };
   });
   return Promise.all(explained);
 }
@@ -243,7 +248,7 @@ export async function collectClusterStatus(
   const files = await certificateFilesOf(plan, dir);
   const revoked = await readCrlSerials(join(dir, pkiFolder, authorityFiles.crlPem));
   return withRootClient(plan, dir, async (client) => {
-    const [answered, versions, reported, inUse, unplanned] = await Promise.all([
+    const [answered, versions, reported, inUse, { unplanned, absent }] = await Promise.all([
       Promise.all(
         plan.members.map(async (member) =>
           reportMember(client, {
@@ -256,11 +261,11 @@ export async function collectClusterStatus(
       quorateVersions(plan, dir, signal),
       mapConcurrent(files, (each) => reportCertificate(each, dir, now, revoked)),
       certificatesInUse(plan, dir, signal),
-      findUnplannedMembers(client, plan, signal),
+      compareMemberLists(client, plan, signal),
     ]);
-    const releases = await deployedReleases(dir);
+    const releases = await runtimeFor(plan).driver.releases?.(dir);
     const members = (await withFaults(plan, dir, await withDivergence(client, answered))).map((member) => {
-      const release = releases.get(member.name);
+      const release = releases?.get(member.name);
       const quorateVersion = versions.get(member.name);
       return {
         ...member,
@@ -278,6 +283,7 @@ export async function collectClusterStatus(
       members,
       certificates,
       ...(unplanned.length > 0 && { unplannedMembers: unplanned.map(({ name }) => name) }),
+      ...(absent.length > 0 && { absentMembers: absent }),
       ...(hostUpkeep && { hostUpkeep }),
     };
   });

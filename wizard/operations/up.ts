@@ -1,20 +1,20 @@
 import { quoteShellIfNeeded } from '#templates';
 import { updatePathsAfterDirMove } from '../artifacts/own-paths.js';
 import { WizardError } from '../errors.js';
-import type { Member, Plan } from '../plan/plan.js';
+import { type Member, type Plan, quorumSize } from '../plan/plan.js';
 import { deferredLines } from '../rollout/describe.js';
 import type { RolloutRequest } from '../runtime/driver.js';
 import { planWithCurrentAddresses } from '../runtime/local/addresses.js';
 import { findStartupFaults, type UpOptions } from '../runtime/local/checks.js';
 import { LocalDriver } from '../runtime/local/driver.js';
 import { rememberMembers, wasMember } from '../runtime/local/known-members.js';
-import { buildLaunchCommand } from '../runtime/local/launch.js';
-import { type StartedMember, startMember, stopMembers } from '../runtime/local/member-process.js';
-import { readMemberPid, requireLocalPids } from '../runtime/local/pid-files.js';
+import { type StartedMember, stopMembers } from '../runtime/local/member-process.js';
 import type { MemberFault } from '../runtime/runtime.js';
 import { runtimeFor } from '../runtime/runtimes.js';
 import type { Session } from '../session.js';
 import { withLock } from '../workspace/lock.js';
+import { readMemberPid, requireLocalPids } from '../workspace/pid-files.js';
+import { isReplacingData } from '../workspace/staged-data.js';
 import { openWorkspace } from '../workspace/workspace.js';
 import { checkTlsFilesBeforeStart } from './start-files.js';
 
@@ -39,12 +39,16 @@ const nameOf = ({ name }: StartedMember): string => name;
 export async function startCluster(given: UpOptions & Session): Promise<StartupResult> {
   const options = given.newCluster === true ? { ...given, plan: asFounded(given.plan) } : given;
   const { plan, dir, now } = options;
-  runtimeFor(plan).requireLocal(dir);
+  runtimeFor(plan).driver.requireLocal(dir);
   await checkTlsFilesBeforeStart(plan, dir, now());
   // Two runs would both find the members idle and start them twice.
   return withLock(dir, {}, async () => {
+    if (await isReplacingData(dir))
+      throw new WizardError('member-failed', 'a restore was interrupted, so members may have different data', {
+        hint: `quorate recover --dir ${quoteShellIfNeeded(dir)}`,
+      });
     await updatePathsAfterDirMove(plan, dir);
-    return await startIdle(options, await planWithCurrentAddresses(plan, dir));
+    return await startAndWait(options, await planWithCurrentAddresses(plan, dir));
   });
 }
 
@@ -52,21 +56,18 @@ export async function startCluster(given: UpOptions & Session): Promise<StartupR
 const asFounded = (plan: Plan): Plan => ({ ...plan, members: plan.members.map(({ joins, ...member }) => member) });
 
 /** @param plan with the present addresses of members that will be moved */
-async function startIdle(target: UpOptions & Session, plan: Plan): Promise<StartupResult> {
+async function startAndWait(target: UpOptions & Session, plan: Plan): Promise<StartupResult> {
   const options = { ...target, plan, begins: target.newCluster === true || !(await hasBegun(target)) };
   const { dir, signal, progress } = options;
   const idle = await idleMembers(plan, dir);
   const faults = await findStartupFaults(options, idle);
   const sound = idle.filter(({ name }) => !faults.some((fault) => fault.name === name));
-  const commands = await Promise.all(
-    sound.map(async (member) => [member.name, await buildLaunchCommand(plan, member, dir)] as const),
-  );
   if (signal.aborted) throw cancelled(dir);
   progress(sound.length === 0 ? 'all members run' : `starting ${sound.map(({ name }) => name).join(', ')}`);
-  const outcomes = await Promise.allSettled(commands.map(([name, command]) => startMember(dir, name, command)));
-  const started = outcomes.flatMap((outcome) => (outcome.status === 'fulfilled' ? [outcome.value] : []));
+  const driver = new LocalDriver(options, plan, { members: sound, scopes: new Set(['settings']) });
   try {
-    for (const outcome of outcomes) if (outcome.status === 'rejected') throw outcome.reason;
+    await driver.perform(sound.map(({ name }) => ({ kind: 'start', member: name, scope: 'settings' })));
+    const started = sound.flatMap(({ name }) => driver.started.get(name) ?? []);
     // Loads the client while the members start.
     const { waitUntilReady } = await import('../runtime/local/ready.js');
     const { applyAccessAtStart } = await import('../access/at-start.js');
@@ -79,15 +80,12 @@ async function startIdle(target: UpOptions & Session, plan: Plan): Promise<Start
     const { restarted, pending } = await restartChanged(target, found);
     return {
       started: await thoseThatRun(dir, latest(started, restarted)),
-      faults: found,
+      faults: target.leaving === undefined ? await withStoppedMembers(plan, dir, found) : found,
       restarted: restarted.map(nameOf),
       pending,
     };
   } catch (error) {
-    await stopMembers(
-      dir,
-      started.map(({ name }) => name),
-    );
+    await stopMembers(dir, [...driver.started.keys()]);
     throw signal.aborted ? cancelled(dir) : error;
   }
 }
@@ -98,12 +96,26 @@ async function restartChanged(options: UpOptions & Session, faults: readonly Mem
   // A membership change needs only a quorum.
   const members =
     leaving === undefined ? plan.members.filter(({ name }) => !faults.some((fault) => fault.name === name)) : [];
-  const request: RolloutRequest = { members, scopes: new Set(['certificates', 'settings']) };
+  // A member that has stopped since its start has crashed, or was stopped by `quorate down`.
+  const request: RolloutRequest = { members, scopes: new Set(['certificates', 'settings']), skipsStopped: true };
   const driver = new LocalDriver(options, plan, request);
   const { deferred } = await (await import('../rollout/rollout.js')).rollOut(openWorkspace(options, plan), request, {
     driver,
   });
   return { restarted: [...driver.started.values()], pending: deferredLines(deferred) };
+}
+
+/** Adds the members that have stopped since they were ready. @throws WizardError `member-failed` unless a majority is left */
+async function withStoppedMembers(
+  plan: Plan,
+  dir: string,
+  faults: readonly MemberFault[],
+): Promise<readonly MemberFault[]> {
+  const stopped = (await idleMembers(plan, dir)).filter(({ name }) => !faults.some((fault) => fault.name === name));
+  const [why, next] = ['stopped while the cluster was starting', `quorate up --dir ${quoteShellIfNeeded(dir)}`];
+  const all = [...faults, ...stopped.map(({ name }) => ({ name, why: `it ${why}`, next }))];
+  if (stopped.length === 0 || plan.members.length - all.length >= quorumSize(plan.members.length)) return all;
+  throw new WizardError('member-failed', `${stopped.map(({ name }) => name).join(', ')} ${why}`, { hint: next });
 }
 
 /** Replaces the entries of restarted members with their new processes. */

@@ -1,7 +1,7 @@
 // Encrypts and decrypts streams with age, for the administrators' keys.
 
 import { ReadableStream as NodeReadableStream } from 'node:stream/web';
-import { Decrypter, Encrypter } from 'age-encryption';
+import { Decrypter, Encrypter, identityToRecipient } from 'age-encryption';
 import { readText } from '#pki';
 import { WizardError } from '../errors.js';
 
@@ -35,6 +35,10 @@ export async function readIdentity(path: string): Promise<AgeIdentity> {
     hint: 'name the file that age-keygen has written; decrypt it first if it has a passphrase',
   });
 }
+
+/** Its public keys. A secret key with a wrong checksum has none. */
+export const recipientsOf = async ({ keys }: AgeIdentity): Promise<readonly string[]> =>
+  (await Promise.all(keys.map((key) => identityToRecipient(key).catch(() => [])))).flat();
 
 /** @param where for messages @throws WizardError `files-refused` for a wrong key, and for damaged data when it is reached */
 export async function* decryptStream(

@@ -1,4 +1,4 @@
-// Fetches official Node.js archives and packages of the npm registry, and keeps them for later runs without a network.
+// Fetches official archives of Node.js and etcd, and packages of the npm registry, and keeps them for later runs without a network.
 
 import { execFile } from 'node:child_process';
 import { hash } from 'node:crypto';
@@ -8,7 +8,6 @@ import { basename, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { ensureFolder, pathExists, publicMode, replaceFile } from '#pki';
 import { WizardError } from '../errors.js';
-import { readAtMost } from '../input.js';
 
 export interface DownloadOptions {
   readonly signal: AbortSignal;
@@ -16,8 +15,12 @@ export interface DownloadOptions {
 }
 
 const timeoutMs = 600_000;
-const maxBytes = 256 * 1024 ** 2;
 const nodeSums = 'SHASUMS256.txt';
+
+export const etcdSums = 'SHA256SUMS';
+
+/** Whether the value of `--node` or `--etcd` is a version rather than a path. */
+export const isVersion = (text: string): boolean => /^v?\d+\.\d+\.\d+$/.test(text);
 
 const cacheFolder = (): string => join(process.env.XDG_CACHE_HOME || join(homedir(), '.cache'), 'quorate');
 
@@ -32,39 +35,72 @@ export function findChecksum(sums: string, name: string): string | undefined {
   return line?.slice(0, 64);
 }
 
-async function download(url: string, { signal, progress }: DownloadOptions): Promise<Buffer> {
-  progress(`downloading ${url}`);
-  try {
-    const response = await fetch(url, { signal: AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]) });
-    if (!response.ok || response.body === null) throw new Error(`HTTP status ${response.status}`);
-    return await readAtMost(response.body, maxBytes, () => new Error('it is too large'));
-  } catch (cause) {
-    signal.throwIfAborted();
-    const { message } = (cause as Error).cause instanceof Error ? ((cause as Error).cause as Error) : (cause as Error);
-    const hint =
-      'download the .tar.gz for linux from https://nodejs.org, and name it with --node FILE; or set NODEJS_ORG_MIRROR';
-    throw new WizardError('engine-missing', `can't download ${url}: ${message}`, { cause, hint });
-  }
+/** An archive in the folder `vVERSION` of a server, beside a list of checksums. */
+interface PublishedArchive {
+  readonly program: 'node' | 'etcd';
+  readonly server: string;
+  readonly version: string;
+  readonly name: string;
+  readonly sumsFile: string;
+  readonly hint: string;
 }
 
-/**
- * Downloads an official archive, and verifies it with the checksums that are published beside it.
- * @param cpu `x64` or `arm64` @returns its path @throws WizardError `engine-missing`
- */
-export async function downloadNode(version: string, cpu: string, options: DownloadOptions): Promise<string> {
-  const name = `node-v${version}-linux-${cpu}.tar.gz`;
-  const path = join(cacheFolder(), `node-v${version}`, name);
+/** The URL of a mirror may contain a password. */
+const withoutCredentials = (url: string): string => url.replace(/\/\/[^/]*@/, '//');
+
+/** @returns its path in the cache @throws WizardError `engine-missing` */
+async function downloadVerified(archive: PublishedArchive, { signal, progress }: DownloadOptions): Promise<string> {
+  const { program, server, version, name, sumsFile, hint } = archive;
+  const path = join(cacheFolder(), `${program}-v${version}`, name);
   if (await pathExists(path)) return path;
-  const base = `${(process.env.NODEJS_ORG_MIRROR || 'https://nodejs.org/dist').replace(/\/$/, '')}/v${version}`;
-  const sums = await download(`${base}/${nodeSums}`, options);
-  const archive = await download(`${base}/${name}`, options);
-  if (hash('sha256', archive) !== findChecksum(sums.toString(), name))
-    throw new WizardError('engine-missing', `${base}/${name} does not have the checksum in ${nodeSums}`, {
-      hint: 'run the same command again; if it fails again, do not trust that server',
-    });
-  await saveInCache(join(dirname(path), nodeSums), sums);
-  await saveInCache(path, archive);
+  const base = `${server.replace(/\/$/, '')}/v${version}`;
+  const { downloadBytes } = await import('./http.js');
+  const download = (file: string): Promise<Buffer> => {
+    const url = `${base}/${file}`;
+    progress(`downloading ${withoutCredentials(url)}`);
+    return downloadBytes(url, AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)])).catch(
+      (cause: NodeJS.ErrnoException) => {
+        signal.throwIfAborted();
+        const what = `can't download ${withoutCredentials(url)}: ${cause.message || cause.code}`;
+        throw new WizardError('engine-missing', what, { cause, hint });
+      },
+    );
+  };
+  const [sums, content] = [await download(sumsFile), await download(name)];
+  if (hash('sha256', content) !== findChecksum(sums.toString(), name))
+    throw new WizardError(
+      'engine-missing',
+      `${withoutCredentials(base)}/${name} does not have the checksum in ${sumsFile}`,
+      {
+        hint: 'try again; if it fails again, do not trust that server',
+      },
+    );
+  await saveInCache(join(dirname(path), sumsFile), sums);
+  await saveInCache(path, content);
   return path;
+}
+
+/** @param cpu `x64` or `arm64` @returns the archive's path @throws WizardError `engine-missing` */
+export const downloadNode = (version: string, cpu: string, options: DownloadOptions): Promise<string> =>
+  downloadVerified(
+    {
+      program: 'node',
+      server: process.env.NODEJS_ORG_MIRROR || 'https://nodejs.org/dist',
+      version,
+      name: `node-v${version}-linux-${cpu}.tar.gz`,
+      sumsFile: nodeSums,
+      hint: 'download the .tar.gz for linux from https://nodejs.org, and name it with --node FILE; or set NODEJS_ORG_MIRROR',
+    },
+    options,
+  );
+
+/** @param cpu as Go names it: `amd64` @returns the archive's path @throws WizardError `engine-missing` */
+export function downloadEtcd(version: string, cpu: string, options: DownloadOptions): Promise<string> {
+  const releases = 'https://github.com/etcd-io/etcd/releases';
+  const name = `etcd-v${version}-linux-${cpu}.tar.gz`;
+  const server = process.env.QUORATE_ETCD_MIRROR || `${releases}/download`;
+  const hint = `download ${name} from ${releases}, and name it with --etcd FILE; or set HTTPS_PROXY or QUORATE_ETCD_MIRROR`;
+  return downloadVerified({ program: 'etcd', server, version, name, sumsFile: etcdSums, hint }, options);
 }
 
 /** Reads an archive, and verifies it if the list of checksums `sumsFile` lies beside it. @throws WizardError `engine-missing` */

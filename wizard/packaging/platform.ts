@@ -5,7 +5,7 @@ import { machine } from 'node:os';
 import { basename } from 'node:path';
 import { WizardError } from '../errors.js';
 import { nodeLicenseLink, nodeLicensePath, type Platform, packageRoot } from './contents.js';
-import { type DownloadOptions, downloadNode, downloadPackage, readVerified } from './downloads.js';
+import { type DownloadOptions, downloadNode, downloadPackage, isVersion, readVerified } from './downloads.js';
 import { readElfArchitecture } from './elf.js';
 import { checkOwnNode, checkSelfContained, ownPlatform } from './own-platform.js';
 import {
@@ -34,8 +34,6 @@ export interface PlatformOptions extends DownloadOptions {
   /** The path of an official archive, or a version to download. */
   readonly node?: string | undefined;
 }
-
-const isVersion = (node: string): boolean => /^v?\d+\.\d+\.\d+$/.test(node);
 
 /** The running Node.js if it fits and no other is named, or else an official one. @throws WizardError `engine-missing` */
 export async function choosePlatform(options: PlatformOptions): Promise<Platform> {

@@ -19,7 +19,7 @@ export interface Release extends ReleaseName {
 
 /** The command-line options that select the release for hosts. */
 export interface ReleaseOptions {
-  /** The path of etcd, or of an archive with it. */
+  /** The path of etcd or of an archive with it, or a version to download. */
   readonly etcd?: string | undefined;
   /** The path of a file that `quorate program` wrote. */
   readonly program?: string | undefined;
@@ -30,6 +30,8 @@ export interface ReleaseOptions {
 export interface ReleaseRequest extends ReleaseOptions {
   /** The host's architecture; undefined if the host can't be inspected. */
   readonly architecture: string | undefined;
+  /** Set for a host without the engine and without data: the versions of the other members. */
+  readonly peerVersions?: readonly string[] | undefined;
   /** The name of the folder in /opt, or of the image. */
   readonly service: string;
   readonly signal: AbortSignal;

@@ -41,6 +41,20 @@ export function withMember(text: string, member: NewMember): string {
   return withItem(text, ['members'], { name, host, ...own, clientPort, peerPort, ...optional });
 }
 
+/** Keeps the member's place in the list. @throws WizardError `answer-refused` */
+export function withReplacedMember(text: string, { name, addresses = [], ...fields }: NewMember): string {
+  const ofOldHost = { ssh: undefined, listen: undefined, local: undefined };
+  return withFields(text, ['members'], name, {
+    ...ofOldHost,
+    ...fields,
+    addresses: addresses.length === 0 ? undefined : addresses,
+  });
+}
+
+/** @throws WizardError `answer-refused` */
+export const withJoiningMember = (text: string, name: string): string =>
+  withFields(text, ['members'], name, { joins: true });
+
 /** Adds the section `portal`; of an existing one changes the host only. @throws WizardError `answer-refused` */
 export function withPortal(text: string, portal: PortalSettings): string {
   const before = readYamlValue(text);

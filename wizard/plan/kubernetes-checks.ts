@@ -1,7 +1,9 @@
+import { WizardError } from '../errors.js';
 import { errorFinding, type PlanFinding, warningFinding } from '../finding.js';
 import { quoteValue } from '../shown.js';
 import { podMember } from './kubernetes-schema.js';
 import type { PlanCheck, PlanParts } from './parts.js';
+import type { Plan } from './plan.js';
 
 /** The name of a Service. Kubernetes appends a hash of 10 characters to it in a label, which has at most 63. */
 const statefulSetName = /^[a-z]([a-z0-9-]{0,50}[a-z0-9])?$/;
@@ -50,3 +52,12 @@ const unusedFields: PlanCheck = ({ run, clusterFields }) =>
     );
 
 export const kubernetesChecks: readonly PlanCheck[] = [statefulSetMembers, unusedFields];
+
+/** A StatefulSet scales down from its highest ordinal. @throws WizardError `plan-refused` for any other pod */
+export function requireRemovablePod({ cluster, members }: Plan, name: string): void {
+  const last = `${cluster.name}-${members.length - 1}`;
+  if (cluster.run !== 'statefulset' || name === last || !members.some((each) => each.name === name)) return;
+  throw new WizardError('plan-refused', `a StatefulSet can only remove its last pod, ${last}; nothing was changed`, {
+    hint: `quorate member remove ${last} shrinks the cluster; quorate member replace ${name} gives ${name} a new volume`,
+  });
+}

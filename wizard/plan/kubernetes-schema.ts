@@ -10,6 +10,20 @@ const hostPath = stringWithRule(
   patternRule(/^(\/[\w.+-]+)+$/, 'is not an absolute path', 'use letters, digits, . _ + and -'),
 );
 
+const objectName = stringWithRule(
+  patternRule(/^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$/, 'is not a valid name in Kubernetes', 'use a-z, 0-9, . and -'),
+);
+const labelKey = stringWithRule(patternRule(/^([a-z0-9.-]{1,253}\/)?[\w.-]{1,63}$/, 'is not a valid label key'));
+const labelValue = stringWithRule(patternRule(/^[\w.-]{0,63}$/, 'is not a valid label value'));
+
+const tolerationSchema = z.strictObject({
+  key: labelKey.exactOptional(),
+  operator: z.enum(['Equal', 'Exists']).exactOptional(),
+  value: labelValue.exactOptional(),
+  effect: z.enum(['NoSchedule', 'PreferNoSchedule', 'NoExecute']).exactOptional(),
+  tolerationSeconds: z.int().min(0).exactOptional(),
+});
+
 export const defaultKubernetes = { namespace: 'default', storage: '8Gi' } as const;
 
 /** For `run: statefulset`. */
@@ -24,6 +38,11 @@ export const kubernetesSchema = z.strictObject({
   storageClass: stringWithRule(
     patternRule(/^[a-z0-9][a-z0-9.-]*$/, 'is not a valid name for a storage class'),
   ).exactOptional(),
+  /** The names of Secrets in the namespace. */
+  imagePullSecrets: z.array(objectName).max(100).exactOptional(),
+  nodeSelector: z.record(labelKey, labelValue).exactOptional(),
+  tolerations: z.array(tolerationSchema).max(100).exactOptional(),
+  priorityClassName: objectName.exactOptional(),
 });
 
 /** For `run: external`: the folders of kubeadm on the members' hosts. */

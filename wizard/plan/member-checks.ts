@@ -115,7 +115,7 @@ function metricsPorts({ members, run }: PlanParts): PlanFinding[] {
 function memberCount({ memberCount: count }: PlanParts): PlanFinding[] {
   const tolerated = Math.floor((count - 1) / 2);
   if (count > 0 && count % 2 === 0) {
-    const what = `${count} members tolerate ${pluralize(tolerated, 'failure')}, no more than ${count - 1}`;
+    const what = `${count} members tolerate ${pluralize(tolerated, 'failure')}, the same as ${pluralize(count - 1, 'member')}`;
     return [warningFinding(['members'], what, `use ${count - 1} or ${count + 1}`)];
   }
   if (count <= 7) return [];

@@ -110,3 +110,7 @@ export const serviceName = ({
 /** The users of the plan who have kits from the portal. CI jobs get a new certificate for each run instead. */
 export const invitedUsersOf = ({ access, portal }: Plan): readonly User[] =>
   access.users.filter(({ name, key }) => key === 'portal' && !portal?.jobs?.some(({ user }) => user === name));
+
+/** Without a slash at the end. */
+export const portalUrl = ({ url, host, port }: PortalSettings): string =>
+  url?.replace(/\/$/, '') ?? httpsUrl(host, port);

@@ -1,9 +1,10 @@
 import { errorFinding, type PlanFinding, warningFinding } from '../finding.js';
-import { valueAt } from '../input.js';
+import { asRecord, valueAt } from '../input.js';
+import { missingOwnerClaims } from './job-claims.js';
 import type { PlanCheck, PlanParts } from './parts.js';
 import { type Plan, rootUserAndRole } from './plan.js';
 
-export const portalChecks: readonly PlanCheck[] = [portalMember, portalCertificate, jobUsers];
+export const portalChecks: readonly PlanCheck[] = [portalMember, portalCertificate, jobUsers, jobOwners];
 
 /** Whether `quorate deploy` can run the portal beside a member. */
 export const canRunPortal = ({ run }: Pick<Plan['cluster'], 'run'>): boolean => run === 'systemd';
@@ -39,5 +40,25 @@ function jobUsers({ portal: { jobs }, users }: PlanParts): PlanFinding[] {
     if (user === undefined)
       return [warningFinding(path, 'is not a user of the plan, so the job gets no certificate', hint)];
     return user.key === 'portal' ? [] : [errorFinding(path, 'does not get certificates from the portal', hint)];
+  });
+}
+
+/** Only a warning, so that a plan of an earlier release still opens. The portal refuses such a job. */
+function jobOwners({ portal: { jobs } }: PlanParts): PlanFinding[] {
+  return (Array.isArray(jobs) ? jobs : []).flatMap((job, index) => {
+    const claims = Object.entries(asRecord(valueAt(job, 'claims'))).map(([name, value]) => [name, String(value)]);
+    const [first, ...others] = missingOwnerClaims({
+      issuer: String(valueAt(job, 'issuer')),
+      claims: Object.fromEntries(claims),
+    });
+    if (first === undefined) return [];
+    const what = "would match other owners' projects, so the job gets no certificate";
+    return [
+      warningFinding(
+        ['portal', 'jobs', index, 'claims'],
+        what,
+        `add ${first}: OWNER/PROJECT, or one of ${others.join(', ')}`,
+      ),
+    ];
   });
 }

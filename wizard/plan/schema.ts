@@ -64,6 +64,8 @@ export const memberSchema = z.strictObject({
   keyType: z.enum(keyTypes).exactOptional(),
   /** The SSH destination of its host, such as `admin@store1`; by default `host`. */
   ssh: sshArgumentSchema.exactOptional(),
+  /** Commands that run on its host use sudo instead of SSH. */
+  local: z.boolean().exactOptional(),
   /** The address to listen on, if the host does not have `host` itself, as behind NAT. */
   listen: stringWithRule(listenAddressRule).exactOptional(),
   /** Overrides the cluster's `dataDir`. */

@@ -1,8 +1,8 @@
 import { createHash, X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
 import { readText } from '#pki';
-import { httpsUrl } from '../plan/address.js';
 import type { PortalSettings } from '../plan/plan.js';
+import { portalUrl } from '../plan/plan.js';
 import { portalFiles } from '../workspace/layout.js';
 
 /** How a caller recognizes the portal. */
@@ -22,9 +22,6 @@ export const publicKeyPin = ({ publicKey }: X509Certificate): string =>
   createHash('sha256')
     .update(publicKey.export({ type: 'spki', format: 'der' }))
     .digest('base64url');
-
-export const portalUrl = ({ url, host, port }: PortalSettings): string =>
-  url?.replace(/\/$/, '') ?? httpsUrl(host, port);
 
 /** The path of the portal's pages, without a slash at the end. */
 export const basePathOf = ({ url }: Pick<PortalEndpoint, 'url'>): string => new URL(url).pathname.replace(/\/$/, '');

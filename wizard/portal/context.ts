@@ -1,19 +1,9 @@
-import type { PortalFiles } from './files.js';
-import type { PortalHistory } from './history.js';
-import type { CertificateRegistry } from './register.js';
-import type { ConnectedStore } from './store-connection.js';
-
-/** Reports what happened, for the administrator. */
-export type Log = (event: string, details: Readonly<Record<string, unknown>>) => void;
+import type { PortalAccess } from './access.js';
+import type { SignInAccounts } from './accounts.js';
+import type { PortalBase } from './base.js';
 
 /** What the parts of a running portal share. */
-export interface PortalContext {
-  /** The portal's files, as last loaded. */
-  readonly files: PortalFiles;
-  readonly register: CertificateRegistry;
-  readonly history: PortalHistory;
-  /** The connection to the store, authenticated as root. */
-  connection(): Promise<ConnectedStore>;
-  now(): Date;
-  readonly log: Log;
+export interface PortalContext extends PortalBase {
+  readonly access: PortalAccess;
+  readonly accounts: SignInAccounts;
 }

@@ -6,19 +6,39 @@ import { decodeText, readBytes } from '#pki';
 import { WizardError } from '../errors.js';
 import { userNameRule } from '../plan/rules.js';
 import { expiryRule, parseExpiry } from '../plan/until.js';
+import { quoteValue } from '../shown.js';
 import type { Invitee } from './invite.js';
 
 const maxBytes = 1024 * 1024;
 const maxInvitees = 1_000;
 const maxMistakesShown = 20;
-const formatHint = 'the first line names the columns: name, role, and optionally until';
+const formatHint = 'the columns are name, role, and optionally until';
 
 /** The headings of each column, the preferred one first. Other columns are ignored. */
 const headings = {
-  name: ['user', 'username', 'login', 'name', 'email'],
-  roles: ['role', 'roles'],
-  until: ['until', 'enddate', 'expires'],
+  name: ['user', 'username', 'login', 'loginname', 'account', 'accountname', 'name', 'email', 'emailaddress', 'mail'],
+  roles: ['role', 'roles', 'rolename'],
+  until: [
+    'until',
+    'validuntil',
+    'accessuntil',
+    'validto',
+    'enddate',
+    'ends',
+    'end',
+    'lastday',
+    'expires',
+    'expireson',
+    'expiresat',
+    'expiry',
+    'expirydate',
+    'expiration',
+    'expirationdate',
+  ],
 } as const;
+
+/** How many rows may precede the headings. */
+const maxTitleRows = 10;
 
 /** Excel on Windows saves "CSV" in the code page of the system. */
 function textOf(bytes: Buffer, path: string): string {
@@ -31,14 +51,10 @@ interface Row {
   readonly info: { readonly lines: number };
 }
 
-/** The separator depends on the spreadsheet's language. Excel may name it in a first line. */
-function parseRows(text: string): readonly Row[] {
-  const named = /^"?sep=(.)"?\s*$/i.exec(text.split(/[\r\n]/, 1)[0] ?? '')?.[1];
-  const firstLine = /^.*[^\s,;].*$/m.exec(text.replace(/"[^"]*"/g, 'x'))?.[0] ?? '';
-  const delimiter = named ?? /[,;\t]/.exec(firstLine)?.[0] ?? ',';
+function parseRows(text: string, delimiter: string, firstLine: number): readonly Row[] {
   const options = {
     delimiter,
-    from_line: named === undefined ? 1 : 2,
+    from_line: firstLine,
     record_delimiter: ['\r\n', '\n', '\r'],
     relax_column_count: true,
     relax_quotes: true,
@@ -50,13 +66,55 @@ function parseRows(text: string): readonly Row[] {
     .filter(({ record }) => record.some((cell) => cell !== ''));
 }
 
-/** The position of each column. Without headings they are name, role and until. */
-function columnsOf({ record }: Row): Record<keyof typeof headings, number> | undefined {
-  const cells = record.map((cell) => cell.toLowerCase().replace(/[\s_-]/g, ''));
+type Columns = Record<keyof typeof headings, number>;
+
+/** The position of each column, if the row has headings. A remark in parentheses is ignored: `Until (UTC)`. */
+function columnsOf({ record }: Row): Columns | undefined {
+  const cells = record.map((cell) => cell.toLowerCase().replace(/\(.*\)|[\s_:*-]/g, ''));
   const find = (names: readonly string[]): number =>
     names.map((name) => cells.indexOf(name)).find((at) => at >= 0) ?? -1;
   const name = find(headings.name);
   return name === -1 ? undefined : { name, roles: find(headings.roles), until: find(headings.until) };
+}
+
+/** A user who is called `name` or `mail` must not turn the rows above into a title. @returns -1 without headings */
+function findHeadings(rows: readonly Row[]): number {
+  return rows.slice(0, maxTitleRows + 1).findIndex((row, at) => {
+    const columns = columnsOf(row);
+    if (columns === undefined) return false;
+    const hasTitle = rows.slice(0, at).every(({ record: [first = ''] }) => userNameRule(first) !== undefined);
+    return hasTitle || columns.roles !== -1 || columns.until !== -1;
+  });
+}
+
+interface Table {
+  readonly columns: Columns;
+  readonly rows: readonly Row[];
+  /** Descriptions of what is not read. */
+  readonly ignored: readonly string[];
+}
+
+/** The separator depends on the spreadsheet's language. Excel may name it in a first line. @throws CsvError */
+function readTable(text: string): Table {
+  const named = /^"?sep=(.)"?\s*$/i.exec(text.split(/[\r\n]/, 1)[0] ?? '')?.[1];
+  const start = text
+    .replace(/"[^"]*"/g, 'x')
+    .split(/[\r\n]+/, maxTitleRows + 1)
+    .join('\n');
+  // A title may contain another separator than the rows, so each that occurs is tried.
+  const delimiters = named === undefined ? [...new Set(start.match(/[,;\t]/g) ?? [','])] : [named];
+  const parsed = delimiters.map((delimiter) => parseRows(text, delimiter, named === undefined ? 1 : 2));
+  const all = parsed.find((rows) => findHeadings(rows) !== -1) ?? parsed[0] ?? [];
+  const at = findHeadings(all);
+  const [heading, rows] = [all[at], all.slice(at + 1)];
+  const columns = (heading && columnsOf(heading)) ?? { name: 0, roles: 1, until: 2 };
+  const filled = new Set(rows.flatMap(({ record }) => record.flatMap((cell, column) => (cell === '' ? [] : column))));
+  const unread = [...filled].filter((column) => !Object.values(columns).includes(column)).sort((a, b) => a - b);
+  const ignored = [
+    ...all.slice(0, Math.max(at, 0)).map(({ info }) => `line ${info.lines}`),
+    ...unread.map((column) => `column ${heading?.record[column] ? quoteValue(heading.record[column]) : column + 1}`),
+  ];
+  return { columns, rows, ignored };
 }
 
 function mistakeOf({ name, until }: Invitee, earlier: ReadonlySet<string>, now: Date): string | undefined {
@@ -70,26 +128,27 @@ function mistakeOf({ name, until }: Invitee, earlier: ReadonlySet<string>, now: 
 
 /**
  * @param defaults for empty cells
+ * @param warn receives what is ignored
  * @throws WizardError `files-refused` listing all problems · PkiError if it can't be read
  */
 export async function readInvitees(
   path: string,
   defaults: Omit<Invitee, 'name'>,
   now: Date,
+  warn: (text: string) => void,
 ): Promise<readonly Invitee[]> {
   const refused = (what: string, hint = formatHint): WizardError =>
     new WizardError('files-refused', `${path} ${what}`, { path, hint });
   const bytes = await readBytes(path, maxBytes);
   if (bytes.toString('hex', 0, 4) === '504b0304') throw refused('is a workbook', 'save it as CSV');
   if (bytes.length > maxBytes) throw refused('is too large', 'split it');
-  let all: readonly Row[];
+  let table: Table;
   try {
-    all = parseRows(textOf(bytes, path));
+    table = readTable(textOf(bytes, path));
   } catch (error) {
     throw error instanceof CsvError ? refused(`is not valid CSV: ${error.message}`) : error;
   }
-  const named = all[0] && columnsOf(all[0]);
-  const [columns, rows] = named === undefined ? [{ name: 0, roles: 1, until: 2 }, all] : [named, all.slice(1)];
+  const { columns, rows, ignored } = table;
   if (rows.length === 0) throw refused('lists no users');
   if (rows.length > maxInvitees) throw refused(`lists more than ${maxInvitees} users`, 'split it');
   const [names, mistakes] = [new Set<string>(), [] as string[]];
@@ -110,5 +169,6 @@ export async function readInvitees(
   });
   if (mistakes.length > 0)
     throw refused(`has mistakes, so no one was invited:\n${mistakes.slice(0, maxMistakesShown).join('\n')}`);
+  if (ignored.length > 0) warn(`ignored in ${path}: ${ignored.join(', ')}; ${formatHint}`);
   return invitees;
 }

@@ -1,8 +1,10 @@
 import type { KeyObject } from 'node:crypto';
 import { ClusterError } from '#cluster';
+import { accessLog } from '../access/history/log.js';
 import { type EffectivePermissions, readRolePermissions } from '../access/rights.js';
 import type { WizardError } from '../errors.js';
 import { rootUserAndRole } from '../plan/plan.js';
+import { formatTimestamp } from '../shown.js';
 import type { PortalContext } from './context.js';
 import { deviceIdOf } from './records/devices.js';
 import type { IssuedCertificate } from './records/invitations.js';
@@ -44,16 +46,29 @@ export async function issueUserCertificate(
   };
 }
 
+export interface UserPermissions {
+  readonly roles: readonly string[];
+  readonly isRoot: boolean;
+  readonly rights: EffectivePermissions;
+  /** A line for each role with an end date. */
+  readonly ends: readonly string[];
+}
+
 /** What the store allows a user now. @throws what `refusal` returns, for a user who was removed */
 export async function readUserPermissions(
   context: PortalContext,
   name: string,
   refusal: (reason: string) => WizardError,
-): Promise<{ readonly isRoot: boolean; readonly rights: EffectivePermissions }> {
+): Promise<UserPermissions> {
   const { client } = (await context.connection()).store;
   try {
     const roles = await client.auth.userGet(name, storeCallOptions);
+    const grants = accessLog(context.history.events).users.get(name)?.open ?? [];
     return {
+      roles,
+      ends: grants.flatMap(({ role, until }) =>
+        until !== undefined && roles.includes(role) ? `the role ${role} ends at ${formatTimestamp(until)} UTC` : [],
+      ),
       isRoot: roles.includes(rootUserAndRole),
       rights: await readRolePermissions(client, roles, AbortSignal.timeout(storeCallOptions.timeoutMs)),
     };

@@ -19,6 +19,15 @@ export const describePermissions = (rights: EffectivePermissions): readonly stri
     line.replace(/^readwrite /, 'read and write ').replace(/ prefix /, ' keys that begin with '),
   );
 
+/** What a user is told when they join and renew. */
+export const describeAccess = ({
+  rights,
+  ends,
+}: {
+  readonly rights: EffectivePermissions;
+  readonly ends: readonly string[];
+}): readonly string[] => [...describePermissions(rights), ...ends];
+
 /** The texts of a client kit that works in the folder where it is unpacked. Without the key, which only its user has. */
 export function renderKitFiles(
   { settings, contact, signingKey }: PortalFiles,

@@ -7,9 +7,10 @@ import { signedOutError } from './enrolment/sign-in/account.js';
 import type { SignInMethod } from './enrolment/sign-in/sign-in.js';
 import type { PortalFiles } from './files.js';
 import { issueUserCertificate, readUserPermissions } from './issuing.js';
+import { describeAccess } from './kit.js';
 import { certificateDeviceId, deviceIdOf } from './records/devices.js';
 import type { IssuedCertificate } from './records/invitations.js';
-import { findPortalUser, isFromAccessRequest } from './records/people.js';
+import { isFromAccessRequest } from './records/people.js';
 import { recordKeyId } from './records/sealed.js';
 import { certificateRejectedError } from './refused.js';
 import { type KitUpdate, renewalRequestText, signResponse, verifyTextSignature } from './signed-renewal.js';
@@ -71,14 +72,28 @@ export class RenewalService {
 
   /** @returns the signed response @throws like `renew` */
   async renewSigned({ certificate, nonce, challenge, signature }: SignedRequest): Promise<string> {
-    const { files } = this.#context;
+    const caller = this.#signer({ certificate, nonce, signature }, renewalRequestText(nonce, challenge));
+    return signResponse(await this.renew(caller, 'signed'), challenge, this.#context.files.signingKey);
+  }
+
+  /** The valid certificate of a user who has signed a text with their kit. @throws like `renew` */
+  async authenticate(request: Omit<SignedRequest, 'challenge'>, text: string): Promise<IssuedCertificate> {
+    const { name, serial, certificate } = this.#signer(request, text);
+    const issued = await this.#context.register.validRecord(name, serial);
+    if (issued.ephemeral === true || new Date(certificate.validTo) < this.#context.now())
+      throw certificateRejectedError(`the certificate of ${name} has expired, or is that of a job`);
+    await this.#askProvider(name);
+    return issued;
+  }
+
+  #signer({ certificate, nonce, signature }: Omit<SignedRequest, 'challenge'>, text: string): Caller {
     const caller = callerFromCertificate(certificate);
-    if (!isIssuedByPortal(files, caller.certificate))
+    if (!isIssuedByPortal(this.#context.files, caller.certificate))
       throw certificateRejectedError(`the certificate of ${caller.name} is from another CA`);
-    if (!verifyTextSignature(caller.certificate.publicKey, renewalRequestText(nonce, challenge), signature))
-      throw certificateRejectedError(`a renewal for ${caller.name} is not signed with the certificate's key`);
+    if (!verifyTextSignature(caller.certificate.publicKey, text, signature))
+      throw certificateRejectedError(`a request for ${caller.name} is not signed with the certificate's key`);
     this.#useNonce(nonce, caller.name);
-    return signResponse(await this.renew(caller, 'signed'), challenge, files.signingKey);
+    return caller;
   }
 
   /**
@@ -94,7 +109,16 @@ export class RenewalService {
     const last = await register.renewableRecord(name, serial, deviceIdOf(key), ends < context.now() ? ends : undefined);
     if (last.ephemeral === true) throw certificateRejectedError(`the certificate of the job ${name} can't be renewed`);
     await this.#askProvider(name);
-    await readUserPermissions(context, name, last.account === undefined ? certificateRejectedError : signedOutError);
+    const permissions = await readUserPermissions(
+      context,
+      name,
+      last.account === undefined ? certificateRejectedError : signedOutError,
+    );
+    if (permissions.roles.length === 0)
+      throw new WizardError('answer-refused', 'you have no role any more, so your certificate is not renewed', {
+        reason: `${name} has no role`,
+        hint: 'ask the administrator for a role',
+      });
     const recent = await this.#recentOf(last);
     const issued = recent ?? (await issueUserCertificate(context, last, key));
     const { issuer: chainedTo, pem } = files.authority.certificate;
@@ -110,16 +134,16 @@ export class RenewalService {
       ca: files.trust,
       endpoints,
       portal: portalLink(files.contact, '/'),
+      access: describeAccess(permissions).join('\n'),
     };
   }
 
   async #askProvider(name: string): Promise<void> {
-    const { history } = this.#context;
-    const person = await findPortalUser((await this.#context.connection()).store, name);
+    const { accounts, access } = this.#context;
+    const person = await accounts.find(name);
     if (person === undefined) {
       // Deleting the user's record from the store must not bypass the provider checks.
-      const sources = history.openGrants.filter(({ user }) => user === name).map(({ source }) => source);
-      if (sources.includes('sign-in') && !sources.includes('plan'))
+      if ((await access.claimTo(name))?.owner === 'sign-in')
         throw signedOutError(`the store has no record of ${name}'s sign-in`);
       return;
     }

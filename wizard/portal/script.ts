@@ -19,3 +19,7 @@ export function joinScript(target: PortalAddress, path: string, credential: 'cod
 /** Run in the folder of a kit of the first release, this replaces its script and renews it. */
 export const scriptUpgradeCommand = (target: PortalAddress): string =>
   `curl -f ${curlOptions(target)} ${quoteShellIfNeeded(`${target.url}/renew/script`)} -o renew.sh && sh renew.sh --portal ${quoteShell(portalLink(target, '/'))}`;
+
+/** Accepts an invitation on a machine without Quorate. */
+export const joinCommandLine = (portal: PortalAddress, id: string): string =>
+  `curl ${curlOptions(portal)} ${portal.url}/join/${id}/script | sh`;

@@ -5,6 +5,7 @@ import { createECDH, createPrivateKey, createPublicKey, hkdfSync, type KeyObject
 
 export const noncePath = '/renew/nonce';
 export const signedRenewalPath = '/renew/kit/signed';
+export const roleRequestPath = '/request/role';
 
 const digestFor = (key: KeyObject): string | null => (key.asymmetricKeyType === 'ed25519' ? null : 'sha256');
 
@@ -25,6 +26,17 @@ export function verifyTextSignature(key: KeyObject, text: string, signature: str
 
 /** What a kit signs. The portal's nonce prevents a replay of the request, and the kit's challenge one of the response. */
 export const renewalRequestText = (nonce: string, challenge: string): string => `quorate-renewal ${nonce} ${challenge}`;
+
+/** An existing user's request for another role. */
+export interface RoleRequest {
+  readonly role: string;
+  readonly reason: string;
+  /** A date or a time; empty for no end. */
+  readonly until: string;
+}
+
+export const roleRequestText = (nonce: string, { role, reason, until }: RoleRequest): string =>
+  `quorate-role-request ${JSON.stringify([nonce, role, reason, until])}`;
 
 /** The key with which the portal signs responses. It is P-256 for every kind of CA, since the kits' scripts can verify only that. */
 export interface SigningKey {
@@ -61,6 +73,8 @@ export interface KitUpdate {
   readonly endpoints: string;
   /** The portal's address, with its pin. */
   readonly portal: string;
+  /** The user's permissions and their end dates, a line for each. */
+  readonly access: string;
 }
 
 /** Lines of `NAME BASE64`. The last one has the signature of all others, in both encodings. */
@@ -92,6 +106,7 @@ export function verifyResponse(
     ca: field('ca'),
     endpoints: field('endpoints'),
     portal: field('portal'),
+    access: field('access'),
     key,
   };
 }

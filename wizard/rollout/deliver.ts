@@ -17,10 +17,10 @@ export async function deliverChanges(
   release: ReleaseOptions = {},
 ): Promise<PlannedRollout | undefined> {
   const { plan, dir, runtime } = workspace;
-  if (!(await runtime.isManaged(dir))) return undefined;
+  if (!(await runtime.driver.isManaged(dir))) return undefined;
   const scopes = new Set(allowed);
   const rollout = await rollOut(workspace, { members: plan.members, scopes, release });
-  const lacking = (await runtime.pendingChanges(dir))
+  const lacking = (await runtime.driver.pendingChanges(dir))
     .filter(({ scope }) => scope === 'certificates')
     .map(({ member }) => member);
   const failed = rollout.facts.filter(({ member, failure }) => failure !== undefined && lacking.includes(member.name));
@@ -44,7 +44,7 @@ export async function restartMembers(workspace: Workspace): Promise<boolean> {
 /** Starts a member that a killed command has stopped in the middle of its restart. */
 export async function resumeRestart(workspace: Workspace): Promise<void> {
   const { plan, dir, runtime } = workspace;
-  const stopped = await runtime.stoppedMembers(dir);
+  const stopped = await runtime.driver.stoppedMembers(dir);
   const members = plan.members.filter(({ name }) => stopped.includes(name));
   if (members.length === 1) await rollOut(workspace, { members, scopes: new Set(['certificates']) });
 }

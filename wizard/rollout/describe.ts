@@ -5,7 +5,7 @@ import type { RolloutStep } from '../runtime/driver.js';
 import { pluralize } from '../shown.js';
 import type { DeferredStep, Rollout } from './planner.js';
 
-const texts: Readonly<Record<RolloutStep['kind'], readonly [planned: string, inProgress: string]>> = {
+export const stepTexts: Readonly<Record<RolloutStep['kind'], readonly [planned: string, inProgress: string]>> = {
   'stage-release': ['upload and test release', 'uploading the release to'],
   'switch-release': ['switch to release', 'switching the release of'],
   upload: ['upload', 'uploading files to'],
@@ -14,6 +14,7 @@ const texts: Readonly<Record<RolloutStep['kind'], readonly [planned: string, inP
   'replace-data': ['move its data aside, and use the restored snapshot', 'replacing the data of'],
   'archive-data': ['move the data of the replaced member aside', 'archiving the data of'],
   'set-new-cluster': ['start a new cluster from its data', 'configuring'],
+  'force-new-cluster': ['start as the only member of the cluster', 'creating a cluster from'],
   'update-peer-url': ['update its peer URL', 'updating the peer URL of'],
   start: ['start', 'starting'],
   restart: ['restart', 'restarting'],
@@ -23,7 +24,7 @@ const texts: Readonly<Record<RolloutStep['kind'], readonly [planned: string, inP
 };
 
 export function describeStep(step: RolloutStep): string {
-  const [text] = texts[step.kind];
+  const [text] = stepTexts[step.kind];
   if (step.kind === 'upload') return `${text} ${pluralize(step.paths.length, 'file')} (${step.scope})`;
   if (step.kind === 'stage-release') return `${text} ${formatRelease(step.to)}`;
   if (step.kind !== 'switch-release') return text;
@@ -35,7 +36,7 @@ export function describeStep(step: RolloutStep): string {
 const namesOf = (steps: readonly RolloutStep[]): string => [...new Set(steps.map(({ member }) => member))].join(', ');
 
 export const progressText = (phase: readonly RolloutStep[]): string =>
-  `${phase[0] && texts[phase[0].kind][1]} ${namesOf(phase)}`;
+  `${phase[0] && stepTexts[phase[0].kind][1]} ${namesOf(phase)}`;
 
 /** A numbered line for each run of steps on the same members: `3. m2: restart, wait until healthy` */
 export function rolloutLines({ phases }: Rollout): readonly string[] {
@@ -45,7 +46,7 @@ export function rolloutLines({ phases }: Rollout): readonly string[] {
       const members = namesOf(phase.filter((step) => describeStep(step) === text));
       const last = lines.at(-1);
       const isTurn =
-        last?.steps.at(-1) !== texts.verify[0] && !last?.steps.at(-1)?.startsWith(texts['stage-release'][0]);
+        last?.steps.at(-1) !== stepTexts.verify[0] && !last?.steps.at(-1)?.startsWith(stepTexts['stage-release'][0]);
       if (last?.members === members && isTurn) last.steps.push(text);
       else lines.push({ members, steps: [text] });
     }

@@ -1,14 +1,19 @@
-// Executes the phases of a rollout. All rolling restarts are implemented here.
+// Executes the phases of a rollout or a recovery. All rolling restarts are implemented here.
 
 import assert from 'node:assert';
+import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { mapConcurrent } from '../concurrent.js';
+import { recordRestoredData } from '../engine/restored-data.js';
 import { WizardError } from '../errors.js';
 import type { Member } from '../plan/plan.js';
 import type { HostStep, MemberFacts, RolloutDriver, RolloutStep } from '../runtime/driver.js';
 import { withRootClient } from '../store/client.js';
-import { notHealthyError, pollHealth } from '../store/health.js';
+import { notHealthyError, pollHealth, verifyRestoredRevision } from '../store/health.js';
 import { promoteLearner, updatePeerUrls } from '../store/membership.js';
+import { restoredFolder } from '../workspace/layout.js';
+import { readRestoreRecord } from '../workspace/restore-record.js';
+import { deleteRestoredData, markReplacingData } from '../workspace/staged-data.js';
 import type { Workspace } from '../workspace/workspace.js';
 import { progressText } from './describe.js';
 import { observeCluster } from './observe.js';
@@ -37,6 +42,7 @@ export class RolloutExecutor {
   /** The members that are restarted one at a time. */
   readonly #serving: Set<string>;
   readonly #hadQuorum: boolean;
+  #hasBegun = false;
 
   constructor(workspace: Workspace, driver: RolloutDriver, facts: readonly MemberFacts[], observed: ObservedState) {
     this.#workspace = workspace;
@@ -51,19 +57,20 @@ export class RolloutExecutor {
   /** @throws WizardError `unhealthy`, `host-failed`, `host-unfit` · ClusterError */
   async run({ phases }: Rollout): Promise<void> {
     const { signal, progress } = this.#workspace;
-    let hasBegun = false;
     for (const phase of phases) {
       signal.throwIfAborted();
       // A release that fails its test leaves the hosts as they were.
-      if (!hasBegun && phase[0]?.kind !== 'stage-release') {
-        await this.#driver.begin();
-        hasBegun = true;
-      }
+      if (phase[0]?.kind !== 'stage-release') await this.#begin();
       progress(progressText(phase));
       await this.#runPhase(phase);
       this.done.push(...phase);
     }
-    if (!hasBegun) await this.#driver.begin();
+    await this.#begin();
+  }
+
+  async #begin(): Promise<void> {
+    if (!this.#hasBegun) await this.#driver.begin();
+    this.#hasBegun = true;
   }
 
   #planned(name: string): Member {
@@ -95,10 +102,18 @@ export class RolloutExecutor {
         for (const member of members) await this.#withClient((client) => promoteLearner(client, member, workspace));
         // etcd can be promoted seconds before it serves clients.
         return this.#verify(names);
+      case 'stop':
+        if (phase[0].scope === 'data') await markReplacingData(workspace.dir);
+        return this.#driver.perform(phase as readonly HostStep[]);
+      case 'replace-data':
+        await this.#driver.perform(phase as readonly HostStep[]);
+        await recordRestoredData(workspace, join(workspace.dir, restoredFolder, phase[0].member));
+        return deleteRestoredData(workspace.dir);
       case 'start':
+      case 'force-new-cluster':
       case 'restart':
       case 'take-over':
-        if (phase[0].kind !== 'start') await this.#checkQuorum(names);
+        if (phase[0].kind === 'restart' || phase[0].kind === 'take-over') await this.#checkQuorum(names);
         for (const member of members) this.#addresses.set(member.name, member);
         return this.#driver
           .perform(phase as readonly HostStep[])
@@ -129,13 +144,13 @@ export class RolloutExecutor {
   async #waitUntilHealthy(names: readonly string[], signal: AbortSignal): Promise<void> {
     const { dir, runtime } = this.#workspace;
     const members = [...this.#addresses.values()].filter(({ name }) => names.includes(name));
-    const deadline = performance.now() + runtime.startTimeoutMs;
+    const deadline = performance.now() + runtime.driver.startTimeoutMs;
     for (;;) {
       const reasons = await this.#withClient((client) =>
         pollHealth(client, members, { timeoutMs: reconnectMs, signal }),
       );
       if (reasons.size === 0) return;
-      if (performance.now() > deadline) throw notHealthyError(reasons, dir, runtime.startTimeoutMs);
+      if (performance.now() > deadline) throw notHealthyError(reasons, dir, runtime.driver.startTimeoutMs);
     }
   }
 
@@ -148,8 +163,22 @@ export class RolloutExecutor {
     ])
       .finally(() => ended.abort())
       .catch((error: unknown) => this.#recover(names, error));
+    if (this.done.some(({ kind }) => kind === 'replace-data')) await this.#verifyRestored(names);
     await mapConcurrent(names, (name) => this.#driver.confirm(name));
     for (const name of names) this.#serving.add(name);
+  }
+
+  async #verifyRestored(names: readonly string[]): Promise<void> {
+    const { dir, signal } = this.#workspace;
+    const revision = (await readRestoreRecord(dir))?.restoredRevision ?? 0;
+    await this.#withClient((client) =>
+      verifyRestoredRevision(
+        client,
+        names.map((name) => this.#planned(name)),
+        revision,
+        signal,
+      ),
+    );
   }
 
   /** Reports why members are unhealthy, and rolls upgraded members back to their previous release. */

@@ -2,7 +2,7 @@
 
 import type { ReleaseName } from '../packaging/release.js';
 import { quorumSize } from '../plan/plan.js';
-import type { ChangeScope, FileChange, HostState, RolloutAction, RolloutStep } from '../runtime/driver.js';
+import type { ChangeScope, FileChange, HostState, MemberFacts, RolloutAction, RolloutStep } from '../runtime/driver.js';
 
 export interface DesiredMember {
   readonly name: string;
@@ -103,7 +103,11 @@ const when = <Item>(condition: boolean, item: Item): Item[] => (condition ? [ite
 const scopesOf = (changes: readonly FileChange[]): ChangeScope[] => [...new Set(changes.map(({ scope }) => scope))];
 
 /** Files that the member reads only when it starts are recorded on its host, so that an interrupted rollout restarts it. */
-function upload(member: Candidate, scope: ChangeScope, changes: readonly FileChange[]): RolloutStep[] {
+function upload(
+  member: Pick<Candidate, 'name' | 'host'>,
+  scope: ChangeScope,
+  changes: readonly FileChange[],
+): RolloutStep[] {
   const unread = member.host.isRunning ? changes.filter(({ effect }) => effect === 'restart' || effect === 'turn') : [];
   const action = { kind: 'upload', paths: changes.map(({ path }) => path), restartFor: scopesOf(unread) } as const;
   return when(changes.length > 0, stepOf(member, scope, action));
@@ -111,7 +115,7 @@ function upload(member: Candidate, scope: ChangeScope, changes: readonly FileCha
 
 /** The steps that stage the member's release, and that switch to it. None if it has that release. */
 function releaseSteps(
-  member: Candidate,
+  member: Pick<Candidate, 'name' | 'host' | 'release'>,
   scope: ChangeScope,
 ): { readonly stage: RolloutStep[]; readonly switchTo: RolloutStep[] } {
   const { release: to, host } = member;
@@ -121,6 +125,22 @@ function releaseSteps(
     stage: [stepOf(member, scope, { kind: 'stage-release', to })],
     switchTo: [stepOf(member, scope, { kind: 'switch-release', from: host.release, to, canRollBack })],
   };
+}
+
+/** The phases that update the files of members that a recovery starts next. */
+export function planFileUpdate(members: readonly MemberFacts[], files: 'all' | 'certificates'): Rollout['phases'] {
+  const steps = members.flatMap(({ member: { name }, host, wantedRelease: release }) => {
+    if (host === undefined) return [];
+    if (files === 'certificates')
+      return upload(
+        { name, host },
+        files,
+        host.changes.filter(({ scope }) => scope === files),
+      );
+    const { stage, switchTo } = releaseSteps({ name, host, release }, 'membership');
+    return [...stage, ...switchTo, ...upload({ name, host }, 'membership', host.changes)];
+  });
+  return toPhases(steps);
 }
 
 /** Installs a member that has never run there. All its files and its first release are part of that one change. */

@@ -2,7 +2,7 @@
 
 import { WizardError } from '../errors.js';
 import type { ChangeScope, MemberFacts, RolloutDriver, RolloutRequest } from '../runtime/driver.js';
-import { withSshPool } from '../runtime/hosts/ssh-pool.js';
+import { withSshPool } from '../runtime/ssh/ssh-pool.js';
 import { withLock } from '../workspace/lock.js';
 import type { Workspace } from '../workspace/workspace.js';
 import { deferredLines } from './describe.js';
@@ -46,7 +46,7 @@ async function planAndExecute(
 ): Promise<PlannedRollout> {
   const { plan, runtime } = workspace;
   const { scopes, isDeployment = false } = request;
-  const driver = options.driver ?? (await runtime.openDriver(workspace, request));
+  const driver = options.driver ?? (await runtime.driver.openRollout(workspace, request));
   const facts = await driver.inspect();
   const desired: DesiredState = {
     members: facts.map(({ member, wantedRelease, hasRestoredData = false }) => ({

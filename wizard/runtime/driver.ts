@@ -1,8 +1,10 @@
 // The interface between a rollout and the place where members run.
 
+import type { LogPatch } from '../engine/engine.js';
 import type { WizardError } from '../errors.js';
 import type { ReleaseName, ReleaseOptions } from '../packaging/release.js';
 import type { Member } from '../plan/plan.js';
+import type { DataFacts } from './data-facts.js';
 
 /** The category of a change. Each command declares the scopes that it may change. */
 export type ChangeScope = 'certificates' | 'settings' | 'version' | 'membership' | 'data';
@@ -14,6 +16,8 @@ export interface RolloutRequest {
   readonly release?: ReleaseOptions;
   /** Forces a restart of unchanged members, attributed to this scope. */
   readonly restart?: ChangeScope | undefined;
+  /** Leaves out the members that are not running, instead of starting them. Only for local members. */
+  readonly skipsStopped?: boolean;
   /** Replaces the members' data with what `snapshot restore` has created. */
   readonly restore?: boolean;
   /** Accepts hosts that trust another CA. */
@@ -77,6 +81,9 @@ export type HostAction =
       readonly canRollBack: boolean;
     }
   | { readonly kind: 'upload'; readonly paths: readonly string[]; readonly restartFor: readonly ChangeScope[] }
+  /** `initialCluster` replaces the plan's member list, for a member that joins while others are missing. */
+  | { readonly kind: 'start'; readonly initialCluster?: string | undefined }
+  | { readonly kind: 'force-new-cluster'; readonly patch: LogPatch | undefined }
   | {
       readonly kind:
         | 'upload-data'
@@ -84,7 +91,6 @@ export type HostAction =
         | 'replace-data'
         | 'archive-data'
         | 'set-new-cluster'
-        | 'start'
         | 'restart'
         | 'take-over';
     };
@@ -105,7 +111,17 @@ export interface PreflightContext {
   readonly versions: readonly string[];
 }
 
+/** The data of members that the driver has inspected. */
+export interface MemberDataAccess {
+  readonly canForceNewCluster: boolean;
+  inspect(member: string): Promise<DataFacts>;
+  /** Copies it to a new folder on this machine. */
+  copy(member: string, folder: string): Promise<void>;
+}
+
 export interface RolloutDriver {
+  /** Absent if another tool manages the members. */
+  readonly data?: MemberDataAccess;
   /**
    * Inspects the requested members without changing anything.
    * @throws WizardError `stale-dir`, and in a deployment `host-unfit`

@@ -2,7 +2,7 @@
 
 import * as z from 'zod';
 import { backupRecipients, backupSettings, type Plan } from '../plan/plan.js';
-import { commonLayout } from './hosts/layout.js';
+import { commonLayout } from './host-layout.js';
 
 export const hostUpkeepSchema = z.object({
   version: z.literal(1),

@@ -4,8 +4,7 @@ import type { Member, Plan } from '../plan/plan.js';
 import type { Session } from '../session.js';
 import type { DirCopyHeader } from '../workspace/dir-copy.js';
 import type { RolloutDriver, RolloutRequest } from './driver.js';
-import type { HostLayout } from './hosts/layout.js';
-import type { MemberControl } from './member-control.js';
+import type { HostLayout } from './host-layout.js';
 import type { RuntimeFile } from './runtime-file.js';
 
 /** Why a member is unavailable. */
@@ -15,6 +14,8 @@ export interface MemberFault {
   readonly why: string;
   /** The next step: a command, most of the time. */
   readonly next: string;
+  /** Whether a restart can't help, because its data is missing or unusable. */
+  readonly hasLostData?: boolean;
 }
 
 /** What a member's host lacks, as far as DIR knows. */
@@ -74,19 +75,14 @@ export interface RuntimeTexts {
   installLine(member: Member, dir: string, isReplaced: boolean): string;
 }
 
-/** Where and how the members of a plan run. All paths named `dir` are DIR, absolute. */
-export interface Runtime {
-  /** Whether members can be restarted with a new CA even if no client can connect to them. */
-  readonly restartsBlindly: boolean;
+/** The files and addresses that follow from the plan. Pure. */
+export interface MemberLayout {
   /** Whether the members run on the hosts of a Kubernetes control plane. */
   readonly servesKubernetes: boolean;
   /** Whether this machine has the members' addresses, and so can present their peer certificates. */
   readonly sharesAddresses: boolean;
   /** The machines that have members or DIR, for monitoring. */
   readonly machines: readonly string[];
-  /** How long a member may take to become healthy. */
-  readonly startTimeoutMs: number;
-  readonly texts: RuntimeTexts;
   /** Whether DIR has the members' certificates and settings. It does not if another tool runs them. */
   readonly hasMemberFiles: boolean;
   /** The folder on each host in which Quorate renews kubeadm's certificates. With it, `deploy --restore` works too. */
@@ -95,9 +91,6 @@ export interface Runtime {
   clusterFiles?(): readonly RuntimeFile[];
   /** Further names at which clients reach a member. */
   otherNames?(member: Member): readonly string[];
-  /** Packs the members' certificates in DIR into the file that is delivered to them. */
-  updateBundle?(dir: string): Promise<void>;
-
   /** The member's ETCD_* variables, which both engines read. */
   settings(member: Member, dir: string): Variables;
   /** Its settings file, units or manifest. */
@@ -108,11 +101,20 @@ export interface Runtime {
   crlPath(member: string): string;
   /** @throws WizardError `usage` if the members do not run on hosts */
   hostLayout(): HostLayout;
+}
+
+/** Observes and changes the members. */
+export interface MemberDriver {
+  /** Whether members can be restarted with a new CA even if no client can connect to them. */
+  readonly restartsBlindly: boolean;
+  /** How long a member may take to become healthy. */
+  readonly startTimeoutMs: number;
+  /** Packs the members' certificates in DIR into the file that is delivered to them. */
+  updateBundle?(dir: string): Promise<void>;
   /** @throws WizardError `not-local` if they do not run on this machine */
   requireLocal(dir: string): void;
   /** @param action for the message: `replace their CA` @throws WizardError `usage` if another tool runs the members */
   requireOwnMembers(action: string): void;
-
   /** Runs a command that can change the cluster, unless DIR is an outdated copy. @throws WizardError `stale-dir`, `host-unfit` */
   guard<Result>(options: GuardOptions, run: () => Promise<Result>): Promise<Result>;
   /** Whether Quorate can change the members. It can't on hosts that were set up without `quorate deploy`. */
@@ -122,19 +124,17 @@ export interface Runtime {
   confirmChange(session: Pick<Session, 'confirm'>, members: readonly string[]): Promise<boolean>;
   /** Describes how a new revocation list was delivered, or how to deliver it manually. */
   describeCrlCopies(dir: string, members: readonly string[]): Promise<readonly string[]>;
-  openDriver(session: Session, request: RolloutRequest): Promise<RolloutDriver>;
+  openRollout(session: Session, request: RolloutRequest): Promise<RolloutDriver>;
   /** Absent if members have no hosts that Quorate reaches. */
   openSharedHosts?(session: Session): Promise<SharedHosts>;
-  /** Undefined if something else starts the members. */
-  openControl(session: Session): Promise<MemberControl | undefined>;
-
+  /** The last lines of a member's log. Absent if something else starts the members. */
+  readLog?(session: Session, member: Member, lines: number): Promise<string>;
   /** The members that are known to have no process, without asking any. */
   stoppedMembers(dir: string): Promise<readonly string[]>;
   /** The adopted members that have not been taken over yet. */
   foreignMembers(dir: string): Promise<readonly string[]>;
   /** Why these members do not respond, as far as this machine can tell. */
   diagnose(dir: string, silent: readonly Member[]): Promise<readonly MemberFault[]>;
-
   /**
    * Checks a member's host and ports before it is added.
    * @throws WizardError `port-in-use`, `host-failed`, `host-unfit`
@@ -144,9 +144,30 @@ export interface Runtime {
   stopRemoved(session: Session, member: string): Promise<string | undefined>;
   /** Uninstalls a member that has left the cluster. Its data is kept. */
   uninstall(session: Session, member: Member): Promise<void>;
+  /** Present if `snapshot restore` can write to the members' data folders directly. */
+  readonly inPlace?: InPlaceRestore;
+  /** Whether `quorate deploy` has started members on hosts. */
+  isDeployed(dir: string): Promise<boolean>;
+  /** By member: the version that its host had when it was last reached. */
+  releases?(dir: string): Promise<ReadonlyMap<string, string>>;
+  /** Why a member that is known to be stopped has no process, if there is no fault. */
+  stopReason?(dir: string, member: string): Promise<{ readonly ended: StopReason; readonly reason: string }>;
+}
 
-  /** Where `snapshot restore` creates the member's data. */
-  restoreTarget(member: Member, dir: string): string;
-  /** Makes room for restored data. @param flag ` --dir DIR` if needed @throws WizardError `files-refused` */
-  prepareRestore(dir: string, flag: string): Promise<void>;
+export type StopReason = 'not-started' | 'stopped' | 'machine-restarted' | 'killed';
+
+/** Where and how the members of a plan run. All paths named `dir` are DIR, absolute. */
+export interface Runtime {
+  readonly layout: MemberLayout;
+  readonly driver: MemberDriver;
+  readonly texts: RuntimeTexts;
+}
+
+export interface InPlaceRestore {
+  folder(member: Member, dir: string): string;
+  hasData(dir: string): Promise<boolean>;
+  /** @param flag ` --dir DIR` if needed @throws WizardError `files-refused` */
+  requireEmpty(dir: string, flag: string): Promise<void>;
+  /** The restored cluster has the plan's addresses, whatever the previous one had. */
+  recordAddresses(dir: string): Promise<void>;
 }

@@ -18,4 +18,4 @@ export const runtimeFor = (plan: Plan): Runtime => runtimes[plan.cluster.run](pl
 
 /** Whether no member has a process. They then read new files when they start. */
 export const isStopped = async (plan: Plan, dir: string): Promise<boolean> =>
-  (await runtimeFor(plan).stoppedMembers(dir)).length === plan.members.length;
+  (await runtimeFor(plan).driver.stoppedMembers(dir)).length === plan.members.length;

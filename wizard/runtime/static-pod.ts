@@ -6,7 +6,7 @@ import { effectiveSettings, type Member, metricsPort, type Plan } from '../plan/
 import { logFilesOf } from '../plan/settings-checks.js';
 import { usageError } from '../usage.js';
 import { memberTree } from '../workspace/layout.js';
-import { commonLayout, type HostLayout, imageVersion } from './hosts/layout.js';
+import { commonLayout, type HostLayout, imageVersion } from './host-layout.js';
 import { hostRuntime } from './hosts/runtime.js';
 import { memberSettings } from './member-settings.js';
 import type { Runtime } from './runtime.js';

@@ -1,12 +1,9 @@
 import assert from 'node:assert';
-import { rm } from 'node:fs/promises';
 import { hostname } from 'node:os';
-import { join } from 'node:path';
 import { WizardError } from '../errors.js';
 import type { Plan } from '../plan/plan.js';
 import { usageError } from '../usage.js';
-import { restoredFolder } from '../workspace/layout.js';
-import type { Runtime } from './runtime.js';
+import type { MemberDriver, MemberLayout } from './runtime.js';
 
 /**
  * The runtime code shared by all run modes in which another tool starts the members.
@@ -14,17 +11,19 @@ import type { Runtime } from './runtime.js';
  */
 export function unmanagedRuntime(plan: Plan, hint: string) {
   const what = `Quorate does not start the members of ${plan.cluster.name} (run: ${plan.cluster.run})`;
-  return {
-    restartsBlindly: true,
+  const layout = {
     servesKubernetes: false,
     sharesAddresses: false,
     machines: [...plan.members.map(({ host }) => host), hostname()],
-    // The kubelet may have to pull the image.
-    startTimeoutMs: 180_000,
     dataFolders: () => [],
     hostLayout() {
       throw usageError(what, hint);
     },
+  } satisfies Partial<MemberLayout>;
+  const driver = {
+    restartsBlindly: true,
+    // The kubelet may have to pull the image.
+    startTimeoutMs: 180_000,
     requireLocal() {
       throw new WizardError('not-local', what, { hint });
     },
@@ -32,14 +31,13 @@ export function unmanagedRuntime(plan: Plan, hint: string) {
     isManaged: async () => false,
     pendingChanges: async () => [],
     confirmChange: async () => false,
-    openDriver: () => assert.fail('members that are not managed have no rollouts'),
-    openControl: async () => undefined,
+    openRollout: () => assert.fail('members that are not managed have no rollouts'),
     stoppedMembers: async () => [],
     diagnose: async () => [],
     prepareMember: async () => {},
     stopRemoved: async () => undefined,
     uninstall: async () => {},
-    restoreTarget: ({ name }, dir) => join(dir, restoredFolder, name),
-    prepareRestore: (dir) => rm(join(dir, restoredFolder), { recursive: true, force: true }),
-  } satisfies Partial<Runtime>;
+    isDeployed: async () => false,
+  } satisfies Partial<MemberDriver>;
+  return { layout, driver };
 }

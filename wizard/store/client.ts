@@ -4,10 +4,10 @@ import { readClientFiles } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
 import { mapConcurrent } from '../concurrent.js';
 import { WizardError } from '../errors.js';
+import { apiServerUser } from '../plan/applications.js';
 import type { Member } from '../plan/plan.js';
 import { clientUrl, type Plan, rootUserAndRole } from '../plan/plan.js';
 import { adminFiles } from '../workspace/admin-files.js';
-import { apiServerUser } from '../workspace/control-plane.js';
 import { kitFiles } from '../workspace/layout.js';
 import { ownerHint } from '../workspace/ownership.js';
 import { currentTransport } from './transport.js';
@@ -61,7 +61,7 @@ export async function withRootClient<Result>(
 }
 
 /** The advice before auth is enabled. */
-export const missingApiServerUserHint = `add user ${apiServerUser} with the role root: Kubernetes stops working otherwise`;
+export const missingApiServerUserHint = `add user ${apiServerUser} with the role root (the common name of the API server's certificate; with k3s it is etcd-client): Kubernetes stops working otherwise`;
 
 /** Whether an API server of Kubernetes keeps its objects in this store. */
 export async function servesKubernetes(client: EtcdClient, signal: AbortSignal): Promise<boolean> {

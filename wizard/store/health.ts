@@ -94,3 +94,23 @@ export async function waitUntilHealthy(
   const reasons = await pollHealth(client, members, options);
   if (reasons.size > 0) throw notHealthyError(reasons, options.dir, options.timeoutMs);
 }
+
+/** Clients may have written since, so a later revision is fine. @throws WizardError `unverified` */
+export async function verifyRestoredRevision(
+  client: EtcdClient,
+  members: readonly Member[],
+  restored: number,
+  signal: AbortSignal,
+): Promise<void> {
+  for (const member of members) {
+    const { revision } = (await client.status(clientUrl(member), { signal })).header;
+    if (revision >= restored) continue;
+    throw new WizardError(
+      'unverified',
+      `${member.name} serves revision ${revision}, but the restored data has revision ${restored}`,
+      {
+        hint: 'it reads another data folder: set dataDir in the plan to that one, and restore the snapshot again',
+      },
+    );
+  }
+}

@@ -1,5 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { ClusterError, type ClusterErrorCode, type EtcdClient, type MemberInfo } from '#cluster';
+import { ClusterError, type ClusterErrorCode, type EtcdClient, formatHexId, type MemberInfo } from '#cluster';
 import { successfulResults } from '../concurrent.js';
 import { WizardError } from '../errors.js';
 import type { Member } from '../plan/plan.js';
@@ -154,4 +154,36 @@ export async function promoteLearner(
     progress(`${member.name} is copying the data`);
     await delay(promotionPollMs, undefined, { signal });
   }
+}
+
+/** Does nothing if the cluster has a member at that address. @throws ClusterError */
+export function addLearner(client: EtcdClient, member: Member, options: RetryOptions): Promise<void> {
+  const { signal, progress } = options;
+  progress(`adding ${member.name} as a learner`);
+  return retryUntil(
+    async () => findMemberInfo(await client.memberList({ signal }), member) !== undefined,
+    () => client.memberAdd([peerUrl(member)], true, { signal }),
+    options,
+  );
+}
+
+/** The value of --initial-cluster with which a member can join. @param live may not list it yet */
+export function initialClusterFor(member: Member, live: readonly MemberInfo[]): string {
+  const others = live.filter((entry) => entry !== findMemberInfo(live, member));
+  const entries = others.flatMap(({ id, name, peerUrls }) =>
+    peerUrls.map((url) => `${name || formatHexId(id)}=${url}`),
+  );
+  return [...entries, `${member.name}=${peerUrl(member)}`].join(',');
+}
+
+export function removeLearners(client: EtcdClient, urls: readonly string[], options: RetryOptions): Promise<void> {
+  const { signal } = options;
+  const find = async () =>
+    (await client.memberList({ signal })).filter(
+      ({ learner, peerUrls }) => learner && peerUrls.some((url) => urls.includes(url)),
+    );
+  const remove = async (): Promise<void> => {
+    for (const { id } of await find()) await client.memberRemove(id, { signal });
+  };
+  return retryUntil(async () => (await find()).length === 0, remove, options);
 }

@@ -12,12 +12,10 @@ import {
   readTextIfPresent,
   replaceFile,
 } from '#pki';
+import { apiServerUser } from '../plan/applications.js';
 import type { Plan } from '../plan/plan.js';
 import { kitFiles, kubeadmFolder } from './layout.js';
 import { StateSection } from './state.js';
-
-/** The user that kubeadm's API server signs in as. It needs the role root. */
-export const apiServerUser = 'kube-apiserver-etcd-client';
 
 /** Where the files go on the hosts. kubeadm puts none of its own there when the store is external. */
 export const controlPlaneFolder = ({ controlPlane }: Plan): string =>

@@ -14,6 +14,7 @@ import { join } from 'node:path';
 import * as z from 'zod';
 import { privateMode, readTextIfPresent, writeNewFile } from '#pki';
 import { parseJson } from '../input.js';
+import { escapeInvisible } from '../shown.js';
 import { signingKeyFile } from './layout.js';
 
 export const maxDirCopyBytes = 256 * 1024 * 1024;
@@ -24,6 +25,9 @@ const headerSchema = z.object({
   cluster: z.string(),
   /** The sequence number, incremented for each copy. */
   sequence: z.int().positive(),
+  /** See `CopyLineage`. */
+  id: z.string().exactOptional(),
+  ancestors: z.array(z.string()).exactOptional(),
   /** USER@MACHINE */
   by: z.string(),
   at: z.iso.datetime(),
@@ -34,6 +38,9 @@ const headerSchema = z.object({
 });
 
 export type DirCopyHeader = z.infer<typeof headerSchema>;
+
+export const describeDirCopy = ({ sequence, cluster, by, at }: DirCopyHeader): string =>
+  `copy ${sequence} of ${escapeInvisible(cluster)}, stored by ${escapeInvisible(by)} at ${at}`;
 
 const spkiOf = (key: KeyObject): Buffer => createPublicKey(key).export({ type: 'spki', format: 'der' });
 
@@ -62,7 +69,7 @@ export async function ensureSigningKey(dir: string): Promise<KeyObject> {
 }
 
 export function signDirCopy(
-  about: Pick<DirCopyHeader, 'cluster' | 'sequence' | 'by' | 'at'>,
+  about: Pick<DirCopyHeader, 'cluster' | 'sequence' | 'id' | 'ancestors' | 'by' | 'at'>,
   ciphertext: Uint8Array,
   key: KeyObject,
 ): Buffer {
@@ -105,8 +112,8 @@ export function ciphertextOf(copy: Buffer, { sha256 }: DirCopyHeader): Buffer | 
   return hash('sha256', ciphertext) === sha256 ? ciphertext : undefined;
 }
 
-/** Its name in off-site storage. */
-export const dirCopyFileName = (cluster: string, sequence: number): string =>
-  `${cluster}-${String(sequence).padStart(6, '0')}.copy`;
+/** Its name in off-site storage. Diverged copies with the same number must not overwrite each other. */
+export const dirCopyFileName = (cluster: string, { sequence, id }: DirCopyHeader): string =>
+  `${cluster}-${String(sequence).padStart(6, '0')}${/-[0-9a-f]+$/.exec(id ?? '')?.[0] ?? ''}.copy`;
 
 export const localCopyPath = (backupFolder: string, cluster: string): string => join(backupFolder, `${cluster}.copy`);

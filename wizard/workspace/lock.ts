@@ -35,6 +35,10 @@ interface LockOptions {
   readonly command?: string;
   /** Stops waiting. */
   readonly signal?: AbortSignal;
+  /** How long to wait for other processes; by default 10 s. */
+  readonly timeoutMs?: number;
+  /** Called with a description of each process that is waited for. */
+  readonly onWait?: (holder: string) => void;
 }
 
 /** The locks that the running operation holds, which makes them reentrant. */
@@ -82,7 +86,7 @@ async function untilReleased(dir: string, path: string, content: string, deadlin
 }
 
 /**
- * Locks DIR for this process; waits up to 10 s for another one. The lock of a dead process is taken over. Within an operation that holds
+ * Locks DIR for this process; waits for another one. The lock of a dead process is taken over. Within an operation that holds
  * the lock this succeeds at once.
  *
  * @throws WizardError `busy`
@@ -106,21 +110,24 @@ export const withStateLock = (dir: string, update: () => Promise<void>): Promise
     await update().finally(lock.release);
   });
 
-async function lockFile(dir: string, name: string, { command, signal }: LockOptions): Promise<Lock> {
+async function lockFile(dir: string, name: string, options: LockOptions): Promise<Lock> {
+  const { command, signal, timeoutMs = waitMs, onWait } = options;
   const folder = join(dir, runFolder);
   const path = join(folder, name);
   const content = `${JSON.stringify({ ...processIdentity(process.pid), ...(command === undefined ? {} : { command }) })}\n`;
   const owner = await foreignOwner(dir);
   await ensureFolder(folder);
-  const deadline = performance.now() + waitMs;
+  const deadline = performance.now() + timeoutMs;
   let interrupted: ProcessIdentity | undefined;
   while (!(await taken(path, content).catch((error) => rethrowWithOwnerHint(dir, error)))) {
     const found = await readTextIfPresent(path);
     if (found === undefined) continue;
     const holder = parseJson(shape, found);
     // An unreadable lock counts as held: locks are written atomically, so another version wrote it.
-    if (holder === undefined || mayBeAlive(holder)) await untilReleased(dir, path, found, deadline, signal);
-    else {
+    if (holder === undefined || mayBeAlive(holder)) {
+      onWait?.(busy(dir, path, holder).message);
+      await untilReleased(dir, path, found, deadline, signal);
+    } else {
       interrupted = holder;
       await clear(path, found);
     }

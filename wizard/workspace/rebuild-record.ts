@@ -1,4 +1,4 @@
-// A rebuild from one member's data that has not finished. Other commands may have changed the cluster since.
+// Version 0.2.0 took members out of the plan during a recovery, and kept them in this record. A recovery puts them back.
 
 import * as z from 'zod';
 import type { Plan } from '../plan/plan.js';
@@ -23,12 +23,4 @@ export async function membersAwaitingRebuild({ members }: Plan, dir: string): Pr
   const record = await rebuildStateSection.read(dir);
   if (record === undefined || record.stage === 'start') return [];
   return record.joining.filter(({ name }) => !members.some((member) => member.name === name));
-}
-
-/** After a restore, all that is left of a rebuild is to add the members that the plan lacks. Needs DIR's lock. */
-export async function supersedeRebuild(plan: Plan, dir: string): Promise<void> {
-  const joining = await membersAwaitingRebuild(plan, dir);
-  await rebuildStateSection.update(dir, (record) =>
-    record && joining.length > 0 ? { ...record, joining, stage: 'add' } : undefined,
-  );
 }

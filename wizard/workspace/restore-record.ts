@@ -4,13 +4,17 @@ import { pathExists } from '#pki';
 import { restoredFolder } from './layout.js';
 import { StateSection } from './state.js';
 
-// What later commands need to know about `quorate snapshot restore`.
+// What later commands need to know about data that was restored, or taken from a member that lagged.
 
 const shape = z.object({
   /** The highest revision at which a restored cluster has started. */
   revision: z.int(),
   /** Whether users and roles are still those of the snapshot. */
   accessPending: z.boolean(),
+  /** The revision of the data that was restored last. */
+  restoredRevision: z.int().exactOptional(),
+  /** Whether Kubernetes may have seen later revisions than the survivor of a recovery has. */
+  revisionPending: z.boolean().exactOptional(),
 });
 
 type RestoreRecord = z.infer<typeof shape>;
@@ -19,7 +23,8 @@ const section = new StateSection('lastRestore', shape);
 
 export const readRestoreRecord = (dir: string): Promise<RestoreRecord | undefined> => section.read(dir);
 
-export const writeRestoreRecord = (dir: string, record: RestoreRecord): Promise<void> => section.write(dir, record);
+export const writeRestoreRecord = (dir: string, record: RestoreRecord | undefined): Promise<void> =>
+  section.write(dir, record);
 
 /** Whether members run on restored data whose access was not reconciled yet. Data that awaits `deploy --restore` does not count. */
 export const hasRestoredAccess = async (dir: string): Promise<boolean> =>
@@ -27,3 +32,10 @@ export const hasRestoredAccess = async (dir: string): Promise<boolean> =>
 
 export const recordAccessReconciled = (dir: string): Promise<void> =>
   section.update(dir, (record) => record && { ...record, accessPending: false });
+
+/** Before the cluster continues from a member that may lack the last changes. */
+export const recordRollback = (dir: string, revisionPending: boolean): Promise<void> =>
+  section.update(dir, (record) => ({ revision: record?.revision ?? 0, accessPending: true, revisionPending }));
+
+export const recordRevisionSettled = (dir: string): Promise<void> =>
+  section.update(dir, (record) => (record?.revisionPending === true ? { ...record, revisionPending: false } : record));

@@ -3,6 +3,14 @@ import { dirname, join } from 'node:path';
 import { ensureFolder, pathExists } from '#pki';
 import { retiredPath } from './layout.js';
 
+/** A command that is repeated may retire the same path twice in one second. */
+export async function freeRetiredPath(dir: string, path: string, now: Date): Promise<string> {
+  const first = retiredPath(path, now);
+  let free = first;
+  for (let count = 2; await pathExists(join(dir, free)); count += 1) free = `${first}-${count}`;
+  return free;
+}
+
 /**
  * Moves a file or folder of DIR to DIR/retired. It may contain keys, which are never deleted.
  * @param path relative to DIR
@@ -10,7 +18,7 @@ import { retiredPath } from './layout.js';
  */
 export async function moveToRetired(dir: string, path: string, now: Date): Promise<string | undefined> {
   if (!(await pathExists(join(dir, path)))) return undefined;
-  const aside = retiredPath(path, now);
+  const aside = await freeRetiredPath(dir, path, now);
   await ensureFolder(dirname(join(dir, aside)));
   await rename(join(dir, path), join(dir, aside));
   return aside;

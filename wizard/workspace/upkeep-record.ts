@@ -38,6 +38,15 @@ export const readUpkeepResults = async (dir: string): Promise<UpkeepResults> => 
 
 export const writeUpkeepResults = (dir: string, results: UpkeepResults): Promise<void> => section.write(dir, results);
 
+/** Gives `target` the later result of each task, so that a pull does not hide how upkeep last ran on this machine. */
+export async function mergeUpkeepResults(source: string, target: string): Promise<void> {
+  const results = await readUpkeepResults(target);
+  const own = await readUpkeepResults(source);
+  const later = upkeepTaskNames.filter((name) => (own[name]?.ranAt ?? '') > (results[name]?.ranAt ?? ''));
+  if (later.length > 0)
+    await writeUpkeepResults(target, { ...results, ...Object.fromEntries(later.map((name) => [name, own[name]])) });
+}
+
 /** For a cluster without a timer, whose tasks would otherwise be reported as late. */
 export const clearUpkeepResults = (dir: string): Promise<void> => section.write(dir, undefined);
 

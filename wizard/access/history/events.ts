@@ -9,13 +9,16 @@ export type EventKind =
   | 'withdrawn'
   | 'requested'
   | 'approved'
+  | 'role-approved'
   | 'rejected'
+  | 'signed-in'
   | 'granted'
   | 'revoked'
   | 'expired'
   | 'device-added'
   | 'device-revoked'
-  | 'removed';
+  | 'removed'
+  | 'role-removed';
 
 /** What gives a role: the plan, an approved request, a group of single sign-on, or a change made directly in the store. */
 export type GrantSource = 'plan' | 'request' | 'sign-in' | 'store';
@@ -25,6 +28,7 @@ export const eventSchema = z.looseObject({
   id: z.string().regex(/^[\w-]+$/),
   at: z.iso.datetime(),
   kind: z.string(),
+  /** Empty for the removal of a role. */
   user: z.string(),
   by: z.string(),
   role: z.string().optional(),
@@ -36,6 +40,10 @@ export const eventSchema = z.looseObject({
   /** A digest of the invitation's id, which is part of its link. */
   invitation: z.string().optional(),
   reason: z.string().optional(),
+  /** When a request was sent. It is recorded when it is decided. */
+  sentAt: z.string().optional(),
+  /** The issuer and subject of a user of single sign-on. */
+  account: z.string().optional(),
 });
 
 export type AccessEvent = z.infer<typeof eventSchema>;
@@ -44,7 +52,10 @@ export type AccessEvent = z.infer<typeof eventSchema>;
 export type AccessHistory = readonly AccessEvent[];
 
 export interface NewAccessEvent
-  extends Pick<AccessEvent, 'user' | 'by' | 'role' | 'until' | 'device' | 'deviceName' | 'invitation' | 'reason'> {
+  extends Pick<
+    AccessEvent,
+    'user' | 'by' | 'role' | 'until' | 'device' | 'deviceName' | 'invitation' | 'reason' | 'account' | 'sentAt'
+  > {
   readonly kind: EventKind;
   readonly source?: GrantSource;
   /** Set if several parties may record the same event. */
@@ -70,6 +81,8 @@ export function eventsMissingFrom(history: AccessHistory, events: AccessHistory)
 /** Gives each event an id, and a time after the user's earlier events, which may have been recorded with another clock. */
 export function stampEvents(history: AccessHistory, events: readonly NewAccessEvent[], now: Date): AccessHistory {
   const latest = new Map(history.map(({ user, at }) => [user, at]));
+  // The removal of a role follows the grants of all users.
+  latest.set('', history.at(-1)?.at ?? '');
   return events.map(({ id = randomBytes(9).toString('base64url'), ...event }) => {
     const at = new Date(Math.max(now.getTime(), Date.parse(latest.get(event.user) ?? '') + 1 || 0)).toISOString();
     latest.set(event.user, at);

@@ -17,8 +17,9 @@ export interface RoleGrant {
   readonly endedBy: string | undefined;
 }
 
-/** Events of other sources only report what was observed, and may repeat what a decision has recorded. */
-const isDecision = ({ source }: AccessEvent): boolean => source === 'plan' || source === 'request';
+/** Other events only report what was observed, and may repeat what a decision has recorded. */
+const isDecision = ({ source, account }: AccessEvent): boolean =>
+  source === 'plan' || source === 'request' || account !== undefined;
 
 /** In the order in which they began. */
 export function grantsFromHistory(history: AccessHistory): readonly RoleGrant[] {

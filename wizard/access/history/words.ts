@@ -4,18 +4,24 @@ import type { AccessEvent, EventKind } from './events.js';
 const deviceOf = ({ device = '', deviceName }: AccessEvent): string =>
   deviceName === undefined ? device : `${deviceName} (${device})`;
 
+const untilOf = (until: string | undefined): string => (until === undefined ? '' : ` until ${formatTimestamp(until)}`);
+
 const descriptions: Readonly<Record<EventKind, (event: AccessEvent) => string>> = {
   invited: () => 'invited',
   withdrawn: () => 'invitation withdrawn',
-  requested: ({ role }) => `requested role ${role}`,
+  requested: ({ role, until, sentAt }) =>
+    `requested role ${role}${untilOf(until)}${sentAt === undefined ? '' : ` (sent ${formatTimestamp(sentAt)})`}`,
   approved: ({ role }) => (role === undefined ? 'key approved' : 'request approved'),
+  'role-approved': () => 'request approved',
+  'signed-in': () => 'linked to an account of single sign-on',
   rejected: ({ role }) => (role === undefined ? 'key rejected' : 'request rejected'),
-  granted: ({ role, until }) => `granted role ${role}${until === undefined ? '' : ` until ${formatTimestamp(until)}`}`,
+  granted: ({ role, until }) => `granted role ${role}${untilOf(until)}`,
   revoked: ({ role }) => `revoked role ${role}`,
   expired: ({ role }) => `role ${role} expired`,
   'device-added': (event) => `added device ${deviceOf(event)}`,
   'device-revoked': (event) => `revoked device ${deviceOf(event)}`,
   removed: () => 'removed',
+  'role-removed': ({ role }) => `removed role ${role}`,
 };
 
 /** `granted role app-writer until 2026-03-02 09:14` */

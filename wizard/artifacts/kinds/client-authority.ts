@@ -8,8 +8,8 @@ import {
   replaceKeyPair,
 } from '#pki';
 import { type ArtifactKind, createChange } from '../artifact.js';
-import { needsNewKey } from '../issuer.js';
-import { keyPairKindBase } from './certificate.js';
+import { needsNewKey, openIssuer } from '../issuer.js';
+import { type KeyPairArtifact, keyPairKindBase } from './certificate.js';
 
 /** A CA that may issue client certificates only, with its key. */
 export interface ClientAuthorityArtifact {
@@ -20,6 +20,8 @@ export interface ClientAuthorityArtifact {
   readonly commonName: string;
   readonly keyType: KeyType;
   readonly days: number;
+  /** A key on the same machine, which has leaked too if the CA is revoked. */
+  readonly neighbour?: KeyPairArtifact | undefined;
 }
 
 export const clientAuthorityKind: ArtifactKind<ClientAuthorityArtifact, ExistingKeyPair> = {
@@ -37,15 +39,24 @@ export const clientAuthorityKind: ArtifactKind<ClientAuthorityArtifact, Existing
     return { action: 'renew', because: `expires ${certificate.notAfter.toISOString()}` };
   },
   // A revoked CA gets a new key, so that the holder of the old key can no longer sign.
-  make: async (run, { path, keyPath, commonName, keyType, days }) => {
+  make: async (run, { path, keyPath, commonName, keyType, days, neighbour }) => {
     const paths = { certificate: join(run.dir, path), key: join(run.dir, keyPath) };
     const authority = await run.authority();
     const { certificate } = await readExistingKeyPair(paths);
     const isRevoked = authority.ledger.revocationOf(certificate?.serial ?? '') !== undefined;
+    // First, because an interrupted run repeats this only while the revoked CA is in place.
+    const replacesNeighbour = isRevoked && neighbour !== undefined;
+    if (replacesNeighbour) {
+      const renewed = await (await openIssuer(run, neighbour)).issue({ ...neighbour.request, keyType, now: run.now() });
+      await replaceKeyPair(
+        { certificate: join(run.dir, neighbour.path), key: join(run.dir, neighbour.keyPath) },
+        renewed,
+      );
+    }
     const keyPem =
       isRevoked || (await needsNewKey(run, path, authority)) ? undefined : await readKeyIfPresent(paths.key);
     const issued = await authority.delegate({ commonName, keyType, days, keyPem, now: run.now() });
     await replaceKeyPair(paths, issued);
-    return [];
+    return replacesNeighbour ? [`${neighbour.title}: it has a new key too, so earlier links do not work`] : [];
   },
 };

@@ -95,7 +95,7 @@ async function targetOf(
   const subjects = plan === undefined ? [] : plannedVerifyTargets(plan, dir);
   const root = await credentialsOf(subjects.find(({ use }) => use === 'client'));
   // Members accept a member's certificate from its own addresses only.
-  const hasAddress = plan !== undefined && runtimeFor(plan).sharesAddresses;
+  const hasAddress = plan !== undefined && runtimeFor(plan).layout.sharesAddresses;
   for (const member of plan?.members ?? []) {
     const use = isOf(member, endpoint);
     const subject = subjects.find((each) => each.use === use && each.commonName === member.name);

@@ -1,15 +1,18 @@
 import { join } from 'node:path';
-import { ensureFolder, parseCertificate, privateMode, publicMode, writeNewFile } from '#pki';
+import { ClusterError } from '#cluster';
+import { ensureFolder, parseCertificate, privateMode, publicMode, readClientFiles, writeNewFile } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
 import { recordDeclaredAccess } from '../../access/ever-declared.js';
+import { needsCaImport } from '../../artifacts/missing-ca.js';
 import { examineUnmanagedCluster } from '../../doctor/examine.js';
 import { dedupeAndSortFindings, findingJson } from '../../doctor/finding.js';
 import { type ExitCode, exitCodes, WizardError } from '../../errors.js';
 import { buildAdoptionPlan, toPlanMembers } from '../../operations/adopt/adopted-plan.js';
 import { discoverClientCertificates } from '../../operations/adopt/clients.js';
+import { enableAuthHint, expiredCertificatesHint } from '../../operations/adopt/hints.js';
 import { inspectRunningCluster, inspectRunningMembers, openPeerPortFindings } from '../../operations/adopt/look.js';
 import { detectExternalManager } from '../../operations/adopt/owner.js';
-import { refreshAdoptedMembers } from '../../operations/adopt/refresh.js';
+import { refreshAdoptedMembers, requireOneCluster } from '../../operations/adopt/refresh.js';
 import { parsePlanText } from '../../plan/parse.js';
 import { type Plan, rootUserAndRole } from '../../plan/plan.js';
 import { printPlan } from '../../plan/print.js';
@@ -17,21 +20,29 @@ import { runtimeFor } from '../../runtime/runtimes.js';
 import { pluralize } from '../../shown.js';
 import { usageError } from '../../usage.js';
 import { adoptedFiles } from '../../workspace/admin-files.js';
+import { requireSameCa } from '../../workspace/adopted-ca.js';
 import { adoptedHeader, recordAdoptedMembers, recordClients } from '../../workspace/adoption.js';
 import { protectFromGit } from '../../workspace/gitignore.js';
 import { kitFiles, planFile, runFolder } from '../../workspace/layout.js';
 import { printPlanFinding } from '../report.js';
 import type { Context } from './command.js';
 import { printDoctorFindings, withAllEndpoints } from './doctor.js';
-import type { Options } from './options.js';
+import { type Options, resolveOptionalPath } from './options.js';
 import { findPlan } from './plan-file.js';
 import { parseEndpointsOption, type StoreHandle, withClient } from './store-connection.js';
 
 /** `quorate adopt`: writes to DIR only. Exit code 2 if something there is unsafe. */
 export async function adoptCommand(context: Context, given: Options): Promise<ExitCode> {
-  const { dir, terminal, signal } = context;
   const existing = await findPlan(context);
-  if (existing !== undefined && !runtimeFor(existing).hasMemberFiles) return refresh(context, given, existing);
+  return adopt(context, given, existing).catch((cause: unknown) => {
+    if (!(cause instanceof ClusterError) || !cause.message.includes('certificate has expired')) throw cause;
+    throw new ClusterError(cause.code, cause.message, { cause, hint: expiredCertificatesHint(existing, context.flag) });
+  });
+}
+
+async function adopt(context: Context, given: Options, existing: Plan | undefined): Promise<ExitCode> {
+  const { dir, flag, terminal, signal } = context;
+  if (existing !== undefined && !runtimeFor(existing).layout.hasMemberFiles) return refresh(context, given, existing);
   if (parseEndpointsOption(given).length === 0) throw usageError('which cluster?', 'add --endpoints https://HOST:2379');
   if (existing !== undefined) {
     const hint = 'choose another folder with --dir';
@@ -39,22 +50,24 @@ export async function adoptCommand(context: Context, given: Options): Promise<Ex
   }
   return withAllEndpoints(context, given, async (store) => {
     const running = { name: given.name ?? 'etcd', ...(await inspectRunningCluster(store.client, store.tls, signal)) };
+    if (store.tls.ca !== undefined) await requireSameCa(dir, Buffer.from(store.tls.ca), '--cacert');
     const external = (await detectExternalManager(running, given.cacert)) ?? (given.external === true ? {} : undefined);
     const { plan, leftOut, lostNames } = buildAdoptionPlan({ ...running, external });
     const path = await writePlan(context, plan, store);
     await ensureFolder(join(dir, runFolder));
     const names = plan.members.map((member) => member.name);
     const runtime = runtimeFor(plan);
-    if (!(await runtime.isManaged(dir))) await recordAdoptedMembers(dir, names);
+    if (!(await runtime.driver.isManaged(dir))) await recordAdoptedMembers(dir, names);
     await recordDeclaredAccess(dir, plan.access);
     await protectFromGit(dir, plan);
     const files = [given.cert, given.cacert].filter((file) => typeof file === 'string');
-    await recordClients(dir, await discoverClientCertificates(files, store.tls.ca ?? ''));
+    const clients = await discoverClientCertificates(files, store.tls.ca ?? '');
+    await recordClients(dir, clients);
     const hasKit = await keepCredentials(dir, store);
     const unsafe = dedupeAndSortFindings([
       ...(await examineUnmanagedCluster(store, { ...context, note: terminal.say })),
       ...(await openPeerPortFindings(running.members, signal)),
-    ]);
+    ]).map((found) => (found.code === 'auth-off' ? { ...found, hint: enableAuthHint(clients, flag) } : found));
     if (given.json === true) terminal.json({ plan: path, leftOut, found: unsafe.map(findingJson) });
     else {
       terminal.result(path);
@@ -65,7 +78,8 @@ export async function adoptCommand(context: Context, given: Options): Promise<Ex
       terminal.say(
         `new certificates will not include ${lostNames.join(', ')}: if clients use these names, add them to the members' addresses in the plan`,
       );
-    sayNext(context, given, hasKit);
+    if (await needsCaImport(plan, dir)) sayNext(context, given, hasKit);
+    else terminal.say(`next: quorate apply${flag}`);
     for (const line of runtime.texts.adoption(dir)) terminal.say(line);
     return unsafe.some(({ severity }) => severity !== 'info') ? exitCodes.pending : exitCodes.done;
   });
@@ -74,8 +88,12 @@ export async function adoptCommand(context: Context, given: Options): Promise<Ex
 /** Follows the membership changes that another tool has made. */
 async function refresh(context: Context, given: Options, plan: Plan): Promise<ExitCode> {
   const { dir, terminal, signal } = context;
-  const members = toPlanMembers(await withClient(context, given, (client) => inspectRunningMembers(client, signal)));
-  const { added, removed } = await refreshAdoptedMembers(plan, dir, members);
+  const members = await withClient(context, given, async (client) => {
+    await requireOneCluster(client, signal);
+    return toPlanMembers(await inspectRunningMembers(client, signal));
+  });
+  const { ca } = await readClientFiles({ ca: resolveOptionalPath(given.cacert) });
+  const { added, removed } = await refreshAdoptedMembers(plan, dir, members, ca);
   const path = join(dir, planFile);
   if (given.json === true) terminal.json({ plan: path, added, removed });
   else terminal.result(path);
@@ -99,12 +117,15 @@ async function writePlan({ dir, terminal }: Context, plan: Plan, { client }: Sto
 
 /** Saves the client certificate used for adoption, so that DIR is usable before it has the CA key. */
 async function keepCredentials(dir: string, { tls: { ca, cert, key } }: StoreHandle): Promise<boolean> {
-  if (ca === undefined || cert === undefined || key === undefined) return false;
+  if (ca === undefined) return false;
   // The key of another client must not become root's.
   const files =
-    parseCertificate(cert, '--cert').commonName === rootUserAndRole ? kitFiles(rootUserAndRole) : adoptedFiles;
+    cert !== undefined && parseCertificate(cert, '--cert').commonName === rootUserAndRole
+      ? kitFiles(rootUserAndRole)
+      : adoptedFiles;
   await ensureFolder(join(dir, files.ca, '..'));
   await writeNewFile(join(dir, files.ca), ca, publicMode);
+  if (cert === undefined || key === undefined) return false;
   await writeNewFile(join(dir, files.key), key, privateMode);
   await writeNewFile(join(dir, files.certificate), cert, publicMode);
   return true;
@@ -116,7 +137,7 @@ function sayWritten({ terminal }: Context, { members, access }: Plan, leftOut: r
     pluralize(access.roles.length, 'role'),
     pluralize(access.users.length, 'user'),
   ];
-  terminal.say(`wrote a plan with ${parts.join(', ')}; nothing was changed on the cluster`);
+  terminal.done(`wrote a plan with ${parts.join(', ')}; nothing was changed on the cluster`);
   if (leftOut.length > 0)
     terminal.say(`kept in the cluster, but omitted from the plan, which can't express them: ${leftOut.join(', ')}`);
 }

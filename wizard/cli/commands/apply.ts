@@ -102,15 +102,15 @@ export async function applyCommand(context: Context, given: Options): Promise<vo
   await requireCa(plan, dir);
   const steps = await applyWholePlan(context, plan, given);
   if (given.json === true) terminal.json({ dir, steps: steps.map(stepJson) });
-  terminal.say(`${dir} is up to date${steps.length === 0 ? '' : ` (${pluralize(steps.length, 'change')})`}`);
+  terminal.done(`${dir} is up to date${steps.length === 0 ? '' : ` (${pluralize(steps.length, 'change')})`}`);
   const runtime = runtimeFor(plan);
   const install = runtime.texts.deliver(dir, flag);
-  if (steps.length > 0 && install !== undefined && !(await runtime.isManaged(dir)))
+  if (steps.length > 0 && install !== undefined && !(await runtime.driver.isManaged(dir)))
     terminal.sayOnce(`to install the changed files: ${install}`);
   await reconcileUsersAndReport(context, plan);
   const live = await readLiveAccess(plan, dir, signal, plan.access.users);
   for (const line of await setPasswords(plan, dir, live, signal)) terminal.say(line);
-  const drift = computeDrift(plan, 'unknown' in live ? live : { ...live, passwords: [] });
+  const drift = computeDrift('unknown' in live ? live : { ...live, passwords: [] });
   if (isDrifted(drift))
     terminal.say('users or roles of the running cluster differ from the plan: quorate access apply');
 }

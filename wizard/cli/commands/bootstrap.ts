@@ -3,12 +3,12 @@ import { bootstrapUsersAndRoles as bootstrapAccess } from '../../access/bootstra
 import { verifyAccess } from '../../access/verify.js';
 import { importCaHint } from '../../artifacts/missing-ca.js';
 import { WizardError } from '../../errors.js';
+import { apiServerUser } from '../../plan/applications.js';
 import { type Plan, rootUserAndRole } from '../../plan/plan.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
 import { servesKubernetes, withRootClient } from '../../store/client.js';
 import { adminFiles, adoptedFiles } from '../../workspace/admin-files.js';
 import { isAdopted } from '../../workspace/adoption.js';
-import { apiServerUser } from '../../workspace/control-plane.js';
 import { confirmLockout, disableAuthHint } from './access/lockout.js';
 import { printPendingAccess } from './access/pending.js';
 import type { Context } from './command.js';
@@ -41,8 +41,8 @@ export async function bootstrapAuth(context: Context, plan: Plan, given: Options
     await reconcileUsersAndReport(context, plan);
     const verified = await verifyAccess(client, plan, dir, signal);
     if (given.json === true) terminal.json({ done, verified });
-    terminal.say('users, roles and auth are up to date');
-    for (const line of verified) terminal.say(line);
+    terminal.done('users, roles and auth are up to date');
+    for (const line of verified) terminal.detail(line);
   });
 }
 
@@ -59,7 +59,7 @@ export async function checkApiServerUser(
     ({ name, roles }) => name === apiServerUser && roles.includes(rootUserAndRole),
   );
   if (isKnown || (await client.auth.status({ signal })).enabled) return;
-  if (!runtimeFor(plan).servesKubernetes && !(await servesKubernetes(client, signal))) return;
+  if (!runtimeFor(plan).layout.servesKubernetes && !(await servesKubernetes(client, signal))) return;
   const what = `the plan has no user ${apiServerUser} with the role root: with auth enabled, the store would reject the Kubernetes API server`;
   const hint = 'quorate kubeadm adds it; or use --yes if no API server uses this store';
   throw new WizardError('answer-refused', what, { hint });

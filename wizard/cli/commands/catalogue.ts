@@ -21,8 +21,15 @@ import { userCommands } from './user/catalogue.js';
 const catalogue: CommandCatalogue = {
   init: {
     isDefault: true,
-    summary: 'set up a cluster: ask questions, write the plan, create all files and start local members',
+    summary: 'set up a cluster on this machine or on servers, or manage it from a menu',
+    arguments: { '[hosts...]': 'servers to install it on, as for ssh: [USER@]HOST; localhost installs a service here' },
     options: {
+      '--name <name>': 'name of the cluster; by default demo',
+      '--engine <engine>': 'included, which is the default, or etcd',
+      '--for <application>':
+        'create the user and role for app, which is the default, kubernetes, patroni, coredns or traefik',
+      '--etcd <file>': 'use this etcd: a version to download, an official archive, or the binary',
+      '--node <file>': 'the Node.js for the servers: an official archive, or a version to download',
       '--answers <file>': 'take the answers from a plan file; - reads it from stdin',
       ...yesOption,
       '--dry-run': 'stop after showing the plan',
@@ -30,11 +37,13 @@ const catalogue: CommandCatalogue = {
     examples: {
       quorate: 'asks questions; the defaults create a three-member cluster on this machine',
       'quorate init --yes --dir demo': 'the same without questions, in ./demo',
+      'quorate init ubuntu@db1 ubuntu@db2 ubuntu@db3 --for patroni --yes':
+        'installs a cluster for Patroni on three servers',
       'quorate init --answers plan.yaml --dry-run': 'shows what a plan would create',
     },
     changesCluster: ({ dryRun }) => dryRun !== true,
     hosts: () => 'none',
-    load: async () => (await import('./init.js')).initCommand,
+    load: async () => (await import('./setup/init.js')).initCommand,
   },
   adopt: {
     summary:
@@ -87,7 +96,7 @@ const catalogue: CommandCatalogue = {
     load: async () => (await import('./up.js')).upCommand,
   },
   down: {
-    summary: 'stop the members of this machine; their data is kept',
+    summary: 'stop the members of this machine, and a portal in the background; the data is kept',
     options: jsonOption,
     examples: { 'quorate down': 'quorate up starts them again' },
     changesCluster: true,
@@ -153,7 +162,7 @@ const catalogue: CommandCatalogue = {
     },
     examples: {
       'quorate deploy': 'checks all hosts first, and asks before it changes them; safe to repeat',
-      'quorate deploy --etcd etcd-v3.5.33-linux-amd64.tar.gz': 'installs or upgrades etcd on hosts',
+      'quorate deploy --etcd 3.5.33': 'downloads that etcd, and installs it on the hosts',
       'quorate deploy --script /media/usb': 'writes install-m1.sh and so on',
       'quorate deploy m2 --dry-run': 'shows the pending changes for the host of m2',
     },
@@ -181,6 +190,7 @@ const catalogue: CommandCatalogue = {
       '--install': 'run it every day, by a systemd timer on this machine',
       '--ca-passphrase-file <file>':
         'with --install: file with the passphrase of the CA key, readable by its owner only',
+      '--identity <file>': 'your age key, to pull DIR first if another administrator has changed the cluster',
       '--uninstall': 'remove that timer',
       '--status': 'show when each task ran last, its result, and the next run',
       ...jsonOption,
@@ -190,15 +200,17 @@ const catalogue: CommandCatalogue = {
       'quorate upkeep --install': 'on the machine with DIR; installs a system timer as root, otherwise a user timer',
       'quorate upkeep --status': 'exit code 1 if a task failed or has not run',
     },
-    changesCluster: ({ status, uninstall }) => status !== true && uninstall !== true,
+    // It calls the guard itself, to pull and retry after a refusal.
     load: async () => (await import('./upkeep.js')).upkeepCommand,
   },
   recover: {
     summary: 'diagnose a broken cluster, and repair it after showing the steps and what may be lost',
     options: {
-      '--replace <members...>': 'replace these members with new ones: NAME on the same host, or NAME=ADDRESS',
+      '--replace <members...>':
+        'replace these members with new ones: NAME on the same host, NAME=ADDRESS, or NAME=USER@HOST; a host that only has a new address keeps its data',
       '--drop <members...>': 'remove these members, and continue without them',
-      '--backup <path>': 'discard the data of all members, and restore this backup, or the newest one in this folder',
+      '--backup <path>':
+        'discard the data of all members, and restore this backup, or the one with the most recent data in this folder',
       '--identity <file>': 'your age key, for an encrypted backup',
       '--dry-run': 'stop after the explanation; exit code 2 if there is a problem',
       '-y, --yes': 'do not ask',

@@ -3,12 +3,14 @@ import type { ReleaseOptions } from '../../packaging/release.js';
 import type { GuardOptions } from '../../runtime/runtime.js';
 import type { Session } from '../../session.js';
 import { passphraseVariable, passwordVariable } from '../given-secrets.js';
+import type { Passphrases } from '../passphrases.js';
 import { plainModeVariable, type Terminal } from '../terminal.js';
 import { type OptionDescriptions, type Options, resolveOptionalPath } from './options.js';
 
 /** The context in which a command runs. */
 export interface Context extends Session {
   readonly terminal: Terminal;
+  readonly passphrases: Passphrases;
   /** ` --dir DIR` as it was typed, for commands in messages; empty where DIR is the default. */
   readonly flag: string;
   readonly environment: Readonly<Record<string, string | undefined>>;
@@ -86,6 +88,7 @@ export const defaultDir = './quorate';
 export const globalOptions: OptionDescriptions = {
   '--dir <dir>': `folder of the cluster (default: QUORATE_DIR, else ${defaultDir})`,
   '--ca-passphrase-fd <n>': `read the passphrase of the CA key, or the PIN of its token, from this file descriptor; ${passphraseVariable} does the same`,
+  '--verbose': 'at a terminal, also print the details that a summary omits',
   '--debug': 'print every remote command and request, without secrets',
   '--no-color': 'no colours; NO_COLOR does the same',
   '--plain': `redraw nothing, for screen readers; ${plainModeVariable} does the same`,
@@ -102,14 +105,14 @@ export const connectionOptions: OptionDescriptions = {
 
 /** Options that select the release to install on hosts. */
 export const releaseOptions: OptionDescriptions = {
-  '--etcd <file>': 'with engine: etcd, install this etcd: an official release archive, or the binary',
+  '--etcd <file>': 'with engine: etcd, install this etcd: a version to download, an official archive, or the binary',
   '--program <file>':
     'with engine: included, install this release, created by quorate program, instead of building one',
   '--node <file>': 'with engine: included, the Node.js for the release: an official archive, or a version to download',
 };
 
 export const parseReleaseOptions = ({ etcd, program, node }: Options): ReleaseOptions => ({
-  etcd: resolveOptionalPath(etcd),
+  etcd,
   program: resolveOptionalPath(program),
-  node: node,
+  node,
 });

@@ -29,5 +29,5 @@ export async function uploadToControlPlane(context: Context, plan: Plan, hosts: 
     terminal.say(
       `restart the API servers of ${withNewCa.join(', ')} one at a time, because they read the CA only at startup:\n  ${restartApiServerHint}`,
     );
-  if (failures.length > 0) throw (await import('../../runtime/hosts/host.js')).unusableHostsError(failures);
+  if (failures.length > 0) throw (await import('../../runtime/ssh/connect.js')).unusableHostsError(failures);
 }

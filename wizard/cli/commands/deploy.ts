@@ -13,6 +13,7 @@ import { importOtherCaRevocations } from '../../operations/deploy/recover.js';
 import type { Member, Plan } from '../../plan/plan.js';
 import { deferredLines, rolloutLines } from '../../rollout/describe.js';
 import type { PlannedRollout } from '../../rollout/rollout.js';
+import { runsOnThisMachine } from '../../runtime/ssh/this-machine.js';
 import { pluralize } from '../../shown.js';
 import { withRootClient } from '../../store/client.js';
 import { verifyWrites } from '../../store/verify-writes.js';
@@ -29,6 +30,7 @@ import { deployRecoverCommand } from './deploy-recover.js';
 import { printPendingHostChanges } from './hosts.js';
 import type { Options } from './options.js';
 import { readPlan } from './plan-file.js';
+import { startPortalOnHost, warnOfPortalError } from './portal/start.js';
 import { rolloutJson } from './rollout-json.js';
 import { warnOfMissingUsers } from './user/missing.js';
 import { reconcileUsersAndReport } from './user/reconcile.js';
@@ -39,9 +41,9 @@ export async function deployCommand(context: Context, given: Options): Promise<v
   const workspace = openWorkspace(context, plan);
   // For an etcd that kubeadm manages, `deploy` supports only a restore.
   const isKubeadmRestore =
-    workspace.runtime.kubeadmPki !== undefined && given.restore === true && given.restart !== true;
+    workspace.runtime.layout.kubeadmPki !== undefined && given.restore === true && given.restart !== true;
   if (!isKubeadmRestore) {
-    workspace.runtime.hostLayout();
+    workspace.runtime.layout.hostLayout();
     await requireCa(plan, dir);
   }
   const members = selectMembersByName(plan, given.members ?? []);
@@ -74,7 +76,8 @@ export async function deployCommand(context: Context, given: Options): Promise<v
   });
   if (given.json === true) terminal.json(rolloutJson(deployment));
   const changed = deployment.facts.filter(({ failure }) => failure === undefined).map(({ member }) => member);
-  if (dryRun && !onlyCertificates && (await workspace.runtime.isManaged(dir))) await printPendingAccess(context, plan);
+  if (dryRun && !onlyCertificates && (await workspace.runtime.driver.isManaged(dir)))
+    await printPendingAccess(context, plan);
   if (!dryRun && !onlyCertificates) {
     // Without the missing hosts there may be no quorum; their error is the one to report.
     await conclude(context, given, plan, changed).catch((error: unknown) => Promise.reject(deployment.error ?? error));
@@ -87,13 +90,15 @@ export async function deployCommand(context: Context, given: Options): Promise<v
 async function conclude(context: Context, given: Options, plan: Plan, members: readonly Member[]): Promise<void> {
   const { terminal, dir, signal } = context;
   const names = members.map(({ name }) => name);
-  terminal.say(`${plan.cluster.name} is healthy: ${names.join(', ')}`);
+  terminal.done(`${plan.cluster.name} is healthy: ${names.join(', ')}`);
   if (await staysWithoutAuth(context, plan)) {
     await reconcileUsersAndReport(context, plan);
     terminal.say(authStaysOff);
   } else await bootstrapAuth(context, plan, { yes: given.yes, keepAccess: given.keepAccess });
   await verifyWrites(plan, { dir, signal, progress: terminal.progress });
-  terminal.say('verified: a key was written, read and deleted');
+  terminal.done('verified: a key was written, read and deleted');
+  if (names.includes(plan.portal?.member ?? ''))
+    await startPortalOnHost(context, plan).catch(warnOfPortalError(context));
   if (given.replaceCa === true)
     terminal.say(`the hosts trust only the CA in ${dir}: send every client its new kit from users/`);
 }
@@ -147,8 +152,8 @@ async function remove(
         ? given.data === true
         : confirmChange(`Delete the data of ${names} as well? This can't be undone.`),
   });
-  terminal.say(`removed ${names} from ${pluralize(members.length, 'host')}`);
-  const folders = new Set(members.map(workspace.runtime.hostLayout().dataFolder));
+  terminal.done(`removed ${names} from ${pluralize(members.length, 'host')}`);
+  const folders = new Set(members.map(workspace.runtime.layout.hostLayout().dataFolder));
   terminal.say(hasGone ? 'deleted the data' : `the data is still in ${[...folders].join(', ')} on each host`);
 }
 
@@ -173,13 +178,15 @@ async function writeScripts(
 /** Shows the steps, and asks for confirmation. */
 async function review(context: Context, given: Options, rollout: PlannedRollout): Promise<void> {
   const { terminal } = context;
+  // With --yes, progress messages name the steps.
+  const say = given.yes === true && given.dryRun !== true ? terminal.detail : terminal.say;
   const changes = rollout.phases.flat().filter(({ kind }) => kind !== 'verify');
   const affected = new Set([...changes, ...rollout.deferred.map(({ step }) => step)].map(({ member }) => member));
   for (const { member, destination, failure } of rollout.facts) {
     const state = failure !== undefined ? "can't be used" : affected.has(member.name) ? 'needs changes' : 'up to date';
-    terminal.say(`${member.name} (${destination}): ${state}`);
+    say(`${member.name} (${destination}): ${state}`);
   }
-  if (changes.length > 0) for (const line of rolloutLines(rollout)) terminal.say(line);
+  if (changes.length > 0) for (const line of rolloutLines(rollout)) say(line);
   for (const line of deferredLines(rollout.deferred)) terminal.say(`deferred on ${line}`);
   if (given.replaceCa === true) terminal.say('clients with certificates of another CA will be rejected');
   if (given.dryRun === true || changes.length === 0) return;
@@ -192,7 +199,9 @@ async function review(context: Context, given: Options, rollout: PlannedRollout)
       'add --allow-downgrade, or use the newer version',
     );
   const isAgreed =
-    (await context.confirm('Run these steps over SSH, as root?')) &&
+    (await context.confirm(
+      `Run these steps${rollout.facts.every(({ member }) => runsOnThisMachine(member)) ? '' : ' over SSH,'} as root?`,
+    )) &&
     (downgrades.length === 0 || (await confirmChange(`This is a downgrade (${downgrades.join(', ')}). Continue?`)));
   if (!isAgreed) throw new WizardError('cancelled', 'no host was changed');
 }

@@ -1,10 +1,11 @@
 import { ClusterError } from '#cluster';
 import { type DoctorContext, examineManagedCluster, examineUnmanagedCluster } from '../../doctor/examine.js';
-import { type DoctorFinding, explainFinding, findingJson } from '../../doctor/finding.js';
+import { type DoctorFinding, dedupeAndSortFindings, explainFinding, findingJson } from '../../doctor/finding.js';
 import type { MemberVerdict } from '../../doctor/settings/findings.js';
 import type { EtcdVersion } from '../../engine/etcd.js';
 import { installedEtcdVersion } from '../../engine/etcd.js';
 import { type ExitCode, exitCodes } from '../../errors.js';
+import { observeServices, serviceFindings } from '../../operations/service-findings.js';
 import { pluralize } from '../../shown.js';
 import { usageError } from '../../usage.js';
 import type { Terminal } from '../terminal.js';
@@ -43,9 +44,11 @@ export async function doctorCommand(context: Context, given: Options): Promise<E
 async function examine(context: Context, given: Options): Promise<readonly DoctorFinding[]> {
   const { terminal } = context;
   const around: DoctorContext = { ...context, note: terminal.say };
-  if ((await resolveConnectionOptions(context, given)).endpoints === undefined)
-    return examineManagedCluster(await readPlan(context), around);
-  return withAllEndpoints(context, given, (store) => examineUnmanagedCluster(store, around));
+  if ((await resolveConnectionOptions(context, given)).endpoints !== undefined)
+    return withAllEndpoints(context, given, (store) => examineUnmanagedCluster(store, around));
+  const plan = await readPlan(context);
+  const [found, services] = await Promise.all([examineManagedCluster(plan, around), observeServices(plan, context)]);
+  return dedupeAndSortFindings([...found, ...serviceFindings(plan, services, context.flag)]);
 }
 
 /** Opens the cluster that the options name, with the endpoints of all its members. */
@@ -138,7 +141,8 @@ export function printDoctorFindings(terminal: Terminal, found: readonly DoctorFi
     terminal.finding(`    why:  ${explainFinding(first)}`);
     const orFix = fixedByApply && next?.startsWith('quorate apply') !== true ? ' (or quorate doctor --fix)' : '';
     // Not wrapped, so that the command can be copied.
-    if (next !== undefined) terminal.result(terminal.typed(`    next: ${next}${orFix}`));
+    if (next !== undefined)
+      terminal.result(terminal.typed(`    next: ${terminal.paint('cyan', terminal.typed(next))}${orFix}`));
   }
 }
 
@@ -149,5 +153,8 @@ function conclude(terminal: Terminal, found: readonly DoctorFinding[]): ExitCode
   const summary =
     errors + warnings === 0 ? 'no problems found' : `${pluralize(errors, 'error')}, ${pluralize(warnings, 'warning')}`;
   terminal.say(terminal.paint(color, summary));
-  return errors > 0 ? exitCodes.failed : warnings > 0 ? exitCodes.pending : exitCodes.done;
+  if (errors > 0) return exitCodes.failed;
+  return found.some(({ severity, advisory }) => severity === 'warning' && !advisory)
+    ? exitCodes.pending
+    : exitCodes.done;
 }

@@ -22,13 +22,14 @@ const membersWith = (pending: readonly PendingChange[], wanted: PendingChange['s
 /** After a command that changed DIR: uploads certificates and revocation lists, if that is confirmed, and lists what stays pending. */
 export async function uploadCertificates(context: Context, plan: Plan): Promise<void> {
   const workspace = openWorkspace(context, plan);
-  const names = membersWith(await workspace.runtime.pendingChanges(context.dir), 'certificates');
-  if (names.length > 0 && (await workspace.runtime.confirmChange(workspace, names))) {
+  const names = membersWith(await workspace.runtime.driver.pendingChanges(context.dir), 'certificates');
+  if (names.length > 0 && (await workspace.runtime.driver.confirmChange(workspace, names))) {
     const { deliverChanges } = await import('../../rollout/deliver.js');
     const uploads =
       (await deliverChanges(workspace, ['certificates']))?.phases.flat().filter(({ kind }) => kind === 'upload') ?? [];
     context.terminal.endProgress();
-    if (uploads.length > 0) context.say(`uploaded certificates to ${uploads.map(({ member }) => member).join(', ')}`);
+    if (uploads.length > 0)
+      context.terminal.done(`uploaded certificates to ${uploads.map(({ member }) => member).join(', ')}`);
   }
   await printPendingHostChanges(context, plan);
 }
@@ -59,7 +60,7 @@ export async function deliverBundles(context: Context, plan: Plan, before: Bundl
 }
 
 export async function printPendingHostChanges({ terminal, dir, flag }: Context, plan: Plan): Promise<void> {
-  const pending = await runtimeFor(plan).pendingChanges(dir);
+  const pending = await runtimeFor(plan).driver.pendingChanges(dir);
   const [certificates, settings] = [membersWith(pending, 'certificates'), membersWith(pending, 'settings')];
   if (certificates.length > 0)
     terminal.warn(

@@ -1,6 +1,6 @@
 import { approvedUsers } from '../../access/history/grants.js';
 import { invitedUsersOf, type Plan } from '../../plan/plan.js';
-import { synchronizeHistory } from '../../portal/records/synchronize.js';
+import { readPortalUsers } from '../../portal/records/synchronize.js';
 
 // What users have to do when their client kits have changed.
 
@@ -17,8 +17,13 @@ export const sendKitsHint = (users: readonly { readonly name: string }[]): strin
 export async function kitRenewalHints(plan: Plan, dir: string, change: string): Promise<string[]> {
   if (plan.portal === undefined) return [];
   const renew = `renew their kits, which fetches ${change} (quorate user renew . in the folder of the kit)`;
-  const invited = namesOf(invitedUsersOf(plan));
-  const approved = [...approvedUsers((await synchronizeHistory(plan, dir)).history).keys()];
+  const { history, invitations, latest } = await readPortalUsers(plan, dir);
+  const joined = new Set([
+    ...namesOf(latest),
+    ...history.flatMap(({ kind, user }) => (kind === 'device-added' ? [user] : [])),
+  ]);
+  const invited = namesOf(invitedUsersOf(plan)).filter((name) => invitations === undefined || joined.has(name));
+  const approved = [...approvedUsers(history).keys()];
   return [
     ...labelledNamesLine(`invited users have to ${renew}`, invited),
     ...labelledNamesLine(`approved users have to ${renew}`, approved),

@@ -1,13 +1,9 @@
 import { kubeadmVersions } from '#templates';
 import { addControlPlane } from '../../operations/control-plane.js';
+import { apiServerUser } from '../../plan/applications.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
 import { usageError } from '../../usage.js';
-import {
-  apiServerUser,
-  controlPlaneCopies,
-  manualCopyHost,
-  recordControlPlaneCopy,
-} from '../../workspace/control-plane.js';
+import { controlPlaneCopies, manualCopyHost, recordControlPlaneCopy } from '../../workspace/control-plane.js';
 import { createPlanEditOptions } from './apply.js';
 import type { Context } from './command.js';
 import { copyToControlPlaneHint, uploadToControlPlane } from './control-plane.js';
@@ -22,7 +18,7 @@ export async function kubeadmCommand(
   const version = kubeadmVersions.find((each) => each === apiVersion);
   if (version === undefined)
     throw usageError(`no --api-version ${String(apiVersion)}`, `use ${kubeadmVersions.join(' or ')}`);
-  if (runtimeFor(await readPlan(context)).kubeadmPki !== undefined)
+  if (runtimeFor(await readPlan(context)).layout.kubeadmPki !== undefined)
     throw usageError(
       'kubeadm runs this etcd, so its API servers have their certificates',
       `quorate user add ${apiServerUser} --role root${flag} keeps their access when auth is enabled`,
@@ -39,7 +35,7 @@ export async function kubeadmCommand(
   for (const line of runtimeFor(plan).texts.reachability) terminal.say(line);
   // The order matters: kubeadm rejects an unreachable etcd.
   terminal.say(`next, when quorate status${flag} says healthy, and this configuration is in kubeadm.yaml:`);
-  if (plan.controlPlane === undefined) terminal.say(`  ${copyToControlPlaneHint(plan, dir)}`);
+  if (plan.controlPlane === undefined) terminal.sayCommands(`  ${copyToControlPlaneHint(plan, dir)}`);
   const which = isFirst ? 'the first control plane node' : 'unless the control plane runs already';
-  terminal.say(`  kubeadm init --upload-certs --config kubeadm.yaml    # on HOST, ${which}`);
+  terminal.sayCommands(`  kubeadm init --upload-certs --config kubeadm.yaml    # on HOST, ${which}`);
 }

@@ -7,6 +7,7 @@ import { usageError } from '../../usage.js';
 import { reportError } from '../report.js';
 import type { Context } from './command.js';
 import { requireConfirmation } from './confirm.js';
+import { refuseOnHost } from './on-host.js';
 import type { Options } from './options.js';
 import { readPlan } from './plan-file.js';
 import { withClient } from './store-connection.js';
@@ -55,15 +56,16 @@ const maxLines = 10_000;
 export async function logsCommand(context: Context, given: Options): Promise<ExitCode> {
   const { terminal } = context;
   const lines = wholeNumber('--lines', given.lines ?? '20', maxLines);
+  await refuseOnHost(context, given);
   const plan = await readPlan(context);
   const members = selectMembersByName(plan, given.members ?? []);
   const runtime = runtimeFor(plan);
-  const control = await runtime.openControl(context);
-  if (control === undefined)
+  const { readLog } = runtime.driver;
+  if (readLog === undefined || !(await runtime.driver.isManaged(context.dir)))
     throw usageError('Quorate has not started these members', runtime.texts.restartMember(context.dir));
   let code: ExitCode = exitCodes.done;
   for (const member of members) {
-    const text = await control.log(member, lines).catch((error: unknown) => {
+    const text = await readLog(context, member, lines).catch((error: unknown) => {
       if (!(error instanceof WizardError)) throw error;
       code = reportError(terminal, error);
       return '';

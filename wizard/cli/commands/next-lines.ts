@@ -32,13 +32,17 @@ function exampleKey(plan: Plan, user: Pick<User, 'name' | 'roles'>): string | un
   return prefixes.map((prefix) => `${prefix}hello`).find((key) => !named.includes(key));
 }
 
-/** Example commands for a running cluster, using etcdctl if it is installed. */
-export async function exampleCommandLines(plan: Plan, { dir, flag }: Context): Promise<readonly string[]> {
+/** Example commands for a running cluster, using etcdctl if it is installed and needs no tunnel. */
+export async function exampleCommandLines(
+  plan: Plan,
+  { dir, flag }: Context,
+  isDirect = true,
+): Promise<readonly string[]> {
   const user = exampleUser(plan);
   const key = exampleKey(plan, user);
   const put = key === undefined ? undefined : `put ${quoteShellIfNeeded(key)} world`;
   const status = `${cliInvocationName()} status${flag}`;
-  if (await findInPath('etcdctl'))
+  if (isDirect && (await findInPath('etcdctl')))
     return [
       `. ${quoteShellIfNeeded(join(dir, kitFiles(user.name).environment))}`,
       `etcdctl ${put ?? 'endpoint health'}`,
@@ -59,5 +63,5 @@ export async function suggestUpkeep(
     import('../../operations/upkeep/timer.js'),
   ]);
   if (Object.keys(await readUpkeepResults(dir)).length > 0 || (await hasTimer(plan, dir))) return;
-  terminal.say(`for daily backups and renewed certificates: quorate upkeep --install${flag}`);
+  terminal.next('for daily backups and renewed certificates', `quorate upkeep --install${flag}`);
 }

@@ -1,5 +1,5 @@
 import { WizardError } from '../../errors.js';
-import { upCommandLine } from '../../runtime/local/member-faults.js';
+import { upCommandLine } from '../../runtime/hints.js';
 import { isStopped } from '../../runtime/runtimes.js';
 import type { Context } from './command.js';
 import type { Options } from './options.js';

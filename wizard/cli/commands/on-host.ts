@@ -25,3 +25,11 @@ export function hostConnectionOptions({ client, endpoint, folder }: HostInstalla
     hint: 'set upkeep.onHosts in the plan and deploy it; or give --endpoints, --cacert, --cert and --key',
   });
 }
+
+/** For commands that need DIR. @throws WizardError `usage` on a member's host */
+export async function refuseOnHost(context: Context, given: Options): Promise<void> {
+  if ((await findHostInstallation(context, given)) === undefined) return;
+  throw new WizardError('usage', "this is a member's host, and the command needs the folder with the plan", {
+    hint: "run it on the machine that deployed the cluster, or fetch that folder with quorate pull. This member's log: journalctl --unit='quorate*' --unit='etcd*'",
+  });
+}

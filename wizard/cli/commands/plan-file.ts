@@ -4,7 +4,7 @@ import { quoteShellIfNeeded } from '#templates';
 import { WizardError } from '../../errors.js';
 import { parsePlanText } from '../../plan/parse.js';
 import { type Plan, standalonePlan } from '../../plan/plan.js';
-import { currentSshPool } from '../../runtime/hosts/ssh-pool.js';
+import { currentSshPool } from '../../runtime/ssh/ssh-pool.js';
 import { kitsFolder, membersFolder, pkiFolder, planFile } from '../../workspace/layout.js';
 import { printPlanFinding } from '../report.js';
 import type { Context } from './command.js';

@@ -1,17 +1,17 @@
 import { resolve } from 'node:path';
 import { ensureFolder } from '#pki';
-import {
-  fetchNewestDirCopy,
-  findNewestDirCopy,
-  fixModesAndKitPaths,
-  installDirCopy,
-} from '../../operations/sharing/pull.js';
-import { readIdentity } from '../../packaging/age.js';
+import { updateBundles } from '../../artifacts/bundles.js';
+import { readLastDirCopy } from '../../operations/sharing/contents.js';
+import { isSupersededBy } from '../../operations/sharing/copy-lineage.js';
+import { fixModesAndKitPaths, installDirCopy, type PullResult } from '../../operations/sharing/install.js';
+import { fetchLatestDirCopies, findLatestDirCopies, type LatestDirCopies } from '../../operations/sharing/pull.js';
+import { type AgeIdentity, readIdentity } from '../../packaging/age.js';
 import { sshArgumentSchema } from '../../plan/operation-schema.js';
 import { standalonePlan } from '../../plan/plan.js';
-import { escapeInvisible } from '../../shown.js';
+import { runtimeFor } from '../../runtime/runtimes.js';
+import { escapeInvisible, pluralize } from '../../shown.js';
 import { usageError } from '../../usage.js';
-import { fingerprintPattern, signingKeyFingerprint } from '../../workspace/dir-copy.js';
+import { describeDirCopy, fingerprintPattern, signingKeyFingerprint } from '../../workspace/dir-copy.js';
 import { protectFromGit } from '../../workspace/gitignore.js';
 import { withLock } from '../../workspace/lock.js';
 import type { Context } from './command.js';
@@ -35,11 +35,46 @@ async function trustedFingerprints(
   );
 }
 
+async function installAndReport(context: Context, copies: LatestDirCopies, identity: AgeIdentity): Promise<PullResult> {
+  const { terminal, dir, flag, signal } = context;
+  await ensureFolder(dir);
+  return withLock(dir, { command: 'pull', signal }, async () => {
+    const result = await installDirCopy(context, copies, identity);
+    const { isChanged, hasCopy, former, keptRevocations } = result;
+    const plan = await readPlan(context);
+    await fixModesAndKitPaths(context, plan);
+    await protectFromGit(dir, plan);
+    if (hasCopy)
+      terminal.say(`${dir} ${isChanged ? 'now has' : 'already has'} ${describeDirCopy(copies[0].header)}; verified`);
+    if (former !== undefined) terminal.say(`its former files are in ${former}`);
+    if (keptRevocations.length > 0) {
+      await updateBundles(plan, dir);
+      terminal.warn(`kept ${pluralize(keptRevocations.length, 'revocation')} that only one of the copies had`);
+      terminal.hint(`to install and share the new revocation list: ${runtimeFor(plan).texts.deliver(dir, flag)}`);
+    }
+    return result;
+  });
+}
+
+/** Pulls from the hosts only if they have a newer copy, so that edits in a current DIR stay. @returns whether they had one */
+export async function pullIfOutdated(context: Context, keyFile: string): Promise<boolean> {
+  const identity = await readIdentity(resolve(keyFile));
+  const fingerprints = await trustedFingerprints(context.dir, undefined, identity.comments);
+  const plan = await readPlan(context);
+  const copies = await fetchLatestDirCopies(context, plan, plan.members, fingerprints);
+  const last = await readLastDirCopy(context.dir);
+  const isNewer = ({ header }: LatestDirCopies[number]): boolean =>
+    header.cluster === plan.cluster.name && (last === undefined || isSupersededBy(last, header));
+  if (!copies.some(isNewer)) return false;
+  await installAndReport(context, copies, identity);
+  return true;
+}
+
 export async function pullCommand(
   context: Context,
   { identity: keyFile, fingerprint, from, host, json }: Options,
 ): Promise<void> {
-  const { terminal, dir, signal } = context;
+  const { terminal, dir } = context;
   if (keyFile === undefined) throw usageError('which key?', 'add --identity FILE, with your age key');
   if (from !== undefined && host !== undefined) throw usageError('--from and --host exclude each other');
   if (host !== undefined && !sshArgumentSchema.safeParse(host).success)
@@ -53,22 +88,11 @@ export async function pullCommand(
       `${dir} has no plan that names hosts`,
       "add --host with a member's host, or --from with the backups",
     );
-  const copy =
+  const copies =
     from === undefined
-      ? await fetchNewestDirCopy(context, plan ?? standalonePlan, hosts ?? [], fingerprints)
-      : await findNewestDirCopy(resolve(from), fingerprints);
-  await ensureFolder(dir);
-  const { isChanged, former } = await withLock(dir, { command: 'pull', signal }, async () => {
-    const pulled = await installDirCopy(context, copy, identity);
-    const next = await readPlan(context);
-    await fixModesAndKitPaths(context, next);
-    await protectFromGit(dir, next);
-    return pulled;
-  });
-  const { cluster, sequence, by, at } = copy.header;
-  if (json === true) terminal.json({ cluster, sequence, by, at, isChanged, former });
-  terminal.say(
-    `${dir} ${isChanged ? 'now has' : 'already has'} copy ${sequence} of ${escapeInvisible(cluster)}, stored by ${escapeInvisible(by)} at ${at}; verified`,
-  );
-  if (former !== undefined) terminal.say(`its former files are in ${former}`);
+      ? await fetchLatestDirCopies(context, plan ?? standalonePlan, hosts ?? [], fingerprints)
+      : await findLatestDirCopies(context, resolve(from), fingerprints);
+  const result = await installAndReport(context, copies, identity);
+  const { cluster, sequence, by, at } = copies[0].header;
+  if (json === true) terminal.json({ cluster, sequence, by, at, ...result });
 }

@@ -10,11 +10,11 @@ import {
   type StatusReport,
 } from '../../operations/status.js';
 import type { EngineName } from '../../plan/plan.js';
-import { upCommandLine } from '../../runtime/local/member-faults.js';
-import { usesOldDirPath } from '../../runtime/local/pid-files.js';
+import { upCommandLine } from '../../runtime/hints.js';
 import { escapeInvisible, formatMegabytes, formatTimestamp, pluralize } from '../../shown.js';
 import { alarmTexts } from '../../store/maintenance.js';
 import { mainScriptPath } from '../../version.js';
+import { usesOldDirPath } from '../../workspace/pid-files.js';
 import type { Terminal } from '../terminal.js';
 import type { Context } from './command.js';
 
@@ -28,7 +28,7 @@ const figuresOf = ({ pid, term, appliedIndex, revision, dbSize }: MemberReport):
 ];
 
 /** @param hasVersions whether the versions of the engines are known, and not only that of their API */
-export function memberRows(members: readonly MemberReport[], hasVersions = false): readonly (readonly string[])[] {
+function memberRows(members: readonly MemberReport[], hasVersions = false): readonly (readonly string[])[] {
   const hasFigures = members.some(({ pid, term }) => pid !== undefined || term !== undefined);
   const versions = members.map(({ quorateVersion, version, release }) => quorateVersion ?? version ?? release);
   const showsVersions = hasVersions && versions.some((each) => each !== undefined);
@@ -67,7 +67,7 @@ async function movedHint(dir: string, members: readonly MemberReport[]): Promise
   return moved.includes(true) ? [`this folder was moved; to update paths in it: ${upCommandLine(dir)}`] : [];
 }
 
-export const certificateRow = ({ name, daysLeft, path, reason }: CertificateReport): string[] => [
+const certificateRow = ({ name, daysLeft, path, reason }: CertificateReport): string[] => [
   // The JSON output keeps the name `authority`.
   name === 'authority' ? 'CA' : name,
   formatDaysLeft({ daysLeft }),
@@ -85,14 +85,47 @@ export function sayAlarms(terminal: Terminal, { members }: StatusReport): void {
     terminal.warn(`alarm ${kind}: ${alarmTexts[kind]}`);
 }
 
-export async function sayTables(terminal: Terminal, report: StatusReport, { dir, now, flag }: Context): Promise<void> {
-  const { cluster, engine, members, certificates } = report;
+/** A summary omits Raft's counters while all is well, and has the reasons below the table, where they fit. */
+export function sayMembers(terminal: Terminal, { members, healthy }: StatusReport, hasVersions: boolean): void {
+  const rows = memberRows(members, hasVersions);
+  if (!terminal.isBrief) {
+    terminal.table(rows);
+    return;
+  }
+  const omitted = ['', 'PID', ...(healthy ? ['TERM', 'APPLIED'] : [])];
+  terminal.table(
+    rows.map((row) => row.filter((_, column) => !omitted.includes(rows[0]?.[column] ?? ''))),
+    ['STORE', 'VERSION'],
+  );
+  for (const reason of new Set(members.flatMap((member) => member.reason ?? [])))
+    terminal.finding(
+      `${members.flatMap((member) => (member.reason === reason ? [member.name] : [])).join(', ')}: ${reason}`,
+    );
+}
+
+/** A summary lists only those that need attention. */
+export function sayCertificates(terminal: Terminal, certificates: readonly CertificateReport[], now: Date): void {
+  const isFine = (each: CertificateReport): boolean =>
+    each.daysLeft !== undefined && each.reason === undefined && !isRenewalDue(each, now);
+  const listed = terminal.isBrief ? certificates.filter((each) => !isFine(each)) : certificates;
+  if (listed.length > 0) terminal.table([['CERTIFICATE', 'VALID', 'FILE', ''], ...listed.map(certificateRow)]);
+  if (listed.length === certificates.length) return;
+  const days = certificates.filter(isFine).map(({ daysLeft = 0 }) => daysLeft);
+  const count = pluralize(days.length, listed.length === 0 ? 'certificate' : 'other certificate');
+  terminal.result(`${count}, the next expires in ${pluralize(Math.min(...days), 'day')}`);
+}
+
+export function sayTables(terminal: Terminal, report: StatusReport, { now }: Context): void {
+  const { cluster, engine, certificates } = report;
   terminal.result(`${cluster} (${engine}): ${healthOf(report, terminal)}`);
   terminal.result('');
-  // Raft's counters matter only when something is wrong.
-  terminal.table(memberRows(members, true), report.healthy ? ['TERM', 'APPLIED'] : []);
+  sayMembers(terminal, report, true);
   terminal.result('');
-  terminal.table([['CERTIFICATE', 'VALID', 'FILE', ''], ...certificates.map(certificateRow)]);
+  sayCertificates(terminal, certificates, now());
+}
+
+export async function sayProblems(report: StatusReport, { terminal, dir, now, flag }: Context): Promise<void> {
+  const { engine, members, certificates } = report;
   const due = certificates.filter((certificate) => isRenewalDue(certificate, now())).length;
   if (due > 0) terminal.say(terminal.paint('yellow', `warning: certificates that are due for renewal: ${due}`));
   const general = [
@@ -107,7 +140,7 @@ export async function sayTables(terminal: Terminal, report: StatusReport, { dir,
   for (const line of hints) terminal.hint(line);
   if (!members.some(({ ended }) => ended === 'machine-restarted')) return;
   terminal.say(`to start them whenever this machine starts, add this line with crontab -e:`);
-  terminal.say(await bootLine(engine, dir));
+  terminal.sayCommands(await bootLine(engine, dir));
 }
 
 export function sayBackup(
@@ -118,10 +151,12 @@ export function sayBackup(
 ): void {
   if (last === undefined && hostUpkeep === undefined) return;
   const hours = Math.floor((now().getTime() - Date.parse(last ?? '')) / 3_600_000);
-  terminal.result('');
+  if (!terminal.isBrief) terminal.result('');
   terminal.result(
     `last good backup: ${last === undefined ? 'none yet' : `${formatTimestamp(last)} UTC, ${pluralize(hours, 'hour')} ago`}`,
   );
+  if (last === undefined && hostUpkeep?.errors.length === 0)
+    terminal.say('the hosts check every hour whether one is due');
   if (hostUpkeep !== undefined && hours >= 2 * everyHours)
     terminal.warn('the hosts have stopped saving backups: run journalctl --unit=quorate-upkeep on a host to see why');
   for (const error of hostUpkeep?.errors ?? []) terminal.warn(`upkeep on the host of ${escapeInvisible(error)}`);

@@ -4,8 +4,9 @@ import { toUsersAndRoles } from '../../access/users-and-roles.js';
 import { type ExitCode, exitCodes } from '../../errors.js';
 import { describeUnplannedMembers, unplannedMembersHint } from '../../operations/members/unplanned.js';
 import type { HostInstallation } from '../../operations/on-host/installation.js';
+import { observeServices, serviceFindings } from '../../operations/service-findings.js';
 import { collectClusterStatus, collectEndpointStatus, type StatusReport } from '../../operations/status.js';
-import { backupSettings, hasHostUpkeep, type Plan } from '../../plan/plan.js';
+import { backupSettings, hasHostUpkeep, type Plan, portalUrl } from '../../plan/plan.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
 import { savedBackups } from '../../store/backup-files.js';
 import { usageError } from '../../usage.js';
@@ -20,7 +21,15 @@ import { findHostInstallation } from './on-host.js';
 import type { Options } from './options.js';
 import { readPlan } from './plan-file.js';
 import { warnOfUnfinishedRecovery } from './recover/unfinished.js';
-import { certificateRow, healthOf, memberRows, sayAlarms, sayBackup, sayTables } from './status-tables.js';
+import {
+  healthOf,
+  sayAlarms,
+  sayBackup,
+  sayCertificates,
+  sayMembers,
+  sayProblems,
+  sayTables,
+} from './status-tables.js';
 import { withClient } from './store-connection.js';
 import { warnOfMissingUsers } from './user/missing.js';
 
@@ -39,7 +48,7 @@ async function writePage(
     'unknown' in live
       ? [toUsersAndRoles(plan.access), `as in the plan, since the cluster could not be asked (${live.unknown})`]
       : [
-          live.access,
+          live.facts.store,
           live.authIsOn
             ? 'as in the cluster'
             : 'as in the cluster, but auth is disabled: every client may do everything',
@@ -67,16 +76,21 @@ async function statusWithoutPlan(
   else {
     terminal.result(`${cluster}: ${healthOf(report, terminal)}`);
     terminal.result('');
-    terminal.table(memberRows(report.members));
+    sayMembers(terminal, report, false);
     if (installation !== undefined) {
       terminal.result('');
-      terminal.table([['CERTIFICATE', 'VALID', 'FILE', ''], ...report.certificates.map(certificateRow)]);
+      sayCertificates(terminal, report.certificates, now());
     }
     sayBackup(context, report, report.hostUpkeep?.lastBackup, installation?.upkeep?.backups.everyHours ?? 0);
     sayAlarms(terminal, report);
     if (!report.healthy && installation !== undefined) terminal.hint('on the machine with DIR: quorate recover');
   }
   return report.healthy ? exitCodes.done : exitCodes.failed;
+}
+
+async function warnOfOverdueTasks({ terminal, dir, now }: Context, plan: Plan): Promise<void> {
+  for (const late of await overdueTasks(plan, dir, now()))
+    terminal.say(terminal.paint('yellow', `warning: quorate upkeep: ${late}`));
 }
 
 /** `quorate status`: exit code 1 when a member is not reachable or there is no leader. */
@@ -87,7 +101,12 @@ export async function statusCommand(context: Context, given: Options): Promise<E
   if (installation !== undefined || given.endpoints !== undefined)
     return statusWithoutPlan(context, given, installation);
   const plan = await readPlan(context);
-  const report = await collectClusterStatus(plan, dir, now(), context.signal);
+  const [report, services, outdated] = await Promise.all([
+    collectClusterStatus(plan, dir, now(), context.signal),
+    observeServices(plan, context),
+    plan.admins &&
+      import('../../operations/sharing/share.js').then((sharing) => sharing.checkForNewerCopy(context, plan)),
+  ]);
   const [local] = await savedBackups(plan, dir, now());
   const lastBackup = hasHostUpkeep(plan)
     ? report.hostUpkeep?.lastBackup
@@ -97,25 +116,39 @@ export async function statusCommand(context: Context, given: Options): Promise<E
   else if (json === true)
     terminal.json({
       ...report,
+      ...services,
       lastBackup,
       fingerprint,
-      pendingOnHosts: await runtimeFor(plan).pendingChanges(dir),
-      pendingAccess: report.healthy ? await readPendingAccessChanges(context, plan) : [],
+      outdated,
+      pendingOnHosts: await runtimeFor(plan).driver.pendingChanges(dir),
+      pendingAccess: report.healthy && outdated === undefined ? await readPendingAccessChanges(context, plan) : [],
     });
   else {
-    await sayTables(terminal, report, context);
+    sayTables(terminal, report, context);
     sayBackup(context, report, lastBackup, backupSettings(plan).everyHours);
     if (fingerprint !== undefined) terminal.result(`fingerprint for quorate pull: ${fingerprint}`);
+    if (terminal.isOnScreen && services.portal?.running && plan.portal)
+      terminal.result(`the portal is running at ${portalUrl(plan.portal)}`);
+    // Advice from an outdated plan would undo the other administrator's change.
+    if (outdated !== undefined) {
+      sayAlarms(terminal, report);
+      terminal.warn(`${outdated.what}; ${outdated.hint}`);
+      await warnOfOverdueTasks(context, plan);
+      return report.healthy ? exitCodes.done : exitCodes.failed;
+    }
+    await sayProblems(report, context);
+    const isStopped = report.members.every(({ ended }) => ended !== undefined);
+    for (const { where, what, hint } of isStopped ? [] : serviceFindings(plan, services, context.flag))
+      terminal.warn(`${where}: ${what}. To fix it: ${hint}`);
     if (report.unplannedMembers !== undefined)
       terminal.warn(
         `${describeUnplannedMembers(report.unplannedMembers)}; ${unplannedMembersHint(plan, context.flag)}`,
       );
-    await warnOfUnfinishedRecovery(context, plan);
+    await warnOfUnfinishedRecovery(context, plan, report.absentMembers);
     await warnOfMissingUsers(context, plan);
     await printPendingHostChanges(context, plan);
     if (report.healthy) await printPendingAccess(context, plan);
-    for (const late of await overdueTasks(plan, dir, now()))
-      terminal.say(terminal.paint('yellow', `warning: quorate upkeep: ${late}`));
+    await warnOfOverdueTasks(context, plan);
     if ((await readRotationStage(dir)) !== 'none')
       terminal.say(`a CA rotation is not finished: quorate cert rotate-ca --status${context.flag}`);
   }

@@ -1,5 +1,6 @@
+import { engineFor } from '../../engine/engines.js';
 import { hasTimer } from '../../operations/upkeep/timer.js';
-import type { Plan } from '../../plan/plan.js';
+import { hasHostUpkeep, type Plan } from '../../plan/plan.js';
 import { expiryRule, parseDuration, parseExpiry } from '../../plan/until.js';
 import { formatTimestamp } from '../../shown.js';
 import { usageError } from '../../usage.js';
@@ -23,8 +24,14 @@ export const formatGrantExpiry = (until: string): string =>
 
 /** Neither engine has grants that expire, so something has to run at that time. */
 export async function explainGrantExpiry({ terminal, dir, flag }: Context, plan: Plan): Promise<void> {
+  if (!engineFor(plan).closesRevokedConnections)
+    terminal.say(
+      'watches that are open at the end date continue until their connection closes, or the members restart',
+    );
+  const fallback = hasHostUpkeep(plan) ? "the hosts' upkeep does within an hour" : 'the next quorate upkeep does';
   if (plan.portal !== undefined)
-    terminal.say('at the end date the portal revokes the role; if it is not running, the next quorate upkeep does');
+    terminal.say(`at the end date the portal revokes the role; if it is not running, ${fallback}`);
+  else if (hasHostUpkeep(plan)) terminal.say("the hosts' upkeep revokes the role within an hour after the end date");
   else if (await hasTimer(plan, dir))
     terminal.say('the upkeep timer revokes the role on its first run after the end date');
   else

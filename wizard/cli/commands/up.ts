@@ -1,10 +1,11 @@
 import { type ExitCode, exitCodes } from '../../errors.js';
 import { startCluster as startMembers } from '../../operations/up.js';
 import type { Plan } from '../../plan/plan.js';
+import { hadBackgroundPortal, stopBackgroundPortal } from '../../portal/background.js';
 import { type StartedMember, stopMembers, stopAllMembers as takeDown } from '../../runtime/local/member-process.js';
-import { membersWithPidFiles } from '../../runtime/local/pid-files.js';
 import type { MemberFault } from '../../runtime/runtime.js';
 import { gitExposureWarning, protectFromGit } from '../../workspace/gitignore.js';
+import { membersWithPidFiles } from '../../workspace/pid-files.js';
 import { reportError } from '../report.js';
 import { printPendingAccess } from './access/pending.js';
 import type { Context } from './command.js';
@@ -32,7 +33,8 @@ export async function startLocalCluster(
     newCluster,
     appliesAccess: true,
   });
-  terminal.say(summary(plan, started, faults));
+  if (faults.length === 0) terminal.done(summary(plan, started, faults));
+  else terminal.say(summary(plan, started, faults));
   const exposure = (await protectFromGit(dir, plan)) ? await gitExposureWarning(dir, plan) : undefined;
   if (exposure !== undefined) say(exposure);
   if (restarted.length > 0) terminal.say(`restarted with their present settings: ${restarted.join(', ')}`);
@@ -42,6 +44,7 @@ export async function startLocalCluster(
     terminal.hint(next);
   }
   try {
+    await resumePortal(plan, context);
     await reconcileUsersAndReport(context, plan);
     await printPendingAccess(context, plan);
     await warnOfUnfinishedRecovery(context, plan);
@@ -51,6 +54,13 @@ export async function startLocalCluster(
     if (!signal.aborted) throw error;
   }
   return started;
+}
+
+/** Starts the portal again if it has run in the background. The members are useful without it. */
+export async function resumePortal(plan: Plan, context: Context): Promise<void> {
+  if (plan.portal === undefined || !(await hadBackgroundPortal(context.dir))) return;
+  const { startPortal, warnOfPortalError } = await import('./portal/start.js');
+  await startPortal(context, plan, plan.portal).catch(warnOfPortalError(context));
 }
 
 function summary(
@@ -81,6 +91,7 @@ async function attend(started: readonly StartedMember[], { terminal, dir, signal
   clearInterval(alive);
   if (errors !== undefined)
     return errors.every(({ details }) => details.code === 0) ? exitCodes.done : exitCodes.failed;
+  if (await stopBackgroundPortal(dir)) terminal.say('stopped the portal');
   const stopped = await stopMembers(
     dir,
     started.map(({ name }) => name),
@@ -95,7 +106,8 @@ export async function upCommand(given: Context, { detach, newCluster }: Options)
   const { terminal, flag } = context;
   const plan = await readPlan(context);
   const started = await startLocalCluster(plan, context, newCluster === true);
-  for (const line of await exampleCommandLines(plan, context)) terminal.result(line);
+  if (terminal.isOnScreen) terminal.heading('Connect');
+  terminal.snippet(await exampleCommandLines(plan, context));
   if (detach === true) {
     await suggestUpkeep(context, plan, started);
     return exitCodes.done;
@@ -112,9 +124,10 @@ export async function upCommand(given: Context, { detach, newCluster }: Options)
 export async function downCommand(context: Context, { json }: Options): Promise<void> {
   const { terminal, dir } = context;
   if ((await membersWithPidFiles(dir)).length === 0) await requirePlanFile(context);
+  if (await stopBackgroundPortal(dir)) terminal.done('stopped the portal');
   const stopped = await takeDown(dir);
   if (json === true) terminal.json({ stopped });
-  terminal.say(
+  terminal.done(
     stopped.length === 0 ? 'no member is running on this machine' : `stopped ${stopped.join(', ')}; their data is kept`,
   );
 }

@@ -15,9 +15,10 @@ import {
   timerStopsAtLogout,
   timerUnitName,
 } from '../../operations/upkeep/timer.js';
-import { findMembersNeedingSshAgent } from '../../operations/upkeep/timer-login.js';
+import { checkUnattendedLogin } from '../../operations/upkeep/timer-login.js';
 import { formatIsoSeconds, runUpkeep } from '../../operations/upkeep/upkeep.js';
 import type { Plan } from '../../plan/plan.js';
+import { runtimeFor } from '../../runtime/runtimes.js';
 import { storeErrorHint } from '../../store-hints.js';
 import { usageError } from '../../usage.js';
 import { pkiFolder } from '../../workspace/layout.js';
@@ -34,6 +35,7 @@ import type { Context } from './command.js';
 import { findHostInstallation } from './on-host.js';
 import { type Options, resolveOptionalPath } from './options.js';
 import { readPlan } from './plan-file.js';
+import { runUpkeepGuarded } from './upkeep-guard.js';
 
 /** `quorate upkeep`: exit code 1 if a task failed. */
 export async function upkeepCommand(context: Context, given: Options): Promise<ExitCode> {
@@ -41,16 +43,20 @@ export async function upkeepCommand(context: Context, given: Options): Promise<E
   const installation = await findHostInstallation(context, given);
   if (installation !== undefined) return upkeepOnHost(context, given, installation);
   const plan = await readPlan(context);
-  if (given.install === true) return install(context, given, plan);
   if (given.uninstall === true) return uninstall(context, plan);
   if (given.status === true) return showStatus(context, given, plan);
+  const run = given.install === true ? install : runTasks;
+  return runUpkeepGuarded(context, given, async () => run(context, given, await readPlan(context)));
+}
+
+async function runTasks(context: Context, given: Options, plan: Plan): Promise<ExitCode> {
   const { terminal } = context;
   const isJson = given.json === true;
   let isQuiet = true;
   const results = await runUpkeep(context, plan, {
     did: (text) => {
       isQuiet = false;
-      if (!isJson) terminal.result(text);
+      if (!isJson) terminal.finding(text);
     },
     failed: (task, error) => {
       isQuiet = false;
@@ -65,7 +71,7 @@ export async function upkeepCommand(context: Context, given: Options): Promise<E
 async function upkeepOnHost(context: Context, given: Options, installation: HostInstallation): Promise<ExitCode> {
   const { terminal } = context;
   const settings = installation.upkeep;
-  if (settings === undefined || given.install || given.uninstall || given.status || given.json)
+  if (settings === undefined || given.install || given.uninstall || given.status || given.json || given.identity)
     throw usageError(
       "on a member's host, upkeep takes no options: quorate deploy configures it from upkeep.onHosts",
       'quorate status shows its results',
@@ -93,6 +99,8 @@ const codeOf = (results: UpkeepResults): ExitCode =>
 function refuseMixtures(given: Options): void {
   const chosen = (['install', 'uninstall', 'status'] as const).filter((name) => given[name] === true);
   if (chosen.length > 1) throw usageError(`${chosen.map((name) => `--${name}`).join(' and ')} exclude each other`);
+  if (given.identity !== undefined && (given.status || given.uninstall))
+    throw usageError(`--identity and --${chosen[0]} exclude each other`);
   if (given.caPassphraseFile === undefined || given.install === true) return;
   throw usageError('--ca-passphrase-file needs --install', 'quorate upkeep --ca-passphrase-fd 3 3< FILE');
 }
@@ -101,10 +109,12 @@ async function install(context: Context, given: Options, plan: Plan): Promise<Ex
   const { terminal, dir, flag } = context;
   const passphraseFile = resolveOptionalPath(given.caPassphraseFile);
   if (passphraseFile !== undefined) await checkPassphraseFile(passphraseFile, dir);
-  const options = { plan, dir, passphraseFile };
+  const identityFile = resolveOptionalPath(given.identity);
+  if (identityFile !== undefined) await checkIdentityFile(identityFile, plan);
+  const options = { plan, dir, passphraseFile, identityFile };
   if (hasSystemd()) {
     await installTimer(options);
-    terminal.result(
+    terminal.finding(
       `installed ${timerUnitName(plan)}; next run ${formatIsoSeconds((await nextTimerRun(plan, dir)) ?? context.now())}`,
     );
     if (timerStopsAtLogout())
@@ -113,16 +123,19 @@ async function install(context: Context, given: Options, plan: Plan): Promise<Ex
     terminal.say('this machine does not run systemd; add this line with crontab -e:');
     terminal.result(cronLine(options));
   }
-  const refused = await findMembersNeedingSshAgent(context, plan);
-  if (refused.length > 0) {
-    terminal.warn(
-      `the timer has no SSH agent, and can't log in to ${refused.join(', ')} without one, so it can't deliver renewed certificates`,
-    );
-    terminal.hint('set cluster.ssh.key in the plan to a key without a passphrase');
+  for (const { what, hint } of (await runtimeFor(plan).driver.isDeployed(dir))
+    ? await checkUnattendedLogin(plan, context)
+    : []) {
+    terminal.warn(`${what}, so renewed certificates will not reach the hosts`);
+    if (hint !== undefined) terminal.hint(hint);
   }
+  if (identityFile === undefined && (plan.admins?.length ?? 0) > 1)
+    terminal.warn(
+      'upkeep will stop when another administrator changes the cluster; add --identity FILE, with your age key',
+    );
   const authority = await authorityState(join(dir, pkiFolder));
   if (passphraseFile === undefined && authority.state === 'whole' && authority.keyIsEncrypted) {
-    const again = `quorate upkeep --install --ca-passphrase-file FILE${flag}`;
+    const again = `quorate upkeep --install --ca-passphrase-file FILE${identityFile === undefined ? '' : ` --identity ${quoteShellIfNeeded(identityFile)}`}${flag}`;
     terminal.say(`the CA key has a passphrase: certificates are renewed only with a file that contains it: ${again}`);
     terminal.say(
       'without that file, upkeep starts failing 30 days before a certificate expires; quorate cert renew prompts for the passphrase',
@@ -131,16 +144,30 @@ async function install(context: Context, given: Options, plan: Plan): Promise<Ex
   return exitCodes.done;
 }
 
-/** @throws WizardError `files-refused` if others can read it, PkiError `passphrase-wrong` */
-async function checkPassphraseFile(path: string, dir: string): Promise<void> {
+/** @param content says what the file should contain @throws WizardError `files-refused` */
+async function requirePrivateFile(path: string, content: string): Promise<void> {
   const refuse = (what: string, hint: string, cause?: unknown): never => {
     throw new WizardError('files-refused', `${path} ${what}`, { hint, cause });
   };
-  const found = await stat(path).catch((cause: Error) =>
-    refuse(`can't be read: ${cause.message}`, 'its first line is the passphrase of the CA key', cause),
-  );
-  if (!found.isFile()) refuse('is not a regular file', 'its first line is the passphrase of the CA key');
+  const found = await stat(path).catch((cause: Error) => refuse(`can't be read: ${cause.message}`, content, cause));
+  if (!found.isFile()) refuse('is not a regular file', content);
   if ((found.mode & 0o077) !== 0) refuse('can be read by other users', `chmod 600 ${quoteShellIfNeeded(path)}`);
+}
+
+/** @throws WizardError `files-refused` unless it is private, and has the key of an administrator */
+async function checkIdentityFile(path: string, { admins = [] }: Plan): Promise<void> {
+  await requirePrivateFile(path, 'name the file that age-keygen has written');
+  const { readIdentity, recipientsOf } = await import('../../packaging/age.js');
+  const recipients = await recipientsOf(await readIdentity(path));
+  if (admins.some(({ key }) => recipients.includes(key))) return;
+  throw new WizardError('files-refused', `${path} is not the key of an administrator in the plan`, {
+    hint: 'add its public key to admins in the plan, and run quorate apply',
+  });
+}
+
+/** @throws WizardError `files-refused` if others can read it, PkiError `passphrase-wrong` */
+async function checkPassphraseFile(path: string, dir: string): Promise<void> {
+  await requirePrivateFile(path, 'its first line is the passphrase of the CA key');
   // `readSecretFromFd` closes the descriptor.
   const passphrase = await readSecretFromFd('--ca-passphrase-fd', String(openSync(path, 'r')));
   await (await openAuthority(join(dir, pkiFolder), passphrase)).close();

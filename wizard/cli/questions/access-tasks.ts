@@ -6,7 +6,7 @@ import { type Plan, type Role, rootUserAndRole } from '../../plan/plan.js';
 import { rolePresets } from '../../plan/presets.js';
 import { expiryRule, parseDuration } from '../../plan/until.js';
 import { rootExistsFinding } from './answers.js';
-import { type Answers, type Question, textAnswer } from './question.js';
+import { type Answers, type ChoiceQuestion, type Question, textAnswer } from './question.js';
 import { checkPathExists, createChoiceQuestion, createTextQuestion, type MenuTask, validatePlanEdit } from './task.js';
 
 // The wizard's tasks for users and roles.
@@ -14,7 +14,7 @@ import { checkPathExists, createChoiceQuestion, createTextQuestion, type MenuTas
 const grantsOf = ({ permissions }: Role): string =>
   formatPermissions(toEffectivePermissions(permissions.map(fromPlanPermission))).join(', ') || 'no permissions yet';
 
-const roleQuestion = ({ access }: Plan): Question =>
+export const roleQuestion = ({ access }: Plan): ChoiceQuestion =>
   createChoiceQuestion('role', 'Role', [
     ...access.roles.map((role) => [role.name, role.name, grantsOf(role)] as const),
     [rootUserAndRole, rootUserAndRole, 'everything, including users, roles and members'],
@@ -37,7 +37,7 @@ export function userTasks(plan: Plan): readonly MenuTask[] {
   const invitation: MenuTask = {
     id: 'invite-user',
     label: 'invite a user',
-    description: 'with a link; the user generates the key, and quorate portal must be running',
+    description: 'with a link; the key is generated on their machine',
     questions: adding.questions,
     confirmation: 'here',
     command: ({ name, role }) => ['invite', String(name), '--role', String(role)],
@@ -64,7 +64,7 @@ export function userTasks(plan: Plan): readonly MenuTask[] {
     confirmation: 'by the command',
     command: ({ name }) => ['user', 'remove', String(name)],
   };
-  return users.length === 0 ? [adding, invitation, approval] : [adding, invitation, approval, removal];
+  return users.length === 0 ? [invitation, adding, approval] : [invitation, adding, approval, removal];
 }
 
 const accessQuestion = createChoiceQuestion('access', 'Access', [

@@ -1,10 +1,17 @@
+import { homedir } from 'node:os';
 import { WizardError } from '../../errors.js';
 import type { Finding } from '../../finding.js';
+import type { ReleaseOptions } from '../../packaging/release.js';
+import { applicationAccess, applicationNames } from '../../plan/applications.js';
 import { defaultKubernetes, podMember } from '../../plan/kubernetes-schema.js';
 import { type ParsedPlan, parsePlan } from '../../plan/parse.js';
-import { defaultPki, planVersion } from '../../plan/values.js';
+import type { NewMember, Plan } from '../../plan/plan.js';
+import { addressFields } from '../../plan/server-addresses.js';
+import { parseServerList, type ServerList } from '../../plan/server-list.js';
+import { accessTypes, defaultPki, planVersion } from '../../plan/values.js';
+import type { ServerFacts } from '../../runtime/ssh/survey.js';
 import { parseMemberLine } from './member-line.js';
-import { type Answers, textAnswer } from './question.js';
+import { type Answers, type TextQuestion, textAnswer } from './question.js';
 
 // Converts answers to a plan, using the plan's own parser.
 
@@ -15,7 +22,32 @@ export const rootExistsFinding: Finding = { what: 'user root exists in every clu
 /** The answer that means "no user". */
 export const noUserAnswer = '-';
 
-export const memberCount = (answers: Answers): number => Number(textAnswer(answers, 'count', '0'));
+/** The answer for a release that needs no option. */
+export const automaticRelease = 'automatic';
+
+/** The servers as they were typed; undefined if the members have none, or they are not known yet. */
+export const serversText = ({ run, servers }: Answers): string | undefined =>
+  run === 'service' ? 'localhost' : typeof servers === 'string' ? servers : undefined;
+
+function serverList(answers: Answers): ServerList | undefined {
+  const text = serversText(answers);
+  return text === undefined ? undefined : parseServerList(text);
+}
+
+/** The ids of the members' questions. One for a server contains its destination, so that its answer is never used for another. */
+export const memberIds = (answers: Answers): readonly string[] =>
+  serverList(answers)?.servers.map(({ destination }, at) => `member${at + 1} ${destination}`) ??
+  indexesUpTo(Number(textAnswer(answers, 'count', '0'))).map((index) => `member${index}`);
+
+/** The id of the answer that the servers are not checked, and get no installation. */
+export const uncheckedId = (answers: Answers): string => `unchecked ${serversText(answers)}`;
+
+export function releaseFromAnswers(answers: Answers): ReleaseOptions {
+  const [etcd, node] = ['etcd', 'node'].map((id) =>
+    textAnswer(answers, id, automaticRelease).replace(/^~(?=\/)/, homedir()),
+  );
+  return { ...(etcd !== automaticRelease && { etcd }), ...(node !== automaticRelease && { node }) };
+}
 
 const indexesUpTo = (count: number): number[] => Array.from({ length: count }, (_, index) => index + 1);
 
@@ -43,48 +75,80 @@ export function answeredUsers(answers: Answers): readonly UserAnswers[] {
 
 const roleNames: Readonly<Record<string, string>> = { readwrite: 'writer', read: 'reader' };
 
-/** A role for each user; `root` needs none. */
-function accessOf(users: readonly UserAnswers[]): object {
-  const owners = users.filter(({ access }) => access !== 'root');
+/** Begins the answer of a user who gets an existing role. */
+export const existingRolePrefix = 'role ';
+
+/** The application's user and role, then each further user, with a new role unless they get an existing one. */
+export function accessOf(answers: Answers, users = answeredUsers(answers)): Plan['access'] {
+  const application = applicationNames.find((name) => name === answers.purpose);
+  const first = application === undefined ? { roles: [], users: [] } : applicationAccess(application);
   const roleOf = ({ name, access }: UserAnswers): string =>
-    access === 'root' ? 'root' : `${name}-${roleNames[access]}`;
+    access in roleNames ? `${name}-${roleNames[access]}` : access.replace(existingRolePrefix, '');
+  const roles = users.flatMap((user) =>
+    accessTypes
+      .filter((access) => access === user.access)
+      .map((access) => ({ name: roleOf(user), permissions: [{ access, prefix: user.prefix }] })),
+  );
   return {
-    roles: owners.map((user) => ({ name: roleOf(user), permissions: [{ access: user.access, prefix: user.prefix }] })),
-    users: users.map((user) => ({ name: user.name, roles: [roleOf(user)], password: user.password })),
+    roles: [...first.roles, ...roles],
+    users: [
+      ...first.users,
+      ...users.map((user) => ({ name: user.name, roles: [roleOf(user)], password: user.password })),
+    ],
   };
+}
+
+function membersOf(answers: Answers, facts: readonly ServerFacts[]): readonly NewMember[] {
+  const servers = serverList(answers)?.servers ?? [];
+  return memberIds(answers).flatMap((id, at): NewMember[] => {
+    if (answers[id] === undefined) return [];
+    const line = parseMemberLine(textAnswer(answers, id), `m${at + 1}`);
+    const [ssh = line.host, server] = [servers[at]?.destination, facts[at]];
+    const login = answers.run === 'service' || server?.isThisMachine ? { local: true } : ssh !== line.host && { ssh };
+    return [{ ...line, ...login, ...(server && addressFields(line.host, server, server.address)) }];
+  });
+}
+
+function sshFields(answers: Answers): Pick<Plan['cluster'], 'ssh'> {
+  const { servers = [], ssh: options } = serverList(answers) ?? {};
+  // A user whom all servers share is also the one for members that are added later.
+  const [user, ...others] = new Set(servers.map((server) => server.user));
+  const ssh = { ...(user !== undefined && others.length === 0 && { user }), ...options };
+  return Object.keys(ssh).length === 0 ? {} : { ssh };
 }
 
 /**
  * The plan of the answers so far, with the others left out.
  *
+ * @param facts what the servers reported, if they were checked
  * @throws WizardError `plan-refused`, `answer-refused`
  */
-export function planFromAnswers(answers: Answers): ParsedPlan {
-  const lines = indexesUpTo(memberCount(answers)).map((index) => answers[`member${index}`]);
-  const typed = lines.flatMap((line, at) => (typeof line === 'string' ? [parseMemberLine(line, `m${at + 1}`)] : []));
-  const [name, namespace] = [
-    textAnswer(answers, 'cluster'),
-    textAnswer(answers, 'namespace', defaultKubernetes.namespace),
-  ];
-  const isStatefulSet = answers.run === 'statefulset';
-  const pods = Array.from({ length: Math.max(1, memberCount(answers)) }, (_, ordinal) =>
-    podMember(name, namespace, ordinal),
+export function planFromAnswers(answers: Answers, facts: readonly ServerFacts[] = []): ParsedPlan {
+  const name = textAnswer(answers, 'cluster');
+  const namespace = textAnswer(answers, 'namespace', defaultKubernetes.namespace);
+  const run = answers.run === 'service' ? 'systemd' : answers.run;
+  const pods = indexesUpTo(Math.max(1, memberIds(answers).length)).map((index) =>
+    podMember(name, namespace, index - 1),
   );
-  const members = isStatefulSet ? pods : typed;
+  const members: readonly Partial<NewMember>[] = run === 'statefulset' ? pods : membersOf(answers, facts);
   const image = answers.engine === 'included' && answers.image !== undefined ? { image: answers.image } : {};
+  // Without an instance, the member's release would replace this machine's own quorate command in /usr/local/bin.
+  const needsInstance = run === 'systemd' && answers.engine === 'included' && members.some(({ local }) => local);
   const plan = {
     version: planVersion,
     cluster: {
       name,
       engine: answers.engine,
-      run: answers.run,
-      ...(isStatefulSet && { ...image, kubernetes: { ...defaultKubernetes, namespace } }),
+      run,
+      ...(needsInstance && { instance: 'store' }),
+      ...sshFields(answers),
+      ...(run === 'statefulset' && { ...image, kubernetes: { ...defaultKubernetes, namespace } }),
     },
     // A placeholder until the first member is known, so that every other rule can be checked already.
     members: members.length > 0 ? members : [{ name: 'm1', host: 'm1' }],
-    pki: defaultPki,
-    access: accessOf(answeredUsers(answers)),
-    ...(answers.run === 'systemd' && { upkeep: { onHosts: true } }),
+    pki: { ...defaultPki, certDays: Number(answers.certDays ?? defaultPki.certDays) },
+    access: accessOf(answers),
+    ...(run === 'systemd' && { upkeep: { onHosts: true } }),
   };
   return parsePlan(plan, 'the answers');
 }
@@ -100,10 +164,19 @@ export function chosenPasswords(answers: Answers): ReadonlyMap<string, string> {
 }
 
 /** Why the plan's rules refuse the answers, if they do. */
-export const validateAnswers = (answers: Answers): Finding | undefined =>
+const validateAnswers = (answers: Answers): Finding | undefined =>
   catchAsFinding(() => {
     planFromAnswers(answers);
   });
+
+/** A question whose answer the plan's rules check. */
+export const planQuestion = (answers: Answers, id: string, message: string, proposal: string): TextQuestion => ({
+  kind: 'text',
+  id,
+  message,
+  default: proposal,
+  check: async (value) => validateAnswers({ ...answers, [id]: value }),
+});
 
 /** Returns the first validation error that `parse` throws as a finding; undefined if it succeeds. */
 export function catchAsFinding(parse: () => void): Finding | undefined {

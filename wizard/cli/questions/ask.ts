@@ -1,3 +1,4 @@
+import { setTimeout as delay } from 'node:timers/promises';
 import type { DistinctQuestion } from 'inquirer';
 import { WizardError } from '../../errors.js';
 import type { Finding } from '../../finding.js';
@@ -67,6 +68,7 @@ function promptOf(question: Question): Prompt {
         name,
         message: fitted(question),
         default: question.default,
+        ...(question.isList && { prefill: 'editable' }),
         validate: validator(question),
       };
     case 'choice':
@@ -104,29 +106,50 @@ async function prompt(question: Prompt, signal: AbortSignal): Promise<Answer> {
 /** inquirer throws this error when Ctrl-C or Ctrl-D is typed. */
 const isExit = (error: unknown): boolean => error instanceof Error && error.name === 'ExitPromptError';
 
+let ignoresTypeAhead = false;
+const drainMs = 50;
+
+/** Keeps what is typed during a slow check from answering the next question, which the user has not seen yet. */
+export function ignoreTypeAhead(): void {
+  ignoresTypeAhead = true;
+}
+
+async function drainInput(): Promise<void> {
+  ignoresTypeAhead = false;
+  process.stdin.resume();
+  await delay(drainMs);
+  process.stdin.pause();
+}
+
 async function askOnScreen(question: Question, mayGoBack: boolean): Promise<Answer | typeof backAnswer> {
+  if (ignoresTypeAhead) await drainInput();
   const goingBack = new AbortController();
   const { signal } = goingBack;
   const onKey = (_: unknown, key: { readonly name?: string } | undefined): void => {
     if (mayGoBack && key?.name === 'escape') goingBack.abort();
   };
+  // inquirer submits the first line of a paste, and drops the others.
+  let furtherLines = '';
+  const onData = (chunk: Buffer | string): void => {
+    const [, rest] = /[\r\n](.*)/s.exec(String(chunk)) ?? [];
+    if (rest !== undefined) furtherLines = ` ${rest.replace(/\s+/g, ' ')}`;
+  };
+  if (question.kind === 'text' && question.isList) process.stdin.prependListener('data', onData);
   process.stdin.on('keypress', onKey);
   try {
     const answer = await prompt(promptOf(question), signal);
-    return typeof answer === 'string' && question.kind !== 'secret' ? answer.trim() : answer;
+    return typeof answer === 'string' && question.kind !== 'secret' ? (answer + furtherLines).trim() : answer;
   } catch (error) {
     if (signal.aborted) return backAnswer;
     throw error;
   } finally {
-    process.stdin.off('keypress', onKey);
+    process.stdin.off('keypress', onKey).off('data', onData);
   }
 }
 
-function cancelled(question: Question, cause: unknown): WizardError {
-  const asksAgain = question.kind === 'secret' || question.id === 'change';
-  const hint = asksAgain ? 'the same command asks again' : 'quorate init asks again';
-  return new WizardError('cancelled', 'cancelled: nothing was written', { hint, cause });
-}
+/** A prompt does not know what was done before it; a caller that does can say so. */
+const cancelled = (cause: unknown): WizardError =>
+  new WizardError('cancelled', 'cancelled', { hint: 'the same command asks again', cause, atPrompt: true });
 
 /** Prompts with inquirer, or line by line in plain mode. Secrets always use inquirer, which hides the input. */
 export const prompter: Prompter = {
@@ -136,7 +159,7 @@ export const prompter: Prompter = {
       return await whilePrompting(() => (plain ? askWithPlainPrompt : askOnScreen)(question, mayGoBack));
     } catch (error) {
       if (!isExit(error) && !(error instanceof EndOfInputError)) throw error;
-      throw cancelled(question, error);
+      throw cancelled(error);
     }
   },
 };

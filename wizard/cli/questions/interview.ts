@@ -17,11 +17,14 @@ export class Interview {
   readonly #prompter: Prompter;
   readonly #surroundings: InterviewEnvironment;
   /** Every answer so far, also withdrawn ones: the default when its question comes again. */
-  readonly #said: Record<string, Answer> = {};
+  readonly #said: Record<string, Answer>;
   readonly #reopened = new Set<string>();
-  #known: Answers = {};
+  #known: Answers;
 
-  constructor(prompter: Prompter, surroundings: InterviewEnvironment) {
+  /** @param given answers from the command line */
+  constructor(prompter: Prompter, surroundings: InterviewEnvironment, given: Answers = {}) {
+    this.#known = given;
+    this.#said = { ...given };
     this.#prompter = prompter;
     this.#surroundings = surroundings;
   }
@@ -36,7 +39,12 @@ export class Interview {
         withDefaultAnswer(state.open, this.#said[state.open.id]),
         last !== undefined,
       );
-      if (answer !== backAnswer) this.#learn(state.open.id, answer);
+      const { open } = state;
+      const { reopens } = (open.kind === 'choice' && open.choices.find(({ value }) => value === answer)) || {};
+      if (reopens !== undefined) {
+        this.#surroundings.checks.forgetFailures();
+        for (const id of reopens) this.reopen(id);
+      } else if (answer !== backAnswer) this.#learn(open.id, answer);
       else if (last !== undefined) this.reopen(last.id);
     }
   }

@@ -1,6 +1,7 @@
 // What the wizard offers once it has a plan.
 
 import { join } from 'node:path';
+import { quoteShellIfNeeded } from '#templates';
 import type { Plan } from '../../plan/plan.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
 import { membersFolder } from '../../workspace/layout.js';
@@ -8,11 +9,8 @@ import { membersFolder } from '../../workspace/layout.js';
 /** Whether the wizard starts the members itself; otherwise it offers to deploy them. */
 export const runsLocally = ({ cluster }: Plan): boolean => cluster.run === 'local';
 
-export const applyLabel = (plan: Plan): string =>
-  runsLocally(plan) ? 'apply the plan and start the members' : 'apply the plan';
-
 /**
- * Whether the wizard asks for a CA passphrase. It does not for local members: `quorate cert passphrase` can add one
+ * Whether the wizard asks for a CA passphrase when the answers come from a file. It does not for local members: `quorate cert passphrase` can add one
  * later.
  */
 export const shouldEncryptCaKey = (plan: Plan): boolean => !runsLocally(plan) && plan.pki.key === undefined;
@@ -26,15 +24,17 @@ export function installInstructions(
   plan: Plan,
   dir: string,
   flag: string,
+  deployOptions: readonly string[] = [],
 ): { readonly intro: string; readonly lines: readonly string[] } {
   const { run, engine, image } = plan.cluster;
   const install = runtimeFor(plan).texts.deliver(dir, flag) ?? `quorate status${flag}`;
+  if (run === 'local') return { intro: 'next, to start it:', lines: [`quorate up --detach${flag}`] };
   if (run === 'external') return { intro: 'next:', lines: [install] };
   if (run !== 'statefulset') {
     const intro = `each host's certificates and ${run === 'systemd' ? 'units' : 'manifest'} are in ${join(dir, membersFolder)}/NAME/\nnext, to install them:`;
     const forKubernetes =
       run === 'static-pod' ? [`quorate kubeadm${flag} >kubeadm.yaml    # if it is for Kubernetes`] : [];
-    return { intro, lines: [...forKubernetes, install] };
+    return { intro, lines: [...forKubernetes, [install, ...deployOptions.map(quoteShellIfNeeded)].join(' ')] };
   }
   if (engine === 'etcd')
     return {

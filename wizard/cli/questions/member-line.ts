@@ -3,7 +3,7 @@ import { urlHost } from '../../plan/address.js';
 import { quoteValue } from '../../shown.js';
 
 /** A member as it is typed: name, address, ports. */
-interface MemberLine {
+export interface MemberLine {
   readonly name: string;
   readonly host: string;
   readonly clientPort: number;

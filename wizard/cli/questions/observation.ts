@@ -1,23 +1,38 @@
 import { existsSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
-import { findInPath } from '../../find-in-path.js';
-import type { PortProbe } from '../../runtime/local/ports.js';
+import { findEtcdTool } from '../../engine/etcd-tools.js';
+import type { WizardError } from '../../errors.js';
+import type { Finding } from '../../finding.js';
+import type { ReleaseOptions } from '../../packaging/release.js';
+import type { Plan } from '../../plan/plan.js';
+import type { PortProbe } from '../../runtime/ports.js';
+import type { ServerFacts } from '../../runtime/ssh/survey.js';
 
 /** What the defaults depend on. */
 export interface MachineFacts {
-  /** This machine's externally reachable address, preferably IPv4; undefined if it has none. */
-  readonly address: string | undefined;
   readonly hasSystemd: boolean;
-  readonly hasKubelet: boolean;
   readonly hasEtcd: boolean;
+}
+
+/** Checks of servers and downloads. Each remembers its results, because the questions are worked out again after each answer. */
+export interface SetupChecks {
+  /** Logs in. @param servers as they were typed */
+  survey(servers: string): Promise<readonly ServerFacts[] | WizardError>;
+  /** Gets the release, and checks the hosts. */
+  preflight(plan: Plan, release: ReleaseOptions): Promise<WizardError | undefined>;
+  renewalObstacles(plan: Plan): Promise<readonly Finding[]>;
+  forgetFailures(): void;
 }
 
 /** The inputs of the questions besides the answers. */
 export interface InterviewEnvironment {
   readonly probe: PortProbe;
   readonly observed: MachineFacts;
+  readonly checks: SetupChecks;
+  readonly now: Date;
 }
 
+/** This machine's externally reachable address, preferably IPv4; undefined if it has none. */
 export function detectHostAddress(): string | undefined {
   const all = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
   const others = all.filter(({ internal, address }) => !internal && !address.toLowerCase().startsWith('fe80:'));
@@ -26,8 +41,6 @@ export function detectHostAddress(): string | undefined {
 
 /** Inspects this machine without changing anything. */
 export const gatherMachineFacts = async (): Promise<MachineFacts> => ({
-  address: detectHostAddress(),
   hasSystemd: existsSync('/run/systemd/system'),
-  hasKubelet: (await findInPath('kubelet')) !== undefined || existsSync('/var/lib/kubelet/config.yaml'),
-  hasEtcd: (await findInPath('etcd')) !== undefined,
+  hasEtcd: (await findEtcdTool('etcd')) !== undefined,
 });

@@ -41,7 +41,7 @@ function menuLines(question: ChoiceQuestion): readonly string[] {
 
 function proposal(question: Question): string {
   if (question.kind === 'yes-no') return `yes or no, Enter: ${question.default ? 'yes' : 'no'}`;
-  if (question.kind !== 'choice') return `Enter: ${question.default}`;
+  if (question.kind !== 'choice') return question.default === '' ? 'no default' : `Enter: ${question.default}`;
   const preset = question.choices.findIndex(({ value }) => value === question.default);
   return hasNumericLabels(question)
     ? `one of these, Enter: ${question.choices[preset]?.label}`

@@ -1,3 +1,4 @@
+import type { WizardError } from '../../errors.js';
 import type { Finding } from '../../finding.js';
 
 // Questions are plain data that ask.ts displays, so tests and answers files need no terminal.
@@ -9,6 +10,8 @@ export type Answers = Readonly<Record<string, Answer>>;
 interface Asked {
   readonly id: string;
   readonly message: string;
+  /** Printed before it. */
+  readonly explanation?: string;
   /** Its default is taken without asking; it can be changed before anything is written. */
   readonly assumed?: boolean;
 }
@@ -16,13 +19,25 @@ interface Asked {
 export interface TextQuestion extends Asked {
   readonly kind: 'text';
   readonly default: string;
+  /** A list may be pasted in several lines, and an earlier answer can be edited. */
+  readonly isList?: true;
   check(value: string): Promise<Finding | undefined>;
+}
+
+export interface Choice {
+  readonly value: string;
+  readonly label: string;
+  readonly description: string;
+  /** Set if it is no answer: these questions are asked again, and failed checks are repeated. */
+  readonly reopens?: readonly string[];
 }
 
 export interface ChoiceQuestion extends Asked {
   readonly kind: 'choice';
   readonly default: string;
-  readonly choices: readonly { readonly value: string; readonly label: string; readonly description: string }[];
+  readonly choices: readonly Choice[];
+  /** The failed check that it asks about. */
+  readonly failure?: WizardError;
 }
 
 interface YesNoQuestion extends Asked {
@@ -60,3 +75,6 @@ export interface Prompter {
   /** @throws WizardError `cancelled` */
   ask(question: Question, mayGoBack: boolean): Promise<Answer | typeof backAnswer>;
 }
+
+/** The question, with its default taken without asking. */
+export const assumed = (question: Question, isAssumed = true): Question => ({ ...question, assumed: isAssumed });

@@ -1,7 +1,18 @@
 import { fromPlanPermission, toEffectivePermissions } from '../../access/rights.js';
 import { formatPermissions } from '../../access/words.js';
-import { type EngineName, type Plan, type RunMode, rootUserAndRole, type User } from '../../plan/plan.js';
+import {
+  backupSettings,
+  type EngineName,
+  hasHostUpkeep,
+  type Member,
+  type Plan,
+  quorumSize,
+  type RunMode,
+  rootUserAndRole,
+  type User,
+} from '../../plan/plan.js';
 import { pluralize } from '../../shown.js';
+import type { Fact } from '../layout.js';
 import { printMemberLine } from './member-line.js';
 
 export const engineLabels: Readonly<Record<EngineName, string>> = { included: 'included store', etcd: 'etcd' };
@@ -23,15 +34,30 @@ function permissionsOf({ access }: Plan, { roles }: User): string {
   return formatPermissions(toEffectivePermissions(permissions.map(fromPlanPermission))).join(', ') || 'no permissions';
 }
 
+function memberLine(member: Member): string {
+  const login = member.local ? ', this machine' : member.ssh === undefined ? '' : `, ssh ${member.ssh}`;
+  return printMemberLine(member) + login;
+}
+
 /** A new cluster in a few lines, for the user to confirm. */
-export function summarizePlan(plan: Plan): readonly string[] {
+export function summarizePlan(plan: Plan): readonly Fact[] {
   const { cluster, members, access } = plan;
-  const { users } = access;
-  const more = users.length - usersShownMax;
+  const more = access.users.length - usersShownMax;
+  const tolerated = members.length - quorumSize(members.length);
+  const size = `${pluralize(members.length, 'member')} ${runModeNames[cluster.run]}`;
+  const tolerance =
+    cluster.run === 'local' ? '' : `; tolerates ${tolerated === 0 ? 'no failure' : pluralize(tolerated, 'failure')}`;
+  const users = access.users.slice(0, usersShownMax).map((user) => `${user.name}: ${permissionsOf(plan, user)}`);
   return [
-    `cluster ${cluster.name}: ${engineLabels[cluster.engine]}, ${pluralize(members.length, 'member')} ${runModeNames[cluster.run]}`,
-    ...members.map((member) => `  ${printMemberLine(member)}`),
-    ...users.slice(0, usersShownMax).map((user) => `  user ${user.name}: ${permissionsOf(plan, user)}`),
-    ...(more > 0 ? [`  and ${pluralize(more, 'more user')}`] : []),
+    ['Cluster', `${cluster.name}: ${engineLabels[cluster.engine]}, ${size}${tolerance}`],
+    ['Members', ...members.map(memberLine)],
+    [
+      'Users',
+      ...(users.length === 0 ? ['only root'] : users),
+      ...(more > 0 ? [`and ${pluralize(more, 'more user')}`] : []),
+    ],
+    ...(hasHostUpkeep(plan)
+      ? [['Backups', `every ${pluralize(backupSettings(plan).everyHours, 'hour')}, on the servers`] as const]
+      : []),
   ];
 }

@@ -21,6 +21,16 @@ export interface MenuTask {
   readonly command: (answers: Answers) => readonly string[];
 }
 
+/** A task without questions. */
+export const commandTask = (label: string, description: string, words: readonly string[]): MenuTask => ({
+  id: label,
+  label,
+  description,
+  questions: [],
+  confirmation: 'not needed',
+  command: () => words,
+});
+
 /** Rejects invisible characters, because the answers are shown as a command to confirm. */
 const invisibleFinding = (value: string): Finding | undefined =>
   escapeInvisible(value) === value

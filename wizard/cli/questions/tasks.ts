@@ -1,15 +1,17 @@
 import type { Finding } from '../../finding.js';
 import { withMember } from '../../plan/edit-text.js';
 import { podMember } from '../../plan/kubernetes-schema.js';
+import { namespaceOf } from '../../plan/namespace.js';
 import { localPorts, type Plan } from '../../plan/plan.js';
-import { namespaceOf } from '../../runtime/statefulset/kubectl.js';
 import type { RotationStage } from '../../workspace/rotation-stage.js';
 import { roleTasks, userTasks } from './access-tasks.js';
+import { canDeployOverSsh, runsLocally } from './last-steps.js';
 import { parseMemberLine } from './member-line.js';
 import { textAnswer } from './question.js';
 import {
   checkPathAbsent,
   checkPathExists,
+  commandTask,
   createChoiceQuestion,
   createTextQuestion,
   type MenuTask,
@@ -25,11 +27,17 @@ export interface ExistingCluster {
   readonly stage: RotationStage;
 }
 
+function nextMemberName({ members }: Plan): string {
+  let number = members.length + 1;
+  while (members.some(({ name }) => name === `m${number}`)) number += 1;
+  return `m${number}`;
+}
+
+/** Empty for servers, whose addresses can't be guessed. */
 function nextMemberLine(plan: Plan): string {
   const { cluster, members } = plan;
-  const name = `m${members.length + 1}`;
-  if (cluster.run === 'local') return `${name} 127.0.0.1:${localPorts(members.length).clientPort}`;
-  if (cluster.run !== 'statefulset') return `${name} ${name}`;
+  if (cluster.run === 'local') return `${nextMemberName(plan)} 127.0.0.1:${localPorts(members.length).clientPort}`;
+  if (cluster.run !== 'statefulset') return '';
   const pod = podMember(cluster.name, namespaceOf(plan), members.length);
   return `${pod.name} ${pod.host}`;
 }
@@ -38,15 +46,28 @@ function memberTasks(plan: Plan): readonly MenuTask[] {
   const { cluster, members } = plan;
   if (cluster.run === 'external') return [];
   const proposal = nextMemberLine(plan);
+  const withName = (line: string): string => (/\s/.test(line) ? line : `${nextMemberName(plan)} ${line}`);
   const lineFinding = (line: string): Finding | undefined =>
-    validatePlanEdit(plan, (text) => withMember(text, { ...parseMemberLine(line), joins: true }));
+    validatePlanEdit(plan, (text) =>
+      withMember(text, { ...parseMemberLine(withName(line).replace(/(?<= )\S+@/, '')), joins: true }),
+    );
   const adding: MenuTask = {
     id: 'add-member',
     label: 'add a member',
-    description: 'joins as a learner, and becomes a voter once it has caught up',
-    questions: [createTextQuestion('member', 'Name and address', proposal, lineFinding)],
+    description:
+      members.length % 2 === 0
+        ? 'joins as a learner, and becomes a voter once it has caught up'
+        : 'add two to tolerate one more failure; each joins as a learner, and then becomes a voter',
+    questions: [
+      createTextQuestion(
+        'member',
+        canDeployOverSsh(plan) ? 'Server, as USER@HOST or an address' : 'Name and address',
+        proposal,
+        lineFinding,
+      ),
+    ],
     confirmation: 'here',
-    command: (answers) => ['member', 'add', ...textAnswer(answers, 'member').trim().split(/\s+/)],
+    command: (answers) => ['member', 'add', ...withName(textAnswer(answers, 'member').trim()).split(/\s+/)],
   };
   const onOne = (verb: string, label: string, description: string): MenuTask => ({
     id: `${verb}-member`,
@@ -70,7 +91,7 @@ function memberTasks(plan: Plan): readonly MenuTask[] {
   ];
 }
 
-const renewal: MenuTask = {
+export const renewal: MenuTask = {
   id: 'renew',
   label: 'renew certificates',
   description: 'keeps the existing keys; members on this machine reload them',
@@ -89,7 +110,7 @@ const finishing = createChoiceQuestion('how', 'The new CA signs, the old one is 
   ['finish', 'stop trusting the old CA', 'its certificates are rejected from then on'],
 ]);
 
-const rotation = (stage: RotationStage): MenuTask => ({
+export const rotation = (stage: RotationStage): MenuTask => ({
   id: 'rotate',
   label: stage === 'none' ? 'rotate the CA' : 'continue the CA rotation',
   description: 'replaces the CA and all certificates while the cluster keeps running',
@@ -110,13 +131,13 @@ const backup: MenuTask = {
 const restoration: MenuTask = {
   id: 'restore',
   label: 'restore a snapshot',
-  description: 'stop the members and move data/ away first: nothing is overwritten',
+  description: 'replaces the data of all members, after a confirmation',
   questions: [createTextQuestion('file', 'Snapshot file', '', checkPathExists)],
   confirmation: 'here',
   command: (answers) => ['snapshot', 'restore', textAnswer(answers, 'file')],
 };
 
-const recovery: MenuTask = {
+export const recovery: MenuTask = {
   id: 'recover',
   label: 'repair the cluster',
   description: 'lost members, a full store, expired certificates; explains, then asks',
@@ -125,26 +146,37 @@ const recovery: MenuTask = {
   command: () => ['recover'],
 };
 
-/** Runs a command that only reads. */
-const reading = (id: string, label: string, description: string): MenuTask => ({
-  id,
-  label,
-  description,
-  questions: [],
-  confirmation: 'not needed',
-  command: () => [id],
-});
+export interface TaskGroup {
+  readonly label: string;
+  readonly tasks: readonly MenuTask[];
+}
+
+export const statusTask = commandTask('show its status', 'members, leader, certificates', ['status']);
+const doctorTask = commandTask('find problems', 'checks files, members and access, and says how to fix them', [
+  'doctor',
+]);
+export const deployTask = commandTask('deploy the plan', 'shows the steps for the servers, then asks', ['deploy']);
+
+function runTasks(plan: Plan): readonly MenuTask[] {
+  if (canDeployOverSsh(plan)) return [deployTask];
+  if (!runsLocally(plan)) return [];
+  return [startTask, { ...commandTask('stop the members', 'their data is kept', ['down']), confirmation: 'here' }];
+}
+
+export const startTask = commandTask('start the members', 'with the settings in the plan; they run in the background', [
+  'up',
+  '--detach',
+]);
 
 /** In the order of the menu. */
-export const menuTasks = ({ plan, stage }: ExistingCluster): readonly MenuTask[] => [
-  reading('status', 'show its status', 'members, leader, certificates'),
-  ...userTasks(plan),
-  ...memberTasks(plan),
-  renewal,
-  ...(plan.cluster.run === 'external' ? [] : [rotation(stage)]),
-  backup,
-  ...(plan.cluster.run === 'local' ? [restoration] : []),
-  ...roleTasks(plan),
-  reading('doctor', 'find problems', 'checks files, members and access, and says how to fix them'),
-  recovery,
-];
+export const taskGroups = ({ plan, stage }: ExistingCluster): readonly TaskGroup[] =>
+  [
+    {
+      label: 'users',
+      tasks: [...userTasks(plan), commandTask('list the users', 'with their roles', ['user', 'list'])],
+    },
+    { label: 'roles', tasks: roleTasks(plan) },
+    { label: 'members', tasks: [...memberTasks(plan), ...runTasks(plan)] },
+    { label: 'certificates', tasks: [renewal, ...(plan.cluster.run === 'external' ? [] : [rotation(stage)])] },
+    { label: 'backup and repair', tasks: [backup, restoration, doctorTask, recovery] },
+  ].filter(({ tasks }) => tasks.length > 0);

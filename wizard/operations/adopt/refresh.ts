@@ -1,6 +1,9 @@
+import { type EtcdClient, formatHexId } from '#cluster';
 import { WizardError } from '../../errors.js';
 import { withMember, withoutMember } from '../../plan/edit-text.js';
 import { type Member, type Plan, peerUrl } from '../../plan/plan.js';
+import { respondingMembers } from '../../store/maintenance.js';
+import { requireSameCa } from '../../workspace/adopted-ca.js';
 import { recordAdoptedMembers } from '../../workspace/adoption.js';
 import { withLock } from '../../workspace/lock.js';
 import { editPlan } from '../../workspace/plan-store.js';
@@ -13,17 +16,42 @@ export interface MemberChanges {
 const isAmong = (members: readonly Member[], member: Member): boolean =>
   members.some((each) => each.name === member.name && peerUrl(each) === peerUrl(member));
 
+/** After a partial restore, each part would list only its own members. @throws WizardError `plan-differs` */
+export async function requireOneCluster(client: EtcdClient, signal: AbortSignal): Promise<void> {
+  const members = await respondingMembers(client, signal);
+  if (new Set(members.map(({ status }) => status.header.clusterId)).size <= 1) return;
+  const parts = members.map(({ endpoint, status }) => `${formatHexId(status.header.clusterId)} at ${endpoint}`);
+  throw new WizardError('plan-differs', `the members belong to different clusters: ${parts.join('; ')}`, {
+    hint: 'stop the members with the wrong data, or restore one snapshot on all of them',
+  });
+}
+
+/** A member whose address has changed keeps what the cluster does not report, such as `ssh`. */
+const withPlannedFields = ({ members }: Plan, live: Member): Member => ({
+  ...members.find(({ name }) => name === live.name),
+  ...live,
+});
+
 /**
  * Updates the members in the plan of a cluster that another tool runs. Entries of unchanged members stay as they are.
- * @throws WizardError `plan-differs` if the plan is for another cluster, `busy`, `plan-refused`
+ * @param ca the CA that the cluster was verified with, unless it is DIR's
+ * @throws WizardError `plan-differs` or `authority-differs` if the plan is for another cluster, `busy`, `plan-refused`
  */
-export async function refreshAdoptedMembers(plan: Plan, dir: string, live: readonly Member[]): Promise<MemberChanges> {
-  const added = live.filter((member) => !isAmong(plan.members, member));
+export async function refreshAdoptedMembers(
+  plan: Plan,
+  dir: string,
+  live: readonly Member[],
+  ca: string | undefined,
+): Promise<MemberChanges> {
+  const added = live
+    .filter((member) => !isAmong(plan.members, member))
+    .map((member) => withPlannedFields(plan, member));
   const removed = plan.members.filter((member) => !isAmong(live, member)).map(({ name }) => name);
   if (removed.length === plan.members.length)
     throw new WizardError('plan-differs', `this cluster has none of the members of the plan in ${dir}`, {
       hint: 'choose another folder with --dir',
     });
+  if (ca !== undefined) await requireSameCa(dir, Buffer.from(ca), '--cacert');
   await withLock(dir, {}, async () => {
     await editPlan(dir, (text) => added.reduce(withMember, removed.reduce(withoutMember, text)));
     await recordAdoptedMembers(

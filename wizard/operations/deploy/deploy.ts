@@ -15,11 +15,10 @@ import type { ChangeScope } from '../../runtime/driver.js';
 import { writeInstaller } from '../../runtime/hosts/installer.js';
 import { advanceLineage } from '../../runtime/hosts/lineage.js';
 import { type UninstallPrompts, uninstallMembers } from '../../runtime/hosts/remove.js';
-import { withSshPool } from '../../runtime/hosts/ssh-pool.js';
+import { withSshPool } from '../../runtime/ssh/ssh-pool.js';
 import { usageError } from '../../usage.js';
 import { adoptedMembers } from '../../workspace/adoption.js';
 import { withLock } from '../../workspace/lock.js';
-import { supersedeRebuild } from '../../workspace/rebuild-record.js';
 import type { Workspace } from '../../workspace/workspace.js';
 import { requireAllMembersPlanned } from '../members/unplanned.js';
 import { checkRestoredEngine } from '../restore.js';
@@ -57,15 +56,12 @@ export async function deploy(workspace: Workspace, options: DeployOptions): Prom
   const review = async (rollout: PlannedRollout): Promise<void> => {
     if (!onlyCertificates) rejectPartialRestore(rollout);
     await options.review?.(rollout);
-    if (replacesData(rollout) && options.dryRun !== true) await supersedeRebuild(plan, dir);
   };
   const request = { members, scopes, release, restore, replaceCa, restart, isDeployment: !onlyCertificates } as const;
   const rollout = await rollOut(workspace, request, { review, dryRun: options.dryRun === true });
   const failed = rollout.facts.filter(({ failure }) => failure !== undefined);
   return { ...rollout, error: incompleteRolloutError(failed, blockedSteps(rollout, scopes), retryHint(failed)) };
 }
-
-const replacesData = ({ phases }: PlannedRollout): boolean => phases.flat().some(({ kind }) => kind === 'replace-data');
 
 /** Members with old data and members with restored data would form separate clusters. */
 function rejectPartialRestore({ deferred, facts }: PlannedRollout): void {
@@ -91,7 +87,7 @@ export function removeFromHosts(
   members: readonly Member[],
   consent: UninstallPrompts,
 ): Promise<boolean> {
-  const context = { ...workspace, layout: workspace.runtime.hostLayout() };
+  const context = { ...workspace, layout: workspace.runtime.layout.hostLayout() };
   return withLock(workspace.dir, workspace, () =>
     withSshPool(workspace, () => uninstallMembers(context, members, consent)),
   );
@@ -108,7 +104,7 @@ export async function writeInstallers(
   const adopted = await adoptedMembers(dir);
   if (members.some(({ name }) => adopted?.has(name)))
     throw usageError('an etcd that was set up by other means can only be taken over by ssh', 'quorate deploy');
-  const layout = runtime.hostLayout();
+  const layout = runtime.layout.hostLayout();
   await ensureFolder(folder);
   const request = { ...options, architecture: undefined, signal, say, progress };
   const [release, toolsRelease] = [await layout.release(request), await layout.toolsRelease?.(request)];

@@ -10,7 +10,7 @@ import { addDeployedMembers } from '../../runtime/hosts/deployed.js';
 import type { IdentifiedHost } from '../../runtime/hosts/generations.js';
 import { identifyHosts, recordGeneration } from '../../runtime/hosts/generations.js';
 import { inheritGenerations } from '../../runtime/hosts/lineage.js';
-import { withSshPool } from '../../runtime/hosts/ssh-pool.js';
+import { withSshPool } from '../../runtime/ssh/ssh-pool.js';
 import {
   type CrlSummary,
   knownAuthorities,
@@ -22,7 +22,7 @@ import type { Workspace } from '../../workspace/workspace.js';
 import { supersedeHostDirCopies } from '../sharing/share.js';
 
 const identify = (workspace: Workspace) =>
-  identifyHosts({ ...workspace, layout: workspace.runtime.hostLayout() }, true);
+  identifyHosts({ ...workspace, layout: workspace.runtime.layout.hostLayout() }, true);
 
 export interface RevocationRecovery {
   /** The serials that were revoked in DIR. */

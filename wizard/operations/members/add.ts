@@ -4,12 +4,13 @@ import type { ReleaseOptions } from '../../packaging/release.js';
 import { withMember } from '../../plan/edit-text.js';
 import { type Member, type NewMember, type Plan, peerUrl } from '../../plan/plan.js';
 import { deliverChanges } from '../../rollout/deliver.js';
-import { withSshPool } from '../../runtime/hosts/ssh-pool.js';
+import { withSshPool } from '../../runtime/ssh/ssh-pool.js';
 import { withRootClient } from '../../store/client.js';
-import { findMemberInfo, retryUntil, tryPromote } from '../../store/membership.js';
+import { addLearner, tryPromote } from '../../store/membership.js';
 import { withLock } from '../../workspace/lock.js';
 import { editPlan, type PlanEdit, previewPlanEdit } from '../../workspace/plan-store.js';
 import { openWorkspace, type Workspace } from '../../workspace/workspace.js';
+import { compareMemberLists, describeAbsentMembers } from './unplanned.js';
 
 export interface MembershipOptions {
   /** Makes DIR match the plan. */
@@ -24,7 +25,7 @@ export type JoinOutcome = 'voter' | 'waits-for-start';
 /** Runs a membership change under DIR's lock. */
 export const withMembershipLock = <Result>(workspace: Workspace, work: () => Promise<Result>): Promise<Result> =>
   withLock(workspace.dir, workspace, async () => {
-    workspace.runtime.requireOwnMembers('add, replace or remove them');
+    workspace.runtime.driver.requireOwnMembers('add, replace or remove them');
     await requireCa(workspace.plan, workspace.dir);
     return withSshPool(workspace, work);
   });
@@ -40,29 +41,30 @@ export const addMember = (workspace: Workspace, wanted: NewMember, options: Memb
     const member: Member = { addresses: [], ...wanted, joins: true };
     const known = plan.members.find(({ name }) => name === member.name);
     if (known !== undefined && peerUrl(known) !== peerUrl(member)) throw otherAddress(known);
+    await refuseUnfinishedRecovery(workspace, member.name);
     if (known === undefined) {
       // Refuses an invalid plan and an unfit host before the cluster changes.
       await previewPlanEdit(dir, addMemberEdit(member));
-      await runtime.prepareMember(workspace, member, options.release ?? {});
+      await runtime.driver.prepareMember(workspace, member, options.release ?? {});
     }
     return joinCluster(workspace, member, options);
   });
 
+/** A member joins with the plan's member list, which etcd rejects unless it is the cluster's. */
+async function refuseUnfinishedRecovery({ plan, dir, signal, runtime }: Workspace, joining: string): Promise<void> {
+  if (!(await runtime.driver.isManaged(dir))) return;
+  const { absent } = await withRootClient(plan, dir, (client) => compareMemberLists(client, plan, signal));
+  const others = absent.filter((name) => name !== joining);
+  if (others.length > 0)
+    throw new WizardError('unhealthy', `${describeAbsentMembers(others)}; nothing was changed`, {
+      hint: 'quorate recover',
+    });
+}
+
 /** Adds the member to the cluster, and to the plan if that lacks it. The caller has checked its host and ports. */
-export async function joinCluster(
-  workspace: Workspace,
-  member: Member,
-  options: MembershipOptions,
-): Promise<JoinOutcome> {
-  const { plan, dir, signal, say, progress } = workspace;
-  progress(`adding ${member.name} as a learner`);
-  await withRootClient(plan, dir, (client) =>
-    retryUntil(
-      async () => findMemberInfo(await client.memberList({ signal }), member) !== undefined,
-      () => client.memberAdd([peerUrl(member)], true, { signal }),
-      workspace,
-    ),
-  );
+async function joinCluster(workspace: Workspace, member: Member, options: MembershipOptions): Promise<JoinOutcome> {
+  const { plan, dir, signal, say } = workspace;
+  await withRootClient(plan, dir, (client) => addLearner(client, member, workspace));
   const next = plan.members.some(({ name }) => name === member.name)
     ? plan
     : await editPlan(dir, addMemberEdit(member));
@@ -77,9 +79,9 @@ export async function joinCluster(
 /** Starts new members, and gives the others the member list and the revocations. */
 export async function deployMembershipChange(workspace: Workspace, { release }: MembershipOptions): Promise<void> {
   const { plan, dir, runtime } = workspace;
-  if (!(await runtime.isManaged(dir))) return;
+  if (!(await runtime.driver.isManaged(dir))) return;
   if (
-    await runtime.confirmChange(
+    await runtime.driver.confirmChange(
       workspace,
       plan.members.map(({ name }) => name),
     )
@@ -88,7 +90,7 @@ export async function deployMembershipChange(workspace: Workspace, { release }: 
 }
 
 /** Adds the member to the text of a plan. */
-export const addMemberEdit =
+const addMemberEdit =
   (member: NewMember): PlanEdit =>
   (text) =>
     withMember(text, { ...member, joins: true });

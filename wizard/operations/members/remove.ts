@@ -4,15 +4,17 @@ import { hostAdminUri } from '../../artifacts/members.js';
 import { revokeInAllCas } from '../../certificates/revoking.js';
 import { WizardError } from '../../errors.js';
 import { withoutMember } from '../../plan/edit-text.js';
-import { type Plan, rootUserAndRole } from '../../plan/plan.js';
+import { requireRemovablePod } from '../../plan/kubernetes-checks.js';
+import { type Member, type Plan, rootUserAndRole } from '../../plan/plan.js';
 import { withRootClient } from '../../store/client.js';
 import { checkQuorumWithout, findMemberInfo, retryUntil } from '../../store/membership.js';
 import { forgetAdoptedMember } from '../../workspace/adoption.js';
 import { editPlan, type PlanEdit, previewPlanEdit } from '../../workspace/plan-store.js';
 import type { Workspace } from '../../workspace/workspace.js';
+import { startCluster } from '../up.js';
 import type { MembershipOptions } from './add.js';
 import { withMembershipLock } from './add.js';
-import { ensureQuorum } from './survivor.js';
+import { compareMemberLists } from './unplanned.js';
 
 /** The result of taking a member out of the cluster. */
 export interface Eviction {
@@ -26,22 +28,9 @@ export interface MemberRemoval extends Eviction {
   readonly plan: Plan;
 }
 
-interface EvictOptions {
-  /**
-   * Whether its host may come back together with a majority of the old members. Its peer certificate then stays valid, so that it can
-   * learn of its removal, and exits instead of serving old data.
-   */
-  readonly mayReturn?: boolean;
-}
-
 /** The valid certificates of the member. */
-export function memberLedgerEntries(
-  ledger: Ledger,
-  name: string,
-  now: Date,
-  mayReturn = false,
-): readonly LedgerEntry[] {
-  const profiles = mayReturn ? ['server'] : ['server', 'peer'];
+export function memberLedgerEntries(ledger: Ledger, name: string, now: Date): readonly LedgerEntry[] {
+  const profiles = ['server', 'peer'];
   const own = [...ledger.select({ now, subject: name })].filter(({ profile }) => profiles.includes(profile));
   const ofHost = [...ledger.select({ now, subject: rootUserAndRole })].filter(({ names }) =>
     names.includes(hostAdminUri(name)),
@@ -59,6 +48,7 @@ function unstarted(members: readonly MemberInfo[], { members: planned }: Plan, n
 /** Removes a member from cluster, plan and DIR. @throws like `ensureQuorum`, `decommissionMember` */
 export const removeMember = (workspace: Workspace, name: string, options: MembershipOptions): Promise<MemberRemoval> =>
   withMembershipLock(workspace, async () => {
+    requireRemovablePod(workspace.plan, name);
     await ensureQuorum(workspace, name);
     const removal = await decommissionMember(workspace, name);
     await options.applyPlan(removal.plan);
@@ -72,11 +62,7 @@ export const describeMemberRemoval = (name: string, { wasLive, revoked, data }: 
 ];
 
 /** Evicts a member, and removes it from its host and, last, from the plan: a repeated call completes an interrupted one. */
-export async function decommissionMember(
-  workspace: Workspace,
-  name: string,
-  options: EvictOptions = {},
-): Promise<MemberRemoval> {
+async function decommissionMember(workspace: Workspace, name: string): Promise<MemberRemoval> {
   const { plan, dir, runtime } = workspace;
   const edit: PlanEdit = (text) => withoutMember(text, name);
   // A plan without members is invalid, but checkQuorumWithout has the better message for the last one.
@@ -84,10 +70,16 @@ export async function decommissionMember(
     rejectPortalHostRemoval(plan, name);
     await previewPlanEdit(dir, edit);
   }
-  const eviction = await evictMember(workspace, name, options);
+  const wasLive = await removeFromCluster(workspace, name, plan.members);
+  const now = workspace.now();
+  const { result: revoked } = await revokeInAllCas({ ...workspace, now }, (ledger) =>
+    memberLedgerEntries(ledger, name, now),
+  );
+  const data = await runtime.driver.stopRemoved(workspace, name);
+  await forgetAdoptedMember(dir, name);
   const member = plan.members.find((each) => each.name === name);
-  if (member !== undefined) await runtime.uninstall(workspace, member);
-  return { ...eviction, plan: await editPlan(dir, edit) };
+  if (member !== undefined) await runtime.driver.uninstall(workspace, member);
+  return { wasLive, revoked, data, plan: await editPlan(dir, edit) };
 }
 
 /** @throws WizardError `answer-refused` if the portal runs on this member's host, which is about to be removed */
@@ -99,18 +91,13 @@ export function rejectPortalHostRemoval({ portal }: Plan, name: string): void {
 }
 
 /**
- * Removes a member from the cluster, then revokes its certificates and moves its data away. Safe to repeat.
- * @throws WizardError `unhealthy` if the cluster would lose quorum, `busy` · ClusterError · PkiError
+ * Safe to repeat. @param asked the members to send the request to @returns whether the cluster had the member
+ * @throws WizardError `unhealthy` if the cluster would lose quorum · ClusterError
  */
-export async function evictMember(
-  workspace: Workspace,
-  name: string,
-  { mayReturn }: EvictOptions = {},
-): Promise<Eviction> {
-  const { plan, dir, runtime, passphrases, signal, progress } = workspace;
-  const now = workspace.now();
-  let wasLive = false;
-  await withRootClient(plan, dir, async (client) => {
+export function removeFromCluster(workspace: Workspace, name: string, asked: readonly Member[]): Promise<boolean> {
+  const { plan, dir, runtime, signal, progress } = workspace;
+  return withRootClient({ ...plan, members: asked }, dir, async (client) => {
+    let wasLive = false;
     const has = async (): Promise<MemberInfo | undefined> => {
       const members = await client.memberList({ signal });
       return members.find((each) => each.name === name) ?? unstarted(members, plan, name);
@@ -131,10 +118,18 @@ export async function evictMember(
       },
       workspace,
     );
+    return wasLive;
   });
-  const job = { dir, passphrases, plan, now };
-  const { result: revoked } = await revokeInAllCas(job, (ledger) => memberLedgerEntries(ledger, name, now, mayReturn));
-  const data = await runtime.stopRemoved(workspace, name);
-  await forgetAdoptedMember(dir, name);
-  return { wasLive, revoked, data };
+}
+
+/** Starts members that are known to be stopped, and leaves them running. @throws WizardError like `up` */
+async function ensureQuorum(workspace: Workspace, leaving: string): Promise<void> {
+  const { plan, dir, runtime, signal, say } = workspace;
+  const stopped = await runtime.driver.stoppedMembers(dir);
+  const needed = stopped.filter((name) => name !== leaving || plan.members.length === 1);
+  if (needed.length === 0) return;
+  const { absent } = await withRootClient(plan, dir, (client) => compareMemberLists(client, plan, signal));
+  if (needed.every((name) => absent.includes(name))) return;
+  const started = (await startCluster({ ...workspace, leaving })).started.map(({ name }) => name);
+  if (started.length > 0) say(`started ${started.join(', ')}, because the cluster needs a quorum for this change`);
 }

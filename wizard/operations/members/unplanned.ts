@@ -4,33 +4,52 @@ import type { EtcdClient, MemberInfo } from '#cluster';
 import { mapConcurrent, successfulResults } from '../../concurrent.js';
 import { WizardError } from '../../errors.js';
 import { hostOfUrl, httpsPortOf } from '../../plan/address.js';
-import { type Plan, peerUrl } from '../../plan/plan.js';
+import { type Member, type Plan, peerUrl } from '../../plan/plan.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
 import { withRootClient } from '../../store/client.js';
 import { acceptsConnections, responseTimeoutMs } from '../../store/health.js';
 import { respondingMembers } from '../../store/maintenance.js';
 
-/** Needs no quorum. Omits members that never started, and returns none if no member responds. */
-export async function findUnplannedMembers(
+interface MemberDifferences {
+  /** Without members that never started. */
+  readonly unplanned: readonly MemberInfo[];
+  /** The members of the plan that the cluster lacks, as during a recovery. */
+  readonly absent: readonly string[];
+}
+
+/** Needs no quorum. Finds no differences if no member responds. */
+export async function compareMemberLists(
   client: EtcdClient,
   plan: Plan,
   signal: AbortSignal,
-): Promise<readonly MemberInfo[]> {
-  const [live = []] = await successfulResults(
+): Promise<MemberDifferences> {
+  const [live] = await successfulResults(
     [client.memberList({ signal, serializable: true, timeoutMs: responseTimeoutMs })],
     signal,
   );
-  return live.filter(
-    ({ name, peerUrls }) =>
-      name !== '' && !plan.members.some((member) => member.name === name || peerUrls.includes(peerUrl(member))),
-  );
+  if (live === undefined) return { unplanned: [], absent: [] };
+  const isSame = ({ name, peerUrls }: MemberInfo, member: Member): boolean =>
+    member.name === name || peerUrls.includes(peerUrl(member));
+  return {
+    unplanned: live.filter((entry) => entry.name !== '' && !plan.members.some((member) => isSame(entry, member))),
+    absent: plan.members.filter((member) => !live.some((entry) => isSame(entry, member))).map(({ name }) => name),
+  };
 }
+
+export const findUnplannedMembers = async (
+  client: EtcdClient,
+  plan: Plan,
+  signal: AbortSignal,
+): Promise<readonly MemberInfo[]> => (await compareMemberLists(client, plan, signal)).unplanned;
+
+export const describeAbsentMembers = (names: readonly string[]): string =>
+  `members of the plan are not in the cluster: ${names.join(', ')}`;
 
 export const describeUnplannedMembers = (names: readonly string[]): string =>
   `the cluster has members that the plan lacks: ${names.join(', ')}`;
 
 export const unplannedMembersHint = (plan: Plan, flag: string): string =>
-  runtimeFor(plan).hasMemberFiles
+  runtimeFor(plan).layout.hasMemberFiles
     ? `add them to the plan, or remove each with quorate member remove NAME${flag}`
     : `update the plan with quorate adopt${flag}`;
 

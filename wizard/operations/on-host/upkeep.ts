@@ -1,12 +1,9 @@
 // The upkeep that a timer runs on each member's host. Only the leader's host maintains the store, so runs never overlap
 // and any host may be down.
 
-import assert from 'node:assert';
-import { statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { Gauge, Registry } from 'prom-client';
-import * as z from 'zod';
 import { EtcdClient } from '#cluster';
 import {
   type Certificate,
@@ -15,72 +12,32 @@ import {
   publicMode,
   readCertificate,
   readClientFiles,
+  readText,
   renewalTime,
   replaceFile,
 } from '#pki';
+import { enforceEndDates } from '../../access/end-dates.js';
 import { otherEndpoints } from '../../doctor/members.js';
 import { isFragmented } from '../../doctor/metrics.js';
 import { WizardError } from '../../errors.js';
-import { isInFuture } from '../../future.js';
 import type { HostUpkeepSettings } from '../../runtime/host-upkeep.js';
 import type { Session } from '../../session.js';
 import { formatMegabytes } from '../../shown.js';
-import { defragmentSequentially, type EndpointStatus, isLeader, respondingMembers } from '../../store/maintenance.js';
+import { defragmentSequentially, isLeader, respondingMembers } from '../../store/maintenance.js';
 import { lastBackupTime, readUpkeepReports, type UpkeepReport, writeUpkeepReport } from '../../store/upkeep-reports.js';
-import { StateSection } from '../../workspace/state.js';
-import {
-  type BackupContext,
-  saveAndPruneBackups,
-  uploadBackup,
-  uploadDirCopy,
-  usableBackups,
-} from '../upkeep/backups.js';
+import { uploadDirCopy } from '../upkeep/backups.js';
 import { compactOldHistory } from '../upkeep/compact.js';
 import { failOnAlarm } from '../upkeep/defragment.js';
+import { backUpOnHost, goodBackup } from './backup.js';
 import { certificatePaths, type HostInstallation } from './installation.js';
 
-const hourMs = 3_600_000;
-/** The backups may share their disk with the member's data. */
-const reserveBytes = 256 * 1024 * 1024;
 const exporterFolder = '/var/lib/prometheus/node-exporter';
-
-/** When this host saved its last backup that also reached the off-site storage. */
-const goodBackup = new StateSection('goodBackup', z.number());
 
 export interface HostUpkeepJob extends Pick<Session, 'signal' | 'now'> {
   readonly installation: HostInstallation;
   readonly settings: HostUpkeepSettings;
   did(text: string): void;
   failed(error: unknown): void;
-}
-
-async function requireSpace({ backups }: BackupContext, { status }: EndpointStatus): Promise<void> {
-  const disk = await statfs(backups.folder).catch(() => undefined);
-  const needed = status.dbSize * (backups.recipients.length > 0 ? 2 : 1) + reserveBytes;
-  if (disk === undefined || disk.bavail * disk.bsize >= needed) return;
-  const what = `${backups.folder} has ${formatMegabytes(disk.bavail * disk.bsize)} free, and a backup needs ${formatMegabytes(needed)}, including a safety margin`;
-  throw new WizardError('files-refused', what, {
-    hint: 'free some space, or set upkeep.backups.hostFolder or keep in the plan',
-  });
-}
-
-/** @param elsewhere when another host saved its last backup */
-async function backUp(site: BackupContext, client: EtcdClient, own: EndpointStatus, elsewhere: number): Promise<void> {
-  const { dir, backups, now } = site;
-  // Half an hour less, because the timer's delay varies.
-  const isRecent = (time = 0): boolean =>
-    !isInFuture(time, now()) && now().getTime() - time < (backups.everyHours - 0.5) * hourMs;
-  if (isRecent(elsewhere) || isRecent(await goodBackup.read(dir))) return;
-  // After a failed upload, retry only the upload: more snapshots would rotate out good backups.
-  if (!isRecent((await usableBackups(site))[0]?.savedAt)) {
-    if (backups.createsFolder) await ensureFolder(backups.folder);
-    await requireSpace(site, own);
-    await saveAndPruneBackups(site, client);
-  }
-  const [latest] = await usableBackups(site);
-  assert(latest, 'a backup was saved');
-  await uploadBackup(site, latest.path);
-  await goodBackup.write(dir, latest.savedAt);
 }
 
 async function defragment(
@@ -98,6 +55,15 @@ async function defragment(
     }
   };
   await work().finally(() => client.close());
+}
+
+async function revokeExpiredRoles(
+  { installation, now, signal, did }: HostUpkeepJob,
+  client: EtcdClient,
+): Promise<void> {
+  if (installation.client === undefined) return;
+  for (const step of await enforceEndDates(client, await readText(installation.client.key), now(), signal))
+    if (step.does === 'take-role') did(`revoked role ${step.role} from user ${step.user}: its end date has passed`);
 }
 
 async function writeMetrics(
@@ -147,7 +113,9 @@ export async function runHostUpkeep(job: HostUpkeepJob): Promise<boolean> {
     const own = status && !status.learner ? { endpoint, status } : undefined;
     const reports = (own && (await readUpkeepReports(client, cluster, signal).catch(() => undefined))) ?? [];
     const report = async (): Promise<void> => {
-      const time = await goodBackup.read(site.dir);
+      // The off-site backups of a host that was replaced still exist.
+      const inherited = reports.filter((each) => each.member === member && settings.backups.command !== undefined);
+      const time = (await goodBackup.read(site.dir)) ?? lastBackupTime(inherited);
       const next: UpkeepReport = {
         member,
         ...(time !== undefined && { backupAt: new Date(time).toISOString() }),
@@ -158,11 +126,10 @@ export async function runHostUpkeep(job: HostUpkeepJob): Promise<boolean> {
       await writeUpkeepReport(client, cluster, next, signal);
     };
     const leads = own !== undefined && isLeader(own);
+    if (leads) await attempt(revokeExpiredRoles(job, client));
     // Without a leader, every host saves a snapshot: it may be the last copy of the data.
     if (own !== undefined && (leads || own.status.leader === 0n)) {
-      // The report identifies the cluster in a snapshot, so write it before the first backup.
-      if (leads && reports.length === 0) await attempt(report());
-      await attempt(backUp(site, client, own, leads ? (lastBackupTime(reports) ?? 0) : 0));
+      await attempt(backUpOnHost(site, client, own.status, leads ? (lastBackupTime(reports) ?? 0) : 0));
       await attempt(uploadDirCopy(site, settings.dirCopy));
     }
     if (leads) {

@@ -1,19 +1,19 @@
 // Chooses and verifies the backup to recover from, before anything is changed.
 
-import { createReadStream, createWriteStream } from 'node:fs';
-import { rm } from 'node:fs/promises';
+import { rm, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { pipeline } from 'node:stream/promises';
 import { ClusterError } from '#cluster';
-import { snapshotStatus, summarizeSnapshot } from '#cluster/snapshots';
-import { ensureFolder, isFolder, listFolder, pathExists, privateMode } from '#pki';
+import { snapshotStatus } from '#cluster/snapshots';
+import { isFolder, listFolder, pathExists } from '#pki';
+import { quoteShellIfNeeded } from '#templates';
 import { WizardError } from '../../errors.js';
-import { type AgeIdentity, decryptStream } from '../../packaging/age.js';
+import type { AgeIdentity } from '../../packaging/age.js';
+import { pluralize } from '../../shown.js';
 import { snapshotTime } from '../../store/snapshot-save.js';
-import { clusterUpkeepPrefix, upkeepPrefix } from '../../store/upkeep-reports.js';
-import { usageError } from '../../usage.js';
-import { runFolder } from '../../workspace/layout.js';
+import { readRestoreHistory } from '../../workspace/restore-history.js';
 import type { Workspace } from '../../workspace/workspace.js';
+import { type BackupFacts, type PassOverReason, selectBackup } from './backup-choice.js';
+import { decryptedPath, plainName, readBackup } from './backup-contents.js';
 
 export interface VerifiedBackup {
   readonly path: string;
@@ -23,38 +23,108 @@ export interface VerifiedBackup {
   readonly keys: number;
 }
 
-const plainName = (path: string): string => basename(path).replace(/\.age$/, '');
-const decryptedPath = (dir: string): string => join(dir, runFolder, 'decrypted.db');
+type BackupFile = Pick<BackupFacts, 'path' | 'savedAt'>;
+
+/** Each backup is read in full, and off-site storage may hold years of them. */
+const [maxCompared, maxComparedBytes] = [200, 8 * 1024 ** 3];
+
+const reasons: Readonly<Record<PassOverReason, string>> = {
+  'replaced-cluster': 'it is from a cluster that a restore has replaced; shut down the old hosts',
+  'lagging-member': 'it is from a member that was cut off from the cluster',
+  'future-date': 'it is dated in the future, and has older data',
+};
 
 export const removeDecryptedBackup = (dir: string): Promise<void> => rm(decryptedPath(dir), { force: true });
 
-async function verify(workspace: Workspace, path: string, identity: AgeIdentity | undefined): Promise<VerifiedBackup> {
-  const { plan, dir, signal } = workspace;
-  const { name } = plan.cluster;
-  const snapshot = path.endsWith('.age') ? decryptedPath(dir) : path;
-  if (snapshot !== path) {
-    if (identity === undefined) throw usageError(`${path} is encrypted`, 'add --identity FILE, with your age key');
-    await ensureFolder(join(dir, runFolder));
-    await pipeline(
-      decryptStream(createReadStream(path), identity, path),
-      createWriteStream(snapshot, { mode: privateMode }),
-      { signal },
-    );
+const describe = ({ path, revision }: BackupFacts): string => `${basename(path)} (revision ${revision})`;
+
+const recoverCommand = ({ path }: BackupFile): string => `quorate recover --backup ${quoteShellIfNeeded(path)}`;
+
+const noBackup = ({ plan }: Workspace, place: string): WizardError =>
+  new WizardError('files-refused', `there is no backup of ${plan.cluster.name} at ${place}`, {
+    hint: 'name a backup, or a folder with backups: quorate recover --backup PATH',
+  });
+
+function rejectBackup({ dir, signal }: Workspace, path: string, error: unknown, hint: string): never {
+  signal.throwIfAborted();
+  if (!(error instanceof ClusterError || (error instanceof WizardError && error.hint === undefined))) throw error;
+  throw new WizardError('files-refused', error.message.replace(decryptedPath(dir), path), {
+    cause: error,
+    hint,
+  });
+}
+
+/** The latest name first. */
+async function listBackups(folder: string, cluster: string): Promise<readonly BackupFile[]> {
+  return (await listFolder(folder))
+    .flatMap((name) => {
+      const savedAt = snapshotTime(cluster, plainName(name));
+      return savedAt === undefined || Number.isNaN(savedAt) ? [] : [{ path: join(folder, name), savedAt }];
+    })
+    .sort((a, b) => b.savedAt - a.savedAt);
+}
+
+/** Reports the backups that it leaves out. */
+async function readOlderBackups(
+  workspace: Workspace,
+  files: readonly BackupFile[],
+  identity: AgeIdentity | undefined,
+): Promise<readonly BackupFacts[]> {
+  const { dir, signal, say, progress } = workspace;
+  const found: BackupFacts[] = [];
+  let bytes = 0;
+  for (const [index, file] of files.entries()) {
+    if (index >= maxCompared || bytes >= maxComparedBytes) {
+      say(`did not compare ${pluralize(files.length - index, 'older backup')}, up to ${basename(file.path)}`);
+      break;
+    }
+    progress(`comparing ${basename(file.path)}`);
+    try {
+      bytes += (await stat(file.path)).size;
+      found.push({ ...file, ...(await readBackup(workspace, file.path, identity)) });
+    } catch (error) {
+      signal.throwIfAborted();
+      if (!(error instanceof Error && 'code' in error)) throw error;
+      say(`warning: not compared: ${error.message.replace(decryptedPath(dir), file.path)}`);
+    }
   }
-  const { revision, keys, hasDigest } = await snapshotStatus(snapshot, { signal });
-  if (!hasDigest) throw new WizardError('files-refused', `${path} is truncated: it has no checksum at its end`);
-  const has = async (prefix: string): Promise<boolean> =>
-    (await summarizeSnapshot(snapshot, prefix, { signal })).hasPrefix;
-  const hasOtherName = /-\d{8}T\d{6}Z\.db$/.test(plainName(path)) && snapshotTime(name, plainName(path)) === undefined;
-  if (hasOtherName || (!(await has(clusterUpkeepPrefix(name))) && (await has(upkeepPrefix))))
-    throw new WizardError('files-refused', `${path} is a backup of a cluster other than ${name}`, {
-      hint: 'to use it anyway: quorate snapshot restore FILE',
+  return found;
+}
+
+async function chooseInFolder(
+  workspace: Workspace,
+  folder: string,
+  identity: AgeIdentity | undefined,
+): Promise<string> {
+  const { plan, dir, now, say } = workspace;
+  const [latest, ...older] = await listBackups(folder, plan.cluster.name);
+  if (latest === undefined) throw noBackup(workspace, folder);
+  if (older.length === 0) return latest.path;
+  const contents = await readBackup(workspace, latest.path, identity).catch((error: unknown) =>
+    rejectBackup(
+      workspace,
+      latest.path,
+      error,
+      'move it out of the folder to choose among the others, or name another backup',
+    ),
+  );
+  const others = await readOlderBackups(workspace, older, identity);
+  const choice = selectBackup([{ ...latest, ...contents }, ...others], await readRestoreHistory(dir), now());
+  if (choice.kind === 'ambiguous') {
+    const { later, earlier } = choice;
+    const what = `${describe(later)} was saved after ${describe(earlier)}, but may have older data`;
+    throw new WizardError('files-refused', what, {
+      hint: `if it is from a cluster that was restored in between: ${recoverCommand(later)}; otherwise: ${recoverCommand(earlier)}`,
     });
-  return { path, snapshot, revision, keys };
+  }
+  for (const { backup, reason } of choice.passedOver)
+    say(`warning: passed over ${describe(backup)}: ${reasons[reason]}`);
+  return choice.backup.path;
 }
 
 /**
- * @param place a backup, or a folder from which the cluster's newest backup is chosen. Never falls back to an older one
+ * @param place a backup, or a folder from which the backup with the most recent data is chosen. If the one with the
+ * latest name can't be read, the operator has to name another
  * @throws WizardError `files-refused`, `usage`
  */
 export async function chooseBackup(
@@ -62,21 +132,13 @@ export async function chooseBackup(
   place: string,
   identity: AgeIdentity | undefined,
 ): Promise<VerifiedBackup> {
-  const { name } = workspace.plan.cluster;
-  const names = (await isFolder(place)) ? await listFolder(place) : undefined;
-  const own = names?.filter((each) => snapshotTime(name, plainName(each)) !== undefined).toSorted();
-  const [path, older] = own === undefined ? [place] : own.toReversed().map((each) => join(place, each));
-  if (path === undefined || (own === undefined && !(await pathExists(path))))
-    throw new WizardError('files-refused', `there is no backup of ${name} at ${place}`, {
-      hint: 'name a backup, or a folder with backups: quorate recover --backup PATH',
-    });
-  return verify(workspace, path, identity).catch((error: unknown) => {
-    workspace.signal.throwIfAborted();
-    if (!(error instanceof ClusterError || (error instanceof WizardError && error.hint === undefined))) throw error;
-    const hint = older === undefined ? 'name another backup' : `use the one before: quorate recover --backup ${older}`;
-    throw new WizardError('files-refused', error.message.replace(decryptedPath(workspace.dir), path), {
-      cause: error,
-      hint,
-    });
-  });
+  if (!(await pathExists(place))) throw noBackup(workspace, place);
+  const path = (await isFolder(place)) ? await chooseInFolder(workspace, place, identity) : place;
+  try {
+    const { snapshot, revision } = await readBackup(workspace, path, identity);
+    const { keys } = await snapshotStatus(snapshot, { signal: workspace.signal });
+    return { path, snapshot, revision, keys };
+  } catch (error) {
+    return rejectBackup(workspace, path, error, 'name another backup');
+  }
 }

@@ -1,4 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
+import { quoteShellIfNeeded } from '#templates';
 import { WizardError } from '../../errors.js';
 import type { Member } from '../../plan/plan.js';
 import { deliverChanges } from '../../rollout/deliver.js';
@@ -17,7 +18,7 @@ export async function waitForReload(
   hasLoaded: (member: Member) => Promise<boolean>,
 ): Promise<void> {
   const { plan, dir, runtime, progress, signal } = workspace;
-  const stopped = await runtime.stoppedMembers(dir);
+  const stopped = await runtime.driver.stoppedMembers(dir);
   if (stopped.length === plan.members.length) return;
   if (stopped.length > 0) {
     const what = `${stopped.join(', ')} is stopped: either all members must be running, or none`;
@@ -33,7 +34,8 @@ export async function waitForReload(
     const names = waiting.map(({ name }) => name).join(', ');
     if (performance.now() > deadline) {
       const what = `${names} did not load the new certificates yet: the replacement of the CA continues once they have`;
-      throw new WizardError('rotation', what, { names, hint: runtime.texts.reloadHint });
+      const hint = runtime.texts.reloadHint.replace('DIR/', () => `${quoteShellIfNeeded(dir)}/`);
+      throw new WizardError('rotation', what, { names, hint });
     }
     progress(`waiting for ${names}`);
     await delay(pollMs, undefined, { signal });

@@ -59,7 +59,7 @@ export const runCaRotation = (options: RotateOptions): Promise<boolean> =>
 
 async function takeStages(options: RotateOptions): Promise<boolean> {
   const { dir, finish, say } = options;
-  options.runtime.requireOwnMembers('replace their CA');
+  options.runtime.driver.requireOwnMembers('replace their CA');
   await requireCa(options.plan, dir);
   await finishCaSwap(dir);
   await resumeRestart(options);
@@ -127,7 +127,7 @@ async function activateNext(options: RotateOptions): Promise<void> {
     await untilAllTrusted(options);
     say('both CAs are trusted');
     await writeCaMarker(dir, await serverCaFolder(dir), 'signs-servers');
-  } else if (!options.runtime.restartsBlindly && !(await isStopped(plan, dir))) {
+  } else if (!options.runtime.driver.restartsBlindly && !(await isStopped(plan, dir))) {
     const what = `the CA ${why}: it can only be replaced while all members are stopped`;
     throw new WizardError('rotation', what, { hint: 'quorate down, then run the same command again' });
   } else say(`the old CA ${why}: replacing it in one step`);

@@ -9,6 +9,7 @@ import { privateEntries, readEntryContent, type TarEntry } from '../../packaging
 import { generatedPaths } from '../../workspace/gitignore.js';
 import * as layout from '../../workspace/layout.js';
 import { StateSection } from '../../workspace/state.js';
+import { type CopyLineage, copyId } from './copy-lineage.js';
 
 const localOnly: readonly string[] = [
   layout.runFolder,
@@ -30,7 +31,15 @@ export const sharedPaths: readonly string[] = [
 ];
 
 /** The copy that DIR last stored or pulled. An empty digest overrules the copies on the hosts. */
-export const lastDirCopySection = new StateSection('dirCopy', z.object({ sequence: z.int(), digest: z.string() }));
+export const lastDirCopySection = new StateSection(
+  'dirCopy',
+  z.object({ sequence: z.int(), digest: z.string(), ancestors: z.array(z.string()).exactOptional() }),
+);
+
+export async function readLastDirCopy(dir: string): Promise<(CopyLineage & { readonly digest: string }) | undefined> {
+  const last = await lastDirCopySection.read(dir);
+  return last === undefined || last.digest === '' ? last : { ...last, id: copyId(last.sequence, last.digest) };
+}
 
 export async function sharedEntries(dir: string): Promise<readonly TarEntry[]> {
   const present = await listFolder(dir);

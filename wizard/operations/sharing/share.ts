@@ -6,10 +6,11 @@ import { dirname } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { currentUsername, ensureFolder, privateMode, replaceFile } from '#pki';
 import { WizardError } from '../../errors.js';
+import type { Finding } from '../../finding.js';
 import { encryptStream } from '../../packaging/age.js';
 import { streamCompressedTar } from '../../packaging/tar.js';
 import { backupSettings, type Plan } from '../../plan/plan.js';
-import { pullHint } from '../../runtime/hosts/conflicts.js';
+import { newFingerprintHint, pullHint } from '../../runtime/hints.js';
 import type { SharedHosts } from '../../runtime/runtime.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
 import type { Session } from '../../session.js';
@@ -25,7 +26,8 @@ import {
   signingKeyFingerprint,
 } from '../../workspace/dir-copy.js';
 import { withLock } from '../../workspace/lock.js';
-import { digestOf, lastDirCopySection, sharedEntries } from './contents.js';
+import { digestOf, lastDirCopySection, readLastDirCopy, sharedEntries } from './contents.js';
+import { ancestorsAfter, compareCopies, copyId, isSupersededBy } from './copy-lineage.js';
 
 export interface SharingOptions {
   /** Shown to other administrators while they wait for the lease. */
@@ -41,7 +43,9 @@ const author = (): string => `${currentUsername()}@${hostname()}`;
 
 async function hostsOf(session: Session, plan: Plan, isDeployment = false): Promise<SharedHosts | undefined> {
   const runtime = runtimeFor(plan);
-  return isDeployment || (await runtime.isManaged(session.dir)) ? runtime.openSharedHosts?.(session) : undefined;
+  return isDeployment || (await runtime.driver.isManaged(session.dir))
+    ? runtime.driver.openSharedHosts?.(session)
+    : undefined;
 }
 
 /** The headers of the hosts' copies, by member. Copies not signed with DIR's key count as missing. */
@@ -56,17 +60,36 @@ async function ownHeaders(
   );
 }
 
+async function findNewerCopy(
+  dir: string,
+  headers: Iterable<DirCopyHeader | undefined>,
+): Promise<DirCopyHeader | undefined> {
+  const last = await readLastDirCopy(dir);
+  if (last === undefined || last.digest === '') return undefined;
+  return [...headers].find((header) => header !== undefined && isSupersededBy(last, header));
+}
+
+const describeOutdated = (dir: string, { by, at }: DirCopyHeader): string =>
+  `${dir} is an outdated copy: ${escapeInvisible(by)} changed the cluster at ${at}`;
+
 /**
  * Unlike a generation, a copy also reflects changes that affect no member, such as `cert issue`.
  * @throws WizardError `stale-dir`
  */
 async function refuseStale(dir: string, hosts: SharedHosts): Promise<void> {
-  const last = await lastDirCopySection.read(dir);
-  if (last === undefined || last.digest === '') return;
-  const newer = [...(await ownHeaders(dir, hosts)).values()].find((header) => (header?.sequence ?? 0) > last.sequence);
+  const newer = await findNewerCopy(dir, (await ownHeaders(dir, hosts)).values());
   if (newer === undefined) return;
-  const what = `${dir} is an outdated copy: ${escapeInvisible(newer.by)} changed the cluster at ${newer.at}; nothing was changed`;
-  throw new WizardError('stale-dir', what, { hint: pullHint(dir) });
+  throw new WizardError('stale-dir', `${describeOutdated(dir, newer)}; nothing was changed`, { hint: pullHint(dir) });
+}
+
+/** For commands that only report. Asks the hosts that can be reached without a prompt. */
+export async function checkForNewerCopy(session: Session, plan: Plan): Promise<Finding | undefined> {
+  const { dir } = session;
+  const headers = await (await hostsOf(session, plan))?.readHeaders();
+  const newer = await findNewerCopy(dir, headers?.values() ?? []);
+  if (newer?.cluster !== plan.cluster.name) return undefined;
+  const hasSameKey = fingerprintOf(newer) === (await signingKeyFingerprint(dir));
+  return { what: describeOutdated(dir, newer), hint: hasSameKey ? pullHint(dir) : newFingerprintHint(dir) };
 }
 
 /** Stores a new copy if DIR has changed, and otherwise the last one on hosts that lack it. */
@@ -77,20 +100,28 @@ async function storeCopy(session: Session, plan: Plan, recipients: readonly stri
   const hosts = await hostsOf(session, plan);
   const [headers, last, digest] = [
     await ownHeaders(dir, hosts),
-    await lastDirCopySection.read(dir),
+    await readLastDirCopy(dir),
     await digestOf(await sharedEntries(dir)),
   ];
   const known = Math.max(last?.sequence ?? 0, ...[...headers.values()].map((header) => header?.sequence ?? 0));
   const sequence = digest === last?.digest ? last.sequence : known + 1;
-  const lacking = [...headers].filter(([, header]) => (header?.sequence ?? 0) < sequence).map(([name]) => name);
+  const id = copyId(sequence, digest);
+  const superseded = last?.id === undefined ? [...headers.values()] : [];
+  const parents = [last, ...superseded].filter((each) => each !== undefined);
+  const ancestors = ancestorsAfter(parents).filter((each) => each !== id);
+  const lacksCopy = (header: DirCopyHeader | undefined): boolean =>
+    header === undefined ||
+    header.sequence < sequence ||
+    compareCopies({ sequence, id, ancestors }, header) === 'ahead';
+  const lacking = [...headers].filter(([, header]) => lacksCopy(header)).map(([name]) => name);
   const path = localCopyPath(backupFolder(plan, dir), plan.cluster.name);
-  if (lacking.length === 0 && (await readDirCopyHeader(path))?.sequence === sequence) return;
+  if (lacking.length === 0 && (await readDirCopyHeader(path))?.id === id) return;
 
   // First, so that the copy has this record, and no host is ever ahead of DIR.
-  await lastDirCopySection.write(dir, { sequence, digest });
+  await lastDirCopySection.write(dir, { sequence, digest, ancestors });
   const ciphertext = await buffer(encryptStream(streamCompressedTar(await sharedEntries(dir)), recipients));
   const copy = signDirCopy(
-    { cluster: plan.cluster.name, sequence, by: author(), at: now().toISOString() },
+    { cluster: plan.cluster.name, sequence, id, ancestors, by: author(), at: now().toISOString() },
     ciphertext,
     key,
   );
@@ -148,5 +179,8 @@ export async function withSharedDir<Result>(
 }
 
 /** For a DIR that continues after the newest copy was lost: its next copy replaces those on the hosts. */
-export const supersedeHostDirCopies = (dir: string): Promise<void> =>
-  lastDirCopySection.update(dir, (last) => last && { ...last, digest: '' });
+export async function supersedeHostDirCopies(dir: string): Promise<void> {
+  const last = await readLastDirCopy(dir);
+  if (last !== undefined)
+    await lastDirCopySection.write(dir, { sequence: last.sequence, digest: '', ancestors: ancestorsAfter([last]) });
+}

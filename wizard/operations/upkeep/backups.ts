@@ -62,7 +62,7 @@ export async function uploadDirCopy(site: BackupContext, path: string): Promise<
   const offSite = offSiteOf(site);
   const header = offSite && (await readDirCopyHeader(path));
   if (offSite === undefined || header === undefined || header.sha256 === (await uploadedCopy.read(site.dir))) return;
-  const name = dirCopyFileName(site.cluster, header.sequence);
+  const name = dirCopyFileName(site.cluster, header);
   await copyOffSite(path, name, { ...offSite, recipients: [] });
   await uploadedCopy.write(site.dir, header.sha256);
   site.did(`copied ${name} with upkeep.backups.command`);

@@ -13,7 +13,7 @@ export const revokeExpiredGrants: UpkeepTask = async ({ context: { dir, now, sig
   const job = { plan, dir, now: now(), isUnattended: true };
   try {
     const { expired } = await withRootClient(plan, dir, (client) =>
-      withTimeout(timeoutMs, signal, (late) => updateGrants(client, { ...job, signal: late })),
+      withTimeout(timeoutMs, signal, (late) => updateGrants(client, { ...job, signal: late }, { level: 'decisions' })),
     );
     for (const { user, role } of expired) did(`revoked role ${role} from user ${user}: its end date has passed`);
   } catch (error) {

@@ -4,7 +4,6 @@ import { quoteShellIfNeeded } from '#templates';
 import { updateBundles } from '../../artifacts/bundles.js';
 import { needsCaImport } from '../../artifacts/missing-ca.js';
 import { certificatesInUse, isDueForRenewal } from '../../certificates/in-use.js';
-import { mapConcurrent } from '../../concurrent.js';
 import { WizardError } from '../../errors.js';
 import type { Member } from '../../plan/plan.js';
 import { deliverChanges } from '../../rollout/deliver.js';
@@ -26,7 +25,7 @@ export const deliverCertificates: UpkeepTask = async (job) => {
     await updateBundles(plan, dir);
     await updateOtherHosts(job, workspace);
   });
-  const pending = (await runtime.pendingChanges(dir))
+  const pending = (await runtime.driver.pendingChanges(dir))
     .filter(({ scope }) => scope === 'certificates')
     .map(({ member }) => member);
   if (pending.length > 0) {
@@ -35,8 +34,8 @@ export const deliverCertificates: UpkeepTask = async (job) => {
     if (uploads.length > 0)
       job.did(`uploaded certificates to the hosts of ${uploads.map(({ member }) => member).join(', ')}`);
   }
-  if (await runtime.isManaged(dir)) return checkReachable(job, workspace);
-  const foreign = await runtime.foreignMembers(dir);
+  if (await runtime.driver.isManaged(dir)) return checkReachable(job, workspace);
+  const foreign = await runtime.driver.foreignMembers(dir);
   const outdated = await Promise.all(
     plan.members
       .filter(({ name }) => !foreign.includes(name))
@@ -47,13 +46,13 @@ export const deliverCertificates: UpkeepTask = async (job) => {
 
 /** Detects a broken SSH login before a renewal depends on it. */
 async function checkReachable({ failed }: UpkeepJob, workspace: Workspace): Promise<void> {
-  const control = await workspace.runtime.openControl(workspace);
-  await mapConcurrent(workspace.plan.members, async (member) => {
-    const facts = await control?.inspect(member);
-    const hint = 'renewed certificates and revocations would not reach it';
-    if (facts?.state === 'unreachable')
-      failed(new WizardError('host-failed', `${member.name}: ${facts.why}`, { hint }));
+  const driver = await workspace.runtime.driver.openRollout(workspace, {
+    members: workspace.plan.members,
+    scopes: new Set(),
   });
+  const hint = 'renewed certificates and revocations would not reach it';
+  for (const { failure } of await driver.inspect())
+    if (failure !== undefined) failed(new WizardError('host-failed', failure.message, { hint }));
 }
 
 /** Renews and uploads certificates on hosts that Quorate did not set up, and reports those that are still due. */
@@ -67,7 +66,7 @@ async function updateOtherHosts({ did, failed }: UpkeepJob, workspace: Workspace
     failures.forEach(failed);
   }
   const due = (await certificatesInUse(plan, dir, signal)).filter((each) => isDueForRenewal(each, now()));
-  const canRenew = runtime.kubeadmPki !== undefined && !(await needsCaImport(plan, dir));
+  const canRenew = runtime.layout.kubeadmPki !== undefined && !(await needsCaImport(plan, dir));
   for (const member of new Set(due.flatMap(({ member }) => (canRenew && member) || [])))
     await renewKubeadmCertificates(workspace, member, plan.pki.certDays).then(
       () => did(`renewed the certificates on the host of ${member.name}`),

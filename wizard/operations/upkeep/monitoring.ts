@@ -17,13 +17,14 @@ import { renewManagedCertificates } from '../../certificates/renew/renew.js';
 import { parseIssueArguments } from '../../certificates/single-request.js';
 import { WizardError } from '../../errors.js';
 import { urlHost } from '../../plan/address.js';
-import { backupSettings, clientUrl, hasHostUpkeep, type Plan, rootUserAndRole } from '../../plan/plan.js';
-import { commonLayout } from '../../runtime/hosts/layout.js';
+import { backupSettings, clientUrl, hasHostUpkeep, type Plan, portalUrl, rootUserAndRole } from '../../plan/plan.js';
+import { commonLayout } from '../../runtime/host-layout.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
 import type { Session } from '../../session.js';
 import { openDirAuthority } from '../../workspace/authority.js';
 import { issuedFolder, kitFiles } from '../../workspace/layout.js';
 import { withDirOwnership } from '../../workspace/ownership.js';
+import { startPortalWords } from '../service-findings.js';
 
 // Files for Prometheus and Grafana.
 
@@ -101,8 +102,9 @@ async function issue(options: MonitoringOptions, plan: Plan): Promise<void> {
 }
 
 function monitoredOf(plan: Plan, dir: string, accessEnds: Date): MonitoredCluster {
-  const { cluster, members } = plan;
-  const { machines, texts } = runtimeFor(plan);
+  const { cluster, members, portal } = plan;
+  const { layout, texts } = runtimeFor(plan);
+  const { machines } = layout;
   return {
     cluster: cluster.name,
     members: members.map((member) => ({ name: member.name, target: clientUrl(member).replace('https://', '') })),
@@ -112,6 +114,13 @@ function monitoredOf(plan: Plan, dir: string, accessEnds: Date): MonitoredCluste
     backupEveryHours: backupSettings(plan).everyHours,
     ...(hasHostUpkeep(plan) && { hostUpkeepUnit: `${commonLayout(plan).prefix}-upkeep` }),
     accessEnds,
+    ...(portal && {
+      portal: {
+        url: portalUrl(portal),
+        usesClusterCa: (portal.certificate ?? portal.url) === undefined,
+        start: `quorate ${startPortalWords(portal).join(' ')} --dir ${quoteShellIfNeeded(dir)}`,
+      },
+    }),
   };
 }
 

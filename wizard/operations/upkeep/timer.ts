@@ -16,7 +16,8 @@ import { foreignOwner } from '../../workspace/ownership.js';
 
 // The systemd timer that runs `quorate upkeep`: a system unit for root, otherwise a user unit.
 
-const systemctlMs = 30_000;
+/** Long enough for a first run of upkeep. */
+const systemctlMs = 120_000;
 
 /** Whether systemd manages this machine: sd_booted(3). */
 export const hasSystemd = (): boolean => existsSync('/run/systemd/system');
@@ -29,6 +30,8 @@ interface TimerOptions {
   readonly dir: string;
   /** A file with the passphrase of the CA key, absolute. It is read through a file descriptor. */
   readonly passphraseFile: string | undefined;
+  /** An administrator's age key, absolute, with which upkeep pulls a newer copy of DIR. */
+  readonly identityFile?: string | undefined;
 }
 
 /** `quorate-upkeep-demo`, without characters that are special to systemd. */
@@ -49,11 +52,12 @@ function ownCommand(): [string, ...string[]] {
   return isInstalled ? [executableLinkPath] : [process.execPath, mainScriptPath];
 }
 
-const commandOf = ({ dir, passphraseFile }: TimerOptions): [string, ...string[]] => [
+const commandOf = ({ dir, passphraseFile, identityFile }: TimerOptions): [string, ...string[]] => [
   ...ownCommand(),
   'upkeep',
   '--dir',
   dir,
+  ...(identityFile === undefined ? [] : ['--identity', identityFile]),
   ...(passphraseFile === undefined ? [] : ['--ca-passphrase-fd', '0']),
 ];
 
@@ -82,7 +86,7 @@ export function cronLine(options: TimerOptions): string {
 }
 
 /** The DIR that the timer with this name is for: clusters may have the same name. Undefined if there is none. */
-async function dirOfTimer(plan: Plan): Promise<string | undefined> {
+export async function dirOfTimer(plan: Plan): Promise<string | undefined> {
   const text = (await readTextIfPresent(unitPaths(plan).service)) ?? '';
   const [, path] = /^ConditionPathExists=(.*)$/m.exec(text) ?? [];
   return path === undefined ? undefined : dirname(path.replaceAll('%%', '%'));
@@ -103,9 +107,13 @@ export async function installTimer(options: TimerOptions): Promise<void> {
   await replaceFile(paths.service, units.service, publicMode);
   await replaceFile(paths.timer, units.timer, publicMode);
   await systemctl('daemon-reload');
-  await systemctl('enable', timerUnitName(options.plan));
-  // Also starts the timer. A running one would otherwise keep its old schedule.
-  await systemctl('restart', timerUnitName(options.plan));
+  await startTimer(options.plan);
+}
+
+export async function startTimer(plan: Plan): Promise<void> {
+  await systemctl('enable', timerUnitName(plan));
+  // A running timer would otherwise keep its old schedule.
+  await systemctl('restart', timerUnitName(plan));
 }
 
 /** @returns false if there was none */
@@ -130,6 +138,33 @@ export async function nextTimerRun(plan: Plan, dir: string): Promise<Date | unde
 /** Whether the timers of this user stop when the user logs out. */
 export const timerStopsAtLogout = (): boolean =>
   !isRoot() && !existsSync(join('/var/lib/systemd/linger', userInfo().username));
+
+/** Lets the timers of this user run after a logout, if the system allows that without a password. */
+export async function tryToEnableLinger(): Promise<void> {
+  const args = ['--no-ask-password', 'enable-linger'];
+  if (timerStopsAtLogout())
+    await promisify(execFile)('loginctl', args, { timeout: systemctlMs }).catch(() => undefined);
+}
+
+const succeeds = (...words: readonly string[]): Promise<boolean> =>
+  systemctl(...words).then(
+    () => true,
+    () => false,
+  );
+
+/** False without systemd, and for a user without a login session, as after su. */
+export const canManageTimers = async (): Promise<boolean> => hasSystemd() && succeeds('show', '--property=Version');
+
+export const isTimerActive = (plan: Plan): Promise<boolean> => succeeds('is-active', '--quiet', timerUnitName(plan));
+
+export const timerHasPassphrase = async (plan: Plan): Promise<boolean> =>
+  (await readTextIfPresent(unitPaths(plan).service))?.includes('--ca-passphrase-fd') === true;
+
+export const timerHasIdentity = async (plan: Plan): Promise<boolean> =>
+  (await readTextIfPresent(unitPaths(plan).service))?.includes('--identity') === true;
+
+/** Has systemd run upkeep once, as the timer will. @returns whether it succeeded */
+export const runTimerNow = (plan: Plan): Promise<boolean> => succeeds('start', `${unitOf(plan)}.service`);
 
 const systemctlWords = (): string[] => (isRoot() ? [] : ['--user']);
 const systemctlLine = (): string => ['systemctl', ...systemctlWords()].join(' ');

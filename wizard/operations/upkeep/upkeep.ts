@@ -63,6 +63,14 @@ export async function runUpkeep(context: Session, plan: Plan, listener: UpkeepLi
   return results;
 }
 
+/** Records a run that could not start as a failure of every task. */
+export async function recordRefusedUpkeep({ dir, now }: Session, { message }: Error): Promise<void> {
+  const before = await readUpkeepResults(dir);
+  const errors = [`not run: ${message.replace(/\s*\n\s*/g, ' ')}`];
+  const results = upkeepTaskNames.map((name) => [name, resultOf(formatIsoSeconds(now()), [], errors, before[name])]);
+  await writeUpkeepResults(dir, Object.fromEntries(results));
+}
+
 /** ISO 8601, without fractions of seconds. */
 export const formatIsoSeconds = (time: Date): string => time.toISOString().replace(/\.\d+/, '');
 

@@ -1,20 +1,17 @@
 import { ClusterError, withTimeout } from '#cluster';
 import type { LedgerEntry } from '#pki';
-import { addUserAccess } from '../../access/bootstrap.js';
 import { requireCa } from '../../artifacts/missing-ca.js';
 import { WizardError } from '../../errors.js';
 import { withGrants, withUser } from '../../plan/edit-text.js';
 import { type Plan, rootUserAndRole, type User, usersOf } from '../../plan/plan.js';
 import { userNameRule } from '../../plan/rules.js';
-import { readRoster } from '../../portal/records/roster.js';
 import { runtimeFor } from '../../runtime/runtimes.js';
 import { withRootClient } from '../../store/client.js';
 import type { AuthorityContext } from '../../workspace/authority.js';
 import { withLock } from '../../workspace/lock.js';
 import { editPlan, type PlanEdit, previewPlanEdit } from '../../workspace/plan-store.js';
 import { certificatesOutsideKit } from './certificates.js';
-import { updateGrants } from './grants.js';
-import { revokeInheritedRoles } from './inherited.js';
+import { addUserAccess, updateGrants } from './grants.js';
 import { type RevokedUsers, revokeFormerHolders } from './revoke.js';
 
 export interface PlanEditOptions extends AuthorityContext {
@@ -69,9 +66,9 @@ export async function recordUserGrants(
   plan: Plan,
   users: readonly Pick<User, 'name'>[],
 ): Promise<void> {
-  const job = { plan, dir, now, names: users.map(({ name }) => name) };
+  const filter = { level: 'decisions', users: users.map(({ name }) => name) } as const;
   await withRootClient(plan, dir, (client) =>
-    withTimeout(2 * timeoutMs, signal, (late) => updateGrants(client, { ...job, signal: late })),
+    withTimeout(2 * timeoutMs, signal, (late) => updateGrants(client, { plan, dir, now, signal: late }, filter)),
   );
 }
 
@@ -172,14 +169,11 @@ export async function syncUserToStore(
   signal: AbortSignal,
 ): Promise<UserSyncResult> {
   try {
-    const former = (await readRoster(plan, dir, new Date())).removed.find(({ name }) => name === user.name);
     return await withRootClient(plan, dir, (client) =>
       withTimeout(timeoutMs, signal, async (late) => {
-        const done = await addUserAccess(client, plan, user, dir, late);
-        const taken = former === undefined ? [] : await revokeInheritedRoles(client, user, former, dir, late);
+        const done = await addUserAccess(client, { plan, dir, now: new Date(), signal: late }, user.name);
         const { enabled } = await client.auth.status({ signal: late });
-        const lines = taken.map((role) => `revoked role ${role}, left over from an earlier user named ${user.name}`);
-        return { reached: true, done: [...done, ...lines], authIsOn: enabled };
+        return { reached: true, done, authIsOn: enabled };
       }),
     );
   } catch (error) {

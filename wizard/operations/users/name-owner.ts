@@ -3,10 +3,11 @@
 import { quoteShellIfNeeded } from '#templates';
 import { activeGrants, approvedUsers } from '../../access/history/grants.js';
 import { WizardError } from '../../errors.js';
-import { type Plan, usersOf } from '../../plan/plan.js';
+import { type Plan, rootUserAndRole, usersOf } from '../../plan/plan.js';
 import { isFromAccessRequest } from '../../portal/records/people.js';
 import { predatesRemoval } from '../../portal/records/revocations.js';
-import type { PortalView } from '../../portal/records/synchronize.js';
+import { recordedRoster } from '../../portal/records/roster.js';
+import { type PortalView, synchronizePortal } from '../../portal/records/synchronize.js';
 
 type Owner = 'sign-in' | 'request';
 
@@ -41,4 +42,29 @@ export function nameOwnedError(name: string, owner: Owner): WizardError {
   return new WizardError('answer-refused', `the name ${name} belongs to ${user}; nothing was changed`, {
     hint: `for another person, choose another name. ${remedy}`,
   });
+}
+
+/**
+ * A line that was added to the plan by hand, or came back with an older plan, may have a name that belongs to another user.
+ * @throws WizardError `plan-refused`
+ */
+export async function refuseTakenNames(plan: Plan, dir: string, now: Date): Promise<void> {
+  const roster = await recordedRoster(dir);
+  const known = new Set(roster?.users.map(({ name }) => name));
+  const added = plan.access.users.filter(({ name }) => !known.has(name) && name !== rootUserAndRole);
+  if (roster === undefined || added.length === 0) return;
+  const before = {
+    ...plan,
+    access: { ...plan.access, users: plan.access.users.filter(({ name }) => known.has(name)) },
+  };
+  const owners = ownersOutsidePlan(before, await synchronizePortal(before, dir, now));
+  const names = added.flatMap(({ name }) => (owners.has(name) ? [name] : [])).join(', ');
+  if (names === '') return;
+  throw new WizardError(
+    'plan-refused',
+    `the plan has new users whose names belong to users of the portal: ${names}; nothing was changed`,
+    {
+      hint: 'use the current plan, or delete or rename these entries; to move a user into the plan, first run quorate user remove NAME without the entry',
+    },
+  );
 }

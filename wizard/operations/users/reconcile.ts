@@ -1,19 +1,23 @@
+import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { ClusterError, type EtcdClient, withTimeout } from '#cluster';
-import { deleteUser } from '../../access/reconcile.js';
-import { deletePortalUserRecord } from '../../access/signed-in.js';
+import { byName } from '../../access/desired/facts.js';
+import { isOfPortal } from '../../access/desired/user.js';
+import type { NewAccessEvent } from '../../access/history/events.js';
+import { approvedUsers } from '../../access/history/grants.js';
+import { flattenPhases } from '../../access/steps.js';
+import type { AccessOutcome } from '../../access/sync.js';
+import { readPortalFile } from '../../artifacts/portal.js';
 import type { RevocationResult } from '../../certificates/revoking.js';
 import { invitedUsersOf, usersOf } from '../../plan/plan.js';
-import { isFromAccessRequest } from '../../portal/records/people.js';
-import { predatesRemoval } from '../../portal/records/revocations.js';
 import { type RemovedUser, readRoster } from '../../portal/records/roster.js';
-import { type PortalView, synchronizePortal } from '../../portal/records/synchronize.js';
+import { hasPortal, type PortalView, synchronizePortal } from '../../portal/records/synchronize.js';
 import { withRootClient } from '../../store/client.js';
 import { acceptsConnections } from '../../store/health.js';
 import { withDirLedger } from '../../workspace/authority.js';
+import { portalFolder } from '../../workspace/layout.js';
 import { validUserCertificates } from './certificates.js';
-import { type GrantsOutcome, updateGrants } from './grants.js';
-import { applyGroupRoles, emptyGroupRoleSync, type GroupRoleSyncResult } from './group-roles.js';
-import { revokeInheritedRoles } from './inherited.js';
+import { resetInheritedPasswords, updateGrants } from './grants.js';
 import { revokeCertificatesOfRemovedUsers, type UserJob } from './revoke.js';
 
 // A restore rolls users and the portal's records back to the snapshot. This removes any access that it has reinstated.
@@ -40,8 +44,15 @@ export interface UserReconcileResult {
   /** Serial numbers of certificates of removed users that only the portal knew. */
   readonly revoked: readonly string[];
   readonly list: Pick<RevocationResult, 'listed' | 'delivered'>;
-  readonly groupRoles: GroupRoleSyncResult;
-  readonly grants: GrantsOutcome;
+  /** Signed-in users whose roles were changed to those of their groups. */
+  readonly groupRoles: readonly { readonly name: string; readonly roles: readonly string[] }[];
+  /** Signed-in users whose groups are not recorded: they lose only roles that no group gives. */
+  readonly unknownGroups: readonly string[];
+  /** Whether the plan has changes to `portal.signIn` that were not applied. */
+  readonly signInUnapplied: boolean;
+  /** Users of the portal whose roles were set as the history has them. */
+  readonly caughtUp: readonly string[];
+  readonly expired: readonly NewAccessEvent[];
   /** Whether the running portal uses other single sign-on settings than the plan. */
   readonly signInOutdated: boolean;
 }
@@ -56,8 +67,11 @@ const notReached: UserReconcileResult = {
   signedOut: [],
   revoked: [],
   list: { listed: undefined, delivered: [] },
-  groupRoles: emptyGroupRoleSync,
-  grants: { expired: [], reconciled: [] },
+  groupRoles: [],
+  unknownGroups: [],
+  signInUnapplied: false,
+  caughtUp: [],
+  expired: [],
   signInOutdated: false,
 };
 
@@ -77,82 +91,101 @@ export async function reconcileUsers(job: ReconcileJob): Promise<UserReconcileRe
   const { removed } = await readRoster(plan, dir, now);
   const failed = { ...notReached, unchecked: removed.length > 0 };
   if (view.store === undefined) return failed;
-  const planned = new Set(usersOf(plan).map(({ name }) => name));
-  const people = view.store.people.filter(
-    (each) => !planned.has(each.name) && !predatesRemoval(each, view.revocations),
-  );
-  const inStore = await withRootClient(plan, dir, async (client) => {
-    const users = await withTimeout(timeoutMs, signal, (late) =>
-      reconcileStore(client, { ...job, signal: late }, removed, view),
+  const applied = (await hasPortal(plan, dir))
+    ? await readPortalFile(join(dir, portalFolder(plan.portal?.member)))
+    : undefined;
+  const override = {
+    removals: byName(await withoutReadmitted(job, removed, view)),
+    groupRoles: applied && (applied.signIn ?? { roles: {} }),
+  };
+  const reconcile = async (client: EtcdClient, late: AbortSignal): Promise<AccessOutcome> => {
+    const outcome = await updateGrants(
+      client,
+      { plan, dir, now, signal: late, override },
+      { level: 'decisions', removals: true },
     );
-    const groupRoles = await applyGroupRoles(
-      plan,
-      dir,
-      people.filter((each) => !isFromAccessRequest(each)),
-    );
-    const grants = await withTimeout(timeoutMs, signal, (late) => updateGrants(client, { ...job, signal: late }));
-    return { ...users, groupRoles, grants };
-  }).catch((error: unknown) => {
+    await resetInheritedPasswords(client, { plan, dir, now, signal: late }, outcome.change, removed);
+    return outcome;
+  };
+  const outcome = await withRootClient(plan, dir, (client) =>
+    withTimeout(timeoutMs, signal, (late) => reconcile(client, late)),
+  ).catch((error: unknown) => {
     if (signal.aborted || !(error instanceof ClusterError)) throw error;
     return undefined;
   });
   const { result: revoked, ...list } = await revokeCertificatesOfRemovedUsers(job, view);
-  if (inStore === undefined) return { ...failed, revoked, list };
-  const known = new Set([...planned, ...people.map(({ name }) => name)]);
-  const signedOut = view.renewable.filter(({ name, account }) => account !== undefined && !known.has(name));
+  if (outcome === undefined) return { ...failed, revoked, list };
+  const { store, records } = outcome.facts;
+  const planned = new Set(usersOf(plan).map(({ name }) => name));
+  // A store without users is waiting for `quorate bootstrap`.
+  const missing = store.users.size === 0 ? [] : [...planned].filter((name) => !store.users.has(name));
+  const signedOut = view.renewable.filter(
+    ({ name, account }) => account !== undefined && !planned.has(name) && !records?.has(name),
+  );
+  const signInOf = (portal: typeof plan.portal) => [portal?.signIn?.roles, portal?.signIn?.blocked];
+  const hasSignedIn = outcome.change.users.some(
+    ({ claim, record }) => claim?.owner === 'sign-in' && record !== undefined,
+  );
   return {
-    ...inStore,
+    ...summarize(outcome),
     reached: true,
     unchecked: false,
-    unknownToPortal: await unknownToPortal(job, view, inStore.missing),
+    missing,
+    unknownToPortal: await unknownToPortal(job, view, missing),
     signedOut: [...new Set(signedOut.map(({ name }) => name))],
     revoked,
     list,
+    signInUnapplied: hasSignedIn && !isDeepStrictEqual(signInOf(applied), signInOf(plan.portal)),
     signInOutdated: view.signInOutdated,
   };
 }
 
-async function reconcileStore(
-  client: EtcdClient,
-  job: ReconcileJob,
-  removed: readonly RemovedUser[],
-  view: PortalView,
-) {
-  const { plan, dir, signal } = job;
-  const { auth } = client;
-  const present = new Set(await auth.userList({ signal }));
-  const planned = new Map(usersOf(plan).map((user) => [user.name, user]));
-  const [cameBack, inherited]: [string[], string[]] = [[], []];
-  for (const former of removed.filter(({ name }) => present.has(name))) {
-    const { name } = former;
-    const user = planned.get(name);
-    if (user !== undefined) {
-      if ((await revokeInheritedRoles(client, user, former, dir, signal)).length > 0) inherited.push(name);
-    } else if (former.fromStore && !(await isReadmitted(job, former, view))) {
-      await deletePortalUserRecord(client, name);
-      await deleteUser(auth, name, signal);
-      cameBack.push(name);
-    }
-  }
-  // A store without users is waiting for `quorate bootstrap`.
-  const missing = present.size === 0 ? [] : [...planned.keys()].filter((name) => !present.has(name));
-  return { cameBack, inherited, missing };
+function summarize({ change, facts, expired }: AccessOutcome) {
+  const steps = flattenPhases(change.phases);
+  const changed = new Set(steps.flatMap((step) => ('user' in step ? step.user : [])));
+  const [regrouped, overdue] = [change.decisions, expired].map((events) => new Set(events.map(({ user }) => user)));
+  const others = change.users.filter(({ name }) => changed.has(name) && !overdue?.has(name));
+  const signedIn = change.users.flatMap(
+    ({ name, claim }) => (claim?.owner === 'sign-in' && facts.records?.get(name)) || [],
+  );
+  return {
+    expired,
+    cameBack: steps.flatMap((step) => (step.does === 'delete-user' ? step.user : [])),
+    inherited: others.flatMap(({ name, claim, removal }) =>
+      claim?.owner === 'plan' && removal !== undefined ? name : [],
+    ),
+    caughtUp: others.flatMap((user) => (isOfPortal(user) && user.isBehind ? user.name : [])),
+    groupRoles: signedIn.filter(({ name }) => regrouped?.has(name)),
+    unknownGroups: signedIn.flatMap(({ name, groups, isStale }) =>
+      groups === undefined && isStale !== true ? name : [],
+    ),
+  };
 }
 
-/** Whether a name that is not in the plan was given access again: by a new sign-in, or by `quorate cert issue`. */
-async function isReadmitted(job: UserJob, { name, at }: RemovedUser, { store, issued }: PortalView): Promise<boolean> {
-  const person = store?.people.find((each) => each.name === name);
-  if (person !== undefined) return person.at > at;
+/** A removed user who has got a certificate from `quorate cert issue` since then stays in the store. */
+async function withoutReadmitted(
+  job: UserJob,
+  removed: readonly RemovedUser[],
+  { issued }: PortalView,
+): Promise<readonly RemovedUser[]> {
+  if (!removed.some(({ fromStore }) => fromStore)) return removed;
   const ofPortal = new Set(issued.map(({ serial }) => serial));
-  const valid = await withDirLedger(job, (ledger) => validUserCertificates(ledger, { name, plan: job.plan }, job.now));
-  return valid.some((entry) => entry.at > at && !ofPortal.has(entry.serial));
+  return withDirLedger(job, (ledger) =>
+    removed.map((user) => {
+      const valid = user.fromStore ? validUserCertificates(ledger, { name: user.name, plan: job.plan }, job.now) : [];
+      return valid.some(({ at, serial }) => at > user.at && !ofPortal.has(serial))
+        ? { ...user, fromStore: false }
+        : user;
+    }),
+  );
 }
 
 async function unknownToPortal(job: UserJob, view: PortalView, missing: readonly string[]): Promise<string[]> {
   const { plan, now } = job;
   const open = (view.store?.invitations ?? []).filter(({ state }) => state !== 'joined');
   const known = new Set([...view.renewable, ...open].map(({ name }) => name));
-  const names = invitedUsersOf(plan).flatMap(({ name }) => (known.has(name) ? [] : [name]));
+  const invited = [...invitedUsersOf(plan).map(({ name }) => name), ...approvedUsers(view.history).keys()];
+  const names = invited.filter((name) => !known.has(name));
   if (names.length === 0 || !view.journalRead) return [];
   return withDirLedger(job, (ledger) =>
     names.filter((name) => missing.includes(name) || validUserCertificates(ledger, { name, plan }, now).length > 0),

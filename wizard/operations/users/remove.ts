@@ -3,12 +3,12 @@ import { openHistoryFile } from '../../access/history/file.js';
 import { approvedUsers } from '../../access/history/grants.js';
 import { deleteUser } from '../../access/reconcile.js';
 import { readRolePermissions } from '../../access/rights.js';
-import { deletePortalUserRecord } from '../../access/signed-in.js';
 import { needsCaImport } from '../../artifacts/missing-ca.js';
 import type { RevocationResult } from '../../certificates/revoking.js';
 import { withoutUser } from '../../plan/edit-text.js';
 import { type Plan, usersOf } from '../../plan/plan.js';
 import { syncPortalRecords } from '../../portal/records/administration.js';
+import { deletePortalUserRecord } from '../../portal/records/people.js';
 import { readRoster } from '../../portal/records/roster.js';
 import { restartMembers, resumeRestart } from '../../rollout/deliver.js';
 import { withRootClient } from '../../store/client.js';
@@ -123,14 +123,14 @@ async function remove(options: RemoveUserOptions, plan: Plan): Promise<UserRemov
 async function closeConnections(workspace: Workspace): Promise<boolean> {
   const { plan, dir, runtime } = workspace;
   if (
-    !(await runtime.confirmChange(
+    !(await runtime.driver.confirmChange(
       { confirm: async () => false },
       plan.members.map(({ name }) => name),
     ))
   )
     return false;
   await resumeRestart(workspace);
-  return (await runtime.stoppedMembers(dir)).length === 0 && restartMembers(workspace);
+  return (await runtime.driver.stoppedMembers(dir)).length === 0 && restartMembers(workspace);
 }
 
 const noLeases: LeaseSearchResult = { leases: [], unseen: 0 };

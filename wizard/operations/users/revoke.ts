@@ -2,11 +2,10 @@ import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { authorityState, currentUsername, type Ledger, type LedgerEntry, stateOf } from '#pki';
 import { openHistoryFile } from '../../access/history/file.js';
-import { approvedUsers } from '../../access/history/grants.js';
 import { type RevocationResult, revokeInAllCas } from '../../certificates/revoking.js';
 import { type Plan, usersOf } from '../../plan/plan.js';
 import { certificateDeviceId, type Device } from '../../portal/records/devices.js';
-import { enrolmentTime, predatesRemoval } from '../../portal/records/revocations.js';
+import { predatesRemoval, removalTime } from '../../portal/records/revocations.js';
 import {
   plannedUsers,
   type RemovedUser,
@@ -77,26 +76,22 @@ export async function revokeDevice(job: UserJob, device: Device, reason?: string
   return { ...revoked, names: [user], complete: view.journalRead };
 }
 
-/** Records that users are removed, at a time after all their known enrolments: the portal's clock may be ahead. */
 async function recordRemovals(job: UserJob, names: readonly string[], fromStore: boolean): Promise<void> {
   const { plan, dir, now } = job;
   const { issued, renewable, store, history } = await synchronizePortal(plan, dir, now);
   const roster = await readRoster(plan, dir, now);
-  const approvals = [...approvedUsers(history).values()].map(({ user, at }) => ({ name: user, at }));
   const enrolments = [
     ...issued,
     ...renewable,
-    ...approvals,
     ...(store?.invitations ?? []),
     ...(store?.people ?? []),
     ...roster.removed,
   ];
   const removed = names.map((name) => {
-    const times = enrolments.filter((each) => each.name === name).map((each) => Date.parse(enrolmentTime(each)));
     const former = [...roster.users, ...roster.removed, ...(store?.people ?? [])].filter((each) => each.name === name);
     return {
       name,
-      at: new Date(Math.max(now.getTime(), ...times)).toISOString(),
+      at: removalTime(name, history, enrolments, now),
       roles: [...new Set(former.flatMap(({ roles }) => roles))],
       password: former.some((each) => 'password' in each && each.password),
       fromStore,

@@ -20,7 +20,7 @@ export async function findMembersAcceptingUser(
     if (error instanceof PkiError) return undefined;
     throw error;
   });
-  if (client === undefined) return [...(await runtimeFor(plan).foreignMembers(dir))];
+  if (client === undefined) return [...(await runtimeFor(plan).driver.foreignMembers(dir))];
   const admits = async (member: Member): Promise<string[]> => {
     try {
       await client.status(clientUrl(member), { signal, timeoutMs: responseTimeoutMs });

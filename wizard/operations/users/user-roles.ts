@@ -1,12 +1,10 @@
-// Grants and revokes a user's role: in the plan, or in the history for a user whose request was approved; and in the store.
+// Grants and revokes a user's role: in the plan, or in the history for a role that was requested; and in the store.
 
 import { withTimeout } from '#cluster';
 import { currentUsername } from '#pki';
-import { addUserAccess } from '../../access/bootstrap.js';
 import type { NewAccessEvent } from '../../access/history/events.js';
 import { openHistoryFile } from '../../access/history/file.js';
 import { activeGrants, approvedUsers } from '../../access/history/grants.js';
-import { reconcileRoles } from '../../access/reconcile.js';
 import { didYouMean } from '../../nearest.js';
 import { withGrants } from '../../plan/edit-text.js';
 import { type Plan, rootUserAndRole, type User, usersOf } from '../../plan/plan.js';
@@ -37,12 +35,18 @@ function changedUser(user: User, { role, kind, until }: RoleChange): User {
   };
 }
 
-/** @throws WizardError `answer-refused` unless the user's request was approved */
-async function recordForRequested({ dir, now }: PlanEditOptions, plan: Plan, change: RoleChange): Promise<void> {
+/**
+ * Logs a change of a role that the plan does not decide.
+ * @throws WizardError `answer-refused` for an unknown user, and for a role that follows a group
+ */
+async function recordRequested({ dir, now }: PlanEditOptions, plan: Plan, change: RoleChange): Promise<void> {
   const { user, role, kind } = change;
   const { history } = await synchronizeHistory(plan, dir);
   const open = activeGrants(history).filter((grant) => grant.user === user);
-  if (!approvedUsers(history).has(user)) {
+  const present = open.find((grant) => grant.role === role);
+  const isPlanned = usersOf(plan).some(({ name }) => name === user);
+  if (isPlanned && present?.source !== 'request') return;
+  if (!approvedUsers(history).has(user) && present?.source !== 'request') {
     if (open.some(({ source }) => source === 'sign-in'))
       throw invalidAnswerError(
         `the roles of ${user} follow their groups`,
@@ -55,7 +59,6 @@ async function recordForRequested({ dir, now }: PlanEditOptions, plan: Plan, cha
     );
   }
   const until = change.until && new Date(parseExpiry(change.until)).toISOString();
-  const present = open.find((grant) => grant.role === role);
   const isDone = kind === 'granted' ? present?.source === 'request' && present.until === until : present === undefined;
   const event: NewAccessEvent = { kind, user, role, until, by: currentUsername(), source: 'request' };
   if (!isDone) await openHistoryFile(dir).record([event], now);
@@ -80,14 +83,12 @@ export async function changeUserRole(
   const planned = before.access.users.find((each) => each.name === name);
   const user = planned && changedUser(planned, change);
   const plan = user === undefined ? before : await editPlan(dir, (text) => withGrants(text, user), invalidUserError);
-  if (user === undefined) await recordForRequested(options, plan, change);
-  else await match(plan, [name]);
+  if (user === undefined || kind === 'revoked') await recordRequested(options, plan, change);
+  if (user !== undefined) await match(plan, [name]);
+  const filter = { level: kind === 'granted' ? 'add' : 'exact', users: [name], roles: [role] } as const;
   return changeStoreAsRoot(plan, dir, (client) =>
     withTimeout(timeoutMs, signal, async (late) => {
-      if (kind === 'revoked')
-        await reconcileRoles(client.auth, name, (held) => held.filter((each) => each !== role), { signal: late });
-      else await addUserAccess(client, plan, { name, password: false, ...user, roles: [role] }, dir, late);
-      await updateGrants(client, { plan, dir, now, signal: late, names: [name] });
+      await updateGrants(client, { plan, dir, now, signal: late }, filter);
       return client.auth.userGet(name, { signal: late });
     }),
   );

@@ -1,7 +1,7 @@
 // The script of the pages for an invitation, a sign-in and an access request.
 
 import { createKeys, deviceName, type KeyPair, type Kit, presentKit } from './kit.js';
-import { PortalRejectionError, post, requireElement, setElementText, showError } from './page.js';
+import { PortalRejectionError, post, requireElement, setElementText, setListItems, showError } from './page.js';
 
 interface Offer {
   readonly ticket: string;
@@ -40,7 +40,7 @@ function stored(storage: 'localStorage' | 'sessionStorage', value?: object | nul
 
 /** Shows one part of the page, and moves the focus there, so that screen readers read it. */
 function show(id: string): void {
-  for (const part of document.querySelectorAll<HTMLElement>('form, section')) part.hidden = part.id !== id;
+  for (const part of document.querySelectorAll<HTMLElement>('main > form, section')) part.hidden = part.id !== id;
   document.querySelector<HTMLElement>(`#${id} h2`)?.focus();
 }
 
@@ -81,6 +81,7 @@ async function complete(progress: Progress): Promise<void> {
   stored('sessionStorage', { kit, keys: progress.keys });
   stored('localStorage', null);
   presentKit(kit, progress.keys).click();
+  setListItems('[data-granted]', kit.access ?? []);
   show('done');
 }
 
@@ -92,6 +93,9 @@ function clockWarning({ at }: Offer): string {
   return `The clock of this machine is ${minutes} minutes ${ahead > 0 ? 'ahead' : 'behind'}. Correct it, or the certificate may not work.`;
 }
 
+const fieldValues = (names: readonly string[]): Record<string, string> =>
+  Object.fromEntries(names.map((name) => [name, requireElement<HTMLInputElement>(`#${name}`).value]));
+
 async function enterCode(): Promise<void> {
   // After SSO the URL has no invitation id, so it comes from the form.
   const id = form.dataset.id || (location.pathname.split('/').at(-1) ?? '');
@@ -99,24 +103,26 @@ async function enterCode(): Promise<void> {
   if (offer.used) throw new Error('This invitation was used already. Ask the administrator for a new one.');
   setElementText('[data-name]', offer.name);
   setElementText('[data-days]', offer.days === 1 ? 'one day' : `${offer.days} days`);
-  requireElement('[data-access]').replaceChildren(
-    ...offer.access.map((line) => Object.assign(document.createElement('li'), { textContent: line })),
-  );
+  setListItems('[data-access]', offer.access);
   requireElement('[data-approve]').hidden = !offer.approve;
   requireElement('[data-once]').hidden = offer.renewable;
   const get = requireElement<HTMLButtonElement>('#get');
   get.onclick = () => void attempt(get, async () => complete({ id, ticket: offer.ticket, keys: await createKeys() }));
+  document.querySelector('#more')?.addEventListener('submit', (event) => {
+    event.preventDefault();
+    void attempt(requireElement('#more button'), async () => {
+      await post(`${base}/request/role`, { ...fieldValues(['role', 'reason', 'until']), id, ticket: offer.ticket });
+      show('sent');
+    });
+  });
   show('offer');
   setElementText('#problem', clockWarning(offer));
 }
 
 async function sendRequest(): Promise<void> {
   const keys = await createKeys();
-  const fields = Object.fromEntries(
-    ['name', 'role', 'reason'].map((name) => [name, requireElement<HTMLInputElement>(`#${name}`).value]),
-  );
   const { id, ticket } = await post<Progress>(`${base}/request`, {
-    ...fields,
+    ...fieldValues(['name', 'role', 'reason']),
     key: keys.publicKey,
     device: deviceName(),
   });
@@ -141,5 +147,6 @@ if (form.dataset.id) form.requestSubmit();
 else if (earlier !== null) void attempt(requireElement('form button'), () => complete(earlier));
 else if (finished !== null) {
   presentKit(finished.kit, finished.keys);
+  setListItems('[data-granted]', finished.kit.access ?? []);
   show('done');
 }

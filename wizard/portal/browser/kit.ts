@@ -13,6 +13,7 @@ export interface Kit {
   readonly name: string;
   readonly files: Readonly<Record<string, string>>;
   readonly example: string;
+  readonly access?: readonly string[];
 }
 
 function pem(label: string, der: ArrayBuffer): string {

@@ -34,3 +34,9 @@ export function showError(error: unknown): void {
     error instanceof TypeError ? 'The portal does not answer. Try again in a moment.' : message,
   );
 }
+
+export function setListItems(selector: string, lines: readonly string[]): void {
+  requireElement(selector).replaceChildren(
+    ...lines.map((line) => Object.assign(document.createElement('li'), { textContent: line })),
+  );
+}

@@ -47,22 +47,24 @@ export const renewalTimeOf = async (folder: string): Promise<Date> =>
   renewalTime(await readCertificate((await findKit(folder)).certificate));
 
 /**
- * Gets a new certificate for the key in a kit, with the current CA bundle, endpoints and address of the portal. @returns when it expires
+ * Gets a new certificate for the key in a kit, with the current CA bundle, endpoints and address of the portal.
+ * @returns when it expires, and what the portal says about the user's permissions
  * @throws WizardError `not-invited` if the user or the device was removed or the certificate is too old, `signed-out`, `not-running`
  */
-export async function renewKit(folder: string, target: PortalAddress): Promise<Date> {
+export async function renewKit(
+  folder: string,
+  target: PortalAddress,
+): Promise<{ notAfter: Date; access: readonly string[] }> {
   const kit = await findKit(folder);
   const nonce = await sendPortalRequest(target, { path: noncePath, isSigned: true });
   // A portal of the first release sends only the certificate.
-  const files =
-    nonce.status === 404
-      ? await fetchCertificate(kit, target)
-      : await filesAfter(kit, await fetchUpdate(kit, target, nonce));
+  const update = nonce.status === 404 ? undefined : await fetchUpdate(kit, target, nonce);
+  const files = update === undefined ? await fetchCertificate(kit, target) : await filesAfter(kit, update);
   const { notAfter } = parseCertificate(files.get(kit.certificate) ?? '', `the response of ${target.url}`);
   for (const [path, content] of files)
     if (path === kit.certificate || (await readTextIfPresent(path)) !== content)
       await replaceFile(path, content, (await modeOf(path)) ?? (path.endsWith('.crt') ? publicMode : privateMode));
-  return notAfter;
+  return { notAfter, access: update?.access.split('\n').filter(Boolean) ?? [] };
 }
 
 async function fetchCertificate(kit: KitFolder, target: PortalAddress): Promise<ReadonlyMap<string, string>> {

@@ -3,7 +3,7 @@ import { keyMatchesCertificate, PkiError, parseCertificate, shortFingerprint } f
 import { hashTicket, newTicket } from '../codes.js';
 import type { PortalContext } from '../context.js';
 import { issueUserCertificate, readUserPermissions } from '../issuing.js';
-import { describePermissions, renderKitFiles } from '../kit.js';
+import { describeAccess, renderKitFiles } from '../kit.js';
 import { deviceIdOf } from '../records/devices.js';
 import type { Invitation, IssuedCertificate } from '../records/invitations.js';
 import { storeCallOptions } from '../records/sealed.js';
@@ -35,6 +35,8 @@ export interface JoinedKit {
   readonly files: Readonly<Record<string, string>>;
   /** A command that works with this access. */
   readonly example: string;
+  /** The permissions and their end dates. Portals before 0.3.0 do not send them. */
+  readonly access?: readonly string[];
 }
 
 /** The kit, or the fingerprint of the key that waits for an administrator. */
@@ -64,8 +66,14 @@ export const sanitizeText = (text: string, maxLength: number): string =>
 
 export const deviceNameOf = ({ device = '' }: NewDevice): string | undefined => sanitizeText(device, 64) || undefined;
 
-const alreadyUsed = (): EnrolmentError =>
-  invitationEndedError('another key was used before', 'this invitation was used already');
+const alreadyUsed = ({ method }: Invitation): EnrolmentError =>
+  method === 'token'
+    ? new EnrolmentError(
+        'another key was used before',
+        'this token was used already',
+        'each token gets one certificate; reuse that kit, or request another token',
+      )
+    : invitationEndedError('another key was used before', 'this invitation was used already');
 
 /** Issues the first certificate of a device, for an admission of any method. */
 export class Enrolment {
@@ -84,7 +92,7 @@ export class Enrolment {
     const ticket = newTicket();
     const { store, records } = await context.connection();
     const { name, approve, state, renewable = true } = await this.#invitations.authorize({ id, code });
-    const { rights } = await this.turns.take(async () => {
+    const permissions = await this.turns.take(async () => {
       await records.change(id, async (known) => ({
         next: { ...requireInvitation(known), ticket: hashTicket(ticket), tries: 0 },
       }));
@@ -93,7 +101,7 @@ export class Enrolment {
     const { cluster, days } = context.files.settings;
     const { enabled } = await store.client.auth.status(storeCallOptions);
     const access = enabled
-      ? describePermissions(rights)
+      ? describeAccess(permissions)
       : ['read and write all keys, because the cluster has auth disabled'];
     return {
       ticket,
@@ -106,6 +114,13 @@ export class Enrolment {
       renewable,
       at: context.now().toISOString(),
     };
+  }
+
+  /** The user who has just signed in, and got this ticket for it. @throws WizardError `not-invited` */
+  async signedInUser(id: string, ticket: string): Promise<string> {
+    const { name, method } = await this.#invitations.authorize({ id, ticket });
+    if (method !== 'sign-in') throw new EnrolmentError(`${name} has not signed in`);
+    return name;
   }
 
   /** Like `certify`, for the holder of a link. */
@@ -149,7 +164,12 @@ export class Enrolment {
     const { files } = context;
     const access = await readUserPermissions(context, name, userRemovedError);
     const { texts, example } = renderKitFiles(files, { name, ...access, renews: minutes === undefined });
-    return { name, files: { [`${name}.crt`]: certificate, 'ca.crt': files.trust, ...texts }, example };
+    return {
+      name,
+      files: { [`${name}.crt`]: certificate, 'ca.crt': files.trust, ...texts },
+      example,
+      access: describeAccess(access),
+    };
   }
 
   /** Advances the admission for this key: to waiting for approval, or to an issued certificate. */
@@ -169,7 +189,7 @@ export class Enrolment {
       const isSameKey = known.key === undefined || known.key === pem;
       const next = { ...known, key: pem, tries: 0, deviceName: deviceName ?? known.deviceName };
       event = undefined;
-      if (!isSameKey && (known.state === 'joined' || known.request !== undefined)) throw alreadyUsed();
+      if (!isSameKey && (known.state === 'joined' || known.request !== undefined)) throw alreadyUsed(known);
       if (known.state === 'joined') return { next };
       // A restore reopens an invitation that was used after the snapshot.
       if (
@@ -177,7 +197,7 @@ export class Enrolment {
           (each) => each.invitation === id && !keyMatchesCertificate(key, { pem: each.certificate }),
         )
       )
-        throw alreadyUsed();
+        throw alreadyUsed(known);
       const isApproved =
         isSameKey && (known.state === 'approved' || (known.request !== undefined && decided.state === 'approved'));
       if (known.approve && !isApproved) {

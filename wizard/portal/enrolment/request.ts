@@ -1,12 +1,17 @@
 import { dayMs, looksLikeHost } from '#pki';
+import { roleRequestObstacle } from '../../access/desired/role-request.js';
+import { readAccessFacts } from '../../access/sync.js';
 import { WizardError } from '../../errors.js';
 import { userNameRule } from '../../plan/rules.js';
+import { parseExpiry } from '../../plan/until.js';
 import { quoteValue } from '../../shown.js';
 import { hashTicket, newTicket } from '../codes.js';
 import type { PortalContext } from '../context.js';
 import { applyDecisions, isAwaitingApproval } from '../records/decisions.js';
+import type { AccessRequestTerms } from '../records/invitations.js';
 import { checkNameIsFree, nameTakenError } from '../records/names.js';
 import { EnrolmentError } from '../refused.js';
+import type { RoleRequest } from '../signed-renewal.js';
 import { deviceNameOf, type NewDevice, publicKeyPem, readPublicKey, sanitizeText } from './enrolment.js';
 import { type Admission, admit, type EnrolmentMethod } from './method.js';
 import type { SerialQueue } from './turns.js';
@@ -42,7 +47,40 @@ function checkNewName(name: string, { files: { settings } }: PortalContext): voi
   if (settings.jobs?.some(({ user }) => user === name)) throw nameTakenError(name, `${name} is reserved for a CI job`);
 }
 
-/** Admits a new user once an administrator has approved their request. */
+function checkOffered({ files: { settings } }: PortalContext, name: string, role: string): void {
+  const { requests } = settings;
+  if (requests === undefined) throw requestsDisabledError();
+  if (!requests.roles.includes(role))
+    throw new EnrolmentError(
+      `${quoteValue(name)} requested the role ${quoteValue(role)}, which is not offered`,
+      "this role can't be requested",
+      `choose one of ${requests.roles.join(', ')}`,
+    );
+}
+
+function reasonOf(request: { readonly reason: string }): string {
+  const reason = sanitizeText(request.reason, maxReasonLength);
+  if (reason === '')
+    throw new WizardError('usage', 'the reason is missing', { hint: 'say what you need the access for' });
+  return reason;
+}
+
+/** The end of access that a form gives as a day or a time; undefined if it is empty. @throws WizardError `usage` */
+export function parseEndDate(text: string, now: Date): string | undefined {
+  if (text === '') return undefined;
+  if (parseExpiry(text) > now.getTime()) return new Date(parseExpiry(text)).toISOString();
+  throw new WizardError('usage', 'the last day of access has to be today or later', { hint: 'nothing was changed' });
+}
+
+/** A user who has proven who they are. */
+export interface Requester extends Required<Pick<AccessRequestTerms, 'proof' | 'from'>> {
+  readonly name: string;
+  readonly deviceName?: string | undefined;
+}
+
+const waitingTerms = { method: 'request', approve: true, state: 'waiting', lifeMs: requestLifeMs } as const;
+
+/** Records requests, which an administrator has to approve: of a newcomer for access, and of a user for another role. */
 export class AccessRequestMethod implements EnrolmentMethod<AccessRequest> {
   readonly #context: PortalContext;
   readonly #turns: SerialQueue;
@@ -55,46 +93,63 @@ export class AccessRequestMethod implements EnrolmentMethod<AccessRequest> {
   /** @returns an admission that waits for approval, and the ticket with which to poll for it */
   async authorize(request: AccessRequest): Promise<Admission & { readonly secret: string }> {
     const context = this.#context;
-    const { requests } = context.files.settings;
     const [name, { role, from }] = [request.name.trim(), request];
-    if (requests === undefined) throw requestsDisabledError();
-    if (!requests.roles.includes(role))
-      throw new EnrolmentError(
-        `${quoteValue(name)} requested the role ${quoteValue(role)}, which is not offered`,
-        "this role can't be requested",
-        `choose one of ${requests.roles.join(', ')}`,
-      );
+    checkOffered(context, name, role);
     checkNewName(name, context);
-    const reason = sanitizeText(request.reason, maxReasonLength);
-    if (reason === '')
-      throw new WizardError('usage', 'the reason is missing', { hint: 'say what you need the access for' });
+    const reason = reasonOf(request);
     const key = readPublicKey(request.key);
     context.files.authority.checkKey(key);
     const secret = newTicket();
     const admission = await this.#turns.take(async () => {
+      await this.#checkName(name);
       await this.#checkRoom(name);
-      const terms = {
-        name,
-        by: name,
-        method: 'request',
-        approve: true,
-        state: 'waiting',
-        lifeMs: requestLifeMs,
-      } as const;
       const device = { key: publicKeyPem(key), deviceName: deviceNameOf(request), ticket: hashTicket(secret) };
-      return admit(context, { ...terms, ...device, request: { role, reason, from } });
+      return admit(context, { ...waitingTerms, name, by: name, ...device, request: { role, reason, from } });
     });
     context.log('requested', { name, role, from });
     return { ...admission, secret };
   }
 
-  async #checkRoom(name: string): Promise<void> {
-    const { register, history } = this.#context;
-    const { store, records } = await this.#context.connection();
-    await checkNameIsFree(store, name);
-    // After a restore the store may have forgotten the user to whom they were issued.
+  /** @returns the end of the role @throws WizardError `not-invited`, `usage`, `busy` */
+  async requestRole({ name, deviceName, ...origin }: Requester, request: RoleRequest): Promise<string | undefined> {
+    const context = this.#context;
+    const { role } = request;
+    checkOffered(context, name, role);
+    const [reason, until] = [reasonOf(request), parseEndDate(request.until, context.now())];
+    await this.#turns.take(async () => {
+      const facts = await readAccessFacts(await context.access.site(true), { users: [name], roles: [] });
+      const obstacle = roleRequestObstacle(facts, name, role);
+      if (obstacle !== undefined)
+        throw new EnrolmentError(
+          obstacle,
+          obstacle,
+          'nothing was requested; an administrator can change roles and end dates with quorate user grant',
+        );
+      await this.#checkRoom(name);
+      await admit(context, {
+        ...waitingTerms,
+        name,
+        by: name,
+        deviceName,
+        request: { role, reason, until, ...origin },
+      });
+    });
+    context.log('requested', { name, role, from: origin.from });
+    return until;
+  }
+
+  async #checkName(name: string): Promise<void> {
+    const { register, access } = this.#context;
+    await checkNameIsFree((await this.#context.connection()).store, name);
+    // After a restore the store may have forgotten a user.
     if ((await register.validOf(name)).length > 0)
       throw nameTakenError(name, `another user named ${name} has valid certificates`);
+    if ((await access.claimTo(name)) !== undefined) throw nameTakenError(name, `${name} is a user already`);
+  }
+
+  async #checkRoom(name: string): Promise<void> {
+    const { history } = this.#context;
+    const { records } = await this.#context.connection();
     const now = this.#context.now();
     const open = applyDecisions(await records.invitations(), history.events).filter(
       (each) => each.request && isAwaitingApproval(each, now),
@@ -104,7 +159,7 @@ export class AccessRequestMethod implements EnrolmentMethod<AccessRequest> {
       throw new EnrolmentError(
         `a second request for ${name}`,
         `a request for ${name} is already waiting`,
-        "if you can't open its page, ask the administrator to reject it",
+        'to send another one, ask the administrator to reject it',
       );
     if (open.length >= maxOpenRequests)
       throw new WizardError('busy', 'too many requests are waiting', { hint: 'ask the administrator to answer them' });

@@ -10,6 +10,7 @@ import {
 } from 'jose';
 import * as z from 'zod';
 import { WizardError } from '../../errors.js';
+import { missingOwnerClaims } from '../../plan/job-claims.js';
 import type { JobSettings } from '../../plan/plan.js';
 import { quoteValue } from '../../shown.js';
 import type { PortalContext } from '../context.js';
@@ -47,6 +48,7 @@ export function matchesPattern(value: string, pattern: string): boolean {
 
 /** Why a verified token is not for this job; undefined if it is. */
 function mismatchOf(job: JobSettings, payload: JWTPayload): string | undefined {
+  if (missingOwnerClaims(job).length > 0) return 'the claims in the plan do not name the owner of the project';
   if (!claimValues(payload.aud).includes(job.audience)) return `its audience is ${quoteValue(payload.aud)}`;
   const differs = ([path, pattern]: [string, string]): boolean =>
     !claimValues(claimAt(payload, path)).some((value) => matchesPattern(value, pattern));

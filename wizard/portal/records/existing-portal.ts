@@ -1,9 +1,11 @@
 // The portal that DIR has files for, which may differ from the plan's.
 
 import { join } from 'node:path';
-import { listFolder, pathExists, readTextIfPresent } from '#pki';
+import * as z from 'zod';
+import { listFolder, pathExists } from '#pki';
 import type { Plan, PortalSettings } from '../../plan/plan.js';
 import { membersFolder, portalFiles, portalFolder } from '../../workspace/layout.js';
+import { readJsonFile } from './json-file.js';
 
 /** The folder in DIR that has the portal's keys. It differs from the planned one while the portal is being moved. */
 export async function findExistingPortalFolder({ portal }: Plan, dir: string): Promise<string | undefined> {
@@ -16,6 +18,8 @@ export async function findExistingPortalFolder({ portal }: Plan, dir: string): P
 /** Adds a portal that was deleted from the plan, but not from DIR yet. Its users and their certificates still exist. */
 export async function withExistingPortal(plan: Plan, dir: string): Promise<Plan> {
   const folder = plan.portal === undefined ? await findExistingPortalFolder(plan, dir) : undefined;
-  const settings = folder && (await readTextIfPresent(join(folder, portalFiles.settings)));
-  return settings ? { ...plan, portal: JSON.parse(settings) as PortalSettings } : plan;
+  const remedy = 'add the section portal to the plan again, and run quorate apply, which rewrites it';
+  const settings =
+    folder && (await readJsonFile(join(folder, portalFiles.settings), z.looseObject({ host: z.string() }), remedy));
+  return settings ? { ...plan, portal: settings as unknown as PortalSettings } : plan;
 }

@@ -19,16 +19,32 @@ export async function storeEvents(store: EncryptedStore, events: AccessHistory):
   }
 }
 
-/** Writes the events that the store lacks. @returns those that only the store has */
-export async function exchangeEvents(store: EncryptedStore, known: AccessHistory): Promise<AccessHistory> {
+async function storedIds(store: EncryptedStore): Promise<ReadonlySet<string>> {
   const prefix = prefixOf(store);
   const { kvs } = await store.client.range({ ...keysWithPrefix(prefix), keysOnly: true }, storeCallOptions);
-  const stored = new Set(kvs.map(({ key }) => Buffer.from(key).toString().slice(prefix.length)));
+  return new Set(kvs.map(({ key }) => Buffer.from(key).toString().slice(prefix.length)));
+}
+
+async function readUnknown(
+  store: EncryptedStore,
+  stored: ReadonlySet<string>,
+  known: AccessHistory,
+): Promise<AccessHistory> {
+  const unknown = new Set(stored);
+  for (const { id } of known) unknown.delete(id);
+  if (unknown.size === 0) return [];
+  return (await store.list(prefixOf(store), eventSchema)).map(({ value }) => value).filter(({ id }) => unknown.has(id));
+}
+
+export const eventsOnlyInStore = async (store: EncryptedStore, known: AccessHistory): Promise<AccessHistory> =>
+  readUnknown(store, await storedIds(store), known);
+
+/** Writes the events that the store lacks. @returns those that only the store has */
+export async function exchangeEvents(store: EncryptedStore, known: AccessHistory): Promise<AccessHistory> {
+  const stored = await storedIds(store);
   await storeEvents(
     store,
     known.filter(({ id }) => !stored.has(id)),
   );
-  for (const { id } of known) stored.delete(id);
-  if (stored.size === 0) return [];
-  return (await store.list(prefix, eventSchema)).map(({ value }) => value).filter(({ id }) => stored.has(id));
+  return readUnknown(store, stored, known);
 }

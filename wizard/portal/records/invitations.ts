@@ -17,6 +17,20 @@ const revocationsKey = `${folder}revocations`;
 /** Only the serial numbers, which portals of earlier releases read. */
 const revokedKey = `${folder}revoked`;
 
+const requestSchema = z.object({
+  role: z.string(),
+  reason: z.string(),
+  from: z.string(),
+  /** How an existing user has proven who they are. A newcomer has no proof, and sends a key. */
+  proof: z.enum(['kit', 'sign-in']).optional(),
+  until: z.string().optional(),
+});
+
+export type AccessRequestTerms = z.infer<typeof requestSchema>;
+
+export const describeProof = (proof: NonNullable<AccessRequestTerms['proof']>): string =>
+  proof === 'kit' ? 'has signed the request with their kit' : 'has signed in for the request';
+
 const invitationSchema = z.object({
   name: z.string(),
   /** The hash of the invitation code. */
@@ -40,8 +54,7 @@ const invitationSchema = z.object({
   // The following fields are missing in records of earlier releases.
   /** How it came about, unless an administrator invited. */
   method: z.string().optional(),
-  /** What a newcomer has asked for. */
-  request: z.object({ role: z.string(), reason: z.string(), from: z.string() }).optional(),
+  request: requestSchema.optional(),
   deviceName: z.string().optional(),
   /** False if its certificate can't be renewed. */
   renewable: z.boolean().optional(),
@@ -208,7 +221,7 @@ export class PortalRecords {
       const merged = mergeRevocations([known, added], now);
       if (isDeepStrictEqual(known, merged)) return merged;
       // A value that can't be decrypted is overwritten, so compare against its revision.
-      const number = found?.modRevision ?? (await this.#unreadableRevision(revocationsKey));
+      const number = found?.modRevision ?? (await store.unreadableRevision(revocationsKey));
       const serials = merged.certificates.map(({ serial }) => serial);
       const { succeeded } = await store.client.txn(
         {
@@ -220,11 +233,6 @@ export class PortalRecords {
       if (succeeded) return merged;
     }
     throw new WizardError('busy', "others are changing the portal's revocations", { hint: 'try again' });
-  }
-
-  async #unreadableRevision(key: string): Promise<number> {
-    const raw = await this.#store.client.get(key, storeCallOptions);
-    return raw !== undefined && (await this.#store.get(key, z.unknown())) === undefined ? raw.modRevision : 0;
   }
 
   async withdraw(id: string): Promise<void> {

@@ -5,6 +5,7 @@ import { ensureFolder, listFolder, privateMode, replaceFile } from '#pki';
 import { HistoryFile } from '../../access/history/file.js';
 import { mapConcurrent } from '../../concurrent.js';
 import { portalFolder } from '../../workspace/layout.js';
+import { AccountFiles } from './account-files.js';
 import { certificateSchema, type IssuedCertificate } from './invitations.js';
 import { readJsonFile } from './json-file.js';
 import { mergeRevocations, noRevocations, type Revocations, revocationsSchema } from './revocations.js';
@@ -18,17 +19,19 @@ export const journalFolderIn = (dir: string): string => journalFolderFor(join(di
 const remedy = 'restore it from a backup; or delete it, and run quorate device list while portal and cluster run';
 
 /**
- * The portal's issued certificates and revocations, on its own disk, where a restore of the store does not roll them
+ * The portal's issued certificates, revocations, history and accounts, on its own disk, where a restore of the store does not roll them
  * back.
  */
 export class Journal {
   readonly history: HistoryFile;
+  readonly accounts: AccountFiles;
   readonly #issued: string;
   readonly #revocations: string;
   #writing: Promise<unknown> = Promise.resolve();
 
   constructor(folder: string) {
     this.history = new HistoryFile(folder);
+    this.accounts = new AccountFiles(folder);
     this.#issued = join(folder, 'issued');
     this.#revocations = join(folder, 'revocations.json');
   }

@@ -8,7 +8,7 @@ import { type EncryptedStore, storeCallOptions } from './sealed.js';
 export const nameTakenError = (name: string, reason: string): WizardError =>
   new WizardError('not-invited', `the name ${name} is taken`, {
     reason,
-    hint: 'if this is your user name, ask the administrator for an invitation',
+    hint: 'if this is your user name: for another role, sign in or run quorate user request KIT-FOLDER --role ROLE; for another device, ask the administrator for an invitation',
   });
 
 /**

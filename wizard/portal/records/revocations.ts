@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import type { AccessHistory } from '../../access/history/events.js';
 
 // The revocations that the portal enforces. Copies are only ever merged, so neither a restore nor an old copy of DIR
 // undoes one.
@@ -48,4 +49,25 @@ export const predatesRemoval = (enrolment: Enrolment, { users }: Pick<Revocation
 export function timeAfterRemoval(name: string, { users }: Pick<Revocations, 'users'>, now: Date): string {
   const removed = users.filter((user) => user.name === name).map(({ at }) => Date.parse(at) + 1);
   return new Date(Math.max(now.getTime(), ...removed)).toISOString();
+}
+
+/** Like `timeAfterRemoval`, for events of any users. */
+export function timeAfterRemovals(
+  events: readonly { readonly user: string }[],
+  { users }: Pick<Revocations, 'users'>,
+  now: Date,
+): Date {
+  const names = new Set(events.map(({ user }) => user));
+  return new Date(
+    users.reduce((time, { name, at }) => (names.has(name) ? Math.max(time, Date.parse(at) + 1) : time), now.getTime()),
+  );
+}
+
+/** The time for a removal: after all known events and enrolments of the name, which may have been recorded with a clock that is ahead. */
+export function removalTime(name: string, history: AccessHistory, enrolments: readonly Enrolment[], now: Date): string {
+  const lastEvent = history.findLast(({ user }) => user === name);
+  const times = enrolments.filter((each) => each.name === name).map((each) => Date.parse(enrolmentTime(each)));
+  return new Date(
+    Math.max(now.getTime(), lastEvent === undefined ? 0 : Date.parse(lastEvent.at) + 1, ...times),
+  ).toISOString();
 }

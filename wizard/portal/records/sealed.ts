@@ -56,6 +56,12 @@ export class EncryptedStore {
     return found && this.#opened(found, shape)[0];
   }
 
+  /** The revision of a value that can't be decrypted; otherwise 0. */
+  async unreadableRevision(key: string): Promise<number> {
+    const found = await this.client.get(key, storeCallOptions);
+    return found !== undefined && decryptValue(this.#seal, key, found.value) === undefined ? found.modRevision : 0;
+  }
+
   async list<Value>(prefix: string, shape: z.ZodType<Value>): Promise<readonly Opened<Value>[]> {
     const { kvs } = await this.client.range(keysWithPrefix(prefix), storeCallOptions);
     return kvs.flatMap((kv) => this.#opened(kv, shape));

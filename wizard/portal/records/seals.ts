@@ -1,8 +1,7 @@
 import * as z from 'zod';
-import { listPortalUserNames } from '../../access/signed-in.js';
 import { type Plan, usersOf } from '../../plan/plan.js';
 import { StateSection } from '../../workspace/state.js';
-import { listPortalUsers, savePortalUser } from './people.js';
+import { listPortalUserNames, listPortalUsers, savePortalUser } from './people.js';
 import { EncryptedStore } from './sealed.js';
 
 // When the key of the portal's CA is replaced, the portal can't read its earlier records. Invitations and certificates are meant to

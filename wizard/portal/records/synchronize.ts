@@ -1,11 +1,13 @@
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { ClusterError } from '#cluster';
-import { dayMs, pathExists } from '#pki';
+import { ClusterError, type EtcdClient } from '#cluster';
+import { dayMs, pathExists, readTextIfPresent } from '#pki';
 import { type AccessHistory, eventsMissingFrom, type NewAccessEvent } from '../../access/history/events.js';
 import { openHistoryFile } from '../../access/history/file.js';
 import { type Plan, type PortalSettings, rootUserAndRole, usersOf } from '../../plan/plan.js';
+import type { Session } from '../../session.js';
 import { withRootClient } from '../../store/client.js';
+import { tlsHandshake } from '../../store/handshake.js';
 import { portalFiles, portalFolder } from '../../workspace/layout.js';
 import { applyDecisions } from './decisions.js';
 import { certificateDeviceId, type Device, listDevices, obsoleteRecords, renewableUntil } from './devices.js';
@@ -68,6 +70,18 @@ export const hasPortal = async ({ portal }: Plan, dir: string): Promise<boolean>
 const sealOf = ({ portal }: Plan, dir: string): Promise<Uint8Array> =>
   deriveRecordKey(join(dir, portalFolder(portal?.member)));
 
+/** @returns undefined without a portal */
+export const openPortalStore = async (
+  client: EtcdClient,
+  plan: Plan,
+  dir: string,
+): Promise<EncryptedStore | undefined> =>
+  (await hasPortal(plan, dir)) ? new EncryptedStore(client, await sealOf(plan, dir)) : undefined;
+
+/** Whether the portal's journal is in DIR, where it can be read while the portal is stopped. */
+const runsFromDir = async ({ member }: PortalSettings, dir: string): Promise<boolean> =>
+  member === undefined && (await pathExists(journalFolderIn(dir)));
+
 export async function withPortalRecords<Result>(
   plan: Plan,
   dir: string,
@@ -86,17 +100,19 @@ function unlessStoreFails(error: unknown): undefined {
 }
 
 /**
- * Merges only the copies of the history. @returns it, and whether the portal or the store has answered
+ * Merges only the copies of the history.
+ * @returns it, whether the portal or the store has answered, and whether the portal's journal was read
  * @param mayLag skips the store if the portal answers, which exchanges events with the store every minute
  */
 export async function synchronizeHistory(
   plan: Plan,
   dir: string,
   { mayLag = false } = {},
-): Promise<{ history: AccessHistory; isComplete: boolean }> {
+): Promise<{ history: AccessHistory; isComplete: boolean; hasJournal: boolean }> {
   const file = openHistoryFile(dir);
   const { portal } = plan;
-  if (portal === undefined || !(await hasPortal(plan, dir))) return { history: await file.read(), isComplete: true };
+  if (portal === undefined || !(await hasPortal(plan, dir)))
+    return { history: await file.read(), isComplete: true, hasJournal: false };
   const [seal, own] = [await sealOf(plan, dir), await file.read()];
   const offer = { revocations: noRevocations, events: [], historyDigest: historyDigest(own) };
   const report = await exchangeRecords(seal, portal, offer);
@@ -109,27 +125,50 @@ export async function synchronizeHistory(
   const events = report === undefined ? [] : eventsMissingFrom(report.history ?? own, history);
   if (events.length > 0)
     await exchangeRecords(seal, portal, { ...offer, events, historyDigest: historyDigest(history) });
-  return { history, isComplete: report !== undefined || stored !== undefined };
+  const hasJournal = report !== undefined || (await runsFromDir(portal, dir));
+  return { history, isComplete: report !== undefined || stored !== undefined, hasJournal };
+}
+
+/** Whether this cluster's portal responds. Changes nothing. */
+export async function isPortalRunning(plan: Plan, { dir, signal }: Pick<Session, 'dir' | 'signal'>): Promise<boolean> {
+  if (plan.portal === undefined || !(await hasPortal(plan, dir))) return false;
+  // Its certificate also identifies a portal without a journal, which refuses the exchange.
+  if (plan.portal.url === undefined) {
+    const { host, port, member } = plan.portal;
+    const [served] = (await tlsHandshake({ endpoint: { host, port }, signal })).chain;
+    if (served === undefined) return false;
+    const own = await readTextIfPresent(join(dir, portalFolder(member), portalFiles.certificate));
+    if (own?.includes(served.toString())) return true;
+  }
+  const offer = {
+    revocations: noRevocations,
+    events: [],
+    historyDigest: historyDigest(await openHistoryFile(dir).read()),
+  };
+  return (await exchangeRecords(await sealOf(plan, dir), plan.portal, offer)) !== undefined;
 }
 
 /** What a list of users needs. `latest` has the last certificate of each, which the ledger may not know yet. */
-export type UsersView = Pick<PortalView, 'history' | 'store'> & { readonly latest: readonly IssuedCertificate[] };
+export interface UsersView {
+  readonly history: AccessHistory;
+  /** Undefined if the cluster does not respond. */
+  readonly invitations: readonly InvitationWithId[] | undefined;
+  readonly latest: readonly IssuedCertificate[];
+}
 
 /** Much faster than `synchronizePortal` with many users, because it leaves the ledger as it is. */
 export async function readPortalUsers(plan: Plan, dir: string): Promise<UsersView> {
-  if (!(await hasPortal(plan, dir)))
-    return { ...withoutPortal, history: await openHistoryFile(dir).read(), latest: [] };
+  if (!(await hasPortal(plan, dir))) return { history: await openHistoryFile(dir).read(), invitations: [], latest: [] };
   const earlierSeals = await rememberRecordKey(dir, await sealOf(plan, dir));
   const [{ history }, stored] = await Promise.all([
     synchronizeHistory(plan, dir, { mayLag: true }),
     withPortalRecords(plan, dir, async (records, store) => {
       await reencryptPortalUsers(store, earlierSeals, plan);
-      return Promise.all([records.invitations(), listPortalUsers(store), records.latestCertificates()]);
+      return Promise.all([records.invitations(), records.latestCertificates()]);
     }).catch(unlessStoreFails),
   ]);
-  if (stored === undefined) return { history, store: undefined, latest: [] };
-  const [invitations, people, latest] = stored;
-  return { history, store: { invitations: applyDecisions(invitations, history), people }, latest };
+  const [invitations, latest = []] = stored ?? [];
+  return { history, invitations: invitations && applyDecisions(invitations, history), latest };
 }
 
 /**
@@ -225,7 +264,6 @@ async function synchronize(plan: Plan, portal: PortalSettings, dir: string, now:
     !lost.has(certificateDeviceId(each)) &&
     !predatesRemoval(each, revocations) &&
     hasPresentKey(each);
-  const runsFromDir = portal.member === undefined && (await pathExists(journalFolderIn(dir)));
   return {
     issued: known.filter(({ ends }) => Date.parse(ends) >= now.getTime()),
     renewable: known.filter(isRenewable),
@@ -233,7 +271,7 @@ async function synchronize(plan: Plan, portal: PortalSettings, dir: string, now:
     revocations,
     history,
     store: invitations && { invitations, people },
-    journalRead: report !== undefined || runsFromDir,
+    journalRead: report !== undefined || (await runsFromDir(portal, dir)),
     isRunning: report !== undefined,
     signInOutdated: report !== undefined && report.signIn !== signInDigest(portal),
   };

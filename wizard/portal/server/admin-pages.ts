@@ -2,8 +2,9 @@
 
 import { createPublicKey } from 'node:crypto';
 import { shortFingerprint } from '#pki';
+import { type RoleReport, roleRemarks, type UserReport } from '../../access/desired/report.js';
 import type { AccessEvent, AccessHistory } from '../../access/history/events.js';
-import { activeGrants, groupByUser } from '../../access/history/grants.js';
+import { groupByUser } from '../../access/history/grants.js';
 import { describeEvent } from '../../access/history/words.js';
 import { effectiveRolePermissions, type UsersAndRoles } from '../../access/users-and-roles.js';
 import { html, type Markup } from '../../pages/page.js';
@@ -13,8 +14,7 @@ import { basePathOf } from '../contact.js';
 import type { PortalFiles } from '../files.js';
 import { describePermissions } from '../kit.js';
 import type { Device } from '../records/devices.js';
-import type { InvitationWithId } from '../records/invitations.js';
-import { isFromAccessRequest, type PortalUser } from '../records/people.js';
+import { describeProof, type InvitationWithId } from '../records/invitations.js';
 import { portalPage } from './pages.js';
 
 const rowsPerPage = 50;
@@ -97,12 +97,17 @@ function waitingCard(view: AdminView, invitation: InvitationWithId, roles: reado
   const { id, name, key = '', request, deviceName, at, by } = invitation;
   const what = request === undefined ? 'key' : 'request';
   const origin = request === undefined ? `invited by ${by}` : `from ${request.from}`;
+  const proof =
+    request?.proof === undefined
+      ? html`<p>Ask ${name} whether the fingerprint is<br><strong><code>${shortFingerprint(createPublicKey(key))}</code></strong></p>`
+      : html`<p>${name} is a user, and ${describeProof(request.proof)}.</p>`;
   const today = view.now.toISOString().slice(0, 10);
   return html`<article class="card">
 <h3>${name} ${request === undefined ? 'has' : 'asks for'} ${(request === undefined ? roles : [request.role]).map((role) => html`<span class="tag">${role}</span>`)}</h3>
+${request?.until === undefined ? '' : html`<p>Until ${time(request.until)}, unless you choose another day</p>`}
 ${request === undefined ? '' : html`<blockquote>${request.reason}</blockquote>`}
 <p class="quiet">${time(at)}, ${origin}${deviceName === undefined ? '' : `, ${deviceName}`}</p>
-<p>Ask ${name} whether the fingerprint is<br><strong><code>${shortFingerprint(createPublicKey(key))}</code></strong></p>
+${proof}
 <form method="post" action="${pathOf(view)}"><input type="hidden" name="id" value="${id}"><input type="hidden" name="key" value="${key}">
 ${request === undefined ? '' : html`<label>Last day of access (optional)<input type="date" name="until" min="${today}"></label>`}
 <div class="actions"><button name="action" value="approve" aria-label="Approve the ${what} of ${name}">Approve</button>
@@ -122,42 +127,41 @@ const invitationLine = (view: AdminView, { id, name, state, ends }: InvitationWi
 <input type="hidden" name="id" value="${id}"><button name="action" value="reject" class="plain small" aria-label="Withdraw the invitation of ${name}">Withdraw</button></form></li>`;
 
 interface People {
-  readonly access: UsersAndRoles;
-  readonly persons: readonly PortalUser[];
+  readonly users: readonly UserReport[];
   readonly devices: readonly Device[];
   /** What the administrator has just done. */
   readonly last: AccessEvent | undefined;
 }
 
-export function peoplePage(view: AdminView, { access, persons, devices, last }: People): string {
-  const [devicesOf, grantsOf] = [groupByUser(devices), groupByUser(activeGrants(view.history))];
+const origins = { plan: 'plan', request: 'request', 'sign-in': 'single sign-on', store: 'etcd API' } as const;
+
+function roleTag(user: Pick<UserReport, 'owner'>, grant: RoleReport): Markup {
+  const remarks = roleRemarks(user, grant).join(', ');
+  return html`<span class="tag">${grant.role}${remarks === '' ? '' : html` <small${grant.state === 'active' ? '' : html` class="expired"`}>${remarks}</small>`}</span>`;
+}
+
+export function peoplePage(view: AdminView, { users: all, devices, last }: People): string {
+  const devicesOf = groupByUser(devices);
+  const rolesOf = (name: string): readonly string[] =>
+    all.find((user) => user.name === name)?.grants.map(({ role }) => role) ?? [];
   const invitationsOf = groupByUser(
     view.pending.flatMap((each) => (each.request ? [] : [{ ...each, user: each.name }])),
   );
-  const origins = new Map(
-    persons.map((person) => [person.name, isFromAccessRequest(person) ? 'request' : 'single sign-on']),
-  );
-  const originOf = (name: string): string =>
-    origins.get(name) ?? (grantsOf.get(name)?.every(({ source }) => source === 'store') ? 'etcd API' : 'plan');
   const waiting = view.pending
     .filter(({ state, name, request }) => state === 'waiting' && matches(view, [name, request?.role, request?.reason]))
     .toReversed();
-  const users = [...access.users].filter(([name, roles]) =>
+  const users = all.filter((user) =>
     matches(view, [
-      name,
-      originOf(name),
-      ...roles,
-      ...(devicesOf.get(name) ?? []).flatMap((each) => [each.name, each.id, each.state]),
+      user.name,
+      origins[user.owner],
+      ...user.grants.flatMap((grant) => [grant.role, ...roleRemarks(user, grant)]),
+      ...(devicesOf.get(user.name) ?? []).flatMap((each) => [each.name, each.id, each.state]),
     ]),
   );
-  const roleTag = (name: string, role: string): Markup => {
-    const until = grantsOf.get(name)?.find((grant) => grant.role === role)?.until;
-    return html`<span class="tag">${role}${until === undefined ? '' : html` <small>until ${time(until)}</small>`}</span>`;
-  };
-  const cellsOf = ([name, roles]: readonly [string, readonly string[]]) => [
+  const cellsOf = ({ name, ...user }: UserReport) => [
     html`<a href="${pathOf(view, '/history')}?q=${encodeURIComponent(name)}">${name}</a>`,
-    roles.length === 0 ? html`<small>none</small>` : html`${roles.map((role) => roleTag(name, role))}`,
-    originOf(name),
+    user.grants.length === 0 ? html`<small>none</small>` : html`${user.grants.map((grant) => roleTag(user, grant))}`,
+    origins[user.owner],
     devicesOf.has(name) || invitationsOf.has(name)
       ? html`<ul>${(devicesOf.get(name) ?? []).map(deviceLine)}${(invitationsOf.get(name) ?? []).map((each) => invitationLine(view, each))}</ul>`
       : html`<small>none from the portal</small>`,
@@ -166,7 +170,7 @@ export function peoplePage(view: AdminView, { access, persons, devices, last }: 
     view,
     '',
     html`${last === undefined ? '' : html`<p role="status">${last.user}: ${describeEvent(last)}</p>`}
-${waiting.length === 0 ? '' : html`<h2>Waiting for approval</h2><div class="cards">${waiting.map((each) => waitingCard(view, each, access.users.get(each.name) ?? []))}</div>`}
+${waiting.length === 0 ? '' : html`<h2>Waiting for approval</h2><div class="cards">${waiting.map((each) => waitingCard(view, each, rolesOf(each.name)))}</div>`}
 <h2>${pluralize(users.length, 'user')}</h2>
 ${table(view, ['User', 'Roles', 'Source', 'Devices'], users, cellsOf)}
 <p class="quiet">To end access: <code>quorate device revoke ID</code>, <code>quorate user revoke NAME ROLE</code> or <code>quorate user remove NAME</code>.</p>`,

@@ -1,23 +1,18 @@
 import type { TLSSocket } from 'node:tls';
 import * as z from 'zod';
+import { reportAccess } from '../../access/desired/report.js';
 import { grantColumns, toCsv } from '../../access/history/csv.js';
 import { grantsFromHistory } from '../../access/history/grants.js';
 import { readAccess } from '../../access/live.js';
+import { readAccessFacts } from '../../access/sync.js';
 import { WizardError } from '../../errors.js';
-import { parseExpiry } from '../../plan/until.js';
 import { basePathOf } from '../contact.js';
+import { approveInvitation, withdrawInvitation } from '../decisions.js';
 import { sanitizeText } from '../enrolment/enrolment.js';
-import { maxReasonLength } from '../enrolment/request.js';
-import {
-  applyDecisions,
-  approveInvitation,
-  type DecisionContext,
-  isPending,
-  withdrawInvitation,
-} from '../records/decisions.js';
+import { maxReasonLength, parseEndDate } from '../enrolment/request.js';
+import { applyDecisions, type DecisionContext, isPending } from '../records/decisions.js';
 import { listDevices } from '../records/devices.js';
 import type { InvitationWithId } from '../records/invitations.js';
-import { listPortalUsers } from '../records/people.js';
 import { type AdminView, adminLinkPage, historyPage, peoplePage, rolesPage } from './admin-pages.js';
 import { sessionLifetimeMs } from './administrators.js';
 import {
@@ -88,23 +83,15 @@ async function people(request: PortalRequest): Promise<PortalResponse> {
   const { portal, query } = request;
   const view = await viewOf(request);
   const { store, records } = await portal.connection();
-  const [access, persons, stored, revocations] = await Promise.all([
-    accessOf(request),
-    listPortalUsers(store),
+  const [facts, stored, revocations] = await Promise.all([
+    readAccessFacts(await portal.access.site(false), { roles: [] }),
     records.certificates(),
     portal.register.revocations(),
   ]);
   const known = { issued: [...stored, ...portal.register.issued], revocations, history: view.history };
   const devices = listDevices(known, portal.files.settings, store.sealId, view.now);
   const last = view.history.find(({ id }) => id === query.get('done'));
-  return htmlResponse(peoplePage(view, { access, persons, devices, last }));
-}
-
-/** @throws WizardError `usage` */
-function parseUntil(text: string, now: Date): string | undefined {
-  if (text === '') return undefined;
-  if (parseExpiry(text) > now.getTime()) return new Date(parseExpiry(text)).toISOString();
-  throw new WizardError('usage', 'the last day of access has to be today or later', { hint: 'nothing was changed' });
+  return htmlResponse(peoplePage(view, { users: reportAccess(facts), devices, last }));
 }
 
 async function decide(request: PortalRequest): Promise<PortalResponse> {
@@ -117,7 +104,7 @@ async function decide(request: PortalRequest): Promise<PortalResponse> {
     // Browsers submit forms with CRLF line endings.
     if (
       invitation === undefined ||
-      (action === 'approve' && (invitation.state !== 'waiting' || invitation.key !== key.replaceAll('\r', '')))
+      (action === 'approve' && (invitation.state !== 'waiting' || (invitation.key ?? '') !== key.replaceAll('\r', '')))
     )
       throw new WizardError('answer-refused', 'this was answered or changed in the meantime', {
         hint: 'load the page again',
@@ -132,11 +119,10 @@ async function decide(request: PortalRequest): Promise<PortalResponse> {
     };
     if (action === 'reject')
       await withdrawInvitation(desk, invitation, sanitizeText(reason, maxReasonLength) || undefined);
-    else
-      await approveInvitation(desk, invitation, {
-        offered: portal.files.settings.requests?.roles ?? [],
-        until: parseUntil(until, desk.now),
-      });
+    else {
+      const terms = { offered: portal.files.settings.requests?.roles ?? [], until: parseEndDate(until, desk.now) };
+      await portal.access.exclusively(() => approveInvitation(desk, invitation, terms));
+    }
     return invitation;
   });
   portal.log(action === 'approve' ? 'approved' : 'rejected', { name, by });

@@ -102,6 +102,7 @@ export class RequestHandler {
   /** Rate limits for the routes with which an anonymous client creates state. */
   readonly #limits: Readonly<Record<string, RateLimit>> = {
     'POST /request': new RateLimit(20, 10 * minuteMs),
+    'POST /request/role': new RateLimit(60, 10 * minuteMs),
     'GET /sign-in': new RateLimit(300, minuteMs),
     'POST /sign-in/device': new RateLimit(30, 10 * minuteMs),
   };

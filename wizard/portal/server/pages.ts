@@ -10,6 +10,7 @@ import type { AdmissionCode } from '../enrolment/sign-in/flows.js';
 import type { PortalFiles } from '../files.js';
 import { describePermissions } from '../kit.js';
 import { storeCallOptions } from '../records/sealed.js';
+import { joinCommandLine } from '../script.js';
 
 /** Sent with every page: only the portal's own script runs, and no other site can show the page in a frame. */
 export const contentSecurityPolicy = [
@@ -60,6 +61,7 @@ ${contactLine(files)}
 <section id="done" class="card" hidden>
 <h2 tabindex="-1">You have access</h2>
 <p><a data-file></a> was downloaded. Anyone who has it can sign in as you. Copy these lines into a terminal: they unpack it in your home folder, test it with <code>etcdctl</code>, and set up automatic renewal.</p>
+<ul data-granted></ul>
 <h3>Linux and macOS</h3>
 <pre data-lines="sh" data-renewal="${dailyRenewalCommands.sh}"></pre>
 <button type="button" class="plain small" data-copy="sh">Copy</button>
@@ -70,17 +72,46 @@ ${contactLine(files)}
 <p id="problem" role="alert"></p>
 <noscript><p>This page needs JavaScript to create your key.</p></noscript>`;
 
+const terminalWays = (
+  { contact }: PortalFiles,
+  id: string,
+): Markup => html`<p class="quiet">Or in a terminal: <code>quorate join '${portalLink(contact, `/join/${id}`)}'</code></p>
+<p class="quiet">Without Quorate: <code>${joinCommandLine(contact, id)}</code></p>`;
+
+/** For a user who has signed in. */
+function roleRequestForm(files: PortalFiles): Markup | '' {
+  const { requests } = files.settings;
+  if (requests === undefined) return '';
+  return html`<details><summary>Request another role</summary>
+<form id="more" method="post">
+<label for="role">Role</label>
+<select id="role" name="role">${requests.roles.map((role) => html`<option>${role}</option>`)}</select>
+<label for="reason">What do you need it for?</label>
+<textarea id="reason" name="reason" required maxlength="${maxReasonLength}" rows="3"></textarea>
+<label for="until">Last day of access (optional)</label>
+<input id="until" name="until" type="date">
+<button>Send request</button>
+</form></details>`;
+}
+
+const roleRequestSent = (files: PortalFiles): Markup => html`<section id="sent" class="card" hidden>
+<h2 tabindex="-1">Your request was sent</h2>
+<p>Once an administrator has approved it, the kit that you already have gets the role. You can close this page.</p>
+${contactLine(files)}
+</section>`;
+
 /**
- * The same page for every link, whether there is such an invitation or not.
- * @param entry of a user who has signed in
+ * It does not reveal whether there is such an invitation.
+ * @param entry with the code for a user who has signed in
  */
-export const joinPage = (files: PortalFiles, entry?: AdmissionCode): string =>
+export const joinPage = (files: PortalFiles, entry: Pick<AdmissionCode, 'id'> & Partial<AdmissionCode>): string =>
   userPage(
     files,
-    html`<form id="enter" class="card" method="post" data-id="${entry?.id ?? ''}">
+    html`<form id="enter" class="card" method="post" data-id="${entry.code === undefined ? '' : entry.id}">
 <label for="code">The code that you were given with this link</label>
-<input id="code" name="code" value="${entry?.code ?? ''}" required maxlength="20" autocomplete="one-time-code" autocapitalize="characters" spellcheck="false" autofocus>
+<input id="code" name="code" value="${entry.code ?? ''}" required maxlength="20" autocomplete="one-time-code" autocapitalize="characters" spellcheck="false" autofocus>
 <button>Continue</button>
+${entry.code === undefined ? terminalWays(files, entry.id) : ''}
 </form>
 <section id="offer" class="card" hidden>
 <h2 tabindex="-1">You get access as <span data-name></span></h2>
@@ -89,7 +120,9 @@ export const joinPage = (files: PortalFiles, entry?: AdmissionCode): string =>
 <p data-approve hidden>An administrator has to approve your key first.</p>
 <p data-once hidden>Your provider allows no renewal: sign in again when the certificate has expired.</p>
 <p><button type="button" id="get">Create my key and download</button></p>
+${entry.code === undefined ? '' : roleRequestForm(files)}
 </section>
+${entry.code === undefined ? '' : roleRequestSent(files)}
 ${laterSteps(files)}
 ${files.contact.pin === undefined ? '' : html`<p class="quiet">To be sure that this is the right portal, compare the SHA-256 fingerprint of its certificate, which your browser shows beside the address, with the one in your invitation.</p>`}`,
     'join',
@@ -112,6 +145,7 @@ export async function requestPage(context: PortalContext): Promise<string> {
     files,
     html`<form id="request" class="card" method="post">
 <h2>Request access</h2>
+<p class="quiet">If you are a user already, ${files.settings.signIn === undefined ? '' : html`<a href="${basePathOf(files.contact)}/sign-in">sign in</a> to request another role, or `}run <code>quorate user request KIT-FOLDER --role ROLE --reason TEXT</code></p>
 <label for="name">User name</label>
 <input id="name" name="name" required maxlength="64" autocomplete="username" autocapitalize="none" spellcheck="false" autofocus>
 <label for="role">Role</label>

@@ -1,15 +1,16 @@
 import { isDeepStrictEqual } from 'node:util';
 import pLimit from 'p-limit';
 import { PkiError } from '#pki';
-import { isOverdue } from '../../access/history/grants.js';
-import type { Log, PortalContext } from '../context.js';
+import { PortalAccess } from '../access.js';
+import { SignInAccounts } from '../accounts.js';
+import type { Log } from '../base.js';
+import type { PortalContext } from '../context.js';
 import { Enrolment } from '../enrolment/enrolment.js';
 import { AccessRequestMethod } from '../enrolment/request.js';
 import type { SignInMethod } from '../enrolment/sign-in/sign-in.js';
 import type { TokenMethod } from '../enrolment/token.js';
 import { type PortalFiles, portalFilesStamp, readPortalFiles } from '../files.js';
 import { PortalHistory } from '../history.js';
-import { expireGrants, reconcileRequestedUsers } from '../records/enforce.js';
 import { Journal, journalFolderFor } from '../records/journal.js';
 import { recordKeyId } from '../records/sealed.js';
 import { CertificateRegistry } from '../register.js';
@@ -53,6 +54,8 @@ const providersPart = ({ settings, contact, signInSecret, providerCas }: PortalF
 export class Portal implements PortalContext {
   readonly register: CertificateRegistry;
   readonly history: PortalHistory;
+  readonly access: PortalAccess;
+  readonly accounts: SignInAccounts;
   readonly enrolment: Enrolment;
   readonly requests: AccessRequestMethod;
   readonly renewals: RenewalService;
@@ -84,6 +87,8 @@ export class Portal implements PortalContext {
       isListed: (serial) => this.#files.revoked.has(serial),
     });
     this.history = new PortalHistory(journal?.history, async () => (await this.connection()).store);
+    this.access = new PortalAccess(this);
+    this.accounts = new SignInAccounts(this, journal?.accounts);
     this.enrolment = new Enrolment(this);
     this.requests = new AccessRequestMethod(this, this.enrolment.turns);
     this.renewals = new RenewalService(this, () => this.signIn);
@@ -95,6 +100,7 @@ export class Portal implements PortalContext {
     const portal = new Portal(options, await readPortalFiles(options.folder), await openJournal(options));
     await portal.register.load();
     await portal.history.load();
+    await portal.accounts.load();
     await portal.#openProviders();
     return portal;
   }
@@ -131,12 +137,7 @@ export class Portal implements PortalContext {
 
   /** Revokes the roles whose end date has passed. It is cheap while there are none. @throws ClusterError */
   async expireGrants(): Promise<void> {
-    if (!this.history.openGrants.some((grant) => isOverdue(grant, this.now()))) return;
-    // DIR may have extended a grant.
-    const history = await this.history.synchronize();
-    const expired = await expireGrants((await this.connection()).store.client, history, this.now());
-    await this.history.record(expired, this.now());
-    for (const { user, role } of expired) this.log('role expired', { name: user, role });
+    if (this.access.hasOverdueGrants) await this.access.enforce();
   }
 
   /**
@@ -144,11 +145,10 @@ export class Portal implements PortalContext {
    * @throws ClusterError
    */
   async maintain(): Promise<void> {
-    const { store, records } = await this.connection();
+    const { records } = await this.connection();
     await this.register.maintain();
-    const history = await this.history.synchronize();
-    for (const name of await reconcileRequestedUsers(store, history, await this.register.revocations(), this.now()))
-      this.log('reconciled roles', { name });
+    await this.access.enforce();
+    await this.accounts.maintain();
     for (const { id, method, ends } of await records.invitations())
       if (method !== undefined && Date.parse(ends) < this.now().getTime()) await records.withdraw(id);
   }

@@ -5,6 +5,7 @@ import { templateFile } from '#templates';
 import { WizardError } from '../../errors.js';
 import { streamTar, type TarEntry } from '../../packaging/tar.js';
 import { type JoinResult, readPublicKey } from '../enrolment/enrolment.js';
+import type { Requester } from '../enrolment/request.js';
 import {
   decryptExchangeRequest,
   encryptExchangeResponse,
@@ -14,7 +15,7 @@ import {
 } from '../records/exchange.js';
 import { EnrolmentError } from '../refused.js';
 import { joinScript } from '../script.js';
-import { noncePath, signedRenewalPath } from '../signed-renewal.js';
+import { noncePath, roleRequestPath, roleRequestText, signedRenewalPath } from '../signed-renewal.js';
 import { adminRoutes } from './admin-routes.js';
 import { joinPage, requestPage, startPage } from './pages.js';
 import {
@@ -32,6 +33,8 @@ import { signInRoutes } from './sign-in-routes.js';
 const deviceSchema = z.object({ key: z.string(), device: z.string().optional() });
 const proofSchema = z.object({ code: z.string().optional(), ticket: z.string().optional() });
 const requestSchema = deviceSchema.extend({ name: z.string(), role: z.string(), reason: z.string() });
+const roleRequestSchema = z.object({ role: z.string(), reason: z.string(), until: z.string().default('') });
+const signInProofSchema = z.object({ id: z.string(), ticket: z.string() });
 const tokenSchema = z.object({ token: z.string().trim() });
 const renewalSchema = z.object({
   certificate: z.string(),
@@ -75,6 +78,27 @@ async function askForAccess({ portal, body, from }: PortalRequest): Promise<Port
   return jsonResponse({ id, name, ticket: secret, waiting: shortFingerprint(readPublicKey(request.key)) });
 }
 
+async function askForRole({ portal, body, from }: PortalRequest): Promise<PortalResponse> {
+  const request = roleRequestSchema.parse(body);
+  const identify = async (): Promise<Requester> => {
+    if (body.certificate === undefined) {
+      const { id, ticket } = signInProofSchema.parse(body);
+      return { name: await portal.enrolment.signedInUser(id, ticket), proof: 'sign-in', from };
+    }
+    const signed = renewalSchema.omit({ challenge: true }).parse(body);
+    const { name, deviceName } = await portal.renewals.authenticate(signed, roleRequestText(signed.nonce, request));
+    return { name, deviceName, proof: 'kit', from };
+  };
+  const requester = await identify();
+  const until = await portal.requests.requestRole(requester, request);
+  return jsonResponse({
+    name: requester.name,
+    role: request.role,
+    until,
+    contact: portal.files.settings.requests?.contact,
+  });
+}
+
 /** For kits that prove their key in the TLS handshake. */
 async function renewKit(request: PortalRequest): Promise<PortalResponse> {
   const { certificate, ca, endpoints } = await request.portal.renewals.renew(requireCaller(request), 'kit');
@@ -107,7 +131,7 @@ export const routes: Routes = {
   'GET /portal.css': () => ({ type: 'text/css; charset=utf-8', body: templateFile('web/portal.css') }),
   'GET /join.js': () => script('join'),
   'GET /admin.js': () => script('admin'),
-  'GET /join/*': ({ portal }) => htmlResponse(joinPage(portal.files)),
+  'GET /join/*': ({ portal, id }) => htmlResponse(joinPage(portal.files, { id })),
   'GET /join/*/script': ({ portal, id }) => textResponse(joinScript(portal.files.contact, `/join/${id}/kit`, 'code')),
   'POST /join/*/code': async ({ portal, id, body }) =>
     jsonResponse(await portal.enrolment.enter(id, z.string().parse(body.code))),
@@ -115,6 +139,7 @@ export const routes: Routes = {
   'POST /join/*/kit': async (request) => joinedArchive(await join(request)),
   'GET /request': async ({ portal }) => htmlResponse(await requestPage(portal)),
   'POST /request': askForAccess,
+  [`POST ${roleRequestPath}`]: askForRole,
   'GET /jobs/script': ({ portal }) => textResponse(joinScript(portal.files.contact, '/jobs/kit', 'token')),
   'POST /jobs/certificate': async (request) => jsonResponse(await exchangeToken(request)),
   'POST /jobs/kit': async (request) => joinedArchive(await exchangeToken(request)),
@@ -128,6 +153,10 @@ export const routes: Routes = {
   [`POST ${signedRenewalPath}`]: async ({ portal, body }) =>
     textResponse(await portal.renewals.renewSigned(renewalSchema.parse(body))),
   [`POST ${exchangePath}`]: exchange,
+  'GET /metrics': () =>
+    textResponse(
+      `# TYPE process_start_time_seconds gauge\nprocess_start_time_seconds ${Math.floor(performance.timeOrigin / 1000)}\n`,
+    ),
   'GET /healthz': async ({ portal }) => {
     // Fails unless the store answers a linearizable read.
     await portal.register.revocations();

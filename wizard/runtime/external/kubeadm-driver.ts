@@ -4,14 +4,18 @@ import { join } from 'node:path';
 import { pathExists } from '#pki';
 import { hostScript } from '#templates';
 import { mapConcurrent } from '../../concurrent.js';
+import { engineFor } from '../../engine/engines.js';
+import { requireReadableData } from '../../engine/restored-data.js';
+import { WizardError } from '../../errors.js';
 import { privateEntries, streamCompressedTar } from '../../packaging/tar.js';
 import type { Member, Plan } from '../../plan/plan.js';
 import type { Session } from '../../session.js';
+import { requireSameCa } from '../../workspace/adopted-ca.js';
 import { restoredFolder } from '../../workspace/layout.js';
 import type { HostStep, MemberFacts, RolloutDriver, RolloutRequest } from '../driver.js';
-import { openRootShell, type RootShell } from '../hosts/root-shell.js';
-import type { RunOptions } from '../hosts/ssh.js';
-import { deleteRestoredData } from '../hosts/steps.js';
+import type { RunOptions } from '../ssh/channel.js';
+import { openRootShell, type RootShell, readHostFiles } from '../ssh/root-shell.js';
+import { inspectKubeadmManifest, type KubeadmPod } from './kubeadm-manifest.js';
 
 const uploadTimeoutMs = 30 * 60_000;
 const actions: Partial<Record<HostStep['kind'], string>> = { stop: 'stop', 'replace-data': 'use_data', start: 'start' };
@@ -22,6 +26,7 @@ export class KubeadmDriver implements RolloutDriver {
   readonly #manifests: string;
   readonly #members: readonly Member[];
   readonly #shells = new Map<string, RootShell>();
+  readonly #pods = new Map<string, KubeadmPod>();
 
   constructor(context: Session & { readonly plan: Plan }, manifests: string, { members }: RolloutRequest) {
     this.#context = context;
@@ -30,14 +35,27 @@ export class KubeadmDriver implements RolloutDriver {
   }
 
   #run(name: string, action: string, options: Partial<RunOptions> = {}): Promise<string> {
-    const { plan, signal } = this.#context;
+    const { signal } = this.#context;
     const [shell, member] = [this.#shells.get(name), this.#members.find((each) => each.name === name)];
     assert(shell && member, `${name} was not inspected`);
-    const data = member.dataDir ?? plan.cluster.dataDir ?? '/var/lib/etcd';
+    const data = action === 'inspect' ? '' : this.#pods.get(name)?.dataFolder;
+    assert(data !== undefined, `the data folder of ${name} is unknown`);
     return shell.run(hostScript('kubeadm'), ['etcd', '', data, this.#manifests, String(member.clientPort), action], {
       signal,
       ...options,
     });
+  }
+
+  /** The members of a cluster with another CA do not respond to DIR, and would pass for a failed cluster. */
+  async #requireOwnCa({ name }: Member, shell: RootShell): Promise<void> {
+    const { plan, dir, signal } = this.#context;
+    const folder = `${plan.cluster.kubeadm?.pki}/etcd`;
+    const ca = (await readHostFiles(shell, folder, ['ca.crt'], signal)).get('ca.crt');
+    if (ca === undefined)
+      throw new WizardError('host-unfit', `${name}: ${folder}/ca.crt does not exist`, {
+        hint: 'set cluster.kubeadm.pki in the plan',
+      });
+    await requireSameCa(dir, ca, `${folder}/ca.crt on ${name}`);
   }
 
   /** Requires all hosts, as a restore does. Sequential, because ssh may prompt. */
@@ -47,9 +65,13 @@ export class KubeadmDriver implements RolloutDriver {
     for (const member of this.#members) {
       const shell = await openRootShell(plan, member, this.#context);
       this.#shells.set(member.name, shell);
+      const [state, ...manifest] = (await this.#run(member.name, 'inspect')).split('\n');
+      const pod = inspectKubeadmManifest(manifest.join('\n'), plan, member);
+      await this.#requireOwnCa(member, shell);
+      this.#pods.set(member.name, pod);
       const host = {
         isInstalled: true,
-        isRunning: (await this.#run(member.name, 'inspect')).includes('running'),
+        isRunning: state === 'running',
         hasData: true,
         changes: [],
         release: undefined,
@@ -64,6 +86,14 @@ export class KubeadmDriver implements RolloutDriver {
     return facts;
   }
 
+  async preflight(): Promise<void> {
+    const { plan, dir } = this.#context;
+    for (const [name, { version }] of this.#pods) {
+      const restored = join(dir, restoredFolder, name);
+      if (await pathExists(restored)) await requireReadableData(engineFor(plan), restored, version);
+    }
+  }
+
   async perform(steps: readonly HostStep[]): Promise<void> {
     const { dir } = this.#context;
     await mapConcurrent(steps, async ({ kind, member }) => {
@@ -71,7 +101,6 @@ export class KubeadmDriver implements RolloutDriver {
       const input = streamCompressedTar(await privateEntries(join(dir, restoredFolder, member)));
       return this.#run(member, 'receive_data', { input, timeoutMs: uploadTimeoutMs });
     });
-    if (steps[0]?.kind === 'replace-data') await deleteRestoredData(dir);
   }
 
   /** The kubelet restarts a member that fails. */
@@ -84,7 +113,6 @@ export class KubeadmDriver implements RolloutDriver {
     'on the host, crictl logs shows why etcd fails; then run quorate deploy --restore again';
   isNewCluster = async (): Promise<boolean> => false;
   rollBack = async (): Promise<void> => assert.fail('a restore switches no release');
-  async preflight(): Promise<void> {}
   async begin(): Promise<void> {}
   async confirm(): Promise<void> {}
   async finish(): Promise<void> {}

@@ -28,27 +28,33 @@ const textsOf = (isKubeadm: boolean): RuntimeTexts => ({
 export function externalRuntime(plan: Plan): Runtime {
   const { kubeadm } = plan.cluster;
   const crl = join(pkiFolder, authorityFiles.crlDer);
+  const { layout, driver } = unmanagedRuntime(plan, `use ${otherTool}`);
   return {
-    ...unmanagedRuntime(plan, `use ${otherTool}`),
-    texts: textsOf(kubeadm !== undefined),
-    hasMemberFiles: false,
-    ...(kubeadm && {
-      kubeadmPki: kubeadm.pki,
-      openDriver: async (session, request) =>
-        new (await import('./kubeadm-driver.js')).KubeadmDriver({ ...session, plan }, kubeadm.manifests, request),
-    }),
-    settings: () => ({}),
-    files: () => [],
-    crlPath: () => crl,
-    requireOwnMembers(action) {
-      throw usageError(
-        `Quorate can't ${action}: another tool runs the members (run: external)`,
-        'use that tool, then update the plan with quorate adopt',
-      );
+    layout: {
+      ...layout,
+      ...(kubeadm && { kubeadmPki: kubeadm.pki }),
+      hasMemberFiles: false,
+      settings: () => ({}),
+      files: () => [],
+      crlPath: () => crl,
     },
-    describeCrlCopies: async (dir) => [
-      `the members only reject these certificates if their --client-crl-file is a copy of ${join(dir, crl)}`,
-    ],
-    foreignMembers: async () => plan.members.map(({ name }) => name),
+    driver: {
+      ...driver,
+      ...(kubeadm && {
+        openRollout: async (session, request) =>
+          new (await import('./kubeadm-driver.js')).KubeadmDriver({ ...session, plan }, kubeadm.manifests, request),
+      }),
+      requireOwnMembers(action) {
+        throw usageError(
+          `Quorate can't ${action}: another tool runs the members (run: external)`,
+          'use that tool, then update the plan with quorate adopt',
+        );
+      },
+      describeCrlCopies: async (dir) => [
+        `the members only reject these certificates if their --client-crl-file is a copy of ${join(dir, crl)}`,
+      ],
+      foreignMembers: async () => plan.members.map(({ name }) => name),
+    },
+    texts: textsOf(kubeadm !== undefined),
   };
 }

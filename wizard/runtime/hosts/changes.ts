@@ -3,9 +3,9 @@
 import { basename } from 'node:path';
 import type { Engine } from '../../engine/engine.js';
 import type { Member } from '../../plan/plan.js';
-import { memberFiles, portalFiles } from '../../workspace/layout.js';
+import { memberFiles, portalFiles, upkeepFiles } from '../../workspace/layout.js';
 import type { FileChange } from '../driver.js';
-import type { HostLayout } from './layout.js';
+import type { HostLayout } from '../host-layout.js';
 import { type FileContents, sha256 } from './tree.js';
 
 /** Removes from a settings file, a manifest or portal.json what only lists the cluster's members. */
@@ -18,6 +18,10 @@ export const stripInitialCluster = (text: string): string =>
 export const isCertificateFile = (path: string): boolean => /\.(crt|key|der)$/.test(path);
 
 export const isInitialAccessFile = (path: string): boolean => basename(path) === memberFiles.access;
+
+/** The age keys in upkeep.json, or in the lines of it that a host reports. Empty for other files. */
+export const backupRecipientsIn = (path: string, content: Buffer | string = ''): string =>
+  basename(path) === upkeepFiles.settings ? (content.toString().match(/(?<=^ *")age1\w+/gm) ?? []).sort().join() : '';
 
 interface Comparison {
   readonly layout: HostLayout;
@@ -45,6 +49,10 @@ function classify(path: string, content: Buffer, comparison: Comparison): Omit<F
   }
   // Keep it current, or a member that restarts without data would recreate a removed user.
   if (isInitialAccessFile(path)) return { scope: 'certificates', effect: 'optional' };
+  // Removing an administrator is a revocation, so it must not wait for a deployment.
+  const recipients = backupRecipientsIn(path, content);
+  if (digests.has(path) && recipients !== '' && recipients !== backupRecipientsIn(path, present))
+    return { scope: 'certificates', effect: 'live' };
   if (!isCertificateFile(path)) return { scope: 'settings', effect: 'live' };
   if (basename(path) === memberFiles.ca)
     return { scope: 'certificates', effect: engine.reloadsCa ? 'live' : 'restart' };

@@ -16,6 +16,7 @@ import {
   serialsNotRevokedInDir,
 } from '../../workspace/authority-history.js';
 import { crlFileName, nextPkiFolder, oldPkiFolder, pkiFolder } from '../../workspace/layout.js';
+import { newFingerprintHint, pullHint } from '../hints.js';
 import type { Installation } from './installation.js';
 import { currentLineage } from './lineage.js';
 
@@ -117,9 +118,6 @@ export async function detectConflicts<Host extends InspectedHost>(
   return mapConcurrent(hosts, async (host) => ({ ...host, conflict: await conflictOn(host) }));
 }
 
-export const pullHint = (dir: string): string =>
-  `quorate pull --identity KEY --dir ${quoteShellIfNeeded(dir)} fetches the newest copy`;
-
 function explain(kind: Conflict['kind'], { plan, dir }: ConflictOptions): { what: string; hint: string } {
   const deploy = (option: string): string => `quorate deploy ${option} --dir ${quoteShellIfNeeded(dir)}`;
   switch (kind) {
@@ -136,7 +134,11 @@ function explain(kind: Conflict['kind'], { plan, dir }: ConflictOptions): { what
     case 'other-ca':
       return {
         what: `the hosts of ${plan.cluster.name} trust a CA that ${dir} does not have`,
-        hint: `use the folder that deployed them. If it is lost: ${deploy('--replace-ca')} keeps the data, and every client needs a new kit`,
+        // With shared copies, this CA may be the one that a removed administrator has.
+        hint:
+          plan.admins === undefined
+            ? `use the folder that deployed them. If it is lost: ${deploy('--replace-ca')} keeps the data, and every client needs a new kit`
+            : newFingerprintHint(dir),
       };
     case 'stale':
       return {

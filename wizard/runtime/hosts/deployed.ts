@@ -6,7 +6,7 @@ import type { Member } from '../../plan/plan.js';
 import { memberFiles, portalFiles } from '../../workspace/layout.js';
 import { StateSection } from '../../workspace/state.js';
 import type { PendingChange } from '../runtime.js';
-import { isCertificateFile, isInitialAccessFile, stripInitialCluster } from './changes.js';
+import { backupRecipientsIn, isCertificateFile, isInitialAccessFile, stripInitialCluster } from './changes.js';
 import { readLineage, writeLineage } from './lineage.js';
 import { type DeploymentContext, hostFiles, readMemberTree, sha256 } from './tree.js';
 
@@ -28,8 +28,10 @@ const section = new StateSection('hosts', z.record(z.string(), z.union([z.string
 
 const readRecords = async (dir: string) => new Map(Object.entries((await section.read(dir)) ?? {}));
 
-async function digestsOf(site: DeploymentContext, member: Member): Promise<Digests> {
-  const files = [...(await hostFiles(site, member))].filter(([path]) => !isInitialAccessFile(path));
+async function digestsOf(site: DeploymentContext, member: Member, withPortal = true): Promise<Digests> {
+  const files = [...(await hostFiles(site, member))].filter(
+    ([path]) => !isInitialAccessFile(path) && (withPortal || !path.startsWith(`${site.layout.etc}/portal/`)),
+  );
   const digest = (isCertificate: boolean): string => {
     const lines = files
       .filter(([path]) => isCertificateFile(path) === isCertificate)
@@ -37,7 +39,8 @@ async function digestsOf(site: DeploymentContext, member: Member): Promise<Diges
         const isExact = isCertificate || basename(path) === portalFiles.settings;
         return `${path} ${sha256(isExact ? content : stripInitialCluster(content.toString()))}\n`;
       });
-    return sha256(lines.join(''));
+    const recipients = isCertificate ? files.map(([path, content]) => backupRecipientsIn(path, content)) : [];
+    return sha256([...lines, ...recipients].join(''));
   };
   return { certificates: digest(true), settings: digest(false) };
 }
@@ -116,6 +119,13 @@ export async function pendingHostChanges(site: DeploymentContext): Promise<reado
     if (!deployed.has(member.name)) return [{ member: member.name, scope: 'settings' }];
     const isSame = typeof record === 'string' && record === (await legacyDigest(dir, member));
     const digests = await digestsOf(site, member);
+    // The certificates of a portal that is not installed yet are a part of its settings.
+    if (
+      typeof record === 'object' &&
+      member.name === plan.portal?.member &&
+      record.certificates === (await digestsOf(site, member, false)).certificates
+    )
+      digests.certificates = record.certificates;
     return scopes
       .filter((scope) => (typeof record === 'object' ? record[scope] !== digests[scope] : !isSame))
       .map((scope) => ({ member: member.name, scope }));

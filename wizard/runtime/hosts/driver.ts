@@ -4,27 +4,39 @@ import { mapConcurrent } from '../../concurrent.js';
 import { engineFor } from '../../engine/engines.js';
 import { WizardError } from '../../errors.js';
 import { adoptedMembers, recordAdoptedMembers } from '../../workspace/adoption.js';
-import type { HostStep, MemberFacts, PreflightContext, RolloutDriver, RolloutRequest, RolloutStep } from '../driver.js';
+import type {
+  HostStep,
+  MemberDataAccess,
+  MemberFacts,
+  PreflightContext,
+  RolloutDriver,
+  RolloutRequest,
+  RolloutStep,
+} from '../driver.js';
+import { asHostError, unusableHostsError } from '../ssh/connect.js';
+import { currentSshPool } from '../ssh/ssh-pool.js';
 import { rejectConflicts } from './conflicts.js';
 import { deployedInstanceSuffix, deployedMembers, type HostOutcome, isDeployed, recordDeployed } from './deployed.js';
 import { type HostProbe, parseHostFacts } from './facts.js';
-import { asHostError, type HostContext, unusableHostsError } from './host.js';
+import type { HostContext } from './host.js';
 import { checkHost, hostWarnings } from './host-checks.js';
 import { type DeployTarget, inspectHosts } from './inspection.js';
 import { advanceLineage } from './lineage.js';
-import { checkNetwork, missingDataError, probeHost, throwFindings } from './preflight.js';
+import { downloadData, inspectHostData, readExitReason } from './member-data.js';
+import { checkNetwork, inspectRestoredData, missingDataError, probeHost, throwFindings } from './preflight.js';
 import { writeHostRecord } from './record.js';
-import { currentSshPool } from './ssh-pool.js';
 import { performSteps } from './steps.js';
 import { checkTakeOver } from './take-over.js';
 
 const maxCrashes = 3;
 const crashPollMs = 2000;
 
-const starts = ({ kind }: RolloutStep): boolean => kind === 'start' || kind === 'restart' || kind === 'take-over';
+const starts = ({ kind }: RolloutStep): boolean =>
+  ['start', 'restart', 'take-over', 'force-new-cluster'].includes(kind);
 
 /** Changes members on hosts, over SSH. */
 export class HostDriver implements RolloutDriver {
+  readonly data: MemberDataAccess;
   readonly #context: HostContext;
   readonly #request: RolloutRequest;
   readonly #probes = new Map<string, HostProbe>();
@@ -34,6 +46,12 @@ export class HostDriver implements RolloutDriver {
   constructor(context: HostContext, request: RolloutRequest) {
     this.#context = context;
     this.#request = request;
+    this.data = {
+      // The kubelet would keep the setting for later restarts, each of which would remove the other members again.
+      canForceNewCluster: context.layout.script === 'systemd',
+      inspect: (name) => inspectHostData(context, this.#target(name)),
+      copy: (name, folder) => downloadData(this.#target(name).host, folder),
+    };
   }
 
   #target(name: string): DeployTarget {
@@ -103,10 +121,11 @@ export class HostDriver implements RolloutDriver {
       .filter(({ state }) => !state.isForeign && (!state.isRunning || state.isMoved))
       .map(({ member }) => member.name);
     const [checks, ofNetwork] = await Promise.all([
-      mapConcurrent(targets, async ({ host, member, facts, release, state }) => {
+      mapConcurrent(targets, async ({ host, member, facts, release, state, hasRestoredData }) => {
         const probe = await probeHost(host);
         this.#probes.set(member.name, probe);
-        return { plan, layout, member, facts, probe, release, isAdopted: state.isForeign, versions };
+        const restored = hasRestoredData ? await inspectRestoredData(plan, dir, member) : undefined;
+        return { plan, layout, member, facts, probe, release, restored, isAdopted: state.isForeign, versions };
       }),
       checkNetwork(this.#targets, arriving),
     ]);
@@ -190,6 +209,9 @@ export class HostDriver implements RolloutDriver {
           (error: Error) => `can't be read: ${error.message.replace(`${name}: `, '')}`,
         );
       say(`the log of ${name} ${log}`.trimEnd());
+      // A stack trace may have pushed the error out of those lines.
+      const reason = await readExitReason(this.#target(name).host).catch(() => undefined);
+      if (reason !== undefined) say(`${name} last exited with: ${reason.text}`);
     }
     const inspectAgain = async () =>
       checkNetwork(

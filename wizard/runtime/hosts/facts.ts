@@ -2,8 +2,8 @@
 
 import type { ReleaseName } from '../../packaging/release.js';
 import type { ChangeScope } from '../driver.js';
+import { imageVersion } from '../host-layout.js';
 import { type Installation, parseInstallation } from './installation.js';
-import { imageVersion } from './layout.js';
 
 /** An etcd that Quorate did not install, which is running or whose takeover was interrupted. */
 interface ForeignEtcd {
@@ -80,7 +80,7 @@ export interface HostProbe {
 }
 
 /** Reads lines `KEY VALUE`. */
-function reader(text: string) {
+export function readFactLines(text: string) {
   const lines = text.split('\n');
   const all = (key: string): string[] =>
     lines.filter((line) => line.startsWith(`${key} `)).map((line) => line.slice(key.length + 1));
@@ -97,7 +97,7 @@ function splitAt(separator: string, line: string): readonly [string, string] {
 const scopes: readonly ChangeScope[] = ['certificates', 'settings', 'version', 'membership', 'data'];
 
 export function parseHostFacts(text: string): HostFacts {
-  const { all, one, number } = reader(text);
+  const { all, one, number } = readFactLines(text);
   const urls = new Map(all('runs-at').map((line) => splitAt(' ', line)));
   const [client, peer, program, foreign] = [urls.get('CLIENT'), urls.get('PEER'), one('program'), one('foreign')];
   return {
@@ -146,7 +146,7 @@ export function parseHostFacts(text: string): HostFacts {
 
 /** @param asked the times of the request and the response, by this machine's clock */
 export function parseHostProbe(text: string, asked: { readonly from: number; readonly to: number }): HostProbe {
-  const { all, one, number } = reader(text);
+  const { all, one, number } = readFactLines(text);
   const [clock = asked.from, sync] = [number('clock'), number('sync')];
   const [, glibcMinor] = /^2\.(\d+)/.exec(one('libc') ?? '') ?? [];
   return {

@@ -3,8 +3,9 @@
 import { mapConcurrent } from '../../concurrent.js';
 import { WizardError } from '../../errors.js';
 import type { GuardOptions } from '../runtime.js';
+import { asHostError, connectAll } from '../ssh/connect.js';
 import { detectConflicts, type InspectedHost, throwConflicts, type WithConflict } from './conflicts.js';
-import { asHostError, connectAll, Host, type HostContext } from './host.js';
+import { Host, type HostContext } from './host.js';
 import { parseInstallation } from './installation.js';
 import { advanceLineage } from './lineage.js';
 import { writeHostRecord } from './record.js';
@@ -67,7 +68,8 @@ export async function withHostsChecked<Result>(
   run: () => Promise<Result>,
 ): Promise<Result> {
   const { dir, signal, warn } = options;
-  const { hosts, unreachable } = await identifyHosts(options, false);
+  const unprompted = await identifyHosts(options, false);
+  const { hosts, unreachable } = unprompted.hosts.length > 0 ? unprompted : await identifyHosts(options, true);
   const own = hosts.filter(({ installation, conflict }) => installation !== undefined && conflict === undefined);
   // A single host that another cluster has reused must not keep its member from being replaced.
   throwConflicts(hosts, own.length === 0 && !options.replaceCa ? ['stale', 'other-ca'] : ['stale'], options);

@@ -5,8 +5,8 @@ import type { Finding } from '../../finding.js';
 import type { Release } from '../../packaging/release.js';
 import { canonicalHost, isLoopback, isUnspecified } from '../../plan/address.js';
 import { listenAddress, type Member, metricsPort, type Plan } from '../../plan/plan.js';
+import type { HostLayout } from '../host-layout.js';
 import { type HostFacts, type HostProbe, runsForeignEtcd } from './facts.js';
-import type { HostLayout } from './layout.js';
 
 export interface HostCheckInput {
   readonly plan: Plan;
@@ -20,6 +20,8 @@ export interface HostCheckInput {
   readonly isAdopted: boolean;
   /** The versions that the cluster's members report. */
   readonly versions: readonly string[];
+  /** Set if a restore replaces the member's data. */
+  readonly restored?: { readonly storageVersion: string } | undefined;
 }
 
 const minFreeBytes = 1024 ** 3;
@@ -79,9 +81,10 @@ function checkRelease({ facts, probe, release }: HostCheckInput): Finding[] {
 }
 
 /**
- * The change from the version that wrote the member's data; undefined if there is no data, or the release is unchanged.
+ * The change from the version that wrote the member's data; undefined if no data is kept, or the release is unchanged.
  */
-function versionChange({ facts, release, isAdopted, versions }: HostCheckInput) {
+function versionChange({ facts, release, isAdopted, versions, restored }: HostCheckInput) {
+  if (restored !== undefined) return undefined;
   const foreign = isAdopted ? facts.foreign?.version : undefined;
   const present = foreign ?? (facts.data.length > 0 ? facts.release?.version : undefined);
   if (release === undefined || present === undefined || present === release.version) return undefined;
@@ -92,12 +95,16 @@ function versionChange({ facts, release, isAdopted, versions }: HostCheckInput) 
 }
 
 function checkVersion(check: HostCheckInput): readonly Finding[] {
-  const { plan, facts, release, isAdopted } = check;
+  const { plan, facts, release, isAdopted, restored } = check;
   const engine = engineFor(plan);
   const version = (release ?? facts.release)?.version ?? (isAdopted ? facts.foreign?.version : undefined);
   if (version === undefined) return [{ what: `it has no ${engine.command[0]}`, hint: engine.installHint }];
   const change = versionChange(check);
-  return [...engine.checkVersion(version), ...(change === undefined ? [] : engine.checkUpgrade(change))];
+  return [
+    ...engine.checkVersion(version),
+    ...(change === undefined ? [] : engine.checkUpgrade(change)),
+    ...(restored === undefined ? [] : engine.checkRestoredData(restored.storageVersion, version)),
+  ];
 }
 
 function checkAddress({ member, probe: { addresses } }: HostCheckInput): Finding[] {

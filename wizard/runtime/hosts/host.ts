@@ -1,16 +1,14 @@
-import assert from 'node:assert';
 import { buffer } from 'node:stream/consumers';
 import { hostScript } from '#templates';
-import { mapConcurrent } from '../../concurrent.js';
 import { engineFor } from '../../engine/engines.js';
-import { WizardError } from '../../errors.js';
 import { type Archive, toArchive } from '../../packaging/release.js';
 import { streamTar } from '../../packaging/tar.js';
 import type { Member } from '../../plan/plan.js';
 import type { Session } from '../../session.js';
+import type { RunOptions } from '../ssh/channel.js';
+import type { HostConnection } from '../ssh/connection.js';
+import { connectionTo } from '../ssh/ssh-pool.js';
 import { type HostFacts, parseHostFacts } from './facts.js';
-import type { RunOptions, SshConnection } from './ssh.js';
-import { currentSshPool } from './ssh-pool.js';
 import type { DeploymentContext, FileContents } from './tree.js';
 
 /** The context of operations on hosts, which must run within `withSshPool`. */
@@ -33,6 +31,7 @@ type ScriptAction =
   | 'upload_files'
   | 'upload_tools'
   | 'remove_tools'
+  | 'start_portal'
   | 'remove_portal'
   | 'remove_upkeep'
   | 'lease'
@@ -44,7 +43,10 @@ type ScriptAction =
   | 'restart'
   | 'stop'
   | 'take_over'
-  | 'retire_data'
+  | 'retire_member'
+  | 'patch_log'
+  | 'set_initial_cluster'
+  | 'free_kilobytes'
   | 'archive_data'
   | 'receive_data'
   | 'use_data'
@@ -58,16 +60,14 @@ const uploadTimeoutMs = 30 * 60_000;
 /** Runs the actions of the host script on the host of one member. */
 export class Host {
   readonly member: Member;
-  readonly connection: SshConnection;
+  readonly connection: HostConnection;
   readonly #script: string;
   readonly #args: readonly string[];
   readonly #signal: AbortSignal;
 
   constructor({ plan, dir, layout, signal }: Omit<HostContext, 'say' | 'progress'>, member: Member) {
-    const pool = currentSshPool();
-    assert(pool, 'hosts are reached within withSshPool');
     this.member = member;
-    this.connection = pool.connectionTo(plan, member, dir);
+    this.connection = connectionTo(plan, member, dir);
     this.#script = hostScript(layout.script);
     this.#args = [
       engineFor(plan).command[0],
@@ -112,47 +112,4 @@ export async function packFiles(files: FileContents): Promise<Archive> {
     content,
   }));
   return toArchive(await buffer(streamTar(entries)));
-}
-
-/** A `catch` handler that returns host errors as values, and rethrows all others. */
-export function asHostError(error: unknown): WizardError {
-  if (error instanceof WizardError && error.code === 'host-failed') return error;
-  throw error;
-}
-
-/**
- * Connects to all hosts at once.
- * @param mayAsk whether ssh and sudo may then prompt at the terminal, if there is one
- * @returns why some can't be used
- */
-export async function connectAll(
-  hosts: readonly Host[],
-  signal: AbortSignal,
-  mayAsk = true,
-): Promise<Map<Host, WizardError>> {
-  const results = await mapConcurrent(hosts, (host) => host.connection.connect(signal).catch(asHostError));
-  const failures = new Map<Host, WizardError>();
-  for (const [at, host] of hosts.entries()) {
-    let failure = results[at];
-    // One at a time, since they share the terminal.
-    if (failure?.details.mayAsk === true && mayAsk && currentSshPool()?.options.isInteractive === true)
-      failure = await host.connection.connectAsking(signal, failure).catch(asHostError);
-    if (failure !== undefined) failures.set(host, failure);
-  }
-  return failures;
-}
-
-/** One error for several hosts, with the hint for the first. */
-export function unusableHostsError(errors: readonly WizardError[]): WizardError {
-  const [first] = errors;
-  if (first !== undefined && errors.length === 1) return first;
-  const lines = errors.map(({ message }) => `  ${message}`);
-  const what = `${errors.length} hosts can't be used; nothing was changed:\n${lines.join('\n')}`;
-  return new WizardError('host-failed', what, { hint: first?.hint });
-}
-
-/** @throws WizardError `host-failed` naming all that can't be reached */
-export async function connectAllOrThrow(hosts: readonly Host[], signal: AbortSignal): Promise<void> {
-  const failures = await connectAll(hosts, signal);
-  if (failures.size > 0) throw unusableHostsError([...failures.values()]);
 }

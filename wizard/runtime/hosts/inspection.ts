@@ -11,10 +11,12 @@ import { clientUrl, type Member, peerUrl } from '../../plan/plan.js';
 import { adoptedMembers } from '../../workspace/adoption.js';
 import { replacingDataMarker, restoredFolder } from '../../workspace/layout.js';
 import type { HostState, RolloutRequest } from '../driver.js';
+import { asHostError, connectAll } from '../ssh/connect.js';
 import { fileChanges } from './changes.js';
 import { detectConflicts, throwConflicts } from './conflicts.js';
+import { deployedReleases } from './deployed.js';
 import { type HostFacts, runsForeignEtcd } from './facts.js';
-import { asHostError, connectAll, Host, type HostContext } from './host.js';
+import { Host, type HostContext } from './host.js';
 import type { HostWithFacts } from './preflight.js';
 import { type FileContents, hostFiles } from './tree.js';
 
@@ -37,13 +39,36 @@ export interface Inspection {
   readonly failures: ReadonlyMap<Host, WizardError>;
 }
 
-/** Builds one release for each architecture, when a host first needs it. */
-export function createReleaseResolver({ layout, signal, say, progress }: HostContext, options: ReleaseOptions = {}) {
+/**
+ * Builds each release when a host first needs it.
+ * @param peers the hosts whose version an empty host gets; DIR has recorded the versions of the others
+ */
+export function createReleaseResolver(context: HostContext, peers: readonly HostFacts[], options: ReleaseOptions = {}) {
+  const { dir, layout, signal, say, progress } = context;
   const built = new Map<string, Promise<Release | undefined>>();
-  return (architecture: string): Promise<Release | undefined> => {
-    const release = built.get(architecture) ?? layout.release({ ...options, architecture, signal, say, progress });
-    built.set(architecture, release);
+  const build = async (architecture: string, isEmpty: boolean): Promise<Release | undefined> => {
+    const versions = [
+      ...peers.flatMap(({ release }) => release?.version || []),
+      ...(await deployedReleases(dir)).values(),
+    ];
+    return layout.release({
+      ...options,
+      architecture,
+      peerVersions: isEmpty ? versions : undefined,
+      signal,
+      say,
+      progress,
+    });
+  };
+  const releaseFor = (architecture: string, isEmpty: boolean): Promise<Release | undefined> => {
+    const key = `${architecture} ${isEmpty}`;
+    const release = built.get(key) ?? build(architecture, isEmpty);
+    built.set(key, release);
     return release;
+  };
+  return async ({ architecture, release, foreign, data }: HostFacts): Promise<Release | undefined> => {
+    const isEmpty = release === undefined && foreign === undefined && data.length === 0;
+    return (await releaseFor(architecture, false)) ?? releaseFor(architecture, isEmpty);
   };
 }
 
@@ -75,7 +100,11 @@ export async function inspectHosts(context: HostContext, request: RolloutRequest
     if (conflict !== undefined)
       failures.set(host, new WizardError('host-unfit', `${host.member.name}: ${conflict.what}`));
 
-  const releaseFor = createReleaseResolver(context, request.release);
+  const releaseFor = createReleaseResolver(
+    context,
+    judged.map(({ facts }) => facts),
+    request.release,
+  );
   const adopted = (await adoptedMembers(dir)) ?? new Set();
   const usesRestored = restore === true || (await pathExists(join(dir, replacingDataMarker)));
   const compare = async ({ host, facts }: HostWithFacts): Promise<DeployTarget> => {
@@ -121,7 +150,7 @@ export async function inspectHosts(context: HostContext, request: RolloutRequest
       isMoved,
       isForeign,
     };
-    const release = needsRelease ? await releaseFor(facts.architecture) : undefined;
+    const release = needsRelease ? await releaseFor(facts) : undefined;
     const hasRestoredData = usesRestored && (await pathExists(join(dir, restoredFolder, member.name)));
     return { host, member, facts, files, release, toolsRelease, state, present, hasRestoredData };
   };

@@ -1,9 +1,10 @@
 import type { ReleaseOptions } from '../../packaging/release.js';
 import type { Member } from '../../plan/plan.js';
 import { withRootClient } from '../../store/client.js';
+import { connectAll, connectAllOrThrow } from '../ssh/connect.js';
 import { detectConflicts, rejectConflicts } from './conflicts.js';
 import type { HostFacts } from './facts.js';
-import { connectAll, connectAllOrThrow, Host, type HostContext } from './host.js';
+import { Host, type HostContext } from './host.js';
 import { checkHost } from './host-checks.js';
 import { createReleaseResolver } from './inspection.js';
 import { checkNetwork, probeHost, throwFindings } from './preflight.js';
@@ -30,11 +31,6 @@ export async function prepareNewHost(context: HostContext, member: Member, optio
     facts = await host.inspect();
   }
   await rejectConflicts([{ member, installation: facts.installation }], context);
-  const keepsRelease = facts.installation?.state === 'installed' && facts.release !== undefined;
-  const release = keepsRelease
-    ? undefined
-    : await createReleaseResolver({ ...context, say: () => {} }, options)(facts.architecture);
-  const check = { plan, layout, member, facts, probe: await probeHost(host), release, isAdopted: false, versions: [] };
   const others = plan.members.filter(({ name }) => name !== member.name).map((other) => new Host(context, other));
   const failures = await connectAll(others, signal);
   const peers = await Promise.all(
@@ -42,6 +38,15 @@ export async function prepareNewHost(context: HostContext, member: Member, optio
       .filter((other) => !failures.has(other))
       .map(async (other) => ({ host: other, facts: await other.inspect() })),
   );
+  const keepsRelease = facts.installation?.state === 'installed' && facts.release !== undefined;
+  const release = keepsRelease
+    ? undefined
+    : await createReleaseResolver(
+        { ...context, say: () => {} },
+        peers.map((peer) => peer.facts),
+        options,
+      )(facts);
+  const check = { plan, layout, member, facts, probe: await probeHost(host), release, isAdopted: false, versions: [] };
   throwFindings([
     ...checkHost(check).map((finding) => ({ ...finding, member: member.name })),
     ...(await checkNetwork([{ host, facts }, ...peers], [member.name])),

@@ -1,13 +1,16 @@
 // Checks hosts, and the network between them, before anything is changed.
 
+import { join } from 'node:path';
 import { mapConcurrent } from '../../concurrent.js';
+import { engineFor } from '../../engine/engines.js';
 import { WizardError } from '../../errors.js';
 import type { Finding } from '../../finding.js';
 import { canonicalHost, isIpAddress } from '../../plan/address.js';
 import { listenAddress, type Member, type Plan, peerUrl, quorumSize } from '../../plan/plan.js';
+import { restoredFolder } from '../../workspace/layout.js';
+import type { HostLayout } from '../host-layout.js';
 import { type HostFacts, type HostProbe, parseHostProbe } from './facts.js';
 import type { Host } from './host.js';
-import type { HostLayout } from './layout.js';
 
 export interface MemberFinding extends Finding {
   readonly member: string;
@@ -22,6 +25,11 @@ export async function probeHost(host: Host): Promise<HostProbe> {
   const from = Date.now();
   const text = await host.run('probe_host');
   return parseHostProbe(text, { from, to: Date.now() });
+}
+
+/** The data in DIR that will replace a member's, for `checkHost`. */
+export async function inspectRestoredData(plan: Plan, dir: string, { name }: Member) {
+  return { storageVersion: await engineFor(plan).storageVersion(join(dir, restoredFolder, name)) };
 }
 
 function blockedPort(from: Member, to: Member): MemberFinding {

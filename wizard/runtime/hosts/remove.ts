@@ -2,9 +2,10 @@ import { mapConcurrent } from '../../concurrent.js';
 import { WizardError } from '../../errors.js';
 import type { Member } from '../../plan/plan.js';
 import { recordAdoptedMembers } from '../../workspace/adoption.js';
+import { connectAllOrThrow } from '../ssh/connect.js';
 import { rejectConflicts } from './conflicts.js';
 import { clearDeployedMembers } from './deployed.js';
-import { connectAllOrThrow, Host, type HostContext } from './host.js';
+import { Host, type HostContext } from './host.js';
 
 export interface UninstallPrompts {
   /** Called once all hosts were reached. Reject to abort. */
@@ -15,6 +16,7 @@ export interface UninstallPrompts {
 
 /**
  * Removes from hosts what `deploy` installed there, the data last. Needs DIR's lock.
+ * @param isAll whether the cluster ends with these members
  * @returns whether the data is gone as well
  * @throws WizardError `host-failed`, `host-unfit` if a host has something that is not this member's, `stale-dir`
  */
@@ -22,6 +24,7 @@ export async function uninstallMembers(
   context: HostContext,
   members: readonly Member[],
   consent: UninstallPrompts,
+  isAll = members.length === context.plan.members.length,
 ): Promise<boolean> {
   const { plan, dir, layout, signal } = context;
   const hosts = members.map((member) => new Host(context, member));
@@ -48,7 +51,7 @@ export async function uninstallMembers(
       );
   }
   await consent.agree();
-  const isAll = members.length === plan.members.length;
+
   await mapConcurrent(hosts, (host) => host.run('remove'));
   if (isAll) await clearDeployedMembers(dir);
   if (!(await consent.agreeToLoseData())) return false;
@@ -62,7 +65,7 @@ export async function uninstallMembers(
 export async function clearHost(context: HostContext, member: Member): Promise<void> {
   const { layout, say } = context;
   try {
-    await uninstallMembers(context, [member], { agree: async () => {}, agreeToLoseData: async () => false });
+    await uninstallMembers(context, [member], { agree: async () => {}, agreeToLoseData: async () => false }, false);
     say(`stopped ${member.name} on its host; its data is still in ${layout.dataFolder(member)} there`);
   } catch (error) {
     if (!(error instanceof WizardError && ['host-failed', 'host-unfit'].includes(error.code))) throw error;

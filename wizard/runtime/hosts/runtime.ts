@@ -1,6 +1,5 @@
 // The runtime code shared by all run modes with hosts. Code that needs SSH is loaded on demand.
 
-import { rm } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { quoteShellIfNeeded } from '#templates';
@@ -8,10 +7,11 @@ import { WizardError } from '../../errors.js';
 import { urlHost } from '../../plan/address.js';
 import type { Plan } from '../../plan/plan.js';
 import { adoptedMembers } from '../../workspace/adoption.js';
-import { crlFileName, memberTree, restoredFolder } from '../../workspace/layout.js';
-import type { Runtime, RuntimeTexts } from '../runtime.js';
-import { isDeployed, pendingHostChanges } from './deployed.js';
-import { type HostLayout, hostCrlPath } from './layout.js';
+import { crlFileName, memberTree } from '../../workspace/layout.js';
+import { type HostLayout, hostCrlPath } from '../host-layout.js';
+import type { MemberDriver, MemberLayout, Runtime, RuntimeTexts } from '../runtime.js';
+import { runsOnThisMachine } from '../ssh/this-machine.js';
+import { deployedReleases, isDeployed, pendingHostChanges } from './deployed.js';
 
 const textsOf = (layout: HostLayout): RuntimeTexts => ({
   start: 'quorate deploy',
@@ -37,73 +37,74 @@ const textsOf = (layout: HostLayout): RuntimeTexts => ({
   },
 });
 
+const driverOf = (plan: Plan, layout: HostLayout, crlPath: MemberLayout['crlPath']): MemberDriver => ({
+  restartsBlindly: true,
+  startTimeoutMs: layout.startTimeoutMs,
+  requireLocal(dir) {
+    const what = `the members run on their own hosts (run: ${plan.cluster.run}), not on this machine`;
+    throw new WizardError('not-local', what, {
+      hint: `quorate deploy --dir ${quoteShellIfNeeded(dir)} installs and starts them`,
+    });
+  },
+  requireOwnMembers() {},
+  async guard(options, run) {
+    // Hosts that were set up by scripts or by hand may have no SSH.
+    const usesSsh = options.hosts === 'deploy' || (options.hosts !== 'none' && (await isDeployed(options.dir)));
+    return usesSsh ? (await import('./generations.js')).withHostsChecked({ ...options, plan, layout }, run) : run();
+  },
+  isManaged: isDeployed,
+  pendingChanges: (dir) => pendingHostChanges({ plan, dir, layout }),
+  confirmChange: ({ confirm }, members) =>
+    confirm(
+      `Update the hosts of ${members.join(', ')}${plan.members.every(runsOnThisMachine) ? '' : ' over SSH'} now?`,
+    ),
+  async describeCrlCopies(dir, members) {
+    if (await isDeployed(dir)) return [];
+    const copies = members.map((member) => `  ${crlPath(member)} -> ${member}:${hostCrlPath(layout)}`);
+    return ['copy the new list to the hosts of the members:', ...copies];
+  },
+  async openRollout(session, request) {
+    const { HostDriver } = await import('./driver.js');
+    return new HostDriver({ ...session, plan, layout }, request);
+  },
+  openSharedHosts: async (session) => (await import('./shared-dir.js')).sharedHosts({ ...session, plan, layout }),
+  readLog: async (session, member, lines) =>
+    (await import('./member-data.js')).readHostLog({ ...session, plan, layout }, member, lines),
+  stoppedMembers: async () => [],
+  foreignMembers: async (dir) => [...((await adoptedMembers(dir)) ?? [])],
+  diagnose: async () => [],
+  async prepareMember(session, member, release) {
+    if (!(await isDeployed(session.dir))) return;
+    await (await import('./new-host.js')).prepareNewHost({ ...session, plan, layout }, member, release);
+  },
+  stopRemoved: async () => undefined,
+  async uninstall(session, member) {
+    if (!(await isDeployed(session.dir))) return;
+    await (await import('./remove.js')).clearHost({ ...session, plan, layout }, member);
+  },
+  isDeployed,
+  releases: deployedReleases,
+});
+
 export function hostRuntime(
   plan: Plan,
   layout: HostLayout,
-  { servesKubernetes }: Pick<Runtime, 'servesKubernetes'>,
+  { servesKubernetes }: Pick<MemberLayout, 'servesKubernetes'>,
 ): Runtime {
   const crlPath = (member: string): string => join(memberTree(member), layout.crlFolder, crlFileName);
   return {
-    restartsBlindly: true,
-    servesKubernetes,
-    sharesAddresses: false,
-    machines: [...plan.members.map(({ host }) => host), hostname()],
-    startTimeoutMs: layout.startTimeoutMs,
+    layout: {
+      servesKubernetes,
+      sharesAddresses: false,
+      machines: [...plan.members.map(({ host }) => host), hostname()],
+      hasMemberFiles: true,
+      settings: layout.settings,
+      files: layout.files,
+      dataFolders: () => [],
+      crlPath,
+      hostLayout: () => layout,
+    },
+    driver: driverOf(plan, layout, crlPath),
     texts: textsOf(layout),
-    hasMemberFiles: true,
-
-    settings: layout.settings,
-    files: layout.files,
-    dataFolders: () => [],
-    crlPath,
-    hostLayout: () => layout,
-    requireLocal(dir) {
-      const what = `the members run on their own hosts (run: ${plan.cluster.run}), not on this machine`;
-      throw new WizardError('not-local', what, {
-        hint: `quorate deploy --dir ${quoteShellIfNeeded(dir)} installs and starts them`,
-      });
-    },
-    requireOwnMembers() {},
-
-    async guard(options, run) {
-      // Hosts that were set up by scripts or by hand may have no SSH.
-      const usesSsh = options.hosts === 'deploy' || (options.hosts !== 'none' && (await isDeployed(options.dir)));
-      return usesSsh ? (await import('./generations.js')).withHostsChecked({ ...options, plan, layout }, run) : run();
-    },
-    isManaged: isDeployed,
-    pendingChanges: (dir) => pendingHostChanges({ plan, dir, layout }),
-    confirmChange: ({ confirm }, members) => confirm(`Update the hosts of ${members.join(', ')} over SSH now?`),
-    async describeCrlCopies(dir, members) {
-      if (await isDeployed(dir)) return [];
-      const copies = members.map((member) => `  ${crlPath(member)} -> ${member}:${hostCrlPath(layout)}`);
-      return ['copy the new list to the hosts of the members:', ...copies];
-    },
-    async openDriver(session, request) {
-      const { HostDriver } = await import('./driver.js');
-      return new HostDriver({ ...session, plan, layout }, request);
-    },
-    openSharedHosts: async (session) => (await import('./shared-dir.js')).sharedHosts({ ...session, plan, layout }),
-    async openControl(session) {
-      if (!(await isDeployed(session.dir))) return undefined;
-      return (await import('./member-control.js')).hostMemberControl({ ...session, plan, layout });
-    },
-
-    stoppedMembers: async () => [],
-    foreignMembers: async (dir) => [...((await adoptedMembers(dir)) ?? [])],
-    diagnose: async () => [],
-
-    async prepareMember(session, member, release) {
-      if (!(await isDeployed(session.dir))) return;
-      await (await import('./new-host.js')).prepareNewHost({ ...session, plan, layout }, member, release);
-    },
-    stopRemoved: async () => undefined,
-    async uninstall(session, member) {
-      if (!(await isDeployed(session.dir))) return;
-      await (await import('./remove.js')).clearHost({ ...session, plan, layout }, member);
-    },
-
-    restoreTarget: ({ name }, dir) => join(dir, restoredFolder, name),
-    // Data that was not uploaded can be created again.
-    prepareRestore: (dir) => rm(join(dir, restoredFolder), { recursive: true, force: true }),
   };
 }

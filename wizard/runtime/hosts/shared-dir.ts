@@ -8,8 +8,9 @@ import { toArchive } from '../../packaging/release.js';
 import { escapeInvisible } from '../../shown.js';
 import { type DirCopyHeader, parseDirCopyHeader } from '../../workspace/dir-copy.js';
 import type { SharedHosts } from '../runtime.js';
+import { asHostError, connectAll } from '../ssh/connect.js';
 import { identifyHosts } from './generations.js';
-import { asHostError, connectAll, Host, type HostContext } from './host.js';
+import { Host, type HostContext } from './host.js';
 
 const leaseSeconds = 60;
 /** Longer than the lease of a crashed machine takes to expire. */

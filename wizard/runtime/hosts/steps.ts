@@ -1,13 +1,11 @@
 // Performs the steps of a rollout on hosts.
 
 import assert from 'node:assert';
-import { rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { ensureFolder } from '#pki';
 import { mapConcurrent } from '../../concurrent.js';
 import { WizardError } from '../../errors.js';
 import { privateEntries, streamCompressedTar } from '../../packaging/tar.js';
-import { replacingDataMarker, restoredFolder, runFolder } from '../../workspace/layout.js';
+import { restoredFolder } from '../../workspace/layout.js';
 import type { HostStep } from '../driver.js';
 import { type HostContext, packFiles } from './host.js';
 import type { DeployTarget } from './inspection.js';
@@ -19,13 +17,8 @@ interface Task {
 
 /** Performs steps of one kind concurrently. @throws WizardError `host-failed`, `host-unfit` */
 export async function performSteps(context: HostContext, tasks: readonly Task[]): Promise<void> {
-  const { dir } = context;
-  const kind = tasks[0]?.step.kind;
-  if (kind === 'stage-release') return stageReleases(tasks.map(({ target }) => target));
-  // Members with old data and members with restored data must never be started together.
-  if (kind === 'stop') await writeFile(join(dir, replacingDataMarker), '');
+  if (tasks[0]?.step.kind === 'stage-release') return stageReleases(tasks.map(({ target }) => target));
   await mapConcurrent(tasks, (task) => perform(context, task));
-  if (kind === 'replace-data') await deleteRestoredData(dir);
 }
 
 async function perform({ dir, layout }: HostContext, { step, target }: Task): Promise<unknown> {
@@ -53,13 +46,21 @@ async function perform({ dir, layout }: HostContext, { step, target }: Task): Pr
     case 'replace-data':
       return host.run('use_data');
     case 'archive-data':
-      return host.run('retire_data');
+      return host.run('retire_member');
+    case 'force-new-cluster':
+      if (step.patch !== undefined) {
+        const { path, sha256, offset, bytes } = step.patch;
+        await host.run('patch_log', [path, sha256, String(offset), Buffer.from(bytes).toString('base64')]);
+      }
+      return host.run('start_alone');
     case 'set-new-cluster':
       return host.run('set_new_cluster');
     // Debian's own etcd may run under the name of the unit.
     case 'start':
+      if (step.initialCluster !== undefined) await host.run('set_initial_cluster', [step.initialCluster]);
+      return host.run(facts.runs ? 'restart' : 'start');
     case 'restart':
-      return host.run(facts.runs || step.kind === 'restart' ? 'restart' : 'start');
+      return host.run('restart');
     case 'take-over':
       return host.send('take_over', await packFiles(files));
     case 'stage-release':
@@ -87,13 +88,4 @@ async function stageReleases(targets: readonly DeployTarget[]): Promise<void> {
   const hint =
     'install the missing libraries there, or deploy a build that runs on their system; then run quorate deploy again';
   throw new WizardError('host-unfit', what, { hint });
-}
-
-/** Deletes atomically, so that partial data is never mistaken for complete data. */
-export async function deleteRestoredData(dir: string): Promise<void> {
-  const used = join(dir, runFolder, 'restored-data');
-  await ensureFolder(join(dir, runFolder));
-  await rm(used, { recursive: true, force: true });
-  await rename(join(dir, restoredFolder), used);
-  await rm(used, { recursive: true });
 }

@@ -6,7 +6,7 @@ import { join, relative } from 'node:path';
 import { pathExists } from '#pki';
 import type { Member, Plan } from '../../plan/plan.js';
 import { memberTree } from '../../workspace/layout.js';
-import type { HostLayout } from './layout.js';
+import type { HostLayout } from '../host-layout.js';
 
 export interface DeploymentContext {
   readonly plan: Plan;

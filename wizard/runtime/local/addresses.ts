@@ -1,9 +1,9 @@
 import { WizardError } from '../../errors.js';
 import type { Member, Plan } from '../../plan/plan.js';
 import { quorumSize } from '../../plan/plan.js';
+import { readMemberPid } from '../../workspace/pid-files.js';
+import { probePort } from '../ports.js';
 import { knownAddress } from './known-members.js';
-import { readMemberPid } from './pid-files.js';
-import { probePort } from './ports.js';
 
 // Moves members whose address or ports were changed in the plan. A majority that is still reachable has to accept the
 // change.

@@ -2,14 +2,15 @@
 
 import { join } from 'node:path';
 import { quoteShellIfNeeded } from '#templates';
+import type { DataState } from '../../engine/data-state.js';
 import { WizardError } from '../../errors.js';
 import { type Member, type Plan, quorumSize } from '../../plan/plan.js';
 import type { Session } from '../../session.js';
 import { dataFolder } from '../../workspace/layout.js';
+import { checkPorts, portFault } from '../ports.js';
 import type { MemberFault } from '../runtime.js';
-import { type DataState, dataState } from './member-data.js';
+import { dataState } from './member-data.js';
 import { dataFault, tooFewMembersError } from './member-faults.js';
-import { checkPorts, portFault } from './ports.js';
 
 export interface UpOptions extends Pick<Session, 'dir' | 'signal' | 'progress'> {
   readonly plan: Plan;
@@ -63,7 +64,7 @@ function checkAllEmpty({ plan, dir }: UpOptions, states: readonly DataState[]): 
   throw new WizardError('usage', `--new-cluster is for members without data, and there is data in ${folder}`, { hint });
 }
 
-export function allDataLostError({ plan, dir }: Pick<UpOptions, 'plan' | 'dir'>): WizardError {
+function allDataLostError({ plan, dir }: Pick<UpOptions, 'plan' | 'dir'>): WizardError {
   const of = plan.members.length === 1 ? 'the only member' : `all ${plan.members.length} members`;
   const flag = `--dir ${quoteShellIfNeeded(dir)}`;
   const hint = `quorate snapshot restore FILE ${flag} restores a backup; quorate up --new-cluster ${flag} starts an empty cluster`;

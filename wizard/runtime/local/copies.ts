@@ -9,8 +9,8 @@ import { httpsUrl } from '../../plan/address.js';
 import { type Plan, rootUserAndRole } from '../../plan/plan.js';
 import { type KnownAuthority, knownAuthorities, serialsNotRevokedInDir } from '../../workspace/authority-history.js';
 import { dataFolder, kitFiles, planFile } from '../../workspace/layout.js';
+import { dirOfProcess, membersWithPidFiles, readMemberPid } from '../../workspace/pid-files.js';
 import { findProcessesByEnv } from '../../workspace/process-identity.js';
-import { dirOfProcess, membersWithPidFiles, readMemberPid } from './pid-files.js';
 
 /** The folders that members run from: those in the pid files of DIR, or else those at the plan's addresses. */
 async function runningFrom({ members }: Plan, dir: string): Promise<readonly string[]> {

@@ -1,36 +1,64 @@
 import assert from 'node:assert';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { privateMode, readTextIfPresent, replaceFile } from '#pki';
+import { pathExists, privateMode, readTextIfPresent, replaceFile } from '#pki';
+import type { Variables } from '#templates';
+import { engineFor } from '../../engine/engines.js';
+import { requireReadableData } from '../../engine/restored-data.js';
 import { WizardError } from '../../errors.js';
 import type { Member, Plan } from '../../plan/plan.js';
 import type { Session } from '../../session.js';
-import { runFolder } from '../../workspace/layout.js';
-import type { ChangeScope, HostStep, MemberFacts, PreflightContext, RolloutDriver, RolloutRequest } from '../driver.js';
+import { restoredFolder, runFolder } from '../../workspace/layout.js';
+import { requireLocalPids, usesOldDirPath } from '../../workspace/pid-files.js';
+import type {
+  ChangeScope,
+  HostStep,
+  MemberDataAccess,
+  MemberFacts,
+  PreflightContext,
+  RolloutDriver,
+  RolloutRequest,
+} from '../driver.js';
+import { checkPorts } from '../ports.js';
 import { checkNewPorts, hasDifferentAddress } from './addresses.js';
+import { DataFolder } from './data-folder.js';
 import { knownAddress, rememberMembers } from './known-members.js';
 import { buildLaunchCommand } from './launch.js';
-import { dataFault } from './member-faults.js';
+import { dataFault, inspectLocalData } from './member-faults.js';
+import { endLog } from './member-log.js';
 import { type StartedMember, startMember, stopMember } from './member-process.js';
-import { requireLocalPids, usesOldDirPath } from './pid-files.js';
 import { unloadedChangeScopes } from './start-record.js';
 
 /** Names the member that is being restarted, so that a command that is killed meanwhile does not leave it stopped. */
 const restartRecord = (dir: string): string => join(dir, runFolder, 'restarting');
 
-/** Changes members on this machine. They read their files in DIR, so they only ever need a start or a restart. */
+/** Changes members on this machine. They read their files in DIR, so nothing is uploaded. */
 export class LocalDriver implements RolloutDriver {
   /** The processes that it has started, by name. */
   readonly started = new Map<string, StartedMember>();
   readonly #plan: Plan;
   readonly #dir: string;
   readonly #members: readonly Member[];
+  readonly #skipsStopped: boolean;
   #facts: readonly MemberFacts[] = [];
 
-  constructor({ dir }: Pick<Session, 'dir'>, plan: Plan, { members }: RolloutRequest) {
+  readonly #session: Session;
+  readonly data: MemberDataAccess = {
+    canForceNewCluster: true,
+    inspect: (name) => inspectLocalData(this.#plan, this.#dir, this.#member(name)),
+    copy: (name, folder) => new DataFolder(this.#plan, this.#member(name), this.#dir).copyTo(folder),
+  };
+
+  constructor(session: Session, plan: Plan, { members, skipsStopped = false }: RolloutRequest) {
+    this.#session = session;
     this.#plan = plan;
-    this.#dir = dir;
+    this.#dir = session.dir;
     this.#members = members;
+    this.#skipsStopped = skipsStopped;
+  }
+
+  #member(name: string): Member {
+    return this.#members.find((member) => member.name === name) ?? assert.fail(`${name} was not requested`);
   }
 
   #find(name: string): MemberFacts {
@@ -71,7 +99,9 @@ export class LocalDriver implements RolloutDriver {
       };
       return { member, present, host, destination: 'this machine' };
     };
-    this.#facts = await Promise.all(this.#members.map(inspect));
+    this.#facts = await Promise.all(
+      this.#members.filter(({ name }) => pids.has(name) || !this.#skipsStopped).map(inspect),
+    );
     return this.#facts;
   }
 
@@ -80,7 +110,9 @@ export class LocalDriver implements RolloutDriver {
   }
 
   async preflight({ names, joining }: PreflightContext): Promise<void> {
+    if (names[0] !== undefined) await this.#checkEngine(names[0]);
     for (const { member, present, host } of names.map((name) => this.#find(name))) {
+      if (host?.isRunning === false) await checkPorts([member]);
       if (host?.isMoved === true) await checkNewPorts(member, present);
       const fault = joining.includes(member.name) ? undefined : await dataFault(this.#plan, this.#dir, member);
       if (fault === undefined) continue;
@@ -89,21 +121,73 @@ export class LocalDriver implements RolloutDriver {
     }
   }
 
+  async #checkEngine(name: string): Promise<void> {
+    const engine = engineFor(this.#plan);
+    await engine.executable();
+    const staged = join(this.#dir, restoredFolder, name);
+    if (await pathExists(staged)) await requireReadableData(engine, staged, await engine.localVersion());
+  }
+
   async begin(): Promise<void> {}
 
   async perform(steps: readonly HostStep[]): Promise<void> {
+    // All are awaited, so that the caller knows every process that was started.
+    for (const outcome of await Promise.allSettled(steps.map((step) => this.#perform(step))))
+      if (outcome.status === 'rejected') throw outcome.reason;
+  }
+
+  async #perform(step: HostStep): Promise<unknown> {
     const dir = this.#dir;
-    for (const { kind, member: name } of steps) {
-      assert(kind === 'start' || kind === 'restart', `members on this machine need no ${kind}`);
-      const { member, host } = this.#find(name);
-      const launch = await buildLaunchCommand(this.#plan, member, dir);
-      if (kind === 'restart') await replaceFile(restartRecord(dir), name, privateMode);
-      // A member that an interrupted command has started gets another `start` if it has not joined yet.
-      if (kind === 'restart' || host?.isRunning === true) await stopMember(dir, name);
-      this.started.set(name, await startMember(dir, name, launch));
-      if (kind === 'restart') await rememberMembers(dir, [member]);
-      await rm(restartRecord(dir), { force: true });
+    const member = this.#member(step.member);
+    const folder = new DataFolder(this.#plan, member, dir);
+    switch (step.kind) {
+      case 'start':
+        return this.#start(
+          step,
+          step.initialCluster === undefined ? {} : { ETCD_INITIAL_CLUSTER: step.initialCluster },
+        );
+      case 'force-new-cluster':
+        if (step.patch !== undefined) await folder.patch(step.patch);
+        return this.#start(step, { ETCD_FORCE_NEW_CLUSTER: 'true' });
+      case 'restart':
+        await replaceFile(restartRecord(dir), member.name, privateMode);
+        return this.#start(step, {});
+      case 'stop':
+        return stopMember(dir, member.name);
+      case 'archive-data':
+        return this.#archive(member, folder);
+      case 'upload-data':
+        return folder.receiveRestored();
+      case 'replace-data':
+        await this.#archive(member, folder);
+        await rememberMembers(dir, [member]);
+        return folder.useRestored();
+      default:
+        return assert.fail(`members on this machine need no ${step.kind}`);
     }
+  }
+
+  async #start({ kind, member: name, scope }: HostStep, variables: Variables): Promise<void> {
+    const [dir, member] = [this.#dir, this.#member(name)];
+    const launch = await buildLaunchCommand(this.#plan, member, dir);
+    // A member that an interrupted command has started may still run.
+    await stopMember(dir, name);
+    // The cluster knows the address of a replacement already. One that was only changed in the plan has to be accepted first.
+    if (scope === 'membership' && (await knownAddress(dir, name)) !== undefined) await rememberMembers(dir, [member]);
+    this.started.set(
+      name,
+      await startMember(dir, name, { ...launch, environment: { ...launch.environment, ...variables } }),
+    );
+    if (kind === 'restart') await rememberMembers(dir, [member]);
+    await rm(restartRecord(dir), { force: true });
+  }
+
+  async #archive({ name }: Member, folder: DataFolder): Promise<void> {
+    const { dir, now, say } = this.#session;
+    await stopMember(dir, name);
+    const moved = await folder.archive(now());
+    await endLog(dir, name);
+    if (moved !== undefined) say(`moved the data of ${name} to ${moved}`);
   }
 
   async watchForFailure(name: string, signal: AbortSignal): Promise<never> {

@@ -1,21 +1,10 @@
 // Inspects the data of members on this machine, and changes nothing.
 
 import type { LastEntry } from '#cluster/snapshots';
-import { isFolder, pathExists } from '#pki';
-import { engineFor, enginesByName } from '../../engine/engines.js';
+import { type DataState, dataStateAt } from '../../engine/data-state.js';
+import { engineFor } from '../../engine/engines.js';
 import type { Member, Plan } from '../../plan/plan.js';
 import { localDataFolder } from './launch.js';
-
-/** The state of a member's Raft log and database. */
-export type DataState = 'there' | 'missing' | "another engine's";
-
-/** Damaged data counts as present: the member itself reports best what is wrong. */
-export async function dataStateAt(plan: Plan, folder: string): Promise<DataState> {
-  if (((await pathExists(folder)) && !(await isFolder(folder))) || (await engineFor(plan).hasData(folder)))
-    return 'there';
-  const others = await Promise.all(Object.values(enginesByName).map((engine) => engine.hasData(folder)));
-  return others.includes(true) ? "another engine's" : 'missing';
-}
 
 export const dataState = (plan: Plan, dir: string, member: Member): Promise<DataState> =>
   dataStateAt(plan, localDataFolder(plan, member, dir));

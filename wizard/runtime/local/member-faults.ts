@@ -1,20 +1,24 @@
+import { statfs } from 'node:fs/promises';
 import { quoteShellIfNeeded } from '#templates';
 import { WizardError } from '../../errors.js';
 import type { Member, Plan } from '../../plan/plan.js';
 import { quorumSize } from '../../plan/plan.js';
+import { readLogStartOffset, readMemberPid, uncleanExitReason } from '../../workspace/pid-files.js';
 import { startTimeOf } from '../../workspace/process-identity.js';
-import { lostDataPattern } from '../log-patterns.js';
-import type { MemberFault } from '../runtime.js';
+import { type DataFacts, withFreeSpace } from '../data-facts.js';
+import { upCommandLine } from '../hints.js';
+import { type ExitReason, meansLostData } from '../log-patterns.js';
+import type { MemberFault, StopReason } from '../runtime.js';
 import { wasMember } from './known-members.js';
+import { localDataFolder } from './launch.js';
 import { dataState, readClusterId } from './member-data.js';
-import { type ExitReason, logPath, readIsolationReason, readLastLoggedError } from './member-log.js';
-import { readLogStartOffset, readMemberPid, uncleanExitReason } from './pid-files.js';
+import { logPath, readIsolationReason, readLastLoggedError } from './member-log.js';
 
-export const memberReplaceCommand = (name: string, dir: string): string =>
+const memberReplaceCommand = (name: string, dir: string): string =>
   `quorate member replace ${name} --dir ${quoteShellIfNeeded(dir)}`;
 
 /** The command for a member whose data is lost. A single member has no others to copy it from, and needs a backup. */
-export const lostDataCommand = ({ members }: Plan, name: string, dir: string): string =>
+const lostDataCommand = ({ members }: Plan, name: string, dir: string): string =>
   members.length > 1 ? memberReplaceCommand(name, dir) : `quorate recover --dir ${quoteShellIfNeeded(dir)}`;
 
 /** Checks the data of a member before it is started: without it, the member could vote a second time. */
@@ -31,7 +35,12 @@ export async function dataFault(plan: Plan, dir: string, member: Member): Promis
     };
   }
   if (!(await wasMember(dir, name))) return undefined;
-  return { name, why: 'its data is missing, although it was a member before', next: lostDataCommand(plan, name, dir) };
+  return {
+    name,
+    why: 'its data is missing, although it was a member before',
+    next: lostDataCommand(plan, name, dir),
+    hasLostData: true,
+  };
 }
 
 /** Diagnoses unavailable members from their data and logs. */
@@ -58,7 +67,7 @@ export async function diagnoseMembers(
 
 function foreign(name: string, cluster: string, usual: string, dir: string): MemberFault {
   const why = `its data belongs to cluster ${cluster}, but the others belong to ${usual}: was only this member restored from a snapshot?`;
-  return { name, why, next: memberReplaceCommand(name, dir) };
+  return { name, why, next: memberReplaceCommand(name, dir), hasLostData: true };
 }
 
 /** The id that a majority has; undefined if there is none, since no member is then an outlier. */
@@ -70,7 +79,7 @@ function mostFrequent(ids: readonly (string | undefined)[]): string | undefined 
 /** Diagnoses a running member from its log, since its data may not exist yet. */
 async function loggedFault(plan: Plan, dir: string, name: string): Promise<MemberFault | undefined> {
   const why = await readIsolationReason(dir, name, (await readLogStartOffset(dir, name)) ?? 0);
-  return why === undefined ? undefined : { name, why, next: lostDataCommand(plan, name, dir) };
+  return why === undefined ? undefined : { name, why, next: lostDataCommand(plan, name, dir), hasLostData: true };
 }
 
 async function errorFault(plan: Plan, dir: string, name: string): Promise<MemberFault | undefined> {
@@ -112,12 +121,13 @@ export async function diagnoseUnresponsive(
 const withCommand = (hint: string | undefined, dir: string): string | undefined =>
   hint?.includes('start the member again') === true ? `${hint}: ${upCommandLine(dir)}` : hint;
 
-function faultFromExitReason(plan: Plan, dir: string, name: string, { text, hint }: ExitReason): MemberFault {
-  const isLost = lostDataPattern.test(text) || hint?.includes('member replace') === true;
-  const next = isLost
+function faultFromExitReason(plan: Plan, dir: string, name: string, reason: ExitReason): MemberFault {
+  const { text, hint } = reason;
+  const hasLostData = meansLostData(reason);
+  const next = hasLostData
     ? lostDataCommand(plan, name, dir)
     : (withCommand(hint, dir) ?? `look at its log: ${logPath(dir, name)}`);
-  return { name, why: text.replace(/\s*\n\s*/g, ' '), next };
+  return { name, why: text.replace(/\s*\n\s*/g, ' '), next, hasLostData };
 }
 
 /** For a member that exited, or could not be started. */
@@ -143,9 +153,6 @@ export function tooFewMembersError(
   return new WizardError('member-failed', what, { faults, hint: faults[0]?.next ?? 'quorate doctor' });
 }
 
-/** Why a local member is not running, if neither its data nor its log shows an error. */
-export type StopReason = 'not-started' | 'stopped' | 'machine-restarted' | 'killed';
-
 export const stopReasonTexts: Readonly<Record<StopReason, string>> = {
   'not-started': 'not started yet',
   stopped: 'stopped',
@@ -159,4 +166,19 @@ export async function readStopReason(dir: string, name: string): Promise<StopRea
   return (await wasMember(dir, name)) ? 'stopped' : 'not-started';
 }
 
-export const upCommandLine = (dir: string): string => `quorate up --detach --dir ${quoteShellIfNeeded(dir)}`;
+export async function inspectLocalData(plan: Plan, dir: string, member: Member): Promise<DataFacts> {
+  const [fault] = await diagnoseMembers(plan, dir, [member]);
+  const isLost = fault?.hasLostData === true;
+  const state = await dataState(plan, dir, member);
+  // The engine would start with an empty store beside that data.
+  if (state === "another engine's") return { state: 'damaged', why: fault?.why };
+  if (state === 'missing') {
+    const hadData = member.joins === true || (await wasMember(dir, member.name));
+    return hadData
+      ? { state: 'lost', why: 'its data is missing, although it was a member before' }
+      : { state: 'never-started' };
+  }
+  const folder = localDataFolder(plan, member, dir);
+  const { bavail, bsize } = await statfs(folder);
+  return withFreeSpace({ state: isLost ? 'damaged' : 'present', why: fault?.why }, folder, bavail * bsize);
+}

@@ -1,7 +1,7 @@
-import { open } from 'node:fs/promises';
+import { appendFile, open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { runFolder } from '../../workspace/layout.js';
-import { fatalLinePattern } from '../log-patterns.js';
+import { type ExitReason, finalError } from '../log-patterns.js';
 
 // Reads from a member's log why it exited. The log has JSON lines, and at its end the error in plain text.
 
@@ -9,14 +9,6 @@ export const logPath = (dir: string, name: string): string => join(dir, runFolde
 
 const tailBytes = 64 << 10;
 const tailLines = 5;
-
-export interface ExitReason {
-  readonly text: string;
-  /** Not an error, but the end of the log. */
-  readonly isTail?: true;
-  /** The hint that the member printed. */
-  readonly hint?: string;
-}
 
 /** @param from where the log of this run begins: earlier runs have written to the same file */
 async function textSince(path: string, from: number, maxBytes = tailBytes): Promise<string> {
@@ -43,38 +35,6 @@ function plainLine(line: string): string {
     return `${time}${level}: ${msg}${rest.join('')}`;
   } catch {
     return line;
-  }
-}
-
-const errorStart = 'error: ';
-const hintStart = 'hint: ';
-
-/** A line that a running member writes: JSON, or etcd 3.4's `2026-01-31 12:00:00.000000 I | …`. */
-const ordinary = /^\{"level":"(debug|info|warn|error)"|^\d{4}-\d\d-\d\d [\d:.]+ [DINWE] \| /;
-
-/**
- * The error that a member exited with: what `quorate serve` prints as `error: …`, `hint: …`, or etcd's last fatal line.
- */
-function finalError(lines: readonly string[]): ExitReason | undefined {
-  const said = lines.slice(lines.findLastIndex((line) => ordinary.test(line)) + 1);
-  const from = said.findIndex((line) => line.startsWith(errorStart));
-  if (from === -1) {
-    const last = said.find((line) => fatalLinePattern.test(line));
-    return last === undefined ? undefined : { text: fatalText(last) };
-  }
-  const at = said.findIndex((line, position) => position > from && line.startsWith(hintStart));
-  const text = said.slice(from, at === -1 ? undefined : at).join('\n');
-  const hint = at === -1 ? undefined : said[at]?.slice(hintStart.length);
-  return { text: text.slice(errorStart.length), ...(hint === undefined ? {} : { hint }) };
-}
-
-/** @example `cannot open database at …/member/snap/db (invalid database)` */
-function fatalText(line: string): string {
-  try {
-    const { msg, error }: Record<string, unknown> = JSON.parse(line);
-    return typeof error === 'string' ? `${msg}: ${error}` : String(msg);
-  } catch {
-    return line.replace(/^panic: |^.*? C \| ([\w/]+: )?/, '');
   }
 }
 
@@ -121,4 +81,10 @@ const cutOff =
 export async function readIsolationReason(dir: string, name: string, from: number): Promise<string | undefined> {
   const line = (await linesSince(dir, name, from)).findLast((each) => cutOff.test(each));
   return line === undefined ? undefined : plainLine(line);
+}
+
+/** Keeps the last error from being blamed on the data that replaces the member's. */
+export async function endLog(dir: string, name: string): Promise<void> {
+  if ((await readLastLoggedError(dir, name)) === undefined) return;
+  await appendFile(logPath(dir, name), `${JSON.stringify({ level: 'info', msg: 'Quorate moved the data aside' })}\n`);
 }

@@ -1,14 +1,10 @@
-import { type ChildProcess, spawn } from 'node:child_process';
+import type { ChildProcess } from 'node:child_process';
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import { ensureFolder, privateMode } from '#pki';
 import { WizardError } from '../../errors.js';
 import { runFolder } from '../../workspace/layout.js';
-import { chownTree, foreignOwner, type Owner } from '../../workspace/ownership.js';
-import { mayBeAlive, type ProcessIdentity, processIdentity } from '../../workspace/process-identity.js';
-import type { LaunchCommand } from './launch.js';
-import { logPath, readExitReason } from './member-log.js';
+import { chownTree, foreignOwner } from '../../workspace/ownership.js';
 import {
   membersWithPidFiles,
   recordPid,
@@ -16,7 +12,11 @@ import {
   removePidFiles,
   requireLocalPid,
   requireLocalPids,
-} from './pid-files.js';
+} from '../../workspace/pid-files.js';
+import { processIdentity } from '../../workspace/process-identity.js';
+import { spawnDetached, stopProcess } from '../processes.js';
+import type { LaunchCommand } from './launch.js';
+import { logPath, readExitReason } from './member-log.js';
 import { recordStart } from './start-record.js';
 
 /** A member process that this process started, and which outlives it unless stopped. */
@@ -39,7 +39,7 @@ export async function startMember(dir: string, name: string, command: LaunchComm
     // It runs as the owner of DIR, whose files it reads and writes.
     if (owner !== undefined) await chownTree(owner);
     await recordStarting(dir, name);
-    const child = await spawned(command, dir, log.fd, owner).catch(async (error: unknown) => {
+    const child = await spawnDetached(command, dir, log.fd, owner).catch(async (error: unknown) => {
       await removePidFiles(dir, name);
       throw error;
     });
@@ -55,27 +55,6 @@ export async function startMember(dir: string, name: string, command: LaunchComm
   } finally {
     await log.close();
   }
-}
-
-/** Spawns the process in its own session, so that Ctrl-C and closing the terminal do not affect it. */
-async function spawned(
-  { file, args, environment }: LaunchCommand,
-  dir: string,
-  log: number,
-  owner: Owner | undefined,
-): Promise<ChildProcess> {
-  const user = owner === undefined ? {} : { uid: owner.uid, gid: owner.gid };
-  const child = spawn(file, args, { ...user, cwd: dir, env: environment, detached: true, stdio: ['ignore', log, log] });
-  await new Promise<void>((resolve, reject) => {
-    child.once('spawn', resolve);
-    child.once('error', (cause) => reject(notRunnable(file, cause, owner)));
-  });
-  return child;
-}
-
-function notRunnable(file: string, cause: Error, owner: Owner | undefined): WizardError {
-  const as = owner === undefined ? '' : ` as user ${owner.uid}, who owns ${owner.top}`;
-  return new WizardError('member-failed', `${file} can't be run${as}: ${cause.message}`, { file, cause });
 }
 
 function whenEnded(child: ChildProcess, dir: string, name: string, logFrom: number): Promise<WizardError> {
@@ -101,58 +80,11 @@ function whenEnded(child: ChildProcess, dir: string, name: string, logFrom: numb
   });
 }
 
-const askedMs = 10_000;
-const killedMs = 5_000;
-const pollMs = 20;
-
-/** False when the process has already exited. */
-function sendSignal(name: string, pid: number, signal: NodeJS.Signals): boolean {
-  try {
-    process.kill(pid, signal);
-    return true;
-  } catch (cause) {
-    const { code } = cause as NodeJS.ErrnoException;
-    if (code === 'ESRCH') return false;
-    const hint = 'run this as the user who started it';
-    throw new WizardError('member-failed', `member ${name}, process ${pid}, can't be stopped: ${code}`, {
-      name,
-      pid,
-      cause,
-      hint,
-    });
-  }
-}
-
-async function hasEnded(identity: ProcessIdentity, withinMs: number): Promise<boolean> {
-  const deadline = performance.now() + withinMs;
-  while (mayBeAlive(identity)) {
-    if (performance.now() > deadline) return false;
-    await delay(pollMs);
-  }
-  return true;
-}
-
-/**
- * Stops the member with SIGTERM, and after 10 s with SIGKILL. False when it was not running.
- * @throws WizardError `busy`, `member-failed`
- */
+/** False when it was not running. @throws WizardError `busy`, `member-failed` */
 export async function stopMember(dir: string, name: string): Promise<boolean> {
   const pid = await requireLocalPid(dir, name);
   // A process without a pid file is found by its environment, which is gone before the process has ended.
-  const identity = pid === undefined ? undefined : processIdentity(pid);
-  if (
-    pid !== undefined &&
-    identity !== undefined &&
-    sendSignal(name, pid, 'SIGTERM') &&
-    !(await hasEnded(identity, askedMs))
-  ) {
-    sendSignal(name, pid, 'SIGKILL');
-    if (!(await hasEnded(identity, killedMs)))
-      throw new WizardError('member-failed', `member ${name}, process ${pid}, is still running after it was killed`, {
-        name,
-        pid,
-      });
-  }
+  if (pid !== undefined) await stopProcess(`member ${name}`, processIdentity(pid));
   await removePidFiles(dir, name);
   return pid !== undefined;
 }

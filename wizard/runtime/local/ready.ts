@@ -8,11 +8,12 @@ import { withRootClient } from '../../store/client.js';
 import { checkHealth, healthPollIntervalMs, healthTimeoutMs } from '../../store/health.js';
 import { updatePeerUrls } from '../../store/membership.js';
 import { runFolder } from '../../workspace/layout.js';
+import { readMemberPid } from '../../workspace/pid-files.js';
+import { upCommandLine } from '../hints.js';
 import type { MemberFault } from '../runtime.js';
 import type { UpOptions } from './checks.js';
-import { diagnoseMembers, faultFromError, tooFewMembersError, upCommandLine } from './member-faults.js';
+import { diagnoseMembers, faultFromError, tooFewMembersError } from './member-faults.js';
 import type { StartedMember } from './member-process.js';
-import { readMemberPid } from './pid-files.js';
 
 /**
  * Waits until started members respond, and applies users and roles where that is still to be done.

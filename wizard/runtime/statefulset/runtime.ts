@@ -5,12 +5,14 @@ import { isFolder, privateMode, publicMode, readTextIfPresent, replaceFile } fro
 import { quoteShellIfNeeded, statefulSetManifests, statefulSetSecret, type Variables } from '#templates';
 import { engineFor } from '../../engine/engines.js';
 import { defaultKubernetes } from '../../plan/kubernetes-schema.js';
+import { namespaceOf } from '../../plan/namespace.js';
 import { type Member, metricsPort, type Plan } from '../../plan/plan.js';
 import { crlFileName, manifestFolder, memberFiles, memberFolder } from '../../workspace/layout.js';
 import { memberSettings } from '../member-settings.js';
 import type { Runtime, RuntimeTexts } from '../runtime.js';
 import { unmanagedRuntime } from '../unmanaged.js';
-import { contextOptions, kubectlOptions, namespaceOf } from './kubectl.js';
+import { podFaults } from './findings.js';
+import { contextOptions, getObjects, kubectlCommand } from './kubectl.js';
 
 const secretFolder = '/etc/quorate';
 const volumeFolder = '/var/lib/quorate';
@@ -65,6 +67,7 @@ function manifestsOf(plan: Plan): string {
     volumeFolder,
     storage: cluster.kubernetes?.storage ?? defaultKubernetes.storage,
     storageClass: cluster.kubernetes?.storageClass,
+    pod: cluster.kubernetes ?? {},
   });
 }
 
@@ -81,11 +84,14 @@ async function updateSecret(plan: Plan, dir: string): Promise<void> {
   if (files === undefined || !(await isFolder(join(dir, manifestFolder)))) return;
   const path = join(dir, manifestFolder, 'secret.yaml');
   const content = statefulSetSecret({ name: plan.cluster.name, namespace: namespaceOf(plan) }, new Map(files));
-  if (content !== (await readTextIfPresent(path))) await replaceFile(path, content, privateMode);
+  const before = await readTextIfPresent(path);
+  // `init` has no plan yet when commands are guarded.
+  if (before === undefined) await (await import('./guard.js')).requireOwnSecret(plan, dir);
+  if (content !== before) await replaceFile(path, content, privateMode);
 }
 
 function textsOf(plan: Plan): RuntimeTexts {
-  const kubectl = ['kubectl', ...kubectlOptions(plan)].join(' ');
+  const kubectl = kubectlCommand(plan);
   const apply = (folder: string): string =>
     ['kubectl', ...contextOptions(plan), 'apply -f', quoteShellIfNeeded(join(folder, manifestFolder))].join(' ');
   const restart = engineFor(plan).reloadsCa ? '' : ` && ${kubectl} rollout restart statefulset/${plan.cluster.name}`;
@@ -110,31 +116,49 @@ function textsOf(plan: Plan): RuntimeTexts {
 export function statefulSetRuntime(plan: Plan): Runtime {
   const texts = textsOf(plan);
   const service = `${plan.cluster.name}.${namespaceOf(plan)}.svc`;
+  const { layout, driver } = unmanagedRuntime(plan, `quorate apply, then ${texts.start}`);
   return {
-    ...unmanagedRuntime(plan, `quorate apply, then ${texts.start}`),
-    texts,
-    hasMemberFiles: true,
-    clusterFiles: () => [
-      {
-        path: join(manifestFolder, 'statefulset.yaml'),
-        mode: publicMode,
-        title: 'manifests of the StatefulSet',
-        content: manifestsOf(plan),
+    layout: {
+      ...layout,
+      hasMemberFiles: true,
+      clusterFiles: () => [
+        {
+          path: join(manifestFolder, 'statefulset.yaml'),
+          mode: publicMode,
+          title: 'manifests of the StatefulSet',
+          content: manifestsOf(plan),
+        },
+      ],
+      otherNames: ({ host }) => [
+        `${host}.cluster.local`,
+        plan.cluster.name,
+        service.replace(/\.svc$/, ''),
+        service,
+        `${service}.cluster.local`,
+      ],
+      settings: (member) => settingsOf(plan, member),
+      files: () => [],
+      crlPath: (member) => join(memberFolder(member), crlFileName),
+    },
+    driver: {
+      ...driver,
+      async guard(options, run) {
+        if (options.hosts !== 'none') await (await import('./guard.js')).checkInstallation(plan, options);
+        return run();
       },
-    ],
-    updateBundle: (dir) => updateSecret(plan, dir),
-    otherNames: ({ host }) => [
-      `${host}.cluster.local`,
-      plan.cluster.name,
-      service.replace(/\.svc$/, ''),
-      service,
-      `${service}.cluster.local`,
-    ],
-    settings: (member) => settingsOf(plan, member),
-    files: () => [],
-    crlPath: (member) => join(memberFolder(member), crlFileName),
-    requireOwnMembers() {},
-    describeCrlCopies: async () => [],
-    foreignMembers: async () => [],
+      async diagnose(dir, silent) {
+        if (silent.length === 0) return [];
+        const { objects = [] } = await getObjects(
+          plan,
+          silent.map(({ name }) => `pod/${name}`),
+        );
+        return podFaults(plan, silent, objects, ` --dir ${quoteShellIfNeeded(dir)}`);
+      },
+      updateBundle: (dir) => updateSecret(plan, dir),
+      requireOwnMembers() {},
+      describeCrlCopies: async () => [],
+      foreignMembers: async () => [],
+    },
+    texts,
   };
 }

@@ -3,9 +3,10 @@ import { eventColumns, grantColumns, toCsv } from '../../../access/history/csv.j
 import type { AccessHistory } from '../../../access/history/events.js';
 import { grantsFromHistory, type RoleGrant, wasHeldDuring } from '../../../access/history/grants.js';
 import { describeEvent } from '../../../access/history/words.js';
+import { didYouMean } from '../../../nearest.js';
 import { expiryRule, parseExpiry } from '../../../plan/until.js';
 import { synchronizeHistory } from '../../../portal/records/synchronize.js';
-import { formatTimestamp, quoteIfNeeded } from '../../../shown.js';
+import { formatTimestamp, quoteIfNeeded, quoteValue } from '../../../shown.js';
 import { usageError } from '../../../usage.js';
 import type { Context } from '../command.js';
 import type { Options } from '../options.js';
@@ -28,6 +29,12 @@ export async function accessHistoryCommand(context: Context, given: Options): Pr
   if (all.length === 0)
     terminal.say(`nothing is recorded yet; while the cluster runs, quorate apply${flag} records the present roles`);
   const own = all.filter(({ user }) => given.user === undefined || user === given.user);
+  if (given.user !== undefined && own.length === 0 && all.length > 0) {
+    const names = [...new Set(all.map(({ user }) => user))].filter((user) => user !== '');
+    terminal.warn(
+      `the history has no user ${quoteValue(given.user)}; ${didYouMean(given.user, names) ?? 'names are case-sensitive'}`,
+    );
+  }
   if (given.events === true)
     showEvents(
       context,
@@ -68,7 +75,7 @@ function showEvents({ terminal }: Context, given: Options, events: AccessHistory
       ['TIME (UTC)', 'USER', 'BY', 'EVENT'],
       ...events.map((event) => [
         formatTimestamp(event.at),
-        quoteIfNeeded(event.user),
+        event.user === '' ? '-' : quoteIfNeeded(event.user),
         event.by,
         `${describeEvent(event)}${event.reason ? `: ${event.reason}` : ''}`,
       ]),

@@ -1,5 +1,6 @@
 import { computeDrift, readLiveAccess } from '../../../access/drift.js';
 import type { AccessChange } from '../../../access/plan-access.js';
+import { userFindings } from '../../../doctor/access.js';
 import type { Plan } from '../../../plan/plan.js';
 import { quoteIfNeeded } from '../../../shown.js';
 import type { Context } from '../command.js';
@@ -12,14 +13,18 @@ const isPending = ({ action }: AccessChange): boolean => action !== 'keep';
 
 /** What `quorate access apply` would change; nothing if the cluster does not respond. */
 export async function readPendingAccessChanges({ dir, signal }: Context, plan: Plan): Promise<readonly AccessChange[]> {
-  const drift = computeDrift(plan, await readLiveAccess(plan, dir, signal));
+  const drift = computeDrift(await readLiveAccess(plan, dir, signal));
   return 'unknown' in drift ? [] : drift.changes.filter(isPending);
 }
 
 /** Warns if users and roles of the running cluster differ from the plan, or are not enforced. */
 export async function printPendingAccess({ terminal, dir, flag, signal }: Context, plan: Plan): Promise<void> {
-  const drift = computeDrift(plan, await readLiveAccess(plan, dir, signal));
-  if ('unknown' in drift) return;
+  const live = await readLiveAccess(plan, dir, signal);
+  const drift = computeDrift(live);
+  if ('unknown' in live || 'unknown' in drift) return;
+  const doubts = userFindings(live.facts);
+  for (const { where, what, hint } of doubts.slice(0, maxShown)) terminal.warn(`${where}: ${what}; ${hint}`);
+  if (doubts.length > maxShown) terminal.say(`  and ${doubts.length - maxShown} more: quorate doctor${flag}`);
   if (!drift.authIsOn)
     terminal.warn(`auth is disabled, so permissions have no effect: quorate bootstrap${flag} enables it`);
   const pending = drift.changes.filter(isPending);

@@ -2,11 +2,15 @@ import type { EtcdClient } from '#cluster';
 import { type PkiError, readText } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
 import { applyDeclaredAccess, compareAccess } from '../../../access/declared.js';
+import { declarationOnly, planFacts } from '../../../access/desired/facts.js';
+import { openDirSite } from '../../../access/dir-site.js';
 import { recordDeclaredAccess } from '../../../access/ever-declared.js';
 import { parseAccessDeclaration } from '../../../access/export.js';
 import { flattenPhases } from '../../../access/steps.js';
+import type { AccessSite } from '../../../access/sync.js';
 import type { DeclaredAccess } from '../../../access/users-and-roles.js';
 import { type ExitCode, exitCodes, WizardError } from '../../../errors.js';
+import type { Plan } from '../../../plan/plan.js';
 import { missingApiServerUserHint, servesKubernetes } from '../../../store/client.js';
 import { usageError } from '../../../usage.js';
 import { printPlanFinding } from '../../report.js';
@@ -19,9 +23,11 @@ import { formatChangeCounts, showChanges } from './show.js';
 
 export async function accessPlanCommand(context: Context, given: Options): Promise<ExitCode> {
   const { terminal, signal } = context;
-  const declared = await readDeclaration(context, given);
+  const { declared, own } = await readDeclaration(context, given);
   return withStore(context, given, async (store) => {
-    const { changes, phases, passwords } = await compareAccess(comparisonOf(context, given, declared, store));
+    const { changes, phases, passwords } = await compareAccess(
+      await comparisonOf(context, given, { declared, own }, store),
+    );
     const steps = flattenPhases(phases).length + passwords.length;
     if (given.json === true) terminal.json({ authIsOn: store.authIsOn, changes, steps });
     else showChanges(terminal, changes);
@@ -33,12 +39,11 @@ export async function accessPlanCommand(context: Context, given: Options): Promi
 
 export async function accessApplyCommand(context: Context, given: Options): Promise<void> {
   const { terminal, signal } = context;
-  const planned = given.file === undefined && given.endpoints === undefined ? await readPlan(context) : undefined;
-  const declared = planned?.access ?? (await readDeclaration(context, given));
+  const { declared, own } = await readDeclaration(context, given);
   await withStore(context, given, async (store) => {
     const { say, progress } = terminal;
     const options = {
-      ...comparisonOf(context, given, declared, store),
+      ...(await comparisonOf(context, given, { declared, own }, store)),
       hasKits: given.endpoints === undefined,
       passwordsFile: resolveOptionalPath(given.passwords),
       say,
@@ -48,36 +53,64 @@ export async function accessApplyCommand(context: Context, given: Options): Prom
     const { changes } = compared;
     if (given.json !== true) showChanges(terminal, changes);
     if (options.isOfDir) await recordDeclaredAccess(context.dir, declared);
-    // With --file, the cluster of DIR is still the one that is changed.
-    const own = given.endpoints === undefined ? (planned ?? (await readPlan(context))) : undefined;
     const pruned = changes.filter(({ kind, action }) => kind === 'user' && action === 'remove').map(({ name }) => name);
     const ofFile = given.file === undefined ? [] : declared.users.map(({ name }) => name);
     if (own !== undefined) await revokePrunedUsers(context, own, pruned, ofFile);
     const steps = await applyDeclaredAccess(options, compared);
     if (own !== undefined) await reconcileUsersAndReport(context, own);
     if (given.json === true) terminal.json({ changes, steps });
-    terminal.say(`${formatChangeCounts(changes, true)}; verified`);
+    terminal.done(`${formatChangeCounts(changes, true)}; verified`);
     if (!store.authIsOn) terminal.say(await authOff(store.client, given, signal));
   });
 }
 
-const comparisonOf = (
-  { dir, signal }: Context,
+interface Declaration {
+  readonly declared: DeclaredAccess;
+  /** The plan in DIR. With --file its cluster is still the one that is changed, but not with --endpoints. */
+  readonly own: Plan | undefined;
+}
+
+async function siteOf(
+  { dir, signal, now }: Context,
+  { declared, own }: Declaration,
+  client: EtcdClient,
+): Promise<AccessSite> {
+  if (own !== undefined)
+    return openDirSite(client, {
+      plan: own,
+      dir,
+      signal,
+      now: now(),
+      copies: 'store',
+      override: { plan: planFacts(declared) },
+    });
+  return {
+    client,
+    store: undefined,
+    signal,
+    now: now(),
+    read: async () => declarationOnly(declared),
+    record: async () => [],
+  };
+}
+
+const comparisonOf = async (
+  context: Context,
   given: Options,
-  declared: DeclaredAccess,
+  declaration: Declaration,
   { client, operator }: Connection,
 ) => ({
-  client,
+  site: await siteOf(context, declaration, client),
   operator,
-  declared,
-  dir,
-  signal,
+  declared: declaration.declared,
+  dir: context.dir,
+  signal: context.signal,
   prune: given.prune === true,
   isOfDir: given.file === undefined && given.endpoints === undefined,
 });
 
 /** Reads users and roles from --file, or else from the plan in DIR. @throws WizardError `usage`, `files-refused`, `plan-missing`, `plan-refused` */
-async function readDeclaration(context: Context, { file, endpoints }: Options): Promise<DeclaredAccess> {
+async function readDeclaration(context: Context, { file, endpoints }: Options): Promise<Declaration> {
   if (typeof file === 'string') {
     const text = await readText(file).catch((cause: PkiError) => {
       const { message, hint = 'check the path' } = cause;
@@ -85,9 +118,12 @@ async function readDeclaration(context: Context, { file, endpoints }: Options): 
     });
     const { declared, warnings } = parseAccessDeclaration(text, file);
     for (const warning of warnings) printPlanFinding(context.terminal, warning);
-    return declared;
+    return { declared, own: endpoints === undefined ? await readPlan(context) : undefined };
   }
-  if (endpoints === undefined) return (await readPlan(context)).access;
+  if (endpoints === undefined) {
+    const own = await readPlan(context);
+    return { declared: own.access, own };
+  }
   const hint = 'quorate access export prints the present users and roles of the cluster as a file to start with';
   throw usageError('--endpoints needs --file', hint);
 }

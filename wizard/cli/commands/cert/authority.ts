@@ -5,6 +5,7 @@ import { authorityFiles, type Certificate, isTokenUri, openAuthorityKey, readByt
 import { changeCaPassphrase, createCaCsr, importCa, installCa } from '../../../certificates/ca.js';
 import { WizardError } from '../../../errors.js';
 import { usageError } from '../../../usage.js';
+import { requireAdoptedCa } from '../../../workspace/adopted-ca.js';
 import { openDirAuthority } from '../../../workspace/authority.js';
 import { pkiFolder } from '../../../workspace/layout.js';
 import { newPassphraseVariable } from '../../given-secrets.js';
@@ -20,6 +21,7 @@ export async function caImportCommand(context: Context, given: Options): Promise
   const { terminal, dir } = context;
   const folder = join(dir, pkiFolder);
   const certificates = await givenChain(given);
+  await requireAdoptedCa(dir, certificates);
   const { key, passphrase } = await givenKey(String(given.key), context);
   const notes = await importCa(context, { certificates, key, passphrase });
   for (const note of notes) terminal.say(`note: ${note}`);

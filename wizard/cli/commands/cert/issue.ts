@@ -112,7 +112,7 @@ export async function certIssueCommand(context: Context, given: Options, [wanted
     });
   terminal.result(certificatePath);
   if (keyPath !== undefined) terminal.result(keyPath);
-  terminal.say(
+  terminal.done(
     `issued a ${profile} certificate for ${commonName || fileName}, serial ${serial}, valid until ${notAfter.toISOString()}`,
   );
   if (names.length > 0) terminal.say(`its names: ${names.join(', ')}`);

@@ -31,8 +31,9 @@ export async function certListCommand(context: Context, given: Options): Promise
     return terminal.json({ page: listing.page, more, certificates });
   }
   const rows = [...entries.map((entry) => entryRow(entry, now)), ...reservations.map(reservationRow)];
-  if (rows.length > 0) terminal.table([headings, ...rows]);
-  else terminal.say('no matching certificates');
+  if (rows.length === 0) terminal.say('no matching certificates');
+  else if (!terminal.table([headings, ...rows], ['BY', 'ISSUED', 'SERIAL']))
+    terminal.say('--verbose also shows serial numbers, and who issued each');
   if (more) terminal.say(`there are more certificates: --page ${listing.page + 1}`);
 }
 

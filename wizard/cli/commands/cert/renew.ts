@@ -65,11 +65,16 @@ export async function certRenewCommand(context: Context, given: Options): Promis
   if (given.json === true)
     terminal.json({ renewed: [...after.map((each) => heldJson(each, now())), ...(remote ?? [])] });
   else {
-    for (const { name, certificate } of after) terminal.result(`${name}  ${expiryText(certificate?.notAfter)}`);
-    for (const { name, notAfter } of remote ?? []) terminal.result(`${name}  ${expiryText(notAfter)}`);
+    const rows = [
+      ...after.map(({ name, certificate }) => [name, expiryText(certificate?.notAfter)]),
+      ...(remote ?? []).map(({ name, notAfter }) => [name, expiryText(notAfter)]),
+    ];
+    if (terminal.isOnScreen) terminal.table(rows);
+    else for (const row of rows) terminal.result(row.join('  '));
   }
   const elsewhere = inUse.filter(
-    (each) => each.kind === 'served' && isDueForRenewal(each, now()) && runtimeFor(plan).kubeadmPki === undefined,
+    (each) =>
+      each.kind === 'served' && isDueForRenewal(each, now()) && runtimeFor(plan).layout.kubeadmPki === undefined,
   );
   for (const { name, hint } of elsewhere) terminal.warn(`${name} is due, and is not in DIR: ${hint}`);
   if (chosen.length > 0 || onHosts.length + elsewhere.length === 0)
@@ -84,7 +89,7 @@ function chooseHosts(
   { names = [], all }: Options,
   now: Date,
 ): readonly Member[] {
-  if (runtimeFor(plan).kubeadmPki === undefined) return [];
+  if (runtimeFor(plan).layout.kubeadmPki === undefined) return [];
   if (names.length > 0)
     return plan.members.filter((member) => names.some((name) => name.split('/')[0] === member.name));
   return plan.members.filter(
@@ -162,7 +167,7 @@ async function check(
     const metrics = [await certificateMetrics(held, dir, at), await upkeepMetrics(plan, dir, at)];
     await replaceFile(metricsFile, metrics.join(''), 0o644);
   }
-  const foreign = await runtimeFor(plan).foreignMembers(dir);
+  const foreign = await runtimeFor(plan).driver.foreignMembers(dir);
   const rows = [
     ...held
       .filter(({ name }) => !foreign.some((member) => name.startsWith(`${member}/`)))

@@ -215,7 +215,7 @@ export async function describeCrlDistribution(
   if (delivered.length === 0) return made;
   return [
     ...made,
-    ...(await runtimeFor(plan).describeCrlCopies(
+    ...(await runtimeFor(plan).driver.describeCrlCopies(
       dir,
       delivered.map(({ member }) => member),
     )),

@@ -50,7 +50,10 @@ export async function rotateCa(context: Context, given: Options): Promise<ExitCo
   });
   if (given.json === true) terminal.json({ ...(await stateJson(dir)), over, ...(lockedOut && { lockedOut }) });
   if (!over) {
-    for (const line of await clientRotationInstructions(plan, context)) terminal.say(line);
+    const finish = `quorate cert rotate-ca --finish${context.flag}`;
+    terminal.checklist('Before you finish the rotation', await clientRotationInstructions(plan, context));
+    if (terminal.isOnScreen) terminal.next('then reject certificates of the old CA', finish);
+    else terminal.say(`then run ${finish}, after which certificates of the old CA are rejected`);
     return exitCodes.pending;
   }
   if (hadNewKeys) for (const line of afterLeakLines(context)) terminal.say(line);

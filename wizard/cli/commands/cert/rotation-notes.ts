@@ -5,15 +5,11 @@ import { ledgerEntryName } from '../../../certificates/find.js';
 import { type ManagedCertificate, readManagedCertificates } from '../../../certificates/renew/held.js';
 import { usersWithPasswords } from '../../../operations/rotation/new-keys.js';
 import { findUnreplacedCertificates } from '../../../operations/rotation/old-certificates.js';
+import { apiServerUser } from '../../../plan/applications.js';
 import { kitUsersOf, type Plan, usersOf } from '../../../plan/plan.js';
 import { describeNewPortalKeys, type Lockout, portalLockouts } from '../../../portal/lockouts.js';
 import { quoteIfNeeded } from '../../../shown.js';
-import {
-  apiServerUser,
-  manualCopyHost,
-  outdatedControlPlaneHosts,
-  recordControlPlaneCopy,
-} from '../../../workspace/control-plane.js';
+import { manualCopyHost, outdatedControlPlaneHosts, recordControlPlaneCopy } from '../../../workspace/control-plane.js';
 import { issuedFolder, kubeadmFolder, pkiFolder } from '../../../workspace/layout.js';
 import { rotationReplacesKeys, serverCaFolder } from '../../../workspace/rotation-stage.js';
 import type { Context } from '../command.js';
@@ -32,7 +28,7 @@ const abridged = (items: readonly string[]): string =>
 
 /** What clients have to do before `--finish`. */
 export async function clientRotationInstructions(plan: Plan, place: Place): Promise<string[]> {
-  const { dir, flag, now } = place;
+  const { dir, now } = place;
   const newKeys = await rotationReplacesKeys(dir);
   const held = await readManagedCertificates(plan, dir, now());
   const revoked = new Set(namesOf(held.filter(({ standing }) => standing === 'revoked')));
@@ -57,7 +53,6 @@ export async function clientRotationInstructions(plan: Plan, place: Place): Prom
     ...(newKeys ? newKeyLines(plan, held) : await kitRenewalHints(plan, dir, 'the new CA')),
     ...(await kubernetesSteps(plan, dir)),
     ...(others.length === 0 ? [] : [`${reissue}: ${abridged(others)}`]),
-    `then run quorate cert rotate-ca --finish${flag}, after which certificates of the old CA are rejected`,
   ];
 }
 

@@ -111,7 +111,9 @@ function fileRows(file: ReturnType<typeof describeFile>, now: Date): string[][] 
     ['key of', certificate ?? ''],
     ['CA', ca === path ? '' : (ca ?? '')],
   ];
-  return rows.filter(([, value]) => value !== '').map((row) => row.map(quoteIfNeeded));
+  return rows
+    .filter(([, value]) => value !== '')
+    .map(([label = '', value = '']) => [label, /\p{C}/u.test(value) ? quoteIfNeeded(value) : value]);
 }
 
 async function showFiles({ terminal, now }: Context, path: string, given: Options): Promise<void> {

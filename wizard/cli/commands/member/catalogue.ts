@@ -11,7 +11,10 @@ export const memberCommands: CommandCatalogue = {
   },
   'member add': {
     summary: 'add a member to a running cluster: as a learner, then as a voter once it is up to date',
-    arguments: { '<name>': 'name of the member', '<address>': 'HOST, HOST:CLIENTPORT or HOST:CLIENTPORT,PEERPORT' },
+    arguments: {
+      '<name>': 'name of the member',
+      '<address>': 'HOST, HOST:CLIENTPORT, HOST:CLIENTPORT,PEERPORT, or the SSH login USER@HOST',
+    },
     options: { '-y, --yes': 'do not ask', ...releaseOptions, ...jsonOption },
     examples: {
       'quorate member add m4 127.0.0.1:42379': 'also starts it, if the members run on this machine',
@@ -30,7 +33,10 @@ export const memberCommands: CommandCatalogue = {
   },
   'member replace': {
     summary: 'replace a broken member by an empty one with new keys, at the same or another address',
-    arguments: { '<name>': 'name of the member', '[address]': 'HOST, HOST:CLIENTPORT or HOST:CLIENTPORT,PEERPORT' },
+    arguments: {
+      '<name>': 'name of the member',
+      '[address]': 'HOST, HOST:CLIENTPORT, HOST:CLIENTPORT,PEERPORT, or the SSH login USER@HOST',
+    },
     changesDir: true,
     options: {
       '-y, --yes': 'do not ask',

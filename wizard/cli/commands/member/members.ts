@@ -4,14 +4,17 @@ import type { MembershipOptions } from '../../../operations/members/add.js';
 import { addMember, deployMembershipChange, type JoinOutcome } from '../../../operations/members/add.js';
 import { describeMemberRemoval, removeMember } from '../../../operations/members/remove.js';
 import { replaceMember } from '../../../operations/members/replace.js';
-import type { Survivor } from '../../../operations/members/survivor.js';
-import { kitUsersOf, type NewMember, type Plan } from '../../../plan/plan.js';
+import { mayRollBack } from '../../../operations/recovery/recover.js';
+import { findTimerObstacles } from '../../../operations/upkeep/renewal.js';
+import { kitUsersOf, type Plan } from '../../../plan/plan.js';
 import { memberNameRule } from '../../../plan/rules.js';
+import { isLogin } from '../../../plan/server-list.js';
 import { runtimeFor } from '../../../runtime/runtimes.js';
-import { quoteValue } from '../../../shown.js';
 import { usageError } from '../../../usage.js';
+import { hasRestoredAccess } from '../../../workspace/restore-record.js';
 import { openWorkspace } from '../../../workspace/workspace.js';
 import { confirmChange } from '../../questions/ask.js';
+import { canDeployOverSsh } from '../../questions/last-steps.js';
 import { parseMemberLine } from '../../questions/member-line.js';
 import { applyPlanFiles } from '../apply.js';
 import { type Context, parseReleaseOptions } from '../command.js';
@@ -19,7 +22,10 @@ import { requireConfirmation } from '../confirm.js';
 import { kitRenewalHints, sendKitsHint } from '../kit-notes.js';
 import type { Options } from '../options.js';
 import { readPlan } from '../plan-file.js';
+import { printRecovery, sayRevision } from '../recover/review.js';
 import { withClient } from '../store-connection.js';
+import { reconcileUsersAndReport } from '../user/reconcile.js';
+import { memberOnServer, readReplacement, refuseUsedAddress } from './address.js';
 
 /** `quorate member list` */
 export async function listMembersCommand(context: Context, given: Options): Promise<void> {
@@ -34,13 +40,15 @@ export async function listMembersCommand(context: Context, given: Options): Prom
     clientUrls.join(', ') || '-',
     peerUrls.join(', '),
   ]);
-  terminal.table([['MEMBER', 'ROLE', 'ID', 'CLIENT URLS', 'PEER URLS'], ...rows]);
+  terminal.table([['MEMBER', 'ROLE', 'ID', 'CLIENT URLS', 'PEER URLS'], ...rows], ['ID']);
 }
 
 /** `quorate member add` */
 export async function addMemberCommand(context: Context, given: Options): Promise<ExitCode> {
-  const member = parseMemberLine(`${String(given.name)} ${String(given.address)}`);
+  const [name, address] = [String(given.name), String(given.address)];
+  const typed = isLogin(address) ? undefined : parseMemberLine(`${name} ${address}`);
   const plan = await readPlan(context);
+  const member = typed ?? (await memberOnServer(context, plan, name, address));
   const added = await addMember(openWorkspace(context, plan), member, membershipOptions(context, given));
   await printNewEndpoints(context, plan);
   return concludeAdding(context, given, member.name, added);
@@ -54,8 +62,19 @@ const membershipOptions = (context: Context, given: Options): MembershipOptions 
 /** Client kits list the endpoints. A client with an old list loses access once all members on it are gone. */
 export async function printNewEndpoints({ terminal, dir }: Context, plan: Plan): Promise<void> {
   terminal.say('the endpoints have changed; a client keeps working while one of its old endpoints is a member');
-  for (const line of [...sendKitsHint(kitUsersOf(plan)), ...(await kitRenewalHints(plan, dir, 'the new endpoints'))])
-    terminal.say(line);
+  terminal.checklist('Update the clients', [
+    ...sendKitsHint(kitUsersOf(plan)),
+    ...(await kitRenewalHints(plan, dir, 'the new endpoints')),
+  ]);
+}
+
+/** A new host may accept the administrator's login, but not the timer's. */
+export async function warnOfTimerObstacles(context: Context, plan: Plan, names: readonly string[]): Promise<void> {
+  if (!canDeployOverSsh(plan)) return;
+  for (const { what, hint } of await findTimerObstacles(plan, names, context)) {
+    context.terminal.warn(`certificates will not be renewed automatically: ${what}`);
+    if (hint !== undefined) context.terminal.hint(hint);
+  }
 }
 
 /** Says how to start the new member on its host, unless it runs. */
@@ -68,8 +87,9 @@ async function concludeAdding(
 ): Promise<ExitCode> {
   const { terminal, dir, flag } = context;
   if (given.json === true) terminal.json({ name, state: added });
-  if (added === 'voter') return exitCodes.done;
   const plan = await readPlan(context);
+  await warnOfTimerObstacles(context, plan, [name]);
+  if (added === 'voter') return exitCodes.done;
   const member = plan.members.find((each) => each.name === name);
   terminal.say(`${name} was added as a learner. To start it on its host:`);
   if (member !== undefined && given.json !== true)
@@ -105,56 +125,40 @@ function checkName(name: string): void {
   if (finding !== undefined) throw usageError(finding.what);
 }
 
-/** The member, with its new address if one is given. Undefined if it is not in the plan and no address is given. */
-export function parseReplacementMember(plan: Plan, name: string, address: string | undefined): NewMember | undefined {
-  const existing = plan.members.find((each) => each.name === name);
-  // Keep the settings that do not depend on the address.
-  const { keyType, dataDir, settings } = existing ?? {};
-  const kept = { ...(keyType && { keyType }), ...(dataDir && { dataDir }), ...(settings && { settings }) };
-  return address === undefined ? existing : { ...parseMemberLine(`${name} ${address}`), ...kept };
-}
-
 /** `quorate member replace` */
 export async function replaceMemberCommand(context: Context, given: Options): Promise<ExitCode> {
   const name = String(given.name);
   const plan = await readPlan(context);
-  const member = parseReplacementMember(plan, name, given.address);
-  if (member === undefined) {
-    const names = plan.members.map((each) => each.name).join(', ');
-    throw usageError(
-      `the plan has no member ${quoteValue(name)}`,
-      `members: ${names}; if it was already removed, add its address`,
-    );
-  }
-  const question = `Replace ${name} by an empty member? Its data on this machine is moved away, and its certificates are revoked.`;
+  const member = await readReplacement(context, plan, name, given.address);
+  refuseUsedAddress(member, plan.members);
+  const question = `Replace ${name} by an empty member? Its data is moved aside, and its certificates are revoked.`;
   await requireConfirmation(context, given, question);
   checkName(name);
-  const agree = (survivor: Survivor): Promise<void> => agreeToNewCluster(context, given, plan, survivor);
+  let isRolledBack = await hasRestoredAccess(context.dir);
   const added = await replaceMember(openWorkspace(context, plan), member, {
     ...membershipOptions(context, given),
-    agree,
+    async review(recovery) {
+      if (!mayRollBack(recovery)) return;
+      printRecovery(context.terminal, recovery);
+      await agreeToNewCluster(context, given);
+      isRolledBack = true;
+    },
+    onRestored: (result) => sayRevision(context.terminal, result),
   });
+  if (isRolledBack) await reconcileUsersAndReport(context, await readPlan(context));
   if (given.address !== undefined) await printNewEndpoints(context, plan);
   return concludeAdding(context, given, name, added, true);
 }
 
 /** @throws WizardError `usage` without a terminal to confirm on, `cancelled` */
-async function agreeToNewCluster(
-  { terminal }: Context,
-  given: Options,
-  { cluster, members }: Plan,
-  { member, last, lost }: Survivor,
-): Promise<void> {
-  terminal.say(`${cluster.name} has lost quorum: ${lost.length} of ${members.length} members have lost their data`);
-  for (const { name, why } of lost) terminal.say(`  ${name}: ${why}`);
-  terminal.say(`the most recent data is on ${member.name}: log entry ${last.index} of term ${last.term}`);
+async function agreeToNewCluster({ terminal }: Context, given: Options): Promise<void> {
   if (given.forceNewCluster === true) return;
-  const source = `a new cluster from the data of ${member.name}`;
+  const words = [given.name, given.address].filter((word) => word !== undefined).join(' ');
   if (!terminal.interactive)
     throw usageError(
-      `${source} would lack writes that only the lost members had: confirm with --force-new-cluster`,
-      `quorate member replace ${String(given.name)} --yes --force-new-cluster; or quorate snapshot restore, if a backup has newer data`,
+      'a new cluster would lack writes that only the lost members had: confirm with --force-new-cluster',
+      `quorate member replace ${words} --yes --force-new-cluster; or quorate snapshot restore, if a backup has newer data`,
     );
-  if (!(await confirmChange(`Create ${source}? Writes that only the lost members had are lost.`)))
+  if (!(await confirmChange('Take these steps? Writes that only the lost members had are lost.')))
     throw new WizardError('cancelled', 'cancelled: nothing was changed');
 }

@@ -1,5 +1,5 @@
 import { currentUsername } from '#pki';
-import { portalUrl } from '../../../portal/contact.js';
+import { portalUrl } from '../../../plan/plan.js';
 import { adminLinkMinutes, createAdminLink } from '../../../portal/records/admin-links.js';
 import { hasPortal, synchronizeHistory, withPortalRecords } from '../../../portal/records/synchronize.js';
 import { usageError } from '../../../usage.js';

@@ -17,7 +17,8 @@ export const portalCommands: CommandCatalogue = {
       ...jsonOption,
     },
     examples: {
-      'quorate invite ann --role app-writer': 'prints a link and a code for ann; quorate portal must be running',
+      'quorate invite ann --role app-writer':
+        'prints a link and a code for ann; at a terminal, offers to start the portal',
       'quorate invite ann': 'for another machine of ann, or after her certificate has expired; replaces an unused link',
       'quorate invite --from people.csv > links.csv':
         'reads a CSV export from a spreadsheet; --role and --until fill empty cells',
@@ -30,6 +31,7 @@ export const portalCommands: CommandCatalogue = {
     summary: 'run the web page where users get and renew their certificates',
     options: {
       '--host <name>': 'the name or address in links, which is kept in the plan; by default that of the first member',
+      '-d, --detach': 'run it in the background, until quorate down',
       '--prepare': 'only create its files, and print their folder',
       '--folder <folder>': "run from a copy of DIR's folder portal, on another machine",
     },

@@ -3,7 +3,7 @@ import { createInterface } from 'node:readline';
 import { readText, readTextIfPresent } from '#pki';
 import { WizardError } from '../../../errors.js';
 import type { Plan, SignInSettings } from '../../../plan/plan.js';
-import { portalUrl } from '../../../portal/contact.js';
+import { portalUrl } from '../../../plan/plan.js';
 import {
   callbackPath,
   checkStatePrefix,

@@ -7,17 +7,17 @@ import { WizardError } from '../../../errors.js';
 import { requireRole } from '../../../operations/roles.js';
 import { type Plan, rootUserAndRole } from '../../../plan/plan.js';
 import { parseExpiry } from '../../../plan/until.js';
+import { approveInvitation, withdrawInvitation } from '../../../portal/decisions.js';
 import { pendingInvitations, withDecisionContext } from '../../../portal/records/administration.js';
-import { approveInvitation, withdrawInvitation } from '../../../portal/records/decisions.js';
-import type { InvitationWithId } from '../../../portal/records/invitations.js';
+import { describeProof, type InvitationWithId } from '../../../portal/records/invitations.js';
 import { synchronizePortal } from '../../../portal/records/synchronize.js';
 import { formatTimestamp, pluralize, quoteIfNeeded, quoteValue } from '../../../shown.js';
 import { usageError } from '../../../usage.js';
 import type { Context } from '../command.js';
 import type { Options } from '../options.js';
 import { readPlan } from '../plan-file.js';
-import { formatGrantExpiry, parseUntilOption } from '../until.js';
-import { confirmKeyFingerprint } from '../user/agree.js';
+import { explainGrantExpiry, formatGrantExpiry, parseUntilOption } from '../until.js';
+import { confirmKeyFingerprint, confirmRoleRequest } from '../user/agree.js';
 
 async function readPending({ dir, now }: Context, plan: Plan) {
   const view = await synchronizePortal(plan, dir, now());
@@ -26,7 +26,8 @@ async function readPending({ dir, now }: Context, plan: Plan) {
 
 /** @throws WizardError `answer-refused` */
 function waitingOf(pending: readonly InvitationWithId[], name: string, flag: string): InvitationWithId {
-  const found = pending.find((each) => each.name === name && each.state === 'waiting');
+  const own = pending.filter((each) => each.name === name && each.state === 'waiting');
+  const found = own.find(({ key }) => key !== undefined) ?? own[0];
   if (found !== undefined) return found;
   const hint = `quorate access requests${flag} lists pending requests; to approve a CSR, specify its file name`;
   throw new WizardError('answer-refused', `no request or key of ${quoteValue(name)} waits for approval`, { hint });
@@ -37,13 +38,15 @@ export async function listAccessRequests(context: Context, given: Options): Prom
   const { terminal, flag } = context;
   const plan = await readPlan(context);
   const waiting = (await readPending(context, plan)).pending.filter(({ state }) => state === 'waiting').toReversed();
-  const rows = waiting.map(({ name, request, key = '', deviceName, at }) => ({
+  const rows = waiting.map(({ name, request, key, deviceName, at }) => ({
     name,
     roles: request === undefined ? (plan.access.users.find((user) => user.name === name)?.roles ?? []) : [request.role],
     reason: request?.reason,
     from: request?.from,
     device: deviceName,
-    fingerprint: shortFingerprint(createPublicKey(key)),
+    fingerprint: key && shortFingerprint(createPublicKey(key)),
+    proof: request?.proof,
+    until: request?.until,
     at,
   }));
   if (given.json === true) return terminal.json({ requests: rows });
@@ -53,11 +56,11 @@ export async function listAccessRequests(context: Context, given: Options): Prom
     );
   terminal.table([
     ['USER', 'ROLE', 'SINCE (UTC)', 'FINGERPRINT', 'REASON'],
-    ...rows.map(({ name, roles, at, fingerprint, reason }) => [
+    ...rows.map(({ name, roles, until, at, fingerprint, proof, reason }) => [
       name,
-      roles.map(quoteIfNeeded).join(', '),
+      roles.map(quoteIfNeeded).join(', ') + (until === undefined ? '' : ` (until ${formatTimestamp(until)})`),
       formatTimestamp(at),
-      fingerprint,
+      fingerprint ?? `(proven by ${proof})`,
       reason ?? '(invited)',
     ]),
   ]);
@@ -68,10 +71,11 @@ export async function listAccessRequests(context: Context, given: Options): Prom
 export async function approvePendingRequest(context: Context, plan: Plan, given: Options): Promise<void> {
   const { terminal, dir, flag } = context;
   const name = String(given.file);
-  const until = parseUntilOption(given, context.now());
+  const typedUntil = parseUntilOption(given, context.now());
   const { pending, desk } = await readPending(context, plan);
   const waiting = waitingOf(pending, name, flag);
-  const { request, key = '' } = waiting;
+  const { request, key } = waiting;
+  const until = typedUntil ?? request?.until;
   const [role, ...more] = given.role ?? [];
   if (more.length > 0 || (request === undefined && until !== undefined))
     throw usageError(
@@ -83,12 +87,16 @@ export async function approvePendingRequest(context: Context, plan: Plan, given:
     request === undefined
       ? (plan.access.users.find((user) => user.name === name)?.roles ?? [])
       : [role ?? request.role];
-  const publicKey = createPublicKey(key);
-  const spoken = shortFingerprint(publicKey);
-  terminal.say(`user:        ${name}`);
+  const publicKey = key === undefined ? undefined : createPublicKey(key);
+  const spoken = publicKey && shortFingerprint(publicKey);
+  const granted = `the role ${roles.join()}${until === undefined ? '' : ` ${formatGrantExpiry(until)}`}`;
+  terminal.say(`user:        ${name}${request?.proof === undefined ? '' : `, who ${describeProof(request.proof)}`}`);
   if (request !== undefined) terminal.say(`reason:      ${request.reason}\nfrom:        ${request.from}`);
-  terminal.say(`fingerprint: ${spoken} (ask the user by phone whether it is the same)`);
-  await confirmKeyFingerprint(context, given, { publicKey, where: `the request of ${name}` }, roles);
+  if (publicKey === undefined) await confirmRoleRequest(context, given, `Give ${name} ${granted}?`);
+  else {
+    terminal.say(`fingerprint: ${spoken} (ask the user by phone whether it is the same)`);
+    await confirmKeyFingerprint(context, given, { publicKey, where: `the request of ${name}` }, roles);
+  }
   const terms = {
     offered: plan.portal?.requests?.roles ?? [],
     role,
@@ -96,10 +104,9 @@ export async function approvePendingRequest(context: Context, plan: Plan, given:
   };
   await withDecisionContext(plan, dir, { ...desk, now: context.now() }, (at) => approveInvitation(at, waiting, terms));
   if (given.json === true) return terminal.json({ name, roles, spoken, until: terms.until });
-  if (request === undefined) return terminal.say(`approved the key of ${name}, who now gets a certificate`);
-  terminal.say(
-    `approved: ${name} has the role ${roles.join()}${until === undefined ? '' : ` ${formatGrantExpiry(until)}`}, and now gets a certificate`,
-  );
+  if (request === undefined) return terminal.done(`approved the key of ${name}, who now gets a certificate`);
+  terminal.say(`approved: ${name} has ${granted}${key === undefined ? '' : ', and now gets a certificate'}`);
+  if (until !== undefined) await explainGrantExpiry(context, plan);
 }
 
 /** `quorate user reject` */
@@ -109,7 +116,7 @@ export async function rejectAccessRequest(context: Context, given: Options): Pro
   const { pending, desk } = await readPending(context, plan);
   const waiting = waitingOf(pending, String(given.name), flag);
   await withDecisionContext(plan, dir, desk, (at) => withdrawInvitation(at, waiting, given.reason));
-  terminal.say(`rejected the ${waiting.request === undefined ? 'key' : 'request'} of ${waiting.name}`);
+  terminal.done(`rejected the ${waiting.request === undefined ? 'key' : 'request'} of ${waiting.name}`);
 }
 
 /** `quorate invite --withdraw` */

@@ -47,7 +47,8 @@ export async function deviceListCommand(context: Context, given: Options): Promi
   if (old.length === 0) return;
   const contact = await readPortalEndpoint(join(dir, portalFolder(plan.portal.member)), plan.portal);
   terminal.say(`these users have an old renew.sh: ${[...new Set(old.map(({ user }) => user))].join(', ')}`);
-  terminal.say(`to upgrade it, they must run this in the kit's folder:\n${scriptUpgradeCommand(contact)}`);
+  terminal.say(`to upgrade it, they must run this in the kit's folder:`);
+  terminal.sayCommands(scriptUpgradeCommand(contact));
 }
 
 /** @throws WizardError `no-such-certificate`, `usage` unless exactly one matches */
@@ -84,7 +85,7 @@ export async function deviceRevokeCommand(context: Context, given: Options): Pro
   const revoked = await revokeDevice({ ...createPlanEditOptions(context), plan }, device, given.reason);
   if (!revoked.complete) terminal.warn(portalUnreachableWarning(flag));
   if (given.json === true) return terminal.json({ user: device.user, device: device.id, revoked: revoked.result });
-  terminal.say(`revoked the device ${title(device)}, with ${pluralize(revoked.result.length, 'valid certificate')}`);
+  terminal.done(`revoked the device ${title(device)}, with ${pluralize(revoked.result.length, 'valid certificate')}`);
   for (const line of await describeCrlDistribution(plan, dir, revoked)) terminal.say(line);
   if (!engineFor(plan).closesRevokedConnections)
     terminal.say('existing connections stay open until the members restart');

@@ -1,6 +1,10 @@
 import { join, resolve } from 'node:path';
+import { quoteShellIfNeeded } from '#templates';
 import { toCsv } from '../../../access/history/csv.js';
+import { startPortalWords } from '../../../operations/service-findings.js';
 import { authDisabledWarning } from '../../../operations/users/add.js';
+import { ownersOutsidePlan } from '../../../operations/users/name-owner.js';
+import { type Plan, usersOf } from '../../../plan/plan.js';
 import { type PortalEndpoint, portalLink, readPortalEndpoint } from '../../../portal/contact.js';
 import {
   addPortal,
@@ -11,24 +15,28 @@ import {
   parseLinkLifetime,
 } from '../../../portal/invite.js';
 import { readInvitees } from '../../../portal/invitees-csv.js';
-import { curlOptions } from '../../../portal/script.js';
-import { pluralize } from '../../../shown.js';
+import { isPortalRunning, synchronizePortal } from '../../../portal/records/synchronize.js';
+import { joinCommandLine } from '../../../portal/script.js';
+import { pluralize, quoteIfNeeded } from '../../../shown.js';
 import { usageError } from '../../../usage.js';
 import { portalFolder } from '../../../workspace/layout.js';
 import { previewPlanEdit } from '../../../workspace/plan-store.js';
+import { chooseOne } from '../../questions/ask.js';
 import type { Context } from '../command.js';
 import type { Options } from '../options.js';
 import { requirePlanFile } from '../plan-file.js';
-import { explainGrantExpiry, formatGrantExpiry, parseUntilOption } from '../until.js';
+import { explainGrantExpiry, parseUntilOption } from '../until.js';
 import { createAddUserOptions } from '../user/add.js';
 import { portalUnreachableWarning } from '../user/reconcile.js';
 import { withdrawInvitations } from './decisions.js';
+import { explainReach, printInvitation } from './invitation-text.js';
 
 /** @throws WizardError `usage`, `files-refused` */
-async function inviteesOf(given: Options, now: Date): Promise<readonly Invitee[]> {
+async function inviteesOf({ terminal }: Context, given: Options, now: Date): Promise<readonly Invitee[]> {
   const { name, from, role: roles = [] } = given;
   const defaults = { roles, until: parseUntilOption(given, now) };
-  if (from !== undefined && name === undefined) return readInvitees(resolve(from), defaults, now);
+  if (from !== undefined && name === undefined)
+    return readInvitees(resolve(from), defaults, now, (text) => terminal.warn(text));
   if (from === undefined && name !== undefined) return [{ name, ...defaults }];
   throw usageError(
     'name one user, or a file with several',
@@ -38,29 +46,53 @@ async function inviteesOf(given: Options, now: Date): Promise<readonly Invitee[]
 
 const linksOf = (contact: PortalEndpoint, { id }: CreatedInvitation) => ({
   link: portalLink(contact, `/join/${id}`),
-  terminal: `curl ${curlOptions(contact)} ${contact.url}/join/${id}/script | sh`,
+  terminal: joinCommandLine(contact, id),
 });
+
+/** Asks for the role of a new user, who can't be invited without one. */
+async function withChosenRole(plan: Plan, { dir, now }: Context, invitee: Invitee): Promise<Invitee> {
+  const { name, roles } = invitee;
+  if (roles.length > 0 || usersOf(plan).some((user) => user.name === name)) return invitee;
+  if (ownersOutsidePlan(plan, await synchronizePortal(plan, dir, now())).has(name)) return invitee;
+  const { roleQuestion } = await import('../../questions/access-tasks.js');
+  return { ...invitee, roles: [await chooseOne(`Role of ${name}`, roleQuestion(plan).choices)] };
+}
 
 export async function inviteCommand(context: Context, given: Options): Promise<void> {
   if (given.withdraw === true) return withdrawInvitations(context, given);
   const { terminal, dir, flag } = context;
   const lifeMs = parseLinkLifetime(given.for);
-  const invitees = await inviteesOf(given, context.now());
+  const named = await inviteesOf(context, given, context.now());
   await requirePlanFile(context);
-  const options = createAddUserOptions(context);
-  // A rejected invitation must not add a portal to the plan.
-  if ((await previewPlanEdit(dir, (text) => text)).portal === undefined)
-    await checkInvitees(dir, invitees, options.now);
-  const plan = await addPortal(options);
+  const before = await previewPlanEdit(dir, (text) => text);
+  const isGuided = terminal.interactive && terminal.isOnScreen && given.yes !== true && given.json !== true;
+  const invitees =
+    isGuided && given.from === undefined
+      ? await Promise.all(named.map((each) => withChosenRole(before, context, each)))
+      : named;
+  // A rejected invitation must not add or start a portal.
+  if (before.portal === undefined || isGuided) await checkInvitees(dir, invitees, context.now());
+  const starter = isGuided ? await import('./start.js') : undefined;
+  const plan = await addPortal(
+    createAddUserOptions(context),
+    before.portal === undefined ? await starter?.placeNewPortal(before) : {},
+  );
   const { portal } = plan;
   if (portal === undefined) throw new Error('the plan has no portal');
+  await starter?.offerToStartPortal(context, plan, portal);
+  const options = createAddUserOptions(context);
   const approve = given.approve === true;
-  const { invited, ends, authIsOn, complete, isPortalRunning } = await inviteUsers({
+  const { invited, ends, authIsOn, complete, hasPortalAnswered } = await inviteUsers({
     ...options,
     invitees,
     lifeMs,
     approve,
   });
+  const isRunning = hasPortalAnswered || (await isPortalRunning(plan, context));
+  if (!isRunning)
+    terminal.warn(
+      `links do not work yet, because the portal must be running: quorate ${startPortalWords(portal).join(' ')}${flag}`,
+    );
   if (!authIsOn) terminal.warn(authDisabledWarning(given.name ?? 'each user', flag));
   if (!complete) terminal.warn(portalUnreachableWarning(flag));
   const contact = await readPortalEndpoint(join(dir, portalFolder(portal.member)), portal);
@@ -68,6 +100,7 @@ export async function inviteCommand(context: Context, given: Options): Promise<v
   const results = invited.map((each) => ({
     name: each.name,
     roles: each.roles,
+    until: each.until,
     code: each.code,
     ...linksOf(contact, each),
     ...common,
@@ -75,32 +108,30 @@ export async function inviteCommand(context: Context, given: Options): Promise<v
   const [first] = results;
   if (given.json === true) return terminal.json(given.from === undefined ? first : { invitations: results });
   if (given.from === undefined && first !== undefined) {
-    const until = invitees[0]?.until;
-    terminal.result(first.link);
-    terminal.say(`code: ${first.code}`);
-    terminal.say(`send ${first.name} the link, and share the code over a separate channel, such as by phone`);
-    terminal.say(`valid once, until ${first.ends}, for the roles ${first.roles.join(', ') || '(none)'}`);
-    if (until !== undefined) terminal.say(`the access lasts ${formatGrantExpiry(until)}`);
-    terminal.say(`in a terminal: quorate join '${first.link}'`);
-    terminal.say(`without quorate: ${first.terminal}`);
+    printInvitation(terminal, first, first.until, contact);
   } else {
     terminal.bytes(
       toCsv(
         results.map((each) => ({ ...each, roles: each.roles.join(', ') })),
-        ['name', 'roles', 'link', 'code', 'ends'],
+        ['name', 'roles', 'link', 'code', 'ends', 'until'],
       ),
     );
     terminal.say(
       `invited ${pluralize(results.length, 'user')}; send each the link, and share the code over a separate channel`,
     );
   }
+  for (const { name, devices } of invited.filter(
+    (each) => each.devices.length > 0 && invitees.some((user) => user.name === each.name && user.roles.length > 0),
+  ))
+    terminal.warn(
+      `${name} is a user already, and these devices have the same roles: ${devices.map(quoteIfNeeded).join(', ')}. If this is another person: quorate user remove ${quoteShellIfNeeded(name)}${flag}, and invite them again`,
+    );
   const replaced = invited.filter(({ replaces }) => replaces).map(({ name }) => name);
   if (replaced.length > 0) terminal.say(`the earlier link no longer works for: ${replaced.join(', ')}`);
   if (invitees.some(({ until }) => until !== undefined)) await explainGrantExpiry(context, plan);
-  if (contact.pin !== undefined)
+  if (contact.pin !== undefined && (given.from !== undefined || !terminal.isBrief))
     terminal.say(
       `browsers warn of the portal's certificate, unless they know the CA; its SHA-256 fingerprint must be\n${contact.fingerprint}`,
     );
-  if (!isPortalRunning)
-    terminal.say(`the portal must be running: quorate ${portal.member === undefined ? 'portal' : 'deploy'}${flag}`);
+  if (terminal.isOnScreen && isRunning) await explainReach(terminal, contact);
 }

@@ -6,7 +6,7 @@ import { findKit, installKitKey } from '../../../operations/users/kit-folder.js'
 import { hasPendingKey, joinAsJob, joinCluster, submitInvitationCode } from '../../../portal/client/join.js';
 import { signIn } from '../../../portal/client/sign-in.js';
 import { type PortalAddress, parseInvitationLink, parsePortalAddress } from '../../../portal/contact.js';
-import type { JoinedKit } from '../../../portal/enrolment/enrolment.js';
+import type { EnrolmentOffer, JoinedKit } from '../../../portal/enrolment/enrolment.js';
 import { pluralize, quoteIfNeeded, quoteValue } from '../../../shown.js';
 import { usageError } from '../../../usage.js';
 import { readSecret } from '../../secret-input.js';
@@ -28,8 +28,7 @@ export async function joinCommand(context: Context, given: Options): Promise<voi
       'put it in quotes, and copy the whole link, including the part after #',
     );
   if ((given.tokenEnv ?? given.tokenFd) !== undefined) return joinWithToken(context, given, target);
-  const { id, code } = await invitationOf(context, given, target);
-  const { name, cluster, access, days, ticket, at, used, renewable } = await submitInvitationCode(target, id, code);
+  const { id, name, cluster, access, days, ticket, at, used, renewable } = await openInvitation(context, given, target);
   const folder = resolve(given.out ?? name);
   if (used === true && !(await hasPendingKey(folder, name)))
     throw new WizardError('not-invited', 'this invitation was used already', {
@@ -57,13 +56,15 @@ export async function joinCommand(context: Context, given: Options): Promise<voi
   await settle(folder);
   if (given.json === true) terminal.json({ name, cluster, folder, access });
   else terminal.result(folder);
-  terminal.say(`valid for ${pluralize(days, 'day')}; next:\n${firstCommands(kit, folder)}`);
+  terminal.done(`valid for ${pluralize(days, 'day')}; next:`);
+  terminal.sayCommands(firstCommands(kit, folder));
   if (renewable === false)
     return terminal.warn('your provider allows no renewal: sign in again when the certificate has expired');
   const daily = isWindows
     ? dailyRenewalCommands.powershell
     : `sh ${quoteShellIfNeeded(joinPath(folder, 'renew.sh'))} --daily`;
-  terminal.say(`to renew it automatically, run this once:\n${daily}`);
+  terminal.say('to renew it automatically, run this once:');
+  terminal.sayCommands(daily);
 }
 
 /** Rewrites the paths in the kit's shell settings. Not needed on Windows: PowerShell's settings are relative. */
@@ -97,7 +98,29 @@ async function joinWithToken({ terminal, signal }: Context, given: Options, targ
   await settle(folder);
   if (given.json === true) terminal.json({ name: kit.name, folder });
   else terminal.result(folder);
-  terminal.say(`signed in as ${kit.name}; next:\n${firstCommands(kit, folder)}`);
+  terminal.done(`signed in as ${kit.name}; next:`);
+  terminal.sayCommands(firstCommands(kit, folder));
+}
+
+const maxTypedCodes = 3;
+
+/** Asks again for a code that was mistyped at the prompt. */
+async function openInvitation(
+  context: Context,
+  given: Options,
+  target: PortalAddress,
+): Promise<EnrolmentOffer & { readonly id: string }> {
+  const isTyped = 'id' in target && context.terminal.interactive && (given.codeFd ?? given.codeEnv) === undefined;
+  for (let attempt = 1; ; attempt += 1) {
+    const { id, code } = await invitationOf(context, given, target);
+    try {
+      return { ...(await submitInvitationCode(target, id, code)), id };
+    } catch (error) {
+      const isRejected = error instanceof WizardError && error.code === 'not-invited';
+      if (!isRejected || !isTyped || attempt === maxTypedCodes) throw error;
+      context.terminal.warn(error.message);
+    }
+  }
 }
 
 /** Reads the code of an invitation, or signs in at the address of a portal. */

@@ -1,7 +1,9 @@
 import { join } from 'node:path';
+import type { Plan } from '../../../plan/plan.js';
 import { journalFolderIn } from '../../../portal/records/journal.js';
 import { Portal } from '../../../portal/server/portal.js';
 import { servePortal } from '../../../portal/server/server.js';
+import { usageError } from '../../../usage.js';
 import { portalFolder } from '../../../workspace/layout.js';
 import type { Context } from '../command.js';
 import { abortOnSignals, untilAborted } from '../end-signal.js';
@@ -10,8 +12,11 @@ import { type Options, resolveOptionalPath } from '../options.js';
 /** `quorate portal`: runs until it receives a signal. */
 export async function runPortalCommand(context: Context, given: Options): Promise<void> {
   const { terminal, flag, now } = context;
-  if (given.prepare === true) return terminal.result(await prepare(context, given));
-  const folder = resolveOptionalPath(given.folder) ?? (await prepare(context, given));
+  if (given.detach === true) return detach(context, given);
+  const prepareFolder = async (): Promise<string> =>
+    join(context.dir, portalFolder((await prepare(context, given)).portal?.member));
+  if (given.prepare === true) return terminal.result(await prepareFolder());
+  const folder = resolveOptionalPath(given.folder) ?? (await prepareFolder());
   const signal = abortOnSignals('SIGTERM', 'SIGINT');
   // A line of JSON for each event, for the journal.
   const log = (event: string, details: Readonly<Record<string, unknown>>): void =>
@@ -29,12 +34,24 @@ export async function runPortalCommand(context: Context, given: Options): Promis
   await opened.close();
 }
 
-/** Creates the portal's files. @returns their folder */
-async function prepare(context: Context, given: Options): Promise<string> {
+/** Creates the portal's files. */
+async function prepare(context: Context, given: Options): Promise<Plan> {
   const { requirePlanFile } = await import('../plan-file.js');
   await requirePlanFile(context);
   const { addPortal } = await import('../../../portal/invite.js');
   const { createPlanEditOptions } = await import('../apply.js');
-  const plan = await addPortal(createPlanEditOptions(context), given.host);
-  return join(context.dir, portalFolder(plan.portal?.member));
+  return addPortal(createPlanEditOptions(context), { host: given.host });
+}
+
+async function detach(context: Context, given: Options): Promise<void> {
+  if (given.prepare === true || given.folder !== undefined)
+    throw usageError('--detach excludes --prepare and --folder');
+  const plan = await prepare(context, given);
+  if (plan.portal === undefined || plan.portal.member !== undefined)
+    throw usageError(
+      `the portal runs on the host of ${plan.portal?.member}`,
+      `quorate deploy${context.flag} starts it`,
+    );
+  await (await import('./start.js')).startPortal(context, plan, plan.portal);
+  context.terminal.next('to stop it, and any members on this machine', `quorate down${context.flag}`);
 }

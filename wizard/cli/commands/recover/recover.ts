@@ -1,43 +1,107 @@
+import { resolve } from 'node:path';
 import { ClusterError } from '#cluster';
 import { type ExitCode, exitCodes, WizardError } from '../../../errors.js';
-import { canContinueRebuild, forgetObsoleteRebuild } from '../../../operations/members/rebuild.js';
-import { removeDecryptedBackup } from '../../../operations/recovery/backup.js';
-import { type ClusterProblem, diagnoseCluster } from '../../../operations/recovery/diagnose.js';
+import { chooseBackup, removeDecryptedBackup } from '../../../operations/recovery/backup.js';
+import { type PlannedRecovery, type RecoveryRequest, recoverCluster } from '../../../operations/recovery/recover.js';
+import { readIdentity } from '../../../packaging/age.js';
 import { clientUrl, type Plan } from '../../../plan/plan.js';
+import { runtimeFor } from '../../../runtime/runtimes.js';
+import { backupFolder } from '../../../store/backup-files.js';
 import { verifyWrites } from '../../../store/verify-writes.js';
 import { usageError } from '../../../usage.js';
 import { openWorkspace } from '../../../workspace/workspace.js';
 import { applyPlanFiles } from '../apply.js';
 import { type Context, parseReleaseOptions } from '../command.js';
 import { requireConfirmation } from '../confirm.js';
-import { printNewEndpoints } from '../member/members.js';
+import { printPendingHostChanges, uploadCertificates } from '../hosts.js';
+import { printNewEndpoints, warnOfTimerObstacles } from '../member/members.js';
+import { refuseOnHost } from '../on-host.js';
 import type { Options } from '../options.js';
 import { readPlan } from '../plan-file.js';
-import { describeProblem, planRepair, type RecoveryContext } from './repairs.js';
-import { type MemberReplacements, parseReplacements } from './replacements.js';
+import { resumePortal } from '../up.js';
+import { reconcileUsersAndReport } from '../user/reconcile.js';
+import { readReplacements } from './replacements.js';
+import { printRecovery, sayRevision } from './review.js';
 
 /** `quorate recover`: exit code 2 if a dry run finds a problem. */
 export async function recoverCommand(context: Context, given: Options): Promise<ExitCode> {
-  const { terminal, dir, signal, progress } = context;
-  const before = await readPlan(context);
-  const repaired = await repairAll(context, given, before).finally(() => removeDecryptedBackup(dir));
-  if (given.json === true) terminal.json({ problems: repaired, isRepaired: given.dryRun !== true });
-  if (given.dryRun === true && repaired.length > 0) return exitCodes.pending;
+  const { terminal, dir } = context;
+  await refuseOnHost(context, given);
   const plan = await readPlan(context);
-  if (given.dryRun !== true) {
-    await verifyWrites(plan, { dir, signal, progress }).catch(explainQuota);
-    await forgetObsoleteRebuild(openWorkspace(context, plan));
-  }
-  terminal.say(
-    `${plan.cluster.name} ${repaired.length === 0 ? 'needs no recovery' : 'is healthy, and accepts writes'}`,
-  );
-  const endpoints = ({ members }: Plan): string => members.map(clientUrl).sort().join();
-  if (endpoints(plan) !== endpoints(before)) await printNewEndpoints(context, plan);
-  if (plan.portal?.member !== before.portal?.member)
-    terminal.warn(
-      `the portal has moved to ${plan.portal?.member}: check portal.host in the plan, then run quorate deploy${context.flag}`,
+  if ((given.backup ?? given.replace ?? given.drop) !== undefined && !(await runtimeFor(plan).driver.isManaged(dir)))
+    throw usageError(
+      'Quorate has not started these members, so it can only repair a full store',
+      'quorate snapshot restore FILE creates their data',
     );
-  return exitCodes.done;
+  const repairs = await recoverWithReview(context, given, plan, {
+    replacements: await readReplacements(context, plan, given),
+    restores: given.backup !== undefined,
+    async findBackup() {
+      const identity = given.identity === undefined ? undefined : await readIdentity(resolve(given.identity));
+      const backup = await chooseBackup(
+        openWorkspace(context, plan),
+        resolve(given.backup ?? backupFolder(plan, dir)),
+        identity,
+      );
+      return { ...backup, file: backup.snapshot, skipHashCheck: false, bump: undefined };
+    },
+    onRestored: (result) => sayRevision(terminal, result),
+  }).finally(() => removeDecryptedBackup(dir));
+  if (given.json === true)
+    terminal.json({ problems: [...new Set(repairs.map(({ problem }) => problem))], isRepaired: given.dryRun !== true });
+  return given.dryRun === true && repairs.length > 0 ? exitCodes.pending : exitCodes.done;
+}
+
+/** Shows each repair and asks for confirmation, then verifies the cluster. */
+export async function recoverWithReview(
+  context: Context,
+  given: Options,
+  before: Plan,
+  request: Pick<RecoveryRequest, 'replacements' | 'restores' | 'findBackup' | 'onRestored'>,
+): Promise<readonly PlannedRecovery[]> {
+  const { terminal, dir } = context;
+  const dryRun = given.dryRun === true;
+  const repairs = await recoverCluster(openWorkspace(context, before), {
+    ...request,
+    onlyNamed: false,
+    dryRun,
+    applyPlan: (plan) => applyPlanFiles(context, plan),
+    release: parseReleaseOptions(given),
+    async review(recovery) {
+      printRecovery(terminal, recovery);
+      if (!dryRun) await requireConfirmation(context, given, 'Take these steps?', 'these steps were not taken');
+    },
+  });
+  if (dryRun && repairs.length > 0) return repairs;
+  const plan = await readPlan(context);
+  if (!dryRun) await verifyWrites(plan, context).catch(explainQuota);
+  if (!dryRun && (await runtimeFor(plan).driver.isManaged(dir))) {
+    // A repair is confirmed as a whole.
+    const agreed = repairs.length === 0 ? context : { ...context, confirm: async () => true };
+    if (repairs.length > 0) await resumePortal(plan, context);
+    await reconcileUsersAndReport(agreed, plan);
+    await (repairs.length > 0 ? uploadCertificates(agreed, plan) : printPendingHostChanges(context, plan));
+  }
+  terminal.say(`${plan.cluster.name} ${repairs.length === 0 ? 'needs no recovery' : 'is healthy, and accepts writes'}`);
+  await printAddressChanges(context, before, plan);
+  return repairs;
+}
+
+async function printAddressChanges(context: Context, before: Plan, plan: Plan): Promise<void> {
+  const added = plan.members.filter((member) => !before.members.map(clientUrl).includes(clientUrl(member)));
+  if (added.length === 0 && plan.members.length === before.members.length) return;
+  await printNewEndpoints(context, plan);
+  await warnOfTimerObstacles(
+    context,
+    plan,
+    added.map(({ name }) => name),
+  );
+  const portalHost = ({ members, portal }: Plan): string | undefined =>
+    members.find(({ name }) => name === portal?.member)?.host;
+  if (portalHost(plan) !== portalHost(before))
+    context.terminal.warn(
+      `the portal has moved to ${portalHost(plan)}: check portal.host in the plan, then run quorate deploy${context.flag}`,
+    );
 }
 
 function explainQuota(error: unknown): never {
@@ -45,48 +109,4 @@ function explainQuota(error: unknown): never {
   throw new WizardError('unhealthy', 'the current values alone fill the quota of the store', {
     hint: 'delete keys, or raise cluster.settings.quota-backend-bytes in the plan and deploy it; then run quorate recover again',
   });
-}
-
-/** The problems whose repair consumes --replace, --drop and --backup. */
-const losses: readonly ClusterProblem['kind'][] = ['interrupted', 'all-lost', 'majority-lost', 'minority-lost'];
-
-/** One problem may hide the next: without a quorum, a full store is not noticed. @returns their kinds */
-async function repairAll(context: Context, given: Options, before: Plan): Promise<readonly ClusterProblem['kind'][]> {
-  const { terminal } = context;
-  const agreed = { ...context, confirm: async () => true };
-  const options = { applyPlan: (plan: Plan) => applyPlanFiles(context, plan), release: parseReleaseOptions(given) };
-  const found: ClusterProblem['kind'][] = [];
-  for (;;) {
-    const workspace = openWorkspace(agreed, found.length === 0 ? before : await readPlan(context));
-    const { plan, runtime } = workspace;
-    const control = await runtime.openControl(workspace);
-    const isInterrupted = await canContinueRebuild(workspace);
-    const isSettled = isInterrupted || found.some((kind) => losses.includes(kind));
-    const replacements: MemberReplacements = isSettled ? new Map() : parseReplacements(plan, given);
-    const usesBackup = !isSettled && given.backup !== undefined;
-    if (control === undefined && (usesBackup || replacements.size > 0))
-      throw usageError(
-        'Quorate has not started these members, so it can only repair a full store',
-        'quorate snapshot restore FILE creates their data',
-      );
-    const givenUp = usesBackup ? plan.members.map(({ name }) => name) : [...replacements.keys()];
-    const problem: ClusterProblem | undefined = isInterrupted
-      ? { kind: 'interrupted' }
-      : await diagnoseCluster(workspace, { control, givenUp });
-    if (problem === undefined) return found;
-    const [summary, ...details] = describeProblem(problem);
-    if (found.includes(problem.kind))
-      throw new WizardError('unhealthy', `the repair did not help: ${summary}`, {
-        hint: `quorate doctor${context.flag}`,
-      });
-    found.push(problem.kind);
-    for (const line of [`problem: ${summary}`, ...details]) terminal.say(line);
-    const recovery: RecoveryContext = { context: agreed, given, workspace, control, replacements, options };
-    const { steps, loss, run } = await planRepair(problem, recovery);
-    for (const [at, step] of steps.entries()) terminal.say(`${at + 1}. ${step}`);
-    terminal.say(`what may be lost: ${loss}`);
-    if (given.dryRun === true) return found;
-    await requireConfirmation(context, given, 'Take these steps?');
-    await run();
-  }
 }

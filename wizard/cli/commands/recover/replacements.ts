@@ -1,45 +1,53 @@
 // Parses the options for lost members: `--replace NAME[=ADDRESS]` and `--drop NAME`.
 
+import { join } from 'node:path';
+import { listFolder } from '#pki';
 import { selectMembersByName } from '../../../operations/deploy/deploy.js';
-import type { LostMember } from '../../../operations/recovery/diagnose.js';
-import type { NewMember, Plan } from '../../../plan/plan.js';
+import type { MemberReplacements } from '../../../operations/recovery/plan-changes.js';
+import { clientUrl, type Member, type Plan, peerUrl } from '../../../plan/plan.js';
 import { usageError } from '../../../usage.js';
-import { parseReplacementMember } from '../member/members.js';
+import { membersFolder } from '../../../workspace/layout.js';
+import { membersAwaitingRebuild } from '../../../workspace/rebuild-record.js';
+import type { Context } from '../command.js';
+import { readReplacement, refuseUsedAddress } from '../member/address.js';
 import type { Options } from '../options.js';
 
-/** By name: the member that takes its place, or undefined if none does. */
-export type MemberReplacements = ReadonlyMap<string, NewMember | undefined>;
+/** An interrupted command may have dropped them already, after it retired their keys. */
+async function withoutDropped(
+  { dir }: Context,
+  { members }: Plan,
+  names: readonly string[],
+): Promise<readonly string[]> {
+  const retired = await listFolder(join(dir, 'retired', membersFolder));
+  return names.filter((name) => members.some((member) => member.name === name) || !retired.includes(name));
+}
 
-/** @throws WizardError `usage` */
-export function parseReplacements(plan: Plan, { replace = [], drop = [] }: Options): MemberReplacements {
-  const replaced = replace.map((text) => text.split(/=(.*)/, 2) as [string, string?]);
+/** @throws WizardError `usage`, `host-failed` */
+export async function readReplacements(context: Context, written: Plan, given: Options): Promise<MemberReplacements> {
+  const plan = { ...written, members: [...written.members, ...(await membersAwaitingRebuild(written, context.dir))] };
+  const drop = await withoutDropped(context, plan, given.drop ?? []);
+  const replaced = (given.replace ?? []).map((text) => text.split(/=(.*)/, 2) as [string, string?]);
   const names = [...replaced.map(([name]) => name), ...drop];
   const twice = names.find((name, at) => names.indexOf(name) !== at);
   if (twice !== undefined) throw usageError(`${twice} is named twice`);
   if (names.length > 0) selectMembersByName(plan, names);
   if (drop.length === plan.members.length)
     throw usageError('--drop would leave no member', 'use --replace NAME=ADDRESS');
-  return new Map([
-    ...replaced.map(([name, address]) => [name, parseReplacementMember(plan, name, address)] as const),
-    ...drop.map((name) => [name, undefined] as const),
-  ]);
-}
-
-/**
- * The replacement for each lost member; by default an empty member on the same host.
- * @throws WizardError `usage` for an unreachable host: it may only be partitioned, so abandoning it must be explicit
- */
-export function replacementsFor(lost: readonly LostMember[], given: MemberReplacements): MemberReplacements {
-  const undecided = lost.filter(
-    ({ member, state }) =>
-      state === 'unreachable' && (!given.has(member.name) || given.get(member.name)?.host === member.host),
-  );
-  const names = undecided.map(({ member }) => member.name);
-  const remedy = undecided[0]?.hint ?? 'restart or reconnect them';
-  if (names.length > 0)
-    throw usageError(
-      `the hosts of ${names.join(', ')} can't be used; nothing was changed`,
-      `${remedy}. If the hosts are permanently lost: quorate recover --replace ${names.map((name) => `${name}=ADDRESS`).join(' ')}, or --drop ${names.join(' ')}`,
-    );
-  return new Map(lost.map(({ member }) => [member.name, given.has(member.name) ? given.get(member.name) : member]));
+  const replacements = new Map<string, Member | undefined>();
+  for (const [name, address] of replaced) {
+    const member = await readReplacement(context, plan, name, address);
+    // The same command is repeated after an interruption. By then the host may have the only good copy of the data.
+    const isRecorded =
+      address !== undefined &&
+      written.members.some(
+        (each) => each.name === name && clientUrl(each) === clientUrl(member) && peerUrl(each) === peerUrl(member),
+      );
+    if (isRecorded)
+      context.say(`${name} has that address already, and keeps any data there; --replace ${name} discards it`);
+    else replacements.set(name, member);
+  }
+  const kept = plan.members.filter(({ name }) => !names.includes(name));
+  for (const member of replacements.values()) if (member !== undefined) refuseUsedAddress(member, kept);
+  for (const name of drop) replacements.set(name, undefined);
+  return replacements;
 }

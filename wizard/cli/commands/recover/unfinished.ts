@@ -1,11 +1,12 @@
+import { findUnfinishedRecovery } from '../../../operations/recovery/unfinished.js';
 import type { Plan } from '../../../plan/plan.js';
-import { membersAwaitingRebuild } from '../../../workspace/rebuild-record.js';
 import type { Context } from '../command.js';
 
-export async function warnOfUnfinishedRecovery({ terminal, dir, flag }: Context, plan: Plan): Promise<void> {
-  const names = (await membersAwaitingRebuild(plan, dir)).map(({ name }) => name);
-  if (names.length > 0)
-    terminal.warn(
-      `an interrupted recovery has taken ${names.join(', ')} out of the plan; to finish it: quorate recover${flag}`,
-    );
+export async function warnOfUnfinishedRecovery(
+  context: Context,
+  plan: Plan,
+  absent?: readonly string[],
+): Promise<void> {
+  const what = await findUnfinishedRecovery(plan, context, absent);
+  if (what !== undefined) context.terminal.warn(`${what}; to repair it: quorate recover${context.flag}`);
 }

@@ -39,15 +39,14 @@ async function change(context: Context, given: Options, operation: typeof addRol
   await requirePlanFile(context);
   const permissions = formatPermissions(await operation(createPlanEditOptions(context), role));
   if (given.json === true) context.terminal.json({ name: role.name, permissions });
-  else context.terminal.say(`role ${quoteIfNeeded(role.name)}: ${permissions.join(', ') || 'no permissions'}`);
+  else context.terminal.done(`role ${quoteIfNeeded(role.name)}: ${permissions.join(', ') || 'no permissions'}`);
 }
 
 export async function roleAddCommand(context: Context, given: Options): Promise<void> {
   await change(context, given, addRole);
   const [role, { flag }] = [quoteShellIfNeeded(String(given.name)), context];
-  context.terminal.say(
-    `to give it to a new user: quorate user add NAME --role ${role}${flag}\nto an existing one: quorate user grant NAME ${role}${flag}`,
-  );
+  context.terminal.next('to give it to a new user', `quorate user add NAME --role ${role}${flag}`);
+  context.terminal.next('to an existing one', `quorate user grant NAME ${role}${flag}`);
 }
 
 export const roleGrantCommand = (context: Context, given: Options): Promise<void> =>
@@ -60,7 +59,7 @@ export async function roleRevokeCommand(context: Context, given: Options): Promi
 
 export async function roleRemoveCommand(context: Context, { name = '' }: Options): Promise<void> {
   await removeRole(createPlanEditOptions(context), await readPlan(context), name);
-  context.terminal.say(`removed the role ${quoteIfNeeded(name)}`);
+  context.terminal.done(`removed the role ${quoteIfNeeded(name)}`);
 }
 
 function storeState(planned: EffectivePermissions | undefined, stored: EffectivePermissions | undefined): string {
@@ -76,7 +75,7 @@ export async function roleListCommand(context: Context, given: Options): Promise
   const plan = await readPlan(context);
   const declared = toUsersAndRoles(plan.access, context.now());
   const live = await readLiveAccess(plan, dir, signal);
-  const stored = 'unknown' in live ? undefined : live.access;
+  const stored = 'unknown' in live ? undefined : live.facts.store;
   const roles = [...new Set([...declared.roles.keys(), ...(stored?.roles.keys() ?? [])])].map((name) => {
     const [planned, actual] = [declared, stored].map((each) =>
       each !== undefined && (name === rootUserAndRole || each.roles.has(name))

@@ -45,7 +45,7 @@ export const snapshotCommands: CommandCatalogue = {
       '--initial-cluster <members>': 'with --data-dir: NAME=URL,… of all members',
       '--initial-cluster-token <token>': 'with --data-dir: the token that the member will be started with',
       '--initial-advertise-peer-urls <urls>': 'with --data-dir: peer URLs of the member',
-      '-y, --yes': 'replace the data on the hosts without asking',
+      '-y, --yes': "replace the members' data without asking",
       ...jsonOption,
     },
     examples: {

@@ -1,17 +1,17 @@
 import { resolve } from 'node:path';
 import { formatHexId } from '#cluster';
-import { readMemberDataConfig, type SnapshotRestoreResult } from '#cluster/snapshots';
+import { readMemberDataConfig, type SnapshotRestoreResult, snapshotStatus } from '#cluster/snapshots';
 import { type ExitCode, exitCodes } from '../../../errors.js';
 import { requireAllMembersPlanned } from '../../../operations/members/unplanned.js';
 import {
   type RestoreLayout,
+  type RestoreOptions,
   type RestoreResult,
   restoreAllMembers,
   restoreMember,
 } from '../../../operations/restore.js';
-import type { EngineName } from '../../../plan/plan.js';
+import type { EngineName, Plan } from '../../../plan/plan.js';
 import { engineNames } from '../../../plan/values.js';
-import { isDeployed } from '../../../runtime/hosts/deployed.js';
 import { runtimeFor } from '../../../runtime/runtimes.js';
 import { pluralize } from '../../../shown.js';
 import { usageError } from '../../../usage.js';
@@ -19,6 +19,7 @@ import type { Terminal } from '../../terminal.js';
 import type { Context } from '../command.js';
 import type { Options } from '../options.js';
 import { findPlan, readPlan } from '../plan-file.js';
+import { sayRevision } from '../recover/review.js';
 
 export async function snapshotRestoreCommand(context: Context, given: Options): Promise<ExitCode> {
   const { terminal, dir, flag, signal } = context;
@@ -44,15 +45,40 @@ export async function snapshotRestoreCommand(context: Context, given: Options): 
   if ((engineOf(given) ?? plan.cluster.engine) !== plan.cluster.engine)
     throw usageError(`the plan says engine: ${plan.cluster.engine}`, 'omit --engine, or change the engine in the plan');
   const wasCompared = await requireAllMembersPlanned(plan, context);
-  if (!wasCompared && !runtimeFor(plan).hasMemberFiles)
+  if (!wasCompared && !runtimeFor(plan).layout.hasMemberFiles)
     terminal.warn(
       `no member responds, so the member list was not checked. Only ${plan.members.map(({ name }) => name).join(', ')} will be restored: add any other member to the plan first, or stop it`,
     );
-  sayRestored(terminal, given, await restoreAllMembers(plan, { ...options, dir, flag }));
-  const hasHosts = runtimeFor(plan).kubeadmPki !== undefined || (await isDeployed(dir));
-  if ((given.yes === true || terminal.interactive) && hasHosts)
+  const mayReplace = given.yes === true || terminal.interactive;
+  if (mayReplace && (await runtimeFor(plan).driver.inPlace?.hasData(dir)))
+    return replaceLocalData(context, given, plan, options);
+  sayRestored(terminal, given, await restoreAllMembers(plan, { ...options, dir, flag, now: context.now }));
+  const hasHosts = runtimeFor(plan).layout.kubeadmPki !== undefined || (await runtimeFor(plan).driver.isDeployed(dir));
+  if (mayReplace && hasHosts)
     await (await import('../deploy.js')).deployCommand(context, { restore: true, yes: given.yes });
   else terminal.say(`next: ${runtimeFor(plan).texts.startRestored}${flag}`);
+  return exitCodes.done;
+}
+
+/** Stops the members on this machine, moves their data aside, and starts them on the snapshot. */
+async function replaceLocalData(
+  context: Context,
+  given: Options,
+  plan: Plan,
+  options: RestoreOptions,
+): Promise<ExitCode> {
+  const { terminal, dir, signal } = context;
+  const { recoverWithReview } = await import('../recover/recover.js');
+  const targets = plan.members.map((member) => ({
+    name: member.name,
+    dataDir: runtimeFor(plan).driver.inPlace?.folder(member, dir) ?? '',
+  }));
+  await recoverWithReview(context, given, plan, {
+    replacements: new Map(),
+    restores: true,
+    findBackup: async () => ({ ...(await snapshotStatus(options.file, { signal })), ...options, path: options.file }),
+    onRestored: (result) => sayRestored(terminal, given, { ...result, targets }),
+  });
   return exitCodes.done;
 }
 
@@ -74,7 +100,7 @@ function sayRestored(terminal: Terminal, { json }: Options, result: RestoreResul
   if (json !== true) for (const { name, dataDir } of targets) terminal.result(`${name}  ${dataDir}`);
   if (typeof restored === 'string') {
     if (json === true) terminal.json({ tool: restored, ...common });
-    terminal.say(`restored by ${restored}`);
+    terminal.done(`restored by ${restored}`);
   } else {
     const { clusterId, members, ...state } = restored;
     const ids = {
@@ -82,21 +108,11 @@ function sayRestored(terminal: Terminal, { json }: Options, result: RestoreResul
       members: members.map(({ id, name }) => ({ id: formatHexId(id), name })),
     };
     if (json === true) terminal.json({ ...common, ...state, ...ids });
-    terminal.say(summary(restored));
+    terminal.done(summary(restored));
     if (!restored.authEnabled)
       terminal.warn('auth is disabled in this snapshot; once the cluster runs, quorate bootstrap enables it');
   }
   sayRevision(terminal, result);
-}
-
-function sayRevision(terminal: Terminal, { revision, bump, isKubernetes }: RestoreResult): void {
-  const reason = isKubernetes ? 'the snapshot contains Kubernetes objects: ' : '';
-  if (bump > 0)
-    terminal.say(
-      `${reason}raised the revision to ${revision} and marked it compacted, so that clients reload their caches`,
-    );
-  else if (isKubernetes)
-    terminal.warn(`${reason}restart every API server, controller and kubelet, or they use stale caches`);
 }
 
 const summary = ({ revision, changes, leases, users, roles, authEnabled }: SnapshotRestoreResult): string =>

@@ -29,7 +29,9 @@ export async function snapshotSaveCommand(context: Context, given: Options): Pro
   if (given.json === true) terminal.json({ file: target.path, endpoint, ...statusJson(status) });
   else terminal.result(target.path);
   const { revision, keys, size } = status;
-  terminal.say(`revision ${revision}, ${pluralize(keys, 'key')}, ${formatMegabytes(size)}, from ${endpoint}; verified`);
+  terminal.done(
+    `revision ${revision}, ${pluralize(keys, 'key')}, ${formatMegabytes(size)}, from ${endpoint}; verified`,
+  );
 }
 
 type Target = Parameters<typeof saveSnapshotFromDataDir>[1];

@@ -1,5 +1,5 @@
 import { basename, join, resolve } from 'node:path';
-import { PkiError, pathExists } from '#pki';
+import { isFolder, PkiError, pathExists } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
 import { type AddedUser, addUsers, authDisabledWarning, notInStoreHint } from '../../../operations/users/add.js';
 import { approveCsr as approveRequest, describeCsr, readCsrFile } from '../../../operations/users/approve.js';
@@ -62,9 +62,9 @@ export async function userAddCommand(context: Context, given: Options): Promise<
   for (const [name, file] of packs)
     terminal.say(`${isAlone ? 'the user' : name} then runs: quorate user kit ${quoteShellIfNeeded(basename(file))}`);
   if (packs.size > 0) return;
-  terminal.say(`to test it: quorate user kit ${quoteShellIfNeeded(first.name)}${flag}`);
-  terminal.say('the client kit contains the private key: send it over a secure channel only');
-  terminal.say('to avoid sending a key, let users create it themselves: quorate user request');
+  terminal.next('to test it', `quorate user kit ${quoteShellIfNeeded(first.name)}${flag}`);
+  terminal.next('the client kit contains the private key: send it over a secure channel only');
+  terminal.detail('to avoid sending a key, let users create it themselves: quorate user request');
 }
 
 /** The files for packed kits, by user: `--pack` is the file of one user, or the folder for several. */
@@ -90,9 +90,15 @@ const addedJson = ({ dir }: Context, { user, store, others }: AddedUser) => ({
 });
 
 function sayAdded({ terminal, dir, flag }: Context, { user, plan, store, others }: AddedUser): void {
-  terminal.result(join(dir, kitFolder(user.name)));
-  const done = store.reached ? store.done : [notInStoreHint(user.name, plan, flag, store.reason)];
-  for (const line of [...done, ...describeCertificatesOutsideKit(user.name, others)]) terminal.say(line);
+  terminal.summarize(
+    store.reached
+      ? `added ${user.name} as ${user.roles.join(', ')}, with this client kit:`
+      : `created the client kit of ${user.name}:`,
+  );
+  terminal.snippet([join(dir, kitFolder(user.name))]);
+  if (store.reached) store.done.forEach(terminal.detail);
+  else terminal.say(notInStoreHint(user.name, plan, flag, store.reason));
+  for (const line of describeCertificatesOutsideKit(user.name, others)) terminal.say(line);
 }
 
 const taken = (path: string): PkiError =>
@@ -102,7 +108,9 @@ export async function userApproveCommand(context: Context, given: Options): Prom
   const { terminal, dir } = context;
   const plan = await readPlan(context);
   const file = String(given.file);
-  if (plan.portal !== undefined && !(await pathExists(file))) return approvePendingRequest(context, plan, given);
+  // The user's kit may be a folder of the same name.
+  if (plan.portal !== undefined && (!(await pathExists(file)) || (await isFolder(file))))
+    return approvePendingRequest(context, plan, given);
   if (given.until !== undefined)
     throw usageError('--until is for access requests', 'after the approval: quorate user grant NAME ROLE --until DATE');
   const roles = rolesOf(given);

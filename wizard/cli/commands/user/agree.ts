@@ -16,3 +16,17 @@ export async function confirmKeyFingerprint(
   if (await confirm(`Is the fingerprint the same, and should the user get the roles ${roles.join(', ')}?`)) return;
   throw new WizardError('cancelled', 'cancelled: nothing was changed');
 }
+
+/** @throws WizardError `answer-refused`, `cancelled` */
+export async function confirmRoleRequest(
+  { terminal }: Context,
+  { fingerprint, yes }: Options,
+  question: string,
+): Promise<void> {
+  if (fingerprint !== undefined)
+    throw new WizardError('answer-refused', 'no key waits for approval, but a request for another role', {
+      hint: 'quorate access requests shows it; approve it without --fingerprint',
+    });
+  if (yes === true || !terminal.interactive || (await confirm(question))) return;
+  throw new WizardError('cancelled', 'cancelled: nothing was changed');
+}

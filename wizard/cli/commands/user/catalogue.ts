@@ -84,18 +84,22 @@ export const userCommands: CommandCatalogue = {
     load: async () => (await import('./renew.js')).userRenewCommand,
   },
   'user request': {
-    summary: 'create a key and a certificate signing request, on the machine of the user',
-    arguments: { '<name>': 'your user name' },
+    summary: 'on the machine of the user: create a key and a certificate signing request, or request another role',
+    arguments: { '<name>': 'your user name; with --role, the folder of your kit from the portal' },
     options: {
       '--out <folder>': 'folder for NAME.key and NAME.csr; by default this folder',
       '--key-type <type>': 'type of the key; by default ecdsa-p256',
       '--key <file>': 'use this existing key, to renew its certificate',
+      '--role <roles...>': 'request this role at the portal, as the user of the kit',
+      '--reason <text>': 'what you need the role for',
+      ...expiryOptions,
       ...jsonOption,
     },
     examples: {
       'quorate user request ann': 'writes ann.key, which you keep, and ann.csr, which you send to the administrator',
       'quorate user request ann --key ann.key':
         'before the certificate expires; the administrator runs quorate user renew',
+      "quorate user request ~/ann --role ops --until 8h --reason 'on call'": 'an administrator has to approve it',
     },
     load: async () => (await import('./kit.js')).userRequestCommand,
   },

@@ -25,7 +25,7 @@ async function change(context: Context, given: Options, kind: RoleChange['kind']
       kind === 'granted'
         ? `granted user ${user} role ${quoteIfNeeded(role)}`
         : `revoked role ${quoteIfNeeded(role)} from user ${user}`;
-    terminal.say(until === undefined ? what : `${what} ${formatGrantExpiry(until)}`);
+    terminal.done(until === undefined ? what : `${what} ${formatGrantExpiry(until)}`);
   }
   if (given.json === true) terminal.json({ name: user, roles: held, until });
   else terminal.say(`roles of ${user}: ${held.map(quoteIfNeeded).join(', ') || '(none)'}`);

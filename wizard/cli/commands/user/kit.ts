@@ -68,7 +68,10 @@ async function unpacked({ terminal }: Context, file: string, given: Options): Pr
   return folder;
 }
 
-export async function userRequestCommand({ terminal }: Context, given: Options): Promise<void> {
+export async function userRequestCommand(context: Context, given: Options): Promise<void> {
+  if ((given.role ?? given.reason ?? given.until) !== undefined)
+    return (await import('./request-role.js')).requestRoleCommand(context, given);
+  const { terminal } = context;
   const keyType = keyTypes.find((type) => type === (given.keyType ?? 'ecdsa-p256'));
   if (keyType === undefined)
     throw usageError(`unknown --key-type ${quoteValue(given.keyType)}`, `one of ${keyTypes.join(', ')}`);

@@ -1,15 +1,13 @@
 import { dayMs, daysLeft, type Ledger, type LedgerEntry, stateOf } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
-import { readLiveAccess } from '../../../access/drift.js';
-import { activeGrants, groupByUser } from '../../../access/history/grants.js';
-import { effectiveUserPermissions, toUsersAndRoles } from '../../../access/users-and-roles.js';
+import { type RoleReport, roleRemarks, type UserReport } from '../../../access/desired/report.js';
+import { effectiveUserPermissions } from '../../../access/users-and-roles.js';
 import { formatPermissions } from '../../../access/words.js';
 import { invalidAnswerError, requireUser } from '../../../operations/users/add.js';
+import { observeStore, reportUsers } from '../../../operations/users/report.js';
 import { type Plan, usersOf } from '../../../plan/plan.js';
-import { activeRoles, grantExpiry, parseExpiry } from '../../../plan/until.js';
 import { isAwaitingApproval, isPending } from '../../../portal/records/decisions.js';
 import type { InvitationWithId, IssuedCertificate } from '../../../portal/records/invitations.js';
-import { isFromAccessRequest } from '../../../portal/records/people.js';
 import { type PortalView, readPortalUsers, synchronizePortal } from '../../../portal/records/synchronize.js';
 import { formatTimestamp, pluralize, quoteIfNeeded } from '../../../shown.js';
 import { usageError } from '../../../usage.js';
@@ -25,36 +23,43 @@ export async function userListCommand(context: Context, given: Options): Promise
   const { terminal } = context;
   const now = context.now();
   const plan = await readPlan(context);
-  const view = await readPortalUsers(plan, context.dir);
-  if (view.store === undefined)
-    terminal.say('the cluster does not answer: recent changes made through the portal are not shown');
+  const [view, observed] = await Promise.all([
+    readPortalUsers(plan, context.dir),
+    observeStore(plan, context, { roles: [] }),
+  ]);
+  const report = await reportUsers(plan, context, view.history, observed);
+  if (report.unknown !== undefined)
+    terminal.say(
+      'the cluster does not answer: these are the intended roles, and recent changes made through the portal are not shown',
+    );
   // The latest invitation of each user.
   const invitations = new Map(
-    (view.store?.invitations ?? [])
+    (view.invitations ?? [])
       .filter(({ method }) => method === undefined)
       .toReversed()
       .map((each) => [each.name, each]),
   );
   const latest = new Map(view.latest.map((each) => [each.name, each]));
-  const users = await withDirLedger(context, (ledger) =>
-    listedUsers(plan, view, now).map((user) => ({
+  const users = await withDirLedger(context, (ledger) => {
+    const certificationOf = certifications(ledger, now);
+    return listedUsers(plan, report.users).map((user) => ({
       ...user,
-      validUntil: validUntilOf(ledger, user, latest.get(user.name), now),
+      ...certificationOf(user, latest.get(user.name)),
       invitation: invitationOf(invitations.get(user.name), now),
-    })),
-  );
+    }));
+  });
   const soonest = expiringOf(given, now);
   const shown = users.filter(({ validUntil }) => soonest === undefined || (validUntil ?? '') < soonest);
   if (given.json === true) return terminal.json({ users: shown });
   const rows = shown.map((user) => [
     user.name,
-    rolesText(user) || '-',
+    rolesText(user, report.unknown === undefined) || '-',
     user.key,
     user.password ? 'yes' : 'no',
-    certificateWords(user.validUntil, user.invitation, now),
+    certificateWords(user, now),
   ]);
   terminal.table([['USER', 'ROLES', 'KEY', 'PASSWORD', 'CERTIFICATE'], ...rows]);
-  const waiting = (view.store?.invitations ?? []).filter(
+  const waiting = (view.invitations ?? []).filter(
     (each) => each.request !== undefined && isAwaitingApproval(each, now),
   );
   if (waiting.length > 0)
@@ -63,61 +68,65 @@ export async function userListCommand(context: Context, given: Options): Promise
     );
 }
 
-interface ListedUser {
-  readonly name: string;
-  /** The roles that have not expired. */
+interface ListedUser extends UserReport {
+  /** The roles that the user holds; the intended ones if the store could not be read. */
   readonly roles: readonly string[];
   readonly until: Readonly<Record<string, string>>;
-  readonly key: 'here' | 'elsewhere' | 'portal' | 'sign-in' | 'request';
+  readonly key: 'here' | 'elsewhere' | 'portal' | 'sign-in' | 'request' | 'unknown';
   readonly password: boolean;
 }
 
-/** The users of the plan, and those whom the portal manages. */
-function listedUsers(
-  plan: Plan,
-  { store, history }: Pick<PortalView, 'store' | 'history'>,
-  now: Date,
-): readonly ListedUser[] {
-  const planned = usersOf(plan).map((user): ListedUser => {
-    const { name, key = 'here', password, until = {} } = user;
-    const roles = activeRoles(user, now);
-    const ends = Object.entries(until)
-      .filter(([role]) => roles.includes(role))
-      .map(([role, date]) => [role, new Date(parseExpiry(date)).toISOString()]);
-    return { name, roles, until: Object.fromEntries(ends), key, password };
-  });
-  const [names, grants] = [new Set(planned.map(({ name }) => name)), groupByUser(activeGrants(history))];
-  const others = (store?.people ?? [])
-    .filter(({ name }) => !names.has(name))
-    .map((person): ListedUser => {
-      const own = grants.get(person.name) ?? [];
-      const ends = own.flatMap(({ role, until }) => (until === undefined ? [] : [[role, until]]));
-      const [roles, key] = isFromAccessRequest(person)
-        ? ([own.map(({ role }) => role), 'request'] as const)
-        : ([person.roles, 'sign-in'] as const);
-      return { name: person.name, roles, until: Object.fromEntries(ends), key, password: false };
+/** The users of the plan first, in its order. */
+function listedUsers(plan: Plan, users: readonly UserReport[]): readonly ListedUser[] {
+  const planned = new Map(usersOf(plan).map((user, index) => [user.name, { ...user, index }]));
+  const rank = ({ name }: UserReport): number => planned.get(name)?.index ?? planned.size;
+  return users
+    .toSorted((a, b) => rank(a) - rank(b))
+    .map(({ name, ...user }) => {
+      const line = user.owner === 'plan' ? planned.get(name) : undefined;
+      const held = user.grants.filter(({ state }) => state !== 'pending');
+      const key =
+        user.owner === 'request' || user.owner === 'sign-in'
+          ? user.owner
+          : line === undefined
+            ? 'unknown'
+            : (line.key ?? 'here');
+      return {
+        name,
+        roles: held.map(({ role }) => role),
+        until: Object.fromEntries(held.flatMap(({ role, until }) => (until === undefined ? [] : [[role, until]]))),
+        key,
+        password: line?.password ?? false,
+        ...user,
+      };
     });
-  return [...planned, ...others];
 }
 
-const rolesText = (user: ListedUser): string =>
-  user.roles
-    .map((role) => {
-      const until = grantExpiry(user, role);
-      return until === undefined ? quoteIfNeeded(role) : `${quoteIfNeeded(role)} (until ${formatTimestamp(until)})`;
-    })
-    .join(', ');
+/** @param isObserved false if the store could not be read, which the caller says once instead of marking every role */
+function rolesText(user: ListedUser, isObserved: boolean): string {
+  const textOf = (grant: RoleReport): string => {
+    const remarks = roleRemarks(user, isObserved ? grant : { ...grant, state: 'active' });
+    return quoteIfNeeded(grant.role) + (remarks.length === 0 ? '' : ` (${remarks.join(', ')})`);
+  };
+  return user.grants.map(textOf).join(', ');
+}
 
-/** @param issued the latest certificate that the portal issued to the user */
-function validUntilOf(
-  ledger: Ledger,
-  user: ListedUser,
-  issued: IssuedCertificate | undefined,
-  now: Date,
-): string | undefined {
-  const isOfPortal = user.key !== 'here' && user.key !== 'elsewhere';
-  if (isOfPortal && issued !== undefined && ledger.find(issued.serial)?.revocation === undefined) return issued.ends;
-  return latestCertificate(ledger, user, now)?.notAfter;
+/** @returns what tells until when a user's certificate is valid, given the latest one that the portal issued to them */
+function certifications(ledger: Ledger, now: Date) {
+  const portalCaRevokedAt = [...ledger.select({ now, profiles: ['intermediate'], states: ['revoked'] })]
+    .map(({ revocation }) => revocation?.at ?? '')
+    .sort()
+    .at(-1);
+  return (user: ListedUser, issued: IssuedCertificate | undefined): Omit<Certification, 'invitation'> => {
+    const isOfPortal = ['portal', 'sign-in', 'request'].includes(user.key);
+    if (isOfPortal && issued !== undefined && ledger.find(issued.serial)?.revocation === undefined)
+      return { validUntil: issued.ends };
+    const latest = latestCertificate(ledger, user, now);
+    if (latest !== undefined && !(isOfPortal && latest.at <= (portalCaRevokedAt ?? '')))
+      return { validUntil: latest.notAfter };
+    const [earlier] = ledger.select({ now, subject: user.name, profiles: ['client'] });
+    return { validUntil: undefined, ...(earlier !== undefined && { revoked: true }) };
+  };
 }
 
 /** The user's current certificate. */
@@ -150,10 +159,17 @@ function invitationOf(found: InvitationWithId | undefined, now: Date): Invitatio
   return { state: isPending(found, now) ? state : 'ended', ends };
 }
 
-function certificateWords(validUntil: string | undefined, invitation: Invitation | undefined, now: Date): string {
+interface Certification {
+  readonly validUntil: string | undefined;
+  readonly revoked?: boolean;
+  readonly invitation: Invitation | undefined;
+}
+
+function certificateWords({ validUntil, revoked, invitation }: Certification, now: Date): string {
   const left = validUntil === undefined ? -1 : daysLeft({ notAfter: new Date(validUntil) }, now);
+  if (left >= 0 && invitation?.state === 'open') return `${daysWords(left)}; invited again`;
   if (invitation !== undefined && (left < 0 || invitation.state !== 'ended')) return invitationWords[invitation.state];
-  return validUntil === undefined ? 'none' : daysWords(left);
+  return validUntil === undefined ? (revoked ? 'revoked' : 'none') : daysWords(left);
 }
 
 const daysWords = (left: number): string => (left < 0 ? 'expired' : `${pluralize(left, 'day')} left`);
@@ -168,14 +184,14 @@ function expiringOf({ expiring }: Options, now: Date): string | undefined {
 }
 
 export async function userShowCommand(context: Context, given: Options): Promise<void> {
-  const { terminal, dir, signal } = context;
+  const { terminal, dir } = context;
   const now = context.now();
   const plan = await readPlan(context);
   const view = await synchronizePortal(plan, dir, now);
-  const user =
-    listedUsers(plan, view, now).find((each) => each.name === given.name) ??
-    refuseUnknown(plan, view, String(given.name), context.flag);
-  const { name, roles, until, key, password } = user;
+  const users = [String(given.name)];
+  const report = await reportUsers(plan, context, view.history, await observeStore(plan, context, { users }), users);
+  const user = listedUsers(plan, report.users)[0] ?? refuseUnknown(plan, view, String(given.name), context.flag);
+  const { name, roles, key, password, failingSince } = user;
   const devices = view.devices.filter((each) => each.user === name);
   const certificates = await withDirLedger({ dir }, (ledger) =>
     [...ledger.select({ now, subject: name, profiles: ['client'] })].map((entry) => ({
@@ -185,15 +201,18 @@ export async function userShowCommand(context: Context, given: Options): Promise
     })),
   );
   const may = formatPermissions(
-    effectiveUserPermissions({ ...toUsersAndRoles(plan.access), users: new Map([[name, roles]]) }, name),
+    effectiveUserPermissions({ roles: report.roles, users: new Map([[name, roles]]) }, name),
   );
-  const live = await readLiveAccess(plan, dir, signal);
-  const store = 'unknown' in live ? { unknown: live.unknown } : (live.access.users.get(name) ?? 'not there');
-  if (given.json === true)
-    return terminal.json({ name, roles, until, key, password, may, certificates, devices, store });
-  terminal.result(`${terminal.paint('bold', quoteIfNeeded(name))}: ${rolesText(user) || 'no role'}`);
+  const store = report.unknown === undefined ? (report.held.get(name) ?? 'not there') : { unknown: report.unknown };
+  if (given.json === true) return terminal.json({ ...user, may, certificates, devices, store });
+  terminal.result(
+    `${terminal.paint('bold', quoteIfNeeded(name))}: ${rolesText(user, report.unknown === undefined) || 'no role'}`,
+  );
   for (const line of may.length === 0 ? ['no permissions'] : may) terminal.result(`  ${line}`);
-  terminal.result(`  private key: ${key === 'here' ? 'in the client kit' : 'kept by the user'}`);
+  if (key === 'unknown') terminal.result('  not in the plan');
+  else terminal.result(`  private key: ${key === 'here' ? 'in the client kit' : 'kept by the user'}`);
+  if (failingSince !== undefined)
+    terminal.result(`  the checks with the provider have failed since ${formatTimestamp(failingSince)} UTC`);
   if (password) terminal.result('  can also sign in with a password');
   for (const { id, name: device = 'unnamed', state, renewed } of devices)
     terminal.result(
@@ -204,7 +223,7 @@ export async function userShowCommand(context: Context, given: Options): Promise
     (each) => devices.length === 0 || each.state === 'issued',
   ))
     terminal.result(`  certificate ${serial}: ${state === 'issued' ? 'valid' : state}, expires ${validUntil}`);
-  terminal.result(`  ${storeWords(store, roles)}`);
+  terminal.result(`  ${storeWords(store, user)}`);
 }
 
 /** @throws WizardError `answer-refused` */
@@ -216,12 +235,11 @@ function refuseUnknown(plan: Plan, { history }: PortalView, name: string, flag: 
   );
 }
 
-function storeWords(
-  store: readonly string[] | 'not there' | { readonly unknown: string },
-  roles: readonly string[],
-): string {
+function storeWords(store: readonly string[] | 'not there' | { readonly unknown: string }, user: ListedUser): string {
   if (store === 'not there') return 'store: missing, quorate access apply adds the user';
   if ('unknown' in store) return `store: not checked, ${store.unknown}`;
-  if ([...store].sort().join() === [...roles].sort().join()) return 'store: up to date';
+  const differs = ({ source, state }: RoleReport): boolean =>
+    state === 'overdue' || state === 'pending' || (source === 'store' && user.owner !== 'store');
+  if (!user.grants.some(differs)) return 'store: up to date';
   return `store: other roles (${store.map(quoteIfNeeded).join(', ') || 'none'}), quorate access apply corrects them`;
 }

@@ -29,7 +29,7 @@ export function formatNames(names: readonly string[]): string {
 export async function reconcileUsersAndReport(context: Context, plan: Plan): Promise<UserReconcileResult> {
   const { terminal, flag } = context;
   const result = await reconcileUsers(userJob(context, plan));
-  const { groupRoles, list } = result;
+  const { list } = result;
   const say = (names: readonly string[], line: (names: string) => string): void => {
     if (names.length > 0) terminal.say(line(formatNames(names)));
   };
@@ -47,17 +47,17 @@ export async function reconcileUsersAndReport(context: Context, plan: Plan): Pro
     result.unknownToPortal,
     (names) => `the portal can't renew the certificates of ${names}; for each: quorate invite NAME${flag}`,
   );
-  say(result.grants.reconciled, (names) => `restored the approved roles of: ${names}`);
-  for (const { user, role = '' } of result.grants.expired)
+  say(result.caughtUp, (names) => `restored the roles that the history has for: ${names}`);
+  for (const { user, role = '' } of result.expired)
     terminal.say(`revoked role ${quoteIfNeeded(role)} from user ${quoteIfNeeded(user)}: its end date has passed`);
   say(result.signedOut, (names) => `signed-in users are missing in the store, and have to sign in again: ${names}`);
-  for (const { name, roles } of groupRoles.changed)
+  for (const { name, roles } of result.groupRoles)
     terminal.say(`the groups of ${quoteIfNeeded(name)} now give the roles ${roles.join(', ') || '(none)'}`);
   say(
-    groupRoles.uncertain,
+    result.unknownGroups,
     (names) => `portal.signIn.roles applies fully to these users only from their next renewal: ${names}`,
   );
-  if (groupRoles.unapplied) terminal.warn(`the changes to portal.signIn are not in force yet: quorate apply${flag}`);
+  if (result.signInUnapplied) terminal.warn(`the changes to portal.signIn are not in force yet: quorate apply${flag}`);
   else if (result.signInOutdated) {
     const remedy =
       plan.portal?.member === undefined

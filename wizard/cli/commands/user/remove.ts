@@ -5,7 +5,7 @@ import { WizardError } from '../../../errors.js';
 import { certificatesIssuedTo, validUserCertificates } from '../../../operations/users/certificates.js';
 import { describeLease, formatLeaseId } from '../../../operations/users/leases.js';
 import { removeUser, type UserRemoval } from '../../../operations/users/remove.js';
-import { rootUserAndRole, usersOf } from '../../../plan/plan.js';
+import { kitUsersOf, rootUserAndRole, usersOf } from '../../../plan/plan.js';
 import { userNameRule } from '../../../plan/rules.js';
 import { synchronizePortal } from '../../../portal/records/synchronize.js';
 import { runtimeFor } from '../../../runtime/runtimes.js';
@@ -35,7 +35,7 @@ export async function userRemoveCommand(context: Context, given: Options): Promi
   const finding = userNameRule(name);
   if (finding !== undefined) throw usageError(finding.what);
   const user = { name, plan };
-  const { store: records } = await synchronizePortal(plan, dir, now);
+  const { store: records, history } = await synchronizePortal(plan, dir, now);
   const hasLedger = !(await needsCaImport(plan, dir));
   const { length: certificates } = hasLedger
     ? await withDirLedger({ dir }, (ledger) => validUserCertificates(ledger, user, now))
@@ -61,12 +61,22 @@ export async function userRemoveCommand(context: Context, given: Options): Promi
   const { admittedBy, complete } = removal;
   if (given.json === true)
     terminal.json({ ...result, leases: leases.map(leaseJson), leasesUnseen, leasesError, admittedBy });
-  else for (const line of await lines(name, dir, removal)) terminal.say(line);
+  else {
+    if (store === 'removed' && admittedBy.length === 0)
+      terminal.summarize(`removed ${name}, and revoked ${pluralize(revoked.length, 'certificate')}`);
+    (store === 'removed' ? terminal.detail : terminal.say)(
+      revoked.length === 0 ? 'no valid certificate to revoke' : `revoked ${revoked.join(', ')}`,
+    );
+    for (const line of await lines(name, dir, removal)) terminal.say(line);
+  }
   if (leasesError !== undefined) {
     terminal.warn(`leases of ${name} may remain, but could not be listed: ${leasesError}`);
     terminal.hint('etcdctl lease list shows all leases');
   }
-  if (!complete) terminal.warn(portalUnreachableWarning(context.flag));
+  const hadOnlyKit =
+    kitUsersOf(plan).some((each) => each.name === name) &&
+    !history.some((each) => each.user === name && each.kind === 'invited');
+  if (!complete && !hadOnlyKit) terminal.warn(portalUnreachableWarning(context.flag));
   if (admittedBy.length > 0) {
     const where = `auth is disabled, and the revocation list is not in force on ${admittedBy.join(', ')}`;
     terminal.warn(`the access of ${name} has not ended: ${where}`);
@@ -99,12 +109,11 @@ const leasesShown = 20;
 async function lines(
   name: string,
   dir: string,
-  { revoked, listed, delivered, store, signedIn, watchesEnded, kit, leases, leasesUnseen, plan }: UserRemoval,
+  { listed, delivered, store, signedIn, watchesEnded, kit, leases, leasesUnseen, plan }: UserRemoval,
 ): Promise<string[]> {
   return [
-    revoked.length === 0 ? 'no valid certificate to revoke' : `revoked ${revoked.join(', ')}`,
     ...(await describeCrlDistribution(plan, dir, { listed, delivered })),
-    store === 'removed' ? removedWords(name, watchesEnded, await runtimeFor(plan).isManaged(dir)) : '',
+    store === 'removed' ? removedWords(name, watchesEnded, await runtimeFor(plan).driver.isManaged(dir)) : '',
     signedIn
       ? `${name} can sign in again while they are in a group of portal.signIn.roles; portal.signIn.blocked in the plan prevents that`
       : '',

@@ -66,7 +66,9 @@ async function renewHere(context: Context, folder: string, portal: PortalAddress
   for (;;) {
     if (!watch || (await renewalTimeOf(folder)) <= now()) {
       try {
-        terminal.say(`${folder} is valid until ${(await renewKit(folder, portal)).toISOString()}`);
+        const { notAfter, access } = await renewKit(folder, portal);
+        terminal.done(`${folder} is valid until ${notAfter.toISOString()}`);
+        for (const line of access) terminal.say(`  ${line.replace(/\p{C}/gu, '')}`);
         await runReloadCommand(folder);
       } catch (error) {
         // Retry while the portal is down, but fail immediately if the user was removed.

@@ -1,9 +1,8 @@
 // An OpenID Connect provider. Only a portal whose plan has `signIn` loads this file, with its library.
 
 import * as oidc from 'openid-client';
-import { asRecord } from '../../../input.js';
 import type { SignInSettings } from '../../../plan/plan.js';
-import { type ProviderFetch, providerFetch } from '../provider-fetch.js';
+import { providerFetch } from '../provider-fetch.js';
 import { noAccessError, type OidcAccount } from './account.js';
 import { describeProviderError, isTokenRejected, providerFailedError, withUserErrors } from './provider-errors.js';
 
@@ -42,22 +41,6 @@ const basicAuthentication =
     headers.set('authorization', `Basic ${Buffer.from(credentials).toString('base64')}`);
   };
 
-/** Google calls the address of a device sign-in `verification_url`, as a draft of RFC 8628 did. */
-const withVerificationUri =
-  (fetch: ProviderFetch): ProviderFetch =>
-  async (url, init) => {
-    const response = await fetch(url, init);
-    const body = asRecord(
-      await response
-        .clone()
-        .json()
-        .catch(() => undefined),
-    );
-    return response.ok && 'verification_url' in body
-      ? Response.json({ verification_uri: body.verification_url, ...body })
-      : response;
-  };
-
 async function pkce() {
   const verifier = oidc.randomPKCECodeVerifier();
   return {
@@ -75,10 +58,12 @@ export class OidcProvider {
     this.#options = options;
   }
 
-  /** Reads the provider's metadata. @returns the scopes that are requested, and whether it has the device flow */
+  /** Reads the provider's metadata. @returns the scopes that are requested, and whether its device flow is used */
   async discover(): Promise<{ readonly scope: string; readonly hasDeviceFlow: boolean }> {
     const configuration = await this.#configured();
-    const hasDeviceFlow = configuration.serverMetadata().device_authorization_endpoint !== undefined;
+    // Entra ID allows it only for clients without a secret, and says so only after the user has signed in.
+    const hasDeviceFlow =
+      this.#options.secret === undefined && configuration.serverMetadata().device_authorization_endpoint !== undefined;
     return { scope: this.#scopeOf(configuration), hasDeviceFlow };
   }
 
@@ -162,7 +147,7 @@ export class OidcProvider {
     const { settings, secret, ca } = this.#options;
     const { issuer, clientId, clientAuth, proxy } = settings;
     const withSecret = clientAuth === 'post' ? oidc.ClientSecretPost : basicAuthentication;
-    const options = { timeout: timeoutSeconds, [oidc.customFetch]: withVerificationUri(providerFetch(ca, proxy)) };
+    const options = { timeout: timeoutSeconds, [oidc.customFetch]: providerFetch(ca, proxy) };
     this.#configuration ??= oidc
       .discovery(
         new URL(issuer),

@@ -1,19 +1,12 @@
 import { dayMs } from '#pki';
+import { afterFailedCheck } from '../../../access/desired/sign-in.js';
 import { WizardError } from '../../../errors.js';
 import type { SignInSettings } from '../../../plan/plan.js';
 import { defaultCheckMinutes } from '../../../plan/values.js';
+import { formatTimestamp } from '../../../shown.js';
 import { generateInvitationCode, hashCode } from '../../codes.js';
 import type { PortalContext } from '../../context.js';
-import {
-  accountKey,
-  findPortalUser,
-  isFromAccessRequest,
-  isSameIssuer,
-  listPortalUsers,
-  type PortalUser,
-  rolesOfGroups,
-  savePortalUser,
-} from '../../records/people.js';
+import { accountKey, isFromAccessRequest, isSameIssuer, type PortalUser, rolesOfGroups } from '../../records/people.js';
 import { timeAfterRemoval } from '../../records/revocations.js';
 import { type Admission, admit, type EnrolmentMethod } from '../method.js';
 import {
@@ -30,6 +23,8 @@ import { applyRoles, resolveAccountUser } from './users.js';
 
 /** Spreads the checks after a start over some minutes. */
 const maxChecksPerRound = 200;
+/** Ends a round during an outage, in which each check may wait for its timeout. */
+const maxFailuresInARow = 5;
 
 /** Admits users of an OIDC provider with the roles that their groups give, and keeps these up to date. */
 export class SignInMethod implements EnrolmentMethod<OidcAccount> {
@@ -40,6 +35,9 @@ export class SignInMethod implements EnrolmentMethod<OidcAccount> {
   /** The latest pending refresh of each user. */
   readonly #refreshes = new Map<string, Promise<void>>();
   readonly #checkedAt = new Map<string, number>();
+  #successes = 0;
+  /** The value of `#successes` at each user's last failed check. */
+  readonly #successesAtFailure = new Map<string, number>();
 
   /** Create a new instance whenever the settings change. */
   constructor(context: PortalContext, settings: SignInSettings) {
@@ -63,13 +61,23 @@ export class SignInMethod implements EnrolmentMethod<OidcAccount> {
     const [context, settings] = [this.#context, this.#settings];
     const { subject, refreshToken } = account;
     const name = await resolveAccountUser(context, settings, account);
-    const known = await findPortalUser((await context.connection()).store, name);
+    const known = await context.accounts.find(name);
     const told = groupsFromClaims(account, settings, known?.groupsFrom);
     if ('unknown' in told) throw noAccessError(`the groups of ${name} are unknown: ${told.unknown}`);
     const { groups, from: groupsFrom } = told;
     const roles = rolesOfGroups(name, groups, settings);
     const at = timeAfterRemoval(name, await context.register.revocations(), context.now());
-    const person = { name, issuer: settings.issuer, subject, at, roles, groups: [...groups], groupsFrom, refreshToken };
+    const person = {
+      name,
+      issuer: settings.issuer,
+      subject,
+      at,
+      roles,
+      groups: [...groups],
+      groupsFrom,
+      refreshToken,
+      version: known?.version,
+    };
     // Record a user without roles only if a record already exists.
     if (roles.length > 0 || known !== undefined) await applyRoles(context, person);
     if (roles.length === 0) {
@@ -99,50 +107,100 @@ export class SignInMethod implements EnrolmentMethod<OidcAccount> {
    * may work only once.
    * @throws WizardError `signed-out`, `not-running`
    */
-  async refresh(name: string): Promise<void> {
+  refresh(name: string): Promise<void> {
+    return this.#inTurn(name, () => this.#refresh(name));
+  }
+
+  async #inTurn(name: string, work: () => Promise<void>): Promise<void> {
     const last = this.#refreshes.get(name) ?? Promise.resolve();
-    const turn = last.catch(() => {}).then(() => this.#refresh(name));
+    const turn = last.catch(() => {}).then(work);
     this.#refreshes.set(name, turn);
     await turn.finally(() => {
       if (this.#refreshes.get(name) === turn) this.#refreshes.delete(name);
     });
   }
 
-  /** Finds the users who have left, without waiting for them to renew. @throws the last failure of the provider */
+  get #checkMinutes(): number {
+    return this.#settings.checkMinutes ?? defaultCheckMinutes;
+  }
+
+  /** Finds the users who have left, without waiting for them to renew. @throws ClusterError */
   async checkUsers(): Promise<void> {
     const now = this.#context.now().getTime();
-    const intervalMs = (this.#settings.checkMinutes ?? defaultCheckMinutes) * 60_000;
-    const lastOf = ({ name, at }: PortalUser): number => Math.max(Date.parse(at), this.#checkedAt.get(name) ?? 0);
-    const due = (await listPortalUsers((await this.#context.connection()).store))
-      .filter((person) => !isFromAccessRequest(person) && person.roles.length > 0 && lastOf(person) + intervalMs <= now)
+    const lastOf = ({ name, at, isStale }: PortalUser): number =>
+      isStale === true ? 0 : Math.max(Date.parse(at), this.#checkedAt.get(name) ?? 0);
+    const due = (await this.#context.accounts.list())
+      .filter((person) => !isFromAccessRequest(person) && person.roles.length > 0)
+      .filter((person) => lastOf(person) + this.#checkMinutes * 60_000 <= now)
       .sort((a, b) => lastOf(a) - lastOf(b));
+    let failures = 0;
     for (const { name } of due.slice(0, maxChecksPerRound)) {
       // Also after a failure, so that one account can't hold up the others.
       this.#checkedAt.set(name, now);
-      await this.refresh(name).catch((error: unknown) => {
-        if (!(error instanceof WizardError && error.code === 'signed-out')) throw error;
-      });
+      failures = (await this.#check(name)) ? 0 : failures + 1;
+      if (failures === maxFailuresInARow) return;
     }
+  }
+
+  /** @returns false if the provider has failed */
+  async #check(name: string): Promise<boolean> {
+    try {
+      await this.refresh(name);
+    } catch (error) {
+      if (!(error instanceof WizardError)) throw error;
+      if (error.code === 'signed-out') return true;
+      this.#context.log('check failed', { name, reason: error.details.reason ?? error.message });
+      if (error.code !== 'not-running') return true;
+      await this.#inTurn(name, () => this.#countFailure(name));
+      return false;
+    }
+    return true;
+  }
+
+  async #countFailure(name: string): Promise<void> {
+    const { accounts, now } = this.#context;
+    const person = await accounts.find(name);
+    if (person === undefined) return;
+    const hasOtherSucceeded = this.#successes > (this.#successesAtFailure.get(name) ?? this.#successes);
+    this.#successesAtFailure.set(name, this.#successes);
+    const { failing, isSuspended } = afterFailedCheck(person, {
+      hasOtherSucceeded,
+      checkMinutes: this.#checkMinutes,
+      now: now(),
+    });
+    if (!isSuspended) return accounts.save({ ...person, isStale: undefined, failing });
+    await this.#revokeRoles(
+      person,
+      `suspended: the checks of ${name} have failed since ${formatTimestamp(failing.since)} UTC, while those of others succeed`,
+    );
   }
 
   async #refresh(name: string): Promise<void> {
     const [context, settings] = [this.#context, this.#settings];
-    const { store } = await context.connection();
-    const person = await findPortalUser(store, name);
-    if (person === undefined) throw signedOutError(`${name} was removed`);
+    const { accounts } = context;
+    const found = await accounts.find(name);
+    if (found === undefined) throw signedOutError(`${name} was removed`);
+    const { isStale, ...person } = found;
     const { maxDays = Number.POSITIVE_INFINITY } = settings;
     if (Date.parse(person.at) + maxDays * dayMs < context.now().getTime())
       return this.#end(person, `${name} has not signed in for ${maxDays} days`);
-    if (person.refreshToken === undefined) throw signedOutError(`there is no refresh token of ${name}`);
-    if (!isSameIssuer(person.issuer, settings.issuer)) throw signedOutError(`${name} signed in at ${person.issuer}`);
+    if (person.refreshToken === undefined || !isSameIssuer(person.issuer, settings.issuer)) {
+      // Without the journal, nothing tells whether the user left after the snapshot.
+      if (isStale === true) return this.#end(person, `${name} can't be checked after a restore`);
+      throw signedOutError(
+        person.refreshToken === undefined
+          ? `there is no refresh token of ${name}`
+          : `${name} signed in at ${person.issuer}`,
+      );
+    }
     // The user may be removed, or sign in again, while the provider is asked.
-    let current = person;
+    let current: PortalUser = person;
     const isUnchanged = async (): Promise<boolean> =>
-      (await findPortalUser(store, name))?.refreshToken === current.refreshToken;
+      (await accounts.find(name))?.refreshToken === current.refreshToken;
     const account = await this.provider.refresh(person.subject, person.refreshToken, async (refreshToken) => {
       if (!(await isUnchanged())) return;
       current = { ...person, refreshToken };
-      await savePortalUser(store, current);
+      await accounts.save(current);
     });
     if (!(await isUnchanged())) return this.#refresh(name);
     if (account === undefined) return this.#end(current, `${name} was disabled or signed out`);
@@ -155,21 +213,29 @@ export class SignInMethod implements EnrolmentMethod<OidcAccount> {
           hint: 'try again in a moment',
         });
       if (person.roles.length === 0) throw signedOutError(reason);
+      await accounts.save({ ...current, failing: undefined });
       return context.log('kept roles', { name, reason });
     }
+    this.#successes += 1;
     const roles = rolesOfGroups(name, told.groups, settings);
-    const next = { ...current, groups: [...told.groups], groupsFrom: told.from ?? person.groupsFrom };
+    const next = {
+      ...current,
+      failing: undefined,
+      groups: [...told.groups],
+      groupsFrom: told.from ?? person.groupsFrom,
+    };
     if (roles.length === 0) return this.#end(next, explainMissingRoles(name, told.groups, settings), next.groups);
     await applyRoles(context, { ...next, roles });
   }
 
-  /**
-   * Revokes the user's roles. The refresh token is kept, so that a retry has the same result and completes an
-   * interrupted run.
-   */
-  async #end(person: PortalUser, reason: string, groups: string[] = []): Promise<never> {
-    await applyRoles(this.#context, { ...person, roles: [], groups }, reason);
-    if (person.roles.length > 0) this.#context.log('lost access', { name: person.name, had: person.roles, reason });
+  async #end(person: PortalUser, reason: string, groups?: string[]): Promise<never> {
+    await this.#revokeRoles(person, reason, groups);
     throw signedOutError(reason);
+  }
+
+  /** The refresh token is kept, so that a retry has the same result, and a suspended user can renew once the provider accepts it. */
+  async #revokeRoles(person: PortalUser, reason: string, groups: string[] = []): Promise<void> {
+    await applyRoles(this.#context, { ...person, roles: [], groups, failing: undefined, isStale: undefined }, reason);
+    if (person.roles.length > 0) this.#context.log('lost access', { name: person.name, had: person.roles, reason });
   }
 }

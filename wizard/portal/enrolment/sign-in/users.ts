@@ -1,23 +1,17 @@
 // SSO users in the store: which account owns which name, and their roles.
 
 import { isDeepStrictEqual } from 'node:util';
-import { ClusterError } from '#cluster';
-import type { NewAccessEvent } from '../../../access/history/events.js';
-import { approvedUsers } from '../../../access/history/grants.js';
-import { reconcileRoles } from '../../../access/reconcile.js';
-import { rootUserAndRole, type SignInSettings } from '../../../plan/plan.js';
+import { desiredAccess, existsAmong } from '../../../access/desired/desired.js';
+import { groupRoleEvents, signInAuthor } from '../../../access/desired/sign-in.js';
+import { isAfterRemoval, resolveUser } from '../../../access/desired/user.js';
+import { publishEndDatesFromPortal } from '../../../access/end-dates.js';
+import { accessLog } from '../../../access/history/log.js';
+import { readAccessFacts, syncAccess } from '../../../access/sync.js';
+import type { SignInSettings } from '../../../plan/plan.js';
 import type { PortalContext } from '../../context.js';
 import { checkNameIsFree, nameTakenError } from '../../records/names.js';
-import {
-  accountKey,
-  findPortalUser,
-  isSameIssuer,
-  listPortalUsers,
-  type PortalUser,
-  savePortalUser,
-} from '../../records/people.js';
-import { storeCallOptions } from '../../records/sealed.js';
-import { noAccessError, type OidcAccount, userNameFromClaims } from './account.js';
+import { accountKey, isSameIssuer, type PortalUser } from '../../records/people.js';
+import { noAccessError, type OidcAccount, signedOutError, userNameFromClaims } from './account.js';
 
 /**
  * The user of an account. Only issuer and subject are stable (OpenID Connect Core 5.7), so a known account keeps its name.
@@ -28,11 +22,11 @@ export async function resolveAccountUser(
   settings: SignInSettings,
   account: OidcAccount,
 ): Promise<string> {
-  const { files, register, history } = context;
+  const { files, register, accounts } = context;
   const { store } = await context.connection();
   const { issuer, formerIssuers = [] } = settings;
   const { subject } = account;
-  const people = await listPortalUsers(store);
+  const people = await accounts.list();
   const known = people.find((each) => isSameIssuer(each.issuer, issuer) && each.subject === subject);
   if (known !== undefined) return known.name;
   const name = userNameFromClaims(account, files.settings);
@@ -42,52 +36,56 @@ export async function resolveAccountUser(
       return name;
     throw noAccessError(`${name} belongs to another account: quorate user remove ${name} frees the name`);
   }
-  if (files.settings.jobs?.some(({ user }) => user === name) || approvedUsers(history.events).has(name))
-    throw nameTakenError(name, `${name} is a user already`);
+  if (files.settings.jobs?.some(({ user }) => user === name)) throw nameTakenError(name, `${name} is a user already`);
+  const claim = await context.access.claimTo(name);
+  if (claim?.account === accountKey({ issuer, subject })) return name;
   // A restore or a key deletion may have removed a former user's record. Their certificates would authenticate as the
   // new user.
   const certificates = await register.validOf(name);
   if (certificates.some((each) => each.account !== accountKey({ issuer, subject })))
     throw noAccessError(`another user named ${name} has valid certificates: quorate user remove ${name} revokes them`);
-  const sources = history.openGrants.filter(({ user }) => user === name).map(({ source }) => source);
-  await checkNameIsFree(
-    store,
-    name,
-    certificates.length > 0 && sources.includes('sign-in') && !sources.includes('plan'),
-  );
+  const isUnlogged = claim?.owner === 'sign-in' && claim.account === undefined;
+  await checkNameIsFree(store, name, isUnlogged && certificates.length > 0);
+  // The store may lack a user after a restore.
+  if (claim !== undefined && !isUnlogged) throw nameTakenError(name, `${name} is a user already`);
   return name;
 }
 
 /**
- * Saves a portal user's record, and gives the user in the store exactly their roles. Safe to repeat.
+ * Saves an account, and gives its user the roles of their groups, besides those that they have requested. Safe to repeat.
  * @param reason for the history
+ * @throws WizardError `not-invited` if the store lacks a role, or the name has another owner
  */
-export async function applyRoles(context: PortalContext, person: PortalUser, reason?: string): Promise<void> {
-  const { store } = await context.connection();
-  const { name: user, roles } = person;
-  // Save the record first, so that the user is not mistaken for a plan user if the rest fails.
-  if (!isDeepStrictEqual(await findPortalUser(store, user), JSON.parse(JSON.stringify(person))))
-    await savePortalUser(store, person);
-  const { auth } = store.client;
-  await reconcileRoles(auth, user, () => roles, { create: true }).catch(async (error: unknown) => {
-    if (!(error instanceof ClusterError) || error.code !== 'role-not-found') throw error;
-    const existing = [rootUserAndRole, ...(await auth.roleList(storeCallOptions))];
-    throw noAccessError(
-      `the store lacks the role ${roles.find((role) => !existing.includes(role))}: quorate access apply adds it`,
-    );
+export function applyRoles(context: PortalContext, person: PortalUser, reason?: string): Promise<void> {
+  const { access, accounts } = context;
+  const { name } = person;
+  const filter = { level: 'exact', users: [name] } as const;
+  const decide = async (synchronizes: boolean) => {
+    const site = await access.site(synchronizes);
+    const facts = await readAccessFacts(site, { users: [name], roles: [] });
+    const exists = existsAmong(facts.store.roles);
+    const user = resolveUser(facts, name, exists);
+    if (user.claim !== undefined && user.claim.owner !== 'sign-in')
+      throw nameTakenError(name, `${name} is a user already`);
+    if (!isAfterRemoval(user.removal, person.at)) throw signedOutError(`${name} was removed`);
+    const events = groupRoleEvents(user, accountKey(person), person.roles.filter(exists), reason);
+    const { target, records } = desiredAccess(facts, filter);
+    const isDone = events.length === 0 && records.size === 0 && isDeepStrictEqual(target.users, facts.store.users);
+    return { site, events, isDone, missing: person.roles.find((role) => !exists(role)) };
+  };
+  return access.exclusively(async () => {
+    // Most calls change nothing, and then need not wait for the store's copy of the history.
+    const first = await decide(false);
+    const { site, events, isDone, missing } = first.isDone ? first : await decide(true);
+    await accounts.keep(person);
+    if (!isDone) {
+      // The hosts may still have an end date for one of these roles, such as that of a former user of the name.
+      await publishEndDatesFromPortal((await context.connection()).store, accessLog(await site.record(events)));
+      // An unreadable record, from before a new key, would keep the user from being changed.
+      await accounts.publish(name);
+      await syncAccess(await access.site(false), filter, { authorOf: () => signInAuthor });
+    }
+    await accounts.publish(name);
+    if (missing !== undefined) throw noAccessError(`the store lacks the role ${missing}: quorate access apply adds it`);
   });
-  const recorded = context.history.openGrants.filter((grant) => grant.user === user).map(({ role }) => role);
-  const event = (kind: 'granted' | 'revoked', role: string): NewAccessEvent => ({
-    kind,
-    user,
-    role,
-    by: 'single sign-on',
-    source: 'sign-in',
-    reason,
-  });
-  const events = [
-    ...recorded.filter((role) => !roles.includes(role)).map((role) => event('revoked', role)),
-    ...roles.filter((role) => !recorded.includes(role)).map((role) => event('granted', role)),
-  ];
-  await context.history.record(events, context.now());
 }

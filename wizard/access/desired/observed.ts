@@ -1,0 +1,69 @@
+// Keeps the log complete: compares it with the store, which may have been changed with etcdctl or by an interrupted command. Pure.
+
+import { hash } from 'node:crypto';
+import { type NewAccessEvent, unknownAuthor } from '../history/events.js';
+import type { RoleGrant } from '../history/grants.js';
+import { existsAmong } from './desired.js';
+import type { AccessFacts } from './facts.js';
+import { signInAuthor } from './sign-in.js';
+import { hasEnded, isAfterRemoval, type ResolvedUser, resolveUser } from './user.js';
+
+/** Several parties may record the same expiry, so its id is derived from the grant. */
+const expiryEvent = ({ user, role, from, until }: RoleGrant): NewAccessEvent => ({
+  id: hash('sha256', JSON.stringify([user, role, from]), 'base64url').slice(0, 16),
+  kind: 'expired',
+  user,
+  role,
+  until,
+  by: 'end date',
+});
+
+function losses(user: ResolvedUser, held: readonly string[], author: string, now: Date): NewAccessEvent[] {
+  return user.logged.open
+    .filter(({ role }) => !held.includes(role))
+    .flatMap((open) => {
+      const { role } = open;
+      const grant = user.grants.find((each) => each.role === role);
+      if (hasEnded(open, now) || (grant !== undefined && hasEnded(grant, now))) return expiryEvent(open);
+      // The store has yet to get this role.
+      if (grant !== undefined && user.isBehind) return [];
+      return { kind: 'revoked', user: user.name, role, by: grant === undefined ? author : unknownAuthor } as const;
+    });
+}
+
+function gains(
+  { name: user, grants, logged, removal }: ResolvedUser,
+  held: readonly string[],
+  author: string,
+): NewAccessEvent[] {
+  return held.flatMap((role): NewAccessEvent[] => {
+    const [open, grant] = [logged.open.find((each) => each.role === role), grants.find((each) => each.role === role)];
+    const event = { kind: 'granted', user, role } as const;
+    if (grant?.source === 'plan')
+      return open?.source === 'plan' && open.until === grant.until && isAfterRemoval(removal, open.from)
+        ? []
+        : [{ ...event, source: 'plan', by: author, until: grant.until }];
+    if (open !== undefined) return [];
+    return [
+      grant?.source === 'sign-in'
+        ? { ...event, source: 'sign-in', by: signInAuthor }
+        : { ...event, source: 'store', by: unknownAuthor },
+    ];
+  });
+}
+
+/**
+ * The events after which the log has the roles that these users hold.
+ * @param authorOf who made the changes that the plan explains
+ */
+export function observedEvents(
+  facts: AccessFacts,
+  names: readonly string[],
+  authorOf: (name: string) => string,
+): readonly NewAccessEvent[] {
+  const exists = existsAmong(facts.store.roles);
+  return names.flatMap((name) => {
+    const [user, held] = [resolveUser(facts, name, exists), facts.store.users.get(name) ?? []];
+    return [...losses(user, held, authorOf(name), facts.now), ...gains(user, held, authorOf(name))];
+  });
+}

@@ -1,0 +1,61 @@
+// The roles that the store should have. Pure.
+
+import { rootUserAndRole } from '../../plan/plan.js';
+import { coversPermissions, type Permission, toEffectivePermissions } from '../rights.js';
+import type { AccessFacts } from './facts.js';
+import type { AccessFilter } from './filter.js';
+
+const rangeOf = ({ key, end }: Permission): string => JSON.stringify([key, end]);
+
+function grantedDirectly(live: readonly Permission[], everDeclared: readonly Permission[]): readonly Permission[] {
+  const planned = new Map(everDeclared.map((permission) => [rangeOf(permission), permission]));
+  return live.filter((permission) => {
+    const once = planned.get(rangeOf(permission));
+    return (
+      once === undefined || !coversPermissions(toEffectivePermissions([once]), toEffectivePermissions([permission]))
+    );
+  });
+}
+
+/** The roles whose permissions a change of some users may add to. */
+export function rolesOfNamedUsers(
+  { plan }: Pick<AccessFacts, 'plan'>,
+  { level, users = [], roles }: AccessFilter,
+): string[] {
+  if (level !== 'add') return [];
+  const names = roles ?? users.flatMap((name) => plan?.users.get(name)?.roles ?? []);
+  return [...new Set(names)].filter((role) => role !== rootUserAndRole);
+}
+
+export function desiredRoles(facts: AccessFacts, filter: AccessFilter): Map<string, readonly Permission[]> {
+  const { plan, store, log } = facts;
+  const { level } = filter;
+  const roles = new Map(store.roles);
+  if (plan === undefined || level === 'decisions') return roles;
+  const liveOf = (name: string): readonly Permission[] => store.roles.get(name) ?? [];
+  if (filter.users !== undefined) {
+    for (const name of rolesOfNamedUsers(facts, filter)) {
+      const declared = plan.roles.get(name);
+      if (declared !== undefined) roles.set(name, [...liveOf(name), ...declared]);
+    }
+    return roles;
+  }
+  for (const name of store.roles.keys())
+    if (level === 'prune' || (level === 'restored' && log.removedRoles.has(name))) roles.delete(name);
+  for (const [name, declared] of plan.roles) {
+    const direct = level === 'update' ? grantedDirectly(liveOf(name), plan.everDeclared?.roles.get(name) ?? []) : [];
+    roles.set(name, [...declared, ...direct]);
+  }
+  return roles.set(rootUserAndRole, liveOf(rootUserAndRole));
+}
+
+/** Roles that have left the plan without an event, such as under an earlier release, and that no user has. */
+export function abandonedRoles(
+  { plan, store }: AccessFacts,
+  users: ReadonlyMap<string, readonly string[]>,
+): readonly string[] {
+  const held = new Set([...users.values()].flat());
+  return [...store.roles.keys()].filter(
+    (role) => plan?.everDeclared?.roles.has(role) === true && !plan.roles.has(role) && !held.has(role),
+  );
+}

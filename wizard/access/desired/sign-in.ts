@@ -1,0 +1,98 @@
+// Decisions about users of single sign-on. Pure.
+
+import type { SignInSettings } from '../../plan/plan.js';
+import { accountKey, type PortalUser, rolesOfGroups } from '../../portal/records/people.js';
+import type { NewAccessEvent } from '../history/events.js';
+import { unloggedUser } from '../history/log.js';
+import type { AccessFacts } from './facts.js';
+import { isAfterRemoval, type ResolvedUser, resolveUser } from './user.js';
+
+export const signInAuthor = 'single sign-on';
+
+/**
+ * The events that give a user exactly these roles through their groups. A user who gets none also loses the roles that they requested.
+ * @param account identifies the user from now on
+ */
+export function groupRoleEvents(
+  { name: user, claim, logged }: Pick<ResolvedUser, 'name' | 'claim' | 'logged'>,
+  account: string | undefined,
+  roles: readonly string[],
+  reason?: string,
+): readonly NewAccessEvent[] {
+  const common = { user, by: signInAuthor, source: 'sign-in', reason } as const;
+  const isFormer = claim === undefined;
+  const lost = logged.open.filter(
+    ({ role, source }) => isFormer || roles.length === 0 || (source === 'sign-in' && !roles.includes(role)),
+  );
+  const isHeld = (role: string): boolean =>
+    !isFormer && logged.open.some((grant) => grant.role === role && grant.source === 'sign-in');
+  return [
+    ...lost.map(({ role }) => ({ ...common, kind: 'revoked', role }) as const),
+    ...(claim?.account === account ? [] : [{ user, by: signInAuthor, kind: 'signed-in', account } as const]),
+    ...roles.filter((role) => !isHeld(role)).map((role) => ({ ...common, kind: 'granted', role, account }) as const),
+  ];
+}
+
+/** The roles of a user's last known groups. If these are unknown, the user only loses roles that no group gives. */
+export function rolesOfRecord(
+  { name, groups, roles }: PortalUser,
+  settings: Pick<SignInSettings, 'roles' | 'blocked'>,
+): readonly string[] {
+  if (groups !== undefined || settings.blocked?.includes(name)) return rolesOfGroups(name, groups ?? [], settings);
+  const offered = new Set(Object.values(settings.roles).flat());
+  return roles.filter((role) => offered.has(role));
+}
+
+const suspendAfterMinutes = 24 * 60;
+const minStrikes = 3;
+
+/**
+ * Counts a failed check. Some providers answer with a server error for a deleted account, which differs from an outage only in that
+ * the checks of other users succeed.
+ * @param hasOtherSucceeded whether another user's check has succeeded since this user's previous one
+ */
+export function afterFailedCheck(
+  { failing }: Pick<PortalUser, 'failing'>,
+  { hasOtherSucceeded, checkMinutes, now }: { hasOtherSucceeded: boolean; checkMinutes: number; now: Date },
+): { readonly failing: NonNullable<PortalUser['failing']>; readonly isSuspended: boolean } {
+  // The first failure may be the start of an outage.
+  const strikes = failing === undefined ? 0 : failing.strikes + (hasOtherSucceeded ? 1 : 0);
+  return {
+    failing: { since: failing?.since ?? now.toISOString(), strikes },
+    isSuspended: strikes >= minStrikes && strikes * checkMinutes >= suspendAfterMinutes,
+  };
+}
+
+/**
+ * Chooses between a user's record in the store and the account in the portal's journal.
+ * @returns it with the roles that the log has
+ */
+export function newestAccount(
+  { log, removals }: Pick<AccessFacts, 'log' | 'removals'>,
+  stored: PortalUser | undefined,
+  kept: PortalUser | undefined,
+): PortalUser | undefined {
+  const name = (stored ?? kept)?.name ?? '';
+  const { claim, open } = log.users.get(name) ?? unloggedUser;
+  const storedKey = stored && accountKey(stored);
+  const owner = claim?.account ?? (claim?.owner === 'plan' ? undefined : storedKey);
+  const isUsable = kept !== undefined && accountKey(kept) === owner && isAfterRemoval(removals.get(name), kept.at);
+  const newest = isUsable && (storedKey !== owner || (stored?.version ?? 0) <= (kept.version ?? 0)) ? kept : stored;
+  if (newest === undefined) return undefined;
+  if (claim?.account !== accountKey(newest)) return { ...newest, roles: stored?.roles ?? [] };
+  return { ...newest, roles: open.flatMap(({ role, source }) => (source === 'sign-in' ? role : [])).sort() };
+}
+
+/** Logs the accounts that a portal before 0.3.0 has only recorded in the store. Roles that the log has ended stay ended. */
+export function adoptionEvents(facts: AccessFacts): readonly NewAccessEvent[] {
+  return [...(facts.records?.keys() ?? [])].flatMap((name) => {
+    const user = resolveUser(facts, name, () => true);
+    const { claim, record, logged } = user;
+    if (claim?.owner !== 'sign-in' || claim.account !== undefined || record === undefined) return [];
+    return groupRoleEvents(
+      user,
+      accountKey(record),
+      record.roles.filter((role) => !logged.ended.has(role)),
+    );
+  });
+}

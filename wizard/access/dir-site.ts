@@ -1,0 +1,69 @@
+// Access as DIR knows it.
+
+import type { EtcdClient } from '#cluster';
+import type { Plan } from '../plan/plan.js';
+import { withExistingPortal } from '../portal/records/existing-portal.js';
+import { eventsOnlyInStore } from '../portal/records/history.js';
+import { readRoster } from '../portal/records/roster.js';
+import { openPortalStore, synchronizeHistory } from '../portal/records/synchronize.js';
+import { type AccessFacts, type Authorities, byName, planFacts } from './desired/facts.js';
+import { type AccessHistory, mergeHistories } from './history/events.js';
+import { openHistoryFile } from './history/file.js';
+import { accessLog } from './history/log.js';
+import { type AccessSite, readAccessFacts } from './sync.js';
+
+export interface DirSiteOptions {
+  readonly plan: Plan;
+  readonly dir: string;
+  readonly signal: AbortSignal;
+  readonly now?: Date;
+  /** Which copies of the history are read besides DIR's. `all` also updates them; the others change nothing. */
+  readonly copies: 'none' | 'store' | 'all';
+  /** Replaces what is read from DIR. */
+  readonly override?: Partial<Authorities>;
+}
+
+/** What DIR knows without the store. @throws WizardError `files-refused` */
+export async function readAuthorities(
+  plan: Plan,
+  dir: string,
+  history: AccessHistory,
+  now: Date,
+): Promise<Authorities> {
+  const { removed } = await readRoster(plan, dir, now);
+  return { plan: planFacts(plan.access), log: accessLog(history), isLogCurrent: false, removals: byName(removed) };
+}
+
+export async function openDirSite(client: EtcdClient, options: DirSiteOptions): Promise<AccessSite> {
+  const { dir, signal, copies, override, now = new Date() } = options;
+  const plan = await withExistingPortal(options.plan, dir);
+  const [store, file] = [await openPortalStore(client, plan, dir), openHistoryFile(dir)];
+  const readHistory = async (): Promise<{ history: AccessHistory; hasJournal?: boolean }> => {
+    if (copies === 'all') return synchronizeHistory(plan, dir);
+    const own = await file.read();
+    const stored = copies === 'store' && store !== undefined ? await eventsOnlyInStore(store, own) : [];
+    return { history: stored.length === 0 ? own : mergeHistories(own, stored) };
+  };
+  return {
+    client,
+    store,
+    now,
+    signal,
+    async read() {
+      const { history, hasJournal = false } = await readHistory();
+      return { ...(await readAuthorities(plan, dir, history, now)), isLogCurrent: hasJournal, ...override };
+    },
+    async record(events) {
+      await file.record(events, now);
+      return (await synchronizeHistory(plan, dir)).history;
+    },
+  };
+}
+
+/** Reads the store and DIR, and changes neither. @throws ClusterError · WizardError `files-refused` */
+export const observeAccess = async (
+  client: EtcdClient,
+  plan: Plan,
+  dir: string,
+  signal: AbortSignal,
+): Promise<AccessFacts> => readAccessFacts(await openDirSite(client, { plan, dir, signal, copies: 'store' }));

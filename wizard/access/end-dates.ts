@@ -1,0 +1,101 @@
+// The grants with an end date, for the upkeep on the members' hosts, which has neither the plan nor the history. Each host has its
+// own copy in the store, encrypted so that a user who may write every key can't have roles revoked.
+
+import { createPrivateKey, hkdfSync } from 'node:crypto';
+import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import * as z from 'zod';
+import { type EtcdClient, keysWithPrefix } from '#cluster';
+import { readTextIfPresent } from '#pki';
+import { hasHostUpkeep, type Plan } from '../plan/plan.js';
+import { EncryptedStore, storeCallOptions } from '../portal/records/sealed.js';
+import { memberFolder, upkeepFiles } from '../workspace/layout.js';
+import { hasEnded } from './desired/user.js';
+import { type AccessHistory, eventSchema } from './history/events.js';
+import { type AccessLog, accessLog } from './history/log.js';
+import { type AccessStep, flattenPhases } from './steps.js';
+import { applyAccessChange, planAccessChange } from './sync.js';
+
+const prefix = '/quorate/access/end-dates/';
+/** Where the portal finds the hosts' keys. */
+const hostKeysRecord = '/quorate/portal/host-keys';
+/** The earliest ones, which stay well below the size limit of a request. */
+const maxGrants = 4_000;
+
+const [eventsSchema, keysSchema] = [z.array(eventSchema), z.array(z.base64())];
+
+/** @param privateKey of the host's upkeep, in PEM */
+const deriveHostKey = (privateKey: string): Buffer =>
+  Buffer.from(
+    hkdfSync('sha256', createPrivateKey(privateKey).export({ type: 'pkcs8', format: 'der' }), '', 'end dates', 32),
+  );
+
+/** The open grants with an end date, as events. Pure. */
+export const endDatesIn = ({ users }: AccessLog): AccessHistory =>
+  [...users.values()]
+    .flatMap(({ open }) => open.flatMap(({ until, ...grant }) => (until === undefined ? [] : { ...grant, until })))
+    .sort((a, b) => a.until.localeCompare(b.until))
+    .slice(0, maxGrants)
+    .map(({ user, role, from, until }, index) => ({
+      id: `${index}`,
+      at: from,
+      kind: 'granted',
+      user,
+      role,
+      until,
+      by: '',
+    }));
+
+async function publish(client: EtcdClient, keys: readonly string[], log: AccessLog): Promise<void> {
+  const events = endDatesIn(log);
+  const { kvs } = await client.range({ ...keysWithPrefix(prefix), keysOnly: true }, storeCallOptions);
+  const obsolete = new Set(kvs.map(({ key }) => Buffer.from(key).toString()));
+  for (const key of events.length === 0 ? [] : keys) {
+    const store = new EncryptedStore(client, Buffer.from(key, 'base64'));
+    const path = prefix + store.sealId;
+    obsolete.delete(path);
+    if (!isDeepStrictEqual((await store.get(path, eventsSchema))?.value, events)) await store.put(path, events);
+  }
+  for (const path of obsolete) await client.delete(path, storeCallOptions);
+}
+
+/** Does nothing without `upkeep.onHosts`. @param portal its records @throws ClusterError */
+export async function publishEndDatesFromDir(
+  { client, store: portal }: { readonly client: EtcdClient; readonly store: EncryptedStore | undefined },
+  plan: Plan,
+  dir: string,
+  log: AccessLog,
+): Promise<void> {
+  if (!hasHostUpkeep(plan)) return;
+  const files = await Promise.all(
+    plan.members.map(({ name }) => readTextIfPresent(join(dir, memberFolder(name), upkeepFiles.key))),
+  );
+  const keys = files.flatMap((pem) => (pem === undefined ? [] : deriveHostKey(pem).toString('base64')));
+  if (portal !== undefined && !isDeepStrictEqual((await portal.get(hostKeysRecord, keysSchema))?.value, keys))
+    await portal.put(hostKeysRecord, keys);
+  await publish(client, keys, log);
+}
+
+/** @throws ClusterError */
+export async function publishEndDatesFromPortal(store: EncryptedStore, log: AccessLog): Promise<void> {
+  const keys = await store.get(hostKeysRecord, keysSchema);
+  if (keys !== undefined) await publish(store.client, keys.value, log);
+}
+
+/** Revokes the roles whose end date has passed. DIR or the portal logs that later. @returns the steps @throws ClusterError */
+export async function enforceEndDates(
+  client: EtcdClient,
+  privateKey: string,
+  now: Date,
+  signal: AbortSignal,
+): Promise<readonly AccessStep[]> {
+  const store = new EncryptedStore(client, deriveHostKey(privateKey));
+  const events = (await store.get(prefix + store.sealId, eventsSchema))?.value ?? [];
+  const users = [...new Set(events.flatMap(({ user, until }) => (hasEnded({ until }, now) ? user : [])))];
+  if (users.length === 0) return [];
+  const known = { plan: undefined, log: accessLog(events), isLogCurrent: false, removals: new Map() };
+  const site = { client, store: undefined, now, signal, read: async () => known, record: async () => events };
+  const change = await planAccessChange(site, { level: 'decisions', users });
+  await applyAccessChange(site, change);
+  return flattenPhases(change.phases);
+}

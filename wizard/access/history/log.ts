@@ -1,0 +1,81 @@
+// What the history says about each user and role now. Pure.
+
+import type { AccessEvent, AccessHistory } from './events.js';
+import { grantsFromHistory, type RoleGrant } from './grants.js';
+
+/** What decides a user's roles: the plan, an approved access request, or single sign-on. */
+export type Owner = 'plan' | 'request' | 'sign-in';
+
+export interface Claim {
+  readonly owner: Owner;
+  readonly at: string;
+  /** The id of the approval, or the `accountKey` at the provider. Portals before 0.3.0 logged no accounts. */
+  readonly account?: string | undefined;
+}
+
+export interface LoggedUser {
+  /** The latest claim to the name. */
+  readonly claim: Claim | undefined;
+  /** A claim of the portal that the plan replaced without a removal, which releases before 0.3.0 allowed. */
+  readonly mergedClaim: Claim | undefined;
+  readonly open: readonly RoleGrant[];
+  /** The roles that the user had, and no longer has, with the source of the last grant. */
+  readonly ended: ReadonlyMap<string, string>;
+}
+
+export interface AccessLog {
+  readonly users: ReadonlyMap<string, LoggedUser>;
+  readonly removedRoles: ReadonlySet<string>;
+}
+
+export const unloggedUser: LoggedUser = { claim: undefined, mergedClaim: undefined, open: [], ended: new Map() };
+
+function claimAfter(before: Claim | undefined, event: AccessEvent): Claim | undefined {
+  const { id, at, kind, role, source, account } = event;
+  if (kind === 'removed') return undefined;
+  if (kind === 'approved' && role !== undefined) return { owner: 'request', at, account: id };
+  if (kind === 'signed-in') return { owner: 'sign-in', at, account };
+  if (source === 'plan') return { owner: 'plan', at };
+  const isFirstOfGroup = kind === 'granted' && source === 'sign-in' && before?.account === undefined;
+  return isFirstOfGroup && account === undefined ? { owner: 'sign-in', at } : before;
+}
+
+interface Draft {
+  claim: Claim | undefined;
+  mergedClaim: Claim | undefined;
+  readonly open: RoleGrant[];
+  readonly ended: Map<string, string>;
+}
+
+function summarize(history: AccessHistory): AccessLog {
+  const [users, removedRoles] = [new Map<string, Draft>(), new Set<string>()];
+  for (const event of history) {
+    const { kind, role = '' } = event;
+    if (kind === 'role-removed') {
+      removedRoles.add(role);
+      continue;
+    }
+    if (kind === 'granted') removedRoles.delete(role);
+    const user = users.get(event.user) ?? { claim: undefined, mergedClaim: undefined, open: [], ended: new Map() };
+    const claim = claimAfter(user.claim, event);
+    if (claim?.owner !== 'plan') user.mergedClaim = undefined;
+    else if (user.claim?.owner !== 'plan') user.mergedClaim = user.claim;
+    user.claim = claim;
+    users.set(event.user, user);
+  }
+  for (const grant of grantsFromHistory(history)) {
+    const user = users.get(grant.user);
+    user?.ended.delete(grant.role);
+    if (grant.to === undefined) user?.open.push(grant);
+    else user?.ended.set(grant.role, grant.source);
+  }
+  return { users, removedRoles };
+}
+
+const summaries = new WeakMap<AccessHistory, AccessLog>();
+
+export function accessLog(history: AccessHistory): AccessLog {
+  const log = summaries.get(history) ?? summarize(history);
+  summaries.set(history, log);
+  return log;
+}

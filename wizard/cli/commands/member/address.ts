@@ -1,0 +1,63 @@
+// A member's address, as it is typed on the command line.
+
+import { WizardError } from '../../../errors.js';
+import type { Member, NewMember, Plan } from '../../../plan/plan.js';
+import { addressFields, publicAddress } from '../../../plan/server-addresses.js';
+import { isLogin, parseServer } from '../../../plan/server-list.js';
+import { quoteValue } from '../../../shown.js';
+import { usageError } from '../../../usage.js';
+import { canDeployOverSsh } from '../../questions/last-steps.js';
+import { parseMemberLine } from '../../questions/member-line.js';
+import type { Context } from '../command.js';
+
+/** Logs in to USER@HOST, and chooses the member's address as the wizard does. @throws WizardError `host-failed`, `usage` */
+export async function memberOnServer(context: Context, plan: Plan, name: string, login: string): Promise<NewMember> {
+  if (!canDeployOverSsh(plan))
+    throw usageError(`members with run: ${plan.cluster.run} have no SSH login`, 'give only the address');
+  const { surveyServers } = await import('../../../runtime/ssh/survey.js');
+  const [server] = await surveyServers({ servers: [parseServer(login)], ssh: plan.cluster.ssh ?? {} }, context);
+  if (server === undefined || server instanceof WizardError) throw server;
+  const usesPublicAddresses = plan.members.every(({ listen }) => listen !== undefined);
+  const host = (usesPublicAddresses ? publicAddress(server) : undefined) ?? server.address;
+  return {
+    ...parseMemberLine(`${name} ${host}`),
+    ssh: server.destination,
+    ...addressFields(host, server, server.address),
+  };
+}
+
+/** The plan's member, with its new address if one is given. @throws WizardError `usage`, `host-failed` */
+export async function readReplacement(
+  context: Context,
+  plan: Plan,
+  name: string,
+  address: string | undefined,
+): Promise<Member> {
+  const existing = plan.members.find((each) => each.name === name);
+  if (address === undefined) {
+    if (existing !== undefined) return existing;
+    const names = plan.members.map((each) => each.name).join(', ');
+    throw usageError(
+      `the plan has no member ${quoteValue(name)}`,
+      `members: ${names}; if it was already removed, add its address`,
+    );
+  }
+  const typed = isLogin(address)
+    ? await memberOnServer(context, plan, name, address)
+    : parseMemberLine(`${name} ${address}`);
+  if (existing?.host === typed.host) return { ...existing, ...typed };
+  // Keep the settings that do not depend on the address, and the user that logs in.
+  const { keyType, dataDir, settings, ssh } = existing ?? {};
+  const [, user] = /^(?:ssh:\/\/)?(.+)@/.exec(ssh ?? '') ?? [];
+  const kept = { ...(keyType && { keyType }), ...(dataDir && { dataDir }), ...(settings && { settings }) };
+  return { addresses: [], ...kept, ...(user && { ssh: `${user}@${typed.host}` }), ...typed };
+}
+
+/** @throws WizardError `answer-refused` */
+export function refuseUsedAddress({ name, host, clientPort }: Member, others: readonly Member[]): void {
+  const owner = others.find((each) => each.name !== name && each.host === host && each.clientPort === clientPort);
+  if (owner !== undefined)
+    throw new WizardError('answer-refused', `${host} port ${clientPort} is the address of ${owner.name}`, {
+      hint: `give ${name} another address`,
+    });
+}

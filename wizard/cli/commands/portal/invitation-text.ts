@@ -1,0 +1,61 @@
+// What `quorate invite` prints for one user.
+
+import { hostOfUrl, httpsPortOf, isLoopback } from '../../../plan/address.js';
+import type { PortalEndpoint } from '../../../portal/contact.js';
+import { currentTransport } from '../../../store/transport.js';
+import type { Terminal } from '../../terminal.js';
+import { formatGrantExpiry } from '../until.js';
+
+interface Invitation {
+  readonly name: string;
+  readonly roles: readonly string[];
+  readonly link: string;
+  readonly code: string;
+  readonly ends: string;
+  /** The command for users without Quorate. */
+  readonly terminal: string;
+}
+
+/** Half of a SHA-256 fingerprint, with its colons. */
+const fingerprintLine = /.{1,48}/g;
+
+/** @param until when the roles end */
+export function printInvitation(
+  terminal: Terminal,
+  invitation: Invitation,
+  until: string | undefined,
+  portal: PortalEndpoint,
+): void {
+  const { name, link, code, ends } = invitation;
+  const roles = invitation.roles.join(', ') || '(none)';
+  if (!terminal.isBrief) {
+    terminal.result(link);
+    terminal.say(`code: ${code}`);
+    terminal.say(`send ${name} the link, and share the code over a separate channel, such as by phone`);
+    terminal.say(`valid once, until ${ends}, for the roles ${roles}`);
+    if (until !== undefined) terminal.say(`the access lasts ${formatGrantExpiry(until)}`);
+    terminal.say(`in a terminal: quorate join '${link}'`);
+    terminal.sayCommands(`without quorate: ${invitation.terminal}`);
+    return;
+  }
+  terminal.done(`invited ${name} as ${roles}${until === undefined ? '' : `, ${formatGrantExpiry(until)}`}`);
+  terminal.heading(`Send this to ${name}`);
+  terminal.say(`  Open this link in a browser, or run quorate join with it. It works once, until ${ends}.`);
+  terminal.snippet([link]);
+  if (portal.pin !== undefined) {
+    terminal.say("  A browser warns about the page's certificate. Its fingerprint must be");
+    for (const line of portal.fingerprint.match(fingerprintLine) ?? []) terminal.say(`  ${line}`);
+  }
+  terminal.heading('Share the code separately, such as by phone');
+  terminal.snippet([code]);
+}
+
+/** Says so if the portal is running, but others may be unable to reach it. */
+export async function explainReach(terminal: Terminal, { url }: PortalEndpoint): Promise<void> {
+  const [host, port] = [hostOfUrl(new URL(url)), httpsPortOf(new URL(url))];
+  if (isLoopback(host)) terminal.say('\nThe link works on this machine only.');
+  else if ((await currentTransport().socketFor(host, port)) !== undefined)
+    terminal.warn(
+      `this machine reached the portal through SSH. The link works only from a network that reaches port ${port} of ${host}`,
+    );
+}

@@ -1,0 +1,30 @@
+// What the commands that recover a cluster print.
+
+import type { PlannedRecovery } from '../../../operations/recovery/recover.js';
+import type { RestoreResult } from '../../../operations/restore.js';
+import {
+  describeLoss,
+  memberLines,
+  recoveryLines,
+  recoveryWarnings,
+  summarizeProblem,
+} from '../../../rollout/recovery/describe.js';
+import type { Terminal } from '../../terminal.js';
+
+export function printRecovery(terminal: Terminal, recovery: PlannedRecovery): void {
+  const { steps, observed } = recovery;
+  terminal.say(`problem: ${summarizeProblem(recovery, observed)}`);
+  for (const line of [...memberLines(observed.members), ...recoveryLines(steps)]) terminal.say(line);
+  terminal.say(`what may be lost: ${describeLoss(steps)}`);
+  for (const warning of recoveryWarnings(steps)) terminal.warn(warning);
+}
+
+export function sayRevision(terminal: Terminal, { revision, bump, isKubernetes }: RestoreResult): void {
+  const reason = isKubernetes ? 'the snapshot contains Kubernetes objects: ' : '';
+  if (bump > 0)
+    terminal.say(
+      `${reason}raised the revision to ${revision} and marked it compacted, so that clients reload their caches`,
+    );
+  else if (isKubernetes)
+    terminal.warn(`${reason}restart every API server, controller and kubelet, or they use stale caches`);
+}

@@ -1,0 +1,20 @@
+import { decodeText, type PkiError, readText, textSizeMax } from '#pki';
+import { WizardError } from '../../../errors.js';
+import { readAtMost } from '../../../input.js';
+import { type ParsedPlan, parsePlanText } from '../../../plan/parse.js';
+
+const stdin = '-';
+
+async function readStdin(): Promise<string> {
+  const tooLarge = (): Error => new Error(`stdin is too large: at most ${textSizeMax} bytes are read`);
+  return decodeText(await readAtMost(process.stdin, textSizeMax, tooLarge), 'stdin');
+}
+
+/** Reads the plan of `--answers`. @throws WizardError `plan-refused`, `files-refused` */
+export async function readAnswersFile(file: string): Promise<ParsedPlan> {
+  const text = await (file === stdin ? readStdin() : readText(file)).catch((cause: PkiError) => {
+    const { message, hint = 'check the path' } = cause;
+    throw new WizardError('files-refused', `the answers can't be read: ${message}`, { hint, cause });
+  });
+  return parsePlanText(text, file === stdin ? 'stdin' : file);
+}

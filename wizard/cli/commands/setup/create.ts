@@ -1,0 +1,59 @@
+// Writes the plan of `quorate init`, and the files that follow from it.
+
+import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import { publicMode, writeNewFile } from '#pki';
+import { computePendingSteps } from '../../../apply/apply.js';
+import { type ExitCode, exitCodes, WizardError } from '../../../errors.js';
+import type { Plan } from '../../../plan/plan.js';
+import { printPlan } from '../../../plan/print.js';
+import { planFile } from '../../../workspace/layout.js';
+import { withLock } from '../../../workspace/lock.js';
+import { warnIfNodeOutdated } from '../../node-release.js';
+import { applyWholePlan, formatApplySteps } from '../apply.js';
+import type { Context } from '../command.js';
+import { findPlan } from '../plan-file.js';
+
+/** @param answers what it differs from */
+export function planDiffers(dir: string, answers: string): WizardError {
+  const path = join(dir, planFile);
+  const hint = `choose another --dir; to change this cluster, edit ${path} and run quorate apply`;
+  return new WizardError('plan-differs', `${path} already exists and differs from ${answers}`, { hint });
+}
+
+export const nothingWritten = ({ flag }: Context): WizardError =>
+  new WizardError('cancelled', 'cancelled: nothing was written', { hint: `quorate init${flag} asks again` });
+
+/** `--dry-run` */
+export async function previewFolder({ terminal, dir, now }: Context, plan: Plan): Promise<ExitCode> {
+  terminal.result(printPlan(plan).trimEnd());
+  for (const line of formatApplySteps(await computePendingSteps(plan, dir, now()))) terminal.say(line);
+  return exitCodes.done;
+}
+
+interface FolderOptions {
+  /** False if DIR had this plan already. */
+  readonly isNew: boolean;
+  readonly asks: boolean;
+  readonly passwords?: ReadonlyMap<string, string>;
+}
+
+/** An existing plan is never overwritten. @returns the plan in DIR */
+export async function writeFolder(
+  context: Context,
+  chosen: Plan,
+  { isNew, asks, passwords = new Map() }: FolderOptions,
+): Promise<Plan> {
+  const { terminal, dir, signal, now } = context;
+  if (isNew) warnIfNodeOutdated(terminal, now());
+  const plan = await withLock(dir, { command: 'init', signal }, async () => {
+    // Another command may have written or changed the plan since this one looked for it.
+    const found = await findPlan(context);
+    if (found === undefined) await writeNewFile(join(dir, planFile), printPlan(chosen), publicMode);
+    else if (isNew && !isDeepStrictEqual(found, chosen)) throw planDiffers(dir, 'your answers');
+    await applyWholePlan(context, found ?? chosen, { yes: !asks }, { passwords });
+    return found ?? chosen;
+  });
+  terminal.done(isNew ? `created ${dir}` : `${dir} is up to date`);
+  return plan;
+}

@@ -1,0 +1,85 @@
+// `quorate init` with a plan that needs no questions: that of --answers, of DIR, or the default one.
+
+import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import { computePendingSteps } from '../../../apply/apply.js';
+import { type ExitCode, exitCodes } from '../../../errors.js';
+import { defaultPlan, type Plan } from '../../../plan/plan.js';
+import { checkPorts, probePort, withFreePorts } from '../../../runtime/ports.js';
+import { pluralize } from '../../../shown.js';
+import { planFile } from '../../../workspace/layout.js';
+import { confirm } from '../../questions/ask.js';
+import { canDeployOverSsh, runsLocally, shouldEncryptCaKey } from '../../questions/last-steps.js';
+import { summarizePlan } from '../../questions/summary.js';
+import { printPlanFinding } from '../../report.js';
+import { printPendingAccess } from '../access/pending.js';
+import { createsAuthority, stepSummary } from '../apply.js';
+import type { Context } from '../command.js';
+import { exampleCommandLines, suggestUpkeep } from '../next-lines.js';
+import type { Options } from '../options.js';
+import { startLocalCluster } from '../up.js';
+import { readAnswersFile } from './answers-file.js';
+import { nothingWritten, planDiffers, previewFolder, writeFolder } from './create.js';
+import { installOnServers, printInstallInstructions, startOnThisMachine } from './install.js';
+
+/** Only the default plan moves to free ports. Those of an existing cluster may be in use by its own members. */
+async function choosePlan(
+  { terminal, dir }: Context,
+  file: string | undefined,
+  existing: Plan | undefined,
+): Promise<Plan> {
+  if (file === undefined) {
+    if (existing !== undefined) terminal.say(`using the existing plan ${join(dir, planFile)}`);
+    return existing ?? withFreePorts(defaultPlan, probePort, terminal.say);
+  }
+  const { plan, warnings } = await readAnswersFile(file);
+  for (const warning of warnings) printPlanFinding(terminal, warning);
+  if (existing !== undefined && !isDeepStrictEqual(plan, existing))
+    throw planDiffers(dir, file === '-' ? 'the answers on stdin' : file);
+  if (existing === undefined && runsLocally(plan)) await checkPorts(plan.members);
+  return plan;
+}
+
+/** @throws WizardError `cancelled` */
+async function confirmPlan(context: Context, plan: Plan, isNew: boolean): Promise<void> {
+  const { terminal, dir, now, passphrases } = context;
+  const steps = await computePendingSteps(plan, dir, now());
+  if (steps.length === 0) return;
+  if (shouldEncryptCaKey(plan) && createsAuthority(steps)) await passphrases.forNew();
+  if (!isNew) terminal.say(stepSummary(steps));
+  const start = runsLocally(plan) ? ' and start it' : '';
+  if (!(await confirm(`${isNew ? 'Create it in' : 'Apply this to'} ${dir}${start}?`))) throw nothingWritten(context);
+}
+
+/** Scripts get the example commands on stdout, whatever the plan's application is. */
+async function startForScript(context: Context, plan: Plan): Promise<void> {
+  const started = await startLocalCluster(plan, context);
+  context.say('try it:');
+  context.terminal.snippet(await exampleCommandLines(plan, context));
+  await suggestUpkeep(context, plan, started);
+}
+
+export async function initFromPlan(
+  context: Context,
+  given: Options,
+  existing: Plan | undefined,
+  asks: boolean,
+): Promise<ExitCode> {
+  const { terminal, passphrases } = context;
+  const isNew = existing === undefined;
+  const chosen = await choosePlan(context, given.answers, existing);
+  if (given.dryRun === true) return previewFolder(context, chosen);
+  if (isNew) terminal.facts(summarizePlan(chosen));
+  if (!shouldEncryptCaKey(chosen)) passphrases.stopAskingForNew();
+  if (asks) await confirmPlan(context, chosen, isNew);
+  const plan = await writeFolder(context, chosen, { isNew, asks });
+  if (runsLocally(plan)) {
+    await (terminal.isOnScreen ? startOnThisMachine : startForScript)(context, plan);
+    return exitCodes.done;
+  }
+  if (!isNew) await printPendingAccess(context, plan);
+  const question = `Install on ${pluralize(plan.members.length, 'host')} now, as root, and schedule renewal?`;
+  if (asks && canDeployOverSsh(plan) && (await confirm(question))) return installOnServers(context, plan, [], asks);
+  printInstallInstructions(context, plan);
+  return exitCodes.done;
+}

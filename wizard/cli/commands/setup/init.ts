@@ -1,0 +1,38 @@
+import type { ExitCode, WizardError } from '../../../errors.js';
+import type { Plan } from '../../../plan/plan.js';
+import { usageError } from '../../../usage.js';
+import type { Context } from '../command.js';
+import type { Options } from '../options.js';
+import { findPlan } from '../plan-file.js';
+
+/** The error for a non-interactive run, so that a cron job, for example, creates no cluster by accident. */
+function unattended({ dir, flag }: Context, existing: Plan | undefined, hasAnswers: boolean): WizardError {
+  const what =
+    existing === undefined ? 'accepts the defaults: three members on this machine' : `applies the plan in ${dir}`;
+  return usageError(
+    'there is no terminal to ask on, so nothing was changed',
+    hasAnswers ? 'add --yes' : `quorate init --yes${flag} ${what}`,
+  );
+}
+
+/** `quorate init`, and `quorate` alone. */
+export async function initCommand(context: Context, given: Options): Promise<ExitCode> {
+  const { interactive } = context.terminal;
+  const { answers: file, yes = false, dryRun = false } = given;
+  const hasAnswers = [given.hosts?.[0], given.name, given.engine, given.for, given.etcd, given.node].some(
+    (each) => each !== undefined,
+  );
+  if (hasAnswers && file !== undefined)
+    throw usageError('--answers excludes hosts and other answers', 'put them in the file');
+  if (given.etcd !== undefined && given.engine === 'included') throw usageError('--etcd needs --engine etcd');
+  const asks = interactive && !yes;
+  const existing = await findPlan(context);
+  if (!interactive && !yes && !dryRun && file === undefined) throw unattended(context, existing, hasAnswers);
+  const isGuided = asks && file === undefined;
+  if (existing === undefined && (hasAnswers || isGuided))
+    return (await import('./new-cluster.js')).setUpNewCluster(context, given, asks);
+  if (existing !== undefined && hasAnswers)
+    return (await import('./new-cluster.js')).resumeSetup(context, given, existing, asks);
+  if (isGuided && !dryRun) return (await import('./menu.js')).runMenu(context);
+  return (await import('./from-plan.js')).initFromPlan(context, given, existing, asks);
+}

@@ -1,0 +1,114 @@
+// The wizard's last steps: starts the cluster, schedules renewal, and says how to go on.
+
+import { basename, dirname } from 'node:path';
+import { quoteShellIfNeeded } from '#templates';
+import { asCancelled, type ExitCode, exitCodes, WizardError } from '../../../errors.js';
+import type { Finding } from '../../../finding.js';
+import { firstExpiryDay, scheduleRenewal } from '../../../operations/upkeep/renewal.js';
+import { timerStopsAtLogout, timerUnitName } from '../../../operations/upkeep/timer.js';
+import type { ReleaseOptions } from '../../../packaging/release.js';
+import { type Plan, serviceName } from '../../../plan/plan.js';
+import { withRootClient } from '../../../store/client.js';
+import { confirm } from '../../questions/ask.js';
+import { installInstructions } from '../../questions/last-steps.js';
+import type { Context } from '../command.js';
+import { suggestUpkeep } from '../next-lines.js';
+import { printConnectionSettings } from './connection-settings.js';
+import { attempt } from './run-task.js';
+
+export const releaseWords = (release: ReleaseOptions): readonly string[] =>
+  Object.entries(release).flatMap(([name, value]) => (value === undefined ? [] : [`--${name}`, value]));
+
+export function printInstallInstructions(
+  { terminal, dir, flag }: Context,
+  plan: Plan,
+  release: ReleaseOptions = {},
+): void {
+  const { intro, lines } = installInstructions(plan, dir, flag, releaseWords(release));
+  terminal.say(intro);
+  terminal.snippet(lines.map((line) => terminal.typed(line)));
+}
+
+const suggestInvitation = ({ terminal, flag }: Context): void =>
+  terminal.next('invite a colleague', `quorate invite NAME${flag}`);
+
+export async function startOnThisMachine(context: Context, plan: Plan): Promise<void> {
+  const { startLocalCluster } = await import('../up.js');
+  const started = await startLocalCluster(plan, context);
+  await printConnectionSettings(context, plan);
+  suggestInvitation(context);
+  await suggestUpkeep(context, plan, started);
+  context.terminal.next('stop it', `quorate down${context.flag}`);
+}
+
+/** Claims automatic renewal only after the timer has run. */
+export async function setUpRenewal(context: Context, plan: Plan): Promise<void> {
+  const { terminal, dir, flag, signal } = context;
+  terminal.progress('setting up automatic renewal');
+  const obstacles = await scheduleRenewal(plan, context).catch((error: unknown): readonly Finding[] => {
+    if (signal.aborted || !(error instanceof Error)) throw error;
+    return [{ what: error.message, hint: 'fix that error' }];
+  });
+  if (obstacles.length > 0) {
+    const day = await firstExpiryDay(plan, dir);
+    terminal.warn(`certificates are not renewed automatically: ${obstacles.map(({ what }) => what).join('; ')}`);
+    terminal.say(`The first expires on ${day}. To renew them by hand, in the month before: quorate upkeep${flag}`);
+    terminal.next(
+      `for automatic renewal, ${obstacles.map(({ hint }) => hint).join('; ')}; then run`,
+      `quorate upkeep --install${flag}`,
+    );
+  } else if (timerStopsAtLogout()) {
+    terminal.warn(
+      `${timerUnitName(plan)} renews certificates only while you are logged in to this machine; they expire on ${await firstExpiryDay(plan, dir)}`,
+    );
+    terminal.next('to keep the timer running', 'sudo loginctl enable-linger "$USER"');
+  } else terminal.done(`renewal is automatic while this machine is on: ${timerUnitName(plan)}`);
+}
+
+/** After the first deployment. */
+export async function concludeInstallation(context: Context, plan: Plan): Promise<void> {
+  const { terminal, dir } = context;
+  const { cluster } = plan;
+  const as = cluster.run === 'systemd' ? ` as ${serviceName(cluster)}.service` : '';
+  // An adopted cluster keeps auth disabled.
+  const { enabled } = await withRootClient(plan, dir, (client) => client.auth.status({ signal: context.signal }));
+  terminal.done(`${cluster.name} is running${as}, with mutual TLS${enabled ? ' and access control' : ''}`);
+  await setUpRenewal(context, plan);
+  await printConnectionSettings(context, plan);
+  if (plan.admins === undefined) {
+    const [archive, parent, folder] = [`${cluster.name}-folder.tar.gz`, dirname(dir), basename(dir)].map(
+      quoteShellIfNeeded,
+    );
+    terminal.next(
+      'keep a copy of the folder in a safe place, since it has the only CA key',
+      `(umask 077; tar -czf ~/${archive} -C ${parent} ${folder})`,
+    );
+  }
+  suggestInvitation(context);
+}
+
+/** @param options of `quorate deploy` @param asks whether to offer another attempt after a failure */
+export async function installOnServers(
+  context: Context,
+  plan: Plan,
+  options: readonly string[],
+  asks: boolean,
+): Promise<ExitCode> {
+  const deploy = (): Promise<ExitCode> => context.run(['deploy', ...options]);
+  // The plan does not record the release.
+  const release = options.filter((word) => word !== '--yes').map(quoteShellIfNeeded);
+  const first = release.length === 0 ? '' : `quorate deploy ${release.join(' ')}${context.flag} && `;
+  const hint = `your answers are saved; to continue: ${first}quorate init${context.flag}`;
+  if (!asks) await deploy();
+  try {
+    while (asks && (await attempt(context, deploy)) === undefined)
+      if (!(await confirm('Try again?')))
+        throw new WizardError('unhealthy', `${plan.cluster.name} is not installed completely`, { hint });
+    await concludeInstallation(context, plan);
+  } catch (error) {
+    const cause = asCancelled(error);
+    if (!(cause instanceof WizardError) || cause.code !== 'cancelled') throw error;
+    throw new WizardError('cancelled', 'cancelled before the installation was complete', { hint, cause });
+  }
+  return exitCodes.done;
+}

@@ -1,0 +1,177 @@
+// Asks the wizard's questions, shows the summary, and lets the user change any answer.
+
+import type { ExitCode } from '../../../errors.js';
+import { WizardError } from '../../../errors.js';
+import type { Finding } from '../../../finding.js';
+import type { ReleaseOptions } from '../../../packaging/release.js';
+import type { Plan } from '../../../plan/plan.js';
+import { probePort } from '../../../runtime/ports.js';
+import { quoteValue } from '../../../shown.js';
+import { usageError } from '../../../usage.js';
+import { passphraseVariable } from '../../given-secrets.js';
+import type { Fact } from '../../layout.js';
+import { chosenPasswords, planFromAnswers, releaseFromAnswers } from '../../questions/answers.js';
+import { prompter } from '../../questions/ask.js';
+import { Interview, type InterviewState } from '../../questions/interview.js';
+import { runsLocally } from '../../questions/last-steps.js';
+import { gatherMachineFacts } from '../../questions/observation.js';
+import { otherSetups } from '../../questions/other-setups.js';
+import { findingText } from '../../questions/plain.js';
+import { type Answer, type Answers, backAnswer, type Prompter, type Question } from '../../questions/question.js';
+import { firstExpiry, renewalObstacles, serverFacts } from '../../questions/server-questions.js';
+import { summarizePlan } from '../../questions/summary.js';
+import { createChoiceQuestion } from '../../questions/task.js';
+import { nextUserId } from '../../questions/user-questions.js';
+import { reportError } from '../../report.js';
+import type { Context } from '../command.js';
+import type { Options } from '../options.js';
+import { createSetupChecks } from './checks.js';
+import { runUntilDone } from './run-task.js';
+
+export interface Setup {
+  readonly plan: Plan;
+  /** Typed passwords, by user. */
+  readonly passwords: ReadonlyMap<string, string>;
+  readonly release: ReleaseOptions;
+  readonly encryptsCa: boolean;
+  /** False if only the files are written. */
+  readonly starts: boolean;
+}
+
+/** The answers that arguments and options give. */
+export function answersFromOptions({ hosts = [], name, engine, for: purpose, etcd, node }: Options): Answers {
+  const servers = hosts.length === 0 ? {} : { run: 'systemd', servers: hosts.join(' ') };
+  const answers = { ...servers, cluster: name, engine: engine ?? (etcd && 'etcd'), purpose, etcd, node };
+  return Object.fromEntries(
+    Object.entries(answers).flatMap(([id, answer]) => (answer === undefined ? [] : [[id, answer]])),
+  );
+}
+
+/** Why a question's default, which may come from the command line, is no valid answer. */
+async function checkDefault(question: Question): Promise<Finding | undefined> {
+  if (question.kind === 'text') return question.check(question.default);
+  if (question.kind !== 'choice' || question.choices.some(({ value }) => value === question.default)) return undefined;
+  return {
+    what: `${quoteValue(question.default)} is not one of ${question.choices.map(({ value }) => value).join(', ')}`,
+  };
+}
+
+const acceptDefaults: Prompter = {
+  async ask(question) {
+    if (question.kind === 'choice' && question.failure !== undefined) throw question.failure;
+    const finding = await checkDefault(question);
+    if (finding !== undefined) throw usageError(finding.what, finding.hint);
+    return question.default;
+  },
+};
+
+const askUser = ({ terminal }: Context): Prompter => ({
+  async ask(question, mayGoBack) {
+    if (question.kind === 'choice' && question.failure !== undefined) reportError(terminal, question.failure);
+    const finding = question.default === '' ? undefined : await checkDefault(question);
+    if (finding !== undefined) terminal.warn(finding.what);
+    if (question.explanation !== undefined) terminal.say(question.explanation);
+    return prompter.ask(question, mayGoBack);
+  },
+});
+
+function shown(question: Question, answer: Answer | undefined): string {
+  if (question.kind === 'secret') return answer === '' ? 'generated' : 'as typed';
+  if (question.kind === 'yes-no') return answer === true ? 'yes' : 'no';
+  if (question.kind === 'text') return String(answer);
+  return question.choices.find(({ value }) => value === answer)?.label ?? String(answer);
+}
+
+/** @returns the id of the question; undefined to go back */
+async function chooseAnswer({ answered, answers }: InterviewState): Promise<string | undefined> {
+  const choices = answered.map((question) => {
+    const label = `${question.message}${/[?:]$/.test(question.message) ? '' : ':'} ${shown(question, answers[question.id])}`;
+    return [question.id, label, ''] as const;
+  });
+  const id = await prompter.ask(createChoiceQuestion('answer', 'Which answer do you want to change?', choices), true);
+  return typeof id === 'string' ? id : undefined;
+}
+
+function reviewQuestion({ plan, starts }: Setup): Question {
+  const [verb, how] = runsLocally(plan) ? ['Start', 'starts the members'] : ['Install', 'installs the members as root'];
+  const files = [
+    'files',
+    starts ? 'Only write the files' : 'Write the files',
+    'the plan, certificates and settings; nothing is started',
+  ] as const;
+  return createChoiceQuestion('review', starts ? `${verb} it now?` : 'Write it now?', [
+    starts ? ['start', verb, `writes the files, and ${how}`] : files,
+    ['users', 'Add users and roles', 'each user gets a client kit; you can also add or invite users later'],
+    ['change', 'Change something', 'such as the name, the engine, the application, addresses, or a CA passphrase'],
+    ...(starts ? [files] : []),
+    ['quit', 'Quit', 'nothing is written'],
+  ]);
+}
+
+function renewalFacts(plan: Plan, obstacles: readonly Finding[] | undefined, now: Date): readonly Fact[] {
+  if (obstacles === undefined) return [];
+  return [
+    [
+      'Renewal',
+      obstacles.length === 0 ? 'automatic, by a timer on this machine' : `by hand, before ${firstExpiry(plan, now)}`,
+    ],
+  ];
+}
+
+/**
+ * @param asks false to accept all defaults
+ * @returns an exit code if the user wanted no new cluster, and another command has run instead
+ * @throws WizardError `cancelled`; without `asks` also `usage`, and the errors of the checks
+ */
+export async function interviewForSetup(context: Context, given: Options, asks: boolean): Promise<Setup | ExitCode> {
+  const { terminal, dir, now } = context;
+  const checks = createSetupChecks(context);
+  const hasPassphrase = given.caPassphraseFd !== undefined || Boolean(context.environment[passphraseVariable]);
+  const interview = new Interview(
+    asks ? askUser(context) : acceptDefaults,
+    { probe: probePort, observed: await gatherMachineFacts(), checks, now: now() },
+    { ...answersFromOptions(given), ...(hasPassphrase && { encryptCa: true }) },
+  );
+  if (asks)
+    terminal.say(
+      `Enter accepts the default, ${terminal.plain ? '<' : 'Esc'} goes back, Ctrl-C quits.\nNothing is changed before you confirm.`,
+    );
+  for (;;) {
+    const state = await interview.finish();
+    const { answers } = state;
+    const other = otherSetups.find(({ id }) => id === answers.run);
+    if (other !== undefined) {
+      const code = await runUntilDone(context, other);
+      if (code !== backAnswer) return code;
+      interview.reopen('run');
+      continue;
+    }
+    const { plan, warnings } = planFromAnswers(answers, await serverFacts(answers, checks));
+    const obstacles = await renewalObstacles(answers, checks);
+    const setup: Setup = {
+      plan,
+      passwords: chosenPasswords(answers),
+      release: releaseFromAnswers(answers),
+      encryptsCa: answers.encryptCa === true,
+      starts: runsLocally(plan) || obstacles !== undefined,
+    };
+    for (const option of ['etcd', 'node'] as const)
+      if (given[option] !== undefined && answers[option] === undefined && runsLocally(plan))
+        terminal.warn(`--${option} has no effect: members on this machine use the programs that it has`);
+    if (given.dryRun === true) return setup;
+    terminal.facts([...summarizePlan(plan), ...renewalFacts(plan, obstacles, now()), ['Folder', dir]]);
+    for (const { what, hint } of warnings) terminal.warn(findingText({ what, hint }));
+    const decision = asks ? await review(interview, state, setup) : setup;
+    if (decision !== undefined) return decision;
+  }
+}
+
+/** @returns undefined if the interview goes on */
+async function review(interview: Interview, state: InterviewState, setup: Setup): Promise<Setup | undefined> {
+  const choice = await prompter.ask(reviewQuestion(setup), true);
+  if (choice === 'start' || choice === 'files') return { ...setup, starts: choice === 'start' };
+  if (choice === 'quit') throw new WizardError('cancelled', 'cancelled');
+  const id = choice === 'users' ? nextUserId(state.answers) : await chooseAnswer(state);
+  if (id !== undefined) interview.reopen(id);
+  return undefined;
+}

@@ -1,0 +1,58 @@
+// What the wizard offers besides a new cluster.
+
+import type { Finding } from '../../finding.js';
+import { type Answers, textAnswer } from './question.js';
+import { checkPathExists, createChoiceQuestion, createTextQuestion, type MenuTask } from './task.js';
+
+const wordsOf = (text: string): string[] => text.split(/[\s,]+/).filter((word) => word !== '');
+
+/** The command checks the values. */
+function checkWords(text: string): Finding | undefined {
+  if (wordsOf(text).length === 0) return { what: 'type at least one' };
+  return wordsOf(text).some((word) => word.startsWith('-')) ? { what: 'none may begin with -' } : undefined;
+}
+
+const tlsFiles = {
+  cacert: 'CA certificate',
+  cert: 'Client certificate, preferably of root',
+  key: 'Key of that certificate',
+};
+
+const adoption: MenuTask = {
+  id: 'adopt',
+  label: 'it exists already',
+  description: 'adopt an etcd: writes a plan for it and reports its problems, without changing it',
+  questions: [
+    createTextQuestion('endpoints', 'Endpoint of a member', 'https://127.0.0.1:2379', checkWords),
+    ...Object.entries(tlsFiles).map(([id, title]) =>
+      createTextQuestion(id, `${title} (a file; Enter for none)`, '', (path) =>
+        path === '' ? undefined : checkPathExists(path),
+      ),
+    ),
+  ],
+  confirmation: 'here',
+  command: (answers: Answers) => [
+    'adopt',
+    '--endpoints',
+    ...wordsOf(textAnswer(answers, 'endpoints')),
+    ...Object.keys(tlsFiles).flatMap((id) => (answers[id] ? [`--${id}`, textAnswer(answers, id)] : [])),
+  ],
+};
+
+const certificates: MenuTask = {
+  id: 'certificates',
+  label: 'nowhere: I only need certificates',
+  description: 'creates a CA, and issues a certificate for a server, a peer or a client',
+  questions: [
+    createChoiceQuestion('profile', 'Certificate for', [
+      ['server', 'a server', 'which clients connect to'],
+      ['peer', 'a peer', "for the connections between etcd's members"],
+      ['client', 'a client', 'its name is the user name'],
+    ]),
+    createTextQuestion('names', 'Host names and addresses, or the user name', '', checkWords),
+  ],
+  confirmation: 'here',
+  command: (answers) => ['cert', 'issue', textAnswer(answers, 'profile'), ...wordsOf(textAnswer(answers, 'names'))],
+};
+
+export const otherSetups: readonly MenuTask[] = [adoption, certificates];

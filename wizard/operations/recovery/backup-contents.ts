@@ -1,0 +1,54 @@
+// Decrypts and verifies one backup.
+
+import { createReadStream, createWriteStream } from 'node:fs';
+import { basename, join } from 'node:path';
+import { pipeline } from 'node:stream/promises';
+import { readSnapshotRange } from '#cluster/snapshots';
+import { ensureFolder, privateMode } from '#pki';
+import { WizardError } from '../../errors.js';
+import { type AgeIdentity, decryptStream } from '../../packaging/age.js';
+import { type BackupStamp, backupStampKey, parseBackupStamp } from '../../store/backup-stamp.js';
+import { snapshotTime } from '../../store/snapshot-save.js';
+import { clusterUpkeepPrefix, upkeepPrefix } from '../../store/upkeep-reports.js';
+import { usageError } from '../../usage.js';
+import { runFolder } from '../../workspace/layout.js';
+import type { Workspace } from '../../workspace/workspace.js';
+
+interface BackupContents {
+  /** The file itself, or its decrypted copy, which the next call overwrites. */
+  readonly snapshot: string;
+  readonly revision: number;
+  readonly stamp: BackupStamp | undefined;
+}
+
+export const plainName = (path: string): string => basename(path).replace(/\.age$/, '');
+
+export const decryptedPath = (dir: string): string => join(dir, runFolder, 'decrypted.db');
+
+/** @throws WizardError `files-refused`, `usage` · ClusterError */
+export async function readBackup(
+  { plan, dir, signal }: Workspace,
+  path: string,
+  identity: AgeIdentity | undefined,
+): Promise<BackupContents> {
+  const { name } = plan.cluster;
+  const snapshot = path.endsWith('.age') ? decryptedPath(dir) : path;
+  if (snapshot !== path) {
+    if (identity === undefined) throw usageError(`${path} is encrypted`, 'add --identity FILE, with your age key');
+    await ensureFolder(join(dir, runFolder));
+    await pipeline(
+      decryptStream(createReadStream(path), identity, path),
+      createWriteStream(snapshot, { mode: privateMode }),
+      { signal },
+    );
+  }
+  const { revision, values, hasDigest } = await readSnapshotRange(snapshot, upkeepPrefix, { signal });
+  if (!hasDigest) throw new WizardError('files-refused', `${path} is truncated: it has no checksum at its end`);
+  const hasOtherName = /-\d{8}T\d{6}Z\.db$/.test(plainName(path)) && snapshotTime(name, plainName(path)) === undefined;
+  const hasOwnKeys = [...values.keys()].some((key) => key.startsWith(clusterUpkeepPrefix(name)));
+  if (hasOtherName || (values.size > 0 && !hasOwnKeys))
+    throw new WizardError('files-refused', `${path} is a backup of a cluster other than ${name}`, {
+      hint: 'to use it anyway: quorate snapshot restore FILE',
+    });
+  return { snapshot, revision, stamp: parseBackupStamp(values.get(backupStampKey(name))) };
+}

@@ -1,0 +1,157 @@
+// Finds the clusters that have a quorum, among all addresses at which members may run.
+
+import { type EtcdClient, formatHexId, type MemberInfo, revision } from '#cluster';
+import { hasPendingAccess } from '../../access/at-start.js';
+import { mapConcurrent, successfulResults } from '../../concurrent.js';
+import { hostOfUrl, httpsPortOf } from '../../plan/address.js';
+import { clientUrl, type Member, peerUrl } from '../../plan/plan.js';
+import type { ListedMember, LiveCluster } from '../../rollout/recovery/model.js';
+import { withRootClient } from '../../store/client.js';
+import { acceptsConnections } from '../../store/health.js';
+import { alarmKinds, type EndpointStatus, isLeader, respondingMembers } from '../../store/maintenance.js';
+import type { Workspace } from '../../workspace/workspace.js';
+
+interface Responder extends EndpointStatus {
+  readonly member: Member;
+}
+
+/** Longer than an election, after which a deposed leader knows. */
+const quorumTimeoutMs = 5_000;
+
+export const toListedMember = ({ name, peerUrls: [first = ''], learner }: Omit<MemberInfo, 'id'>): ListedMember => ({
+  name,
+  peerUrl: first,
+  isLearner: learner,
+});
+
+/** None for a member that never started. */
+export function addressOf({ name, clientUrls: [client], peerUrls: [peer] }: Omit<MemberInfo, 'id'>): Member[] {
+  if (client?.startsWith('https:') !== true || peer === undefined) return [];
+  const url = new URL(client);
+  return [
+    { name, host: hostOfUrl(url), clientPort: httpsPortOf(url), peerPort: httpsPortOf(new URL(peer)), addresses: [] },
+  ];
+}
+
+/** Those that respond, and know a leader. */
+export async function findResponders(
+  { plan, dir, signal }: Pick<Workspace, 'plan' | 'dir' | 'signal'>,
+  members: readonly Member[],
+): Promise<readonly Responder[]> {
+  const found = await mapConcurrent(members, async (member) => {
+    if (!(await acceptsConnections(member))) return [];
+    const responses = await withRootClient({ ...plan, members: [member] }, dir, (client) =>
+      respondingMembers(client, signal),
+    );
+    return responses.filter(({ status }) => status.leader !== 0n).map((response) => ({ ...response, member }));
+  });
+  return found.flat();
+}
+
+/** Asks twice, because etcd does not read the applied index and the revision atomically. */
+async function haveAppliedSameEntries(
+  client: EtcdClient,
+  serving: readonly Responder[],
+  signal: AbortSignal,
+): Promise<boolean> {
+  const again = await respondingMembers(client, signal);
+  const isUnchanged = ({ endpoint, status }: Responder): boolean =>
+    again.some((each) => each.endpoint === endpoint && each.status.header.revision === status.header.revision);
+  return (
+    new Set([...serving, ...again].map(({ status }) => status.appliedIndex)).size === 1 && serving.every(isUnchanged)
+  );
+}
+
+/** By endpoint. Empty while members compact, because their hashes then differ anyway. */
+async function hashesOf(
+  client: EtcdClient,
+  serving: readonly Responder[],
+  signal: AbortSignal,
+): Promise<ReadonlyMap<string, number>> {
+  const common = revision(Math.min(...serving.map(({ status }) => status.header.revision)));
+  const isIdle = await haveAppliedSameEntries(client, serving, signal);
+  const hashes = await successfulResults(
+    serving.map(async ({ endpoint, status }) => ({
+      endpoint,
+      ...(await client.hashKeys(endpoint, isIdle ? status.header.revision : common, { signal })),
+    })),
+    signal,
+  );
+  const isComparable = new Set(hashes.map(({ compactRevision }) => compactRevision)).size === 1;
+  return new Map(isComparable ? hashes.map(({ endpoint, hash }) => [endpoint, hash]) : []);
+}
+
+/** @param group members that follow the same leader @returns undefined if it turns out to have no quorum */
+async function describeCluster(
+  workspace: Workspace,
+  group: readonly Responder[],
+  planned: readonly Member[],
+): Promise<LiveCluster | undefined> {
+  const { plan, dir, signal } = workspace;
+  const voters = group.filter(({ status }) => !status.learner);
+  const spokesman = voters.find(isLeader) ?? voters[0];
+  if (spokesman === undefined) return undefined;
+  const alarms = alarmKinds(group);
+  const ask = async (client: EtcdClient) => {
+    const options = { signal, timeoutMs: quorumTimeoutMs };
+    // etcd 3.4 lists members without asking the others. With the alarm CORRUPT, reads are refused.
+    if (!alarms.includes('CORRUPT')) await client.get('quorate/recover', options);
+    const list = await client.memberList(options);
+    return { list, hasPendingAccess: alarms.length === 0 && (await hasPendingAccess(client, workspace)) };
+  };
+  const [answer] = await withRootClient({ ...plan, members: [spokesman.member] }, dir, (client) =>
+    successfulResults([ask(client)], signal),
+  );
+  if (answer === undefined) return undefined;
+  const asked = [...planned, ...group.map(({ member }) => member)].map(clientUrl);
+  const isSilent = ({ id }: MemberInfo): boolean => !group.some(({ status }) => status.header.memberId === id);
+  const further = await findResponders(
+    workspace,
+    answer.list
+      .filter(isSilent)
+      .flatMap(addressOf)
+      .filter((each) => !asked.includes(clientUrl(each))),
+  );
+  // A member that was just removed may still respond.
+  const serving = [...group, ...further].filter(({ status }) =>
+    answer.list.some(({ id }) => id === status.header.memberId),
+  );
+  const isPlanned = ({ member }: Responder): boolean => planned.includes(member);
+  const hashes = await withRootClient({ ...plan, members: voters.map(({ member }) => member) }, dir, (client) =>
+    hashesOf(client, voters, signal),
+  );
+  return {
+    id: formatHexId(spokesman.status.header.clusterId),
+    members: answer.list.map((entry) => {
+      const responder = serving.find(({ status }) => status.header.memberId === entry.id);
+      const own = responder && entry.peerUrls.find((url) => url === peerUrl(responder.member));
+      return { ...toListedMember(entry), ...(own && { peerUrl: own }), isServing: responder !== undefined };
+    }),
+    serving: serving.filter(isPlanned).map(({ member: { name }, endpoint, status }) => ({
+      name,
+      revision: status.header.revision,
+      appliedIndex: status.appliedIndex,
+      hash: hashes.get(endpoint),
+      isAccused: status.alarms.some(({ kind, member }) => kind === 'CORRUPT' && member === status.header.memberId),
+    })),
+    outsiders: serving.filter((each) => !isPlanned(each)).map(({ member }) => peerUrl(member)),
+    alarms,
+    hasPendingAccess: answer.hasPendingAccess,
+  };
+}
+
+/** @param planned the plan's members, where they run @param others further addresses that members have or had */
+export async function findLiveClusters(
+  workspace: Workspace,
+  planned: readonly Member[],
+  others: readonly Member[],
+): Promise<readonly LiveCluster[]> {
+  const addresses = new Map([...others, ...planned].map((member) => [clientUrl(member), member]));
+  const groups = new Map<string, Responder[]>();
+  for (const responder of await findResponders(workspace, [...addresses.values()])) {
+    const key = `${responder.status.header.clusterId} ${responder.status.leader}`;
+    groups.set(key, [...(groups.get(key) ?? []), responder]);
+  }
+  const clusters = await mapConcurrent([...groups.values()], (group) => describeCluster(workspace, group, planned));
+  return clusters.filter((cluster) => cluster !== undefined);
+}

@@ -1,0 +1,122 @@
+// Runs the steps of a recovery that change members, on the executor of rollouts.
+
+import assert from 'node:assert';
+import { join } from 'node:path';
+import { mapConcurrent } from '../../concurrent.js';
+import { WizardError } from '../../errors.js';
+import type { ReleaseOptions } from '../../packaging/release.js';
+import { RolloutExecutor } from '../../rollout/executor.js';
+import { offlineObservation } from '../../rollout/observe.js';
+import { planFileUpdate } from '../../rollout/planner.js';
+import { compareLogs } from '../../rollout/recovery/model.js';
+import type { ChangeScope, MemberFacts, RolloutAction, RolloutDriver, RolloutStep } from '../../runtime/driver.js';
+import type { Workspace } from '../../workspace/workspace.js';
+import { newCopyFolder } from './repair.js';
+
+export interface MemberStepOptions {
+  readonly release: ReleaseOptions;
+  /** Restored data has the format of this version, so all members get its release. */
+  readonly restore: boolean;
+  /** Whether the steps install anything, for which releases have to be built. */
+  readonly installs: boolean;
+  /** The members to send requests to first. */
+  readonly serving: readonly string[];
+}
+
+/** The members of one version of the plan, as they were inspected when it was opened. */
+export class MemberSteps {
+  readonly #workspace: Workspace;
+  readonly #driver: RolloutDriver;
+  readonly #facts: readonly MemberFacts[];
+  readonly #executor: RolloutExecutor;
+
+  private constructor(
+    workspace: Workspace,
+    driver: RolloutDriver,
+    facts: readonly MemberFacts[],
+    serving: readonly string[],
+  ) {
+    this.#workspace = workspace;
+    this.#driver = driver;
+    this.#facts = facts;
+    const observed = offlineObservation(workspace, facts).members.map((each) => ({
+      ...each,
+      isServing: serving.includes(each.name),
+    }));
+    this.#executor = new RolloutExecutor(workspace, driver, facts, observed);
+  }
+
+  static async open(
+    workspace: Workspace,
+    { release, restore, installs, serving }: MemberStepOptions,
+  ): Promise<MemberSteps> {
+    const scopes = new Set<ChangeScope>(installs ? [restore ? 'version' : 'membership'] : []);
+    const driver = await workspace.runtime.driver.openRollout(workspace, {
+      members: workspace.plan.members,
+      scopes,
+      release,
+      restore,
+    });
+    return new MemberSteps(workspace, driver, await driver.inspect(), serving);
+  }
+
+  /** The members among these whose hosts can't be used. */
+  unusable = (names: readonly string[]): readonly MemberFacts[] =>
+    this.#facts.filter(({ member, failure }) => names.includes(member.name) && failure !== undefined);
+
+  #factsOf(names: readonly string[]): readonly MemberFacts[] {
+    const [failed] = this.unusable(names);
+    if (failed !== undefined) throw failed.failure;
+    return this.#facts.filter(({ member }) => names.includes(member.name));
+  }
+
+  /** Also uploads and tests the releases that hosts lack, which no member uses yet. */
+  async check(names: readonly string[]): Promise<void> {
+    const staging = planFileUpdate(this.#factsOf(names), 'all')
+      .flat()
+      .filter((step) => step.kind === 'stage-release');
+    await this.#driver.preflight({ names, joining: names, versions: [] });
+    await this.#driver.perform(staging);
+  }
+
+  updateFiles(names: readonly string[], files: 'all' | 'certificates'): Promise<void> {
+    return this.#executor.run({ phases: planFileUpdate(this.#factsOf(names), files), deferred: [] });
+  }
+
+  run(names: readonly string[], action: RolloutAction, scope: ChangeScope = 'membership'): Promise<void> {
+    // A new host has nothing to stop, unless a restore has just installed it.
+    const isNeeded = ({ host }: MemberFacts): boolean =>
+      action.kind !== 'stop' || scope === 'data' || host?.isInstalled === true;
+    const phase = this.#factsOf(names)
+      .filter(isNeeded)
+      .map(({ member }): RolloutStep => ({ ...action, member: member.name, scope }));
+    return this.#executor.run({ phases: phase.length === 0 ? [] : [phase], deferred: [] });
+  }
+
+  copyData(name: string, folder: string): Promise<void> {
+    assert(this.#driver.data, 'managed members have data');
+    return this.#driver.data.copy(name, folder);
+  }
+
+  /** Copies the data of stopped members to DIR/retired. @returns the copy of `kept` @throws WizardError `unhealthy` if one is ahead of `kept` */
+  async saveData(names: readonly string[], kept: string): Promise<string> {
+    const { engine, say } = this.#workspace;
+    const parent = await newCopyFolder(this.#workspace);
+    const logs = await mapConcurrent(names, async (name) => {
+      await this.copyData(name, join(parent, name));
+      return { name, last: (await engine.lastEntry(join(parent, name))) ?? { term: 0, index: 0 } };
+    });
+    say(`saved the data of ${names.join(', ')} in ${parent}`);
+    const own = logs.find(({ name }) => name === kept);
+    const ahead = logs.find(({ last }) => own !== undefined && compareLogs(last, own.last) > 0);
+    if (ahead !== undefined)
+      throw new WizardError(
+        'unhealthy',
+        `${ahead.name} has got ahead of ${kept} meanwhile; the members are stopped, and have their data`,
+        {
+          hint: 'run the same command again',
+        },
+      );
+    return join(parent, kept);
+  }
+}

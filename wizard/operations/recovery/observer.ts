@@ -1,0 +1,158 @@
+// Observes a cluster for the recovery planner. Changes nothing.
+
+import assert from 'node:assert';
+import { setTimeout as delay } from 'node:timers/promises';
+import { mapConcurrent } from '../../concurrent.js';
+import { clientUrl, type Member, peerUrl, quorumSize } from '../../plan/plan.js';
+import { type LiveCluster, type MemberState, namesOf, type ObservedCluster } from '../../rollout/recovery/model.js';
+import type { DataFacts } from '../../runtime/data-facts.js';
+import type { MemberDataAccess, MemberFacts } from '../../runtime/driver.js';
+import { readAbandonedHosts } from '../../workspace/abandoned-hosts.js';
+import { readRestoreRecord } from '../../workspace/restore-record.js';
+import { isReplacingData } from '../../workspace/staged-data.js';
+import type { Workspace } from '../../workspace/workspace.js';
+import { findExpiredCertificates } from './expired.js';
+import { addressOf, findLiveClusters, toListedMember } from './live-clusters.js';
+import { readStoredData } from './stored-data.js';
+
+/** Members that run may be starting, or in an election. */
+const settleTimeoutMs = 8_000;
+const pollMs = 500;
+
+export interface InspectedMember extends DataFacts {
+  readonly member: Member;
+  readonly present: Member;
+  readonly isRunning: boolean;
+}
+
+interface Inspection {
+  readonly members: readonly InspectedMember[];
+  /** Undefined if another tool starts the members. */
+  readonly data: MemberDataAccess | undefined;
+}
+
+export async function inspectMembers(workspace: Workspace, members: readonly Member[]): Promise<Inspection> {
+  const { dir, runtime } = workspace;
+  if (!(await runtime.driver.isManaged(dir)))
+    return {
+      members: members.map((member) => ({ member, present: member, isRunning: false, state: 'unreachable' })),
+      data: undefined,
+    };
+  const driver = await runtime.driver.openRollout(workspace, { members, scopes: new Set() });
+  const { data } = driver;
+  assert(data, 'managed members have data');
+  const inspect = async ({ member, present, host, failure }: MemberFacts): Promise<InspectedMember> => ({
+    member,
+    present,
+    isRunning: host?.isRunning === true,
+    ...(failure === undefined
+      ? await data.inspect(member.name)
+      : { state: 'unreachable', why: failure.message.replace(`${member.name}: `, ''), hint: failure.hint }),
+  });
+  return { members: await mapConcurrent(await driver.inspect(), inspect), data };
+}
+
+export class ClusterObserver {
+  readonly #workspace: Workspace;
+  #inspection: Inspection = { members: [], data: undefined };
+  #otherAddresses: readonly Member[] = [];
+
+  constructor(workspace: Workspace) {
+    this.#workspace = workspace;
+  }
+
+  async observe(): Promise<ObservedCluster> {
+    const workspace = this.#workspace;
+    const { plan, dir, now } = workspace;
+    this.#inspection = await inspectMembers(workspace, plan.members);
+    const { members, data } = this.#inspection;
+    const abandoned = await readAbandonedHosts(plan, dir, now());
+    this.#otherAddresses = abandoned;
+    const reachable = members.filter(({ state }) => state !== 'unreachable').map(({ present }) => present);
+    const expired = data === undefined ? [] : await findExpiredCertificates(workspace, reachable);
+    const clusters = expired.length > 0 ? [] : await this.#settledClusters();
+    const serving = clusters.flatMap((cluster) => namesOf(cluster.serving));
+    return {
+      members: members.map(
+        ({ member, present, isRunning, ...facts }): MemberState =>
+          serving.includes(member.name)
+            ? {
+                ...(facts.state === 'unreachable' ? facts : { state: 'present' }),
+                name: member.name,
+                peerUrl: peerUrl(present),
+              }
+            : { ...facts, name: member.name, peerUrl: peerUrl(member) },
+      ),
+      clusters,
+      control: data === undefined ? 'none' : data.canForceNewCluster ? 'full' : 'restart',
+      expired,
+      abandoned: abandoned.map(peerUrl),
+      isRestoring: await isReplacingData(dir),
+      mustRaiseRevision: (await readRestoreRecord(dir))?.revisionPending === true,
+    };
+  }
+
+  #clusters(): Promise<readonly LiveCluster[]> {
+    return findLiveClusters(
+      this.#workspace,
+      this.#inspection.members.map(({ present }) => present),
+      this.#otherAddresses,
+    );
+  }
+
+  async #settledClusters(): Promise<readonly LiveCluster[]> {
+    const { signal, progress } = this.#workspace;
+    const { members } = this.#inspection;
+    const running = members.filter(
+      ({ isRunning, state, why }) => isRunning && state === 'present' && why === undefined,
+    );
+    const mayHaveQuorum = running.length >= quorumSize(members.length);
+    const deadline = performance.now() + settleTimeoutMs;
+    for (;;) {
+      const clusters = await this.#clusters();
+      const serving = clusters.filter((cluster) => cluster.serving.length > 0);
+      // While the leader changes, the members of one cluster name different ones.
+      const isSettled = serving.length === 1 || (serving.length === 0 && !mayHaveQuorum);
+      if (isSettled || performance.now() > deadline) return clusters;
+      progress('waiting for a leader');
+      await delay(pollMs, undefined, { signal });
+    }
+  }
+
+  /** Adds what these members have on their disks, and the clusters at any further addresses that it names. */
+  async readData(observed: ObservedCluster, names: readonly string[]): Promise<ObservedCluster> {
+    const known = this.#otherAddresses.length;
+    const members: MemberState[] = [];
+    // One at a time, because each needs twice its size in DIR.
+    for (const member of observed.members)
+      members.push(names.includes(member.name) ? await this.#withData(member) : member);
+    // A serving member's revision has to be read after the data that is compared with it.
+    const isCurrent = this.#otherAddresses.length === known && observed.clusters.length === 0;
+    return { ...observed, members, clusters: isCurrent ? observed.clusters : await this.#clusters() };
+  }
+
+  async #withData(member: MemberState): Promise<MemberState> {
+    const { plan, signal, progress } = this.#workspace;
+    const { data } = this.#inspection;
+    assert(data, 'the data of unmanaged members is not read');
+    progress(`reading the data of ${member.name}`);
+    try {
+      const stored = await readStoredData(this.#workspace, (folder) => data.copy(member.name, folder));
+      const known = [...plan.members, ...this.#otherAddresses].map(clientUrl);
+      this.#otherAddresses = [
+        ...this.#otherAddresses,
+        ...stored.members.flatMap(addressOf).filter((each) => !known.includes(clientUrl(each))),
+      ];
+      // A restore with etcdctl 3.4 keeps the snapshot's members beside the new ones.
+      const listed = stored.members.map(toListedMember);
+      const planned = listed.filter((entry) => plan.members.some((each) => peerUrl(each) === entry.peerUrl));
+      const members = [
+        ...new Map([...listed, ...planned].map((entry) => [entry.name || entry.peerUrl, entry])).values(),
+      ];
+      return { ...member, stored: { ...stored, members } };
+    } catch (error) {
+      signal.throwIfAborted();
+      return { ...member, stored: 'unreadable', why: member.why ?? (error as Error).message };
+    }
+  }
+}

@@ -1,0 +1,145 @@
+// What the operator's choices change in the plan, and in DIR's keys.
+
+import { join } from 'node:path';
+import { pathExists } from '#pki';
+import { revokeInAllCas } from '../../certificates/revoking.js';
+import {
+  withJoiningMember,
+  withMember,
+  withoutMember,
+  withPortalMember,
+  withReplacedMember,
+} from '../../plan/edit-text.js';
+import { type Member, type Plan, peerUrl } from '../../plan/plan.js';
+import type { Fate } from '../../rollout/recovery/model.js';
+import { acceptsConnections } from '../../store/health.js';
+import { memberFiles, memberFolder, upkeepFiles } from '../../workspace/layout.js';
+import { type PlanEdit, previewPlanEdit } from '../../workspace/plan-store.js';
+import { membersAwaitingRebuild, rebuildStateSection } from '../../workspace/rebuild-record.js';
+import { moveToRetired } from '../../workspace/set-aside.js';
+import { openWorkspace, type Workspace } from '../../workspace/workspace.js';
+import { memberLedgerEntries } from '../members/remove.js';
+import { inspectMembers } from './observer.js';
+
+/** By name: the member that takes its place, or undefined if none does. */
+export type MemberReplacements = ReadonlyMap<string, Member | undefined>;
+
+export const replacementEdit =
+  (replacements: MemberReplacements, joining: readonly string[] = []): PlanEdit =>
+  (text, { members, portal }) => {
+    let next = text;
+    for (const [name, member] of replacements) {
+      if (member === undefined) next = withoutMember(next, name);
+      else
+        next = members.some((each) => each.name === name) ? withReplacedMember(next, member) : withMember(next, member);
+    }
+    const left = members
+      .filter(({ name }) => !replacements.has(name) || replacements.get(name) !== undefined)
+      .map(({ name }) => name);
+    if (portal?.member !== undefined && left[0] !== undefined && !left.includes(portal.member))
+      next = withPortalMember(next, left[0]);
+    return joining.reduce(withJoiningMember, next);
+  };
+
+const isOtherHost = ({ plan, runtime }: Workspace, { name, host }: Member): boolean =>
+  !runtime.layout.sharesAddresses && plan.members.some((each) => each.name === name && each.host !== host);
+
+export const fatesOf = (workspace: Workspace, replacements: MemberReplacements): ReadonlyMap<string, Fate> =>
+  new Map(
+    [...replacements].map(([name, member]) => [
+      name,
+      member === undefined ? 'dropped' : isOtherHost(workspace, member) ? 'other-host' : 'same-host',
+    ]),
+  );
+
+/** The replacements that are the member's own host at a new address. */
+async function findMovedHosts(
+  workspace: Workspace,
+  replacements: MemberReplacements,
+  target: Plan,
+): Promise<readonly Member[]> {
+  const candidates = target.members.filter((member) => replacements.has(member.name) && isOtherHost(workspace, member));
+  if (candidates.length === 0) return [];
+  const { members } = await inspectMembers(openWorkspace(workspace, target), candidates);
+  const moved = members.map(async ({ member, installedPeerUrl }) => {
+    const before = workspace.plan.members.find(({ name }) => name === member.name);
+    // Otherwise its data is from an earlier time as this member, or it is a clone of a host that still runs.
+    return before !== undefined && installedPeerUrl === peerUrl(before) && !(await acceptsConnections(before))
+      ? [member]
+      : [];
+  });
+  return (await Promise.all(moved)).flat();
+}
+
+export interface Amendment {
+  /** Adds the members and addresses that the plan file lacks, and that discard no data. */
+  readonly edit: PlanEdit;
+  readonly names: readonly string[];
+  /** Those that remain. */
+  readonly replacements: MemberReplacements;
+}
+
+/** @throws WizardError `plan-refused` if the choices would make the plan invalid */
+export async function findAmendment(workspace: Workspace, replacements: MemberReplacements): Promise<Amendment> {
+  const { plan, dir } = workspace;
+  const awaited = await membersAwaitingRebuild(plan, dir);
+  const all = new Map([...awaited.map((member) => [member.name, member] as const), ...replacements]);
+  const target = await previewPlanEdit(dir, replacementEdit(all));
+  const added = target.members.filter(({ name }) => !plan.members.some((member) => member.name === name));
+  const moved = await findMovedHosts(workspace, replacements, target);
+  const amended = new Map([...added, ...moved].map((member) => [member.name, member]));
+  const portal = plan.portal?.member && (await rebuildStateSection.read(dir))?.portal;
+  const edit = replacementEdit(
+    amended,
+    added.map(({ name }) => name),
+  );
+  return {
+    edit: (text, before) =>
+      portal && amended.has(portal) ? withPortalMember(edit(text, before), portal) : edit(text, before),
+    names: [...amended.keys()],
+    replacements: new Map([...replacements].filter(([name]) => !moved.some((member) => member.name === name))),
+  };
+}
+
+/** Certificates first: apply issues one for a key that has none, but refuses a certificate without its key. */
+const keyPairFiles = [
+  memberFiles.serverCertificate,
+  memberFiles.peerCertificate,
+  upkeepFiles.certificate,
+  upkeepFiles.key,
+  memberFiles.serverKey,
+  memberFiles.peerKey,
+];
+
+/** The next apply creates new keys. @param notified the members whose peer certificates stay valid */
+export async function revokeMemberKeys(
+  workspace: Workspace,
+  names: readonly string[],
+  notified: readonly string[],
+): Promise<void> {
+  if (names.length === 0) return;
+  const now = workspace.now();
+  // In this order, so that an interrupted command leaves no revoked certificate to be installed.
+  for (const name of names)
+    for (const file of keyPairFiles) await moveToRetired(workspace.dir, join(memberFolder(name), file), now);
+  const spared: string[] = [];
+  const { result } = await revokeInAllCas({ ...workspace, now }, (ledger) => {
+    const peers = notified
+      .flatMap((name) => memberLedgerEntries(ledger, name, now))
+      .filter(({ profile }) => profile === 'peer');
+    spared.push(...peers.map(({ serial }) => serial));
+    return names
+      .flatMap((name) => memberLedgerEntries(ledger, name, now))
+      .filter(({ serial }) => !spared.includes(serial));
+  });
+  if (spared.length > 0)
+    workspace.say(`the old peer certificates of ${notified.join(', ')} stay valid: ${spared.join(', ')}`);
+  if (result.length > 0) workspace.say(`revoked ${result.join(', ')}`);
+}
+
+export async function lacksMemberFiles(dir: string, names: readonly string[]): Promise<boolean> {
+  const paths = names.flatMap((name) =>
+    [memberFiles.serverCertificate, memberFiles.peerCertificate].map((file) => join(dir, memberFolder(name), file)),
+  );
+  return (await Promise.all(paths.map((path) => pathExists(path)))).includes(false);
+}

@@ -1,0 +1,158 @@
+// observe -> plan -> confirm -> execute, until the cluster is healthy.
+
+import { WizardError } from '../../errors.js';
+import { summarizeProblem } from '../../rollout/recovery/describe.js';
+import { possibleLoss } from '../../rollout/recovery/loss.js';
+import {
+  type Backup,
+  namesOf,
+  type ObservedCluster,
+  type Recovery,
+  type RecoveryChoices,
+} from '../../rollout/recovery/model.js';
+import { planRecovery } from '../../rollout/recovery/planner.js';
+import { refusalError } from '../../rollout/recovery/refusals.js';
+import { previewPlanEdit } from '../../workspace/plan-store.js';
+import { rebuildStateSection } from '../../workspace/rebuild-record.js';
+import { recordRevisionSettled } from '../../workspace/restore-record.js';
+import { openWorkspace, type Workspace } from '../../workspace/workspace.js';
+import type { MembershipOptions } from '../members/add.js';
+import { requireAllMembersPlanned } from '../members/unplanned.js';
+import { ClusterObserver } from './observer.js';
+import { fatesOf, findAmendment, type MemberReplacements } from './plan-changes.js';
+import { RecoveryRunner, type RunOptions, type SnapshotFile } from './runner.js';
+
+export interface PlannedRecovery extends Recovery {
+  readonly observed: ObservedCluster;
+}
+
+export interface RecoveryRequest
+  extends MembershipOptions,
+    Pick<RunOptions, 'onRestored'>,
+    Pick<RecoveryChoices, 'restores' | 'onlyNamed'> {
+  readonly replacements: MemberReplacements;
+  /** Chooses and verifies the backup, if one is needed. */
+  readonly findBackup: () => Promise<Backup & SnapshotFile>;
+  /** Called before each repair. Reject to abort. */
+  readonly review: (recovery: PlannedRecovery) => Promise<void>;
+  /** Stops after the first `review`. */
+  readonly dryRun?: boolean;
+}
+
+/** Each problem is repaired once, and a few members may fail one after the other. */
+const maxRepairs = 12;
+
+/** Whether the cluster continues from data that may lack acknowledged writes. */
+export const mayRollBack = ({ steps }: Recovery): boolean =>
+  ['log', 'member', 'backup', 'staged'].includes(possibleLoss(steps).kind);
+
+/** @returns undefined for a healthy cluster @throws WizardError for a refusal */
+async function decide(
+  workspace: Workspace,
+  choices: RecoveryChoices,
+  findBackup: () => Promise<Backup>,
+): Promise<PlannedRecovery | undefined> {
+  const { plan, dir, runtime } = workspace;
+  const observer = new ClusterObserver(workspace);
+  let observed = await observer.observe();
+  for (;;) {
+    const decision = planRecovery(observed, choices);
+    switch (decision.kind) {
+      case 'needs-data':
+        observed = await observer.readData(observed, decision.members);
+        break;
+      case 'needs-backup':
+        observed = { ...observed, backup: await findBackup() };
+        break;
+      case 'refusal':
+        throw refusalError(decision, observed, runtime.texts.restartMember(dir));
+      case 'healthy':
+        return undefined;
+      case 'recovery':
+        if (mayRollBack(decision)) await requireAllMembersPlanned(plan, workspace);
+        return { ...decision, observed };
+    }
+  }
+}
+
+const isRepeated = (previous: Recovery, { problem, subjects }: Recovery): boolean =>
+  previous.problem === problem &&
+  problem !== 'interrupted' &&
+  subjects.every((name) => previous.subjects.includes(name));
+
+/**
+ * Repairs one problem after the other. Nothing records how far it got: after an interruption, any command can take over.
+ * Needs DIR's lock, unless it is a dry run.
+ * @returns the repairs @throws WizardError, and what `review` throws · ClusterError · PkiError
+ */
+export async function recoverCluster(
+  session: Workspace,
+  request: RecoveryRequest,
+): Promise<readonly PlannedRecovery[]> {
+  const { dir, signal } = session;
+  const { onlyNamed } = request;
+  let { replacements, restores } = request;
+  let backup: ReturnType<RecoveryRequest['findBackup']> | undefined;
+  const findBackup = () => (backup ??= request.findBackup());
+  const repairs: PlannedRecovery[] = [];
+  let failure: unknown;
+  for (;;) {
+    const amendment = await findAmendment(
+      openWorkspace(session, await previewPlanEdit(dir, (text) => text)),
+      replacements,
+    );
+    const workspace = openWorkspace(session, await previewPlanEdit(dir, amendment.edit));
+    // `member replace` also discards the data of a host that has only moved.
+    if (!onlyNamed) replacements = amendment.replacements;
+    const named = fatesOf(workspace, replacements);
+    const recovery = await decide(workspace, { named, unrecorded: amendment.names, restores, onlyNamed }, findBackup);
+    if (recovery === undefined) break;
+    const previous = repairs.at(-1);
+    if ((previous !== undefined && isRepeated(previous, recovery)) || repairs.length === maxRepairs)
+      throw failure ?? unrepairedError(recovery);
+    repairs.push(recovery);
+    await request.review(recovery);
+    if (request.dryRun === true) return repairs;
+
+    const { steps, observed, problem } = recovery;
+    const serving =
+      observed.clusters
+        .map((cluster) => namesOf(cluster.serving))
+        .find((names) => names.some((name) => !named.has(name))) ?? [];
+    const runner = new RecoveryRunner(workspace, {
+      ...request,
+      amendment,
+      serving,
+      appliesAccess: !onlyNamed,
+      backupFile: findBackup,
+    });
+    failure = await runner.run(steps).catch((error: unknown) => {
+      if (signal.aborted) throw interruptedError(error);
+      // Some losses only show when a member starts.
+      if (problem !== 'stopped') throw error;
+      return error;
+    });
+    if (!steps.some(({ kind }) => kind === 'update-plan' || kind === 'replace-data')) continue;
+    if (onlyNamed) return repairs;
+    [replacements, restores] = [new Map(), false];
+  }
+  if (request.dryRun !== true) {
+    await rebuildStateSection.write(dir, undefined);
+    await recordRevisionSettled(dir);
+  }
+  return repairs;
+}
+
+const interruptedError = (cause: unknown): WizardError =>
+  new WizardError('cancelled', 'interrupted: some of the steps were taken', {
+    cause,
+    hint: 'run the same command again, or quorate recover with other options',
+  });
+
+function unrepairedError(recovery: PlannedRecovery): WizardError {
+  const hint =
+    recovery.problem === 'returned' ? 'stop the members on those hosts, or power them off' : 'quorate doctor';
+  return new WizardError('unhealthy', `the repair did not help: ${summarizeProblem(recovery, recovery.observed)}`, {
+    hint,
+  });
+}

@@ -1,0 +1,281 @@
+// Runs the steps that the recovery planner has decided. Needs DIR's lock.
+
+import assert from 'node:assert';
+import { applyAccessAtStart } from '../../access/at-start.js';
+import type { LogPatch } from '../../engine/engine.js';
+import { type Member, type Plan, peerUrl } from '../../plan/plan.js';
+import { deliverChanges } from '../../rollout/deliver.js';
+import type { DataSource, RecoveryStep } from '../../rollout/recovery/model.js';
+import { rollOut } from '../../rollout/rollout.js';
+import { withRootClient } from '../../store/client.js';
+import { addLearner, initialClusterFor, removeLearners } from '../../store/membership.js';
+import { readAbandonedHosts, recordAbandonedHosts } from '../../workspace/abandoned-hosts.js';
+import { forgetAdoptedMember } from '../../workspace/adoption.js';
+import { editPlan, previewPlanEdit } from '../../workspace/plan-store.js';
+import { rebuildStateSection } from '../../workspace/rebuild-record.js';
+import { readRestoreRecord, recordRollback, writeRestoreRecord } from '../../workspace/restore-record.js';
+import { copyStagedData, deleteRestoredData, isReplacingData } from '../../workspace/staged-data.js';
+import { openWorkspace, type Workspace } from '../../workspace/workspace.js';
+import type { MembershipOptions } from '../members/add.js';
+import { removeFromCluster } from '../members/remove.js';
+import { type RestoreOptions, type RestoreResult, stageRestore } from '../restore.js';
+import { renewDueCertificates } from './expired.js';
+import { MemberSteps } from './member-steps.js';
+import { type Amendment, lacksMemberFiles, replacementEdit, revokeMemberKeys } from './plan-changes.js';
+import { clearAlarms, reclaimDatabaseSpace, saveSafetySnapshot } from './repair.js';
+import { withSnapshotOfData } from './stored-data.js';
+
+export type SnapshotFile = Pick<RestoreOptions, 'file' | 'skipHashCheck' | 'bump'>;
+
+export interface RunOptions extends MembershipOptions {
+  readonly amendment: Amendment;
+  /** The members that serve the cluster that is kept. */
+  readonly serving: readonly string[];
+  /** Whether a start applies changes of users and roles. Otherwise that is done only for new or older data. */
+  readonly appliesAccess: boolean;
+  readonly backupFile: () => Promise<SnapshotFile>;
+  readonly onRestored: (result: RestoreResult) => void;
+}
+
+export class RecoveryRunner {
+  readonly #options: RunOptions;
+  readonly #serving: Set<string>;
+  #workspace: Workspace;
+  #opened: MemberSteps | undefined;
+  #newHosts: MemberSteps | undefined;
+  #isApplied = false;
+  /** Set while restored data is staged: deletes it again. */
+  #unstage: (() => Promise<void>) | undefined;
+  #restores = false;
+  #logPatch: LogPatch | undefined;
+  /** The member list for the learner that was added last. */
+  #initialCluster: string | undefined;
+
+  constructor(workspace: Workspace, options: RunOptions) {
+    this.#workspace = workspace;
+    this.#options = options;
+    this.#serving = new Set(options.serving);
+  }
+
+  async run(steps: readonly RecoveryStep[]): Promise<void> {
+    this.#restores = steps.some(({ kind }) => kind === 'stage-restore');
+    try {
+      for (const step of steps) {
+        this.#workspace.signal.throwIfAborted();
+        await this.#runStep(step);
+      }
+    } finally {
+      if (!(await isReplacingData(this.#workspace.dir))) await this.#unstage?.();
+    }
+  }
+
+  #named = (names: readonly string[]): readonly Member[] =>
+    this.#workspace.plan.members.filter(({ name }) => names.includes(name));
+
+  /** For requests to the store, which others would not answer, or answer for another cluster. */
+  #servingPlan = (): Plan => ({ ...this.#workspace.plan, members: this.#named([...this.#serving]) });
+
+  #open(workspace: Workspace, installs: boolean): Promise<MemberSteps> {
+    return MemberSteps.open(workspace, {
+      release: this.#options.release ?? {},
+      restore: this.#restores,
+      installs,
+      serving: [...this.#serving],
+    });
+  }
+
+  async #members(): Promise<MemberSteps> {
+    this.#opened ??= await this.#open(this.#workspace, this.#isApplied);
+    return this.#opened;
+  }
+
+  /** With the plan as it will be once the choices are written. */
+  async #target(): Promise<Workspace> {
+    return openWorkspace(
+      this.#workspace,
+      await previewPlanEdit(this.#workspace.dir, replacementEdit(this.#options.amendment.replacements)),
+    );
+  }
+
+  async #apply(plan: Plan): Promise<void> {
+    this.#workspace = openWorkspace(this.#workspace, plan);
+    await this.#options.applyPlan(plan);
+    this.#isApplied = true;
+    this.#opened = undefined;
+  }
+
+  /** The steps that concern DIR, or the cluster as a whole. */
+  async #runStep(step: RecoveryStep): Promise<unknown> {
+    const workspace = this.#workspace;
+    const { plan, dir } = workspace;
+    const { amendment, appliesAccess, release } = this.#options;
+    switch (step.kind) {
+      case 'record-addresses':
+        await editPlan(dir, amendment.edit);
+        return rebuildStateSection.write(dir, undefined);
+      case 'renew-certificates':
+        await renewDueCertificates(workspace);
+        // Hosts that are unreachable may be the next problem.
+        return rollOut(workspace, { members: plan.members, scopes: new Set(['certificates']) });
+      case 'check-hosts':
+        return this.#checkHosts(step.members);
+      case 'clear-new-host':
+        return this.#newHosts?.run(step.members, { kind: 'archive-data' });
+      case 'stage-restore':
+        return this.#stage(step.source);
+      case 'update-plan':
+        return this.#updatePlan(step);
+      case 'remove-member':
+        return this.#remove(this.#named(step.members));
+      case 'remove-learner':
+        return withRootClient(this.#servingPlan(), dir, (client) => removeLearners(client, step.peerUrls, workspace));
+      case 'uninstall':
+        return this.#uninstall(this.#named(step.members));
+      case 'uninstall-abandoned':
+        return this.#uninstall(
+          (await readAbandonedHosts(plan, dir, workspace.now())).filter((each) =>
+            step.peerUrls.includes(peerUrl(each)),
+          ),
+        );
+      case 'apply-access':
+        return withRootClient(this.#servingPlan(), dir, (client) =>
+          applyAccessAtStart(client, { ...workspace, appliesAccess }),
+        );
+      case 'deliver':
+        return deliverChanges(workspace, ['certificates', 'membership'], release);
+      case 'save-snapshot':
+        return saveSafetySnapshot(workspace, this.#named(step.members));
+      case 'reclaim-space':
+        return reclaimDatabaseSpace(workspace);
+      case 'clear-alarm':
+        return clearAlarms(workspace, 'CORRUPT');
+      case 'add-learner':
+        return this.#addLearners(this.#named(step.members));
+      default:
+        return this.#changeMembers(step);
+    }
+  }
+
+  async #changeMembers(step: RecoveryStep): Promise<void> {
+    const { plan, dir, say } = this.#workspace;
+    const { kind, members: names } = step;
+    // An interrupted membership change may have left a member without its files.
+    const needsFiles = kind === 'install' || (kind === 'upload-certificates' && (await lacksMemberFiles(dir, names)));
+    if (needsFiles && !this.#isApplied) await this.#apply(plan);
+    const members = await this.#members();
+    switch (kind) {
+      case 'install':
+        return members.updateFiles(names, 'all');
+      case 'upload-certificates':
+        return members.updateFiles(names, 'certificates');
+      case 'save-data':
+        return this.#saveData(members, names, step.keeps);
+      case 'force-new-cluster':
+        await deleteRestoredData(dir);
+        await recordRollback(dir, step.mustRaiseRevision);
+        await members.run(names, { kind, patch: this.#logPatch });
+        await this.#verify(members, names);
+        return say(`created a new cluster from the data of ${names.join()}`);
+      case 'replace-data':
+        await members.run(names, { kind: 'stop' }, 'data');
+        this.#unstage = undefined;
+        this.#serving.clear();
+        // On all hosts first, so that not even a reboot starts old and restored data together.
+        await members.run(names, { kind: 'archive-data' }, 'data');
+        return members.run(names, { kind }, 'data');
+      case 'start':
+        return members.run(names, { kind, initialCluster: this.#initialCluster });
+      case 'verify':
+        await this.#verify(members, names);
+        return say(`started ${names.join(', ')}`);
+      case 'promote':
+        await members.run(names, { kind });
+        return say(`${names.join(', ')} has joined the cluster as a voter`);
+      case 'stop':
+      case 'archive-data':
+        for (const name of names) this.#serving.delete(name);
+        return members.run(names, { kind });
+      case 'upload-data':
+      case 'update-peer-url':
+        return members.run(names, { kind });
+      default:
+        assert.fail(`${kind} changes no member`);
+    }
+  }
+
+  async #saveData(members: MemberSteps, names: readonly string[], kept: string): Promise<void> {
+    const copy = await members.saveData(names, kept);
+    this.#logPatch = await this.#workspace.engine.commitWholeLog?.(copy);
+  }
+
+  async #verify(members: MemberSteps, names: readonly string[]): Promise<void> {
+    await members.run(names, { kind: 'verify' });
+    for (const name of names) this.#serving.add(name);
+  }
+
+  async #addLearners(members: readonly Member[]): Promise<void> {
+    const { dir, signal } = this.#workspace;
+    await withRootClient(this.#servingPlan(), dir, async (client) => {
+      for (const member of members) {
+        await addLearner(client, member, this.#workspace);
+        this.#initialCluster = initialClusterFor(member, await client.memberList({ signal }));
+      }
+    });
+  }
+
+  async #checkHosts(names: readonly string[]): Promise<void> {
+    const target = await this.#target();
+    this.#newHosts = await this.#open(target, true);
+    const unusable = this.#newHosts.unusable(names);
+    // Frees a host that has a former member of this cluster, and otherwise reports what is wrong with it.
+    for (const { member } of unusable)
+      await this.#workspace.runtime.driver.prepareMember(this.#workspace, member, this.#options.release ?? {});
+    if (unusable.length > 0) this.#newHosts = await this.#open(target, true);
+    await this.#newHosts.check(names);
+  }
+
+  async #stage(source: DataSource): Promise<void> {
+    const { dir, signal, progress } = this.#workspace;
+    const before = await readRestoreRecord(dir);
+    const stage = async (snapshot: SnapshotFile): Promise<void> => {
+      progress('restoring');
+      const result = await stageRestore((await this.#target()).plan, { ...snapshot, dir, signal, progress: () => {} });
+      this.#unstage = () => writeRestoreRecord(dir, before).then(() => deleteRestoredData(dir));
+      this.#options.onRestored(result);
+    };
+    if (source.kind === 'backup') return stage(await this.#options.backupFile());
+    const copy = async (folder: string): Promise<void> =>
+      source.kind === 'member' ? (await this.#members()).copyData(source.name, folder) : copyStagedData(dir, folder);
+
+    await withSnapshotOfData(this.#workspace, copy, (file) => stage({ file, skipHashCheck: false, bump: undefined }));
+  }
+
+  async #remove(members: readonly Member[]): Promise<void> {
+    for (const member of members) {
+      const { name } = member;
+      this.#serving.delete(name);
+      if (await removeFromCluster(this.#workspace, name, this.#servingPlan().members))
+        this.#workspace.say(`removed ${name} from the cluster`);
+    }
+  }
+
+  async #uninstall(members: readonly Member[]): Promise<void> {
+    for (const member of members) await this.#workspace.runtime.driver.uninstall(this.#workspace, member);
+  }
+
+  async #updatePlan({
+    members: names,
+    joining,
+    abandoned,
+    canNotify,
+  }: RecoveryStep & { readonly kind: 'update-plan' }): Promise<void> {
+    const workspace = this.#workspace;
+    const { dir, runtime, now } = workspace;
+    await recordAbandonedHosts(dir, this.#named(abandoned), now());
+    await revokeMemberKeys(workspace, names, canNotify ? abandoned : []);
+    for (const name of names) await forgetAdoptedMember(dir, name);
+    const plan = await editPlan(dir, replacementEdit(this.#options.amendment.replacements, joining));
+    for (const name of names) if (!joining.includes(name)) await runtime.driver.stopRemoved(workspace, name);
+    await this.#apply(plan);
+  }
+}

@@ -1,0 +1,27 @@
+import type { Plan } from '../../plan/plan.js';
+import { runtimeFor } from '../../runtime/runtimes.js';
+import type { Session } from '../../session.js';
+import { readAbandonedHosts } from '../../workspace/abandoned-hosts.js';
+import { membersAwaitingRebuild } from '../../workspace/rebuild-record.js';
+import { readRestoreRecord } from '../../workspace/restore-record.js';
+import { isReplacingData } from '../../workspace/staged-data.js';
+import { describeAbsentMembers } from '../members/unplanned.js';
+import { findResponders } from './live-clusters.js';
+
+/** What `quorate recover` has left to do. @param absent the members of the plan that the running cluster lacks */
+export async function findUnfinishedRecovery(
+  plan: Plan,
+  { dir, signal, now }: Pick<Session, 'dir' | 'signal' | 'now'>,
+  absent: readonly string[] = [],
+): Promise<string | undefined> {
+  if (!(await runtimeFor(plan).driver.isManaged(dir))) return undefined;
+  const returned = await findResponders({ plan, dir, signal }, await readAbandonedHosts(plan, dir, now()));
+  if (returned.length > 0)
+    return `hosts that were given up are back, and serve clients: ${returned.map(({ member }) => member.host).join(', ')}`;
+  if (await isReplacingData(dir)) return 'a restore was interrupted';
+  if (absent.length > 0) return describeAbsentMembers(absent);
+  if ((await readRestoreRecord(dir))?.revisionPending === true)
+    return 'an interrupted recovery has not raised the revision for Kubernetes';
+  const awaited = (await membersAwaitingRebuild(plan, dir)).map(({ name }) => name);
+  return awaited.length === 0 ? undefined : `an interrupted recovery has taken ${awaited.join(', ')} out of the plan`;
+}

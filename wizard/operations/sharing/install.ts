@@ -1,0 +1,150 @@
+// Replaces the shared files of DIR with those of a copy, without losing a revocation.
+
+import assert from 'node:assert';
+import { rename, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { ensureFolder, listFolder, pathExists, replaceFile, setMode } from '#pki';
+import { desiredArtifacts } from '../../artifacts/desired.js';
+import { handlerOf } from '../../artifacts/kinds.js';
+import { WizardError } from '../../errors.js';
+import { type AgeIdentity, decryptStream } from '../../packaging/age.js';
+import { unpackStream } from '../../packaging/tar.js';
+import type { Plan } from '../../plan/plan.js';
+import type { Session } from '../../session.js';
+import { describeDirCopy } from '../../workspace/dir-copy.js';
+import { kitsFolder, pkiFolder, retiredPath, runFolder } from '../../workspace/layout.js';
+import { mergeUpkeepResults } from '../../workspace/upkeep-record.js';
+import { digestOf, lastDirCopySection, readLastDirCopy, sharedEntries, sharedPaths } from './contents.js';
+import { ancestorsAfter, type CopyLineage, compareCopies, isSupersededBy } from './copy-lineage.js';
+import type { LatestDirCopies, VerifiedDirCopy } from './pull.js';
+import { mergeRemovedUsers, mergeRevocations } from './revocations.js';
+
+export interface PullResult {
+  readonly isChanged: boolean;
+  /** False if DIR has diverged from the copy, and continues because it has more changes. */
+  readonly hasCopy: boolean;
+  /** Where the replaced files were moved. */
+  readonly former?: string;
+  /** The serials that only a discarded copy had revoked. */
+  readonly keptRevocations: readonly string[];
+}
+
+/** DIR, or an unpacked copy of it. */
+interface Version {
+  readonly folder: string;
+  readonly name: string;
+  readonly lineage: CopyLineage;
+}
+
+async function unpack(
+  { header, ciphertext }: VerifiedDirCopy,
+  identity: AgeIdentity,
+  folder: string,
+): Promise<Version> {
+  const name = describeDirCopy(header);
+  await unpackStream(decryptStream(Readable.from([ciphertext]), identity, `${name},`), folder);
+  // Unlike its header, the state also identifies a copy of 0.2.0.
+  return { folder, name, lineage: (await readLastDirCopy(folder)) ?? header };
+}
+
+/** Makes `kept` the successor of the others. @returns the serials that it had not revoked */
+async function absorb(session: Session, kept: Version, others: readonly Version[]): Promise<readonly string[]> {
+  const serials: (readonly string[])[] = [];
+  for (const { folder, name, lineage } of others) {
+    serials.push(await mergeRevocations(session, folder, kept.folder));
+    if (compareCopies(lineage, kept.lineage) !== 'diverged') continue;
+    session.say(
+      `warning: passed over ${name}: it has diverged from ${kept.name}. Its certificate revocations are kept; repeat its other changes`,
+    );
+    for (const user of await mergeRemovedUsers(folder, kept.folder))
+      session.say(`warning: it had removed the user ${user}, who is still in the plan: quorate user remove ${user}`);
+  }
+  const ancestors = ancestorsAfter([kept, ...others].map(({ lineage }) => lineage)).filter(
+    (id) => id !== kept.lineage.id,
+  );
+  await lastDirCopySection.update(kept.folder, (last) => last && { ...last, ancestors });
+  return serials.flat();
+}
+
+/** DIR, unless an interrupted pull has moved its CA away. */
+async function folderWithCa(dir: string): Promise<string> {
+  if (await pathExists(join(dir, pkiFolder))) return dir;
+  const pulls = (await listFolder(join(dir, 'retired'))).filter((name) => name.startsWith('pull-'));
+  const last = pulls.toSorted().at(-1);
+  return last === undefined ? dir : join(dir, 'retired', last);
+}
+
+/** @returns where the replaced files were moved, if there were any */
+async function replaceSharedFiles({ dir, now }: Session, source: string): Promise<string | undefined> {
+  const base = join(dir, retiredPath('pull', now()));
+  let former = base;
+  for (let count = 2; await pathExists(former); count += 1) former = `${base}-${count}`;
+  for (const path of sharedPaths) {
+    if (await pathExists(join(dir, path))) {
+      await ensureFolder(former);
+      await rename(join(dir, path), join(former, path));
+    }
+    if (await pathExists(join(source, path))) await rename(join(source, path), join(dir, path));
+  }
+  return (await pathExists(former)) ? former : undefined;
+}
+
+async function installUnpacked(session: Session, copies: readonly Version[]): Promise<PullResult> {
+  const { dir } = session;
+  const [newest, ...rivals] = copies;
+  assert(newest);
+  const last = await readLastDirCopy(dir);
+  const own = { folder: dir, name: dir, lineage: last ?? { sequence: 0 } };
+  const relations = copies.map(({ lineage }) => compareCopies(own.lineage, lineage));
+  if (relations.every((relation) => relation === 'ahead')) {
+    const what = `${dir} has copy ${own.lineage.sequence}, which is newer than copy ${newest.lineage.sequence}; nothing was changed`;
+    throw new WizardError('stale-dir', what, { hint: 'to use the older copy anyway, pull into an empty folder' });
+  }
+  const hasCopy = relations[0] === 'same';
+  const isReplaced = hasCopy
+    ? last?.digest !== (await digestOf(await sharedEntries(dir)))
+    : isSupersededBy(own.lineage, newest.lineage) || relations[0] === 'unknown';
+  if (!isReplaced) {
+    const keptRevocations = await absorb(session, own, hasCopy ? rivals : copies);
+    return { isChanged: keptRevocations.length > 0, hasCopy, keptRevocations };
+  }
+  // Merge into the unpacked copy, so that DIR is unchanged if that fails.
+  const keptRevocations = await absorb(session, newest, [{ ...own, folder: await folderWithCa(dir) }, ...rivals]);
+  await mergeUpkeepResults(dir, newest.folder);
+  const former = await replaceSharedFiles(session, newest.folder);
+  return { isChanged: true, hasCopy: true, keptRevocations, ...(former !== undefined && { former }) };
+}
+
+/**
+ * Needs DIR's lock.
+ * @throws WizardError `files-refused` for a wrong key, `stale-dir` if DIR is newer than the copies · like `mergeRevocations`
+ */
+export async function installDirCopy(
+  session: Session,
+  copies: LatestDirCopies,
+  identity: AgeIdentity,
+): Promise<PullResult> {
+  const staging = join(session.dir, runFolder, 'pull');
+  await rm(staging, { recursive: true, force: true });
+  try {
+    await ensureFolder(staging);
+    const unpacked: Version[] = [];
+    for (const [index, copy] of copies.entries())
+      unpacked.push(await unpack(copy, identity, join(staging, String(index))));
+    return await installUnpacked(session, unpacked);
+  } finally {
+    await rm(staging, { recursive: true, force: true });
+  }
+}
+
+/** Gives the files their modes, and client kits the paths of this DIR. Unlike `apply`, it needs no CA key and changes no certificate. */
+export async function fixModesAndKitPaths({ dir }: Session, plan: Plan): Promise<void> {
+  for (const artifact of desiredArtifacts(plan, dir)) {
+    const path = join(dir, artifact.path);
+    if (artifact.kind === 'file' && artifact.path.startsWith(`${kitsFolder}/`) && (await pathExists(path)))
+      await replaceFile(path, artifact.content, artifact.mode);
+    for (const { path: file, mode } of handlerOf(artifact).modes)
+      if (await pathExists(join(dir, file))) await setMode(join(dir, file), mode);
+  }
+}

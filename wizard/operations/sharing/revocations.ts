@@ -1,0 +1,76 @@
+// Carries revocations from copies of DIR that are discarded to the one that continues.
+
+import { join } from 'node:path';
+import { authorityFiles, PkiError, pathExists, type RevocationEntry, readText } from '#pki';
+import { updateCrl } from '../../certificates/revoking.js';
+import { parsePlanText } from '../../plan/parse.js';
+import { recordedRoster, writeRoster } from '../../portal/records/roster.js';
+import type { Session } from '../../session.js';
+import { withDirLedgers } from '../../workspace/authority.js';
+import { readCrlSummary } from '../../workspace/authority-history.js';
+import { pkiFolder, planFile } from '../../workspace/layout.js';
+
+interface Revocations {
+  readonly entries: ReadonlyMap<string, RevocationEntry>;
+  readonly crlNumber: number;
+}
+
+/** A pull also repairs a DIR whose ledger is missing or damaged. Its CRL then has the serials. */
+async function readRevocations(dir: string, { now, say }: Session): Promise<Revocations> {
+  if (!(await pathExists(join(dir, pkiFolder)))) return { entries: new Map(), crlNumber: 0 };
+  try {
+    return await withDirLedgers({ dir }, (ledgers) => ({
+      entries: new Map(ledgers.flatMap((ledger) => [...ledger.revocations()])),
+      crlNumber: ledgers[0].listState().number,
+    }));
+  } catch (error) {
+    if (!(error instanceof PkiError)) throw error;
+    const crl = await readCrlSummary(join(dir, pkiFolder, authorityFiles.crlDer)).catch(() => undefined);
+    if (crl === undefined) say(`warning: the revocations in ${dir} can't be read: ${error.message}`);
+    const entry = { at: now().toISOString(), reason: 'unspecified', by: 'quorate pull' } as const;
+    return {
+      entries: new Map([...(crl?.serials ?? [])].map((serial) => [serial, entry])),
+      crlNumber: crl?.number ?? 0,
+    };
+  }
+}
+
+/**
+ * Revokes in `target` what only `source` has revoked. The CA key is needed only if there is something.
+ * @returns the serials
+ * @throws like `updateCrl`
+ */
+export async function mergeRevocations(session: Session, source: string, target: string): Promise<readonly string[]> {
+  const { entries, crlNumber } = await readRevocations(source, session);
+  if (entries.size === 0) return [];
+  const present = (await readRevocations(target, session)).entries;
+  const missing = new Map([...entries].filter(([serial]) => !present.has(serial)));
+  if (missing.size === 0) return [];
+  const { plan } = parsePlanText(await readText(join(target, planFile)), planFile);
+  const now = session.now();
+  await updateCrl(
+    { dir: target, plan, now, passphrases: session.passphrases },
+    async ({ ledger, certificate }) => {
+      await ledger.adoptRevocations(missing);
+      // Hosts may have the list of `source`, and reject one with a lower number.
+      while (ledger.listState().number < crlNumber)
+        await ledger.beginList({ now, authorityEnds: certificate.notAfter });
+    },
+    true,
+  );
+  return [...missing.keys()];
+}
+
+/**
+ * Records in `target` the users that only `source` has removed, so that no restore adds them again.
+ * @returns those that `target` still has as users. They are left alone, because the name may have been reused
+ */
+export async function mergeRemovedUsers(source: string, target: string): Promise<readonly string[]> {
+  const [from, to] = [await recordedRoster(source), await recordedRoster(target)];
+  if (from === undefined || to === undefined) return [];
+  const missing = from.removed.filter(({ name }) => !from.users.some((user) => user.name === name));
+  const current = missing.filter(({ name }) => to.users.some((user) => user.name === name));
+  const added = missing.filter((user) => !current.includes(user) && !to.removed.some(({ name }) => name === user.name));
+  await writeRoster(target, { ...to, removed: [...to.removed, ...added] });
+  return current.map(({ name }) => name);
+}

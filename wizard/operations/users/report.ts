@@ -1,0 +1,74 @@
+import { join } from 'node:path';
+import { ClusterError, type EtcdClient, withTimeout } from '#cluster';
+import { pathExists } from '#pki';
+import type { AccessFacts } from '../../access/desired/facts.js';
+import { reportAccess, type UserReport } from '../../access/desired/report.js';
+import { readAuthorities } from '../../access/dir-site.js';
+import type { AccessHistory } from '../../access/history/events.js';
+import { type AccessScope, readAccess } from '../../access/live.js';
+import type { UsersAndRoles } from '../../access/users-and-roles.js';
+import type { Plan } from '../../plan/plan.js';
+import { readPortalRecords } from '../../portal/records/people.js';
+import { openPortalStore } from '../../portal/records/synchronize.js';
+import type { Session } from '../../session.js';
+import { withRootClient } from '../../store/client.js';
+import { acceptsConnections } from '../../store/health.js';
+import { adminFiles } from '../../workspace/admin-files.js';
+
+const connectTimeoutMs = 1_000;
+const timeoutMs = 60_000;
+
+export interface UsersReport {
+  readonly users: readonly UserReport[];
+  /** Those of the store, or else of the plan. */
+  readonly roles: UsersAndRoles['roles'];
+  readonly held: UsersAndRoles['users'];
+  /** Why the store could not be read. */
+  readonly unknown?: string;
+}
+
+type ReportSession = Pick<Session, 'dir' | 'signal' | 'now'>;
+
+/** What the store has, or why that is unknown. */
+export type ObservedStore = Pick<AccessFacts, 'store' | 'records'> | { readonly unknown: string };
+
+export async function observeStore(
+  plan: Plan,
+  { dir, signal }: ReportSession,
+  scope: AccessScope,
+): Promise<ObservedStore> {
+  const reachable = await Promise.all(plan.members.map((member) => acceptsConnections(member, connectTimeoutMs)));
+  if (!reachable.includes(true)) return { unknown: 'no member is reachable' };
+  if (!(await pathExists(join(dir, (await adminFiles(dir)).certificate))))
+    return { unknown: 'root has no certificate yet' };
+  const read = async (client: EtcdClient, late: AbortSignal): Promise<ObservedStore> => {
+    const portal = await openPortalStore(client, plan, dir);
+    const [store, stored] = await Promise.all([
+      readAccess(client, late, scope),
+      portal && readPortalRecords(portal, scope.users),
+    ]);
+    return { store, records: stored?.records };
+  };
+  try {
+    return await withRootClient(plan, dir, (client) => withTimeout(timeoutMs, signal, (late) => read(client, late)));
+  } catch (error) {
+    if (signal.aborted || !(error instanceof ClusterError)) throw error;
+    return { unknown: error.message };
+  }
+}
+
+/** The access that is in effect, for these users or all. @throws WizardError `files-refused` */
+export async function reportUsers(
+  plan: Plan,
+  session: ReportSession,
+  history: AccessHistory,
+  observed: ObservedStore,
+  names?: readonly string[],
+): Promise<UsersReport> {
+  const now = session.now();
+  const known = await readAuthorities(plan, session.dir, history, now);
+  const intended = { store: { roles: known.plan?.roles ?? new Map(), users: new Map() }, records: undefined };
+  const facts = { ...known, ...('unknown' in observed ? intended : observed), now };
+  const users = reportAccess(facts, !('unknown' in observed), names);
+  return { users, roles: facts.store.roles, held: facts.store.users, ...('unknown' in observed && observed) };
+}

@@ -1,0 +1,43 @@
+// Downloads a file. Node.js's fetch ignores proxy settings.
+
+import { get as getPlain, type IncomingMessage } from 'node:http';
+import { get as getTls } from 'node:https';
+import { HttpsProxyAgent } from 'https-proxy-agent';
+import { getProxyForUrl } from 'proxy-from-env';
+import { readAtMost } from '../input.js';
+
+const responseTimeoutMs = 30_000;
+const maxRedirects = 5;
+const maxBytes = 256 * 1024 ** 2;
+
+function get(url: URL, signal: AbortSignal): Promise<IncomingMessage> {
+  const proxy = /^(localhost|127\.[\d.]+|\[::1\])$/.test(url.hostname) ? '' : getProxyForUrl(url.href);
+  const agent = proxy === '' ? false : new HttpsProxyAgent(proxy, { signal });
+  return new Promise((resolve, reject) => {
+    const request = (url.protocol === 'https:' ? getTls : getPlain)(url, { agent, signal });
+    const timer = setTimeout(() => {
+      reject(new Error(`no response within ${responseTimeoutMs / 1000} s`));
+      request.destroy();
+    }, responseTimeoutMs).unref();
+    request.on('error', reject).once('response', (response) => {
+      clearTimeout(timer);
+      resolve(response);
+    });
+  });
+}
+
+/** Follows redirects, and honours HTTPS_PROXY, HTTP_PROXY and NO_PROXY. */
+export async function downloadBytes(address: string, signal: AbortSignal): Promise<Buffer> {
+  let url = new URL(address);
+  for (let redirects = 0; redirects <= maxRedirects; redirects += 1) {
+    const response = await get(url, signal);
+    const { statusCode = 0, headers } = response;
+    if (statusCode === 200) return readAtMost(response, maxBytes, () => new Error('it is too large'));
+    response.destroy();
+    if (statusCode >= 400 || headers.location === undefined) throw new Error(`HTTP status ${statusCode}`);
+    const next = new URL(headers.location, url);
+    if (url.protocol === 'https:' && next.protocol !== 'https:') throw new Error('it redirects to a URL without TLS');
+    url = next;
+  }
+  throw new Error('too many redirects');
+}

@@ -1,0 +1,89 @@
+// Parses servers as people type them after `ssh`.
+
+import { isIPv6 } from 'node:net';
+import { resolve } from 'node:path';
+import { WizardError } from '../errors.js';
+import { quoteValue } from '../shown.js';
+import { urlHost } from './address.js';
+import { sshArgumentSchema, sshSchema } from './operation-schema.js';
+import type { Plan } from './plan.js';
+import { hostRule, portRule } from './rules.js';
+
+export interface TypedServer {
+  /** The argument for ssh. */
+  readonly destination: string;
+  readonly user: string | undefined;
+  /** An address, a host name, or an alias from ssh's configuration. */
+  readonly host: string;
+}
+
+export interface ServerList {
+  readonly servers: readonly TypedServer[];
+  /** From ssh's options, which apply to all servers. */
+  readonly ssh: NonNullable<Plan['cluster']['ssh']>;
+}
+
+const maxServers = 7;
+const example = 'for example: ubuntu@10.0.0.1 ubuntu@10.0.0.2 db3';
+
+/** The plan's paths are relative to DIR, and typed ones to the current folder. */
+const typedPath = (path: string): string => (path.startsWith('~/') ? path : resolve(path));
+
+const sshOptions = new Map<string, (value: string) => ServerList['ssh']>([
+  ['-i', (key) => ({ key: typedPath(key) })],
+  ['-F', (config) => ({ config: typedPath(config) })],
+  ['-J', (jump) => ({ jump })],
+  ['-l', (user) => ({ user })],
+  ['-p', (port) => ({ port: Number(port) })],
+]);
+
+function refuse(what: string, hint = example): never {
+  throw new WizardError('answer-refused', what, { hint });
+}
+
+/** `host` · `user@host` · `user@host:22` · `user@2001:db8::1` · `ssh://user@[2001:db8::1]:22` */
+export function parseServer(word: string): TypedServer {
+  const [, user, address = ''] = /^(?:ssh:\/\/)?(?:(.{1,100})@)?([^@]{1,260})$/.exec(word) ?? [];
+  const [, bracketed, plain, port] = /^(?:\[(.+)\]|(\w[\w.+-]*))(?::(\d+))?$/.exec(urlHost(address)) ?? [];
+  const host = bracketed !== undefined && isIPv6(bracketed) ? bracketed : plain;
+  if (host === undefined) refuse(`${quoteValue(word)} is not a server for ssh`);
+  // ssh would read 10.0.1 as 10.0.0.1.
+  const finding =
+    (/^[\d.]+$/.test(host) ? hostRule(host) : undefined) ?? (port === undefined ? undefined : portRule(Number(port)));
+  if (finding !== undefined) refuse(finding.what);
+  const login = user === undefined ? '' : `${user}@`;
+  const destination = port === undefined ? login + host : `ssh://${login}${urlHost(host)}:${port}`;
+  if (!sshArgumentSchema.safeParse(destination).success) refuse(`${quoteValue(word)} is not a server for ssh`);
+  return { destination, user, host };
+}
+
+/** Servers are separated by spaces or commas. @throws WizardError `answer-refused` */
+export function parseServerList(text: string): ServerList {
+  const words = (text.match(/"[^"]*"|'[^']*'|[^\s,;]+/g) ?? []).map((word) => word.replace(/^(["'])(.*)\1$/, '$2'));
+  const servers: TypedServer[] = [];
+  const values = new Map<string, string>();
+  const ssh = {};
+  for (let word = words.shift(); word !== undefined; word = words.shift()) {
+    if (!word.startsWith('-')) {
+      if (word !== 'ssh') servers.push(parseServer(word));
+      continue;
+    }
+    const hint = `${[...sshOptions.keys()].join(', ')} apply to all servers; put anything else in ~/.ssh/config`;
+    const read = sshOptions.get(word) ?? refuse(`the option ${quoteValue(word)} is not supported`, hint);
+    const value = words.shift() ?? refuse(`${word} needs a value`);
+    if ((values.get(word) ?? value) !== value) refuse(`${word} has two different values`, hint);
+    if (!sshSchema.safeParse(read(value)).success) refuse(`${quoteValue(value)} is not a valid value of ${word}`);
+    values.set(word, value);
+    Object.assign(ssh, read(value));
+  }
+  if (servers.length === 0) refuse('name at least one server');
+  if (servers.length > maxServers) refuse(`${servers.length} servers are too many`, `use 1, 3, 5 or ${maxServers}`);
+  const twice = servers.find(
+    ({ destination }, at) => servers.findIndex((each) => each.destination === destination) < at,
+  );
+  if (twice !== undefined) refuse(`${twice.destination} is named twice`, 'each member needs a server of its own');
+  return { servers, ssh };
+}
+
+/** Whether a member's address was typed as USER@HOST. */
+export const isLogin = (address: string): boolean => address.includes('@');

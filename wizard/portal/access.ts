@@ -1,0 +1,75 @@
+// Access as the running portal knows it.
+
+import pLimit from 'p-limit';
+import { byName } from '../access/desired/facts.js';
+import { hasEnded } from '../access/desired/user.js';
+import { publishEndDatesFromPortal } from '../access/end-dates.js';
+import { accessLog, type Claim } from '../access/history/log.js';
+import { flattenPhases } from '../access/steps.js';
+import { type AccessSite, findPendingUsers, syncAccess } from '../access/sync.js';
+import type { PortalBase } from './base.js';
+import { predatesRemoval, timeAfterRemovals } from './records/revocations.js';
+
+const timeoutMs = 60_000;
+
+export class PortalAccess {
+  /** Runs one change of access at a time, so that none applies what a later one has revoked. */
+  readonly exclusively = pLimit(1);
+  readonly #context: PortalBase;
+
+  constructor(context: PortalBase) {
+    this.#context = context;
+  }
+
+  /** @param synchronizes whether the history is first merged with the store's copy, which lists all events */
+  async site(synchronizes: boolean): Promise<AccessSite> {
+    const { history, register } = this.#context;
+    const [{ store }, now] = [await this.#context.connection(), this.#context.now()];
+    const revocations = await register.revocations();
+    return {
+      client: store.client,
+      store,
+      now,
+      signal: AbortSignal.timeout(timeoutMs),
+      read: async () => ({
+        plan: undefined,
+        log: accessLog(synchronizes ? await history.synchronize() : history.events),
+        isLogCurrent: true,
+        removals: byName(revocations.users),
+      }),
+      record: (events) => history.record(events, timeAfterRemovals(events, revocations, now)),
+    };
+  }
+
+  /** Who owns a name according to the history. */
+  async claimTo(name: string): Promise<Claim | undefined> {
+    const { history, register } = this.#context;
+    const claim = accessLog(history.events).users.get(name)?.claim;
+    return claim === undefined || predatesRemoval({ name, at: claim.at }, await register.revocations())
+      ? undefined
+      : claim;
+  }
+
+  /** Needs no request. */
+  get hasOverdueGrants(): boolean {
+    const now = this.#context.now();
+    return this.#context.history.openGrants.some((grant) => hasEnded(grant, now));
+  }
+
+  /** Revokes expired roles, and repeats the decisions that a restore has undone. @throws ClusterError */
+  enforce(): Promise<void> {
+    const { log, history } = this.#context;
+    return this.exclusively(async () => {
+      const site = await this.site(true);
+      const users = await findPendingUsers(site);
+      if (users.length > 0) {
+        const { change, expired } = await syncAccess(site, { level: 'decisions', users });
+        for (const { user, role } of expired) log('role expired', { name: user, role });
+        const changed = new Set(flattenPhases(change.phases).flatMap((step) => ('user' in step ? step.user : [])));
+        for (const { user } of expired) changed.delete(user);
+        for (const name of changed) log('reconciled roles', { name });
+      }
+      await publishEndDatesFromPortal((await this.#context.connection()).store, accessLog(history.events));
+    });
+  }
+}

@@ -1,0 +1,133 @@
+// The accounts of single sign-on. A refresh token may work only once, so the portal keeps the newest one outside the store,
+// where a restore does not roll it back.
+
+import { isDeepStrictEqual } from 'node:util';
+import { byName } from '../access/desired/facts.js';
+import { adoptionEvents, newestAccount } from '../access/desired/sign-in.js';
+import { accessLog } from '../access/history/log.js';
+import { readRecordFacts } from '../access/sync.js';
+import { mapConcurrent } from '../concurrent.js';
+import { WizardError } from '../errors.js';
+import type { PortalAccess } from './access.js';
+import type { PortalBase } from './base.js';
+import type { AccountFiles } from './records/account-files.js';
+import {
+  accountKey,
+  isFromAccessRequest,
+  type PortalUser,
+  readPortalRecords,
+  replacePortalRecord,
+  unreadableRecordRevision,
+} from './records/people.js';
+import { recordKeyId } from './records/sealed.js';
+
+type Context = PortalBase & { readonly access: PortalAccess };
+
+const maxAttempts = 5;
+
+/** What the provider has said, without the fields that describe the store. */
+const providerPart = ({ roles: _roles, version: _version, ...account }: PortalUser): unknown =>
+  JSON.parse(JSON.stringify(account));
+
+export class SignInAccounts {
+  readonly #context: Context;
+  readonly #files: AccountFiles | undefined;
+  #kept = { sealId: '', accounts: new Map<string, PortalUser>() };
+
+  /** @param files undefined if the portal has no writable folder */
+  constructor(context: Context, files: AccountFiles | undefined) {
+    this.#context = context;
+    this.#files = files;
+  }
+
+  /** @throws WizardError `files-refused` if the journal is damaged */
+  async load(): Promise<void> {
+    for (const account of (await this.#files?.read(this.#context.files.seal)) ?? [])
+      this.#own.set(account.name, account);
+  }
+
+  /** The record of a user of the portal, with the newest refresh token. */
+  async find(name: string): Promise<PortalUser | undefined> {
+    return (await this.#read([name])).newest[0];
+  }
+
+  async list(): Promise<readonly PortalUser[]> {
+    return (await this.#read(undefined)).newest;
+  }
+
+  /** Writes an account to the journal. `publish` then copies it to the store. */
+  async keep(account: PortalUser): Promise<void> {
+    const known = this.#own.get(account.name);
+    if (known !== undefined && isDeepStrictEqual(providerPart(known), providerPart(account))) return;
+    await this.#write({ ...account, version: Math.max(account.version ?? 0, known?.version ?? 0) + 1 });
+  }
+
+  /** @throws WizardError `busy` */
+  async publish(name: string): Promise<void> {
+    for (let attempt = 0; attempt < maxAttempts; attempt += 1) {
+      const { newest, records, revisions } = await this.#read([name]);
+      if (newest[0] === undefined || (await this.#store(newest[0], records.get(name), revisions.get(name)))) return;
+    }
+    throw new WizardError('busy', `others are changing the record of ${name}`, { hint: 'try again' });
+  }
+
+  async save(account: PortalUser): Promise<void> {
+    await this.keep(account);
+    await this.publish(account.name);
+  }
+
+  /** Logs the accounts of earlier releases, and makes journal and store agree. @throws ClusterError */
+  maintain(): Promise<void> {
+    const { access } = this.#context;
+    return access.exclusively(async () => {
+      const site = await access.site(false);
+      await site.record(adoptionEvents(await readRecordFacts(site)));
+      const { newest, records, revisions, own } = await this.#read(undefined);
+      const accounts = byName(newest.filter((each) => !isFromAccessRequest(each)));
+      await mapConcurrent([...accounts], async ([name, account]) => {
+        // A renewal may have replaced the token meanwhile.
+        if (this.#own.get(name) !== own.get(name)) return;
+        if (account.isStale !== true && account.version !== (own.get(name)?.version ?? -1))
+          await this.#write({ version: 0, ...account });
+        await this.#store(account, records.get(name), revisions.get(name));
+      });
+      for (const name of own.keys()) {
+        if (accounts.has(name)) continue;
+        await this.#files?.delete(name);
+        this.#own.delete(name);
+      }
+    });
+  }
+
+  /** Tokens from before a new key of the portal may have leaked with the old one. */
+  get #own(): Map<string, PortalUser> {
+    const sealId = recordKeyId(this.#context.files.seal);
+    if (this.#kept.sealId !== sealId) this.#kept = { sealId, accounts: new Map() };
+    return this.#kept.accounts;
+  }
+
+  async #write(account: PortalUser): Promise<void> {
+    this.#own.set(account.name, account);
+    await this.#files?.write(this.#context.files.seal, account);
+  }
+
+  async #read(names: readonly string[] | undefined) {
+    const { history, register } = this.#context;
+    const { records, revisions } = await readPortalRecords((await this.#context.connection()).store, names);
+    const [removals, log] = [byName((await register.revocations()).users), accessLog(history.events)];
+    const own = names === undefined ? new Map(this.#own) : this.#own;
+    const newest = (names ?? [...new Set([...records.keys(), ...own.keys()])]).flatMap(
+      (name) => newestAccount({ log, removals }, records.get(name), own.get(name)) ?? [],
+    );
+    return { newest, records, revisions, own };
+  }
+
+  /** Keeps the record's roles, which only `syncAccess` changes. @returns false if the record was changed meanwhile */
+  async #store(account: PortalUser, stored: PortalUser | undefined, revision: number | undefined): Promise<boolean> {
+    if (stored !== undefined && isDeepStrictEqual(providerPart(stored), providerPart(account))) return true;
+    const roles = stored !== undefined && accountKey(stored) === accountKey(account) ? stored.roles : [];
+    const { store } = await this.#context.connection();
+    const expected = revision ?? (await unreadableRecordRevision(store, account.name));
+    return (await replacePortalRecord(store, account.name, { ...account, roles }, expected)) !== undefined;
+  }
+}

@@ -1,0 +1,92 @@
+// A portal that runs in the background on this machine.
+
+import { open } from 'node:fs/promises';
+import { join, relative } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
+import * as z from 'zod';
+import { ensureFolder, privateMode, readTextIfPresent, replaceFile } from '#pki';
+import { WizardError } from '../errors.js';
+import { parseJson } from '../input.js';
+import type { Plan } from '../plan/plan.js';
+import { spawnDetached, stopProcess } from '../runtime/processes.js';
+import type { Session } from '../session.js';
+import { mainScriptPath } from '../version.js';
+import { portalFolder, runFolder } from '../workspace/layout.js';
+import { chownTree, foreignOwner } from '../workspace/ownership.js';
+import { isOnThisMachine, mayBeAlive, type ProcessIdentity, processIdentity } from '../workspace/process-identity.js';
+import { journalFolderIn } from './records/journal.js';
+import { isPortalRunning } from './records/synchronize.js';
+
+type Place = Pick<Session, 'dir' | 'signal'>;
+
+const startTimeoutMs = 30_000;
+const pollMs = 200;
+
+/** Not NAME.pid and NAME.log, since a member may be named `portal`. The record stays after a stop, so that `up` starts it again. */
+const recordPath = (dir: string): string => join(dir, runFolder, 'portal-process.json');
+export const portalLogPath = (dir: string): string => join(dir, runFolder, 'portal.out');
+
+const recordSchema = z.object({
+  pid: z.int().positive(),
+  host: z.string(),
+  started: z.string(),
+  machine: z.string().exactOptional(),
+});
+
+async function readRecord(dir: string): Promise<ProcessIdentity | undefined> {
+  const record = parseJson(recordSchema, (await readTextIfPresent(recordPath(dir))) ?? '');
+  return record !== undefined && isOnThisMachine(record) ? record : undefined;
+}
+
+export const hadBackgroundPortal = async (dir: string): Promise<boolean> => (await readRecord(dir)) !== undefined;
+
+/** @param isStarting ends the wait early by returning false @returns whether the portal responds */
+export async function waitForPortal(
+  plan: Plan,
+  { dir, signal }: Place,
+  isStarting = (): boolean => true,
+): Promise<boolean> {
+  const deadline = performance.now() + startTimeoutMs;
+  while (!(await isPortalRunning(plan, { dir, signal }))) {
+    if (!isStarting() || performance.now() > deadline) return false;
+    await delay(pollMs, undefined, { signal });
+  }
+  return true;
+}
+
+/** @returns false if it was not running */
+export async function stopBackgroundPortal(dir: string): Promise<boolean> {
+  const record = await readRecord(dir);
+  if (record === undefined || !mayBeAlive(record)) return false;
+  await stopProcess('the portal', record);
+  return true;
+}
+
+/** Returns once it responds. Needs DIR's lock. @throws WizardError `not-running` */
+export async function startBackgroundPortal(plan: Plan, place: Place): Promise<void> {
+  const { dir } = place;
+  if (await isPortalRunning(plan, place)) return;
+  await stopBackgroundPortal(dir);
+  await ensureFolder(join(dir, runFolder));
+  const log = await open(portalLogPath(dir), 'a+', privateMode);
+  try {
+    const [{ size }, owner] = [await log.stat(), await foreignOwner(dir)];
+    if (owner !== undefined) await chownTree(owner);
+    // With --folder it needs neither DIR's lock nor the passphrase of the CA key.
+    const args = [mainScriptPath, 'portal', '--folder', join(dir, portalFolder())];
+    // The portal runs in DIR. The variable is a list, so it can't hold a path with a colon.
+    const environment = { ...process.env, STATE_DIRECTORY: relative(dir, journalFolderIn(dir)) };
+    const child = await spawnDetached({ file: process.execPath, args, environment }, dir, log.fd, owner);
+    child.unref();
+    const identity = processIdentity(child.pid ?? 0);
+    await replaceFile(recordPath(dir), JSON.stringify(identity), privateMode);
+    if (await waitForPortal(plan, place, () => mayBeAlive(identity))) return;
+    await stopBackgroundPortal(dir);
+    const { buffer, bytesRead } = await log.read({ position: size });
+    const [, reason = 'it does not respond at portal.host', hint = `its log is ${portalLogPath(dir)}`] =
+      /^error: (.*)(?:\nhint: (.*))?/m.exec(buffer.toString('utf8', 0, bytesRead)) ?? [];
+    throw new WizardError('not-running', `the portal did not start: ${reason}`, { hint });
+  } finally {
+    await log.close();
+  }
+}

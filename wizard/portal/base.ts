@@ -1,0 +1,19 @@
+import type { PortalFiles } from './files.js';
+import type { PortalHistory } from './history.js';
+import type { CertificateRegistry } from './register.js';
+import type { ConnectedStore } from './store-connection.js';
+
+/** Reports what happened, for the administrator. */
+export type Log = (event: string, details: Readonly<Record<string, unknown>>) => void;
+
+/** The files, records and connection of a running portal. */
+export interface PortalBase {
+  /** The portal's files, as last loaded. */
+  readonly files: PortalFiles;
+  readonly register: CertificateRegistry;
+  readonly history: PortalHistory;
+  /** The connection to the store, authenticated as root. */
+  connection(): Promise<ConnectedStore>;
+  now(): Date;
+  readonly log: Log;
+}

@@ -1,0 +1,135 @@
+// Administrators' decisions on invitations and access requests, made in the browser or with a command.
+
+import { byName } from '../access/desired/facts.js';
+import { roleRequestObstacle } from '../access/desired/role-request.js';
+import { publishEndDatesFromPortal } from '../access/end-dates.js';
+import type { NewAccessEvent } from '../access/history/events.js';
+import { accessLog } from '../access/history/log.js';
+import { type AccessSite, readAccessFacts, syncAccess } from '../access/sync.js';
+import { WizardError } from '../errors.js';
+import { rootUserAndRole } from '../plan/plan.js';
+import type { DecisionContext } from './records/decisions.js';
+import {
+  type AccessRequestTerms,
+  type InvitationWithId,
+  invitationDigest,
+  PortalRecords,
+} from './records/invitations.js';
+import { checkNameIsFree } from './records/names.js';
+import { predatesRemoval, timeAfterRemoval, timeAfterRemovals } from './records/revocations.js';
+import { storeCallOptions } from './records/sealed.js';
+
+const timeoutMs = 30_000;
+
+const siteOf = ({ store, now, revocations, record }: DecisionContext): AccessSite => ({
+  client: store.client,
+  store,
+  now,
+  signal: AbortSignal.timeout(timeoutMs),
+  read: async () => ({
+    plan: undefined,
+    log: accessLog(await record([], now)),
+    isLogCurrent: false,
+    removals: byName(revocations.users),
+  }),
+  record: (events) => record(events, timeAfterRemovals(events, revocations, now)),
+});
+
+/** A request is recorded in the history only once it is decided, so that anonymous clients can't flood it. */
+const requestEvent = (
+  { id, name, at }: InvitationWithId,
+  { role, reason, until }: AccessRequestTerms,
+): NewAccessEvent => ({
+  id: `request-${invitationDigest(id)}`,
+  kind: 'requested',
+  user: name,
+  by: name,
+  role,
+  until,
+  reason,
+  sentAt: at,
+});
+
+const refused = (what: string, hint = 'reject this request', cause?: unknown): WizardError =>
+  new WizardError('answer-refused', what, { hint, cause });
+
+async function checkNewcomer({ store }: DecisionContext, name: string): Promise<void> {
+  await checkNameIsFree(store, name).catch((cause: unknown) => {
+    throw cause instanceof WizardError ? refused(String(cause.details.reason), undefined, cause) : cause;
+  });
+}
+
+async function checkExistingUser(desk: DecisionContext, invitation: InvitationWithId, role: string): Promise<void> {
+  const { name } = invitation;
+  if (desk.by.toLowerCase() === name.toLowerCase())
+    throw refused(`${name} can't approve their own request`, 'ask another administrator');
+  if (predatesRemoval(invitation, desk.revocations)) throw refused(`${name} was removed`);
+  const obstacle = roleRequestObstacle(await readAccessFacts(siteOf(desk), { users: [name], roles: [] }), name, role);
+  if (obstacle !== undefined) throw refused(obstacle);
+}
+
+export interface ApprovalTerms {
+  /** The roles that may be requested now. */
+  readonly offered: readonly string[];
+  /** Instead of the requested one. */
+  readonly role?: string | undefined;
+  /** The end of the grant; by default the requested one. */
+  readonly until?: string | undefined;
+}
+
+/**
+ * Approves the key that was shown, or an access request. That of a newcomer also creates the user.
+ * @throws WizardError `answer-refused`
+ */
+export async function approveInvitation(
+  desk: DecisionContext,
+  invitation: InvitationWithId,
+  terms: ApprovalTerms,
+): Promise<void> {
+  const { store, revocations, now, by } = desk;
+  const { id, name: user, key, request } = invitation;
+  const records = new PortalRecords(store);
+  const event = { user, by, invitation: invitationDigest(id) } as const;
+  if (request === undefined) {
+    await records.approve(id, key);
+    await desk.record([{ ...event, kind: 'approved' }], now);
+    return;
+  }
+  const { role = request.role, until = request.until } = terms;
+  if (terms.role === undefined && !terms.offered.includes(role))
+    throw refused(`the role ${role} can't be requested any more`);
+  if (until !== undefined && Date.parse(until) <= now.getTime())
+    throw refused('the requested time has passed', 'approve it with another end date, or reject it');
+  const isNewcomer = request.proof === undefined;
+  await (isNewcomer ? checkNewcomer(desk, user) : checkExistingUser(desk, invitation, role));
+  if (role !== rootUserAndRole && !(await store.client.auth.roleList(storeCallOptions)).includes(role))
+    throw refused(`the store has no role ${role}`, 'quorate role list shows the roles');
+  // Record the approval first, so that an interrupted one can be completed from the history.
+  const history = await desk.record(
+    [
+      requestEvent(invitation, request),
+      { ...event, kind: isNewcomer ? 'approved' : 'role-approved', role },
+      { kind: 'granted', user, role, until, by, source: 'request', reason: request.reason },
+    ],
+    new Date(timeAfterRemoval(user, revocations, now)),
+  );
+  await publishEndDatesFromPortal(store, accessLog(history));
+  await syncAccess(siteOf(desk), { level: 'add', users: [user], roles: [role] });
+  await (isNewcomer ? records.approve(id, key) : records.withdraw(id));
+}
+
+/** Withdraws an invitation, or rejects what waits for approval. */
+export async function withdrawInvitation(
+  desk: DecisionContext,
+  invitation: InvitationWithId,
+  reason?: string,
+): Promise<void> {
+  const { id, name: user, state, request } = invitation;
+  const kind = state === 'waiting' ? 'rejected' : 'withdrawn';
+  const asked = request === undefined ? [] : [requestEvent(invitation, request)];
+  await desk.record(
+    [...asked, { kind, user, by: desk.by, role: request?.role, invitation: invitationDigest(id), reason }],
+    desk.now,
+  );
+  await new PortalRecords(desk.store).withdraw(id);
+}

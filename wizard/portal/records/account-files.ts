@@ -1,0 +1,51 @@
+import { hash } from 'node:crypto';
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import * as z from 'zod';
+import { ensureFolder, listFolder, privateMode, replaceFile } from '#pki';
+import { mapConcurrent } from '../../concurrent.js';
+import { WizardError } from '../../errors.js';
+import { readJsonFile } from './json-file.js';
+import { type PortalUser, portalUserSchema } from './people.js';
+import { decryptValue, encryptValue, recordKeyId } from './sealed.js';
+
+const fileSchema = z.object({ sealId: z.string(), account: z.base64() });
+const context = 'account in the journal';
+const remedy = 'delete it: the portal then uses the record in the store, and at worst this user has to sign in again';
+
+/** The accounts of single sign-on in the portal's journal, one encrypted file for each, because they contain refresh tokens. */
+export class AccountFiles {
+  readonly #folder: string;
+
+  constructor(journalFolder: string) {
+    this.#folder = join(journalFolder, 'accounts');
+  }
+
+  /** Skips the accounts of an earlier key of the portal. @throws WizardError `files-refused` if a file is damaged */
+  async read(seal: Uint8Array): Promise<readonly PortalUser[]> {
+    const files = (await listFolder(this.#folder)).filter((file) => /^[\da-f]+\.json$/.test(file));
+    const accounts = await mapConcurrent(files, async (file) => {
+      const path = join(this.#folder, file);
+      const saved = await readJsonFile(path, fileSchema, remedy);
+      if (saved?.sealId !== recordKeyId(seal)) return [];
+      const { data } = portalUserSchema.safeParse(decryptValue(seal, context, Buffer.from(saved.account, 'base64')));
+      if (data === undefined) throw new WizardError('files-refused', `${path} is damaged`, { path, hint: remedy });
+      return [data];
+    });
+    return accounts.flat();
+  }
+
+  async write(seal: Uint8Array, account: PortalUser): Promise<void> {
+    const saved = { sealId: recordKeyId(seal), account: encryptValue(seal, context, account).toString('base64') };
+    await ensureFolder(this.#folder);
+    await replaceFile(this.#pathOf(account.name), JSON.stringify(saved), privateMode);
+  }
+
+  async delete(name: string): Promise<void> {
+    await rm(this.#pathOf(name), { force: true });
+  }
+
+  #pathOf(name: string): string {
+    return join(this.#folder, `${hash('sha256', name).slice(0, 32)}.json`);
+  }
+}

@@ -1,0 +1,171 @@
+// The repairs of a cluster that serves. Pure.
+
+import { quorumSize } from '../../plan/plan.js';
+import { refuseAny, refuseFullDisks, refuseSplitBrain, refuseToDiscard, refuseUndecidedHosts } from './guards.js';
+import {
+  type Decision,
+  findListed,
+  type LiveCluster,
+  type MemberState,
+  namesOf,
+  type Problem,
+  recovery,
+  refusal,
+  type ServingMember,
+  strayEntries,
+  votersOf,
+} from './model.js';
+import { copySteps, replaceSteps, type Situation, startSteps, stepsFor } from './steps.js';
+
+type Members = readonly MemberState[];
+
+const serves = ({ serving }: LiveCluster, { name }: MemberState): boolean => namesOf(serving).includes(name);
+
+export function planWithQuorum(situation: Situation, cluster: LiveCluster): Decision {
+  const { members, named, onlyNamed } = situation;
+  const entry = (member: MemberState) => findListed(cluster.members, member);
+  const isMoved = (member: MemberState): boolean => entry(member)?.peerUrl !== member.peerUrl;
+  const unnamed = members.filter(({ name }) => !named.has(name));
+  const kept = unnamed.filter((member) => serves(cluster, member));
+  const voters = kept.filter((member) => entry(member)?.isLearner === false);
+
+  const stopped = unnamed.filter((member) => {
+    const { isLearner, isServing } = entry(member) ?? {};
+    return isLearner === false && !isServing && (member.state === 'present' || member.state === 'never-started');
+  });
+  if (stopped.length > 0) {
+    const moved = stopped.filter(isMoved);
+    return (
+      refuseFullDisks(situation, stopped) ??
+      recovery(
+        moved.length > 0 ? 'moved' : 'stopped',
+        namesOf(moved.length > 0 ? moved : stopped),
+        startSteps(stopped, moved),
+      )
+    );
+  }
+
+  if (situation.mustRaiseRevision && votersOf(cluster.members).length === 1)
+    return planCopy(situation, cluster, voters, 'interrupted');
+  const unfinished = [
+    ...stepsFor(kept.filter(isMoved), 'update-peer-url'),
+    ...stepsFor(cluster.hasPendingAccess && cluster.alarms.length === 0 ? voters : [], 'apply-access'),
+    ...stepsFor(
+      kept.filter((member) => !voters.includes(member)),
+      'promote',
+    ),
+  ];
+  if (unfinished.length > 0) return recovery('interrupted', [], unfinished);
+
+  const missing = unnamed.filter((member) => !kept.includes(member) && !(onlyNamed && entry(member) === undefined));
+  const leaving = members.filter((member) => named.has(member.name) || missing.includes(member));
+  if (leaving.length === 0) return onlyNamed ? { kind: 'healthy' } : planForData(situation, cluster);
+  if (onlyNamed && missing.length > 0) return refusal('needs-recover', namesOf(missing));
+  // New members may replay the log, which would give them the data of the majority again.
+  const outvoted = namesOf(outvotedMembers(cluster));
+  if (voters.every(({ name }) => outvoted.includes(name)) && !onlyNamed)
+    return planCopy(situation, cluster, voters, 'diverged');
+  const strays = namesOf(strayEntries(cluster, members)).filter((name) => name !== '');
+  const isUnfinished = named.size === 0 && leaving.every((member) => entry(member)?.isLearner !== false);
+  return (
+    refuseHiddenMajority(cluster) ??
+    (strays.length > 0 ? refusal('unplanned', strays) : undefined) ??
+    refuseToReplace(situation, cluster, leaving) ??
+    recovery(
+      isUnfinished ? 'interrupted' : 'minority-lost',
+      namesOf(leaving),
+      replaceSteps(situation, cluster, leaving),
+    )
+  );
+}
+
+/** The quorum then depends on members that this machine can't see. */
+function refuseHiddenMajority({ members }: LiveCluster): Decision | undefined {
+  const voters = votersOf(members);
+  const hidden = voters.filter(({ isServing }) => !isServing);
+  return voters.length - hidden.length < quorumSize(voters.length) ? refusal('cut-off', namesOf(hidden)) : undefined;
+}
+
+function refuseToReplace(situation: Situation, cluster: LiveCluster, members: Members): Decision | undefined {
+  const revision = Math.max(...cluster.serving.map((each) => each.revision));
+  // A learner has only what it has copied.
+  const compared = members.filter(
+    (member) =>
+      !situation.named.has(member.name) &&
+      !serves(cluster, member) &&
+      findListed(cluster.members, member)?.isLearner !== true,
+  );
+  return (
+    refuseUndecidedHosts(situation, members) ??
+    refuseFullDisks(situation, members) ??
+    refuseToDiscard(compared, {
+      names: namesOf(cluster.serving),
+      clusterId: cluster.id,
+      isBehind: (stored) => stored.revision > revision,
+    })
+  );
+}
+
+function planCopy(situation: Situation, cluster: LiveCluster, survivors: Members, problem: Problem): Decision {
+  const [best] = survivors;
+  if (best === undefined || situation.onlyNamed) return refusal('needs-recover', []);
+  const others = situation.members.filter((member) => !survivors.includes(member));
+  const hashes = new Set(
+    cluster.serving.filter(({ name }) => namesOf(survivors).includes(name)).map(({ hash }) => hash),
+  );
+  return (
+    refuseAny('no-agreement', hashes.size > 1 ? survivors : []) ??
+    refuseSplitBrain(situation) ??
+    refuseToReplace(situation, cluster, situation.members) ??
+    recovery(problem, namesOf(others), copySteps(situation, { best, survivors }))
+  );
+}
+
+/** The members whose keys differ from another member's, and are not those of a majority. */
+function outvotedMembers({ serving, members }: LiveCluster): readonly ServingMember[] {
+  const hashed = serving.filter(({ hash }) => hash !== undefined);
+  const needed = Math.min(hashed.length, quorumSize(votersOf(members).length));
+  return hashed.filter(({ hash }) => hashed.filter((each) => each.hash === hash).length < needed);
+}
+
+/** All members serve. */
+function planForData(situation: Situation, cluster: LiveCluster): Decision {
+  const outvoted = outvotedMembers(cluster);
+  if (outvoted.length === 0 && !cluster.alarms.includes('CORRUPT')) return planForSpace(situation, cluster);
+  const majority = cluster.serving.filter((each) => each.hash !== undefined && !outvoted.includes(each));
+  if (outvoted.length > 0 && majority.length === 0) return refusal('no-agreement', namesOf(outvoted));
+  // A majority may have lost writes together, as after a rollback of their disks.
+  const hasMoreWrites = (one: ServingMember): boolean =>
+    majority.some((other) => one.revision > other.revision && one.appliedIndex <= other.appliedIndex);
+  if (outvoted.some(hasMoreWrites)) return refusal('majority-behind', namesOf(outvoted), namesOf(majority));
+
+  const names = namesOf(outvoted.length > 0 ? outvoted : cluster.serving.filter(({ isAccused }) => isAccused));
+  const wrong = situation.members.filter(({ name }) => names.includes(name));
+  const right = situation.members.filter((member) => !wrong.includes(member));
+  if (right.length === 0) return refusal('no-agreement', names);
+  return (
+    refuseToReplace(situation, cluster, wrong) ??
+    recovery('diverged', names, [
+      ...stepsFor(right, 'save-snapshot'),
+      ...(wrong.length === 0 ? [] : replaceSteps(situation, cluster, wrong)),
+      ...stepsFor(right, 'clear-alarm'),
+    ])
+  );
+}
+
+const planForSpace = ({ members }: Situation, { alarms }: LiveCluster): Decision =>
+  alarms.includes('NOSPACE')
+    ? recovery('full', [], stepsFor(members, 'save-snapshot', 'reclaim-space'))
+    : { kind: 'healthy' };
+
+/** Only what the store's API can do. */
+export function planForUnmanaged(situation: Situation, cluster: LiveCluster | undefined): Decision {
+  const { members, named, onlyNamed } = situation;
+  const silent = members.filter((member) => cluster === undefined || !serves(cluster, member));
+  if (cluster === undefined) return refusal('not-managed', namesOf(silent));
+  if (!onlyNamed) return refuseAny('not-managed', silent) ?? planForSpace(situation, cluster);
+  const leaving = members.filter(({ name }) => named.has(name));
+  return leaving.length === 0
+    ? { kind: 'healthy' }
+    : recovery('minority-lost', namesOf(leaving), replaceSteps(situation, cluster, leaving));
+}

@@ -1,0 +1,80 @@
+import type { HostScript, Variables } from '#templates';
+import type { Finding } from '../finding.js';
+import type { Release, ReleaseRequest } from '../packaging/release.js';
+import { type Member, type Plan, serviceName } from '../plan/plan.js';
+import { crlFileName } from '../workspace/layout.js';
+import type { RuntimeFile } from './runtime-file.js';
+
+/** Lower ports need a capability: ip(7), ip_unprivileged_port_start. */
+export const unprivilegedPortMin = 1024;
+
+export const unitFolder = '/etc/systemd/system';
+
+/** The names and paths on a host that all run modes share. templates/host/common.sh derives the same ones. */
+interface CommonLayout {
+  /** `-INSTANCE`, or empty. */
+  readonly suffix: string;
+  /** The name of the member's unit and user: `etcd-events`. */
+  readonly service: string;
+  /** The prefix of all other units and folders: `quorate-events`. */
+  readonly prefix: string;
+  /** The folder with the member's certificates and keys. */
+  readonly etc: string;
+  /** The path of the portal's unit. */
+  readonly portalUnit: string;
+  readonly upkeepTimer: string;
+  /** Has the copy of DIR, and by default the backups. */
+  readonly backupFolder: string;
+  /** The link to the release for the portal and for upkeep, if the member's does not contain Quorate. */
+  readonly toolsLink: string;
+  dataFolder(member: Member): string;
+  /** Where a file is uploaded to. @param path relative to the member's tree, whose folders do not have the instance's name */
+  hostPath(path: string): string;
+}
+
+/** What differs between systemd units and static pods. */
+export interface HostLayout extends CommonLayout {
+  readonly script: HostScript;
+  /** The folder of the revocation list, relative to a member's tree. */
+  readonly crlFolder: string;
+  readonly startTimeoutMs: number;
+  /** What the portal's unit runs. */
+  readonly portalCommand: string;
+  /** The release at `toolsLink`; absent if no host needs one. */
+  readonly toolsRelease?: (request: Omit<ReleaseRequest, 'service'>) => Promise<Release | undefined>;
+  settings(member: Member): Variables;
+  files(member: Member): readonly RuntimeFile[];
+  /** The files on the host that are read only when the member starts. */
+  startFiles(member: Member): readonly string[];
+  /** Undefined if hosts keep the release that they have. */
+  release(request: Omit<ReleaseRequest, 'service'>): Promise<Release | undefined>;
+  /** Why the host can't run members in this way. */
+  checkHost(facts: { readonly systemd: number | undefined; readonly kubelet: boolean }): readonly Finding[];
+  /** Commands to run manually on the host: after the files were copied, and when the member is down. */
+  readonly startLines: readonly string[];
+  readonly restartLine: string;
+  startedText(member: Member): string;
+}
+
+export function commonLayout({ cluster }: Plan): CommonLayout {
+  const suffix = cluster.instance === undefined ? '' : `-${cluster.instance}`;
+  const [service, prefix] = [serviceName(cluster), `quorate${suffix}`];
+  return {
+    suffix,
+    service,
+    prefix,
+    etc: `/etc/${prefix}`,
+    portalUnit: `${unitFolder}/${prefix}-portal.service`,
+    upkeepTimer: `${unitFolder}/${prefix}-upkeep.timer`,
+    backupFolder: `/var/backups/${prefix}`,
+    toolsLink: `/opt/${prefix}-tools/current`,
+    dataFolder: (member) => member.dataDir ?? cluster.dataDir ?? `/var/lib/${service}`,
+    hostPath: (path) => `/${path.replace(/^etc\/quorate/, `etc/${prefix}`)}`,
+  };
+}
+
+/** The path of the revocation list on a member's host. */
+export const hostCrlPath = (layout: HostLayout): string => layout.hostPath(`${layout.crlFolder}/${crlFileName}`);
+
+/** `registry.k8s.io/etcd:3.5.33-0` -> `3.5.33`. Empty if the tag is not a version. */
+export const imageVersion = (image: string): string => /:v?(\d+\.\d+\.\d+)[^/]*$/.exec(image)?.[1] ?? '';

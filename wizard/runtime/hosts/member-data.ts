@@ -1,0 +1,46 @@
+// The data and the logs of members on hosts.
+
+import { unpackStream } from '../../packaging/tar.js';
+import type { Member } from '../../plan/plan.js';
+import { type DataFacts, withFreeSpace } from '../data-facts.js';
+import { type ExitReason, lastExitReason, meansLostData } from '../log-patterns.js';
+import { connectAllOrThrow } from '../ssh/connect.js';
+import { deployedMembers } from './deployed.js';
+import { Host, type HostContext } from './host.js';
+import type { HostWithFacts } from './preflight.js';
+
+/** Enough for two starts of etcd, with a stack trace. */
+const exitLines = 200;
+
+export const readExitReason = async (host: Host): Promise<ExitReason | undefined> =>
+  lastExitReason((await host.run('log', [String(exitLines)])).split('\n'));
+
+async function classify({ dir, layout }: HostContext, { host, facts }: HostWithFacts): Promise<DataFacts> {
+  const { member } = host;
+  if (facts.data.length === 0) {
+    const hadData = facts.wasStarted || member.joins === true || (await deployedMembers(dir)).has(member.name);
+    return hadData ? { state: 'lost', why: `${layout.dataFolder(member)} is empty` } : { state: 'never-started' };
+  }
+  if (facts.installation?.state !== 'installed') return { state: 'damaged', why: 'it is not installed on its host' };
+  const reason = facts.crashes > 0 || facts.hasFailed ? await readExitReason(host) : undefined;
+  return {
+    state: reason !== undefined && meansLostData(reason) ? 'damaged' : 'present',
+    why: reason && `it exited with: ${reason.text}`,
+    installedPeerUrl: facts.settings.get('ETCD_INITIAL_ADVERTISE_PEER_URLS'),
+  };
+}
+
+export async function inspectHostData(context: HostContext, target: HostWithFacts): Promise<DataFacts> {
+  const { host } = target;
+  const freeBytes = 1024 * Number.parseInt(await host.run('free_kilobytes'), 10);
+  return withFreeSpace(await classify(context, target), context.layout.dataFolder(host.member), freeBytes);
+}
+
+export const downloadData = (host: Host, folder: string): Promise<void> =>
+  host.download('send_data', (chunks) => unpackStream(chunks, folder));
+
+export async function readHostLog(context: HostContext, member: Member, lines: number): Promise<string> {
+  const host = new Host(context, member);
+  await connectAllOrThrow([host], context.signal);
+  return host.run('log', [String(lines)]);
+}

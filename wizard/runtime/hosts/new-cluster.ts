@@ -1,0 +1,50 @@
+import { mapConcurrent } from '../../concurrent.js';
+import type { ReleaseOptions } from '../../packaging/release.js';
+import { escapeInvisible } from '../../shown.js';
+import { connectAllOrThrow } from '../ssh/connect.js';
+import { Host, type HostContext } from './host.js';
+import { checkHost } from './host-checks.js';
+import { createReleaseResolver } from './inspection.js';
+import { checkNetwork, probeHost, throwFindings } from './preflight.js';
+
+/**
+ * Runs the preflight checks for a cluster that has no DIR yet. Downloads its releases, and changes no host.
+ * @throws WizardError `host-failed`, `host-unfit`, `engine-missing`
+ */
+export async function preflightNewCluster(context: HostContext, options: ReleaseOptions): Promise<void> {
+  const { plan, layout, signal } = context;
+  const hosts = plan.members.map((member) => new Host(context, member));
+  await connectAllOrThrow(hosts, signal);
+  const inspected = await mapConcurrent(hosts, async (host) => ({ host, facts: await host.inspect() }));
+  const label = ({ member, connection }: Host): string => `${member.name} (${connection.destination})`;
+  throwFindings(
+    inspected.flatMap(({ host, facts: { installation } }) => {
+      if (installation === undefined || installation.state === 'archived') return [];
+      const what = escapeInvisible(
+        `it has member ${installation.member} of cluster ${installation.cluster}, or its data`,
+      );
+      const hint =
+        'to manage that cluster, run quorate with its --dir; there, quorate deploy --remove frees the servers';
+      return [{ member: label(host), what, hint }];
+    }),
+  );
+  const releaseFor = createReleaseResolver(
+    context,
+    inspected.map(({ facts }) => facts),
+    options,
+  );
+  const findings = await mapConcurrent(inspected, async ({ host, facts }) => {
+    const [probe, release] = [await probeHost(host), await releaseFor(facts)];
+    const check = { plan, layout, member: host.member, facts, probe, release, isAdopted: false, versions: [] };
+    return checkHost(check).map((finding) => ({ ...finding, member: label(host) }));
+  });
+  for (const architecture of new Set(inspected.map(({ facts }) => facts.architecture)))
+    await layout.toolsRelease?.({ ...options, architecture, signal, say: context.say, progress: context.progress });
+  throwFindings([
+    ...findings.flat(),
+    ...(await checkNetwork(
+      inspected,
+      plan.members.map(({ name }) => name),
+    )),
+  ]);
+}

@@ -1,0 +1,73 @@
+// Moves and copies the data of members on this machine.
+
+import { appendFile, cp, mkdir, rename, rm, truncate } from 'node:fs/promises';
+import { basename, join } from 'node:path';
+import { ensureFolder, isFolder, listFolder } from '#pki';
+import type { LogPatch } from '../../engine/engine.js';
+import type { Member, Plan } from '../../plan/plan.js';
+import { memberDataFolder, restoredFolder, retiredPath, runFolder } from '../../workspace/layout.js';
+import { moveToRetired } from '../../workspace/set-aside.js';
+import { localDataFolder } from './launch.js';
+
+const isUsedByMember = (name: string): boolean => !/^(retired-.*|restored|lost\+found)$/.test(name);
+
+/** A folder outside DIR may be a disk of its own, so its data is only ever moved within it. */
+export class DataFolder {
+  readonly path: string;
+  readonly #dir: string;
+  readonly #name: string;
+  readonly #isInDir: boolean;
+  /** Where restored data waits until the member has stopped. */
+  readonly #incoming: string;
+
+  constructor(plan: Plan, member: Pick<Member, 'name' | 'dataDir'>, dir: string) {
+    this.path = localDataFolder(plan, member, dir);
+    this.#dir = dir;
+    this.#name = member.name;
+    this.#isInDir = this.path === join(dir, memberDataFolder(member.name));
+    this.#incoming = this.#isInDir ? join(dir, runFolder, `${member.name}.restored`) : join(this.path, 'restored');
+  }
+
+  copyTo(folder: string): Promise<void> {
+    return cp(this.path, folder, {
+      recursive: true,
+      dereference: true,
+      filter: (path) => path === this.path || isUsedByMember(basename(path)),
+    });
+  }
+
+  /** @returns where the data is now; undefined if there was none */
+  async archive(now: Date): Promise<string | undefined> {
+    const names = (await listFolder(this.path)).filter(isUsedByMember);
+    if (this.#isInDir) {
+      const isEmpty = names.length === 0 && (await isFolder(this.path));
+      return isEmpty ? undefined : moveToRetired(this.#dir, memberDataFolder(this.#name), now);
+    }
+    if (names.length === 0) return undefined;
+    const archive = join(this.path, basename(retiredPath('retired', now)));
+    await mkdir(archive, { mode: 0o700 });
+    for (const name of names) await rename(join(this.path, name), join(archive, name));
+    return archive;
+  }
+
+  /** DIR's lock keeps the member stopped since its log was read. */
+  async patch({ path, offset, bytes }: LogPatch): Promise<void> {
+    await truncate(join(this.path, path), offset);
+    await appendFile(join(this.path, path), bytes, { flush: true });
+  }
+
+  /** Copies the staged data, which has to stay complete until all members have theirs. */
+  async receiveRestored(): Promise<void> {
+    await rm(this.#incoming, { recursive: true, force: true });
+    await ensureFolder(this.#incoming);
+    await cp(join(this.#dir, restoredFolder, this.#name), this.#incoming, { recursive: true });
+  }
+
+  /** Call after `archive`. */
+  async useRestored(): Promise<void> {
+    await ensureFolder(this.path);
+    for (const name of await listFolder(this.#incoming))
+      await rename(join(this.#incoming, name), join(this.path, name));
+    await rm(this.#incoming, { recursive: true });
+  }
+}

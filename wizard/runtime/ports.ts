@@ -1,0 +1,115 @@
+import { existsSync } from 'node:fs';
+import { createServer } from 'node:net';
+import { join } from 'node:path';
+import { quoteShellIfNeeded } from '#templates';
+import { WizardError } from '../errors.js';
+import type { Finding } from '../finding.js';
+import { isIpAddress } from '../plan/address.js';
+import { localPorts, type Member, type Plan } from '../plan/plan.js';
+import { planFile } from '../workspace/layout.js';
+import { dirOfProcess } from '../workspace/pid-files.js';
+import type { MemberFault } from './runtime.js';
+
+// Whether ports of this machine are free for its members. Checked before anything is written.
+
+/** Listens on a port for a moment. */
+export type PortProbe = (host: string, port: number) => Promise<Finding | undefined>;
+
+const explanations: Readonly<Record<string, readonly [what: string, hint: string]>> = {
+  EADDRINUSE: ['is in use', 'choose another port, or stop what listens there (ss -ltnp shows it)'],
+  EADDRNOTAVAIL: [
+    'is not an address of this machine',
+    'run: local is for members on this machine; 127.0.0.1 always works',
+  ],
+  EACCES: ['is not allowed for this user', 'choose a port above 1023'],
+  ENOTFOUND: ['does not resolve', 'choose an address of this machine'],
+};
+
+/** Names the process that holds a port. Loads the cluster module on demand. */
+const holderOf = async (port: number): Promise<string | undefined> => (await import('#cluster')).findPortOwner(port);
+
+/** The command that stops the process, if it is a member of another local cluster. */
+function otherCluster(holder: string | undefined): string | undefined {
+  const [, pid] = /\(pid (\d+)\)$/.exec(holder ?? '') ?? [];
+  const dir = pid === undefined ? undefined : dirOfProcess(Number(pid));
+  if (dir === undefined || !existsSync(join(dir, planFile))) return undefined;
+  return `choose another port, or stop the cluster that uses it: quorate down --dir ${quoteShellIfNeeded(dir)}`;
+}
+
+export const probePort: PortProbe = (host, port) =>
+  new Promise((resolve) => {
+    const server = createServer();
+    server.once('error', async (error: NodeJS.ErrnoException) => {
+      const [what, hint] = explanations[error.code ?? ''] ?? [
+        `can't be listened on (${error.message})`,
+        'choose another',
+      ];
+      const holder = error.code === 'EADDRINUSE' ? await holderOf(port) : undefined;
+      const by = holder === undefined ? '' : ` by ${holder}`;
+      resolve({ what: `${host} port ${port} ${what}${by}`, hint: otherCluster(holder) ?? hint });
+    });
+    // A member that is reached by name listens on every address.
+    server.listen({ host: isIpAddress(host) || host === 'localhost' ? host : '0.0.0.0', port, exclusive: true }, () =>
+      server.close(() => resolve(undefined)),
+    );
+  });
+
+/** Why a member can't use its ports; undefined when it can. */
+export async function probeMemberPorts(
+  member: Pick<Member, 'host' | 'listen' | 'clientPort' | 'peerPort'>,
+  probe: PortProbe,
+): Promise<Finding | undefined> {
+  const host = member.listen ?? member.host;
+  return (await probe(host, member.clientPort)) ?? (await probe(host, member.peerPort));
+}
+
+const attemptsMax = 20;
+const stride = 10;
+
+/** The usual ports of the n-th local member, or the next pair that is free and not `taken`. */
+export async function findFreePorts(
+  index: number,
+  host: string,
+  taken: ReadonlySet<number>,
+  probe: PortProbe,
+): Promise<{ clientPort: number; peerPort: number }> {
+  const usual = localPorts(index);
+  for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
+    const ports = { clientPort: usual.clientPort + attempt * stride, peerPort: usual.peerPort + attempt * stride };
+    const own = taken.has(ports.clientPort) || taken.has(ports.peerPort);
+    if (!own && (await probeMemberPorts({ host, ...ports }, probe)) === undefined) return ports;
+  }
+  return usual;
+}
+
+/**
+ * Gives members whose ports are in use the next free ones.
+ * @param say reports each port in use and its replacement
+ */
+export async function withFreePorts(plan: Plan, probe: PortProbe, say: (text: string) => void): Promise<Plan> {
+  const members: Member[] = [];
+  for (const [index, member] of plan.members.entries()) {
+    const taken = new Set(members.flatMap(({ clientPort, peerPort }) => [clientPort, peerPort]));
+    const finding = await probeMemberPorts(member, probe);
+    const ports = finding === undefined ? member : await findFreePorts(index, member.host, taken, probe);
+    if (finding !== undefined)
+      say(`${finding.what}: ${member.name} gets ports ${ports.clientPort} and ${ports.peerPort}`);
+    members.push({ ...member, clientPort: ports.clientPort, peerPort: ports.peerPort });
+  }
+  return { ...plan, members };
+}
+
+/** @throws WizardError `port-in-use` with every port that can't be used, and the process that uses it if it is visible */
+export async function checkPorts(members: readonly Member[]): Promise<void> {
+  const faults = (await Promise.all(members.map(portFault))).filter((fault) => fault !== undefined);
+  const [first] = faults;
+  if (first === undefined) return;
+  const what = faults.map(({ name, why }) => `member ${name}: ${why}`).join('; ');
+  throw new WizardError('port-in-use', what, { hint: first.next });
+}
+
+export async function portFault(member: Member): Promise<MemberFault | undefined> {
+  const finding = await probeMemberPorts(member, probePort);
+  if (finding === undefined) return undefined;
+  return { name: member.name, why: finding.what, next: finding.hint ?? 'choose another port' };
+}

@@ -1,0 +1,77 @@
+// Runs a command line on a host, through ssh or on this machine.
+
+import type { ChildProcessWithoutNullStreams } from 'node:child_process';
+import { once } from 'node:events';
+import { pipeline } from 'node:stream/promises';
+import { WizardError } from '../../errors.js';
+import type { Finding } from '../../finding.js';
+import { escapeInvisible } from '../../shown.js';
+
+/** How commands reach a host. */
+export interface Channel {
+  /** For messages: the destination argument of ssh, or `this machine`. */
+  readonly destination: string;
+  /** Precedes each command in the output of `--debug`. */
+  readonly label: string;
+  /** Starts a shell command, which can't prompt. */
+  spawn(command: string, signal: AbortSignal): ChildProcessWithoutNullStreams;
+  /** Undefined if the command failed, and not the channel. `mayAsk` is set if `loginAtTerminal` could help. */
+  explain(stderr: string, code: number | null): (Finding & { readonly mayAsk: boolean }) | undefined;
+  /** Logs in with prompts for host keys, passphrases and passwords. Later commands reuse that login. */
+  loginAtTerminal(signal: AbortSignal): Promise<void>;
+}
+
+export interface RunOptions {
+  /** Sent to the command's standard input. */
+  readonly input?: AsyncIterable<Uint8Array> | readonly Uint8Array[];
+  /** Consumes the output, which may then have any size and is not returned. */
+  readonly output?: (chunks: AsyncIterable<Buffer>) => Promise<void>;
+  readonly timeoutMs?: number;
+  readonly signal: AbortSignal;
+}
+
+/** A command may wait 50 s for the host's lock, and as long for a pod to stop. */
+const defaultTimeoutMs = 120_000;
+const maxOutputBytes = 16 * 1024 * 1024;
+
+/** Reads a stream up to a size limit, and discards the rest. */
+export async function collectText(stream: AsyncIterable<Buffer>): Promise<string> {
+  const parts: Buffer[] = [];
+  let size = 0;
+  for await (const part of stream) {
+    size += part.length;
+    if (size <= maxOutputBytes) parts.push(part);
+  }
+  return Buffer.concat(parts).toString();
+}
+
+/** @param name begins each error message @throws WizardError `host-failed` with what the command wrote to stderr */
+export async function runOnChannel(
+  channel: Channel,
+  name: string,
+  command: string,
+  options: RunOptions,
+): Promise<void> {
+  const { input = [], output = collectText, signal, timeoutMs = defaultTimeoutMs } = options;
+  const timeout = AbortSignal.timeout(timeoutMs);
+  const child = channel.spawn(command, AbortSignal.any([signal, timeout]));
+  const [consumed, errors] = [output(child.stdout), collectText(child.stderr)];
+  // It is awaited below, unless the command fails.
+  consumed.catch(() => undefined);
+  // A command that exits early reports the cause on stderr.
+  void pipeline(input, child.stdin).catch(() => undefined);
+  const [code] = await once(child, 'exit').catch((cause: NodeJS.ErrnoException) => {
+    signal.throwIfAborted();
+    if (timeout.aborted) throw new WizardError('host-failed', `${name}: no answer within ${timeoutMs / 1000} s`);
+    if (cause.code !== 'ENOENT') throw cause;
+    throw new WizardError('host-failed', 'ssh is not installed on this machine', { hint: 'install OpenSSH' });
+  });
+  // The consumer may have failed first, as on a full disk.
+  if (code === 0 || (await errors) === '') await consumed;
+  if (code === 0) return;
+  const stderr = await errors;
+  const { what = escapeInvisible(stderr.trim()), ...details } = channel.explain(stderr, code) ?? {};
+  const message =
+    what.startsWith(`${name} `) && name === channel.destination ? what : `${name}: ${what || `exited with ${code}`}`;
+  throw new WizardError('host-failed', message, { code, ...details });
+}

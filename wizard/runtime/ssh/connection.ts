@@ -1,0 +1,222 @@
+// Logs in to one host, and runs scripts there as root.
+
+import pRetry from 'p-retry';
+import { quoteShell, quoteShellIfNeeded } from '#templates';
+import { WizardError } from '../../errors.js';
+import { type Channel, collectText, type RunOptions, runOnChannel } from './channel.js';
+
+export interface ConnectionOptions {
+  /** Prints a line for `--debug`. */
+  readonly debug?: ((text: string) => void) | undefined;
+  /** Suspends progress output while ssh may prompt. */
+  readonly whilePrompting?: <Result>(work: () => Promise<Result>) => Promise<Result>;
+  /** Runs work that prompts, after all earlier such work. Absent without a terminal. */
+  readonly withTerminal?: <Result>(work: () => Promise<Result>) => Promise<Result>;
+  readonly sudoPassword?: {
+    /** The one that was given, or typed last. */
+    known(): string | undefined;
+    ask(destination: string, wasRejected: boolean): Promise<string>;
+  };
+}
+
+const maxPasswordPrompts = 3;
+
+/** Precedes the script on standard input, and its output: a login shell may print something first, and sudo may leave its password unread. */
+const marker = 'quorate:';
+
+/**
+ * Runs the script that is in one line of standard input. The login shell may be any shell, and tcsh executes each line of a quoted script
+ * itself, so it sees only this. `read` leaves the rest of the input to the script, and fails if the line is incomplete.
+ */
+const loader = `echo ${marker}; while IFS= read -r line; do case $line in ${marker}*) eval "$(printf %b "\${line#${marker}}")"; exit;; esac; done; exit 1`;
+
+/** How a command becomes root. */
+interface Sudo {
+  readonly prefix: string;
+  readonly password?: string;
+}
+
+const withoutSudo: Sudo = { prefix: '' };
+
+/** -k makes it read the password every time. */
+const sudoWith = (password: string): Sudo => ({ prefix: 'sudo -S -k -p "" ', password });
+
+/** Whether a prompt at the terminal could get past this error. */
+export const needsPrompt = (error: unknown): boolean => error instanceof WizardError && error.details.mayAsk === true;
+
+/** Each way to connect is tried once, so a host that is down costs a command one timeout. */
+export class HostConnection {
+  /** The member's name. */
+  readonly name: string;
+  readonly channel: Channel;
+  readonly destination: string;
+  readonly #options: ConnectionOptions;
+  #login: Promise<string> | undefined;
+  #promptedLogin: Promise<string> | undefined;
+  #root: Promise<void> | undefined;
+  #promptedRoot: Promise<void> | undefined;
+  #sudo = withoutSudo;
+
+  constructor(name: string, channel: Channel, options: ConnectionOptions) {
+    this.name = name;
+    this.channel = channel;
+    this.destination = channel.destination;
+    this.#options = options;
+  }
+
+  /** Known after `connect`. */
+  get privilege(): 'root' | 'sudo' | 'sudo with a password' {
+    if (this.#sudo === withoutSudo) return 'root';
+    return this.#sudo.password === undefined ? 'sudo' : 'sudo with a password';
+  }
+
+  /** @param mayAsk whether ssh may prompt, if there is a terminal @returns the user id there @throws WizardError `host-failed` */
+  login(signal: AbortSignal, mayAsk = false): Promise<string> {
+    this.#login ??= this.#readUserId(signal);
+    return this.#login.catch((error: unknown) => {
+      if (mayAsk && needsPrompt(error))
+        this.#promptedLogin ??= this.#options.withTerminal?.(async () => {
+          await this.#whilePrompting(() => this.channel.loginAtTerminal(signal));
+          // Also after a failure: the first error is outdated if the host key has been accepted since.
+          return this.#readUserId(signal);
+        });
+      return this.#promptedLogin ?? Promise.reject(error);
+    });
+  }
+
+  /** Logs in, and finds out how to become root. @param mayAsk whether ssh and sudo may prompt @throws WizardError `host-failed` */
+  async connect(signal: AbortSignal, mayAsk = false): Promise<void> {
+    if ((await this.login(signal, mayAsk)) === '0') return;
+    this.#root ??= this.#useSudo({ prefix: 'sudo -n ' }, signal).catch((error: unknown) => {
+      const known = this.#options.sudoPassword?.known();
+      return needsPrompt(error) && known !== undefined ? this.#useSudo(sudoWith(known), signal) : Promise.reject(error);
+    });
+    return this.#root.catch((error: unknown) => {
+      if (mayAsk && needsPrompt(error))
+        this.#promptedRoot ??= this.#options.withTerminal?.(() => this.#askForSudo(signal, error));
+      return this.#promptedRoot ?? Promise.reject(error);
+    });
+  }
+
+  /** Runs a script as root. `args` are its $1, $2 … @throws WizardError `host-failed` with what it wrote to stderr */
+  run(script: string, args: readonly string[], options: RunOptions): Promise<string> {
+    return this.#runScript(this.#sudo, script, args, options);
+  }
+
+  /** Runs a script as the user who has logged in. */
+  runUnprivileged(script: string, args: readonly string[], options: RunOptions): Promise<string> {
+    return this.#runScript(withoutSudo, script, args, options);
+  }
+
+  #whilePrompting<Result>(work: () => Promise<Result>): Promise<Result> {
+    return this.#options.whilePrompting?.(work) ?? work();
+  }
+
+  async #readUserId(signal: AbortSignal): Promise<string> {
+    // BatchMode does not apply to a jump host or a ProxyCommand, which can prompt on /dev/tty.
+    const attempt = () => this.#whilePrompting(() => this.runUnprivileged('id -u', [], { signal }));
+    // A busy sshd, or one under a brute-force attack, drops some new connections (MaxStartups).
+    const id = await pRetry(attempt, {
+      retries: 4,
+      factor: 1,
+      signal,
+      shouldRetry: ({ error }) => /Connection (closed|reset) by/.test(error.message),
+    });
+    return id.trim();
+  }
+
+  async #askForSudo(signal: AbortSignal, refusal: unknown): Promise<void> {
+    const passwords = this.#options.sudoPassword;
+    if (passwords === undefined) throw refusal;
+    // It may have been typed for another host meanwhile.
+    const known = passwords.known();
+    const attempt = async (number: number): Promise<void> => {
+      const password = (number === 1 ? known : undefined) ?? (await passwords.ask(this.destination, number > 1));
+      await this.#useSudo(sudoWith(password), signal);
+    };
+    const retries = maxPasswordPrompts - (known === undefined ? 1 : 0);
+    await pRetry(attempt, { retries, minTimeout: 0, signal, shouldRetry: ({ error }) => needsPrompt(error) });
+  }
+
+  async #useSudo(sudo: Sudo, signal: AbortSignal): Promise<void> {
+    const input = sudo.password === undefined ? [] : [Buffer.from(`${sudo.password}\n`)];
+    await this.#run(`${sudo.prefix}true`, { signal, input }).catch((error: unknown) => {
+      throw error instanceof WizardError ? this.#sudoError(error, sudo) : error;
+    });
+    this.#sudo = sudo;
+  }
+
+  #sudoError({ message }: WizardError, { password }: Sudo): WizardError {
+    const reason = message.replace(`${this.name}: `, '').split('\n').at(-1);
+    const mayAsk = /password|authentication/i.test(message);
+    const forPassword =
+      password === undefined
+        ? 'run this at a terminal to type the password, set QUORATE_SUDO_PASSWORD, or allow the user sudo without a password'
+        : `check the user's password on ${this.destination}`;
+    const hint = mayAsk
+      ? forPassword
+      : `install sudo on ${this.destination} and allow the user to run it, or log in as root`;
+    return new WizardError('host-failed', `${this.name}: can't become root there: ${reason}`, { hint, mayAsk });
+  }
+
+  async #runScript(
+    { prefix, password }: Sudo,
+    script: string,
+    args: readonly string[],
+    options: RunOptions,
+  ): Promise<string> {
+    let onLoaded = (): void => {};
+    const loaded = new Promise<void>((resolve) => {
+      onLoaded = resolve;
+    });
+    async function* input(): AsyncGenerator<Uint8Array> {
+      if (password !== undefined) {
+        yield Buffer.from(`${password}\n`);
+        // sudo-rs 0.2.5 reads past the password, and would swallow the script.
+        await loaded;
+      }
+      yield Buffer.from(`${marker}${script.replaceAll('\\', '\\\\').replaceAll('\n', '\\n')}\n`);
+      yield* options.input ?? [];
+    }
+    let text = '';
+    const output = async (chunks: AsyncIterable<Buffer>): Promise<void> => {
+      if (options.output === undefined) text = await collectText(afterMarker(chunks, onLoaded));
+      else await options.output(afterMarker(chunks, onLoaded));
+    };
+    const command = ['sh', '-c', loader, 'quorate', ...args].map(quoteShell).join(' ');
+    const shown = args.length === 0 ? script : ['SCRIPT', ...args.map(quoteShellIfNeeded)].join(' ');
+    await this.#run(prefix + command, { ...options, input: input(), output }, prefix + shown);
+    return text;
+  }
+
+  /** @param shown the command for `--debug`. Secrets are only ever in its input */
+  async #run(command: string, options: RunOptions, shown = command): Promise<void> {
+    const { debug } = this.#options;
+    debug?.(`${this.name}: ${this.channel.label} ${shown}`);
+    const began = performance.now();
+    const report = (code: unknown) =>
+      debug?.(`${this.name}: exit code ${code} after ${Math.round(performance.now() - began)} ms`);
+    await runOnChannel(this.channel, this.name, command, options).catch((error: unknown) => {
+      if (error instanceof WizardError) report(error.details.code ?? 'unknown');
+      throw error;
+    });
+    report(0);
+  }
+}
+
+/** Leaves out what the login shell has printed. */
+async function* afterMarker(stream: AsyncIterable<Buffer>, onMarker: () => void): AsyncGenerator<Buffer> {
+  let head: Buffer | undefined = Buffer.alloc(0);
+  for await (const part of stream) {
+    if (head === undefined) {
+      yield part;
+      continue;
+    }
+    const text: Buffer = Buffer.concat([head, part]);
+    const start = text.indexOf(`${marker}\n`);
+    head = start === -1 ? text.subarray(-marker.length) : undefined;
+    if (start === -1) continue;
+    onMarker();
+    yield text.subarray(start + marker.length + 1);
+  }
+}

@@ -1,0 +1,104 @@
+// The SSH connections of one command, which all its steps share.
+
+import assert from 'node:assert';
+import { AsyncLocalStorage } from 'node:async_hooks';
+import { mkdtempSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { Plan } from '../../plan/plan.js';
+import { withTransport } from '../../store/transport.js';
+import { isDeployed } from '../hosts/deployed.js';
+import { PortForwards } from '../statefulset/port-forwards.js';
+import { type ConnectionOptions, HostConnection } from './connection.js';
+import { SshChannel, type SshPlan, type SshTarget, sshArguments } from './ssh.js';
+import { localChannel, runsOnThisMachine } from './this-machine.js';
+import { Tunnels } from './tunnels.js';
+
+export interface PoolOptions extends ConnectionOptions {
+  readonly signal: AbortSignal;
+  readonly warn?: (text: string) => void;
+}
+
+export class SshPool {
+  readonly options: PoolOptions;
+  readonly tunnels: Tunnels;
+  readonly portForwards: PortForwards;
+  readonly #channels = new Map<string, SshChannel>();
+  readonly #connections = new Map<string, HostConnection>();
+  #folder: string | undefined;
+
+  constructor(options: PoolOptions) {
+    this.options = options;
+    this.tunnels = new Tunnels(options);
+    this.portForwards = new PortForwards(options);
+  }
+
+  /** Returns the connection to a member's host, which is opened on first use. */
+  connectionTo(plan: SshPlan, member: SshTarget, dir: string): HostConnection {
+    const [destination, args] = [member.ssh ?? member.host, sshArguments(plan, member, dir)];
+    const isLocal = runsOnThisMachine(member);
+    const key = JSON.stringify([member.name, isLocal || [destination, args]]);
+    const connection =
+      this.#connections.get(key) ??
+      new HostConnection(member.name, isLocal ? localChannel : this.#channelTo(destination, args), this.options);
+    this.#connections.set(key, connection);
+    return connection;
+  }
+
+  #channelTo(destination: string, args: readonly string[]): SshChannel {
+    const key = JSON.stringify([destination, args]);
+    this.#folder ??= mkdtempSync(join(tmpdir(), 'quorate-'));
+    const channel =
+      this.#channels.get(key) ?? new SshChannel(destination, args, join(this.#folder, String(this.#channels.size)));
+    this.#channels.set(key, channel);
+    return channel;
+  }
+
+  /** Forgets which hosts could be reached, so that each is tried again. Open logins are reused. */
+  reset(): void {
+    this.#connections.clear();
+    this.tunnels.reset();
+  }
+
+  /** Lets requests to these members go through kubectl, or SSH if that is known to be in use, when no other way is open. */
+  allowTunnels(plan: Plan, dir: string): void {
+    if (this.portForwards.add(plan)) return;
+    const usesSsh = async (): Promise<boolean> => this.#channels.size > 0 || isDeployed(dir);
+    for (const member of plan.members) this.tunnels.add(member, () => this.connectionTo(plan, member, dir), usesSsh);
+  }
+
+  async close(): Promise<void> {
+    await this.portForwards.close();
+    await Promise.all([...this.#channels.values()].map((channel) => channel.close()));
+    if (this.#folder !== undefined) await rm(this.#folder, { recursive: true, force: true });
+  }
+}
+
+const current = new AsyncLocalStorage<SshPool>();
+
+/** Runs `work` with the pool of the running command, or else with a new one that is closed afterwards. */
+export async function withSshPool<Result>(
+  options: PoolOptions,
+  work: (pool: SshPool) => Promise<Result>,
+): Promise<Result> {
+  const known = current.getStore();
+  if (known !== undefined) return work(known);
+  const pool = new SshPool(options);
+  const transport = {
+    debug: options.debug,
+    socketFor: async (host: string, port: number) =>
+      (await pool.portForwards.socketFor(host, port)) ?? pool.tunnels.socketFor(host, port),
+  };
+  return current.run(pool, () => withTransport(transport, () => work(pool))).finally(() => pool.close());
+}
+
+/** Undefined outside of `withSshPool`. */
+export const currentSshPool = (): SshPool | undefined => current.getStore();
+
+/** The running command's connection to a host. */
+export function connectionTo(plan: SshPlan, member: SshTarget, dir: string): HostConnection {
+  const pool = currentSshPool();
+  assert(pool, 'hosts are reached within withSshPool');
+  return pool.connectionTo(plan, member, dir);
+}

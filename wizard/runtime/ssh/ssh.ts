@@ -1,0 +1,157 @@
+// Reaches a host through the system's ssh, which handles the user's keys, agents, jump hosts and host keys.
+
+import { type ChildProcessWithoutNullStreams, execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync } from 'node:fs';
+import { homedir } from 'node:os';
+import { resolve } from 'node:path';
+import { promisify } from 'node:util';
+import { quoteShellIfNeeded } from '#templates';
+import type { Finding } from '../../finding.js';
+import type { Member, Plan } from '../../plan/plan.js';
+import { escapeInvisible } from '../../shown.js';
+import type { Channel } from './channel.js';
+
+export type SshTarget = Pick<Member, 'name' | 'host' | 'ssh' | 'local' | 'listen'>;
+
+/** The part of a plan that says how to log in. */
+export interface SshPlan {
+  readonly cluster: Pick<Plan['cluster'], 'ssh'>;
+}
+
+const connectSeconds = 10;
+/** How long an idle connection stays open: longer than a member may take to become healthy. */
+const keptSeconds = 200;
+/** The same after a login with prompts, which would be repeated if the user paused for longer. */
+const promptedKeptSeconds = 900;
+const controlTimeoutMs = 10_000;
+
+/** Resolves a path in the plan. Expands `~`, because no shell does. */
+const pathFrom = (dir: string, path: string): string => resolve(dir, path.replace(/^~(?=\/)/, homedir()));
+
+const option = (text: string): readonly string[] => ['-o', text];
+
+/** The arguments of ssh that the plan asks for. @param dir what its paths are relative to */
+export function sshArguments({ cluster: { ssh = {} } }: SshPlan, member: SshTarget, dir: string): readonly string[] {
+  const { user, port, key, jump, config } = ssh;
+  const destination = member.ssh ?? member.host;
+  // With -l and -p, ssh would ignore the member's own user and port.
+  const [hasUser, hasPort] = [destination.includes('@'), /^ssh:\/\/.*:\d+$/.test(destination)];
+  return [
+    ...(config === undefined ? [] : ['-F', pathFrom(dir, config)]),
+    ...(user === undefined || hasUser ? [] : ['-l', user]),
+    ...(port === undefined || hasPort ? [] : ['-p', String(port)]),
+    ...(key === undefined ? [] : ['-i', pathFrom(dir, key)]),
+    ...(jump === undefined ? [] : ['-J', jump]),
+  ];
+}
+
+const fixedOptions = [
+  'ControlMaster=auto',
+  `ConnectTimeout=${connectSeconds}`,
+  'ServerAliveInterval=5',
+  'ServerAliveCountMax=4',
+  'RemoteCommand=none',
+  'RequestTTY=no',
+  'StreamLocalBindUnlink=yes',
+].flatMap(option);
+
+const batchOptions = ['BatchMode=yes', `ControlPersist=${keptSeconds}`].flatMap(option);
+
+export const isRefusedLogin = (stderr: string): boolean =>
+  /Permission denied|Host key verification failed/.test(stderr);
+
+/** All commands share one connection. */
+export class SshChannel implements Channel {
+  readonly destination: string;
+  readonly label: string;
+  readonly #args: readonly string[];
+  readonly #controlPath: string;
+
+  constructor(destination: string, args: readonly string[], controlPath: string) {
+    this.destination = destination;
+    this.label = `ssh ${destination}`;
+    this.#args = [...args, ...fixedOptions, ...option(`ControlPath=${controlPath}`)];
+    this.#controlPath = controlPath;
+  }
+
+  spawn(command: string, signal: AbortSignal): ChildProcessWithoutNullStreams {
+    return spawn('ssh', this.#words(batchOptions, command), { signal });
+  }
+
+  explain(stderr: string, code: number | null): ReturnType<Channel['explain']> {
+    // 255 is ssh's own failure; others are the command's.
+    if (code !== 255) return undefined;
+    return { ...sshProblem(stderr, this.destination), mayAsk: isRefusedLogin(stderr) };
+  }
+
+  async loginAtTerminal(signal: AbortSignal): Promise<void> {
+    const options = ['BatchMode=no', `ControlPersist=${promptedKeptSeconds}`].flatMap(option);
+    // ssh prompts on /dev/tty. With our stdin it would consume what is typed for the next prompt.
+    await once(spawn('ssh', this.#words(options, 'true'), { stdio: ['ignore', 2, 2], signal }), 'exit');
+  }
+
+  /** The host name or address that ssh connects to, according to its configuration. */
+  async configuredHost(signal: AbortSignal): Promise<string | undefined> {
+    return /^hostname (\S+)$/m.exec(await this.#control(['-G'], signal))?.[1];
+  }
+
+  /** Forwards a Unix socket of this machine to an address as the host sees it. @returns the socket's path */
+  async forward(address: string, port: number, signal: AbortSignal): Promise<string> {
+    const socket = `${this.#controlPath}-${port}`;
+    await this.#control(['-O', 'forward', '-L', `${socket}:${address}:${port}`], signal);
+    return socket;
+  }
+
+  /** Whether sshd refuses to connect to a port that listens. `forward` can't tell, because sshd refuses each connection. */
+  refusesForwarding(address: string, port: number, signal: AbortSignal): Promise<boolean> {
+    return this.#control([...batchOptions, '-W', `${address}:${port}`], signal).then(
+      () => false,
+      ({ message }: Error) => /stdio forwarding (request )?failed/i.test(message),
+    );
+  }
+
+  async close(): Promise<void> {
+    if (existsSync(this.#controlPath)) await this.#control(['-O', 'exit']).catch(() => undefined);
+  }
+
+  /** Runs ssh without a remote command. */
+  async #control(options: readonly string[], signal?: AbortSignal): Promise<string> {
+    const running = promisify(execFile)('ssh', this.#words(options), { timeout: controlTimeoutMs, signal });
+    running.child.stdin?.end();
+    return (await running).stdout;
+  }
+
+  #words(options: readonly string[], ...command: readonly string[]): string[] {
+    return [...this.#args, ...options, '--', this.destination, ...command];
+  }
+}
+
+/** Translates ssh's error messages into a finding with a hint. */
+function sshProblem(said: string, destination: string): Finding {
+  const typed = quoteShellIfNeeded(destination);
+  if (said.includes('IDENTIFICATION HAS CHANGED'))
+    return {
+      what: `the host key of ${destination} has changed`,
+      hint: `if the host was reinstalled: ssh-keygen -R ${typed}; otherwise the connection may be intercepted`,
+    };
+  if (said.includes('Host key verification failed'))
+    return {
+      what: `the host key of ${destination} is unknown`,
+      hint: `ssh ${typed} shows it, and remembers it if you accept it`,
+    };
+  if (said.includes('Permission denied'))
+    return {
+      what: `${destination} refuses the login`,
+      hint: `check the user name and key, so that ssh ${typed} works. Without a terminal, it must ask for nothing: use ssh-add, or ssh-copy-id ${typed}`,
+    };
+  const last =
+    said
+      .trim()
+      .split(/\r?\n/)
+      .findLast((line) => line.trim() !== '') ?? 'the connection was lost';
+  return {
+    what: escapeInvisible(last.replace(/^ssh: /, '')),
+    hint: `check that the host is up and that ssh ${typed} works`,
+  };
+}

@@ -1,0 +1,25 @@
+// When DIR has started a cluster from a snapshot. This explains why a later backup can have a lower revision.
+
+import * as z from 'zod';
+import { StateSection } from './state.js';
+
+const maxRestores = 100;
+
+const restoreSchema = z.object({
+  /** In ms since 1970. */
+  at: z.int(),
+  /** Of the restored cluster, in hexadecimal. A restore at the same addresses can keep the ID. */
+  clusterId: z.string(),
+});
+
+export type PastRestore = z.infer<typeof restoreSchema>;
+
+const section = new StateSection('restoreHistory', z.array(restoreSchema));
+
+/** The oldest first. */
+export const readRestoreHistory = async (dir: string): Promise<readonly PastRestore[]> =>
+  (await section.read(dir)) ?? [];
+
+/** Call it after the old members have stopped, and before the restored ones start. */
+export const recordRestoredCluster = (dir: string, clusterId: string, now: Date): Promise<void> =>
+  section.update(dir, (history = []) => [...history, { at: now.getTime(), clusterId }].slice(-maxRestores));

@@ -1,0 +1,43 @@
+// DIR/restored: the data that a restore has created for each member, until all of them have it.
+
+import { cp, rename, rm, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { ensureFolder, listFolder, pathExists } from '#pki';
+import { replacingDataMarker, restoredFolder, runFolder } from './layout.js';
+
+/** From now on, members with old data and members with restored data must not be started together. */
+export const markReplacingData = (dir: string): Promise<void> => writeFile(join(dir, replacingDataMarker), '');
+
+export const isReplacingData = (dir: string): Promise<boolean> => pathExists(join(dir, replacingDataMarker));
+
+/** Deletes atomically, so that partial data is never mistaken for complete data. */
+export async function deleteRestoredData(dir: string): Promise<void> {
+  if (!(await pathExists(join(dir, restoredFolder)))) return;
+  const used = join(dir, runFolder, 'restored-data');
+  await ensureFolder(join(dir, runFolder));
+  await rm(used, { recursive: true, force: true });
+  await rename(join(dir, restoredFolder), used);
+  await rm(used, { recursive: true });
+}
+
+/** Copies the data of any member: all have the same keys. */
+export async function copyStagedData(dir: string, folder: string): Promise<void> {
+  const [member = ''] = (await listFolder(join(dir, restoredFolder))).filter((name) => !name.startsWith('.'));
+  await cp(join(dir, restoredFolder, member), folder, { recursive: true });
+}
+
+/** Replaces the staged data with what `create` writes into a folder. An unfinished restore stays unfinished. */
+export async function stageData<Result>(dir: string, create: (folder: string) => Promise<Result>): Promise<Result> {
+  const next = join(dir, runFolder, 'staging');
+  await rm(next, { recursive: true, force: true });
+  await ensureFolder(join(next, restoredFolder));
+  try {
+    const result = await create(join(next, restoredFolder));
+    if (await isReplacingData(dir)) await markReplacingData(next);
+    if (await pathExists(join(dir, restoredFolder))) await rename(join(dir, restoredFolder), join(next, 'previous'));
+    await rename(join(next, restoredFolder), join(dir, restoredFolder));
+    return result;
+  } finally {
+    await rm(next, { recursive: true, force: true });
+  }
+}
